@@ -1,3 +1,4 @@
+import { PackedLine } from '../../src/logs/packed-lines.ts';
 import { startPeer, type AdoptedDyno } from '../../src/peer/create.ts';
 import { now } from '../peer/clock.ts';
 import { adoptedFrom } from '../peer/dyno-labels.ts';
@@ -41,8 +42,8 @@ export async function startLoop(parts: AsyncDisposableStack, agent: AllServices)
   new InternalPortKeeper({ ...agent, signal: closing }).follow(router);
   router.onActivity((apps) => loop.dispatch({ tag: 'activity', apps }));
   router.onLostLogs((app, count) => logs.lose(app, count));
-  router.onLog(({ app, timeUs, text }) =>
-    logs.append({ app, timeUs, text, source: 'heroku', process: 'router' }),
+  router.onLog((line) =>
+    logs.append(line instanceof PackedLine ? line : { ...line, source: 'heroku', process: 'router' }),
   );
 }
 

@@ -1,6 +1,8 @@
 /* One JSON value per line. The agent speaks this with its keeper, its router and other peers. */
 import type { Duplex } from 'node:stream';
 
+export const LINE_BYTES_MAX = 64 * 1024 * 1024;
+
 export function toJsonLine(value: unknown): string {
   return `${JSON.stringify(value)}\n`;
 }
@@ -25,9 +27,10 @@ export function parseJsonLine(line: Buffer): unknown {
 export function onJsonLines(
   stream: Duplex,
   handler: (value: unknown) => void,
-  lineBytesMax = 64 * 1024 * 1024,
+  lineBytesMax = LINE_BYTES_MAX,
+  parseLine: (line: Buffer) => unknown = parseJsonLine,
 ): void {
-  const parse = createParser(lineBytesMax);
+  const parse = createParser(lineBytesMax, parseLine);
   stream.on('data', (data: Buffer) => {
     for (const value of parse(data)) {
       if (value instanceof Error) stream.destroy(value);
@@ -39,7 +42,7 @@ export function onJsonLines(
 /** A stage for `pipe` that turns bytes into values. It throws at an invalid or overlong line. */
 export function jsonLines(lineBytesMax: number): (source: AsyncIterable<Buffer>) => AsyncIterable<unknown> {
   return async function* (source) {
-    const parse = createParser(lineBytesMax);
+    const parse = createParser(lineBytesMax, parseJsonLine);
     for await (const data of source) {
       for (const value of parse(data)) {
         if (value instanceof Error) throw value;
@@ -50,7 +53,10 @@ export function jsonLines(lineBytesMax: number): (source: AsyncIterable<Buffer>)
 }
 
 /** The parser yields the values that a chunk completes. At a bad line, it yields an Error and stops. */
-function createParser(lineBytesMax: number): (data: Buffer) => Iterable<unknown> {
+function createParser(
+  lineBytesMax: number,
+  parseLine: (line: Buffer) => unknown,
+): (data: Buffer) => Iterable<unknown> {
   let chunks: Buffer[] = [];
   let bytes = 0;
   return function* (data) {
@@ -61,7 +67,7 @@ function createParser(lineBytesMax: number): (data: Buffer) => Iterable<unknown>
       bytes = 0;
       rest = rest.subarray(end + 1);
       try {
-        yield parseJsonLine(line);
+        yield parseLine(line);
       } catch (error) {
         yield error;
         return;

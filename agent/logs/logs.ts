@@ -20,6 +20,7 @@ import type { Logger } from 'pino';
 import type { AppId, PeerId } from '../../src/ids.ts';
 import type { LogFilter, LogLine } from '../../src/logs/line.ts';
 import { mergeByTime } from '../../src/logs/merge.ts';
+import { PackedLine } from '../../src/logs/packed-lines.ts';
 import type { LogPage } from '../../src/logs/page.ts';
 import { isLater, type LogPosition } from '../../src/logs/position.ts';
 import { splitText } from '../../src/logs/split.ts';
@@ -132,14 +133,19 @@ class PeerLogs implements Logs {
     return position === null ? 0 : (this.#rings.ring(app)?.seqOf(position) ?? 0);
   }
 
-  append({ app, source, process, text, timeUs }: Parameters<Logs['append']>[0]): void {
+  append(line: Parameters<Logs['append']>[0]): void {
+    if (line instanceof PackedLine) this.#rings.append(line);
+    else this.#appendText(line);
+    this.#announceSoon(line.app);
+  }
+
+  #appendText({ app, source, process, text, timeUs }: Parameters<Logs['append']>[0]): void {
     const time = timeUs ?? Math.floor(this.#options.now() * 1_000);
     // Platform lines may quote user input. Escape it, so that it cannot forge another platform line.
     const isOurs = source === 'heroku' || process === 'api';
     for (const piece of splitText(isOurs ? visibleText(text) : text)) {
       this.#rings.append({ app, timeUs: time, source, process, text: piece });
     }
-    this.#announceSoon(app);
   }
 
   lose(app: AppId, count: number): void {

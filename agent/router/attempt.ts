@@ -38,7 +38,7 @@ export class Attempt implements Timed, Unanswered {
   slot = 0;
   readonly #core: RouterCore;
   readonly #reservation: Reservation;
-  readonly #startedAt = eventTime();
+  #startedAt = eventTime();
   #dynoLink: DynoLink | null = null;
   /** `new` and `kept` describe a connection to a local dyno that has not answered yet. */
   #local: 'none' | 'new' | 'kept' = 'none';
@@ -83,6 +83,15 @@ export class Attempt implements Timed, Unanswered {
       this.#open(result.socket);
     });
     if (this.sentAt === null && !this.#isEnded) this.#stopConnecting = stop;
+  }
+
+  /** Like `start`, for a request that is already on its way. */
+  resume(link: DynoLink, sentAt: number): void {
+    this.isShared = true;
+    this.#dynoLink = link;
+    this.#local = 'kept';
+    this.#startedAt = this.sentAt = sentAt;
+    this.connectMs = 0;
   }
 
   /** Whether the dyno may have given up on this kept connection before the request arrived. */

@@ -5,14 +5,17 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { onJsonLines, sendJson } from '../lib/json-lines.ts';
 import type { AgentMessage, RouterMessage } from './control.ts';
 import { DeltaDecoder, type DeltaMessage } from './deltas.ts';
-import { encodeLogs } from './log-buffer.ts';
+import { descriptorOf } from './socket-internals.ts';
 import type { PrimaryLink } from './workers/primary-link.ts';
+import { isClear, writeNow } from './write-now.ts';
 
 /** Log batches are held back while the agent has more than this left to read. */
 const UNREAD_BYTES_MAX = 1024 * 1024;
 
 /** The router's end of the control socket. Each new agent connection replaces the previous one. */
 export class ControlServer {
+  /** The agent, or a worker's primary, has asked for packed log lines. */
+  takesPacked = false;
   readonly #onMessage: (message: AgentMessage) => void;
   readonly #onAgent: () => void;
   readonly #primary: PrimaryLink | null;
@@ -85,16 +88,18 @@ export class ControlServer {
     }
     if (this.#agent === null || this.#greeting === null) return false;
     if (message.t === 'logs' && this.#agent.writableLength > UNREAD_BYTES_MAX) return false;
-    if (message.t === 'logs') this.#agent.write(encodeLogs(message));
-    else sendJson(this.#agent, message);
+    sendJson(this.#agent, message);
     return true;
   }
 
-  /** Writes a worker's encoded log batch to the agent. Returns false if the agent is disconnected or behind. */
-  passLogs(line: Buffer): boolean {
-    if (this.#agent === null || this.#greeting === null || this.#agent.writableLength > UNREAD_BYTES_MAX)
-      return false;
-    this.#agent.write(line);
+  /** Sends a batch of log lines, which the caller may then overwrite. Returns false if it was not sent. */
+  sendPacked(batch: Buffer): boolean {
+    if (!this.takesPacked) return false;
+    if (this.#primary !== null) return this.#primary.send({ t: 'packed-logs', batch });
+    const agent = this.#agent;
+    if (agent === null || agent.writableLength > UNREAD_BYTES_MAX) return false;
+    const sent = isClear(agent) ? writeNow(descriptorOf(agent), batch, 0, batch.length) : 0;
+    if (sent < batch.length) agent.write(Buffer.from(batch.subarray(sent)));
     return true;
   }
 
@@ -106,6 +111,7 @@ export class ControlServer {
   #accept(socket: Socket): void {
     this.#agent?.end();
     this.#agent = socket;
+    this.takesPacked = false;
     socket.on('error', () => {});
     socket.on('close', () => {
       if (this.#agent === socket) this.#agent = null;

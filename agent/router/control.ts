@@ -35,6 +35,8 @@ export type AgentMessage =
   /** See `Proxies`. */
   | { readonly t: 'proxies'; readonly ranges: readonly string[] | null }
   | { readonly t: 'count' }
+  /** From now on, log lines may come as in packed-lines.ts instead of as `logs` messages. */
+  | { readonly t: 'pack-logs' }
   | { readonly t: 'drain'; readonly n: number; readonly dyno: DynoId }
   /** See succession.ts. The router closes the connection afterwards, whether or not it was replaced. */
   | { readonly t: 'replace'; readonly node: string; readonly args: readonly string[] }
@@ -60,6 +62,8 @@ export type RouterMessage =
       readonly processes?: number;
       /** See deltas.ts. */
       readonly takesDeltas?: boolean;
+      /** The router understands `pack-logs`. */
+      readonly packsLogs?: boolean;
       readonly httpPort: number;
       readonly httpsPort: number | null;
       readonly proxyPort: number;

@@ -14,9 +14,10 @@ import { ProxyWatch } from './proxy-watch.ts';
 import { Proxies } from './proxies.ts';
 import { Routes } from './routes.ts';
 import { DEFAULT_SETTINGS, type RouterSettings } from './settings.ts';
+import { Shortcuts } from './shortcuts.ts';
 import { divideLimits } from './workers/divide-limits.ts';
 
-type Parts = Pick<RouterCore, 'settings' | 'requests' | 'log'> & {
+type Parts = Pick<RouterCore, 'settings' | 'requests' | 'logs'> & {
   readonly dir: string;
   readonly tls: PeerTls;
   /** Sends a message to the agent. */
@@ -30,7 +31,7 @@ export function settingsOf(options: ListenOptions): RouterSettings {
   return { ...settings, clientConnectionsMax };
 }
 
-export function createCore({ dir, tls, settings, requests, log, tell }: Parts): RouterCore {
+export function createCore({ dir, tls, settings, requests, logs, tell }: Parts): RouterCore {
   const deadlines = new Deadlines(Math.min(500, settings.idleMs / 4, settings.firstByteMs / 4));
   const routes: Routes = new Routes(settings, (target) => links.isAvoided(target));
   const links = new PeerLinks({
@@ -46,6 +47,7 @@ export function createCore({ dir, tls, settings, requests, log, tell }: Parts): 
     ports: new PortRoutes(routes),
     links,
     pools: new DynoPools(settings),
+    shortcuts: new Shortcuts(),
     inquiries: new Inquiries(links, settings),
     handshakes: new Set(),
     callers: new Counter(),
@@ -53,7 +55,7 @@ export function createCore({ dir, tls, settings, requests, log, tell }: Parts): 
     deadlines,
     silences: new Deadlines(settings.askMs / 2),
     requests,
-    log,
+    logs,
     suspect: (dyno, peer) => tell({ t: 'suspect', dyno, peer }),
     proxies: new Proxies(null),
     proxyWatch: new ProxyWatch((address) => tell({ t: 'proxy', address })),

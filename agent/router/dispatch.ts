@@ -5,6 +5,7 @@ import type { RouteTarget } from '../../src/routing/table.ts';
 import { Attempt, type AttemptOwner } from './attempt.ts';
 import { hearOut } from './dyno-connect.ts';
 import { isRepeatable, type Failure } from './failures.ts';
+import type { HeadStart } from './head-start.ts';
 import { Hedge } from './hedge.ts';
 import type { Plan, Refusal } from './plan.ts';
 import type { RequestRelay } from './request-relay.ts';
@@ -51,6 +52,13 @@ export class Dispatch implements AttemptOwner {
     if (step.tag === 'try') return this.#try(step.target);
     this.#owner.enter('held');
     this.#stopHolding = this.#core.routes.hold(step.until, () => this.next(false), this.#plan.asker.client);
+  }
+
+  resume({ target, reservation, link, sentAt }: HeadStart): void {
+    this.attempt = new Attempt(this.#core, target, reservation, this);
+    this.attempt.resume(link, sentAt);
+    this.upstream = new Upstream(link.socket, this.#head.method, true, this.#owner);
+    this.upstream.isKept = true;
   }
 
   retry(failure: Failure): void {

@@ -4,7 +4,7 @@ import { AckDelays } from '../../src/routing/ack-delays.ts';
 import type { RouteTable } from '../../src/routing/table.ts';
 import { Deadlines, type Timed } from './deadlines.ts';
 import type { RouterSettings } from './settings.ts';
-import { wireOf, type Receiver } from './wire.ts';
+import { wireOf, type Receiver, type Wire } from './wire.ts';
 
 type Limits = Pick<RouterSettings, 'dynoIdleMs' | 'dynoReuseMs' | 'dynoStallMs'>;
 
@@ -89,17 +89,17 @@ export class DynoPool implements Timed {
     if (link.usedAt > 0) this.#ackDelays.note(link.heardAt, now);
     if (!this.isSharing(now) || this.#owed > 0 || now > link.retiresAt) {
       this.#owed = Math.max(0, this.#owed - 1);
-      return wireOf(link.socket).destroy();
+      return link.wire.destroy();
     }
     link.usedAt = now;
-    wireOf(link.socket).attach(link);
+    link.wire.attach(link);
     if (this.#idle.push(link) === 1) this.#ticks.add(this);
   }
 
   drop(link: DynoLink): void {
     const at = this.#idle.indexOf(link);
     if (at !== -1) this.#idle.splice(at, 1);
-    wireOf(link.socket).destroy();
+    link.wire.destroy();
   }
 
   /** Keeps no more connections. Many servers wait for open connections before they exit. */
@@ -130,6 +130,7 @@ export class DynoPool implements Timed {
 export class DynoLink implements Receiver {
   readonly pool: DynoPool;
   readonly socket: Duplex;
+  readonly wire: Wire;
   readonly retiresAt: number;
   /** When the last response began and ended. */
   heardAt = 0;
@@ -138,6 +139,7 @@ export class DynoLink implements Receiver {
   constructor(pool: DynoPool, socket: Duplex, retiresAt: number) {
     this.pool = pool;
     this.socket = socket;
+    this.wire = wireOf(socket);
     this.retiresAt = retiresAt;
   }
 

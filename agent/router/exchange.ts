@@ -9,6 +9,7 @@ import { Dispatch, type DispatchOwner, type Phase } from './dispatch.ts';
 import { hearOut } from './dyno-connect.ts';
 import { eventTime } from './event-time.ts';
 import { codeOfRefusal, parseFarFailure, type Failure } from './failures.ts';
+import type { HeadStart } from './head-start.ts';
 import type { Inbound } from './inbound.ts';
 import type { Responder } from './responder.ts';
 import type { Plan, Refusal } from './plan.ts';
@@ -33,13 +34,20 @@ export class Exchange implements Responder, DispatchOwner, Timed {
   readonly #plan: Plan;
   readonly #request: RequestRelay;
   readonly #response: ResponseRelay;
-  readonly #startedAt = eventTime();
+  readonly #startedAt: number;
   readonly #dispatch: Dispatch;
   /** The dyno's response is delimited only by the connection closing. */
   #endsWithDyno = false;
   #owesHalfClose = false;
 
-  constructor(core: RouterCore, inbound: Inbound, head: RequestHead, plan: Plan) {
+  constructor(
+    core: RouterCore,
+    inbound: Inbound,
+    head: RequestHead,
+    plan: Plan,
+    start: HeadStart | null = null,
+  ) {
+    this.#startedAt = start?.sentAt ?? eventTime();
     this.#core = core;
     this.#inbound = inbound;
     this.#head = head;
@@ -48,7 +56,12 @@ export class Exchange implements Responder, DispatchOwner, Timed {
     this.#response = new ResponseRelay(inbound, head, plan.isRelay, plan.policy);
     this.#dispatch = new Dispatch(core, head, plan, this.#request, this);
     core.deadlines.add(this);
-    this.#dispatch.next(false);
+    if (start === null) this.#dispatch.next(false);
+    else {
+      this.phase = 'awaiting';
+      this.dueAt = start.sentAt + plan.firstByteMs;
+      this.#dispatch.resume(start);
+    }
   }
 
   // ---- the request

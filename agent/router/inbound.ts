@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import type { ByteWriter } from '../../src/routing/byte-writer.ts';
 import type { Rejection } from '../../src/routing/http-syntax.ts';
 import type { RequestHead } from '../../src/routing/request-head.ts';
 import type { Deadlines, Timed } from './deadlines.ts';
@@ -6,11 +7,14 @@ import { eventTime } from './event-time.ts';
 import { RequestInput } from './request-input.ts';
 import type { Responder } from './responder.ts';
 import type { RouterSettings } from './settings.ts';
+import type { Shortcut } from './shortcut.ts';
 import { cut } from './splice.ts';
 import type { Receiver, Wire } from './wire.ts';
 
 /** The server that handles the requests of an `Inbound`. */
 export interface InboundOwner {
+  /** Gets the first look at input that may be a whole request. After null, the input is parsed in full. */
+  takeShortcut?(inbound: Inbound, data: Buffer): Shortcut | null;
   /** Returns the responder for a new request, or null if the response has already been sent. */
   onRequest(inbound: Inbound, head: RequestHead): Responder | null;
   /**
@@ -97,6 +101,16 @@ export class Inbound implements Timed, Receiver {
     return this.#wire.write(data);
   }
 
+  writeBuilt(built: ByteWriter): void {
+    this.#wire.writeBuilt(built);
+  }
+
+  /** Replaces a shortcut with a responder that has its own timeouts. */
+  handOver(responder: Responder): void {
+    if (this.#responder !== null) this.#responder = responder;
+    this.dueAt = Infinity;
+  }
+
   /** Marks the response as complete, and closes the connection unless `keepsAlive` is set. */
   endResponse(keepsAlive: boolean): void {
     this.#responder = null;
@@ -139,7 +153,7 @@ export class Inbound implements Timed, Receiver {
 
   onDue(): void {
     if (this.#rejection !== null) return this.#refuse(this.#rejection, false);
-    if (this.#state === 'answer' || this.#state === 'body') return; // The responder has its own timeouts.
+    if (this.#isAnswering()) return this.#responder?.onOverdue?.();
     const unsent = this.#wire.unsentBytes;
     // Do not cut off a slow client that is still reading the end of its response.
     if (unsent > 0 && unsent !== this.#unsentWhenDue) {
@@ -150,6 +164,7 @@ export class Inbound implements Timed, Receiver {
 
   onData(data: Buffer): void {
     if (this.#state === 'linger') return this.#drop(data);
+    if (this.#takeShortcut(data)) return;
     this.#input.push(data);
     this.#advance();
     this.#input.keep();
@@ -176,6 +191,18 @@ export class Inbound implements Timed, Receiver {
     this.#context.deadlines.delete(this);
     this.#owner.onClose(this);
     responder?.onGone();
+  }
+
+  #takeShortcut(data: Buffer): boolean {
+    if (this.#state !== 'head' || this.#input.unread !== null || this.#isAdvancing || this.#wire.isFull)
+      return false;
+    const shortcut = this.#owner.takeShortcut?.(this, data) ?? null;
+    if (shortcut === null) return false;
+    this.#responder = shortcut;
+    this.#isLastRequest = shortcut.closes;
+    this.requests += 1;
+    this.#enter('answer', eventTime() + this.#context.settings.firstByteMs);
+    return true;
   }
 
   /** Processes as much buffered input as possible. */

@@ -1,5 +1,6 @@
 import type { AppId } from '../../src/ids.ts';
 import type { RouterLog } from '../../src/interfaces/router.ts';
+import { unpackLines } from '../../src/logs/packed-lines.ts';
 
 export type LogBatch = {
   readonly lines: readonly RouterLog[];
@@ -13,8 +14,8 @@ const BATCH_LINES_MAX = 128;
 const BATCH_EVERY_MS = 50;
 
 /**
- * Batches log lines for the agent. If the agent is down or slow and the buffer fills, the oldest lines are dropped and
- * counted.
+ * Holds the log lines that the agent cannot take in packed form, because it is down, slow or older. If the buffer fills,
+ * the oldest lines are dropped and counted.
  */
 export class LogBuffer {
   readonly #linesMax: number;
@@ -32,11 +33,20 @@ export class LogBuffer {
     this.#send = send;
   }
 
+  get isEmpty(): boolean {
+    return this.#first === this.#lines.length && this.#dropped === 0;
+  }
+
   /** Takes over the lines of another process, and its count of dropped ones. */
   pushBatch({ lines, dropped, lost = [] }: LogBatch): void {
     this.#dropped += dropped;
     for (const [app, count] of lost) this.#lose(app, count);
     for (const line of lines) this.push(line);
+  }
+
+  pushPacked(batch: Buffer): void {
+    for (const { app, timeUs, text } of unpackLines(batch)) this.push({ app, timeUs, text });
+    this.flush();
   }
 
   push(line: RouterLog): void {
@@ -76,19 +86,4 @@ export class LogBuffer {
     this.#lines = this.#lines.slice(this.#first);
     this.#first = 0;
   }
-}
-
-/** A `logs` message as a JSON line. Neighbouring lines mostly share their app and time, which are encoded once. */
-export function encodeLogs({ lines, dropped, lost = [] }: LogBatch): string {
-  let rows = '';
-  let head = '';
-  let last: RouterLog | undefined;
-  for (const line of lines) {
-    if (line.app !== last?.app || line.timeUs !== last.timeUs) {
-      head = `{"app":${JSON.stringify(line.app)},"timeUs":${line.timeUs},"text":`;
-    }
-    rows += `${last === undefined ? '' : ','}${head}${JSON.stringify(line.text)}}`;
-    last = line;
-  }
-  return `{"t":"logs","lines":[${rows}],"dropped":${dropped},"lost":${JSON.stringify(lost)}}\n`;
 }

@@ -7,8 +7,9 @@ import { routerLogLine } from '../../src/routing/log-line.ts';
 import type { RequestHead } from '../../src/routing/request-head.ts';
 import { forwardRequest, requestIdOf } from '../../src/routing/rewrite.ts';
 import type { RouteTarget } from '../../src/routing/table.ts';
-import { eventTime } from './event-time.ts';
+import { eventDate, eventTime } from './event-time.ts';
 import { CODE_OF_FAILURE, codeOfRefusal, type Failure } from './failures.ts';
+import type { HeadStart } from './head-start.ts';
 import { learn } from './learn.ts';
 import type { Asker } from './loads.ts';
 import type { Outcome, Plan, Refusal, Step } from './plan.ts';
@@ -34,8 +35,8 @@ export class NearPlan implements Plan {
   readonly #head: RequestHead;
   readonly #app: AppId;
   readonly #view: RouterView;
-  readonly #startMs = Date.now();
-  readonly #startMono = eventTime();
+  readonly #startMs: number;
+  readonly #startMono: number;
   readonly #requestId: string;
   #avoid = NO_DYNOS;
   /** How many times a dyno was chosen, regardless of the outcome. */
@@ -53,7 +54,11 @@ export class NearPlan implements Plan {
     tlsVersion: string | null,
     head: RequestHead,
     app: AppId,
+    start: HeadStart | null = null,
   ) {
+    this.#startMs = start?.startMs ?? eventDate();
+    this.#startMono = start?.sentAt ?? eventTime();
+    if (start !== null) this.#tries = this.#sent = 1;
     this.#core = core;
     this.#client = client;
     this.#tlsVersion = tlsVersion;
@@ -63,7 +68,7 @@ export class NearPlan implements Plan {
     this.asker = { app, client: client.client, isUpgrade };
     this.#view = isUpgrade ? core.routes.upgradeView : core.routes.view;
     this.firstByteMs = core.settings.firstByteMs;
-    this.#requestId = requestIdOf(head, newRequestId);
+    this.#requestId = start?.requestId ?? requestIdOf(head, newRequestId);
     const policy = core.routes.table?.apps[app]?.policy;
     this.policy =
       policy === undefined ? null : new RequestPolicy(policy, head, client, this.#startMs, newRequestId);
@@ -113,7 +118,7 @@ export class NearPlan implements Plan {
       isOverdue,
       policy: this.policy,
     };
-    return decide(app, view, progress, [Math.random(), Math.random()]);
+    return decide(app, view, progress, routes.draws.take());
   }
 
   requestHead(target: RouteTarget, connectMs: number, closes: boolean): string {
@@ -172,6 +177,6 @@ export class NearPlan implements Plan {
       protocol: this.#client.protocol,
       tlsVersion: this.#tlsVersion,
     });
-    this.#core.log({ app: this.#app, timeUs: Date.now() * 1000, text });
+    this.#core.logs.write(this.#app, eventDate(), text);
   }
 }

@@ -2,15 +2,18 @@ import { createServer, Socket, type Server } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { AppId } from '../../src/ids.ts';
 import { answerChallenge } from '../../src/routing/answer-challenge.ts';
+import type { ByteWriter } from '../../src/routing/byte-writer.ts';
 import { clientOf, plainAddress, shareOf } from '../../src/routing/client-of.ts';
 import { tellOfClient, type Caller, type ClientStory, type Trust } from '../../src/routing/client-story.ts';
 import type { Rejection } from '../../src/routing/http-syntax.ts';
 import { hostName, matchHostname } from '../../src/routing/match-hostname.ts';
 import type { RequestHead } from '../../src/routing/request-head.ts';
+import { endingPart } from '../../src/routing/simple/simple-log-line.ts';
 import type { RouteTable } from '../../src/routing/table.ts';
 import { acceptBare, type BareConnection } from './bare-connection.ts';
 import { EarlyRequest } from './early-request.ts';
 import { Exchange } from './exchange.ts';
+import type { HeadStart } from './head-start.ts';
 import { ClientSession } from './http2/client-session.ts';
 import { Inbound, type InboundOwner } from './inbound.ts';
 import type { Responder } from './responder.ts';
@@ -24,6 +27,7 @@ import { challengeReply, codeReply, noSuchAppReply } from './reply.ts';
 import { keepsAlive } from './response-relay.ts';
 import type { Roster } from './roster.ts';
 import type { Connection, RouterCore } from './router-core.ts';
+import type { Shortcut, ShortcutOwner } from './shortcut.ts';
 import { Wire, wireOf } from './wire.ts';
 
 /** Serves clients over HTTP and HTTPS on one port. */
@@ -81,9 +85,10 @@ function open(
   connections.add(opening);
 }
 
-class NearOwner implements InboundOwner {
+class NearOwner implements InboundOwner, ShortcutOwner {
+  readonly caller: Caller;
+  readonly ending: ByteWriter;
   readonly #core: RouterCore;
-  readonly #caller: Caller;
   readonly #tlsVersion: string | null;
   readonly #serverName: string | null;
   /** The list that `#trust` was computed from. The agent may replace it while the connection is open. */
@@ -93,15 +98,25 @@ class NearOwner implements InboundOwner {
 
   constructor(core: RouterCore, caller: Caller, secure: TLSSocket | null, connections: Roster<Connection>) {
     this.#core = core;
-    this.#caller = caller;
+    this.caller = caller;
     this.#tlsVersion = secure?.getProtocol() ?? null;
+    this.ending = endingPart(this.#tlsVersion);
     this.#serverName = (secure !== null && secure.servername) || null;
     this.#connections = connections;
   }
 
+  takeShortcut(inbound: Inbound, data: Buffer): Shortcut | null {
+    return this.#core.shortcuts.take(this.#core, this, inbound, data);
+  }
+
+  startExchange(inbound: Inbound, head: RequestHead, app: AppId, start: HeadStart | null): Exchange {
+    const plan = new NearPlan(this.#core, this.#tellOfClient(head, app), this.#tlsVersion, head, app, start);
+    return new Exchange(this.#core, inbound, head, plan, start);
+  }
+
   onRequest(inbound: Inbound, head: RequestHead): Responder | null {
     const { routes, settings } = this.#core;
-    const { client } = this.#caller;
+    const { client } = this.caller;
     if (routes.table !== null || !routes.mayHold('table', client, settings.heldPerAppMax))
       return this.#serve(inbound, head);
     return new EarlyRequest(this.#core, inbound, client, () => this.#serve(inbound, head));
@@ -111,10 +126,7 @@ class NearOwner implements InboundOwner {
     const { table } = this.#core.routes;
     const authorization = table?.challenges === undefined ? null : answerChallenge(table, head, Date.now());
     const app = table === null || authorization !== null ? null : this.#core.routes.appAt(head.host);
-    if (app !== null) {
-      const plan = new NearPlan(this.#core, this.#tellOfClient(head, app), this.#tlsVersion, head, app);
-      return new Exchange(this.#core, inbound, head, plan);
-    }
+    if (app !== null) return this.startExchange(inbound, head, app, null);
     const isAlive = keepsAlive(head) && head.body === 0 && !this.#core.isClosing;
     inbound.write(replyHere(table, authorization, head.method, isAlive));
     inbound.endResponse(isAlive);
@@ -125,21 +137,21 @@ class NearOwner implements InboundOwner {
     const { proxies, proxyWatch, routes } = this.#core;
     if (this.#proxies !== proxies) {
       this.#proxies = proxies;
-      this.#trust = proxies.trustIn(this.#caller.address);
+      this.#trust = proxies.trustIn(this.caller.address);
     }
     // Some proxies, such as Cloudflare, forward the client's X-Forwarded-Host. A foreign hostname could make the app
     // redirect users elsewhere.
     const mayBeAskedAs = (host: string): boolean =>
       hostName(head.host).endsWith('.localhost') ||
       (routes.table !== null && matchHostname(routes.table, host) === app);
-    const story = tellOfClient(head, this.#caller, this.#trust, proxies, mayBeAskedAs);
-    const { address } = this.#caller;
+    const story = tellOfClient(head, this.caller, this.#trust, proxies, mayBeAskedAs);
+    const { address } = this.caller;
     if (this.#trust !== 'all' && story.forwardedFor !== address && !proxies.isOff) proxyWatch.see(address);
     return story;
   }
 
   refuse(rejection: Rejection, received: Buffer, mayWait: boolean): string | null {
-    const caller = { ...this.#caller, tlsVersion: this.#tlsVersion, serverName: this.#serverName };
+    const caller = { ...this.caller, tlsVersion: this.#tlsVersion, serverName: this.#serverName };
     return refuseRequest(this.#core, caller, rejection, received, mayWait);
   }
 

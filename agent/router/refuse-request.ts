@@ -48,7 +48,7 @@ export function refuseRequest(
       tlsVersion: caller.tlsVersion,
     });
     core.requests.count(app, status, null);
-    core.log({ app, timeUs: Date.now() * 1000, text });
+    core.logs.write(app, Date.now(), text);
   }
   return rejectionReply(rejection, method);
 }

@@ -9,4 +9,6 @@ export interface Responder {
   onClientDrain(): void;
   /** The client disconnected, so no response can be sent. */
   onGone(): void;
+  /** The time for the response's first byte has run out. A responder without this method has its own timeouts. */
+  onOverdue?(): void;
 }

@@ -1,10 +1,10 @@
 import type { DynoId, PeerId } from '../../src/ids.ts';
-import type { RouterLog } from '../../src/interfaces/router.ts';
 import type { Counter } from './counter.ts';
 import type { Deadlines } from './deadlines.ts';
 import type { DynoPools } from './dyno-pool.ts';
 import type { DynoSessions } from './http2/dyno-sessions.ts';
 import type { Inquiries } from './inquiries.ts';
+import type { LogWriter } from './log-writer.ts';
 import type { PeerLinks } from './peer-links.ts';
 import type { PortRoutes } from './internal-ports/port-routes.ts';
 import type { Proxies } from './proxies.ts';
@@ -13,6 +13,7 @@ import type { RequestCounters } from './request-counters.ts';
 import type { Listed } from './roster.ts';
 import type { Routes } from './routes.ts';
 import type { RouterSettings } from './settings.ts';
+import type { Shortcuts } from './shortcuts.ts';
 
 /** A connection from a client or another router, tracked for graceful shutdown. */
 export interface Connection extends Listed {
@@ -27,6 +28,7 @@ export type RouterCore = {
   readonly routes: Routes;
   readonly ports: PortRoutes;
   readonly pools: DynoPools;
+  readonly shortcuts: Shortcuts;
   readonly links: PeerLinks;
   readonly inquiries: Inquiries;
   readonly deadlines: Deadlines;
@@ -38,7 +40,7 @@ export type RouterCore = {
   readonly callers: Counter<string>;
   readonly dynoSessions: DynoSessions;
   readonly requests: RequestCounters;
-  readonly log: (line: RouterLog) => void;
+  readonly logs: LogWriter;
   /** Reports to the agent that a connection to this dyno was refused or timed out. */
   readonly suspect: (dyno: DynoId, peer: PeerId) => void;
   /** Replaced when the agent sends a new list. */

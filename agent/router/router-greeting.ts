@@ -1,7 +1,8 @@
 import type { Socket } from 'node:net';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../src/errors.ts';
-import { onJsonLines } from '../lib/json-lines.ts';
+import { PACKED, unpackLines } from '../../src/logs/packed-lines.ts';
+import { LINE_BYTES_MAX, onJsonLines, parseJsonLine } from '../lib/json-lines.ts';
 import type { RouterMessage } from './control.ts';
 
 const HELLO_WITHIN_MS = 30_000;
@@ -34,7 +35,7 @@ export function routerGreeting(socket: Socket, { log, onMessage, onLost }: Greet
       if (isGreeted) onLost();
       else lost();
     });
-    onJsonLines(socket, (value) => {
+    const onValue = (value: unknown): void => {
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- written by our own router
       const message = value as RouterMessage;
       if (message.t === 'hello') {
@@ -44,6 +45,11 @@ export function routerGreeting(socket: Socket, { log, onMessage, onLost }: Greet
         reject(new PlatformError('conflict', message.message, { hint: message.hint }));
         socket.destroy();
       } else onMessage(message);
-    });
+    };
+    onJsonLines(socket, onValue, LINE_BYTES_MAX, parseLine);
   });
+}
+
+function parseLine(line: Buffer): unknown {
+  return line[0] === PACKED ? { t: 'logs', lines: unpackLines(line), dropped: 0 } : parseJsonLine(line);
 }

@@ -36,6 +36,7 @@ export class RouterOutbox {
   connect(socket: Socket, hello: Hello): void {
     this.#socket = socket;
     this.#deltas = new DeltaEncoder(hello);
+    if (hello.packsLogs === true) this.send({ t: 'pack-logs' });
     for (const message of this.#others.values()) this.send(message);
     this.#sendTable();
     for (const [n, { dyno }] of this.#drains) this.send({ t: 'drain', n, dyno });

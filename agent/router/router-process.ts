@@ -13,6 +13,7 @@ import { RouterState } from './router-state.ts';
 import { ControlServer } from './control-server.ts';
 import { createFarServer } from './far-server.ts';
 import { LogBuffer } from './log-buffer.ts';
+import { LogWriter } from './log-writer.ts';
 import { createNearServer } from './near-server.ts';
 import { PeerTls } from './peer-tls.ts';
 import { PortListeners } from './internal-ports/port-listeners.ts';
@@ -32,7 +33,8 @@ export class RouterProcess {
   readonly #options: ListenOptions;
   readonly #settings: RouterSettings;
   readonly #control: ControlServer;
-  readonly #logs: LogBuffer;
+  readonly #backlog: LogBuffer;
+  readonly #logs: LogWriter;
   readonly #requests = new RequestCounters();
   readonly #connections = new Roster<Connection>('connectionSlot');
   #hasFailed = false;
@@ -52,9 +54,10 @@ export class RouterProcess {
     this.#predecessor = predecessor;
     this.#options = options;
     this.#settings = settingsOf(options);
-    this.#logs = new LogBuffer(this.#settings.logLinesMax, (batch) =>
+    this.#backlog = new LogBuffer(this.#settings.logLinesMax, (batch) =>
       this.#control.send({ t: 'logs', ...batch }),
     );
+    this.#logs = new LogWriter((batch) => this.#sendLogs(batch));
     this.#control = new ControlServer(
       (message) => this.#onMessage(message),
       () => this.#onAgent(),
@@ -67,6 +70,7 @@ export class RouterProcess {
       stopAccepting: () => this.#stopAccepting(),
       beforeExit: () => {
         this.#logs.flush();
+        this.#backlog.flush();
         this.#control.close();
       },
     });
@@ -82,7 +86,7 @@ export class RouterProcess {
       tls,
       settings: this.#settings,
       requests: this.#requests,
-      log: (line) => this.#logs.push(line),
+      logs: this.#logs,
       tell: (message) => this.#control.send(message),
     });
     const state = (this.#state = new RouterState(core, tls));
@@ -114,6 +118,7 @@ export class RouterProcess {
       build: ROUTER_BUILD,
       processes: this.#processes,
       takesDeltas: true,
+      packsLogs: true,
       ...portsOf(servers),
     });
   }
@@ -159,15 +164,19 @@ export class RouterProcess {
       state: () => this.#state?.messages ?? [],
       servers,
       requests: this.#requests,
-      control: this.#control,
       silentMs: this.#settings.workerSilentMs,
       onMessage: (message) => this.#relay(message),
+      onLogs: (batch) => this.#sendLogs(batch),
     });
+  }
+
+  #sendLogs(batch: Buffer): void {
+    if (!this.#backlog.isEmpty || !this.#control.sendPacked(batch)) this.#backlog.pushPacked(batch);
   }
 
   /** Passes on a message from the predecessor or a worker. */
   #relay(message: RouterMessage): void {
-    if (message.t === 'logs') this.#logs.pushBatch(message);
+    if (message.t === 'logs') this.#backlog.pushBatch(message);
     else this.#control.send(message);
   }
 
@@ -208,6 +217,7 @@ export class RouterProcess {
     if (this.#hasFailed) setTimeout(() => process.exit(1), EXIT_AFTER_MS);
     else {
       this.#logs.flush();
+      this.#backlog.flush();
       if (this.#ports !== null) this.#tellPorts(this.#ports.report);
     }
   }
@@ -232,6 +242,9 @@ export class RouterProcess {
         void this.#workers
           .deliver(message)
           .then(() => this.#control.send({ t: 'counts', counts: this.#requests.read() }));
+        return;
+      case 'pack-logs':
+        this.#control.takesPacked = true;
         return;
       case 'drain':
         this.#drain(message);

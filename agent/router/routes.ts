@@ -5,6 +5,7 @@ import { keepUnheard } from '../../src/routing/keep-unheard.ts';
 import { matchHostname } from '../../src/routing/match-hostname.ts';
 import type { RouteTable, RouteTarget } from '../../src/routing/table.ts';
 import { Activity } from './activity.ts';
+import { Draws } from './draws.ts';
 import { Ejections } from './ejections.ts';
 import { Loads, type Asker } from './loads.ts';
 import { Replacements } from './replacements.ts';
@@ -32,6 +33,7 @@ export class Routes {
   #members: ReadonlySet<string> = new Set();
   #lastMatch: { readonly host: string; readonly app: AppId | null } | null = null;
   readonly loads = new Loads();
+  readonly draws = new Draws();
   readonly activity = new Activity();
   readonly replacements = new Replacements();
   readonly #ejected = new Ejections<DynoId>();
@@ -114,12 +116,22 @@ export class Routes {
 
   /** Counts one request against a dyno until `leave` is called. */
   reservation({ dyno }: RouteTarget, asker: Asker): Reservation {
-    const { app } = asker;
+    this.reserve(dyno, asker);
+    return this.reserved(dyno, asker);
+  }
+
+  /** Counts one request against a dyno until `release` is called. */
+  reserve(dyno: DynoId, asker: Asker): void {
     this.loads.add(dyno, asker);
-    if (app !== null) this.activity.note(app);
+    if (asker.app !== null) this.activity.note(asker.app);
+  }
+
+  /** Takes over an earlier call of `reserve`. */
+  reserved(dyno: DynoId, asker: Asker): Reservation {
+    const { app } = asker;
     return {
       isCurrent: () => app === null || isAmong(this.#table?.apps[app]?.up, dyno),
-      leave: () => this.#release(dyno, asker),
+      leave: () => this.release(dyno, asker),
     };
   }
 
@@ -158,7 +170,7 @@ export class Routes {
     if (!this.loads.isAt(dyno)) this.#settleDrain(dyno);
   }
 
-  #release(dyno: DynoId, asker: Asker): void {
+  release(dyno: DynoId, asker: Asker): void {
     const { app, client, isUpgrade } = asker;
     this.loads.remove(dyno, asker);
     if (this.#drains.size > 0 && !this.loads.isAt(dyno)) this.#settleDrain(dyno);

@@ -1,9 +1,11 @@
-import { writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
+import type { ByteWriter } from '../../src/routing/byte-writer.ts';
 import { END_OF_INPUT, readBare, socketOf, type BareConnection, type BareReader } from './bare-connection.ts';
 import { beginEvent, endEvent } from './event-time.ts';
 import { descriptorOf, readInto } from './socket-internals.ts';
+import { OUTPUT, TurnOutput } from './turn-output.ts';
+import { isClear, writeNow } from './write-now.ts';
 
 /** Receives the events of a `Wire`. */
 export interface Receiver {
@@ -26,8 +28,6 @@ const VIEWS = Array.from<Buffer | undefined>({ length: 2048 });
 
 /** Small writes are joined up to this size, which is one TLS record. */
 const JOINED_BYTES_MAX = 16 * 1024;
-/** Wires with output that waits for the end of this turn of the event loop. */
-const unflushed: Wire[] = [];
 
 const NOW = Promise.resolve();
 const WIRE = Symbol('wire');
@@ -57,7 +57,7 @@ export class Wire implements BareReader {
   #isPaused = false;
   #hasEnded = false;
   #closesAfterFlush = false;
-  #unsent = '';
+  readonly #unsent = new TurnOutput();
   #sentBytes = 0;
 
   /** @param onClosed called once, even after `release` or `destroy` */
@@ -144,20 +144,29 @@ export class Wire implements BareReader {
    * been handled. A head and its body then take one system call, and the other side wakes once for many messages.
    */
   write(data: Buffer | string): boolean {
-    if (!this.#isSocket || this.unsentBytes + data.length > JOINED_BYTES_MAX) {
+    if (!this.#mayJoin(data.length)) {
       this.flush();
-      return this.#send(data);
+      return this.#send(typeof data === 'string' ? Buffer.from(data, 'latin1') : data);
     }
-    if (this.#unsent === '' && unflushed.push(this) === 1) setImmediate(flushAll);
-    this.#unsent += typeof data === 'string' ? data : data.toString('latin1');
+    const out = this.#unsent.extend(data.length, this);
+    if (typeof data === 'string') out.addLatin1(data);
+    else out.addBytes(data, 0, data.length);
     return true;
+  }
+
+  /** Like `write`. The caller may reuse `built` afterwards. */
+  writeBuilt(built: ByteWriter): void {
+    if (this.#mayJoin(built.length)) this.#unsent.extend(built.length, this).add(built);
+    else this.write(Buffer.from(built.bytes.subarray(0, built.length)));
   }
 
   /** Call before ending or destroying `socket` directly. */
   flush(): void {
-    const text = this.#unsent;
-    this.#unsent = '';
-    if (text !== '') this.#send(text);
+    const { start, length } = this.#unsent;
+    this.#unsent.length = 0;
+    const sent = length === 0 ? 0 : this.#writeNow(OUTPUT.bytes, start, length);
+    if (sent < length)
+      this.socket.write(OUTPUT.bytes.toString('latin1', start + sent, start + length), 'latin1');
     if (!this.#closesAfterFlush) return;
     this.#closesAfterFlush = false;
     this.close();
@@ -165,8 +174,8 @@ export class Wire implements BareReader {
 
   /** Drops the output that waits for the end of this turn. Returns whether there was any. */
   takeBack(): boolean {
-    if (this.#unsent === '') return false;
-    this.#unsent = '';
+    if (this.#unsent.length === 0) return false;
+    this.#unsent.length = 0;
     return true;
   }
 
@@ -180,7 +189,7 @@ export class Wire implements BareReader {
    * would then make the kernel drop what it still holds. So that is done only after little output.
    */
   close(): void {
-    if (this.#unsent !== '') this.#closesAfterFlush = true;
+    if (this.#unsent.length > 0) this.#closesAfterFlush = true;
     else if (this.#descriptor !== -1 && this.unsentBytes === 0 && this.#sentBytes <= JOINED_BYTES_MAX)
       this.abort();
     else this.socket.end();
@@ -207,28 +216,18 @@ export class Wire implements BareReader {
     if (this.receiver !== null) socket.on('data', onData);
   }
 
-  #send(data: Buffer | string): boolean {
-    this.#sentBytes += data.length;
-    const sent = this.#writeNow(data);
-    if (sent === data.length) return true;
-    if (typeof data === 'string') return this.socket.write(data.slice(sent), 'latin1');
-    return this.socket.write(keep(data.subarray(sent)));
+  #mayJoin(bytes: number): boolean {
+    return this.#isSocket && this.unsentBytes + bytes <= JOINED_BYTES_MAX;
   }
 
-  /** Returns how many bytes the kernel took. The descriptor never blocks. */
-  #writeNow(data: Buffer | string): number {
-    const descriptor = this.#descriptor;
-    // A destroyed socket is not writable. Its descriptor may already belong to another connection.
-    const isClear = this.#bare !== null || (this.socket.writable && this.socket.writableLength === 0);
-    if (descriptor === -1 || !isClear) return 0;
-    try {
-      return typeof data === 'string'
-        ? writeSync(descriptor, data, null, 'latin1')
-        : writeSync(descriptor, data);
-    } catch {
-      // The stream tries again. It waits if the socket is full, and closes it after any other error.
-      return 0;
-    }
+  #send(data: Buffer): boolean {
+    const sent = this.#writeNow(data, 0, data.length);
+    return sent === data.length || this.socket.write(keep(data.subarray(sent)));
+  }
+
+  #writeNow(bytes: Buffer, start: number, length: number): number {
+    this.#sentBytes += length;
+    return this.#bare !== null || isClear(this.socket) ? writeNow(this.#descriptor, bytes, start, length) : 0;
   }
 
   #onRead(bytes: number): boolean {
@@ -240,10 +239,6 @@ export class Wire implements BareReader {
     endEvent();
     return true;
   }
-}
-
-function flushAll(): void {
-  for (const wire of unflushed.splice(0)) wire.flush();
 }
 
 function viewOf(bytes: number): Buffer {

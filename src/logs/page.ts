@@ -1,5 +1,6 @@
 import type { AppId, PeerId } from '../ids.ts';
 import type { LogLine } from './line.ts';
+import { PackedLine } from './packed-lines.ts';
 import { isCount } from './wire.ts';
 
 export const PAGE_BYTES = 64 * 1024;
@@ -37,20 +38,26 @@ export class LogPage {
   }
 
   /** Returns false if the page is full. An empty page accepts any line. */
-  add(seq: number, { timeUs, source, process, text }: NewLine): boolean {
+  add(seq: number, line: NewLine): boolean {
+    const { timeUs, source, process } = line;
+    const isPacked = line instanceof PackedLine;
+    const textBytesMax = isPacked ? line.end - line.start : line.text.length * BYTES_PER_CHAR_MAX;
     const at = this.#used;
-    const end = at + AT.name + (process.length + text.length) * BYTES_PER_CHAR_MAX;
+    const end = at + AT.name + process.length * BYTES_PER_CHAR_MAX + textBytesMax;
     if (end > PAGE_BYTES && at > 0) return false;
     if (end > this.#buffer.length) this.#grow(end);
     const isSame = source === this.#source && process === this.#process;
     const nameBytes = isSame ? 0 : this.#buffer.write(process, at + AT.name);
-    const textBytes = this.#buffer.write(text, at + AT.name + nameBytes);
+    const textAt = at + AT.name + nameBytes;
+    const textBytes = isPacked
+      ? line.batch.copy(this.#buffer, textAt, line.start, line.end)
+      : this.#buffer.write(line.text, textAt);
     this.#view.setFloat64(at, seq);
     this.#view.setFloat64(at + AT.time, Math.floor(timeUs));
     this.#view.setUint8(at + AT.source, isSame ? SOURCE.same : SOURCE[source]);
     this.#view.setUint16(at + AT.nameBytes, nameBytes);
     this.#view.setUint32(at + AT.textBytes, textBytes);
-    this.#used = at + AT.name + nameBytes + textBytes;
+    this.#used = textAt + textBytes;
     this.#source = source;
     this.#process = process;
     this.lastSeq = seq;

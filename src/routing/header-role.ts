@@ -6,7 +6,7 @@
 export type HeaderRole = 'hop' | 'ours' | 'essential' | 'ordinary';
 
 /** From RFC 9110 7.6.1, plus headers that older software treats as hop-by-hop. */
-const HOP_BY_HOP = new Set([
+export const HOP_BY_HOP: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',
   'proxy-connection',
@@ -18,8 +18,11 @@ const HOP_BY_HOP = new Set([
   'http2-settings',
 ]);
 
+/** Routers use these names among themselves. */
+export const ROUTER_PREFIX = 'kith-';
+
 /** Headers that the near router controls. The client's versions are not copied. */
-const OURS = new Set([
+export const OURS: ReadonlySet<string> = new Set([
   // Rack, Spring and others prefer this header (RFC 7239) to the `X-Forwarded` headers.
   'forwarded',
   'x-forwarded-for',
@@ -43,7 +46,7 @@ const NEVER_STRIPPED = new Set(['host', 'content-length', 'transfer-encoding', '
 export function roleOf(key: string): HeaderRole {
   // CGI-like servers read `content_length` as `content-length`.
   const plain = key.includes('_') ? key.replaceAll('_', '-') : key;
-  if (HOP_BY_HOP.has(plain) || plain.startsWith('kith-')) return 'hop';
+  if (HOP_BY_HOP.has(plain) || plain.startsWith(ROUTER_PREFIX)) return 'hop';
   if (NEVER_STRIPPED.has(plain)) return plain === key ? 'essential' : 'hop';
   return OURS.has(plain) ? 'ours' : 'ordinary';
 }

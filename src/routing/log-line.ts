@@ -32,7 +32,7 @@ export function routerLogLine(record: RequestRecord): string {
   const cause = why === undefined ? '' : ` cause="${why}"`;
   const head = info === null ? 'at=info' : `at=${info.at} code=${record.code}${cause} desc="${info.desc}"`;
   const sock = info?.sock === undefined ? '' : ` sock=${info.sock}`;
-  const tls = record.tlsVersion === null ? '' : ` tls=true tls_version=${lowerVersion(record.tlsVersion)}`;
+  const tls = tlsFields(record.tlsVersion);
   return (
     `${head} method=${record.method} path="${quotable(record.path)}" host=${record.host}` +
     ` request_id=${record.requestId} fwd="${quotable(record.fwd)}" dyno=${record.dyno ?? ''}` +
@@ -47,9 +47,9 @@ function quotable(text: string): string {
   return short.includes('"') ? short.replaceAll('"', '%22') : short;
 }
 
-/** Converts `TLSv1.3` to `tls1.3`. */
-function lowerVersion(version: string): string {
-  return version.toLowerCase().replace('v', '');
+/** Writes `TLSv1.3` as `tls1.3`. */
+export function tlsFields(version: string | null): string {
+  return version === null ? '' : ` tls=true tls_version=${version.toLowerCase().replace('v', '')}`;
 }
 
 function inMs(ms: number | null): string {

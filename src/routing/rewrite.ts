@@ -12,9 +12,9 @@ export const DYNO_HEADER = 'kith-dyno';
 /** Carries the failure in a far router's error response. */
 export const ERROR_HEADER = 'kith-error';
 const VIA = '1.1 kith';
-const VIA_LINE = 'Via: 1.1 kith\r\n';
+export const VIA_LINE = 'Via: 1.1 kith\r\n';
 /** The usual case on a pooled connection. A literal is one piece, whereas a template stays a tree of pieces. */
-const INSTANT_ROUTE = '\r\nVia: 1.1 kith\r\nConnect-Time: 0\r\nTotal-Route-Time: 0\r\n';
+export const INSTANT_ROUTE = '\r\nVia: 1.1 kith\r\nConnect-Time: 0\r\nTotal-Route-Time: 0\r\n';
 
 export type ForwardedRequest = {
   readonly client: ClientStory;

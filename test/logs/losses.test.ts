@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { encodeLogs, LogBuffer } from '../../agent/router/log-buffer.ts';
+import { LogBuffer } from '../../agent/router/log-buffer.ts';
 import { RouterNews } from '../../agent/router/router-news.ts';
 import { AgentLink } from '../../agent/runtimes/keeper/agent-link.ts';
 import type { KeptDyno } from '../../agent/runtimes/keeper/kept-dyno.ts';
@@ -81,14 +81,4 @@ test('a truncated page yields only its whole lines', () => {
     const parsed = parsePage(page.bytes.subarray(0, end), app, peer, -1).toArray();
     expect(parsed).toEqual(lines.slice(0, parsed.length));
   }
-});
-
-test.each([0, 1, 7])('%i router lines are encoded as the JSON that every agent reads', (length) => {
-  const lines = Array.from({ length }, (_, at) => ({
-    app: (at < 3 ? 'blog' : 'shop') as AppId,
-    timeUs: Math.floor(at / 2),
-    text: `path="/\\${at}\n"`,
-  }));
-  const batch = { lines, dropped: 2, lost: [['blog' as AppId, 2] as const] };
-  expect(encodeLogs(batch)).toBe(`${JSON.stringify({ t: 'logs', ...batch })}\n`);
 });

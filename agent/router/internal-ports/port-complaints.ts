@@ -29,6 +29,6 @@ export class PortComplaints {
     this.#said.set(desc, { atMs: now, leftOut: 0 });
     const port = this.#core.ports.service(this.#key)?.port ?? this.#key;
     const text = `at=error desc="${desc}" port=${port}${more}`;
-    this.#core.log({ app, timeUs: Date.now() * 1000, text });
+    this.#core.logs.write(app, Date.now(), text);
   }
 }

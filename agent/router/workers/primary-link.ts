@@ -2,7 +2,6 @@ import { Server } from 'node:net';
 import type { AgentMessage, RouterMessage } from '../control.ts';
 import { DeltaDecoder, type DeltaMessage } from '../deltas.ts';
 import { BACKLOG, type Servers } from '../listen.ts';
-import { encodeLogs } from '../log-buffer.ts';
 
 export const WORKER_FLAG = '--worker';
 
@@ -14,7 +13,9 @@ export type ToWorker =
 export type FromWorker =
   | RouterMessage
   | { readonly t: 'waiting'; readonly takesDeltas?: boolean }
-  /** A `logs` message as the agent reads it, so that the primary only copies bytes. */
+  /** See packed-lines.ts. The primary only copies the bytes. */
+  | { readonly t: 'packed-logs'; readonly batch: Buffer }
+  /** A `logs` message as a JSON line, from an older worker. */
   | { readonly t: 'encoded-logs'; readonly line: Buffer };
 
 /** Log batches are held back while the primary has this many messages left to read. */
@@ -39,11 +40,11 @@ export class PrimaryLink {
 
   /** Returns false if the message was not sent. */
   send(message: FromWorker): boolean {
-    if (!process.connected || (message.t === 'logs' && this.#unread >= UNREAD_MAX)) return false;
+    const isLogs = message.t === 'logs' || message.t === 'packed-logs';
+    if (!process.connected || (isLogs && this.#unread >= UNREAD_MAX)) return false;
     this.#unread += 1;
-    const sent: FromWorker =
-      message.t === 'logs' ? { t: 'encoded-logs', line: Buffer.from(encodeLogs(message)) } : message;
-    process.send?.(sent, undefined, {}, () => (this.#unread -= 1));
+    // Node copies the message before this returns.
+    process.send?.(message, undefined, {}, () => (this.#unread -= 1));
     return true;
   }
 }

@@ -3,7 +3,6 @@ import type { Server } from 'node:net';
 import type { DynoId } from '../../../src/ids.ts';
 import type { RouterCounts } from '../../../src/metrics/request-counts.ts';
 import { parseJsonLine } from '../../lib/json-lines.ts';
-import type { ControlServer } from '../control-server.ts';
 import type { AgentMessage, RouterMessage } from '../control.ts';
 import { DeltaEncoder } from '../deltas.ts';
 import type { RequestCounters } from '../request-counters.ts';
@@ -14,9 +13,9 @@ export type WorkerOwner = {
   readonly state: () => Iterable<AgentMessage>;
   readonly servers: Servers;
   readonly requests: RequestCounters;
-  readonly control: ControlServer;
   readonly silentMs: number;
   readonly onMessage: (message: RouterMessage) => void;
+  readonly onLogs: (batch: Buffer) => void;
 };
 
 /** The primary's end of one worker process. Every wait ends when the worker exits. */
@@ -81,7 +80,9 @@ export class Worker {
     if (message.t === 'waiting') this.#sendState(new DeltaEncoder(message));
     else if (message.t === 'served') this.#syncs.shift()?.();
     else if (message.t === 'drained') this.#drains.get(message.n)?.();
-    else if (message.t === 'encoded-logs') this.#onLogs(message.line);
+    else if (message.t === 'packed-logs') this.#owner.onLogs(message.batch);
+    else if (message.t === 'encoded-logs')
+      this.#owner.onMessage(parseJsonLine(message.line) as RouterMessage);
     else if (message.t === 'counts') {
       this.#owner.requests.addBetween(this.#counts, message.counts);
       this.#counts = message.counts;
@@ -89,14 +90,11 @@ export class Worker {
     } else this.#owner.onMessage(message);
   }
 
-  #onLogs(line: Buffer): void {
-    if (!this.#owner.control.passLogs(line)) this.#owner.onMessage(parseJsonLine(line) as RouterMessage);
-  }
-
   #sendState(deltas: DeltaEncoder): void {
     this.#deltas = deltas;
     const { state, servers } = this.#owner;
     this.#hasState = true;
+    this.#send({ t: 'pack-logs' });
     for (const message of state()) void this.deliver(message);
     for (const name of ['near', 'secure'] as const)
       if (servers[name].listening) this.#send({ t: 'listener', name }, servers[name]);
