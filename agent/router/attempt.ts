@@ -1,8 +1,7 @@
-import type { Duplex } from 'node:stream';
 import type { Fate } from '../../src/routing/link-request.ts';
 import type { RouteTarget } from '../../src/routing/table.ts';
 import type { Timed } from './deadlines.ts';
-import { connectDyno } from './dyno-connect.ts';
+import { dialDyno } from './dial-dyno.ts';
 import type { DynoLink } from './dyno-pool.ts';
 import { eventTime } from './event-time.ts';
 import type { Failure } from './failures.ts';
@@ -10,10 +9,11 @@ import type { Unanswered } from './inquiries.ts';
 import type { PeerLink } from './peer-link.ts';
 import type { RouterCore } from './router-core.ts';
 import type { Reservation } from './reservation.ts';
+import { wireOf, type Wire } from './wire.ts';
 
 /** Receives an attempt's events. An attempt can still fail after opening if the dyno's peer disappears. */
 export interface AttemptOwner {
-  onOpen(attempt: Attempt, socket: Duplex): void;
+  onOpen(attempt: Attempt, wire: Wire): void;
   /** After `peer-silent`, the response may still arrive, so the attempt continues unless the owner ends it. */
   onFailure(attempt: Attempt, failure: Failure): void;
   /** The far router is slow to accept the connection or to answer an inquiry. */
@@ -71,7 +71,7 @@ export class Attempt implements Timed, Unanswered {
       this.#dynoLink = this.isShared ? pool.take() : null;
       if (this.#dynoLink === null) return this.#dialDyno(null);
       this.#local = 'kept';
-      return this.#open(this.#dynoLink.socket);
+      return this.#open(this.#dynoLink.wire);
     }
     this.#stopWatching = routes.watch(() => this.#onTable());
     this.dueAt = this.#startedAt + settings.askMs + settings.doubtMs;
@@ -80,7 +80,7 @@ export class Attempt implements Timed, Unanswered {
       if (typeof result === 'string') return this.#fail(result);
       this.link = result;
       this.dueAt = eventTime() + settings.askMs;
-      this.#open(result.socket);
+      this.#open(wireOf(result.socket));
     });
     if (this.sentAt === null && !this.#isEnded) this.#stopConnecting = stop;
   }
@@ -161,7 +161,7 @@ export class Attempt implements Timed, Unanswered {
   #dialDyno(failure: Failure | null): void {
     const { pools, settings } = this.#core;
     const pool = pools.of(this.target.dyno);
-    this.#stopConnecting = connectDyno(this.target, settings.connectMs, (result) => {
+    this.#stopConnecting = dialDyno(this.target, settings.connectMs, (result) => {
       if (typeof result === 'string') return this.#fail(failure ?? result);
       this.#local = 'new';
       this.#dynoLink = pool.add(result, eventTime());
@@ -169,17 +169,17 @@ export class Attempt implements Timed, Unanswered {
     });
   }
 
-  #open(socket: Duplex): void {
+  #open(wire: Wire): void {
     this.sentAt = eventTime();
     this.connectMs = this.sentAt - this.#startedAt;
     this.#stopConnecting = nothing;
-    this.owner.onOpen(this, socket);
+    this.owner.onOpen(this, wire);
   }
 
   #openStream(): void {
     const { dynoSessions, settings } = this.#core;
     this.#stopConnecting = dynoSessions.open(this.target, settings.connectMs, (result) =>
-      typeof result === 'string' ? this.#fail(result) : this.#open(result),
+      typeof result === 'string' ? this.#fail(result) : this.#open(wireOf(result)),
     );
   }
 

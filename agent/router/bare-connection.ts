@@ -1,10 +1,11 @@
 /*
- * Accepts TCP connections without creating a `Socket` for each. A socket is a stream and an event emitter, which a
+ * Accepts and opens TCP connections without creating a `Socket` for each. A socket is a stream and an event emitter, which a
  * plain request does not need, and it doubles the memory of an idle connection. Like socket-internals.ts, this file
  * uses private parts of Node, and falls back to ordinary sockets if they look different.
  */
-import { Socket, type Server } from 'node:net';
+import { isIPv4, type Server, type Socket } from 'node:net';
 import { inBursts } from './accept-burst.ts';
+import { PatientSocket } from './patient-socket.ts';
 import { CAN_READ_INTO } from './socket-internals.ts';
 
 /** Node's wrapper of a libuv stream. */
@@ -26,18 +27,26 @@ export interface BareReader {
 }
 
 type Listener = BareConnection & { onconnection: (error: number, accepted: BareConnection) => void };
+type Dialler = BareConnection & { connect(request: object, host: string, port: number): number };
+type TcpParts = {
+  readonly TCP?: new (kind: number) => Dialler;
+  readonly TCPConnectWrap?: new () => { oncomplete: (error: number) => void };
+  readonly constants?: { readonly SOCKET?: number };
+};
 type ReadState = { readonly streamBaseState?: Int32Array; readonly kReadBytesOrError?: number };
 
 /** libuv's `UV_EOF`. */
 export const END_OF_INPUT = -4095;
 const METHODS = ['onconnection', 'useUserBuffer', 'readStart', 'setNoDelay', 'getpeername'] as const;
-const { streamBaseState: RESULTS, kReadBytesOrError: LAST_READ = -1 } = readState();
+const { streamBaseState: RESULTS, kReadBytesOrError: LAST_READ = -1 } = partsOf('stream_wrap');
+const { TCP, TCPConnectWrap, constants } = partsOf('tcp_wrap');
+// A connection that later gets a socket keeps reading into the shared buffer.
+const CAN_READ_BARE = CAN_READ_INTO && RESULTS?.[LAST_READ] !== undefined;
 
 /** Call once `server` listens. If this version of Node does not allow it, `server` keeps emitting `connection`. */
 export function acceptBare(server: Server, onAccept: (bare: BareConnection, address: string) => void): void {
   const { _handle: listener } = server as { readonly _handle?: Listener | null };
-  // A connection that later gets a socket keeps reading into the shared buffer.
-  if (!CAN_READ_INTO || RESULTS?.[LAST_READ] === undefined || listener == null) return;
+  if (!CAN_READ_BARE || listener == null) return;
   if (METHODS.some((name) => typeof listener[name] !== 'function')) return;
   // Accepted connections inherit the option, which saves a system call each.
   listener.setNoDelay(true);
@@ -52,6 +61,25 @@ export function acceptBare(server: Server, onAccept: (bare: BareConnection, addr
   };
 }
 
+/**
+ * Begins to connect. Returns null if an ordinary socket is needed, which also reports any error that occurs at once.
+ * @param done receives 0 or libuv's error number, even after `close`
+ */
+export function connectBare(
+  { host, port }: { readonly host: string; readonly port: number },
+  done: (error: number) => void,
+): BareConnection | null {
+  if (!CAN_READ_BARE || TCP === undefined || TCPConnectWrap === undefined) return null;
+  if (constants?.SOCKET === undefined || !isIPv4(host)) return null;
+  const bare = new TCP(constants.SOCKET);
+  const request = new TCPConnectWrap();
+  request.oncomplete = done;
+  bare.setNoDelay(true);
+  if (bare.connect(request, host, port) === 0) return bare;
+  bare.close();
+  return null;
+}
+
 export function readBare(bare: BareConnection, buffer: Buffer, reader: BareReader): void {
   bare.reader = reader;
   bare.onread = onRead;
@@ -63,7 +91,7 @@ export function readBare(bare: BareConnection, buffer: Buffer, reader: BareReade
 /** The socket takes over all further events. */
 export function socketOf(bare: BareConnection): Socket {
   const options: object = { handle: bare, allowHalfOpen: true };
-  return new Socket(options);
+  return new PatientSocket(options);
 }
 
 function onRead(this: BareConnection): void {
@@ -71,9 +99,9 @@ function onRead(this: BareConnection): void {
   if (result !== 0) this.reader?.onBareRead(result);
 }
 
-function readState(): ReadState {
+function partsOf(name: 'stream_wrap' | 'tcp_wrap'): ReadState & TcpParts {
   try {
-    return (process as { binding?(name: string): ReadState }).binding?.('stream_wrap') ?? {};
+    return (process as { binding?(name: string): object }).binding?.(name) ?? {};
   } catch {
     return {};
   }

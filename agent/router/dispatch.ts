@@ -1,9 +1,7 @@
-import type { Duplex } from 'node:stream';
 import type { RequestHead } from '../../src/routing/request-head.ts';
 import { mayShareConnection } from '../../src/routing/reuse.ts';
 import type { RouteTarget } from '../../src/routing/table.ts';
 import { Attempt, type AttemptOwner } from './attempt.ts';
-import { hearOut } from './dyno-connect.ts';
 import { isRepeatable, type Failure } from './failures.ts';
 import type { HeadStart } from './head-start.ts';
 import { Hedge } from './hedge.ts';
@@ -11,6 +9,7 @@ import type { Plan, Refusal } from './plan.ts';
 import type { RequestRelay } from './request-relay.ts';
 import type { RouterCore } from './router-core.ts';
 import { Upstream, type UpstreamOwner } from './upstream.ts';
+import { wireOf, type Wire } from './wire.ts';
 
 /** `held`: waiting for a dyno. `awaiting`: sending the request and waiting. `responding`: streaming the response. */
 export type Phase = 'held' | 'connecting' | 'awaiting' | 'responding' | 'tunnel' | 'done';
@@ -57,7 +56,7 @@ export class Dispatch implements AttemptOwner {
   resume({ target, reservation, link, sentAt }: HeadStart): void {
     this.attempt = new Attempt(this.#core, target, reservation, this);
     this.attempt.resume(link, sentAt);
-    this.upstream = new Upstream(link.socket, this.#head.method, true, this.#owner);
+    this.upstream = new Upstream(link.wire, this.#head.method, true, this.#owner);
     this.upstream.isKept = true;
   }
 
@@ -114,14 +113,14 @@ export class Dispatch implements AttemptOwner {
     this.attempt?.end();
   }
 
-  onOpen({ target, connectMs, isShared, mayBeStale }: Attempt, socket: Duplex): void {
+  onOpen({ target, connectMs, isShared, mayBeStale }: Attempt, wire: Wire): void {
     const hasBody = this.#head.body !== 0;
     // If there is a body, do not ask the dyno to close. Closing mid-upload would reset the connection and lose an early
     // response.
     const headText = this.#plan.requestHead(target, connectMs ?? 0, !hasBody && !isShared);
     this.#owner.enter('awaiting');
-    if (hasBody) hearOut(socket, true);
-    this.upstream = new Upstream(socket, this.#head.method, target.local, this.#owner);
+    if (hasBody) wire.hearOut(true);
+    this.upstream = new Upstream(wire, this.#head.method, target.local, this.#owner);
     this.upstream.isKept = mayBeStale;
     this.#request.open(this.upstream, headText, target.local);
   }
@@ -166,7 +165,7 @@ export class Dispatch implements AttemptOwner {
     this.#hedge = null;
     this.end();
     this.attempt = hedge.attempt;
-    this.upstream = new Upstream(socket, this.#head.method, hedge.attempt.target.local, this.#owner);
+    this.upstream = new Upstream(wireOf(socket), this.#head.method, hedge.attempt.target.local, this.#owner);
   }
 
   #canRepeat(failure: Failure): boolean {

@@ -1,12 +1,16 @@
-import type { Duplex } from 'node:stream';
 import type { DynoId } from '../../src/ids.ts';
 import { AckDelays } from '../../src/routing/ack-delays.ts';
 import type { RouteTable } from '../../src/routing/table.ts';
 import { Deadlines, type Timed } from './deadlines.ts';
 import type { RouterSettings } from './settings.ts';
-import { wireOf, type Receiver, type Wire } from './wire.ts';
+import type { Receiver, Wire } from './wire.ts';
 
 type Limits = Pick<RouterSettings, 'dynoIdleMs' | 'dynoReuseMs' | 'dynoStallMs'>;
+
+/** While a dyno is busy, spare connections stay this many times as long, because the next burst would reopen them. */
+const BUSY_IDLE_FACTOR = 10;
+/** At most this many connections to a dyno retire within `dynoReuseMs`. One is enough to free a thread. */
+const RETIREMENTS_MAX = 20;
 
 /** Keeps connections to local dynos. Pools are keyed by dyno id, so a port's next owner never gets an old connection. */
 export class DynoPools {
@@ -52,6 +56,8 @@ export class DynoPool implements Timed {
   /** Connections still to close because of a stall. */
   #owed = 0;
   #isClosed = false;
+  #usedAt = 0;
+  #mayRetireAt = 0;
 
   constructor(limits: Limits, ticks: Deadlines) {
     this.#limits = limits;
@@ -67,7 +73,7 @@ export class DynoPool implements Timed {
   }
 
   /** Registers a new connection. Call `settle` once, when it gets a response or fails. */
-  add(socket: Duplex, now: number): DynoLink {
+  add(wire: Wire, now: number): DynoLink {
     // This may be the only connection that the server can handle.
     if (this.#idle.length === 1) this.#closeOldest();
     if (this.#waiting === 0) this.#hasProgress = true;
@@ -75,7 +81,7 @@ export class DynoPool implements Timed {
     this.#newcomers += 1;
     this.#ticks.add(this);
     // Connections that opened together must not all be replaced together.
-    return new DynoLink(this, socket, now + (this.#limits.dynoReuseMs * (1 + Math.random())) / 2);
+    return new DynoLink(this, wire, now + (this.#limits.dynoReuseMs * (1 + Math.random())) / 2);
   }
 
   settle(): void {
@@ -87,11 +93,11 @@ export class DynoPool implements Timed {
 
   giveBack(link: DynoLink, now: number): void {
     if (link.usedAt > 0) this.#ackDelays.note(link.heardAt, now);
-    if (!this.isSharing(now) || this.#owed > 0 || now > link.retiresAt) {
+    if (!this.isSharing(now) || this.#owed > 0 || this.#retires(link, now)) {
       this.#owed = Math.max(0, this.#owed - 1);
       return link.wire.destroy();
     }
-    link.usedAt = now;
+    this.#usedAt = link.usedAt = now;
     link.wire.attach(link);
     if (this.#idle.push(link) === 1) this.#ticks.add(this);
   }
@@ -115,9 +121,17 @@ export class DynoPool implements Timed {
     }
     this.#hasProgress = false;
     for (; this.#owed > 0 && this.#idle.length > 0; this.#owed -= 1) this.#closeOldest();
-    const oldest = performance.now() - this.#limits.dynoIdleMs;
+    const now = performance.now();
+    const { dynoIdleMs } = this.#limits;
+    const oldest = now - (this.#usedAt < now - dynoIdleMs ? dynoIdleMs : BUSY_IDLE_FACTOR * dynoIdleMs);
     while ((this.#idle[0]?.usedAt ?? Infinity) < oldest) this.#closeOldest();
     if (this.#idle.length === 0 && (this.#waiting === 0 || this.#owed > 0)) this.#ticks.delete(this);
+  }
+
+  #retires(link: DynoLink, now: number): boolean {
+    if (now <= link.retiresAt || now < this.#mayRetireAt) return false;
+    this.#mayRetireAt = now + this.#limits.dynoReuseMs / RETIREMENTS_MAX;
+    return true;
   }
 
   #closeOldest(): void {
@@ -129,17 +143,15 @@ export class DynoPool implements Timed {
 /** A connection to a dyno. While it is idle, any input ends reuse for the dyno. Times are in monotonic ms. */
 export class DynoLink implements Receiver {
   readonly pool: DynoPool;
-  readonly socket: Duplex;
   readonly wire: Wire;
   readonly retiresAt: number;
   /** When the last response began and ended. */
   heardAt = 0;
   usedAt = 0;
 
-  constructor(pool: DynoPool, socket: Duplex, retiresAt: number) {
+  constructor(pool: DynoPool, wire: Wire, retiresAt: number) {
     this.pool = pool;
-    this.socket = socket;
-    this.wire = wireOf(socket);
+    this.wire = wire;
     this.retiresAt = retiresAt;
   }
 

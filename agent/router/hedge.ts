@@ -4,7 +4,7 @@ import { Attempt, type AttemptOwner } from './attempt.ts';
 import type { Failure } from './failures.ts';
 import type { Plan } from './plan.ts';
 import type { RouterCore } from './router-core.ts';
-import { wireOf } from './wire.ts';
+import type { Wire } from './wire.ts';
 
 /**
  * Sends a copy of a request to another dyno while the first attempt's peer is unresponsive. The first response wins.
@@ -48,9 +48,9 @@ export class Hedge implements AttemptOwner {
     this.attempt.end();
   }
 
-  onOpen({ target, connectMs }: Attempt, socket: Duplex): void {
+  onOpen({ target, connectMs }: Attempt, wire: Wire): void {
+    const socket = wire.release();
     this.#socket = socket;
-    wireOf(socket).release();
     socket.write(this.#plan.requestHead(target, connectMs ?? 0, true), 'latin1');
     // `readable` consumes nothing, so the next owner reads from the first byte.
     socket.on('readable', this.#hear).on('close', this.#onClose);

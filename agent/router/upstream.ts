@@ -1,11 +1,10 @@
-import type { Duplex } from 'node:stream';
 import { scanBody } from '../../src/routing/body-framing.ts';
 import { mendBody, type BodyScanner } from '../../src/routing/body-scanner.ts';
 import { ResponseHeadParser } from '../../src/routing/head-parser.ts';
 import type { Rejection } from '../../src/routing/http-syntax.ts';
 import type { ResponseHead } from '../../src/routing/response-head.ts';
 import { leavesOpen, risksStrayBody } from '../../src/routing/reuse.ts';
-import { keep, wireOf, type Receiver, type Wire } from './wire.ts';
+import { keep, type Receiver, type Wire } from './wire.ts';
 
 /** Receives a response as it streams in. No calls follow `onEnd`, `onUpgrade` or `onBroken`. */
 export interface UpstreamOwner {
@@ -46,12 +45,12 @@ export class Upstream implements Receiver {
   hasStrayBytes = false;
 
   /** @param isDyno an app responds, not a router, so harmless syntax errors are repaired */
-  constructor(socket: Duplex, method: string, isDyno: boolean, owner: UpstreamOwner) {
+  constructor(wire: Wire, method: string, isDyno: boolean, owner: UpstreamOwner) {
     this.#owner = owner;
     this.#method = method;
     this.#isDyno = isDyno;
     this.#parser = new ResponseHeadParser(method, isDyno);
-    this.wire = wireOf(socket).attach(this);
+    this.wire = wire.attach(this);
   }
 
   /** If this returns false, wait for `onUpstreamDrain`. */

@@ -3,6 +3,7 @@ import { Duplex } from 'node:stream';
 import type { ByteWriter } from '../../src/routing/byte-writer.ts';
 import { END_OF_INPUT, readBare, socketOf, type BareConnection, type BareReader } from './bare-connection.ts';
 import { beginEvent, endEvent } from './event-time.ts';
+import { hearOut } from './patient-socket.ts';
 import { descriptorOf, readInto } from './socket-internals.ts';
 import { OUTPUT, TurnOutput } from './turn-output.ts';
 import { isClear, writeNow } from './write-now.ts';
@@ -56,6 +57,7 @@ export class Wire implements BareReader {
   readonly #isSocket: boolean;
   #isPaused = false;
   #hasEnded = false;
+  #isHeardOut = false;
   #closesAfterFlush = false;
   readonly #unsent = new TurnOutput();
   #sentBytes = 0;
@@ -82,6 +84,7 @@ export class Wire implements BareReader {
 
   /** Whether the connection is open and has no unread input. */
   get isQuiet(): boolean {
+    if (this.#bare !== null) return !this.#hasEnded;
     return this.socket.readable && this.socket.readableLength === 0;
   }
 
@@ -94,6 +97,12 @@ export class Wire implements BareReader {
     this.receiver = receiver;
     this.resume();
     return this;
+  }
+
+  /** See `hearOut`. */
+  hearOut(isHeardOut: boolean): void {
+    this.#isHeardOut = isHeardOut;
+    if (this.#stream !== null) hearOut(this.#stream, isHeardOut);
   }
 
   /** Returns the socket for use as an ordinary stream. */
@@ -207,6 +216,7 @@ export class Wire implements BareReader {
     socket[WIRE] = this;
     this.#stream = socket;
     this.#bare = null;
+    if (this.#isHeardOut) hearOut(socket, true);
     readInto(socket, this.#descriptor === -1 ? DECRYPTED : SHARED, (bytes) => this.#onRead(bytes));
     // libuv reports the end of input only once. A stream that has missed it would never close by itself.
     if (this.#hasEnded) socket.push(null);

@@ -8,6 +8,7 @@ import type { Failure } from '../failures.ts';
 import { learn } from '../learn.ts';
 import type { Connection, RouterCore } from '../router-core.ts';
 import { cut, splice } from '../splice.ts';
+import type { Wire } from '../wire.ts';
 
 /** TCP keepalive delay. An idle connection stays open as long as both ends are alive. */
 export const PROBE_AFTER_MS = 30_000;
@@ -95,7 +96,9 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
     this.#attempt.start();
   }
 
-  onOpen({ target }: Attempt, socket: Socket): void {
+  onOpen({ target }: Attempt, wire: Wire): void {
+    // Only a request for HTTP/2 gets another kind of stream.
+    const socket = wire.release() as Socket;
     if (target.local) return this.#join(socket);
     const request = { key: this.#key, dyno: target.dyno };
     // Allow for the far router's own connect timeout.
