@@ -13,17 +13,29 @@ export type Rate = { readonly wall: number; readonly cpu: number; readonly isLoa
 
 const MIB = Buffer.alloc(2 ** 20);
 
+/** What one stretch of work moved, and the ms that it took: on the clock, in the proxy and on the other core. */
+export type Cost = {
+  readonly amount: number;
+  readonly ms: number;
+  readonly cpuMs: number;
+  readonly loadMs: number;
+};
+
 /** @param work returns how many requests or MiB it moved */
-export async function rateOf({ pids }: Entrance, work: () => Promise<number>): Promise<Rate> {
+export async function costOf({ pids }: Entrance, work: () => Promise<number>): Promise<Cost> {
   const before = { cpuMs: sumOf(pids.map(cpuOf)), idleMs: idleMsOf(LOAD_CORE), ms: performance.now() };
   const amount = await work();
   const ms = performance.now() - before.ms;
   const cpuMs = sumOf(pids.map(cpuOf)) - before.cpuMs;
-  const loadMs = ms - (idleMsOf(LOAD_CORE) - before.idleMs);
+  return { amount, ms, cpuMs, loadMs: ms - (idleMsOf(LOAD_CORE) - before.idleMs) };
+}
+
+export function rateOf(costs: readonly Cost[]): Rate {
+  const total = (part: keyof Cost): number => sumOf(costs.map((cost) => cost[part]));
   return {
-    wall: (1_000 * amount) / ms,
-    cpu: (1_000 * amount) / cpuMs,
-    isLoadBound: cpuMs < 0.9 * ms && loadMs > cpuMs,
+    wall: (1_000 * total('amount')) / total('ms'),
+    cpu: (1_000 * total('amount')) / total('cpuMs'),
+    isLoadBound: total('cpuMs') < 0.9 * total('ms') && total('loadMs') > total('cpuMs'),
   };
 }
 

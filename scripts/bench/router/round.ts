@@ -1,13 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { sumOf } from '../../../src/metrics/request-counts.ts';
 import { must, run } from '../../lib/kith.ts';
+import { summarize } from '../stats.ts';
 import { cpuOf } from '../usage.ts';
 import { LOAD_CORE, pin, PROXY_CORE } from './cores.ts';
-import { load, rateOf, residentMB, transfer, type Rate } from './measure.ts';
-import type { Entrance, Proxy } from './rivals.ts';
+import { costOf, load, rateOf, residentMB, transfer, type Cost, type Rate } from './measure.ts';
+import type { Entrance } from './rivals.ts';
 import type { Stage } from './stage.ts';
+import { inTurns, type Turns } from './turns.ts';
 
-export type Size = { readonly ms: number; readonly bodyMiB: number };
-export type RateName = 'keepAlive' | 'far' | 'fresh' | 'download' | 'upload';
+/** `ms` is the length of one turn, and `turns` their number in a round's main measurements. */
+export type Size = { readonly ms: number; readonly turns: number; readonly bodyMiB: number };
+export type RateName = 'keepAlive' | 'forwarded' | 'post' | 'far' | 'fresh' | 'download' | 'upload';
 
 /** Each list has one value per proxy, in the order of `Stage.proxies`, and then the floor's if it has one. */
 export type Round = Readonly<Record<RateName, readonly Rate[]>> & {
@@ -20,48 +24,59 @@ export type Round = Readonly<Record<RateName, readonly Rate[]>> & {
   readonly agentUsPerLine: number;
 };
 
+export const FRESH = ['-H', 'Connection: close'];
+export const FORWARDED = ['-H', 'X-Forwarded-For: 192.0.2.1'];
+/** See wrk.lua. */
+const POST = ['-H', 'Content-Type: text/plain'];
+
 /** Measures everything once. `first` rotates the order of the proxies. */
-export async function runRound(stage: Stage, { ms, bodyMiB }: Size, first: number): Promise<Round> {
-  const each = <T>(measure: (proxy: Proxy) => Promise<T>): Promise<readonly T[]> =>
-    inTurn(stage.proxies, first, measure);
-  const smalls = [...stage.proxies.map(({ small }) => small), stage.floor];
-  const keepAlive = await inTurn(smalls, first, (small) => requestRate(small, 1.5 * ms));
-  const rate = 0.7 * (keepAlive[1]?.wall ?? 0);
-  const p99Us = await inTurn(smalls, first, async (small) =>
-    Number(must(await run(stage.openLoop, [small.port, rate, ms / 1_000].map(String))).stdout),
+export async function runRound(stage: Stage, { ms, turns, bodyMiB }: Size, first: number): Promise<Round> {
+  const { proxies, single } = stage;
+  const fewTurns = Math.ceil(turns / 2);
+  const rates = async (
+    entrances: readonly Entrance[],
+    count: number,
+    measure: (entrance: Entrance) => Promise<Cost>,
+  ): Promise<readonly Rate[]> => (await inTurns(entrances, { first, count }, measure)).map(rateOf);
+  const smalls = proxies.map(({ small }) => small);
+  const withFloor = [...smalls, stage.floor];
+  const keepAlive = await rates(withFloor, turns, (small) => requestCost(small, ms));
+  const openLoopArgs = [0.7 * (keepAlive[1]?.wall ?? 0), (2 * ms) / 1_000];
+  const p99s = await inTurns(withFloor, { first, count: fewTurns }, async ({ port }) =>
+    Number(must(await run(stage.openLoop, [port, ...openLoopArgs].map(String))).stdout),
   );
-  const fresh = await inTurn(smalls, first, (small) => requestRate(small, ms, ['-H', 'Connection: close']));
-  pin(stage.single.pids, LOAD_CORE);
-  const far = await each(async (proxy) => {
-    await fillPool(stage, proxy.far);
-    return requestRate(proxy.far, ms);
-  });
-  pin(stage.single.pids, PROXY_CORE);
-  const directUs = (await load(stage.dyno, ms / 4, ['-c1'])).medianUs;
-  const addedUs = await inTurn(
-    smalls,
-    first,
-    async (small) => (await load(small, ms / 4, ['-c1'])).medianUs - directUs,
+  const forwarded = await rates(smalls, fewTurns, (small) => requestCost(small, ms, FORWARDED));
+  const post = await rates(smalls, 1, (small) => requestCost(small, ms, POST));
+  const fresh = await rates(withFloor, fewTurns, (small) => requestCost(small, ms, FRESH));
+  pin(single.pids, LOAD_CORE);
+  const far = await rates(
+    proxies.map((proxy) => proxy.far),
+    fewTurns,
+    async (entrance) => {
+      await fillPool(stage, entrance);
+      return requestCost(entrance, ms);
+    },
   );
-  const costs = await kithCosts(stage, ms);
-  const beforeMB = residentMB(stage.single);
+  pin(single.pids, PROXY_CORE);
+  const latencies = await inTurns(
+    [stage.dyno, ...withFloor],
+    { first, count: fewTurns },
+    async (small) => (await load(small, ms / 4, ['-c1'])).medianUs,
+  );
+  const [directUs = NaN, ...proxiedUs] = latencies.map(medianOf);
+  const costs = await kithCosts(stage, ms, { first, count: turns });
+  const beforeMB = residentMB(single);
   let growthMB = 0;
-  using _ = setInterval(() => (growthMB = Math.max(growthMB, residentMB(stage.single) - beforeMB)), 50);
-  const download = await each(({ large }) => rateOf(large, () => transfer(large, 0, bodyMiB)));
-  const upload = await each(({ large }) => rateOf(large, () => transfer(large, bodyMiB, 0)));
-  return { keepAlive, p99Us, fresh, far, addedUs, download, upload, growthMB, ...costs };
+  using _ = setInterval(() => (growthMB = Math.max(growthMB, residentMB(single) - beforeMB)), 50);
+  const larges = proxies.map(({ large }) => large);
+  const download = await rates(larges, 1, (large) => costOf(large, () => transfer(large, 0, bodyMiB)));
+  const upload = await rates(larges, 1, (large) => costOf(large, () => transfer(large, bodyMiB, 0)));
+  const latency = { p99Us: p99s.map(medianOf), addedUs: proxiedUs.map((us) => us - directUs) };
+  return { keepAlive, forwarded, post, fresh, far, download, upload, growthMB, ...latency, ...costs };
 }
 
-async function inTurn<Item, T>(
-  items: readonly Item[],
-  first: number,
-  measure: (item: Item) => Promise<T>,
-): Promise<readonly T[]> {
-  const order = [...items.entries()];
-  order.push(...order.splice(0, first % order.length));
-  const results: T[] = [];
-  for (const [at, item] of order) results[at] = await measure(item);
-  return results;
+function medianOf(values: readonly number[]): number {
+  return summarize(values).median;
 }
 
 /** A proxy closes its busy upstream connections when wrk stops. Bursts reopen them, so that handshakes do not count. */
@@ -69,20 +84,25 @@ async function fillPool({ openLoop }: Stage, { port }: Entrance): Promise<void> 
   for (let burst = 0; burst < 6; burst += 1) must(await run(openLoop, [String(port), '1000000', '0.0002']));
 }
 
-function requestRate(entrance: Entrance, ms: number, args: readonly string[] = []): Promise<Rate> {
-  return rateOf(entrance, async () => (await load(entrance, ms, ['-c64', ...args])).requests);
+function requestCost(entrance: Entrance, ms: number, args: readonly string[] = []): Promise<Cost> {
+  return costOf(entrance, async () => (await load(entrance, ms, ['-c64', ...args])).requests);
 }
 
 async function kithCosts(
   { single, double, home }: Stage,
   ms: number,
+  turns: Turns,
 ): Promise<Pick<Round, 'doubleCost' | 'agentUsPerLine'>> {
-  const two = await requestRate(double, ms);
   const agent = home.child.pid ?? 0;
   const beforeMs = cpuOf(agent);
-  let lines = 0;
-  const one = await rateOf(single, async () => (lines = (await load(single, ms, ['-c64'])).requests));
+  const [one = [], two = []] = await inTurns([single, double], turns, (entrance) =>
+    requestCost(entrance, ms),
+  );
   // Include the last batch.
   await sleep(150);
-  return { doubleCost: one.cpu / two.cpu, agentUsPerLine: (1_000 * (cpuOf(agent) - beforeMs)) / lines };
+  const lines = sumOf(one.map(({ amount }) => amount));
+  return {
+    doubleCost: rateOf(one).cpu / rateOf(two).cpu,
+    agentUsPerLine: (1_000 * (cpuOf(agent) - beforeMs)) / lines,
+  };
 }

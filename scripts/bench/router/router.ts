@@ -9,14 +9,14 @@ import { kith, must } from '../../lib/kith.ts';
 import { portOf } from '../bench-app.ts';
 import type { Finding } from '../report.ts';
 import { load, residentMB, withIdle } from './measure.ts';
-import { runRound, type Round } from './round.ts';
+import { FORWARDED, FRESH, runRound, type Round } from './round.ts';
 import { setStage } from './stage.ts';
 import { report, type Totals } from './tables.ts';
 
-const FULL = { rounds: 5, ms: 1_000, bodyMiB: 1024 };
-const QUICK = { rounds: 1, ms: 400, bodyMiB: 128 };
+const FULL = { rounds: 5, ms: 500, turns: 6, bodyMiB: 1024 };
+const QUICK = { rounds: 1, ms: 400, turns: 1, bodyMiB: 128 };
 /** A slow host runs fewer rounds. */
-const TOTAL_MS_MAX = 240_000;
+const TOTAL_MS_MAX = 500_000;
 
 /** Compares the router with nginx, HAProxy and Caddy. BENCHMARKS.md describes the method. */
 export async function benchRouter({ quick }: { readonly quick: boolean }): Promise<Finding> {
@@ -34,9 +34,9 @@ export async function benchRouter({ quick }: { readonly quick: boolean }): Promi
     double,
     double,
   ])
-    await load(entrance, 1.5 * size.ms, ['-c64']);
+    await load(entrance, 3 * size.ms, ['-c64']);
   for (const entrance of [single, floor])
-    await load(entrance, 1.5 * size.ms, ['-c64', '-H', 'Connection: close']);
+    for (const args of [FORWARDED, FRESH]) await load(entrance, 3 * size.ms, ['-c64', ...args]);
   const rounds: Round[] = [];
   for (let roundMs = 0; rounds.length < size.rounds && performance.now() + roundMs < deadline;) {
     const began = performance.now();

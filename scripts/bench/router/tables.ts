@@ -15,8 +15,12 @@ export type Totals = {
 type Samples = readonly (readonly number[])[];
 
 const NAMES = ['Kith', 'nginx', 'HAProxy', 'Caddy'];
-const RATES: readonly { name: RateName; title: string; unit: string; aim: number }[] = [
+type Aim = { readonly name: RateName; readonly title: string; readonly aim: number };
+
+const RATES: readonly { name: RateName; title: string; unit: string; aim: number | null }[] = [
   { name: 'keepAlive', title: 'keep-alive', unit: 'requests', aim: 1 },
+  { name: 'forwarded', title: 'keep-alive without the shortcut', unit: 'requests', aim: null },
+  { name: 'post', title: 'POST', unit: 'requests', aim: null },
   { name: 'far', title: 'through another peer', unit: 'requests', aim: 0.6 },
   { name: 'fresh', title: 'new connections', unit: 'requests', aim: 0.8 },
   { name: 'download', title: 'download', unit: 'MiB', aim: 0.9 },
@@ -58,7 +62,9 @@ export function report(rounds: readonly Round[], totals: Totals): Finding {
   ].join('\n');
   const aims = [
     rateAim(rounds, { name: 'keepAlive', title: 'keep-alive', aim: 3 }, 3),
-    ...RATES.map((rate) => rateAim(rounds, rate, 1)),
+    ...RATES.flatMap(({ name, title, aim }) =>
+      aim === null ? [] : [rateAim(rounds, { name, title, aim }, 1)],
+    ),
     { aim: "p99 at most nginx's", isMet: summarize(ratios(p99, 1)).median <= 1 },
     { aim: 'at most 100 µs added', isMet: medianAt(added, 0) <= 100 },
     {
@@ -75,7 +81,7 @@ export function report(rounds: readonly Round[], totals: Totals): Finding {
 /** Wall time says little about a proxy that waited for the other core, so CPU time decides then. */
 function rateAim(
   rounds: readonly Round[],
-  { name, title, aim }: Omit<(typeof RATES)[number], 'unit'>,
+  { name, title, aim }: Aim,
   rival: number,
 ): Finding['aims'][number] {
   const clock = [0, rival].some((at) => isLoadBound(rounds, name, at)) ? 'cpu' : 'wall';
