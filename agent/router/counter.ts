@@ -1,18 +1,21 @@
 /** Counts by key. Keys with a count of zero use no memory. */
 export class Counter<Key> {
-  readonly #counts = new Map<Key, number>();
+  /** A count changes in place, which saves a second lookup. */
+  readonly #counts = new Map<Key, { count: number }>();
 
   get(key: Key): number {
-    return this.#counts.get(key) ?? 0;
+    return this.#counts.get(key)?.count ?? 0;
   }
 
   add(key: Key): void {
-    this.#counts.set(key, this.get(key) + 1);
+    const entry = this.#counts.get(key);
+    if (entry === undefined) this.#counts.set(key, { count: 1 });
+    else entry.count += 1;
   }
 
   remove(key: Key): void {
-    const left = this.get(key) - 1;
-    if (left > 0) this.#counts.set(key, left);
+    const entry = this.#counts.get(key);
+    if (entry !== undefined && entry.count > 1) entry.count -= 1;
     else this.#counts.delete(key);
   }
 }

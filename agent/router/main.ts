@@ -26,7 +26,10 @@
  * 7. exchange.ts streams in both directions and enforces Heroku's timeouts. dispatch.ts retries on another dyno
  *    if no response has started and a retry is safe. src/routing/mend-response.ts repairs harmless syntax
  *    errors in the response.
- * 8. log-buffer.ts sends the log lines to the agent in batches.
+ * 8. log-writer.ts sends the log lines to the agent in batches. log-buffer.ts holds them while the agent is away.
+ *
+ * A plain GET for a local dyno takes a shortcut from step 1 (shortcuts.ts). If its response is small and flawless too,
+ * both are only checked and copied as bytes (src/routing/simple/). After any other event, it joins step 7.
  *
  * Why it is built this way: a request needs four system calls, and they take about half of its time. Everything else
  * competes with them, so the router parses HTTP itself and avoids Node's general machinery.
@@ -35,9 +38,11 @@
  * - Node's streams allocate a buffer per read and a request per write. wire.ts reads all sockets into one buffer and
  *   writes straight to the kernel, once per turn of the event loop. So received bytes are only borrowed: `keep` them
  *   before storing them. TLS and HTTP/2 use the same interface.
- * - A plain client gets a `Socket` only once its bytes have to wait (bare-connection.ts). New clients are served in
+ * - A plain connection gets a `Socket` only once its bytes have to wait (bare-connection.ts). New clients are served in
  *   bursts, while the caches are warm (accept-burst.ts).
- * - A head is one latin1 string, and its lines are forwarded as slices of it.
+ * - The shortcut creates no strings, and the agent stores its log lines without decoding them. It must produce the
+ *   same bytes as the full path, which test/routing/simple.test.ts checks.
+ * - On the full path, a head is one latin1 string, and its lines are forwarded as slices of it.
  * - Objects that die young are nearly free. A request has no timer, promise or listener (deadlines.ts), and joins no
  *   `Set` (roster.ts).
  *

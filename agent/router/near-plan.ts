@@ -118,7 +118,9 @@ export class NearPlan implements Plan {
       isOverdue,
       policy: this.policy,
     };
-    return decide(app, view, progress, routes.draws.take());
+    const decision = decide(app, view, progress, routes.draws.current);
+    routes.draws.renew();
+    return decision;
   }
 
   requestHead(target: RouteTarget, connectMs: number, closes: boolean): string {

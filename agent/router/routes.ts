@@ -190,7 +190,8 @@ export class Routes {
 
   #isEjected(target: RouteTarget): boolean {
     const { dyno, local } = target;
-    return this.#closed.has(dyno) || this.#ejected.has(dyno) || (!local && this.#isAvoided(target));
+    const isClosed = this.#closed.size > 0 && this.#closed.has(dyno);
+    return isClosed || this.#ejected.has(dyno) || (!local && this.#isAvoided(target));
   }
 
   /** Wakes each held request once. Iterates over a copy because a woken request may be held again. */

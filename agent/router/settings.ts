@@ -69,9 +69,9 @@ export type RouterSettings = {
   readonly replayBytesMax: number;
   /** Limit per listening port, reduced to fit the open file limit. See `shareOf` for the per-client limit. */
   readonly clientConnectionsMax: number;
-  /** How long an idle connection to a dyno stays open. Reuse only pays under load, and may tie up an app's thread. */
+  /** How long the connections to an idle dyno stay open. Reuse only pays under load, and may tie up an app's thread. */
   readonly dynoIdleMs: number;
-  /** The longest that a connection to a dyno is reused. Other programs may be waiting for the thread that serves it. */
+  /** When a connection to a dyno is due to retire. Other programs may be waiting for the thread that serves it. */
   readonly dynoReuseMs: number;
   /** If a dyno answers none of its new connections for this long, kept ones are closed. */
   readonly dynoStallMs: number;

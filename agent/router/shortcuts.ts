@@ -59,7 +59,7 @@ export class Shortcuts {
     const pool = core.pools.of(target.dyno);
     const link = pool.isSharing(eventTime()) ? pool.take() : null;
     if (link === null) return null;
-    core.routes.draws.take();
+    core.routes.draws.renew();
     const hsts = protocol === 'https' ? (route.policy?.hsts ?? null) : null;
     return new Shortcut(core, owner, inbound, request, this.#destination(app, target), link, asker, hsts);
   }
@@ -91,7 +91,7 @@ function chooseLocal({ routes, settings }: RouterCore, route: RouteApp, asker: A
     isOverdue: false,
     policy: null,
   };
-  const decision = decide(route, routes.view, progress, routes.draws.next);
+  const decision = decide(route, routes.view, progress, routes.draws.current);
   if (decision.tag !== 'try' || !decision.target.local) return null;
   return routes.table?.http2Dynos?.includes(decision.target.dyno) === true ? null : decision.target;
 }

@@ -64,7 +64,9 @@ function freeOf(
   avoid: ReadonlySet<DynoId>,
 ): readonly RouteTarget[] {
   const isFree = (target: RouteTarget): boolean =>
-    !avoid.has(target.dyno) && !view.isEjected(target) && view.inFlight(target) < view.inFlightMax;
+    (avoid.size === 0 || !avoid.has(target.dyno)) &&
+    !view.isEjected(target) &&
+    view.inFlight(target) < view.inFlightMax;
   return up.every(isFree) ? up : up.filter(isFree);
 }
 

@@ -3,8 +3,9 @@
  * parsing, routing, headers, limits or logs. It assumes that each request and each response arrives in one piece.
  */
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import { acceptBare } from '../../../agent/router/bare-connection.ts';
+import { dialDyno } from '../../../agent/router/dial-dyno.ts';
 import { Wire, type Receiver } from '../../../agent/router/wire.ts';
 
 type Link = { readonly dyno: Wire; client: Wire | null; closes: boolean };
@@ -34,9 +35,11 @@ function forward(client: Wire, data: Buffer): void {
 }
 
 while (idle.length < LINKS) {
-  const socket = connect({ host: '127.0.0.1', port: dynoPort, noDelay: true });
-  await once(socket, 'connect');
-  const link: Link = { dyno: new Wire(socket), client: null, closes: false };
+  const dyno = await new Promise<Wire | string>(
+    (resolve) => void dialDyno({ host: '127.0.0.1', port: dynoPort }, 5_000, resolve),
+  );
+  if (typeof dyno === 'string') throw new Error(`Cannot connect to the dyno: ${dyno}`);
+  const link: Link = { dyno, client: null, closes: false };
   listenTo(link.dyno, (data) => respond(link, data));
   idle.push(link);
 }
