@@ -26,8 +26,10 @@ export async function costOf({ pids }: Entrance, work: () => Promise<number>): P
   const before = { cpuMs: sumOf(pids.map(cpuOf)), idleMs: idleMsOf(LOAD_CORE), ms: performance.now() };
   const amount = await work();
   const ms = performance.now() - before.ms;
-  const cpuMs = sumOf(pids.map(cpuOf)) - before.cpuMs;
-  return { amount, ms, cpuMs, loadMs: ms - (idleMsOf(LOAD_CORE) - before.idleMs) };
+  const loadMs = ms - (idleMsOf(LOAD_CORE) - before.idleMs);
+  // The proxy pays for its last log lines and for closing its connections, and the next one starts undisturbed.
+  await sleep(130);
+  return { amount, ms, cpuMs: sumOf(pids.map(cpuOf)) - before.cpuMs, loadMs };
 }
 
 export function rateOf(costs: readonly Cost[]): Rate {

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sumOf } from '../../../src/metrics/request-counts.ts';
 import { must, run } from '../../lib/kith.ts';
 import { summarize } from '../stats.ts';
 import { cpuOf } from '../usage.ts';
@@ -40,23 +39,18 @@ export async function runRound(stage: Stage, { ms, turns, bodyMiB }: Size, first
   ): Promise<readonly Rate[]> => (await inTurns(entrances, { first, count }, measure)).map(rateOf);
   const smalls = proxies.map(({ small }) => small);
   const withFloor = [...smalls, stage.floor];
-  const keepAlive = await rates(withFloor, turns, (small) => requestCost(small, ms));
+  const keepAlive = await rates(withFloor, turns, (small) => requestCost(stage, small, ms));
   const openLoopArgs = [0.7 * (keepAlive[1]?.wall ?? 0), (2 * ms) / 1_000];
-  const p99s = await inTurns(withFloor, { first, count: fewTurns }, async ({ port }) =>
-    Number(must(await run(stage.openLoop, [port, ...openLoopArgs].map(String))).stdout),
-  );
-  const forwarded = await rates(smalls, fewTurns, (small) => requestCost(small, ms, FORWARDED));
-  const post = await rates(smalls, 1, (small) => requestCost(small, ms, POST));
-  const fresh = await rates(withFloor, fewTurns, (small) => requestCost(small, ms, FRESH));
+  const p99s = await inTurns(withFloor, { first, count: fewTurns }, async (small) => {
+    await fillPool(stage, small);
+    return Number(must(await run(stage.openLoop, [small.port, ...openLoopArgs].map(String))).stdout);
+  });
+  const forwarded = await rates(smalls, 1, (small) => requestCost(stage, small, ms, FORWARDED));
+  const post = await rates(smalls, 1, (small) => requestCost(stage, small, ms, POST));
+  const fresh = await rates(withFloor, fewTurns, (small) => requestCost(stage, small, ms, FRESH));
   pin(single.pids, LOAD_CORE);
-  const far = await rates(
-    proxies.map((proxy) => proxy.far),
-    fewTurns,
-    async (entrance) => {
-      await fillPool(stage, entrance);
-      return requestCost(entrance, ms);
-    },
-  );
+  const fars = proxies.map((proxy) => proxy.far);
+  const far = await rates(fars, fewTurns, (entrance) => requestCost(stage, entrance, ms));
   pin(single.pids, PROXY_CORE);
   const latencies = await inTurns(
     [stage.dyno, ...withFloor],
@@ -64,7 +58,10 @@ export async function runRound(stage: Stage, { ms, turns, bodyMiB }: Size, first
     async (small) => (await load(small, ms / 4, ['-c1'])).medianUs,
   );
   const [directUs = NaN, ...proxiedUs] = latencies.map(medianOf);
-  const costs = await kithCosts(stage, ms, { first, count: turns });
+  const costs = {
+    doubleCost: await doubleCostOf(stage, ms, { first, count: turns }),
+    agentUsPerLine: await agentCostOf(stage, 4 * ms),
+  };
   const beforeMB = residentMB(single);
   let growthMB = 0;
   using _ = setInterval(() => (growthMB = Math.max(growthMB, residentMB(single) - beforeMB)), 50);
@@ -79,30 +76,33 @@ function medianOf(values: readonly number[]): number {
   return summarize(values).median;
 }
 
-/** A proxy closes its busy upstream connections when wrk stops. Bursts reopen them, so that handshakes do not count. */
+/** A proxy closes upstream connections when wrk stops, or later. Bursts reopen them, so that handshakes do not count. */
 async function fillPool({ openLoop }: Stage, { port }: Entrance): Promise<void> {
-  for (let burst = 0; burst < 6; burst += 1) must(await run(openLoop, [String(port), '1000000', '0.0002']));
+  for (let burst = 0; burst < 4; burst += 1) must(await run(openLoop, [String(port), '1000000', '0.0002']));
 }
 
-function requestCost(entrance: Entrance, ms: number, args: readonly string[] = []): Promise<Cost> {
+async function requestCost(
+  stage: Stage,
+  entrance: Entrance,
+  ms: number,
+  args: readonly string[] = [],
+): Promise<Cost> {
+  await fillPool(stage, entrance);
   return costOf(entrance, async () => (await load(entrance, ms, ['-c64', ...args])).requests);
 }
 
-async function kithCosts(
-  { single, double, home }: Stage,
-  ms: number,
-  turns: Turns,
-): Promise<Pick<Round, 'doubleCost' | 'agentUsPerLine'>> {
+async function doubleCostOf(stage: Stage, ms: number, turns: Turns): Promise<number> {
+  const [one = [], two = []] = await inTurns([stage.single, stage.double], turns, (entrance) =>
+    requestCost(stage, entrance, ms),
+  );
+  return rateOf(one).cpu / rateOf(two).cpu;
+}
+
+async function agentCostOf({ single, home }: Stage, ms: number): Promise<number> {
   const agent = home.child.pid ?? 0;
   const beforeMs = cpuOf(agent);
-  const [one = [], two = []] = await inTurns([single, double], turns, (entrance) =>
-    requestCost(entrance, ms),
-  );
+  const { requests } = await load(single, ms, ['-c64']);
   // Include the last batch.
   await sleep(150);
-  const lines = sumOf(one.map(({ amount }) => amount));
-  return {
-    doubleCost: rateOf(one).cpu / rateOf(two).cpu,
-    agentUsPerLine: (1_000 * (cpuOf(agent) - beforeMs)) / lines,
-  };
+  return (1_000 * (cpuOf(agent) - beforeMs)) / requests;
 }

@@ -16,7 +16,7 @@ import { report, type Totals } from './tables.ts';
 const FULL = { rounds: 5, ms: 500, turns: 6, bodyMiB: 1024 };
 const QUICK = { rounds: 1, ms: 400, turns: 1, bodyMiB: 128 };
 /** A slow host runs fewer rounds. */
-const TOTAL_MS_MAX = 500_000;
+const TOTAL_MS_MAX = 540_000;
 
 /** Compares the router with nginx, HAProxy and Caddy. BENCHMARKS.md describes the method. */
 export async function benchRouter({ quick }: { readonly quick: boolean }): Promise<Finding> {
@@ -35,7 +35,7 @@ export async function benchRouter({ quick }: { readonly quick: boolean }): Promi
     double,
   ])
     await load(entrance, 3 * size.ms, ['-c64']);
-  for (const entrance of [single, floor])
+  for (const entrance of [single, floor, double, double])
     for (const args of [FORWARDED, FRESH]) await load(entrance, 3 * size.ms, ['-c64', ...args]);
   const rounds: Round[] = [];
   for (let roundMs = 0; rounds.length < size.rounds && performance.now() + roundMs < deadline;) {
