@@ -1,4 +1,4 @@
-import type { RouteTarget } from '../../src/routing/table.ts';
+import type { RoutePolicy, RouteTarget } from '../../src/routing/table.ts';
 import type { DynoLink } from './dyno-pool.ts';
 import type { Reservation } from './reservation.ts';
 
@@ -7,6 +7,8 @@ export type HeadStart = {
   readonly target: RouteTarget;
   readonly link: DynoLink;
   readonly reservation: Reservation;
+  /** The app's rules when the request arrived. */
+  readonly policy: RoutePolicy | undefined;
   readonly requestId: string;
   /** When the request arrived and left, in wall-clock ms and in monotonic ms. */
   readonly startMs: number;

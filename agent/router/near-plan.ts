@@ -69,7 +69,7 @@ export class NearPlan implements Plan {
     this.#view = isUpgrade ? core.routes.upgradeView : core.routes.view;
     this.firstByteMs = core.settings.firstByteMs;
     this.#requestId = start?.requestId ?? requestIdOf(head, newRequestId);
-    const policy = core.routes.table?.apps[app]?.policy;
+    const policy = start !== null ? start.policy : core.routes.table?.apps[app]?.policy;
     this.policy =
       policy === undefined ? null : new RequestPolicy(policy, head, client, this.#startMs, newRequestId);
   }

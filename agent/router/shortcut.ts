@@ -5,7 +5,7 @@ import { parseRequestHead, type RequestHead } from '../../src/routing/request-he
 import { addSimpleLogLine } from '../../src/routing/simple/simple-log-line.ts';
 import type { SimpleRequest } from '../../src/routing/simple/simple-request.ts';
 import { SimpleResponse } from '../../src/routing/simple/simple-response.ts';
-import type { RouteTarget } from '../../src/routing/table.ts';
+import type { RoutePolicy, RouteTarget } from '../../src/routing/table.ts';
 import type { DynoLink } from './dyno-pool.ts';
 import { eventDate, eventTime } from './event-time.ts';
 import type { Exchange } from './exchange.ts';
@@ -48,7 +48,7 @@ export class Shortcut implements Responder, Receiver {
   readonly #to: Destination;
   readonly #link: DynoLink;
   readonly #asker: Asker;
-  readonly #hsts: string | null;
+  readonly #policy: RoutePolicy | undefined;
   readonly #startMs = eventDate();
   readonly #sentAt = eventTime();
 
@@ -60,7 +60,7 @@ export class Shortcut implements Responder, Receiver {
     to: Destination,
     link: DynoLink,
     asker: Asker,
-    hsts: string | null,
+    policy: RoutePolicy | undefined,
   ) {
     this.closes = request.closes;
     this.#core = core;
@@ -70,7 +70,7 @@ export class Shortcut implements Responder, Receiver {
     this.#to = to;
     this.#link = link;
     this.#asker = asker;
-    this.#hsts = hsts;
+    this.#policy = policy;
     core.routes.reserve(to.target.dyno, asker);
     request.forward(owner.caller, addRequestId, this.#startMs);
     link.wire.attach(this).writeBuilt(request.out);
@@ -116,7 +116,8 @@ export class Shortcut implements Responder, Receiver {
     const now = eventTime();
     const ms = now - this.#sentAt;
     const keepsAlive = !this.closes && !core.isClosing;
-    response.forward(keepsAlive, httpDate, this.#hsts);
+    const isStrict = this.#policy !== undefined && this.#owner.caller.protocol === 'https';
+    response.forward(keepsAlive, httpDate, isStrict ? this.#policy.hsts : null);
     core.requests.count(app, response.status, ms);
     const line = core.logs.beginLine(app, eventDate());
     addSimpleLogLine(line, this.#request, response, ms, dynoPart, this.#owner.ending);
@@ -138,6 +139,7 @@ export class Shortcut implements Responder, Receiver {
       target,
       link: this.#link,
       reservation: this.#core.routes.reserved(target.dyno, this.#asker),
+      policy: this.#policy,
       requestId: request.id,
       startMs: this.#startMs,
       sentAt: this.#sentAt,

@@ -4,7 +4,7 @@ import { decide } from '../../src/routing/decide.ts';
 import { HOST } from '../../src/routing/request-head.ts';
 import { dynoPart } from '../../src/routing/simple/simple-log-line.ts';
 import { SimpleRequest } from '../../src/routing/simple/simple-request.ts';
-import type { RouteApp, RoutePolicy, RouteTarget } from '../../src/routing/table.ts';
+import type { RouteApp, RouteTarget } from '../../src/routing/table.ts';
 import { eventTime } from './event-time.ts';
 import type { Inbound } from './inbound.ts';
 import type { Asker } from './loads.ts';
@@ -52,7 +52,7 @@ export class Shortcuts {
   ): Shortcut | null {
     const { client, protocol } = owner.caller;
     const route = core.routes.table?.apps[app];
-    if (route === undefined || !addsOnlyHsts(route.policy, protocol === 'https')) return null;
+    if (route === undefined || !addsOnlyHsts(route, protocol === 'https')) return null;
     const asker = { app, client, isUpgrade: false };
     const target = chooseLocal(core, route, asker);
     if (target === null) return null;
@@ -60,8 +60,16 @@ export class Shortcuts {
     const link = pool.isSharing(eventTime()) ? pool.take() : null;
     if (link === null) return null;
     core.routes.draws.renew();
-    const hsts = protocol === 'https' ? (route.policy?.hsts ?? null) : null;
-    return new Shortcut(core, owner, inbound, request, this.#destination(app, target), link, asker, hsts);
+    return new Shortcut(
+      core,
+      owner,
+      inbound,
+      request,
+      this.#destination(app, target),
+      link,
+      asker,
+      route.policy,
+    );
   }
 
   #destination(app: AppId, target: RouteTarget): Destination {
@@ -74,9 +82,11 @@ export class Shortcuts {
   }
 }
 
-function addsOnlyHsts(policy: RoutePolicy | undefined, isSecure: boolean): boolean {
+function addsOnlyHsts({ policy, up }: RouteApp, isSecure: boolean): boolean {
   if (policy === undefined) return true;
-  return policy.canaryPercent === 0 && !policy.hasAffinity && (isSecure || policy.redirect === null);
+  // The dynos of an ended canary stay up for a while, with a share of 0.
+  const prefersDynos = policy.hasAffinity || up.some(({ canary }) => canary);
+  return !prefersDynos && (isSecure || policy.redirect === null);
 }
 
 /** Returns the dyno that `NearPlan` would try first, if it is local and speaks HTTP/1.1. */

@@ -8,7 +8,7 @@ export const OUTPUT = new ByteWriter(OUTPUT_BYTES);
 type Owner = { flush(): void };
 
 const unflushed: Owner[] = [];
-const turn = { isScheduled: false };
+const turn = { isScheduled: false, flushed: 0 };
 
 /** One connection's range in `OUTPUT`. The owner's `flush` sends it and sets `length` to 0. */
 export class TurnOutput {
@@ -38,9 +38,10 @@ function endTurn(): void {
   turn.isScheduled = false;
 }
 
-/** A write to a TLS socket can deliver input, and so cause further writes. The loop includes them. */
+/** If a flush causes further writes, the loop includes them. They may call this again, so the position is shared. */
 function flushAll(): void {
-  for (const owner of unflushed) owner.flush();
+  while (turn.flushed < unflushed.length) unflushed[turn.flushed++]?.flush();
+  turn.flushed = 0;
   unflushed.length = 0;
   OUTPUT.length = 0;
 }

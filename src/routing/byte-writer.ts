@@ -1,7 +1,7 @@
 /** `addPart` copies this much in each step, so it may read and write almost as far past the end. */
 const STEP_BYTES = 16;
 /** Up to these sizes, a loop is faster than a call into Node. */
-const STEPPED_BYTES_MAX = 10 * STEP_BYTES;
+const STEPPED_BYTES_MAX = 24 * STEP_BYTES;
 const LOOPED_BYTES_MAX = 40;
 
 /** Builds a message in reused memory. The caller makes sure that it fits. */

@@ -117,6 +117,24 @@ test.for<[string, Partial<RouteApp>, RegExp]>([
   expect(await sendRaw(router.handle.httpPort, get('/', 'Connection: close\r\n'))).toMatch(expected);
 });
 
+test('sends nothing to the dyno of an ended canary', async () => {
+  await using canary = await warmDyno((socket) => socket.write(OK));
+  await using stable = await rawDyno((socket) => socket.on('data', () => socket.write(OK)));
+  const up = [{ ...canary.to, canary: true as const }, target({ port: stable.port })];
+  await router.handle.setTable(tableOf(routeApp(up, { policy: NO_RULE })));
+  for (let count = 0; count < 40; count += 1) await send(router.handle.httpPort);
+  expect(canary.heads).toEqual([]);
+});
+
+test('finishes a request under the rules that applied when it arrived', async () => {
+  await using dyno = await warmDyno((socket, nth) => nth > 1 && socket.write(OK));
+  const reply = send(router.handle.httpPort);
+  await eventually(() => dyno.heads.length === 1);
+  const policy = { ...NO_RULE, redirect: { chosen: 443, https: null }, hasAffinity: true };
+  await router.handle.setTable(tableOf(routeApp([dyno.to], { policy })));
+  expect((await reply).status).toBe(503);
+});
+
 test('does not favour the dyno that has a kept connection', async () => {
   await using kept = await warmDyno((socket) => socket.write(OK));
   await using closing = await rawDyno((socket) =>
