@@ -132,7 +132,9 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     closing: closing.signal,
   };
   const dispatcher = new Dispatcher(api, options.git, [...ALL_ROUTES, ...DISTRIBUTION_ROUTES]);
-  const fallbackUrl = (): string => `http://${reachable(listen.host)}:${portOf(network)}`;
+  // A closing server no longer reports its port, but still finishes requests.
+  let port = listen.port;
+  const fallbackUrl = (): string => `http://${reachable(listen.host)}:${port}`;
   const serve = (door: Door): RequestListener => {
     return (message, response) => {
       tasks.run('request', async () => {
@@ -163,6 +165,7 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
   };
   try {
     await servers[0].listen(listen);
+    port = portOf(network);
     await rm(options.socketPath, { force: true });
     await servers[1].listen({ path: options.socketPath });
     await chmod(options.socketPath, 0o600);
@@ -170,7 +173,6 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     await Promise.all(servers.map((server) => server.close()));
     throw error;
   }
-  const port = portOf(network);
   log.info({ host: listen.host, port, socket: options.socketPath }, 'api listening');
   return { port, [Symbol.asyncDispose]: () => (closed ??= close()) };
 }

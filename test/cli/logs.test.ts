@@ -58,12 +58,13 @@ test('a tail resumes after the last line received when its connection closes or 
   expect(await running).toBe(2);
 });
 
-test('a tail opens a new session if a restarted peer has lost the old one', async () => {
+test('a tail opens a new session if a restarted peer has lost the old one, even if the first try fails', async () => {
   await using stub = await StubApi.start();
   let sessions = 0;
   stub.on(SESSION, (_request: Recorded, response: ServerResponse) => {
     sessions += 1;
-    response.end(JSON.stringify({ logplex_url: `/log-sessions/${sessions}` }));
+    if (sessions === 2) response.destroy();
+    else response.end(JSON.stringify({ logplex_url: `/log-sessions/${Math.min(sessions, 2)}` }));
   });
   stub.on('GET /log-sessions/1', (_request: Recorded, response: ServerResponse) => {
     stub.refuse('GET /log-sessions/1', 404, { id: 'not_found', message: 'this session is over' });

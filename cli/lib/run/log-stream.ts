@@ -28,12 +28,13 @@ export async function* streamLog(
   query: LogQuery,
   onLost: (reason: string) => void,
 ): AsyncGenerator<readonly string[]> {
-  let url = await openSession(api, appPath, query);
+  let url: string | null = await openSession(api, appPath, query);
   let lastId: string | null = null;
   let retryMs = RETRY_MS_DEFAULT;
   for (let tries = 1; ; tries += 1) {
     const parser = new SseParser();
     try {
+      url ??= await openSession(api, appPath, query);
       const headers = {
         accept: 'text/event-stream',
         ...(lastId === null ? {} : { 'last-event-id': lastId }),
@@ -53,8 +54,10 @@ export async function* streamLog(
       retryMs = parser.retryMs ?? RETRY_MS_DEFAULT;
     } catch (error) {
       if (!query.tail || tries >= TRIES_MAX || !isPassing(error)) throw error;
+      // A peer that refuses a new session will not change its mind.
+      if (url === null && error instanceof ApiError && error.status < 500) throw error;
       onLost(error instanceof Error ? error.message : String(error));
-      if (error instanceof ApiError) url = await openSession(api, appPath, query);
+      if (error instanceof ApiError) url = null;
       retryMs = Math.min(RETRY_MS_MAX, RETRY_MS_DEFAULT * 2 ** Math.min(tries, 3));
     }
     await sleep(retryMs);
