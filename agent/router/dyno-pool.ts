@@ -7,6 +7,8 @@ import type { Receiver, Wire } from './wire.ts';
 
 type Limits = Pick<RouterSettings, 'dynoIdleMs' | 'dynoReuseMs' | 'dynoStallMs'>;
 
+/** A dyno is busy while it finishes this many requests within `dynoIdleMs`. */
+const BUSY_REQUESTS = 100;
 /** While a dyno is busy, spare connections stay this many times as long, because the next burst would reopen them. */
 const BUSY_IDLE_FACTOR = 10;
 /** At most this many connections to a dyno retire within `dynoReuseMs`. One is enough to free a thread. */
@@ -56,7 +58,10 @@ export class DynoPool implements Timed {
   /** Connections still to close because of a stall. */
   #owed = 0;
   #isClosed = false;
-  #usedAt = 0;
+  #busyUntil = 0;
+  /** Requests that have finished since `#countedFrom`. */
+  #finished = 0;
+  #countedFrom = 0;
   #mayRetireAt = 0;
 
   constructor(limits: Limits, ticks: Deadlines) {
@@ -97,7 +102,8 @@ export class DynoPool implements Timed {
       this.#owed = Math.max(0, this.#owed - 1);
       return link.wire.destroy();
     }
-    this.#usedAt = link.usedAt = now;
+    link.usedAt = now;
+    this.#count(now);
     link.wire.attach(link);
     if (this.#idle.push(link) === 1) this.#ticks.add(this);
   }
@@ -123,9 +129,18 @@ export class DynoPool implements Timed {
     for (; this.#owed > 0 && this.#idle.length > 0; this.#owed -= 1) this.#closeOldest();
     const now = performance.now();
     const { dynoIdleMs } = this.#limits;
-    const oldest = now - (this.#usedAt < now - dynoIdleMs ? dynoIdleMs : BUSY_IDLE_FACTOR * dynoIdleMs);
+    const oldest = now - dynoIdleMs * (now < this.#busyUntil ? BUSY_IDLE_FACTOR : 1);
     while ((this.#idle[0]?.usedAt ?? Infinity) < oldest) this.#closeOldest();
     if (this.#idle.length === 0 && (this.#waiting === 0 || this.#owed > 0)) this.#ticks.delete(this);
+  }
+
+  #count(now: number): void {
+    this.#finished += 1;
+    if (this.#finished < BUSY_REQUESTS) return;
+    const { dynoIdleMs } = this.#limits;
+    if (now - this.#countedFrom <= dynoIdleMs) this.#busyUntil = now + dynoIdleMs;
+    this.#finished = 0;
+    this.#countedFrom = now;
   }
 
   #retires(link: DynoLink, now: number): boolean {

@@ -1,0 +1,46 @@
+import { PassThrough } from 'node:stream';
+import { afterEach, expect, test, vi } from 'vitest';
+import { DynoPools, type DynoLink } from '../../agent/router/dyno-pool.ts';
+import { DEFAULT_SETTINGS } from '../../agent/router/settings.ts';
+import { Wire } from '../../agent/router/wire.ts';
+import type { DynoId } from '../../src/ids.ts';
+
+afterEach(() => vi.useRealTimers());
+
+function poolOf(count: number) {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] });
+  const pool = new DynoPools(DEFAULT_SETTINGS).of('dyno' as DynoId);
+  const links = Array.from({ length: count }, () => pool.add(new Wire(new PassThrough()), performance.now()));
+  const finish = (link: DynoLink | null): void => {
+    if (link === null) return;
+    link.heardAt = performance.now();
+    pool.giveBack(link, performance.now());
+  };
+  for (const link of links) {
+    pool.settle();
+    finish(link);
+  }
+  /** Every 10 ms, sends `rounds` times `atOnce` requests. Returns how many connections stay open. */
+  return (ms: number, rounds: number, atOnce = 1): number => {
+    for (let left = ms; left > 0; left -= 10) {
+      for (let round = 0; round < rounds; round += 1)
+        Array.from({ length: atOnce }, () => pool.take()).forEach(finish);
+      vi.advanceTimersByTime(10);
+    }
+    return links.filter(({ wire }) => !wire.socket.destroyed).length;
+  };
+}
+
+test('a trickle of requests does not keep spare connections open', () => {
+  expect(poolOf(8)(200, 1)).toBe(1);
+});
+
+test('a busy dyno keeps its spare connections until the load ends', () => {
+  const run = poolOf(8);
+  expect([run(500, 50), run(200, 0)]).toEqual([8, 0]);
+});
+
+test('retires ten old connections per second', () => {
+  const run = poolOf(100);
+  expect(run(2_000, 1, 100) - run(1_000, 1, 100)).toBe(10);
+});
