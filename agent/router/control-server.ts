@@ -113,9 +113,11 @@ export class ControlServer {
     this.#agent = socket;
     this.takesPacked = false;
     socket.on('error', () => {});
-    socket.on('close', () => {
+    const onGone = (): void => {
       if (this.#agent === socket) this.#agent = null;
-    });
+    };
+    // After the agent's end, Node ends our side too, and a later write would be lost.
+    socket.on('end', onGone).on('close', onGone);
     const deltas = new DeltaDecoder();
     // Messages come from our own agent, so the tag is enough to identify their shape.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion

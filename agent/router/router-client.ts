@@ -9,7 +9,7 @@ import { pause } from '../lib/pause.ts';
 import { Tasks } from '../lib/tasks.ts';
 import type { ListenOptions, RouterMessage } from './control.ts';
 import type { OpenRouterOptions } from './open-options.ts';
-import { connectRouter, stopRouter } from './router-lifecycle.ts';
+import { connectRouter, leaveRouter, stopRouter } from './router-lifecycle.ts';
 import { RouterOutbox } from './router-outbox.ts';
 import { RouterNews } from './router-news.ts';
 import type { PageTable } from '../../src/routing/custom-pages.ts';
@@ -148,8 +148,9 @@ export class RouterClient implements RouterHandle {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#close();
     this.#outbox.disconnect();
-    this.#socket?.destroy();
+    const socket = this.#socket;
     this.#socket = null;
+    if (socket !== null) await leaveRouter(socket);
     await this.#tasks.settled();
   }
 

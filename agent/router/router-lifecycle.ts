@@ -14,6 +14,7 @@ import { ROUTER_FLAGS } from '../lib/compile-ahead.ts';
 const ROUTER_MAIN = join(import.meta.dirname, `main${extname(import.meta.filename)}`);
 /** Extra time after the grace period for the process to exit. */
 const EXIT_MARGIN_MS = 2_000;
+const LEAVE_MS = 2_000;
 const REPLACE_MS = 25_000;
 
 type Connected = {
@@ -56,6 +57,14 @@ export async function stopRouter(socket: Socket, pid: number, graceMs: number, l
   if (!isRunning(pid)) return;
   log.warn({ pid }, 'router did not exit in time');
   process.kill(pid, 'SIGKILL');
+}
+
+/** Disconnects after reading all that the router has sent. The router keeps later log lines for the next agent. */
+export async function leaveRouter(socket: Socket): Promise<void> {
+  if (socket.destroyed) return;
+  const timer = setTimeout(() => socket.destroy(), LEAVE_MS);
+  await new Promise((resolve) => socket.once('close', resolve).end());
+  clearTimeout(timer);
 }
 
 /** Resolves when the router has handed over to this version's router, or has given up. */

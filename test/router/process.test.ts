@@ -29,6 +29,19 @@ test('keeps serving without an agent and delivers buffered log lines to the next
   await eventually(() => router.lines.some((line) => line.includes('path="/alone"')));
 });
 
+test('an agent that stops reads the log lines that are already on their way', async () => {
+  await using dyno = await httpDyno((_request, response) => response.end('here'));
+  await using router = await startRouter();
+  await router.handle.setTable(tableOf(routeApp([target({ port: dyno.port })])));
+  await send(router.handle.httpPort, { path: '/last' });
+  // Blocks this process, so that the router's batch stays unread.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+  await router.handle[Symbol.asyncDispose]();
+  await router.reopen();
+  await eventually(() => router.lines.length > 0);
+  expect(router.lines).toEqual([expect.stringContaining('path="/last"')]);
+});
+
 test('keeps only the newest log lines when the buffer is full', async () => {
   await using dyno = await httpDyno((_request, response) => response.end('here'));
   await using router = await startRouter({ logLinesMax: 5 });
