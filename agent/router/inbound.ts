@@ -168,6 +168,8 @@ export class Inbound implements Timed, Receiver {
     this.#input.push(data);
     this.#advance();
     this.#input.keep();
+    // The next read of a fast upload would only be copied, and then pause.
+    if (data.length > UNREAD_BYTES_MAX && this.#state === 'body' && !this.#isBodyWanted) this.#wire.pause();
   }
 
   onDrain(): void {

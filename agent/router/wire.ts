@@ -6,6 +6,7 @@ import { beginEvent, endEvent } from './event-time.ts';
 import { hearOut } from './patient-socket.ts';
 import { descriptorOf, readInto } from './socket-internals.ts';
 import { OUTPUT, TurnOutput } from './turn-output.ts';
+import { writeLater } from './write-later.ts';
 import { isClear, writeNow } from './write-now.ts';
 
 /** Receives the events of a `Wire`. */
@@ -232,7 +233,10 @@ export class Wire implements BareReader {
 
   #send(data: Buffer): boolean {
     const sent = this.#writeNow(data, 0, data.length);
-    return sent === data.length || this.socket.write(keep(data.subarray(sent)));
+    if (sent === data.length) return true;
+    const rest = data.subarray(sent);
+    const isBorrowed = this.#descriptor !== -1 && rest.buffer === SHARED_MEMORY;
+    return isBorrowed ? writeLater(this.socket, rest) : this.socket.write(keep(rest));
   }
 
   #writeNow(bytes: Buffer, start: number, length: number): number {

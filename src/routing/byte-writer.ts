@@ -73,14 +73,18 @@ export class ByteWriter {
 
   /** @param ms whole ms since the Unix epoch */
   addTime(ms: number): void {
-    if (ms !== lastTime.ms) {
-      lastTime.ms = ms;
-      lastTime.digits.length = 0;
-      lastTime.digits.addLatin1(String(ms));
+    const seconds = Math.floor(ms / 1_000);
+    if (seconds !== lastSecond.value) {
+      lastSecond.value = seconds;
+      lastSecond.digits.length = 0;
+      if (seconds > 0) lastSecond.digits.addLatin1(String(seconds));
     }
-    this.add(lastTime.digits);
+    this.add(lastSecond.digits);
+    const rest = (ms - 1_000 * seconds) | 0;
+    if (seconds > 0 && rest < 100) this.addLatin1(rest < 10 ? '00' : '0');
+    this.addInteger(rest);
   }
 }
 
-/** A busy router writes the same time many times in a row. */
-const lastTime = { ms: NaN, digits: new ByteWriter(24) };
+/** V8 formats large numbers slowly. */
+const lastSecond = { value: NaN, digits: new ByteWriter(24) };

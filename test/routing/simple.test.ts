@@ -218,3 +218,12 @@ test.for([0, 9, 10, 65_535, 2 ** 31 - 1])('a ByteWriter writes the integer %i', 
   out.addInteger(value);
   expect(textOf(out)).toBe(String(value));
 });
+
+test.for([0, 7, 999, 1_000, START_MS - 446, START_MS - 439, START_MS - 400, START_MS])(
+  'a ByteWriter writes the time %i',
+  (ms) => {
+    const out = new ByteWriter(13);
+    out.addTime(ms);
+    expect(textOf(out)).toBe(String(ms));
+  },
+);
