@@ -11,7 +11,7 @@ export function nginxConfig(name: string, http: string): string {
 events { worker_connections 16000; }
 http {
   ${['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path temp;`).join(' ')}
-  keepalive_requests 1000000000; keepalive_timeout 300s;
+  keepalive_requests 1000000000; keepalive_timeout 1800s;
   ${http}
 }`;
 }

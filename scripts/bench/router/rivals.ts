@@ -62,20 +62,27 @@ export async function startRivals(
   return proxies;
 }
 
-/** Starts floor.ts in front of the small dyno. */
-export async function startFloor(dynoPort: number, owner: AsyncDisposableStack): Promise<Entrance> {
+/** Starts floor.ts in front of the small dyno. Several processes share one port. */
+export async function startFloor(
+  dynoPort: number,
+  owner: AsyncDisposableStack,
+  processes = 1,
+): Promise<Entrance> {
   const port = await freePort();
   const node = [process.execPath, ...ROUTER_FLAGS, join(import.meta.dirname, 'floor.ts'), port, dynoPort];
   const args = ['--pdeathsig', 'KILL', 'taskset', '-c', PROXY_CORE, ...node].map(String);
-  const child = spawn('setpriv', args, { detached: true, stdio: ['ignore', 'ignore', 'inherit'] });
-  owner.defer(() => void child.kill('SIGKILL'));
+  const pids = Array.from({ length: processes }, () => {
+    const child = spawn('setpriv', args, { detached: true, stdio: ['ignore', 'ignore', 'inherit'] });
+    owner.defer(() => void child.kill('SIGKILL'));
+    return child.pid ?? 0;
+  });
   await waitFor(
     'the bare relay',
     10_000,
     50,
     async () => (await appRequest(`http://127.0.0.1:${port}`, 'small')).status === 200,
   );
-  return { port, pids: [child.pid ?? 0] };
+  return { port, pids };
 }
 
 async function freePort(): Promise<number> {

@@ -20,6 +20,7 @@ export type Round = Readonly<Record<RateName, readonly Rate[]>> & {
   readonly growthMB: number;
   /** CPU time per request with two processes, divided by that with one. */
   readonly doubleCost: number;
+  readonly floorDoubleCost: number;
   readonly agentUsPerLine: number;
 };
 
@@ -50,7 +51,11 @@ export async function runRound(stage: Stage, { ms, turns, bodyMiB }: Size, first
   const fresh = await rates(withFloor, fewTurns, (small) => requestCost(stage, small, ms, FRESH));
   pin(single.pids, LOAD_CORE);
   const fars = proxies.map((proxy) => proxy.far);
-  const far = await rates(fars, fewTurns, (entrance) => requestCost(stage, entrance, ms));
+  const far = await rates(fars, fewTurns, async (entrance) => {
+    // TLS handshakes take longer than a few bursts.
+    for (let count = 0; count < 2; count += 1) await fillPool(stage, entrance);
+    return requestCost(stage, entrance, ms);
+  });
   pin(single.pids, PROXY_CORE);
   const latencies = await inTurns(
     [stage.dyno, ...withFloor],
@@ -59,7 +64,11 @@ export async function runRound(stage: Stage, { ms, turns, bodyMiB }: Size, first
   );
   const [directUs = NaN, ...proxiedUs] = latencies.map(medianOf);
   const costs = {
-    doubleCost: await doubleCostOf(stage, ms, { first, count: turns }),
+    doubleCost: await doubleCostOf(stage, [single, stage.double], ms, { first, count: turns }),
+    floorDoubleCost: await doubleCostOf(stage, [stage.floor, stage.doubleFloor], ms, {
+      first,
+      count: fewTurns,
+    }),
     agentUsPerLine: await agentCostOf(stage, 4 * ms),
   };
   const beforeMB = residentMB(single);
@@ -91,10 +100,13 @@ async function requestCost(
   return costOf(entrance, async () => (await load(entrance, ms, ['-c64', ...args])).requests);
 }
 
-async function doubleCostOf(stage: Stage, ms: number, turns: Turns): Promise<number> {
-  const [one = [], two = []] = await inTurns([stage.single, stage.double], turns, (entrance) =>
-    requestCost(stage, entrance, ms),
-  );
+async function doubleCostOf(
+  stage: Stage,
+  pair: readonly Entrance[],
+  ms: number,
+  turns: Turns,
+): Promise<number> {
+  const [one = [], two = []] = await inTurns(pair, turns, (entrance) => requestCost(stage, entrance, ms));
   return rateOf(one).cpu / rateOf(two).cpu;
 }
 

@@ -16,7 +16,7 @@ import { report, type Totals } from './tables.ts';
 const FULL = { rounds: 5, ms: 500, turns: 6, bodyMiB: 1024 };
 const QUICK = { rounds: 1, ms: 400, turns: 1, bodyMiB: 128 };
 /** A slow host runs fewer rounds. */
-const TOTAL_MS_MAX = 540_000;
+const TOTAL_MS_MAX = 720_000;
 
 /** Compares the router with nginx, HAProxy and Caddy. BENCHMARKS.md describes the method. */
 export async function benchRouter({ quick }: { readonly quick: boolean }): Promise<Finding> {
@@ -24,11 +24,13 @@ export async function benchRouter({ quick }: { readonly quick: boolean }): Promi
   const deadline = performance.now() + TOTAL_MS_MAX;
   await using owner = new AsyncDisposableStack();
   const stage = await setStage(owner);
-  const { home, single, double, floor, proxies } = stage;
+  const { home, single, double, floor, doubleFloor, proxies } = stage;
   const idleMB = await withIdle([single.port, portOf(home.ready.https)], 10_000, () => residentMB(single));
   for (const entrance of [
     ...proxies.flatMap(({ small, far }) => [small, far]),
     floor,
+    doubleFloor,
+    doubleFloor,
     single,
     double,
     double,

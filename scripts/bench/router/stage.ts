@@ -20,6 +20,7 @@ export type Stage = {
   /** A router with two processes, in a separate cluster. */
   readonly double: Entrance;
   readonly floor: Entrance;
+  readonly doubleFloor: Entrance;
   readonly dyno: Entrance;
   /** The path of the compiled open-loop.c. */
   readonly openLoop: string;
@@ -56,6 +57,7 @@ export async function setStage(owner: AsyncDisposableStack): Promise<Stage> {
     single,
     double: entranceOf(double),
     floor: await startFloor(Number(small), owner),
+    doubleFloor: await startFloor(Number(small), owner, 2),
     dyno: { port: Number(small), pids: [] },
     openLoop,
   };

@@ -54,6 +54,7 @@ export function report(rounds: readonly Round[], totals: Totals): Finding {
     '| Kith | |',
     '| --- | --- |',
     `| CPU time per request, two processes ÷ one | ${spread(doubleCost)} |`,
+    `| the same for the floor | ${spread(rounds.map((round) => round.floorDoubleCost))} |`,
     `| memory with 10,000 idle connections | ${digits(totals.idleMB)} MB |`,
     `| largest growth during a ${totals.bodyMiB} MiB body | ${digits(growthMB)} MB |`,
     `| the agent's CPU time per log line, µs | ${spread(rounds.map((round) => round.agentUsPerLine))} |`,
