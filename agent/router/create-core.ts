@@ -14,7 +14,6 @@ import { ProxyWatch } from './proxy-watch.ts';
 import { Proxies } from './proxies.ts';
 import { Routes } from './routes.ts';
 import { DEFAULT_SETTINGS, type RouterSettings } from './settings.ts';
-import { Shortcuts } from './shortcuts.ts';
 import { divideLimits } from './workers/divide-limits.ts';
 
 type Parts = Pick<RouterCore, 'settings' | 'requests' | 'logs'> & {
@@ -47,7 +46,6 @@ export function createCore({ dir, tls, settings, requests, logs, tell }: Parts):
     ports: new PortRoutes(routes),
     links,
     pools: new DynoPools(settings),
-    shortcuts: new Shortcuts(),
     inquiries: new Inquiries(links, settings),
     handshakes: new Set(),
     callers: new Counter(),

@@ -5,16 +5,15 @@ import type { RequestHead } from '../../src/routing/request-head.ts';
 import type { Deadlines, Timed } from './deadlines.ts';
 import { eventTime } from './event-time.ts';
 import { RequestInput } from './request-input.ts';
-import type { Responder } from './responder.ts';
+import type { Responder, ShortcutResponder } from './responder.ts';
 import type { RouterSettings } from './settings.ts';
-import type { Shortcut } from './shortcut.ts';
 import { cut } from './splice.ts';
 import type { Receiver, Wire } from './wire.ts';
 
 /** The server that handles the requests of an `Inbound`. */
 export interface InboundOwner {
   /** Gets the first look at input that may be a whole request. After null, the input is parsed in full. */
-  takeShortcut?(inbound: Inbound, data: Buffer): Shortcut | null;
+  takeShortcut?(inbound: Inbound, data: Buffer): ShortcutResponder | null;
   /** Returns the responder for a new request, or null if the response has already been sent. */
   onRequest(inbound: Inbound, head: RequestHead): Responder | null;
   /**

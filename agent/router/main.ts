@@ -28,7 +28,7 @@
  *    errors in the response.
  * 8. log-writer.ts sends the log lines to the agent in batches. log-buffer.ts holds them while the agent is away.
  *
- * A plain GET for a local dyno takes a shortcut from step 1 (shortcuts.ts). If its response is small and flawless too,
+ * A plain GET for a local dyno takes a shortcut from step 1 (take-shortcut.ts). If its response is small and flawless too,
  * both are only checked and copied as bytes (src/routing/simple/). After any other event, it joins step 7.
  *
  * Why it is built this way: a request needs four system calls, and they take about half of its time. Everything else

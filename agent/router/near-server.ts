@@ -28,6 +28,7 @@ import { keepsAlive } from './response-relay.ts';
 import type { Roster } from './roster.ts';
 import type { Connection, RouterCore } from './router-core.ts';
 import type { Shortcut, ShortcutOwner } from './shortcut.ts';
+import { takeShortcut } from './take-shortcut.ts';
 import { Wire, wireOf } from './wire.ts';
 
 /** Serves clients over HTTP and HTTPS on one port. */
@@ -106,7 +107,7 @@ class NearOwner implements InboundOwner, ShortcutOwner {
   }
 
   takeShortcut(inbound: Inbound, data: Buffer): Shortcut | null {
-    return this.#core.shortcuts.take(this.#core, this, inbound, data);
+    return takeShortcut(this.#core, this, inbound, data);
   }
 
   startExchange(inbound: Inbound, head: RequestHead, app: AppId, start: HeadStart | null): Exchange {

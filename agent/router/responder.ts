@@ -12,3 +12,9 @@ export interface Responder {
   /** The time for the response's first byte has run out. A responder without this method has its own timeouts. */
   onOverdue?(): void;
 }
+
+/** Handles a request that was never parsed in full. */
+export interface ShortcutResponder extends Responder {
+  /** The client asked to close the connection. */
+  readonly closes: boolean;
+}

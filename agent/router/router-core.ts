@@ -13,7 +13,6 @@ import type { RequestCounters } from './request-counters.ts';
 import type { Listed } from './roster.ts';
 import type { Routes } from './routes.ts';
 import type { RouterSettings } from './settings.ts';
-import type { Shortcuts } from './shortcuts.ts';
 
 /** A connection from a client or another router, tracked for graceful shutdown. */
 export interface Connection extends Listed {
@@ -28,7 +27,6 @@ export type RouterCore = {
   readonly routes: Routes;
   readonly ports: PortRoutes;
   readonly pools: DynoPools;
-  readonly shortcuts: Shortcuts;
   readonly links: PeerLinks;
   readonly inquiries: Inquiries;
   readonly deadlines: Deadlines;

@@ -14,8 +14,9 @@ import { httpDate } from './http-date.ts';
 import type { Inbound } from './inbound.ts';
 import type { Asker } from './loads.ts';
 import { addRequestId } from './request-id.ts';
-import type { Responder } from './responder.ts';
+import type { ShortcutResponder } from './responder.ts';
 import type { RouterCore } from './router-core.ts';
+import { recycle } from './spare-requests.ts';
 import type { Receiver } from './wire.ts';
 
 /** What a shortcut needs from the owner of the client's connection. */
@@ -39,7 +40,7 @@ const response = new SimpleResponse();
  * Serves a simple request on a kept connection, if the next event is a simple response. Any other event turns the
  * shortcut into an `Exchange`, so retries, timeouts and error codes exist only there.
  */
-export class Shortcut implements Responder, Receiver {
+export class Shortcut implements ShortcutResponder, Receiver {
   readonly closes: boolean;
   readonly #core: RouterCore;
   readonly #owner: ShortcutOwner;
@@ -122,7 +123,7 @@ export class Shortcut implements Responder, Receiver {
     const line = core.logs.beginLine(app, eventDate());
     addSimpleLogLine(line, this.#request, response, ms, dynoPart, this.#owner.ending);
     core.logs.endLine();
-    core.shortcuts.recycle(this.#request);
+    recycle(this.#request);
     link.heardAt = now;
     link.pool.giveBack(link, now);
     this.#inbound.writeBuilt(response.out);
@@ -144,7 +145,7 @@ export class Shortcut implements Responder, Receiver {
       startMs: this.#startMs,
       sentAt: this.#sentAt,
     });
-    this.#core.shortcuts.recycle(request);
+    recycle(request);
     this.#inbound.handOver(exchange);
     return exchange;
   }
