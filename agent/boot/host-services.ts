@@ -44,7 +44,7 @@ export async function openHostServices(
   const logs = parts.use(
     await openLogs({ dir: dir.logs, mesh, members: others, log: logsLog, now: Date.now }),
   );
-  // The router's last lines must arrive while the logs are still open.
+  // Dispose of the router handle before the logs, so that its last lines are stored. Disposing twice is harmless.
   parts.use(router);
   const positions = parts.use(new OutputPositions(join(dir.path, 'output-positions.json'), log));
   return { blobs, stack, runtime, router, logs, positions };

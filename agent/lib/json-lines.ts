@@ -1,7 +1,7 @@
 /* One JSON value per line. The agent speaks this with its keeper, its router and other peers. */
 import type { Duplex } from 'node:stream';
 
-export const LINE_BYTES_MAX = 64 * 1024 * 1024;
+export const JSON_LINE_BYTES_MAX = 64 * 1024 * 1024;
 
 export function toJsonLine(value: unknown): string {
   return `${JSON.stringify(value)}\n`;
@@ -27,7 +27,7 @@ export function parseJsonLine(line: Buffer): unknown {
 export function onJsonLines(
   stream: Duplex,
   handler: (value: unknown) => void,
-  lineBytesMax = LINE_BYTES_MAX,
+  lineBytesMax = JSON_LINE_BYTES_MAX,
   parseLine: (line: Buffer) => unknown = parseJsonLine,
 ): void {
   const parse = createParser(lineBytesMax, parseLine);

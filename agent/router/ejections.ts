@@ -3,7 +3,7 @@ export class Ejections<Key> {
   readonly #timers = new Map<Key, NodeJS.Timeout>();
 
   has(key: Key): boolean {
-    return this.#timers.size > 0 && this.#timers.has(key);
+    return this.#timers.has(key);
   }
 
   /** Ejects `key` for `ms` from now, replacing any earlier ejection. Calls `onEnd` when it expires. */

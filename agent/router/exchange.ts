@@ -10,7 +10,6 @@ import { eventTime } from './event-time.ts';
 import { codeOfRefusal, parseFarFailure, type Failure } from './failures.ts';
 import type { HeadStart } from './head-start.ts';
 import type { Inbound } from './inbound.ts';
-import { hearOut } from './patient-socket.ts';
 import type { Responder } from './responder.ts';
 import type { Plan, Refusal } from './plan.ts';
 import { RequestRelay } from './request-relay.ts';
@@ -144,10 +143,11 @@ export class Exchange implements Responder, DispatchOwner, Timed {
   }
 
   onUpgrade(head: ResponseHead, rest: Buffer): void {
-    const dyno = this.#dispatch.upstream?.wire.release();
+    const wire = this.#dispatch.upstream?.wire;
+    const dyno = wire?.release();
     if (dyno === undefined || this.#head.upgrade === null) return this.fail('malformed');
     this.phase = 'tunnel';
-    hearOut(dyno, false);
+    wire?.hearOut(false);
     this.#dispatch.hear();
     this.#core.deadlines.delete(this);
     this.#response.switchProtocol(head);

@@ -29,7 +29,7 @@
  * 8. log-writer.ts sends the log lines to the agent in batches. log-buffer.ts holds them while the agent is away.
  *
  * A plain GET for a local dyno takes a shortcut from step 1 (take-shortcut.ts). If its response is small and flawless too,
- * both are only checked and copied as bytes (src/routing/simple/). After any other event, it joins step 7.
+ * both are only checked and copied as bytes (src/routing/simple/). Otherwise the request continues at step 7.
  *
  * Why it is built this way: a request needs four system calls, and they take about half of its time. Everything else
  * competes with them, so the router parses HTTP itself and avoids Node's general machinery.
@@ -40,8 +40,8 @@
  *   before storing them. TLS and HTTP/2 use the same interface.
  * - A plain connection gets a `Socket` only once its bytes have to wait (bare-connection.ts). New clients are served in
  *   bursts, while the caches are warm (accept-burst.ts).
- * - The shortcut creates no strings, and the agent stores its log lines without decoding them. It must produce the
- *   same bytes as the full path, which test/routing/simple.test.ts checks.
+ * - The shortcut creates no strings. It must produce the same bytes as the full path (test/routing/simple.test.ts).
+ * - The agent stores log lines without decoding them (src/logs/packed-lines.ts).
  * - On the full path, a head is one latin1 string, and its lines are forwarded as slices of it.
  * - Objects that die young are nearly free. A request has no timer, promise or listener (deadlines.ts), and joins no
  *   `Set` (roster.ts).

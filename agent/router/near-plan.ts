@@ -1,8 +1,8 @@
-import type { AppId, DynoId } from '../../src/ids.ts';
+import type { AppId } from '../../src/ids.ts';
 import { shareOf } from '../../src/routing/client-of.ts';
 import type { ClientStory } from '../../src/routing/client-story.ts';
 import { CODES, type HCode } from '../../src/routing/codes.ts';
-import { decide, type Decision, type RouterView } from '../../src/routing/decide.ts';
+import { decide, NO_DYNOS, type Decision, type RouterView } from '../../src/routing/decide.ts';
 import { routerLogLine } from '../../src/routing/log-line.ts';
 import type { RequestHead } from '../../src/routing/request-head.ts';
 import { forwardRequest, requestIdOf } from '../../src/routing/rewrite.ts';
@@ -20,8 +20,6 @@ import { queueOf } from './routes.ts';
 import { RequestPolicy } from '../../src/routing/request-policy.ts';
 import { customPageFor } from '../../src/routing/custom-pages.ts';
 import { IDEMPOTENT } from '../../src/routing/reuse.ts';
-
-const NO_DYNOS: ReadonlySet<DynoId> = new Set();
 
 /** Plan for a client's request. Picks any dyno of the app, local or remote, and another one after a failure. */
 export class NearPlan implements Plan {

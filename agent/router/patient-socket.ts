@@ -1,7 +1,7 @@
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 
-/** A socket that supports `hearOut`. */
+/** A socket that can ignore write errors. See `hearOut`. */
 export class PatientSocket extends Socket {
   isHeardOut = false;
 

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../src/errors.ts';
 import { PACKED, unpackLines } from '../../src/logs/packed-lines.ts';
-import { LINE_BYTES_MAX, onJsonLines, parseJsonLine } from '../lib/json-lines.ts';
+import { JSON_LINE_BYTES_MAX, onJsonLines, parseJsonLine } from '../lib/json-lines.ts';
 import type { RouterMessage } from './control.ts';
 
 const HELLO_WITHIN_MS = 30_000;
@@ -46,7 +46,7 @@ export function routerGreeting(socket: Socket, { log, onMessage, onLost }: Greet
         socket.destroy();
       } else onMessage(message);
     };
-    onJsonLines(socket, onValue, LINE_BYTES_MAX, parseLine);
+    onJsonLines(socket, onValue, JSON_LINE_BYTES_MAX, parseLine);
   });
 }
 

@@ -190,8 +190,7 @@ export class Routes {
 
   #isEjected(target: RouteTarget): boolean {
     const { dyno, local } = target;
-    const isClosed = this.#closed.size > 0 && this.#closed.has(dyno);
-    return isClosed || this.#ejected.has(dyno) || (!local && this.#isAvoided(target));
+    return this.#closed.has(dyno) || this.#ejected.has(dyno) || (!local && this.#isAvoided(target));
   }
 
   /** Wakes each held request once. Iterates over a copy because a woken request may be held again. */

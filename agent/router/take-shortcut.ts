@@ -1,7 +1,8 @@
-import type { AppId, DynoId } from '../../src/ids.ts';
+import type { AppId } from '../../src/ids.ts';
 import { shareOf } from '../../src/routing/client-of.ts';
-import { decide } from '../../src/routing/decide.ts';
+import { decide, NO_DYNOS } from '../../src/routing/decide.ts';
 import { HOST } from '../../src/routing/request-head.ts';
+import { addsOnlyHsts } from '../../src/routing/request-policy.ts';
 import { dynoPart } from '../../src/routing/simple/simple-log-line.ts';
 import type { SimpleRequest } from '../../src/routing/simple/simple-request.ts';
 import type { RouteApp, RouteTarget } from '../../src/routing/table.ts';
@@ -12,13 +13,11 @@ import type { RouterCore } from './router-core.ts';
 import { Shortcut, type Destination, type ShortcutOwner } from './shortcut.ts';
 import { recycle, spareRequest } from './spare-requests.ts';
 
-const NO_DYNOS: ReadonlySet<DynoId> = new Set();
-
 const destinations = new WeakMap<RouteTarget, Destination>();
-/** Always valid. A busy site is asked for many times in a row. */
+/** The last valid Host header. A busy site repeats it, so it is checked only when it changes. */
 let lastHost = 'localhost';
 
-/** Starts a `Shortcut` for a client's input, if it can take one. After null, nothing has changed. */
+/** Starts a `Shortcut` for a client's input. Returns null, and changes nothing, if the input needs the full path. */
 export function takeShortcut(
   core: RouterCore,
   owner: ShortcutOwner,
@@ -66,13 +65,6 @@ function destinationOf(app: AppId, target: RouteTarget): Destination {
   if (found === undefined)
     destinations.set(target, (found = { app, target, dynoPart: dynoPart(target.name) }));
   return found;
-}
-
-function addsOnlyHsts({ policy, up }: RouteApp, isSecure: boolean): boolean {
-  if (policy === undefined) return true;
-  // The dynos of an ended canary stay up for a while, with a share of 0.
-  const prefersDynos = policy.hasAffinity || up.some(({ canary }) => canary);
-  return !prefersDynos && (isSecure || policy.redirect === null);
 }
 
 /** Returns the dyno that `NearPlan` would try first, if it is local and speaks HTTP/1.1. */

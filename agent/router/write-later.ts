@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 
 const SPARE_BYTES = 256 * 1024;
-/** Smaller copies add too little to the garbage. */
+/** Smaller copies cause little garbage collection. */
 const COPY_BYTES_MIN = 16 * 1024;
 /** Slow clients can hold all spares, and then copies are allocated as usual. */
 const spares = { free: [] as Buffer[], unallocated: 8 };

@@ -36,6 +36,8 @@ export type RequestProgress = {
   readonly policy?: RequestPolicy | null;
 };
 
+export const NO_DYNOS: ReadonlySet<DynoId> = new Set();
+
 export type Decision =
   | { readonly tag: 'try'; readonly target: RouteTarget }
   /** Decide again when the table, an ejection or the load changes. */
@@ -64,9 +66,7 @@ function freeOf(
   avoid: ReadonlySet<DynoId>,
 ): readonly RouteTarget[] {
   const isFree = (target: RouteTarget): boolean =>
-    (avoid.size === 0 || !avoid.has(target.dyno)) &&
-    !view.isEjected(target) &&
-    view.inFlight(target) < view.inFlightMax;
+    !avoid.has(target.dyno) && !view.isEjected(target) && view.inFlight(target) < view.inFlightMax;
   return up.every(isFree) ? up : up.filter(isFree);
 }
 

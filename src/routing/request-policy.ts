@@ -6,6 +6,14 @@ import type { RouteApp, RoutePolicy, RouteTarget } from './table.ts';
 
 const OWN_HSTS = /\r\nstrict-transport-security:/i;
 
+/** Whether a `RequestPolicy` would at most add the HSTS header. Keep this in step with each new rule. */
+export function addsOnlyHsts({ policy, up }: RouteApp, isSecure: boolean): boolean {
+  if (policy === undefined) return true;
+  // The dynos of an ended canary stay up for a while, with a share of 0.
+  const prefersDynos = policy.hasAffinity || up.some(({ canary }) => canary);
+  return !prefersDynos && (isSecure || policy.redirect === null);
+}
+
 /** Applies an app's `RoutePolicy` to one request. */
 export class RequestPolicy {
   readonly redirect: Redirect | null;

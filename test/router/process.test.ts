@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { isRunning } from '../../agent/lib/is-running.ts';
 import { openRouter } from '../../agent/router/handle.ts';
 import { pino } from 'pino';
+import { PackedLine } from '../../src/logs/packed-lines.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { freePort } from '../helpers/free-port.ts';
 import { send } from './helpers/client.ts';
@@ -27,6 +28,15 @@ test('keeps serving without an agent and delivers buffered log lines to the next
   expect(next.httpPort).toBe(httpPort);
   expect(routerPid(router.dir)).toBe(pid);
   await eventually(() => router.lines.some((line) => line.includes('path="/alone"')));
+});
+
+test('sends packed log lines to a current agent', async () => {
+  await using dyno = await httpDyno((_request, response) => response.end('here'));
+  await using router = await startRouter();
+  await router.handle.setTable(tableOf(routeApp([target({ port: dyno.port })])));
+  const line = new Promise((resolve) => router.handle.onLog(resolve));
+  await send(router.handle.httpPort);
+  expect(await line).toBeInstanceOf(PackedLine);
 });
 
 test('an agent that stops reads the log lines that are already on their way', async () => {

@@ -97,7 +97,7 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
   }
 
   onOpen({ target }: Attempt, wire: Wire): void {
-    // Only a request for HTTP/2 gets another kind of stream.
+    // `isUpgrade` rules out an HTTP/2 stream, so this is a socket.
     const socket = wire.release() as Socket;
     if (target.local) return this.#join(socket);
     const request = { key: this.#key, dyno: target.dyno };

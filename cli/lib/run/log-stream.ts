@@ -54,7 +54,7 @@ export async function* streamLog(
       retryMs = parser.retryMs ?? RETRY_MS_DEFAULT;
     } catch (error) {
       if (!query.tail || tries >= TRIES_MAX || !isPassing(error)) throw error;
-      // A peer that refuses a new session will not change its mind.
+      // Retrying cannot help if the peer refuses a new session, as for a deleted app.
       if (url === null && error instanceof ApiError && error.status < 500) throw error;
       onLost(error instanceof Error ? error.message : String(error));
       if (error instanceof ApiError) url = null;

@@ -17,7 +17,7 @@ const COLON_SPACE = 0x203a;
 
 /**
  * Reads a head line by line and copies the lines that stay. It accepts only what `parseHeaderLines` would accept and
- * `HeadCopy` would leave unchanged. Each access to a buffer has a price in JavaScript, so it reads four bytes at a time.
+ * `HeadCopy` would leave unchanged. Buffer accesses are slow in JavaScript, so it reads four bytes at a time.
  */
 export class HeadReader {
   /** The message, followed by zeros that end every loop. The offsets below refer to it, and to the current line. */

@@ -38,7 +38,7 @@ const reader = new HeadReader();
 
 /**
  * A GET in HTTP/1.1 that arrives in one piece, and that has no header for the router to act on except Host and
- * Connection. One object holds one request after another. The offsets refer to `out`.
+ * Connection. The object is reused for later requests. The offsets refer to `out`.
  */
 export class SimpleRequest {
   static readonly targetStart = 'GET '.length;
@@ -138,7 +138,7 @@ export class SimpleRequest {
   }
 }
 
-/** Other schemes may sign in the connection. See `mayShareConnection`. */
+/** Whether the scheme is Basic or Bearer. Other schemes may sign in the whole connection. See `mayShareConnection`. */
 function signsInRequest(): boolean {
   const { input, valueStart, valueEnd } = reader;
   const scheme = SCHEMES.find((word) => word.isAt(input.view, valueStart));

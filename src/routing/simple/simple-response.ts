@@ -1,4 +1,5 @@
 import { ByteWriter } from '../byte-writer.ts';
+import { hasNoBody } from '../response-head.ts';
 import { VIA_LINE } from '../rewrite.ts';
 import { HeadReader, SIMPLE_BYTES_MAX } from './head-reader.ts';
 import { NameTable } from './name-table.ts';
@@ -33,7 +34,7 @@ const reader = new HeadReader();
 
 /**
  * A flawless final response to a GET that arrives in one piece, has a known length and leaves its connection open.
- * One object holds one response after another.
+ * The object is reused for each response.
  */
 export class SimpleResponse {
   /** The response for the client. */
@@ -54,7 +55,7 @@ export class SimpleResponse {
     if (!reader.readFirstLine(data) || !this.#checkFirstLine()) return false;
     while (!reader.isAtEnd) if (!reader.readHeader() || !this.#checkHeader()) return false;
     this.#headEnd = reader.finish(out);
-    const hasBody = this.status !== 204 && this.status !== 304;
+    const hasBody = !hasNoBody(this.status, 'GET');
     return this.#hasLength === hasBody && this.#headEnd + this.bodyBytes === data.length;
   }
 
