@@ -12,6 +12,8 @@ events { worker_connections 16000; }
 http {
   ${['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path temp;`).join(' ')}
   keepalive_requests 1000000000; keepalive_timeout 1800s;
+  # The floor opens its connections in advance, and never replaces one.
+  client_header_timeout 1800s;
   ${http}
 }`;
 }
