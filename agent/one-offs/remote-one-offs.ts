@@ -40,10 +40,15 @@ const requestShape = z.object({
   }),
 }) satisfies z.ZodType<RemoteRequest>;
 
-const oneOffService: PeerService<RemoteRequest, Pick<OneOff, 'dyno' | 'name' | 'release'>> = {
+const oneOffService: PeerService<RemoteRequest, Pick<OneOff, 'dyno' | 'name' | 'release' | 'counter'>> = {
   name: 'one-off',
   request: requestShape,
-  reply: z.object({ dyno: idShape<DynoId>(), name: z.string(), release: idShape<ReleaseId>() }),
+  reply: z.object({
+    dyno: idShape<DynoId>(),
+    name: z.string(),
+    release: idShape<ReleaseId>(),
+    counter: z.int().exactOptional(),
+  }),
   replyFormat: 'flat',
 };
 
@@ -91,7 +96,7 @@ export function serveOneOffs(
   start: (request: RemoteRequest) => Promise<OneOff>,
 ): void {
   serveStream(mesh, oneOffService, async (request) => {
-    const { dyno, name, release, attach } = await start(request);
-    return { reply: { dyno, name, release }, both: attach };
+    const { peer: _, attach, ...reply } = await start(request);
+    return { reply, both: attach };
   });
 }

@@ -37,6 +37,7 @@ import type { Inside } from '../one-offs/inside.ts';
 import { mustBeFree } from '../one-offs/one-off-volumes.ts';
 import { ONE_OFF_TYPE, type OneOffs } from '../one-offs/one-offs.ts';
 import { copyRemotely, execRemotely } from '../one-offs/remote-inside.ts';
+import { hasHeardOf } from '../one-offs/has-heard-of.ts';
 import { madeBefore } from '../one-offs/took-one-offs.ts';
 import { startOnFirst, stopOneOffService, type RemoteRequest } from '../one-offs/remote-one-offs.ts';
 import type { Commands } from './commands.ts';
@@ -50,6 +51,8 @@ import type { WantedSlot } from '../../src/placement/types.ts';
 import { isCanaryIndex } from '../../src/ledger/traffic/canary-dynos.ts';
 
 const STOP_MS = 5_000;
+/** Facts usually arrive within 0.1 s. The dyno runs even if they are lost. */
+const LISTED_MS = 5_000;
 const DRAIN_MS_MAX = 10 * 60_000;
 
 export type AgentPeerParts = {
@@ -184,7 +187,11 @@ export class AgentPeer implements LocalPeer {
       isInGroup: app.group !== null,
     });
     const remote = { app: app.id, release: release.id, size, request };
-    return startOnFirst(this.#parts.mesh, peers, remote, () => this.runForPeer(remote));
+    const started = await startOnFirst(this.#parts.mesh, peers, remote, () => this.runForPeer(remote));
+    // The client's next request may name the dyno.
+    if (started.attach === null)
+      await this.when(() => hasHeardOf(this.peers(), started), { withinMs: LISTED_MS });
+    return started;
   }
 
   /** Starts a one-off dyno on this host for the requesting peer. */
@@ -192,7 +199,8 @@ export class AgentPeer implements LocalPeer {
     const app = this.view().apps.get(appId);
     const release = app?.releases.get(releaseId);
     if (app === undefined || release === undefined) throw noApp();
-    return this.#parts.oneOffs.start(app, release, request, size);
+    const started = await this.#parts.oneOffs.start(app, release, request, size);
+    return { ...started, counter: this.#parts.loop.state.own.counter };
   }
 
   async execIn(place: DynoPlace, spec: ExecSpec, { user }: CommandContext): Promise<Duplex> {

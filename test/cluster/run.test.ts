@@ -142,6 +142,19 @@ test('any peer can list and stop a one-off dyno', { timeout: TEST_MS }, async ()
   for (const peer of cluster.peers) await formationMet(peer, APP, 0);
 });
 
+test('a detached dyno can be read and stopped as soon as it is created', { timeout: TEST_MS }, async () => {
+  // `Peer.call` would give the news time to spread.
+  const headers = { authorization: `Bearer ${ash.token}`, 'content-type': 'application/json' };
+  const body = JSON.stringify({ command: 'sleep 1000' });
+  for (const peer of cluster.peers) {
+    const dynos = `${peer.api}/apps/${APP}/dynos`;
+    const { id } = (await (await fetch(dynos, { method: 'POST', headers, body })).json()) as { id: string };
+    expect(await (await fetch(`${dynos}/${id}`, { headers })).json()).toMatchObject({ id });
+    expect((await fetch(`${dynos}/${id}/actions/stop`, { method: 'POST', headers })).status).toBe(202);
+  }
+  for (const peer of cluster.peers) await formationMet(peer, APP, 0);
+});
+
 test('closing the terminal stops its command', { timeout: TEST_MS }, async () => {
   {
     using terminal = openCli(birch, ['run', '-a', APP, 'sleep', '1000']);
@@ -228,7 +241,7 @@ test('with --json, commands print only JSON to stdout', { timeout: TEST_MS }, as
         cwd: work,
         stdin: name === 'login' ? ash.token : '',
       });
-      expect(ran.status, `${line}: ${ran.stderr}`).toBe(0);
+      expect(ran.status, `${line}: ${ran.stderr}${ran.stdout}`).toBe(0);
       // Each log line is a separate JSON document.
       const texts = name === 'logs' ? ran.stdout.trimEnd().split('\n') : [ran.stdout];
       for (const text of texts)
