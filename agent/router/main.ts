@@ -38,6 +38,7 @@
  * - Node's streams allocate a buffer per read and a request per write. wire.ts reads all sockets into one buffer and
  *   writes straight to the kernel, once per turn of the event loop. So received bytes are only borrowed: `keep` them
  *   before storing them. TLS and HTTP/2 use the same interface.
+ * - Each read costs Node more than it costs nginx, so a fast transfer gets larger reads (read-buffer.ts).
  * - A plain connection gets a `Socket` only once its bytes have to wait (bare-connection.ts). New clients are served in
  *   bursts, while the caches are warm (accept-burst.ts).
  * - The shortcut creates no strings. It must produce the same bytes as the full path (test/routing/simple.test.ts).

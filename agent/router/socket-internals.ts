@@ -12,6 +12,7 @@ type Internals = { readonly _handle?: Handle | null; [key: symbol]: unknown };
 const SYMBOLS = Object.getOwnPropertySymbols(new Socket());
 const BUFFER = SYMBOLS.find((symbol) => symbol.description === 'kBuffer');
 const CALLBACK = SYMBOLS.find((symbol) => symbol.description === 'kBufferCb');
+const NEXT_BUFFER = SYMBOLS.find((symbol) => symbol.description === 'kBufferGen');
 
 export const CAN_READ_INTO = BUFFER !== undefined && CALLBACK !== undefined;
 
@@ -26,6 +27,14 @@ export function readInto(socket: Duplex, buffer: Buffer, onRead: (bytes: number)
   internals[BUFFER] = buffer;
   internals[CALLBACK] = onRead;
   handle.useUserBuffer(buffer);
+}
+
+/**
+ * After `readInto`, changes the buffer at the end of the current or next read. Calling `readInto` again would add a listener
+ * that Node never removes.
+ */
+export function readNextInto(socket: Duplex, buffer: Buffer): void {
+  if (NEXT_BUFFER !== undefined) internalsOf(socket)[NEXT_BUFFER] = (): Buffer => buffer;
 }
 
 /** Returns the file descriptor of a plain socket, or -1. It is valid until the socket is destroyed. */

@@ -2,8 +2,10 @@ import { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { ByteWriter } from '../../src/routing/byte-writer.ts';
 import { END_OF_INPUT, readBare, socketOf, type BareConnection, type BareReader } from './bare-connection.ts';
-import { beginEvent, endEvent } from './event-time.ts';
+import { beginEvent, endEvent, eventTime } from './event-time.ts';
 import { hearOut } from './patient-socket.ts';
+import { isBorrowed, SHARED, sizeReads, viewOf } from './read-buffer.ts';
+import { PACED_BYTES_MIN, ReadPace } from './read-pace.ts';
 import { descriptorOf, readInto } from './socket-internals.ts';
 import { cut } from './splice.ts';
 import { OUTPUT, TurnOutput } from './turn-output.ts';
@@ -21,13 +23,8 @@ export interface Receiver {
   onDrain(): void;
 }
 
-/** Large enough to make system calls rare, and small enough to stay in the CPU's cache. */
-const SHARED = Buffer.allocUnsafeSlow(256 * 1024);
-const SHARED_MEMORY = SHARED.buffer;
 /** Holds one TLS record. TLS can deliver input during another connection's event, so its input is copied. */
 const DECRYPTED = Buffer.allocUnsafeSlow(16 * 1024);
-/** Views of `SHARED` by length, so that a small read allocates nothing. */
-const VIEWS = Array.from<Buffer | undefined>({ length: 2048 });
 
 /** Small writes are joined up to this size, which is one TLS record. */
 const JOINED_BYTES_MAX = 16 * 1024;
@@ -41,7 +38,7 @@ type Wired = Duplex & { [WIRE]?: Wire };
 
 /** Returns the same bytes in memory that later reads leave alone. */
 export function keep(data: Buffer): Buffer {
-  return data.buffer === SHARED_MEMORY ? Buffer.from(data) : data;
+  return isBorrowed(data) ? Buffer.from(data) : data;
 }
 
 export function wireOf(socket: Wired): Wire {
@@ -68,6 +65,7 @@ export class Wire implements BareReader {
   #closesAfterFlush = false;
   readonly #unsent = new TurnOutput();
   #sentBytes = 0;
+  #pace: ReadPace | null = null;
 
   /** @param onClosed called once, even after `release` or `destroy` */
   constructor(connection: Duplex | BareConnection, onClosed: () => void = ignore) {
@@ -244,8 +242,9 @@ export class Wire implements BareReader {
     const sent = this.#writeNow(data, 0, data.length);
     if (sent === data.length) return true;
     const rest = data.subarray(sent);
-    const isBorrowed = this.#descriptor !== -1 && rest.buffer === SHARED_MEMORY;
-    return isBorrowed ? writeLater(this.socket, rest) : this.socket.write(keep(rest));
+    return this.#descriptor !== -1 && isBorrowed(rest)
+      ? writeLater(this.socket, rest)
+      : this.socket.write(keep(rest));
   }
 
   #writeNow(bytes: Buffer, start: number, length: number): number {
@@ -254,6 +253,8 @@ export class Wire implements BareReader {
   }
 
   #onRead(bytes: number): boolean {
+    if (bytes >= PACED_BYTES_MIN) this.#pace ??= new ReadPace();
+    if (this.#pace?.add(bytes, eventTime()) === true) sizeReads(this.socket, this.#pace.isFast);
     const data = this.#descriptor === -1 ? Buffer.from(DECRYPTED.subarray(0, bytes)) : viewOf(bytes);
     if (this.receiver === null || this.#isPaused || (this.#stream?.readableLength ?? 0) > 0)
       return this.socket.push(keep(data));
@@ -262,10 +263,6 @@ export class Wire implements BareReader {
     endEvent();
     return true;
   }
-}
-
-function viewOf(bytes: number): Buffer {
-  return bytes < VIEWS.length ? (VIEWS[bytes] ??= SHARED.subarray(0, bytes)) : SHARED.subarray(0, bytes);
 }
 
 // All sockets share these listeners, which saves memory for each idle connection.

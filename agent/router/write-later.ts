@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
+import { READ_BYTES_MAX } from './read-buffer.ts';
 
-const SPARE_BYTES = 256 * 1024;
 /** Smaller copies cause little garbage collection. */
 const COPY_BYTES_MIN = 16 * 1024;
 /** Slow clients can hold all spares, and then copies are allocated as usual. */
@@ -11,7 +11,7 @@ const spares = { free: [] as Buffer[], unallocated: 8 };
  * makes V8 collect all garbage many times. So large copies use the same few buffers.
  */
 export function writeLater(socket: Duplex, bytes: Buffer): boolean {
-  const spare = bytes.length >= COPY_BYTES_MIN && bytes.length <= SPARE_BYTES ? takeSpare() : undefined;
+  const spare = bytes.length >= COPY_BYTES_MIN ? takeSpare() : undefined;
   if (spare === undefined) return socket.write(Buffer.from(bytes));
   // Node calls back once it no longer needs the bytes, even after an error.
   return socket.write(spare.subarray(0, bytes.copy(spare)), () => spares.free.push(spare));
@@ -20,5 +20,5 @@ export function writeLater(socket: Duplex, bytes: Buffer): boolean {
 function takeSpare(): Buffer | undefined {
   if (spares.free.length > 0 || spares.unallocated === 0) return spares.free.pop();
   spares.unallocated -= 1;
-  return Buffer.allocUnsafeSlow(SPARE_BYTES);
+  return Buffer.allocUnsafeSlow(READ_BYTES_MAX);
 }

@@ -5,6 +5,7 @@ import { buffer, text } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { acceptBare, type BareConnection } from '../../agent/router/bare-connection.ts';
 import { keep, Wire, wireOf, type Receiver } from '../../agent/router/wire.ts';
+import { sumOf } from '../../src/metrics/request-counts.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { rawDyno } from './helpers/dynos.ts';
 
@@ -45,6 +46,26 @@ test('keeps the bytes of several slow connections apart and in order', async () 
     return sent.equals(await buffer(other));
   };
   expect(await Promise.all([echo(), echo()])).toEqual([true, true]);
+});
+
+test('reads more at once during a fast transfer, and less again after a pause', async () => {
+  let now = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now);
+  onTestFinished(() => clock.mockRestore());
+  const { wire, other } = await barePair();
+  const received: Buffer[] = [];
+  wire.attach({ ...DEAF, onData: (data) => received.push(keep(data)) });
+  const sent = randomBytes(32 * 1024 * 1024);
+  const largestRead = async (): Promise<number> => {
+    received.length = 0;
+    other.write(sent);
+    await vi.waitUntil(() => sumOf(received.map(({ length }) => length)) === sent.length, 60_000);
+    expect(Buffer.concat(received).equals(sent)).toBe(true);
+    return Math.max(...received.slice(1).map(({ length }) => length));
+  };
+  expect(await largestRead()).toBeGreaterThan(256 * 1024);
+  clock.mockImplementation(() => (now += 50));
+  expect(await largestRead()).toBeLessThanOrEqual(256 * 1024);
 });
 
 test('loses nothing when a socket changes between stream and wire', async () => {
