@@ -19,6 +19,8 @@ export type Wrk = {
   stop(): Promise<WrkResult>;
 };
 
+const STOP_MS = 30_000;
+
 /** Sends requests to an app until it is stopped. */
 export async function startWrk(port: number, app: string, args: readonly string[]): Promise<Wrk> {
   const fixed = ['-t1', '-d5m', '--timeout=30s', '-s', join(import.meta.dirname, 'wrk.lua')];
@@ -35,7 +37,8 @@ export async function startWrk(port: number, app: string, args: readonly string[
     child.kill('SIGCONT');
     child.kill('SIGINT');
     // Only the main thread's sleep ends the run, and another thread may take the signal.
-    using _ = setInterval(() => child.kill('SIGINT'), 200);
+    const deadline = performance.now() + STOP_MS;
+    using _ = setInterval(() => child.kill(performance.now() < deadline ? 'SIGINT' : 'SIGKILL'), 200);
     await closed;
     if (child.exitCode !== 0) throw new Error(`wrk exited with ${child.exitCode ?? child.signalCode}`);
     return JSON.parse(last) as WrkResult;

@@ -45,8 +45,8 @@ export function nginxNear(own: Ports, upstream: Ports): string {
   server { listen 127.0.0.1:${own.small} backlog=1024; location / { proxy_pass http://small; } }
   server {
     listen 127.0.0.1:${own.large};
-    client_max_body_size 0; client_body_buffer_size 256k; proxy_request_buffering off;
-    proxy_buffering off; proxy_buffer_size 256k; proxy_buffers 4 256k;
+    client_max_body_size 0; client_body_buffer_size 1m; proxy_request_buffering off;
+    proxy_buffering off; proxy_buffer_size 1m; proxy_buffers 4 1m;
     location / { proxy_pass http://large; }
   }
   server {
@@ -91,7 +91,7 @@ export function haproxyConfig(own: Ports, upstream: Ports): string {
   nbthread 1
   maxconn 1000
   tune.bufsize 65536
-  tune.pipesize 262144
+  tune.pipesize 1048576
 defaults
   mode http
   log stdout format raw local0

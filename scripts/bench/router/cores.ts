@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { closeSync, constants, openSync, readFileSync, writeSync } from 'node:fs';
 
 export const PROXY_CORE = 0;
 /** Runs everything but the proxy: client, dyno, agents and far proxies. */
@@ -14,6 +14,21 @@ export function pinSelf(core: number): Disposable {
   const before = execFileSync('taskset', ['-pc', String(process.pid)], { encoding: 'utf8' });
   pin([process.pid], core);
   return { [Symbol.dispose]: () => pin([process.pid], before.trim().split(' ').at(-1) ?? '') };
+}
+
+/**
+ * Makes idle cores poll until the result is disposed, or this process ends. A virtual core that sleeps must wait for its
+ * hypervisor, which can take longer than any proxy's work. Returns null if Linux refuses, as it does without root.
+ * @see https://docs.kernel.org/power/pm_qos_interface.html
+ */
+export function keepAwake(): Disposable | null {
+  try {
+    const request = openSync('/dev/cpu_dma_latency', constants.O_WRONLY);
+    writeSync(request, new Int32Array([0]));
+    return { [Symbol.dispose]: () => closeSync(request) };
+  } catch {
+    return null;
+  }
 }
 
 export function idleMsOf(core: number): number {

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { summarize } from '../stats.ts';
 import { cpuOf } from '../usage.ts';
-import { LOAD_CORE, pin, PROXY_CORE } from './cores.ts';
+import { keepAwake, LOAD_CORE, pin, PROXY_CORE } from './cores.ts';
 import { costOf, load, rateOf, residentMB, transfer, type Cost, type Rate } from './measure.ts';
 import { fillPool, requestCost } from './request-cost.ts';
 import type { Entrance } from './rivals.ts';
 import type { Stage } from './stage.ts';
 import { tailLatencies, type Tail } from './tail-latency.ts';
-import { inTurns } from './turns.ts';
+import { inTurns, type Turns } from './turns.ts';
 import { doubleCostOf, type DoubleCost } from './two-processes.ts';
 
 /** `ms` is the length of one turn, and `turns` their number in a round's main measurements. */
@@ -18,6 +18,10 @@ export type RateName = 'keepAlive' | 'forwarded' | 'post' | 'far' | 'fresh' | 'd
 export type Round = Readonly<Record<RateName, readonly Rate[]>> & {
   readonly tails: readonly Tail[];
   readonly addedUs: readonly number[];
+  /** Like `addedUs`, while idle cores may sleep. */
+  readonly addedAsleepUs: readonly number[];
+  /** Whether the cores were kept awake for all other measurements. */
+  readonly isAwake: boolean;
   /** The router's largest growth during a transfer. */
   readonly growthMB: number;
   readonly doubleCost: DoubleCost;
@@ -40,6 +44,8 @@ export async function runRound(stage: Stage, { ms, turns, bodyMiB }: Size, first
   ): Promise<readonly Rate[]> => (await inTurns(entrances, { first, count }, measure)).map(rateOf);
   const smalls = proxies.map(({ small }) => small);
   const withFloor = [...smalls, stage.floor];
+  const addedAsleepUs = await addedLatencies(stage, withFloor, ms / 4, { first, count: fewTurns });
+  using awake = keepAwake();
   const keepAlive = await rates(withFloor, turns, (small) => requestCost(stage, small, ms));
   const tails = await tailLatencies(stage, withFloor, ms / 2, { first, count: 3 * turns });
   const forwarded = await rates(smalls, 1, (small) => requestCost(stage, small, ms, FORWARDED));
@@ -53,12 +59,7 @@ export async function runRound(stage: Stage, { ms, turns, bodyMiB }: Size, first
     return requestCost(stage, entrance, ms);
   });
   pin(single.pids, PROXY_CORE);
-  const latencies = await inTurns(
-    [stage.dyno, ...withFloor],
-    { first, count: fewTurns },
-    async (small) => (await load(small, ms / 4, ['-c1'])).medianUs,
-  );
-  const [directUs = NaN, ...proxiedUs] = latencies.map(medianOf);
+  const addedUs = await addedLatencies(stage, withFloor, ms / 4, { first, count: fewTurns });
   const costs = {
     doubleCost: await doubleCostOf(stage, 2 * ms),
     agentUsPerLine: await agentCostOf(stage, 4 * ms),
@@ -69,12 +70,23 @@ export async function runRound(stage: Stage, { ms, turns, bodyMiB }: Size, first
   const larges = [...proxies.map(({ large }) => large), stage.bodyFloor];
   const download = await rates(larges, turns, (large) => costOf(large, () => transfer(large, 0, bodyMiB)));
   const upload = await rates(larges, turns, (large) => costOf(large, () => transfer(large, bodyMiB, 0)));
-  const latency = { tails, addedUs: proxiedUs.map((us) => us - directUs) };
+  const latency = { tails, addedUs, addedAsleepUs, isAwake: awake !== null };
   return { keepAlive, forwarded, post, fresh, far, download, upload, growthMB, ...latency, ...costs };
 }
 
-function medianOf(values: readonly number[]): number {
-  return summarize(values).median;
+async function addedLatencies(
+  { dyno }: Stage,
+  entrances: readonly Entrance[],
+  ms: number,
+  turns: Turns,
+): Promise<readonly number[]> {
+  const latencies = await inTurns(
+    [dyno, ...entrances],
+    turns,
+    async (each) => (await load(each, ms, ['-c1'])).medianUs,
+  );
+  const [directUs = NaN, ...proxiedUs] = latencies.map((values) => summarize(values).median);
+  return proxiedUs.map((us) => us - directUs);
 }
 
 async function agentCostOf({ single, home }: Stage, ms: number): Promise<number> {

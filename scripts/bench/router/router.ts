@@ -44,8 +44,14 @@ export async function benchRouter({ quick }: { readonly quick: boolean }): Promi
 }
 
 /** Lets V8 compile every path, in every process. */
-async function warmUp({ proxies, single, double, twin, floor }: Stage, ms: number): Promise<void> {
-  for (const entrance of [...proxies.flatMap(({ small, far }) => [small, far]), floor, twin, double])
+async function warmUp({ proxies, single, double, twin, floor, floorPair }: Stage, ms: number): Promise<void> {
+  for (const entrance of [
+    ...proxies.flatMap(({ small, far }) => [small, far]),
+    floor,
+    ...floorPair,
+    twin,
+    double,
+  ])
     await load(entrance, ms, ['-c64']);
   for (const entrance of [single, floor, twin, double, double])
     for (const args of [FORWARDED, FRESH]) await load(entrance, ms, ['-c64', ...args]);

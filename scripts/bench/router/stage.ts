@@ -25,6 +25,8 @@ export type Stage = {
   readonly twin: Entrance;
   readonly nginx: Entrance;
   readonly floor: Entrance;
+  /** Two more of `floor`, to run at once. */
+  readonly floorPair: readonly Entrance[];
   readonly bodyFloor: Entrance;
   readonly dyno: Entrance;
   /** The path of the compiled open-loop.c. */
@@ -61,6 +63,7 @@ export async function setStage(owner: AsyncDisposableStack): Promise<Stage> {
   const [single, far] = [entranceOf(home), entranceOf(away)];
   const nginx = rivals.find(({ name }) => name === 'nginx');
   if (nginx === undefined) throw new Error('nginx is not among the proxies');
+  const floor = (): Promise<Entrance> => startFloor('floor.ts', Number(small), owner);
   return {
     proxies: [{ name: 'Kith', small: single, large: single, far }, ...rivals],
     home,
@@ -69,7 +72,8 @@ export async function setStage(owner: AsyncDisposableStack): Promise<Stage> {
     twin: entranceOf(twin),
     away: far,
     nginx: nginx.small,
-    floor: await startFloor('floor.ts', Number(small), owner),
+    floor: await floor(),
+    floorPair: [await floor(), await floor()],
     bodyFloor: await startFloor('body-floor.ts', Number(large), owner),
     dyno: { port: Number(small), pids: [] },
     openLoop,

@@ -32,11 +32,13 @@ export function report(rounds: readonly Round[], totals: Totals): Finding {
   const p99 = rounds.map((round) => round.tails.map((tail) => tail.overallUs));
   const typicalP99 = rounds.map((round) => round.tails.map((tail) => tail.typicalUs));
   const added = rounds.map((round) => round.addedUs);
+  const addedAsleep = rounds.map((round) => round.addedAsleepUs);
+  const cores = rounds.every((round) => round.isAwake) ? 'were' : 'could not be';
   const together = rounds.map((round) => round.doubleCost.together);
   const apart = rounds.map((round) => round.doubleCost.apart);
   const growthMB = Math.max(...rounds.map((round) => round.growthMB));
   const body = [
-    `Rounds: ${rounds.length}. Medians, with the range in parentheses. An asterisk means that the other core was the limit.`,
+    `Rounds: ${rounds.length}. The cores ${cores} kept awake. Medians, with the range in parentheses. An asterisk means that the other core was the limit.`,
     '',
     `| | ${NAMES.join(' | ')} | Kith ÷ nginx | Kith ÷ HAProxy | Kith ÷ Caddy |`,
     `${'| --- '.repeat(8)}|`,
@@ -47,6 +49,7 @@ export function report(rounds: readonly Round[], totals: Totals): Finding {
     row("p99 at 70 % of nginx's peak, µs", p99),
     row('… in the median turn', typicalP99),
     row('unloaded latency added, µs', added),
+    row('… while idle cores may sleep', addedAsleep),
     '',
     '| A bare relay in Node | Floor | Floor ÷ nginx | Kith ÷ floor |',
     '| --- | --- | --- | --- |',
@@ -57,12 +60,14 @@ export function report(rounds: readonly Round[], totals: Totals): Finding {
     floorRow('p99, µs', p99),
     floorRow('… in the median turn', typicalP99),
     floorRow('unloaded latency added, µs', added),
+    floorRow('… while idle cores may sleep', addedAsleep),
     '',
     '| Kith | |',
     '| --- | --- |',
     `| CPU time per request, two processes ÷ one: serving in turn | ${spread(apart)} |`,
     `| … serving at once on one core | ${spread(together)} |`,
     `| … serving at once, ÷ two separate routers on that core | ${spread(rounds.map((round) => round.doubleCost.overSeparate))} |`,
+    `| … two bare relays at once ÷ one | ${spread(rounds.map((round) => round.doubleCost.floor))} |`,
     `| memory with 10,000 idle connections without TLS | ${digits(totals.idleMB)} MB |`,
     `| memory added by each idle TLS connection | ${digits(totals.idleTlsKB)} KB |`,
     `| largest growth during a ${totals.bodyMiB} MiB body | ${digits(growthMB)} MB |`,
@@ -75,8 +80,12 @@ export function report(rounds: readonly Round[], totals: Totals): Finding {
     ...RATES.flatMap(({ name, title, aim }) =>
       aim === null ? [] : [rateAim(rounds, { name, title, aim }, 1)],
     ),
-    { aim: "p99 at most nginx's", isMet: summarize(ratios(p99, 1)).median <= 1 },
-    { aim: 'at most 100 µs added', isMet: medianAt(added, 0) <= 100 },
+    ceilingAim("p99: at most 1 × nginx's", ratios(p99, 1), 1),
+    ceilingAim(
+      'at most 100 µs added',
+      added.map(([own = NaN]) => own),
+      100,
+    ),
     doubleAim('in turn', apart),
     doubleAim('at once on one core', together),
     { aim: '10,000 idle connections without TLS within 100 MB', isMet: totals.idleMB <= 100 },
@@ -103,9 +112,12 @@ function rateAim(
 }
 
 function doubleAim(how: string, costs: readonly number[]): Finding['aims'][number] {
-  const { median } = summarize(costs);
-  const aim = `two processes ${how}: at most 1.08 × the CPU time per request`;
-  return { aim, found: digits(median), isMet: median <= 1.08 };
+  return ceilingAim(`two processes ${how}: at most 1.08 × the CPU time per request`, costs, 1.08);
+}
+
+function ceilingAim(aim: string, values: readonly number[], max: number): Finding['aims'][number] {
+  const { median } = summarize(values);
+  return { aim, found: digits(median), isMet: median <= max };
 }
 
 function row(title: string, samples: Samples, isMarked?: (at: number) => boolean): string {

@@ -14,6 +14,8 @@ export type DoubleCost = {
   readonly together: number;
   /** Against two separate routers, which compete in the same way. */
   readonly overSeparate: number;
+  /** Like `together`, for the bare relay. */
+  readonly floor: number;
 };
 
 /** Where one wrk connects. `idle` is a process that must accept none of its connections. */
@@ -26,7 +28,10 @@ const SLICE_MS = 30;
 /** wrk goes on for up to this long after SIGINT. */
 const STOPPING_MS = 100;
 
-export async function doubleCostOf({ single, twin, double }: Stage, ms: number): Promise<DoubleCost> {
+export async function doubleCostOf(
+  { single, twin, double, floor, floorPair }: Stage,
+  ms: number,
+): Promise<DoubleCost> {
   const halves = double.pids.map((idle) => ({ ...double, idle }));
   const aparts: number[] = [];
   for (const half of halves) aparts.push(await costRatio([half], [twin], ms));
@@ -34,6 +39,7 @@ export async function doubleCostOf({ single, twin, double }: Stage, ms: number):
     apart: sumOf(aparts) / aparts.length,
     together: await costRatio(halves, [twin, twin], 2 * ms),
     overSeparate: await costRatio(halves, [single, twin], 2 * ms),
+    floor: await costRatio(floorPair, [floor, floor], 2 * ms),
   };
 }
 
