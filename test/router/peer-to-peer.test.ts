@@ -51,6 +51,21 @@ test('forwards requests to a remote dyno over pooled links, adding headers only 
   expect(far.lines).toEqual([]);
 });
 
+test("the limit on a client's requests does not close a link between peers", async () => {
+  await using dyno = await httpDyno((_request, response) => response.end('here'));
+  await using near = await startRouter();
+  await using far = await startRouter({ clientRequestsMax: 1 });
+  await link(near, far, dyno, []);
+  const options = new PeerTls(near.dir).serverOptions();
+  const socket = tlsConnect({ ...options, host: '127.0.0.1', port: far.handle.proxyPort });
+  let received = '';
+  socket.on('data', (data: Buffer) => (received += data.toString()));
+  socket.write(`GET / HTTP/1.1\r\nHost: ${HOST}\r\nkith-dyno: dyno-${dyno.port}\r\n\r\n`.repeat(3));
+  await eventually(() => received.split('\r\n\r\nhere').length === 4);
+  socket.destroy();
+  expect(received).not.toContain('Connection: close');
+});
+
 test('a large body and its echo pass between peers', async () => {
   await using dyno = await httpDyno((request, response) => void request.pipe(response));
   await using near = await startRouter();

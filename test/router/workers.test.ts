@@ -136,6 +136,27 @@ test.each([
   for (const headers of kinds) expect(await closingResponse(router, headers)).toBe(last);
 });
 
+test("a busy client moves to another process after its connection's last response", async () => {
+  await using dyno = await httpDyno((_request, response) => response.end('here'));
+  await using router = await startRouter({ clientRequestsMax: 2 }, { processes: 2 });
+  await router.handle.setTable(tableOf(routeApp([target({ port: dyno.port })])));
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  onTestFinished(() => agent.destroy());
+  const ask = async (): Promise<string> => {
+    const sent = get({ host: '127.0.0.1', port: router.handle.httpPort, headers: { host: HOST }, agent });
+    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    return text(response);
+  };
+  expect(await atWorker(router, async () => [await ask(), await ask()])).toEqual(['here', 'here']);
+  const worker = pidOf(router, 'worker');
+  process.kill(worker, 'SIGSTOP');
+  try {
+    expect(await ask()).toBe('here');
+  } finally {
+    process.kill(worker, 'SIGCONT');
+  }
+});
+
 test('a worker that hangs is killed before a table is confirmed', async () => {
   await using router = await startRouter({ workerSilentMs: 2_000 }, { processes: 2 });
   const worker = await listeningWorker(router);
