@@ -1,5 +1,5 @@
 /*
- * All plain connections read into the same memory. Larger reads cost less CPU time per byte, but whatever a slow client
+ * All plain connections read into the same memory. Larger reads cost less CPU time per byte, but bytes that a slow client
  * does not take must be copied and held. So only a fast transfer may use all of the buffer.
  */
 import type { Duplex } from 'node:stream';

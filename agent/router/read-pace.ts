@@ -1,7 +1,7 @@
 /** Smaller reads do not start a measurement, so ordinary requests never pay for one. */
 export const PACED_BYTES_MIN = 64 * 1024;
 
-/** A client's socket can swallow a few MiB at once, however slow the client is. */
+/** A client's socket can buffer a few MiB at once, however slow the client is. */
 const SAMPLE_BYTES = 8 * 1024 * 1024;
 /** About 200 MiB/s. A slower transfer takes little CPU time anyway. */
 const SAMPLE_MS = 40;

@@ -125,7 +125,8 @@ export class Upstream implements Receiver {
     this.#isOpen = false;
     this.#owner.onFlush();
     this.hasStrayBytes = this.#isReusable && end < data.length;
-    this.#owner.onEnd(this.#isReusable && end === data.length && this.wire.isQuiet);
+    // After a fast transfer, the next client would get a large read, however slow it is.
+    this.#owner.onEnd(this.#isReusable && end === data.length && this.wire.isQuiet && !this.wire.isFast);
   }
 
   onEnd(): void {

@@ -93,6 +93,11 @@ export class Wire implements BareReader {
     return this.socket.readable && this.socket.readableLength === 0;
   }
 
+  /** Whether reads are large. That cannot be undone before the next read. */
+  get isFast(): boolean {
+    return this.#pace?.isFast ?? false;
+  }
+
   /** Sends all further events to `receiver`, and resumes reading. */
   attach(receiver: Receiver): this {
     if (this.receiver === null && this.#stream !== null) {
@@ -100,6 +105,7 @@ export class Wire implements BareReader {
       this.#isPaused = true;
     }
     this.receiver = receiver;
+    if (!this.isFast) this.#pace = null;
     this.resume();
     return this;
   }

@@ -56,7 +56,7 @@ test("the limit on a client's requests does not close a link between peers", asy
   await using near = await startRouter();
   await using far = await startRouter({ clientRequestsMax: 1 });
   await link(near, far, dyno, []);
-  const options = new PeerTls(near.dir).serverOptions();
+  const options = new PeerTls(near.dir).clientOptions();
   const socket = tlsConnect({ ...options, host: '127.0.0.1', port: far.handle.proxyPort });
   let received = '';
   socket.on('data', (data: Buffer) => (received += data.toString()));

@@ -4,6 +4,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { acceptBare, type BareConnection } from '../../agent/router/bare-connection.ts';
+import { Upstream, type UpstreamOwner } from '../../agent/router/upstream.ts';
 import { keep, Wire, wireOf, type Receiver } from '../../agent/router/wire.ts';
 import { sumOf } from '../../src/metrics/request-counts.ts';
 import { eventually } from '../helpers/eventually.ts';
@@ -66,6 +67,23 @@ test('reads more at once during a fast transfer, and less again after a pause', 
   expect(await largestRead()).toBeGreaterThan(256 * 1024);
   clock.mockImplementation(() => (now += 50));
   expect(await largestRead()).toBeLessThanOrEqual(256 * 1024);
+});
+
+test.for([
+  ['does not reuse', 'fast', 0],
+  ['reuses', 'slow', 50],
+] as const)('%s a connection after a %s transfer', async ([, speed, msPerRead]) => {
+  let now = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => (now += msPerRead));
+  onTestFinished(() => clock.mockRestore());
+  const { wire, other } = await barePair();
+  const ended = Promise.withResolvers<boolean>();
+  const owner = { onHead() {}, onResponseBody() {}, onFlush() {}, onEnd: ended.resolve, onBroken() {} };
+  new Upstream(wire, 'GET', true, owner as unknown as UpstreamOwner).write('GET / HTTP/1.1\r\n\r\n');
+  const body = Buffer.alloc(16 * 1024 * 1024);
+  other.write(`HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n`);
+  other.resume().write(body);
+  expect(await ended.promise).toBe(speed === 'slow');
 });
 
 test('loses nothing when a socket changes between stream and wire', async () => {
