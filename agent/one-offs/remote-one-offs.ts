@@ -40,14 +40,17 @@ const requestShape = z.object({
   }),
 }) satisfies z.ZodType<RemoteRequest>;
 
-const oneOffService: PeerService<RemoteRequest, Pick<OneOff, 'dyno' | 'name' | 'release' | 'counter'>> = {
+const oneOffService: PeerService<
+  RemoteRequest,
+  Pick<OneOff, 'dyno' | 'name' | 'release' | 'factsVersion'>
+> = {
   name: 'one-off',
   request: requestShape,
   reply: z.object({
     dyno: idShape<DynoId>(),
     name: z.string(),
     release: idShape<ReleaseId>(),
-    counter: z.int().exactOptional(),
+    factsVersion: z.object({ incarnation: z.int(), counter: z.int() }).exactOptional(),
   }),
   replyFormat: 'flat',
 };

@@ -200,7 +200,8 @@ export class AgentPeer implements LocalPeer {
     const release = app?.releases.get(releaseId);
     if (app === undefined || release === undefined) throw noApp();
     const started = await this.#parts.oneOffs.start(app, release, request, size);
-    return { ...started, counter: this.#parts.loop.state.own.counter };
+    const { incarnation, counter } = this.#parts.loop.state.own;
+    return { ...started, factsVersion: { incarnation, counter } };
   }
 
   async execIn(place: DynoPlace, spec: ExecSpec, { user }: CommandContext): Promise<Duplex> {

@@ -61,8 +61,8 @@ export type OneOff = {
   readonly release: ReleaseId;
   /** Null unless the request asked to attach. See `src/api/attach-frames.ts` for the protocol. */
   readonly attach: Duplex | null;
-  /** The counter of its peer's facts when the dyno had started. Absent from older peers. */
-  readonly counter?: number;
+  /** The version of its peer's facts when the dyno had started. Absent from older peers. */
+  readonly factsVersion?: Pick<PeerFacts, 'incarnation' | 'counter'>;
 };
 
 /**
@@ -91,7 +91,7 @@ export interface LocalPeer {
   /** Encrypts a config value for use in an op. `open` decrypts it. Both throw `unavailable` if the key is missing. */
   seal(owner: SealOwner, key: string, value: string): Uint8Array;
   open(owner: SealOwner, key: string, sealed: Uint8Array): string;
-  /** Starts a one-off dyno on a peer that has room. A detached one is then in `peers`, unless it has exited. */
+  /** Starts a one-off dyno on a peer that has room. Waits briefly until `peers` lists a new, detached dyno. */
   runOneOff(request: OneOffRequest, context: CommandContext): Promise<OneOff>;
   /** Runs a command in a running dyno on any peer. Resolves with the command's attach stream. */
   execIn(place: DynoPlace, spec: ExecSpec, context: CommandContext): Promise<Duplex>;

@@ -143,7 +143,7 @@ test('any peer can list and stop a one-off dyno', { timeout: TEST_MS }, async ()
 });
 
 test('a detached dyno can be read and stopped as soon as it is created', { timeout: TEST_MS }, async () => {
-  // `Peer.call` would give the news time to spread.
+  // `Peer.call` would give the facts time to arrive.
   const headers = { authorization: `Bearer ${ash.token}`, 'content-type': 'application/json' };
   const body = JSON.stringify({ command: 'sleep 1000' });
   for (const peer of cluster.peers) {
