@@ -12,12 +12,12 @@ export async function fetchPage(text: string, rules: UrlRules, closing: AbortSig
   // On Heroku the page is shown in a frame, so its URL may lack a scheme.
   const url = URL.parse(text.startsWith('//') ? `https:${text}` : text);
   if (url === null || !/^https?:$/.test(url.protocol))
-    throw new Error('It is not an http:// or https:// URL');
+    throw new Error('The value is not an http:// or https:// URL');
   const timeout = AbortSignal.timeout(FETCH_MS);
   try {
     return await download(url, rules, AbortSignal.any([closing, timeout]));
   } catch (error) {
-    throw timeout.aborted ? new Error(`It took more than ${FETCH_MS / 1_000} seconds`) : error;
+    throw timeout.aborted ? new Error(`The download took more than ${FETCH_MS / 1_000} seconds`) : error;
   }
 }
 
@@ -39,7 +39,7 @@ async function readPage(body: AsyncIterable<Buffer>): Promise<Buffer> {
   let bytes = 0;
   for await (const chunk of body) {
     bytes += chunk.length;
-    if (bytes > PAGE_BYTES_MAX) throw new Error(`It is larger than ${PAGE_BYTES_MAX / 1024} KiB`);
+    if (bytes > PAGE_BYTES_MAX) throw new Error(`The page is larger than ${PAGE_BYTES_MAX / 1024} KiB`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
