@@ -18,11 +18,13 @@ export function pinSelf(core: number): Disposable {
 
 /**
  * Makes idle cores poll until the result is disposed, or this process ends. A virtual core that sleeps must wait for its
- * hypervisor, which can take longer than any proxy's work. Returns null if Linux refuses, as it does without root.
+ * hypervisor, which can take longer than any proxy's work. Returns null without root or a cpuidle driver.
  * @see https://docs.kernel.org/power/pm_qos_interface.html
  */
 export function keepAwake(): Disposable | null {
   try {
+    // Linux would accept the request, and ignore it.
+    if (readFileSync('/sys/devices/system/cpu/cpuidle/current_driver', 'utf8').trim() === 'none') return null;
     const request = openSync('/dev/cpu_dma_latency', constants.O_WRONLY);
     writeSync(request, new Int32Array([0]));
     return { [Symbol.dispose]: () => closeSync(request) };

@@ -81,11 +81,8 @@ export function report(rounds: readonly Round[], totals: Totals): Finding {
       aim === null ? [] : [rateAim(rounds, { name, title, aim }, 1)],
     ),
     ceilingAim("p99: at most 1 × nginx's", ratios(p99, 1), 1),
-    ceilingAim(
-      'at most 100 µs added',
-      added.map(([own = NaN]) => own),
-      100,
-    ),
+    addedAim('at most 100 µs added', added),
+    addedAim('at most 100 µs added while idle cores may sleep', addedAsleep),
     doubleAim('in turn', apart),
     doubleAim('at once on one core', together),
     { aim: '10,000 idle connections without TLS within 100 MB', isMet: totals.idleMB <= 100 },
@@ -113,6 +110,11 @@ function rateAim(
 
 function doubleAim(how: string, costs: readonly number[]): Finding['aims'][number] {
   return ceilingAim(`two processes ${how}: at most 1.08 × the CPU time per request`, costs, 1.08);
+}
+
+function addedAim(aim: string, samples: Samples): Finding['aims'][number] {
+  const us = medianAt(samples, 0);
+  return { aim, found: digits(us), isMet: us <= 100 };
 }
 
 function ceilingAim(aim: string, values: readonly number[], max: number): Finding['aims'][number] {
