@@ -5,6 +5,7 @@ import { keepAwake, LOAD_CORE, pin, PROXY_CORE } from './cores.ts';
 import { costOf, load, rateOf, residentMB, transfer, type Cost, type Rate } from './measure.ts';
 import { fillPool, requestCost } from './request-cost.ts';
 import type { Entrance } from './rivals.ts';
+import { costRatio } from './slices.ts';
 import type { Stage } from './stage.ts';
 import { tailLatencies, type Tail } from './tail-latency.ts';
 import { inTurns, type Turns } from './turns.ts';
@@ -24,6 +25,8 @@ export type Round = Readonly<Record<RateName, readonly Rate[]>> & {
   readonly isAwake: boolean;
   /** The router's largest growth during a transfer. */
   readonly growthMB: number;
+  /** Kith's requests per CPU time ÷ nginx's. */
+  readonly slicedKeepAlive: number;
   readonly doubleCost: DoubleCost;
   readonly agentUsPerLine: number;
 };
@@ -61,7 +64,8 @@ export async function runRound(stage: Stage, { ms, turns, bodyMiB }: Size, first
   pin(single.pids, PROXY_CORE);
   const addedUs = await addedLatencies(stage, withFloor, ms / 4, { first, count: fewTurns });
   const costs = {
-    doubleCost: await doubleCostOf(stage, 2 * ms),
+    doubleCost: await doubleCostOf(stage, 4 * ms),
+    slicedKeepAlive: await costRatio([stage.nginx], [single], 8 * ms),
     agentUsPerLine: await agentCostOf(stage, 4 * ms),
   };
   const beforeMB = residentMB(single);

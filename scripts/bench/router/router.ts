@@ -17,7 +17,7 @@ import { report, type Totals } from './tables.ts';
 const FULL = { rounds: 5, ms: 500, turns: 6, bodyMiB: 1024 };
 const QUICK = { rounds: 1, ms: 400, turns: 1, bodyMiB: 128 };
 /** A slow host runs fewer rounds. */
-const TOTAL_MS_MAX = 720_000;
+const TOTAL_MS_MAX = 800_000;
 
 /** Compares the router with nginx, HAProxy and Caddy. BENCHMARKS.md describes the method. */
 export async function benchRouter({ quick }: { readonly quick: boolean }): Promise<Finding> {

@@ -34,6 +34,7 @@ export function report(rounds: readonly Round[], totals: Totals): Finding {
   const added = rounds.map((round) => round.addedUs);
   const addedAsleep = rounds.map((round) => round.addedAsleepUs);
   const cores = rounds.every((round) => round.isAwake) ? 'were' : 'could not be';
+  const sliced = rounds.map((round) => round.slicedKeepAlive);
   const together = rounds.map((round) => round.doubleCost.together);
   const apart = rounds.map((round) => round.doubleCost.apart);
   const growthMB = Math.max(...rounds.map((round) => round.growthMB));
@@ -64,6 +65,7 @@ export function report(rounds: readonly Round[], totals: Totals): Finding {
     '',
     '| Kith | |',
     '| --- | --- |',
+    `| keep-alive in alternating slices, requests per CPU time ÷ nginx | ${spread(sliced)} |`,
     `| CPU time per request, two processes ÷ one: serving in turn | ${spread(apart)} |`,
     `| … serving at once on one core | ${spread(together)} |`,
     `| … serving at once, ÷ two separate routers on that core | ${spread(rounds.map((round) => round.doubleCost.overSeparate))} |`,
@@ -77,6 +79,11 @@ export function report(rounds: readonly Round[], totals: Totals): Finding {
   ].join('\n');
   const aims = [
     rateAim(rounds, { name: 'keepAlive', title: 'keep-alive', aim: 3 }, 3),
+    {
+      aim: 'keep-alive in alternating slices: at least 1 × nginx',
+      found: `${digits(summarize(sliced).median)} by CPU time`,
+      isMet: summarize(sliced).median >= 1,
+    },
     ...RATES.flatMap(({ name, title, aim }) =>
       aim === null ? [] : [rateAim(rounds, { name, title, aim }, 1)],
     ),
