@@ -2,6 +2,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import type { Examination } from '../../src/examination.ts';
 import type { Duplex, Readable } from 'node:stream';
 import { PlatformError } from '../../src/errors.ts';
+import { versionOf } from '../../src/deltas/delta.ts';
 import type { DynoUsage } from '../../src/dyno-usage.ts';
 import type { AppId, OpId, PeerId } from '../../src/ids.ts';
 import type { When } from '../../src/interfaces/when.ts';
@@ -200,8 +201,7 @@ export class AgentPeer implements LocalPeer {
     const release = app?.releases.get(releaseId);
     if (app === undefined || release === undefined) throw noApp();
     const started = await this.#parts.oneOffs.start(app, release, request, size);
-    const { incarnation, counter } = this.#parts.loop.state.own;
-    return { ...started, factsVersion: { incarnation, counter } };
+    return { ...started, factsVersion: versionOf(this.#parts.loop.state.own) };
   }
 
   async execIn(place: DynoPlace, spec: ExecSpec, { user }: CommandContext): Promise<Duplex> {

@@ -1,5 +1,6 @@
 import type { Duplex, Readable } from 'node:stream';
 import type { AddonId, AppId, DynoId, OpId, PeerId, PipelineId, ReleaseId, SlotKey } from '../ids.ts';
+import type { FactsVersion } from '../deltas/delta.ts';
 import type { DynoUsage } from '../dyno-usage.ts';
 import type { Examination } from '../examination.ts';
 import type { PeerFacts, Verdict } from '../facts.ts';
@@ -62,7 +63,7 @@ export type OneOff = {
   /** Null unless the request asked to attach. See `src/api/attach-frames.ts` for the protocol. */
   readonly attach: Duplex | null;
   /** The version of its peer's facts when the dyno had started. Absent from older peers. */
-  readonly factsVersion?: Pick<PeerFacts, 'incarnation' | 'counter'>;
+  readonly factsVersion?: FactsVersion;
 };
 
 /**
