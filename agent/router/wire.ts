@@ -93,7 +93,7 @@ export class Wire implements BareReader {
     return this.socket.readable && this.socket.readableLength === 0;
   }
 
-  /** Whether reads are large. That cannot be undone before the next read. */
+  /** Whether reads are large. Node can shrink them only after the next read. */
   get isFast(): boolean {
     return this.#pace?.isFast ?? false;
   }

@@ -23,7 +23,7 @@ export function pinSelf(core: number): Disposable {
  */
 export function keepAwake(): Disposable | null {
   try {
-    // Linux would accept the request, and ignore it.
+    // Without a driver, Linux accepts the request but ignores it.
     if (readFileSync('/sys/devices/system/cpu/cpuidle/current_driver', 'utf8').trim() === 'none') return null;
     const request = openSync('/dev/cpu_dma_latency', constants.O_WRONLY);
     writeSync(request, new Int32Array([0]));

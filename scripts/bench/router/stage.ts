@@ -25,7 +25,7 @@ export type Stage = {
   readonly twin: Entrance;
   readonly nginx: Entrance;
   readonly floor: Entrance;
-  /** Two more of `floor`, to run at once. */
+  /** Two more bare relays, which serve at the same time. */
   readonly floorPair: readonly Entrance[];
   readonly bodyFloor: Entrance;
   readonly dyno: Entrance;
