@@ -1,10 +1,10 @@
 import { once } from 'node:events';
-import { rmSync } from 'node:fs';
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Logger } from 'pino';
 import type { PeerId } from '../../src/ids.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
+import { listenPrivately } from '../lib/listen-privately.ts';
 import type { Tasks } from '../lib/tasks.ts';
 
 const SERVICE = 'router';
@@ -49,7 +49,7 @@ export async function openRelaySocket(options: Options): Promise<AsyncDisposable
     if (here.size > CONNECTIONS_MAX) socket.destroy();
     else tasks.run('relay to a router', () => relay(socket, mesh, log));
   });
-  await listen(server, path);
+  await listenPrivately(server, path);
   return {
     async [Symbol.asyncDispose]() {
       const closed = once(server, 'close');
@@ -116,18 +116,6 @@ function splice(left: Duplex, right: Duplex): void {
 function keep<T extends Duplex>(all: Set<T>, stream: T): void {
   all.add(stream);
   stream.once('close', () => all.delete(stream));
-}
-
-/** Replaces any socket file left by a killed agent. */
-async function listen(server: Server, path: string): Promise<void> {
-  rmSync(path, { force: true });
-  const umask = process.umask(0o177);
-  try {
-    server.listen(path);
-    await once(server, 'listening');
-  } finally {
-    process.umask(umask);
-  }
 }
 
 function ignore(): void {

@@ -1,16 +1,13 @@
 import type { ChildProcess } from 'node:child_process';
-import { renameSync, rmSync } from 'node:fs';
+import { renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { onJsonLines, sendJson } from '../lib/json-lines.ts';
+import { listenPrivately } from '../lib/listen-privately.ts';
 import type { AgentMessage, RouterMessage } from './control.ts';
 import { DeltaDecoder, type DeltaMessage } from './deltas.ts';
-import { descriptorOf } from './socket-internals.ts';
+import { isBehind, sendBatch } from './send-batch.ts';
 import type { PrimaryLink } from './workers/primary-link.ts';
-import { isClear, writeNow } from './write-now.ts';
-
-/** Log batches are held back while the agent has more than this left to read. */
-const UNREAD_BYTES_MAX = 1024 * 1024;
 
 /** The router's end of the control socket. Each new agent connection replaces the previous one. */
 export class ControlServer {
@@ -37,18 +34,10 @@ export class ControlServer {
   /** Replaces a stale socket file. Throws if another router is listening on it. */
   async listen(path: string): Promise<void> {
     if (await answers(path)) throw new Error(`Another router is already listening on "${path}"`);
-    rmSync(path, { force: true });
-    const server = createServer((socket) => this.#accept(socket));
-    this.#server = server;
-    const umask = process.umask(0o177);
-    try {
-      await new Promise<void>((resolve, reject) => {
-        server.once('error', reject);
-        server.listen(path, resolve);
-      });
-    } finally {
-      process.umask(umask);
-    }
+    this.#server = createServer((socket) => this.#accept(socket));
+    await listenPrivately(this.#server, path);
+    // Accepting fails while the host is out of open files. The agent then connects again.
+    this.#server.on('error', console.error);
   }
 
   /** Takes the path from a running router in one step, so that an agent always finds one of the two. */
@@ -87,7 +76,7 @@ export class ControlServer {
       return true;
     }
     if (this.#agent === null || this.#greeting === null) return false;
-    if (message.t === 'logs' && this.#agent.writableLength > UNREAD_BYTES_MAX) return false;
+    if (message.t === 'logs' && isBehind(this.#agent)) return false;
     sendJson(this.#agent, message);
     return true;
   }
@@ -95,12 +84,7 @@ export class ControlServer {
   /** Sends a batch of log lines, which the caller may then overwrite. Returns false if it was not sent. */
   sendPacked(batch: Buffer): boolean {
     if (!this.takesPacked) return false;
-    if (this.#primary !== null) return this.#primary.send({ t: 'packed-logs', batch });
-    const agent = this.#agent;
-    if (agent === null || agent.writableLength > UNREAD_BYTES_MAX) return false;
-    const sent = isClear(agent) ? writeNow(descriptorOf(agent), batch, 0, batch.length) : 0;
-    if (sent < batch.length) agent.write(Buffer.from(batch.subarray(sent)));
-    return true;
+    return this.#primary === null ? sendBatch(this.#agent, batch) : this.#primary.sendPacked(batch);
   }
 
   close(): void {

@@ -81,7 +81,7 @@ const ORPHAN_CHECK_MS = 10_000;
 const router = new RouterProcess(
   options,
   process.argv.includes(SUCCESSOR_FLAG) ? new Predecessor() : null,
-  process.argv.includes(WORKER_FLAG) ? new PrimaryLink() : null,
+  process.argv.includes(WORKER_FLAG) ? new PrimaryLink(dir) : null,
 );
 try {
   await router.open(dir, socketPath);

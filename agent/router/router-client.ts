@@ -12,6 +12,7 @@ import type { OpenRouterOptions } from './open-options.ts';
 import { connectRouter, leaveRouter, stopRouter } from './router-lifecycle.ts';
 import { RouterOutbox } from './router-outbox.ts';
 import { RouterNews } from './router-news.ts';
+import { openLogServer } from './workers/log-server.ts';
 import type { PageTable } from '../../src/routing/custom-pages.ts';
 
 const RECONNECT_MS = { first: 50, max: 2_000 } as const;
@@ -36,6 +37,7 @@ export class RouterClient implements RouterHandle {
   #socket: Socket | null = null;
   #pid: number | null = null;
   readonly #outbox: RouterOutbox;
+  #logServer: Promise<AsyncDisposable> | null = null;
 
   constructor(options: OpenRouterOptions) {
     this.#options = options;
@@ -89,6 +91,9 @@ export class RouterClient implements RouterHandle {
     }
     this.#socket = socket;
     this.#outbox.connect(socket, hello);
+    if (processes === 1) return;
+    this.#logServer ??= openLogServer(dir, this.#log, (batch) => this.#onMessage({ t: 'logs', ...batch }));
+    await this.#logServer;
   }
 
   get untrustedProxy(): UntrustedProxy | null {
@@ -150,6 +155,7 @@ export class RouterClient implements RouterHandle {
     this.#outbox.disconnect();
     const socket = this.#socket;
     this.#socket = null;
+    await using _ = await this.#logServer;
     if (socket !== null) await leaveRouter(socket);
     await this.#tasks.settled();
   }

@@ -35,9 +35,7 @@ export function routerGreeting(socket: Socket, { log, onMessage, onLost }: Greet
       if (isGreeted) onLost();
       else lost();
     });
-    const onValue = (value: unknown): void => {
-      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- written by our own router
-      const message = value as RouterMessage;
+    onRouterMessages(socket, (message) => {
       if (message.t === 'hello') {
         isGreeted = true;
         resolve(message);
@@ -45,9 +43,14 @@ export function routerGreeting(socket: Socket, { log, onMessage, onLost }: Greet
         reject(new PlatformError('conflict', message.message, { hint: message.hint }));
         socket.destroy();
       } else onMessage(message);
-    };
-    onJsonLines(socket, onValue, JSON_LINE_BYTES_MAX, parseLine);
+    });
   });
+}
+
+/** Reads JSON lines and packed log lines. */
+export function onRouterMessages(socket: Socket, onMessage: (message: RouterMessage) => void): void {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- written by our own router
+  onJsonLines(socket, (value) => onMessage(value as RouterMessage), JSON_LINE_BYTES_MAX, parseLine);
 }
 
 function parseLine(line: Buffer): unknown {

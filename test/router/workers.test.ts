@@ -1,10 +1,11 @@
 import { once } from 'node:events';
-import { readdirSync, readlinkSync, readFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readlinkSync, readFileSync, statSync } from 'node:fs';
 import { Agent, get, type IncomingMessage, type ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { readConfig } from '../../agent/config/config.ts';
 import { isRunning } from '../../agent/lib/is-running.ts';
+import { logSocketPath } from '../../agent/router/workers/log-link.ts';
 import { hostProcesses } from '../../scripts/lib/host-processes.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { send } from './helpers/client.ts';
@@ -92,6 +93,46 @@ test("a worker's request counts against its part of a limit, outlasts a successi
   await eventually(() => router.lines.some((line) => line.includes('method=POST')));
   await router.handle.shutdown(0);
   await eventually(() => hostProcesses(router.dir).length === 0);
+});
+
+test("a worker's log lines bypass the primary, also after the agent restarts", async () => {
+  await using dyno = await httpDyno((_request, response) => response.end('here'));
+  await using router = await startRouter({}, { processes: 2 });
+  await router.handle.setTable(tableOf(routeApp([target({ port: dyno.port })])));
+  const sent: string[] = [];
+  const ask = async (): Promise<void> => {
+    sent.push(`/${sent.length}`);
+    await send(router.handle.httpPort, { path: sent.at(-1) ?? '' });
+  };
+  const logged = (): readonly string[] => router.lines.map((line) => /path="(.*?)"/.exec(line)?.[1] ?? '');
+  const askUntilLogged = (): Promise<unknown> => {
+    const first = sent.length;
+    return eventually(async () => {
+      await ask();
+      return sent.slice(first).some((path) => logged().includes(path));
+    });
+  };
+  await atWorker(router, askUntilLogged);
+  expect(statSync(logSocketPath(router.dir)).mode & 0o777).toBe(0o600);
+  await router.handle[Symbol.asyncDispose]();
+  await atWorker(router, ask);
+  await router.reopen();
+  await atWorker(router, askUntilLogged);
+  await eventually(() => logged().length >= sent.length);
+  expect(logged().toSorted()).toEqual(sent.toSorted());
+});
+
+test("a worker's log lines pass through the primary if the agent cannot listen for them", async () => {
+  await using dyno = await httpDyno((_request, response) => response.end('here'));
+  await using router = await startRouter({}, { processes: 2 });
+  await router.handle[Symbol.asyncDispose]();
+  mkdirSync(logSocketPath(router.dir));
+  await router.reopen();
+  await router.handle.setTable(tableOf(routeApp([target({ port: dyno.port })])));
+  for (const count of [1, 2]) {
+    expect((await atWorker(router, () => send(router.handle.httpPort))).body).toBe('here');
+    await eventually(() => router.lines.length === count);
+  }
 });
 
 test('a request at a worker wakes a sleeping app', async () => {

@@ -2,6 +2,7 @@ import { Server } from 'node:net';
 import type { AgentMessage, RouterMessage } from '../control.ts';
 import { DeltaDecoder, type DeltaMessage } from '../deltas.ts';
 import { BACKLOG, type Servers } from '../listen.ts';
+import { LogLink } from './log-link.ts';
 
 export const WORKER_FLAG = '--worker';
 
@@ -24,7 +25,12 @@ const ORPHAN_GRACE_MS = 30_000;
 
 /** A worker's channel to the primary, which takes the place of the agent. */
 export class PrimaryLink {
+  readonly #logs: LogLink;
   #unread = 0;
+
+  constructor(dir: string) {
+    this.#logs = new LogLink(dir);
+  }
 
   open(servers: Servers, onMessage: (message: AgentMessage) => void): void {
     if (!process.connected) process.exit(0);
@@ -36,6 +42,11 @@ export class PrimaryLink {
       else if (server instanceof Server) servers[message.name].listen(server, BACKLOG);
     });
     this.send({ t: 'waiting', takesDeltas: true });
+  }
+
+  /** Bypasses the primary if possible. Returns false if the batch was not sent. */
+  sendPacked(batch: Buffer): boolean {
+    return this.#logs.send(batch) || this.send({ t: 'packed-logs', batch });
   }
 
   /** Returns false if the message was not sent. */

@@ -5,6 +5,7 @@
  * - Only the primary serves other peers. An inquiry thus always reaches the process that has the link (far-links.ts).
  *   It also keeps the internal ports.
  * - The agent, a predecessor and a successor see one router. The primary relays, and answers once all workers have.
+ * - Only log lines bypass the primary (log-link.ts). Relaying them would take about 4 % of its core for each busy worker.
  * - Workers share no memory, so each process enforces its part of the limits (process-settings.ts).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
