@@ -91,8 +91,10 @@ export class NearPlan implements Plan {
     }
     const { client } = this.asker;
     const until = decision.tag === 'hold' ? this.#app : queueOf(this.#app, client);
-    const mayWait = routes.mayHold(until, client, settings.heldPerAppMax);
-    return mayWait ? { tag: 'hold', until } : { tag: 'refuse', refusal: 'H11' };
+    if (!routes.mayHold(until, client, settings.heldPerAppMax)) return { tag: 'refuse', refusal: 'H11' };
+    const coming = routes.table?.apps[this.#app]?.coming;
+    if (coming !== undefined) this.#core.links.dialAhead(coming);
+    return { tag: 'hold', until };
   }
 
   elsewhere({ peer }: RouteTarget): RouteTarget | null {

@@ -29,9 +29,10 @@ export class PeerLinks {
   /** Idle connections, most recently used last. */
   readonly #idle = new Map<PeerId, PeerLink[]>();
   readonly #dialQueues = new Map<PeerId, DialQueue<PeerLink>>();
+  readonly #dialsAhead = new Set<PeerId>();
   /** The path that last worked for each peer. */
   readonly #ways = new Map<PeerId, Way>();
-  /** One running dyno per peer from the latest table, used to look up the peer's addresses. */
+  /** One dyno per peer from the latest table, used to look up the peer's addresses. */
   #places: ReadonlyMap<PeerId, RouteTarget> = new Map();
   /** The addresses that failed for each avoided peer. */
   readonly #avoided = new Map<PeerId, RouteTarget>();
@@ -64,6 +65,18 @@ export class PeerLinks {
     const queue = this.#dialQueues.get(peer) ?? new DialQueue(this.#parts.settings.dialsPerPeerMax);
     this.#dialQueues.set(peer, queue);
     return queue.add((dialled) => this.#dial(target, this.#waysTo(target), dialled), take);
+  }
+
+  /** Opens a link while a request waits for a dyno to boot. A failure is left for the request's own dial to find. */
+  dialAhead(target: RouteTarget): void {
+    const { peer } = target;
+    if (this.#dialsAhead.has(peer) || this.isAvoided(target) || (this.#idle.get(peer)?.length ?? 0) > 0)
+      return;
+    this.#dialsAhead.add(peer);
+    this.#dial(target, this.#waysTo(target), (result) => {
+      this.#dialsAhead.delete(peer);
+      if (typeof result !== 'string') this.giveBack(result);
+    });
   }
 
   /** Returns a link to the pool after a request that ended cleanly. */
@@ -163,12 +176,13 @@ export class PeerLinks {
     return placesOf(target).every((place) => known.some((each) => isSameWay(each, place)));
   }
 
-  /** Applies a new table. Forgets removed peers and stops probing peers that have no dynos up. */
+  /** Applies a new table. Forgets removed peers and stops probing peers that have no dynos to reach. */
   follow(table: RouteTable): void {
     const members = new Set(table.members);
     // Tables from older agents have no `ports`.
     const served = [...Object.values(table.apps), ...Object.values({ ...table.ports, ...table.services })];
     const places = new Map<PeerId, RouteTarget>();
+    for (const { coming } of Object.values(table.apps)) if (coming) places.set(coming.peer, coming);
     for (const { up } of served) for (const target of up) if (!target.local) places.set(target.peer, target);
     this.#places = places;
     for (const peer of this.#idle.keys()) if (!members.has(peer)) this.dropIdle(peer);

@@ -7,7 +7,7 @@ import { verdictOf } from '../membership/membership.ts';
 import type { RouteApp, InternalPortRoute, RouteTable } from '../routing/table.ts';
 import { isOut } from './membership-part.ts';
 import { candidatesOf, changedApps, EMPTY_INDEX, nextIndex, type RouteIndex } from './route-index.ts';
-import { isStarting, upTargets, type RouteCandidate } from './route-targets.ts';
+import { comingTarget, isStarting, upTargets, type RouteCandidate } from './route-targets.ts';
 import type { PeerState } from './state.ts';
 import { clusterDomain } from '../ledger/https/cluster-domain.ts';
 import { routePolicy } from './route-policy.ts';
@@ -171,6 +171,7 @@ function routeApp(
   const stable = web.filter(({ target }) => !target.canary);
   const current = app.current === null ? undefined : app.releases.get(app.current);
   const webQuantity = quantityOf(state, app, WEB);
+  const coming = up.length === 0 ? comingTarget(stable) : undefined;
   return {
     app: app.id,
     name: app.name,
@@ -180,6 +181,7 @@ function routeApp(
     starting: isStarting(stable, webQuantity),
     crashed: stable.some(({ phase }) => phase === 'crashed'),
     up,
+    ...(coming === undefined ? {} : { coming }),
     ...routePolicy(app, up, httpsPort),
   };
 }

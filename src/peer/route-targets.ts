@@ -22,9 +22,16 @@ export function upTargets(candidates: readonly RouteCandidate[]): readonly Route
 
 /** Whether another dyno should be up soon. An unclaimed slot counts as starting. */
 export function isStarting(candidates: readonly RouteCandidate[], wanted: number): boolean {
-  return (
-    candidates.some(({ phase }) => phase === 'starting' || phase === 'fetching') || candidates.length < wanted
-  );
+  return candidates.some(isBooting) || candidates.length < wanted;
+}
+
+/** The first dyno that is booting on another peer. */
+export function comingTarget(candidates: readonly RouteCandidate[]): RouteTarget | undefined {
+  return candidates.find((candidate) => isBooting(candidate) && !candidate.target.local)?.target;
+}
+
+function isBooting({ phase }: RouteCandidate): boolean {
+  return phase === 'starting' || phase === 'fetching';
 }
 
 /** A placeholder for a dyno without an address. It is never routed to. */

@@ -49,6 +49,8 @@ export type RouteApp = {
   /** Some web dyno crashed and none is up or starting: H10. */
   readonly crashed: boolean;
   readonly up: readonly RouteTarget[];
+  /** A web dyno that is starting on another peer. Absent if any web dyno is up. */
+  readonly coming?: RouteTarget;
 };
 
 /** An internal port. Connections to it on `RouteTable.internalHost` are forwarded to a dyno in `up`. */

@@ -13,7 +13,7 @@ import { send } from './helpers/client.ts';
 import { deafPort, httpDyno, rawDyno } from './helpers/dynos.ts';
 import { dial, listenAt, ownHost, portTable, routePort } from './helpers/ports.ts';
 import { routeApp, startRouter, tableOf, target } from './helpers/test-router.ts';
-import { frailWireTo, longWireTo, wireTo } from './helpers/wire.ts';
+import { frailWireTo, longWireTo, wireTo, type Wire } from './helpers/wire.ts';
 
 /** All tests share two routers. `near` serves clients, and `far` has a dyno that records its requests. */
 await using parts = new AsyncDisposableStack();
@@ -63,6 +63,40 @@ test('routes the current and later requests to another dyno when a link dies sil
   wire.mend();
   await route(farAt(wire.port));
   expect(await get()).toBe('far');
+});
+
+async function announce(coming: RouteTarget): Promise<void> {
+  await near.handle.setTable(tableOf(routeApp([], { starting: true, coming }), { self: near.peer, members }));
+}
+
+/** Sends a POST that has to wait, and returns once the router has dialled the far peer. */
+async function holdFor(wire: Wire): Promise<{ held: Promise<string> }> {
+  await announce(farAt(wire.port));
+  const held = get('/order', 'POST');
+  await eventually(async () => {
+    await announce(farAt(wire.port));
+    return wire.accepted() > 0;
+  });
+  return { held };
+}
+
+test('opens one link while requests wait for a dyno that boots on another peer', async () => {
+  await using wire = await wireTo(far.handle.proxyPort);
+  const { held } = await holdFor(wire);
+  for (let i = 0; i < 5; i += 1) await announce(farAt(wire.port));
+  expect([wire.accepted(), asked]).toEqual([1, []]);
+  await route(farAt(wire.port));
+  expect(await held).toBe('far');
+  expect(asked).toEqual(['POST /order']);
+});
+
+test('serves a waiting request once, even if the link that was opened for it dies', async () => {
+  await using wire = await wireTo(far.handle.proxyPort);
+  const { held } = await holdFor(wire);
+  wire.cutOpen();
+  await route(farAt(wire.port));
+  expect(await held).toBe('far');
+  expect(asked).toEqual(['POST /order']);
 });
 
 test('resends a non-idempotent request that the far router never received, and runs it once', async () => {

@@ -3,6 +3,9 @@ import { listedDynos } from '../../src/api/autosleep.ts';
 import type { ProcessType } from '../../src/ids.ts';
 import { findingsIn } from '../../src/peer/findings.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
+import { routeTable } from '../../src/peer/route-table.ts';
+import type { RouteTarget } from '../../src/routing/table.ts';
+import type { SimPeer } from './sim-peer.ts';
 import { AFTER_MS, SleepStage } from './sleep-stage.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 4) }, (_, i) => i + 1);
@@ -125,4 +128,21 @@ test('a sleeping app is listed as idle and causes no notification', () => {
   expect(dynos.map((dyno) => `${dyno.name} ${dyno.state}`)).toEqual(['web.1 idle', 'worker.1 idle']);
   expect(findingsIn(view, peers, () => [], 0).filter((each) => each.state === 'bad')).toEqual([]);
   expect(state.unplaced).toEqual([]);
+});
+
+test('other routers learn where a waking dyno boots, until it is up', () => {
+  const stage = new SleepStage(3);
+  const comingAt = (peer: SimPeer): RouteTarget | undefined =>
+    routeTable(peer.state, 0, { domain: null, internalHost: null }).apps[stage.id]?.coming;
+  stage.asleep();
+  stage.run(1_000);
+  expect(stage.peers.map(comingAt)).toEqual([undefined, undefined, undefined]);
+  stage.peer(0).dispatch({ tag: 'activity', apps: [stage.id] });
+  for (let ms = 0; ms < 5_000 && stage.peers.filter(comingAt).length < 2; ms += 1) stage.run(1);
+  const [host] = stage.peers.filter((peer) => comingAt(peer) === undefined);
+  const coming = { name: 'web.1', peer: host?.peer, local: false };
+  expect(stage.peers.filter((peer) => peer !== host).map(comingAt)).toMatchObject([coming, coming]);
+  stage.awake();
+  stage.run(1_000);
+  expect(stage.peers.map(comingAt)).toEqual([undefined, undefined, undefined]);
 });

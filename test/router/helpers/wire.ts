@@ -4,6 +4,8 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 /** A TCP proxy that simulates a network partition. Cut connections see neither a close nor a reset. */
 export type Wire = AsyncDisposable & {
   readonly port: number;
+  /** How many connections it has accepted. */
+  accepted(): number;
   /** Drops all traffic on existing and new connections. */
   cut(): void;
   /** Drops all traffic on existing connections only. */
@@ -33,6 +35,7 @@ export async function wireTo(port: number, host = '127.0.0.1'): Promise<Wire> {
   await once(server, 'listening');
   return {
     port: (server.address() as AddressInfo).port,
+    accepted: () => pairs.size,
     cut() {
       isCut = true;
       cutOpen();
