@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { DEFAULT_SETTINGS } from '../../agent/router/settings.ts';
 import type { DynoResource } from '../../src/api/dyno.ts';
 import type { AgentProcess } from '../lib/agent-process.ts';
 import { appRequest } from '../lib/app-request.ts';
@@ -10,9 +11,11 @@ import { BenchCluster, waitFor, type BenchRuntime } from './cluster.ts';
 import type { Finding } from './report.ts';
 import { digits, summarize } from './stats.ts';
 
-const ROUNDS = 5;
+/** As in a real nap, the routers have time to close their links. */
+const FULL = { rounds: 5, napMs: DEFAULT_SETTINGS.peerIdleMs + 1_000 };
+const QUICK = { rounds: 2, napMs: 500 };
 const AIM_MS = { process: 300, docker: 800, share: 50 } as const;
-/** Lets the runtime remove the last dyno, as it would have long before a real wake. */
+/** Keeps the work that follows one wake out of the next. */
 const PAUSE_MS = 500;
 const WAIT_MS = 60_000;
 
@@ -29,6 +32,14 @@ while True:
 
 /** `listenedAt` is in wall ms. */
 type Wake = { readonly totalMs: number; readonly listenedAt: number };
+type Way = {
+  readonly runtime: BenchRuntime;
+  readonly app: string;
+  readonly place: string;
+  readonly host: AgentProcess;
+  readonly entry: AgentProcess;
+  readonly wakes: Wake[];
+};
 type Series = {
   readonly runtime: BenchRuntime;
   readonly place: string;
@@ -38,36 +49,41 @@ type Series = {
 
 /** Measures the first request to a sleeping app, at the peer that starts its dyno and at another. */
 export async function benchWake({ quick }: { readonly quick: boolean }): Promise<Finding> {
-  const rounds = quick ? 2 : ROUNDS;
-  return report([...(await measure('process', rounds)), ...(await measure('docker', rounds))], rounds);
+  const { rounds, napMs } = quick ? QUICK : FULL;
+  await using owner = new AsyncDisposableStack();
+  const ways = [...(await waysOf('process', owner)), ...(await waysOf('docker', owner))];
+  for (let round = 0; round < rounds; round += 1) {
+    for (const way of ways) await untilAsleep(way);
+    await sleep(napMs);
+    for (const way of ways) way.wakes.push(await wake(way));
+  }
+  const series = ways.map(async ({ runtime, place, host, app, wakes }) => ({
+    runtime,
+    place,
+    totals: wakes.map(({ totalMs }) => totalMs),
+    shares: await sharesOf(host, app, wakes),
+  }));
+  return report(await Promise.all(series), rounds);
 }
 
-async function measure(runtime: BenchRuntime, rounds: number): Promise<readonly Series[]> {
-  await using cluster = await BenchCluster.start(2, runtime);
+/** The longer way comes first, so that it finds the agents cold. */
+async function waysOf(runtime: BenchRuntime, owner: AsyncDisposableStack): Promise<readonly Way[]> {
+  const cluster = owner.use(await BenchCluster.start(2, runtime));
   const [host, other] = cluster.agents;
   if (host === undefined || other === undefined) throw new Error('The benchmark needs two peers');
   const ways = [
-    { app: 'near', place: "the dyno's peer", entry: host, wakes: [] as Wake[] },
-    { app: 'far', place: 'another peer', entry: other, wakes: [] as Wake[] },
+    { runtime, app: 'far', place: 'another peer', host, entry: other, wakes: [] },
+    { runtime, app: 'near', place: "the dyno's peer", host, entry: host, wakes: [] },
   ];
   for (const { app } of ways) await deploy(host, app, join(cluster.dir, app));
-  for (let round = 0; round < rounds; round += 1) {
-    for (const { app, entry, wakes } of ways) wakes.push(await wake(entry, app));
-  }
-  return await Promise.all(
-    ways.map(async ({ app, place, wakes }) => ({
-      runtime,
-      place,
-      totals: wakes.map(({ totalMs }) => totalMs),
-      shares: await sharesOf(host, app, wakes),
-    })),
-  );
+  return ways;
 }
 
 async function deploy(host: AgentProcess, app: string, source: string): Promise<void> {
   mkdirSync(source);
   writeFileSync(join(source, 'Procfile'), 'web: exec python3 -S server.py $EPOCHREALTIME\n');
-  writeFileSync(join(source, 'server.py'), SERVER);
+  // Apps with equal files would share a slug, which has only one spare copy.
+  writeFileSync(join(source, 'server.py'), `# ${app}\n${SERVER}`);
   await askApi(host, 'POST', '/apps', { name: app });
   must(await kith(host.dir, ['buildpacks:set', 'procfile', '-a', app]));
   must(await kith(host.dir, ['builds:create', '--source', source, '-a', app]));
@@ -75,17 +91,20 @@ async function deploy(host: AgentProcess, app: string, source: string): Promise<
   await askApi(host, 'PUT', `/kith/apps/${app}/autosleep`, { setting: 0.05 });
 }
 
-async function wake(entry: AgentProcess, app: string): Promise<Wake> {
+async function untilAsleep({ entry, app }: Way): Promise<void> {
   await waitFor(`"${app}" to sleep`, WAIT_MS, 100, async () => {
     const [dyno] = (await askApi(entry, 'GET', `/apps/${app}/dynos`)) as readonly DynoResource[];
     return dyno?.state === 'idle';
   });
+}
+
+async function wake({ entry, app, runtime }: Way): Promise<Wake> {
   await sleep(PAUSE_MS);
   const began = performance.now();
   const { status, body } = await appRequest(entry.ready.http, app);
   const totalMs = performance.now() - began;
   if (status !== 200) throw new Error(`"${app}" answered ${status}: ${body}`);
-  process.stdout.write(`  ${app} ${digits(totalMs)} ms\n`);
+  process.stdout.write(`  ${runtime} ${app} ${digits(totalMs)} ms\n`);
   return { totalMs, listenedAt: Number(body) };
 }
 
