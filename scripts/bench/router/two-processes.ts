@@ -19,6 +19,8 @@ export async function doubleCostOf(
   ms: number,
 ): Promise<DoubleCost> {
   const halves = double.pids.map((idle) => ({ ...double, idle }));
+  // These routers have been idle for minutes, and V8 drops the code that it has not run lately.
+  await costRatio(halves, [single, twin], ms);
   const aparts: number[] = [];
   for (const half of halves) aparts.push(await costRatio([half], [twin], ms));
   return {
