@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { LoadSpread } from '../../src/routing/load-spread.ts';
 import type { ListenOptions, RouterMessage } from './control.ts';
 import { Counter } from './counter.ts';
 import { Deadlines } from './deadlines.ts';
@@ -54,6 +55,7 @@ export function createCore({ dir, tls, settings, requests, logs, tell }: Parts):
     silences: new Deadlines(settings.askMs / 2),
     requests,
     logs,
+    spread: new LoadSpread(),
     suspect: (dyno, peer) => tell({ t: 'suspect', dyno, peer }),
     proxies: new Proxies(null),
     proxyWatch: new ProxyWatch((address) => tell({ t: 'proxy', address })),

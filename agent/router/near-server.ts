@@ -96,6 +96,9 @@ class NearOwner implements InboundOwner, ShortcutOwner {
   #proxies: Proxies | null = null;
   #trust: Trust = 'nothing';
   readonly #connections: Roster<Connection>;
+  /** The number of requests at the last decision on moving the client. */
+  #decidedAt = 0;
+  #isMoving = false;
 
   constructor(core: RouterCore, caller: Caller, secure: TLSSocket | null, connections: Roster<Connection>) {
     this.#core = core;
@@ -107,7 +110,12 @@ class NearOwner implements InboundOwner, ShortcutOwner {
   }
 
   takesMore(requests: number): boolean {
-    return !this.#core.isClosing && requests < this.#core.settings.clientRequestsMax;
+    const { settings, spread, isClosing } = this.#core;
+    if (!this.#isMoving && requests - this.#decidedAt >= settings.busyClientRequests) {
+      this.#isMoving = spread.movesClient();
+      this.#decidedAt = requests;
+    }
+    return !isClosing && !this.#isMoving;
   }
 
   takeShortcut(inbound: Inbound, data: Buffer): Shortcut | null {

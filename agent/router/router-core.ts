@@ -1,4 +1,5 @@
 import type { DynoId, PeerId } from '../../src/ids.ts';
+import type { LoadSpread } from '../../src/routing/load-spread.ts';
 import type { Counter } from './counter.ts';
 import type { Deadlines } from './deadlines.ts';
 import type { DynoPools } from './dyno-pool.ts';
@@ -39,6 +40,7 @@ export type RouterCore = {
   readonly dynoSessions: DynoSessions;
   readonly requests: RequestCounters;
   readonly logs: LogWriter;
+  readonly spread: LoadSpread;
   /** Reports to the agent that a connection to this dyno was refused or timed out. */
   readonly suspect: (dyno: DynoId, peer: PeerId) => void;
   /** Replaced when the agent sends a new list. */

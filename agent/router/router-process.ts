@@ -19,7 +19,7 @@ import { PeerTls } from './peer-tls.ts';
 import { PortListeners } from './internal-ports/port-listeners.ts';
 import { RequestCounters } from './request-counters.ts';
 import { Roster } from './roster.ts';
-import type { Connection } from './router-core.ts';
+import type { Connection, RouterCore } from './router-core.ts';
 import type { RouterSettings } from './settings.ts';
 import { ROUTER_BUILD } from './router-build.ts';
 import { startSuccessor, type NamedListener, type Predecessor } from './succession.ts';
@@ -104,12 +104,16 @@ export class RouterProcess {
       ['secure', secure],
       ['far', far],
     ];
-    if (this.#primary !== null) return this.#primary.open(servers, (message) => this.#onMessage(message));
+    if (this.#primary !== null)
+      return this.#primary.open(servers, core.spread, (message) => this.#onMessage(message));
     const ports = new PortListeners(core, this.#connections, (report) => this.#tellPorts(report));
-    if (this.#predecessor === null) {
-      await listenAll(servers, this.#options);
-      await this.#startWorkers(servers);
-    } else await this.#inherit(this.#predecessor, servers, ports, socketPath);
+    if (this.#predecessor === null) await listenAll(servers, this.#options);
+    else await this.#inherit(this.#predecessor, servers, ports);
+    await this.#startWorkers(servers, core);
+    if (this.#predecessor !== null) {
+      await this.#control.takeOver(socketPath);
+      this.#predecessor.send({ t: 'serving' });
+    }
     // Set last, so that an inherited table does not open ports whose sockets are still to arrive.
     this.#ports = ports;
     this.#control.greet({
@@ -140,12 +144,7 @@ export class RouterProcess {
     this.#ports?.close();
   }
 
-  async #inherit(
-    predecessor: Predecessor,
-    servers: Servers,
-    ports: PortListeners,
-    socketPath: string,
-  ): Promise<void> {
+  async #inherit(predecessor: Predecessor, servers: Servers, ports: PortListeners): Promise<void> {
     await predecessor.inherit({
       onState: (message) => this.#onMessage(message),
       onListener: (name, server) => {
@@ -154,17 +153,15 @@ export class RouterProcess {
       },
       onMessage: (message) => this.#relay(message),
     });
-    await this.#startWorkers(servers);
-    await this.#control.takeOver(socketPath);
-    predecessor.send({ t: 'serving' });
   }
 
-  #startWorkers(servers: Servers): Promise<void> {
+  #startWorkers(servers: Servers, { requests, spread, settings }: RouterCore): Promise<void> {
     return this.#workers.start(this.#processes - 1, {
       state: () => this.#state?.messages ?? [],
       servers,
-      requests: this.#requests,
-      silentMs: this.#settings.workerSilentMs,
+      requests,
+      spread,
+      settings,
       onMessage: (message) => this.#relay(message),
       onLogs: (batch) => this.#sendLogs(batch),
     });

@@ -71,8 +71,10 @@ export type RouterSettings = {
   readonly replayBytesMax: number;
   /** Limit per listening port, reduced to fit the open file limit. See `shareOf` for the per-client limit. */
   readonly clientConnectionsMax: number;
-  /** Requests on one HTTP/1 connection from a client. The response to the last one announces the close. */
-  readonly clientRequestsMax: number;
+  /** Each time a client's HTTP/1 connection has carried this many requests, `LoadSpread` may close it. */
+  readonly busyClientRequests: number;
+  /** How often several router processes compare their loads. */
+  readonly compareLoadsMs: number;
   /** How long the connections to an idle dyno stay open. Reuse only pays under load, and may tie up an app's thread. */
   readonly dynoIdleMs: number;
   /** When a connection to a dyno is due to retire. Other programs may be waiting for the thread that serves it. */
@@ -138,7 +140,8 @@ export const DEFAULT_SETTINGS: RouterSettings = {
   dropBytesMax: 256 * 1024 * 1024,
   replayBytesMax: 64 * 1024,
   clientConnectionsMax: 20_000,
-  clientRequestsMax: Infinity,
+  busyClientRequests: Infinity,
+  compareLoadsMs: 1_000,
   dynoIdleMs: 100,
   dynoReuseMs: 2_000,
   dynoStallMs: 20,

@@ -81,7 +81,7 @@ test('waits for a free file descriptor, and does not blame the dyno', async () =
 test('a slow client gets its last response whole, even if it sends more requests meanwhile', async () => {
   const body = 'x'.repeat(1_000_000);
   await using dyno = await httpDyno((_request, response) => response.end(body));
-  await using router = await startRouter({ clientRequestsMax: 1, lingerMs: 10, dropMs: 10 });
+  await using router = await startRouter({ busyClientRequests: 1, lingerMs: 10, dropMs: 10 });
   await router.handle.setTable(tableOf(routeApp([target({ port: dyno.port })])));
   const client = connect({ host: '127.0.0.1', port: router.handle.httpPort, allowHalfOpen: true }).pause();
   client.on('error', () => {});

@@ -54,7 +54,7 @@ test('forwards requests to a remote dyno over pooled links, adding headers only 
 test("the limit on a client's requests does not close a link between peers", async () => {
   await using dyno = await httpDyno((_request, response) => response.end('here'));
   await using near = await startRouter();
-  await using far = await startRouter({ clientRequestsMax: 1 });
+  await using far = await startRouter({ busyClientRequests: 1 });
   await link(near, far, dyno, []);
   const options = new PeerTls(near.dir).clientOptions();
   const socket = tlsConnect({ ...options, host: '127.0.0.1', port: far.handle.proxyPort });

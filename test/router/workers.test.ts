@@ -1,8 +1,8 @@
 import { once } from 'node:events';
-import { mkdirSync, readdirSync, readlinkSync, readFileSync, statSync } from 'node:fs';
-import { Agent, get, type IncomingMessage, type ServerResponse } from 'node:http';
+import { mkdirSync, readFileSync, statSync } from 'node:fs';
+import type { ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { readConfig } from '../../agent/config/config.ts';
 import { isRunning } from '../../agent/lib/is-running.ts';
 import { logSocketPath } from '../../agent/router/workers/log-link.ts';
@@ -11,41 +11,8 @@ import { eventually } from '../helpers/eventually.ts';
 import { send } from './helpers/client.ts';
 import { httpDyno } from './helpers/dynos.ts';
 import { dial } from './helpers/ports.ts';
-import { APP, HOST, routeApp, startRouter, tableOf, target, type TestRouter } from './helpers/test-router.ts';
-
-function pidOf({ dir }: TestRouter, role: 'primary' | 'worker'): number {
-  const pid = hostProcesses(dir).find(
-    (each) => readFileSync(`/proc/${each}/cmdline`, 'utf8').includes('--worker') === (role === 'worker'),
-  );
-  if (pid === undefined) throw new Error(`No ${role} is running`);
-  return pid;
-}
-
-function socketsOf(pid: number): ReadonlySet<string> {
-  const beyondStdio = readdirSync(`/proc/${pid}/fd`).filter((fd) => Number(fd) > 2);
-  const files = beyondStdio.map((fd) => readlinkSync(`/proc/${pid}/fd/${fd}`));
-  return new Set(files.filter((file) => file.startsWith('socket:')));
-}
-
-/** Returns the worker's pid once it has the listening socket. The router does not wait for a slow worker. */
-function listeningWorker(router: TestRouter): Promise<number> {
-  return eventually(() => {
-    const worker = pidOf(router, 'worker');
-    return socketsOf(worker).isDisjointFrom(socketsOf(pidOf(router, 'primary'))) ? null : worker;
-  });
-}
-
-/** Suspends the primary, so that the worker accepts the connections. */
-async function atWorker<T>(router: TestRouter, work: () => Promise<T>): Promise<T> {
-  await listeningWorker(router);
-  const primary = pidOf(router, 'primary');
-  process.kill(primary, 'SIGSTOP');
-  try {
-    return await work();
-  } finally {
-    process.kill(primary, 'SIGCONT');
-  }
-}
+import { APP, HOST, routeApp, startRouter, tableOf, target } from './helpers/test-router.ts';
+import { atWorker, listeningWorker, pidOf } from './helpers/workers.ts';
 
 test("a worker's requests are logged and counted, and crashed processes are replaced", async () => {
   await using dyno = await httpDyno((_request, response) => response.end('here'));
@@ -150,52 +117,6 @@ test('a request at a worker wakes a sleeping app', async () => {
   expect(await used).toEqual([APP]);
   await router.handle.setTable(tableOf(routeApp([target({ port: dyno.port })])));
   expect(await text(client)).toContain('awake');
-});
-
-/** Sends requests on one connection. Returns the number of the response that announces its close, if any does. */
-async function closingResponse(router: TestRouter, headers: Record<string, string>): Promise<number | null> {
-  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-  onTestFinished(() => agent.destroy());
-  for (let count = 1; count <= 1_001; count += 1) {
-    const sent = get({ host: '127.0.0.1', port: router.handle.httpPort, headers, agent });
-    const [response] = (await once(sent, 'response')) as [IncomingMessage];
-    expect(await text(response)).toMatch(headers['host'] === HOST ? /^here$/ : /<\/html>/);
-    expect(sent.reusedSocket).toBe(count > 1);
-    if (response.headers.connection === 'close') return count;
-  }
-  return null;
-}
-
-test.each([
-  [1, null],
-  [2, 1_000],
-])('with %i processes, the response that asks a client to connect again is %s', async (processes, last) => {
-  await using dyno = await httpDyno((_request, response) => response.end('here'));
-  await using router = await startRouter({}, { processes });
-  await router.handle.setTable(tableOf(routeApp([target({ port: dyno.port })])));
-  const kinds = [{ host: HOST }, { host: HOST, 'x-forwarded-for': '192.0.2.1' }, { host: 'unknown' }];
-  for (const headers of kinds) expect(await closingResponse(router, headers)).toBe(last);
-});
-
-test("a busy client moves to another process after its connection's last response", async () => {
-  await using dyno = await httpDyno((_request, response) => response.end('here'));
-  await using router = await startRouter({ clientRequestsMax: 2 }, { processes: 2 });
-  await router.handle.setTable(tableOf(routeApp([target({ port: dyno.port })])));
-  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-  onTestFinished(() => agent.destroy());
-  const ask = async (): Promise<string> => {
-    const sent = get({ host: '127.0.0.1', port: router.handle.httpPort, headers: { host: HOST }, agent });
-    const [response] = (await once(sent, 'response')) as [IncomingMessage];
-    return text(response);
-  };
-  expect(await atWorker(router, async () => [await ask(), await ask()])).toEqual(['here', 'here']);
-  const worker = pidOf(router, 'worker');
-  process.kill(worker, 'SIGSTOP');
-  try {
-    expect(await ask()).toBe('here');
-  } finally {
-    process.kill(worker, 'SIGCONT');
-  }
 });
 
 test('a worker that hangs is killed before a table is confirmed', async () => {

@@ -1,7 +1,9 @@
 import { Server } from 'node:net';
+import type { LoadSpread } from '../../../src/routing/load-spread.ts';
 import type { AgentMessage, RouterMessage } from '../control.ts';
 import { DeltaDecoder, type DeltaMessage } from '../deltas.ts';
 import { BACKLOG, type Servers } from '../listen.ts';
+import { LoadMeter } from './load-meter.ts';
 import { LogLink } from './log-link.ts';
 
 export const WORKER_FLAG = '--worker';
@@ -10,10 +12,13 @@ export const WORKER_FLAG = '--worker';
 export type ToWorker =
   | AgentMessage
   | DeltaMessage
-  | { readonly t: 'listener'; readonly name: 'near' | 'secure' };
+  | { readonly t: 'listener'; readonly name: 'near' | 'secure' }
+  | { readonly t: 'measure-load' }
+  | { readonly t: 'mean-load'; readonly mean: number };
 export type FromWorker =
   | RouterMessage
-  | { readonly t: 'waiting'; readonly takesDeltas?: boolean }
+  | { readonly t: 'waiting'; readonly takesDeltas?: boolean; readonly measuresLoad?: boolean }
+  | { readonly t: 'load'; readonly load: number }
   /** See packed-lines.ts. The primary only copies the bytes. */
   | { readonly t: 'packed-logs'; readonly batch: Buffer }
   /** A `logs` message as a JSON line, from an older worker. */
@@ -32,16 +37,19 @@ export class PrimaryLink {
     this.#logs = new LogLink(dir);
   }
 
-  open(servers: Servers, onMessage: (message: AgentMessage) => void): void {
+  open(servers: Servers, spread: LoadSpread, onMessage: (message: AgentMessage) => void): void {
     if (!process.connected) process.exit(0);
     // Free the ports for the router that the agent starts next.
     process.once('disconnect', () => onMessage({ t: 'shutdown', graceMs: ORPHAN_GRACE_MS }));
     const deltas = new DeltaDecoder();
+    const meter = new LoadMeter();
     process.on('message', (message: ToWorker, server: unknown) => {
-      if (message.t !== 'listener') onMessage(deltas.decode(message));
+      if (message.t === 'measure-load') this.send({ t: 'load', load: meter.measure() });
+      else if (message.t === 'mean-load') spread.compare(meter.load, message.mean);
+      else if (message.t !== 'listener') onMessage(deltas.decode(message));
       else if (server instanceof Server) servers[message.name].listen(server, BACKLOG);
     });
-    this.send({ t: 'waiting', takesDeltas: true });
+    this.send({ t: 'waiting', takesDeltas: true, measuresLoad: true });
   }
 
   /** Bypasses the primary if possible. Returns false if the batch was not sent. */

@@ -12,12 +12,12 @@ const DIVIDED = [
   'dynoClosesMax',
 ] as const;
 
-/** Processes cannot see each other's load, so each gives up its connections early. */
+/** A process gives up its connections early for the sake of the others. */
 const CAPPED = [
   // Another process may be waiting for the dyno's only thread.
   ['dynoReuseMs', 100],
-  // One process may have accepted all busy clients. When they connect again, an idle process accepts first.
-  ['clientRequestsMax', 1_000],
+  // One process may have accepted all busy clients.
+  ['busyClientRequests', 1_000],
 ] as const;
 
 /** The settings for one of the router's processes. */

@@ -2,18 +2,21 @@ import { fork, type ChildProcess } from 'node:child_process';
 import type { Server } from 'node:net';
 import type { DynoId } from '../../../src/ids.ts';
 import type { RouterCounts } from '../../../src/metrics/request-counts.ts';
+import type { LoadSpread } from '../../../src/routing/load-spread.ts';
 import { parseJsonLine } from '../../lib/json-lines.ts';
 import type { AgentMessage, RouterMessage } from '../control.ts';
 import { DeltaEncoder } from '../deltas.ts';
 import type { RequestCounters } from '../request-counters.ts';
 import type { Servers } from '../listen.ts';
+import type { RouterSettings } from '../settings.ts';
 import { WORKER_FLAG, type FromWorker, type ToWorker } from './primary-link.ts';
 
 export type WorkerOwner = {
   readonly state: () => Iterable<AgentMessage>;
   readonly servers: Servers;
   readonly requests: RequestCounters;
-  readonly silentMs: number;
+  readonly spread: LoadSpread;
+  readonly settings: Pick<RouterSettings, 'workerSilentMs' | 'compareLoadsMs'>;
   readonly onMessage: (message: RouterMessage) => void;
   readonly onLogs: (batch: Buffer) => void;
 };
@@ -31,6 +34,8 @@ export class Worker {
   #counts: RouterCounts = { run: '', apps: {} };
   /** Until then, the worker serves nothing and needs no messages. */
   #hasState = false;
+  #measuresLoad = false;
+  #onLoad: (load: number) => void = () => {};
 
   constructor(owner: WorkerOwner, onEnd: (cause: string) => void) {
     this.#owner = owner;
@@ -40,6 +45,7 @@ export class Worker {
     this.#child.on('error', (error) => console.error(`A router worker failed: ${error.message}`));
     this.#child.once('close', (status, signal) => {
       for (const done of [this.#started.resolve, ...this.#syncs, ...this.#drains.values()]) done();
+      this.#onLoad(0);
       onEnd(signal ?? `status ${status}`);
     });
   }
@@ -53,9 +59,20 @@ export class Worker {
     if (!this.#hasState) return;
     this.#send(this.#deltas.encode(message));
     if (message.t !== 'table' && message.t !== 'count') return;
-    const timer = setTimeout(() => this.#child.kill('SIGKILL'), this.#owner.silentMs);
+    const timer = setTimeout(() => this.#child.kill('SIGKILL'), this.#owner.settings.workerSilentMs);
     await new Promise<void>((resolve) => this.#syncs.push(resolve));
     clearTimeout(timer);
+  }
+
+  /** A worker that is starting, or older, counts as idle. */
+  async measureLoad(): Promise<number> {
+    if (!this.#measuresLoad) return 0;
+    this.#send({ t: 'measure-load' });
+    return await new Promise((resolve) => (this.#onLoad = resolve));
+  }
+
+  tellMeanLoad(mean: number): void {
+    if (this.#measuresLoad) this.#send({ t: 'mean-load', mean });
   }
 
   async drain(dyno: DynoId): Promise<void> {
@@ -77,7 +94,8 @@ export class Worker {
   }
 
   #onMessage(message: FromWorker): void {
-    if (message.t === 'waiting') this.#sendState(new DeltaEncoder(message));
+    if (message.t === 'waiting') this.#sendState(message);
+    else if (message.t === 'load') this.#onLoad(message.load);
     else if (message.t === 'served') this.#syncs.shift()?.();
     else if (message.t === 'drained') this.#drains.get(message.n)?.();
     else if (message.t === 'packed-logs') this.#owner.onLogs(message.batch);
@@ -90,8 +108,9 @@ export class Worker {
     } else this.#owner.onMessage(message);
   }
 
-  #sendState(deltas: DeltaEncoder): void {
-    this.#deltas = deltas;
+  #sendState(greeting: Extract<FromWorker, { t: 'waiting' }>): void {
+    this.#deltas = new DeltaEncoder(greeting);
+    this.#measuresLoad = greeting.measuresLoad === true;
     const { state, servers } = this.#owner;
     this.#hasState = true;
     this.#send({ t: 'pack-logs' });

@@ -2,6 +2,7 @@
  * With `--router-processes N`, the primary router process starts N - 1 workers.
  *
  * - All accept clients from the same listening sockets, so a process that ends loses no waiting connection.
+ * - A connection stays with the process that accepted it, so they compare loads and move busy clients (`LoadSpread`).
  * - Only the primary serves other peers. An inquiry thus always reaches the process that has the link (far-links.ts).
  *   It also keeps the internal ports.
  * - The agent, a predecessor and a successor see one router. The primary relays, and answers once all workers have.
@@ -10,7 +11,9 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DynoId } from '../../../src/ids.ts';
+import { sumOf } from '../../../src/metrics/request-counts.ts';
 import type { AgentMessage } from '../control.ts';
+import { LoadMeter } from './load-meter.ts';
 import { Worker, type WorkerOwner } from './worker.ts';
 
 const START_MS = 10_000;
@@ -28,6 +31,7 @@ export class Workers {
   async start(count: number, owner: WorkerOwner): Promise<void> {
     const started = Array.from({ length: count }, () => this.#start(owner, RESTART_MS.first));
     await Promise.race([Promise.all(started), sleep(START_MS)]);
+    if (count > 0) void this.#compareLoads(owner);
   }
 
   /** For a route table or a count, resolves when all workers have answered. */
@@ -42,6 +46,18 @@ export class Workers {
   end(message: Extract<AgentMessage, { t: 'retire' | 'shutdown' }>): void {
     this.#isEnding = true;
     for (const worker of this.#running) worker.end(message);
+  }
+
+  async #compareLoads({ spread, settings }: WorkerOwner): Promise<void> {
+    const meter = new LoadMeter();
+    while (!this.#isEnding) {
+      await sleep(settings.compareLoadsMs);
+      const own = meter.measure();
+      const others = await Promise.all([...this.#running].map((worker) => worker.measureLoad()));
+      const mean = (own + sumOf(others)) / (1 + others.length);
+      spread.compare(own, mean);
+      for (const worker of this.#running) worker.tellMeanLoad(mean);
+    }
   }
 
   async #start(owner: WorkerOwner, delayMs: number): Promise<void> {
