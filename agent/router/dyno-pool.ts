@@ -11,8 +11,11 @@ type Limits = Pick<RouterSettings, 'dynoIdleMs' | 'dynoReuseMs' | 'dynoStallMs' 
 const BUSY_REQUESTS = 100;
 /** While a dyno is busy, spare connections stay this many times as long, because the next burst would reopen them. */
 const BUSY_IDLE_FACTOR = 10;
-/** The shortest time between two retirements. One is enough to free a thread. */
-const RETIRE_EVERY_MS = 100;
+/**
+ * The pause after a retirement. One is enough to free a thread, and costs as much as dozens of requests. A server that
+ * keeps many connections open has threads to spare, so its pause is longer.
+ */
+const RETIRE_PAUSE_MS = { min: 100, perConnection: 25, max: 500 } as const;
 const MINUTE_MS = 60_000;
 
 /** Keeps connections to local dynos. Pools are keyed by dyno id, so a port's next owner never gets an old connection. */
@@ -64,6 +67,8 @@ export class DynoPool implements Timed {
   #finished = 0;
   #countedFrom = 0;
   #mayRetireAt = 0;
+  /** The most connections that have been idle at once. The server has answered on each. */
+  #widest = 0;
   /** Connections that have opened in the current minute. */
   #opened = 0;
   #minuteEndsAt = 0;
@@ -110,7 +115,9 @@ export class DynoPool implements Timed {
     link.usedAt = now;
     this.#count(now);
     link.wire.attach(link);
-    if (this.#idle.push(link) === 1) this.#ticks.add(this);
+    const count = this.#idle.push(link);
+    if (count === 1) this.#ticks.add(this);
+    if (count > this.#widest) this.#widest = count;
   }
 
   drop(link: DynoLink): void {
@@ -158,7 +165,8 @@ export class DynoPool implements Timed {
 
   #retires(link: DynoLink, now: number): boolean {
     if (now <= link.retiresAt || now < this.#mayRetireAt) return false;
-    this.#mayRetireAt = now + RETIRE_EVERY_MS;
+    const { min, perConnection, max } = RETIRE_PAUSE_MS;
+    this.#mayRetireAt = now + Math.min(Math.max(min, perConnection * this.#widest), max);
     return true;
   }
 

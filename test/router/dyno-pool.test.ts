@@ -7,9 +7,9 @@ import type { DynoId } from '../../src/ids.ts';
 
 afterEach(() => vi.useRealTimers());
 
-function poolOf(count: number) {
+function poolOf(count: number, settings = {}) {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] });
-  const pool = new DynoPools(DEFAULT_SETTINGS).of('dyno' as DynoId);
+  const pool = new DynoPools({ ...DEFAULT_SETTINGS, ...settings }).of('dyno' as DynoId);
   const links = Array.from({ length: count }, () => pool.add(new Wire(new PassThrough()), performance.now()));
   const finish = (link: DynoLink | null): void => {
     if (link === null) return;
@@ -40,9 +40,17 @@ test('a busy dyno keeps its spare connections until the load ends', () => {
   expect([run(500, 50), run(200, 0)]).toEqual([8, 0]);
 });
 
-test('retires ten old connections per second', () => {
-  const run = poolOf(100);
-  expect(run(2_000, 1, 100) - run(1_000, 1, 100)).toBe(10);
+test.each([
+  [4, 100],
+  [8, 200],
+  [100, 500],
+])('retires one of %i old connections every %i ms', (count, pauseMs) => {
+  const run = poolOf(count, { dynoReuseMs: 0 });
+  expect([run(20, 1, count), run(pauseMs - 10, 1, count), run(10, 1, count)]).toEqual([
+    count - 1,
+    count - 1,
+    count - 2,
+  ]);
 });
 
 test('allows 6,000 ordinary closes in each minute', () => {
