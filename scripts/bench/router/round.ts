@@ -53,7 +53,7 @@ export async function runRound(stage: Stage, { ms, turns, bodyMiB }: Size, first
   const tails = await tailLatencies(stage, withFloor, ms / 2, { first, count: 3 * turns });
   const forwarded = await rates(smalls, 1, (small) => requestCost(stage, small, ms, FORWARDED));
   const post = await rates(smalls, 1, (small) => requestCost(stage, small, ms, POST));
-  const fresh = await rates(withFloor, fewTurns, (small) => requestCost(stage, small, ms, FRESH));
+  const fresh = await rates(withFloor, turns, (small) => requestCost(stage, small, ms, FRESH));
   pin(single.pids, LOAD_CORE);
   const fars = proxies.map((proxy) => proxy.far);
   const far = await rates(fars, fewTurns, async (entrance) => {
