@@ -29,6 +29,7 @@ export class PeerLinks {
   /** Idle connections, most recently used last. */
   readonly #idle = new Map<PeerId, PeerLink[]>();
   readonly #dialQueues = new Map<PeerId, DialQueue<PeerLink>>();
+  /** Peers that `dialAhead` is dialling, or has just dialled. */
   readonly #dialsAhead = new Set<PeerId>();
   /** The path that last worked for each peer. */
   readonly #ways = new Map<PeerId, Way>();
@@ -74,8 +75,9 @@ export class PeerLinks {
       return;
     this.#dialsAhead.add(peer);
     this.#dial(target, this.#waysTo(target), (result) => {
-      this.#dialsAhead.delete(peer);
       if (typeof result !== 'string') this.giveBack(result);
+      const pauseMs = this.#parts.settings.peerRetryMs * (1 + Math.random());
+      setTimeout(() => this.#dialsAhead.delete(peer), pauseMs);
     });
   }
 
@@ -182,15 +184,18 @@ export class PeerLinks {
     // Tables from older agents have no `ports`.
     const served = [...Object.values(table.apps), ...Object.values({ ...table.ports, ...table.services })];
     const places = new Map<PeerId, RouteTarget>();
-    for (const { coming } of Object.values(table.apps)) if (coming) places.set(coming.peer, coming);
     for (const { up } of served) for (const target of up) if (!target.local) places.set(target.peer, target);
+    // A peer that lost its dynos and boots new ones has probably restarted, so it gets a new chance.
+    for (const peer of this.#returns.keys())
+      if (!members.has(peer) || !places.has(peer)) this.#returns.stop(peer);
+    for (const { coming } of Object.values(table.apps))
+      if (coming !== undefined && !places.has(coming.peer)) places.set(coming.peer, coming);
     this.#places = places;
     for (const peer of this.#idle.keys()) if (!members.has(peer)) this.dropIdle(peer);
     for (const peer of this.#ways.keys()) if (!members.has(peer)) this.#ways.delete(peer);
     for (const peer of this.#dialQueues.keys()) if (!members.has(peer)) this.#dialQueues.delete(peer);
-    for (const probes of [this.#returns, this.#shortcuts]) {
-      for (const peer of probes.keys()) if (!members.has(peer) || !this.#places.has(peer)) probes.stop(peer);
-    }
+    for (const peer of this.#shortcuts.keys())
+      if (!members.has(peer) || !places.has(peer)) this.#shortcuts.stop(peer);
     for (const peer of this.#avoided.keys()) if (!this.#returns.has(peer)) this.#avoided.delete(peer);
   }
 

@@ -69,13 +69,13 @@ async function announce(coming: RouteTarget): Promise<void> {
   await near.handle.setTable(tableOf(routeApp([], { starting: true, coming }), { self: near.peer, members }));
 }
 
-/** Sends a POST that has to wait, and returns once the router has dialled the far peer. */
+/** Sends a POST that has to wait, and returns once the router has finished its TLS handshake with the far peer. */
 async function holdFor(wire: Wire): Promise<{ held: Promise<string> }> {
   await announce(farAt(wire.port));
   const held = get('/order', 'POST');
   await eventually(async () => {
     await announce(farAt(wire.port));
-    return wire.accepted() > 0;
+    return (wire.flights[0] ?? 0) >= 2;
   });
   return { held };
 }
@@ -84,10 +84,11 @@ test('opens one link while requests wait for a dyno that boots on another peer',
   await using wire = await wireTo(far.handle.proxyPort);
   const { held } = await holdFor(wire);
   for (let i = 0; i < 5; i += 1) await announce(farAt(wire.port));
-  expect([wire.accepted(), asked]).toEqual([1, []]);
+  expect([wire.flights.length, asked]).toEqual([1, []]);
+  const [before = 0] = wire.flights;
   await route(farAt(wire.port));
   expect(await held).toBe('far');
-  expect(asked).toEqual(['POST /order']);
+  expect(wire.flights[0]).toBeGreaterThan(before);
 });
 
 test('serves a waiting request once, even if the link that was opened for it dies', async () => {

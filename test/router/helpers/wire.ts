@@ -4,8 +4,8 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 /** A TCP proxy that simulates a network partition. Cut connections see neither a close nor a reset. */
 export type Wire = AsyncDisposable & {
   readonly port: number;
-  /** How many connections it has accepted. */
-  accepted(): number;
+  /** For each connection, how many times the dialling side has sent something. */
+  readonly flights: readonly number[];
   /** Drops all traffic on existing and new connections. */
   cut(): void;
   /** Drops all traffic on existing connections only. */
@@ -16,6 +16,7 @@ export type Wire = AsyncDisposable & {
 
 export async function wireTo(port: number, host = '127.0.0.1'): Promise<Wire> {
   let isCut = false;
+  const flights: number[] = [];
   const pairs = new Set<readonly [Socket, Socket]>();
   const cutOpen = (): void => {
     for (const pair of pairs) for (const socket of pair) socket.unpipe().removeAllListeners('end').resume();
@@ -23,6 +24,8 @@ export async function wireTo(port: number, host = '127.0.0.1'): Promise<Wire> {
   const server = createServer((near) => {
     const far = connect(port, '127.0.0.1');
     pairs.add([near, far]);
+    const at = flights.push(0) - 1;
+    near.on('data', () => (flights[at] = (flights[at] ?? 0) + 1));
     for (const socket of [near, far]) socket.on('error', () => {});
     if (isCut) {
       near.resume();
@@ -35,7 +38,7 @@ export async function wireTo(port: number, host = '127.0.0.1'): Promise<Wire> {
   await once(server, 'listening');
   return {
     port: (server.address() as AddressInfo).port,
-    accepted: () => pairs.size,
+    flights,
     cut() {
       isCut = true;
       cutOpen();
