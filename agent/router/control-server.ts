@@ -84,7 +84,9 @@ export class ControlServer {
   /** Sends a batch of log lines, which the caller may then overwrite. Returns false if it was not sent. */
   sendPacked(batch: Buffer): boolean {
     if (!this.takesPacked) return false;
-    return this.#primary === null ? sendBatch(this.#agent, batch) : this.#primary.sendPacked(batch);
+    return this.#primary === null
+      ? sendBatch(this.#agent, batch)
+      : this.#primary.send({ t: 'packed-logs', batch });
   }
 
   close(): void {

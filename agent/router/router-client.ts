@@ -155,8 +155,8 @@ export class RouterClient implements RouterHandle {
     this.#outbox.disconnect();
     const socket = this.#socket;
     this.#socket = null;
-    await using _ = await this.#logServer;
-    if (socket !== null) await leaveRouter(socket);
+    const logServer = this.#logServer?.then((server) => server[Symbol.asyncDispose]());
+    await Promise.all([socket === null ? null : leaveRouter(socket), logServer]);
     await this.#tasks.settled();
   }
 

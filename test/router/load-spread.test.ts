@@ -90,3 +90,22 @@ test.each([
   client.destroy();
   expect(last).toMatch(/connection: close/i);
 });
+
+test('a worker that hangs does not stop the comparisons', async () => {
+  await using router = await startRouter({ busyClientRequests: 1, compareLoadsMs: 1_000 }, { processes: 2 });
+  await router.handle.setTable(tableOf(routeApp([])));
+  const worker = await listeningWorker(router);
+  process.kill(worker, 'SIGSTOP');
+  try {
+    await eventually(async () => {
+      const client = await dial('127.0.0.1', router.handle.httpPort);
+      client.write(REQUEST);
+      const response = String(await once(client, 'data'));
+      client.destroy();
+      expect(response).not.toMatch(/connection: close/i);
+      return true;
+    });
+  } finally {
+    process.kill(worker, 'SIGCONT');
+  }
+});

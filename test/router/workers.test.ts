@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, statSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
@@ -87,6 +88,27 @@ test("a worker's log lines bypass the primary, also after the agent restarts", a
   await atWorker(router, askUntilLogged);
   await eventually(() => logged().length >= sent.length);
   expect(logged().toSorted()).toEqual(sent.toSorted());
+});
+
+test("a worker's log lines stay in order while the agent is behind", async () => {
+  await using router = await startRouter({}, { processes: 2 });
+  await router.handle.setTable(tableOf(routeApp([], { maintenance: true })));
+  const count = 900;
+  // Runs in another process, and blocks this one, which stands in for the agent. The lines take about 3 MB.
+  const client = `
+    const socket = net.connect(${router.handle.httpPort}, '127.0.0.1').resume();
+    for (let n = 1; n <= ${count}; n += 1) {
+      const close = n === ${count} ? 'Connection: close\\r\\n' : '';
+      socket.write('HEAD /n' + n + '/' + 'x'.repeat(3000) + ' HTTP/1.1\\r\\nHost: ${HOST}\\r\\n' + close + '\\r\\n');
+    }`;
+  await atWorker(router, () =>
+    eventually(async () => (await send(router.handle.httpPort)).status === 503 && router.lines.length > 0),
+  );
+  await atWorker(router, async () => void execFileSync(process.execPath, ['-e', client]));
+  const numbers = (): readonly number[] =>
+    router.lines.flatMap((line) => /"\/n(\d+)\//.exec(line)?.slice(1).map(Number) ?? []);
+  await eventually(() => numbers().length === count);
+  expect(numbers()).toEqual(Array.from({ length: count }, (_, at) => at + 1));
 });
 
 test("a worker's log lines pass through the primary if the agent cannot listen for them", async () => {

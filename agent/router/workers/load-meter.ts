@@ -7,7 +7,7 @@ export class LoadMeter {
   /** Covers the time since the last call. */
   measure(): number {
     const now = performance.eventLoopUtilization();
-    // Node gives NaN before the event loop has started.
+    // The difference between two equal samples is NaN.
     this.load = performance.eventLoopUtilization(now, this.#before).utilization || 0;
     this.#before = now;
     return this.load;

@@ -1,6 +1,5 @@
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { sendBatch } from '../send-batch.ts';
 
 /** An older agent never listens. */
 const RETRY_MS = 1_000;
@@ -19,10 +18,10 @@ export class LogLink {
     this.#path = logSocketPath(dir);
   }
 
-  /** Returns false if the batch must go through the primary. Tries to connect for later batches. */
-  send(batch: Buffer): boolean {
+  /** Returns null while there is no connection, and then tries to open one for later lines. */
+  reachAgent(): Socket | null {
     if (this.#agent === null && performance.now() >= this.#mayConnectAt) this.#connect();
-    return sendBatch(this.#agent, batch);
+    return this.#agent;
   }
 
   #connect(): void {

@@ -1,8 +1,10 @@
 import { Server } from 'node:net';
 import type { LoadSpread } from '../../../src/routing/load-spread.ts';
+import { sendJson } from '../../lib/json-lines.ts';
 import type { AgentMessage, RouterMessage } from '../control.ts';
 import { DeltaDecoder, type DeltaMessage } from '../deltas.ts';
 import { BACKLOG, type Servers } from '../listen.ts';
+import { isBehind, sendBatch } from '../send-batch.ts';
 import { LoadMeter } from './load-meter.ts';
 import { LogLink } from './log-link.ts';
 
@@ -17,7 +19,7 @@ export type ToWorker =
   | { readonly t: 'mean-load'; readonly mean: number };
 export type FromWorker =
   | RouterMessage
-  | { readonly t: 'waiting'; readonly takesDeltas?: boolean; readonly measuresLoad?: boolean }
+  | { readonly t: 'waiting'; readonly takesDeltas?: boolean }
   | { readonly t: 'load'; readonly load: number }
   /** See packed-lines.ts. The primary only copies the bytes. */
   | { readonly t: 'packed-logs'; readonly batch: Buffer }
@@ -49,18 +51,22 @@ export class PrimaryLink {
       else if (message.t !== 'listener') onMessage(deltas.decode(message));
       else if (server instanceof Server) servers[message.name].listen(server, BACKLOG);
     });
-    this.send({ t: 'waiting', takesDeltas: true, measuresLoad: true });
+    this.send({ t: 'waiting', takesDeltas: true });
   }
 
-  /** Bypasses the primary if possible. Returns false if the batch was not sent. */
-  sendPacked(batch: Buffer): boolean {
-    return this.#logs.send(batch) || this.send({ t: 'packed-logs', batch });
-  }
-
-  /** Returns false if the message was not sent. */
+  /** Returns false if the message was not sent. Log lines keep to one way at a time, so that none overtake others. */
   send(message: FromWorker): boolean {
-    const isLogs = message.t === 'logs' || message.t === 'packed-logs';
-    if (!process.connected || (isLogs && this.#unread >= UNREAD_MAX)) return false;
+    if (message.t !== 'logs' && message.t !== 'packed-logs') return this.#tellPrimary(message);
+    const agent = this.#logs.reachAgent();
+    if (agent === null) return this.#unread < UNREAD_MAX && this.#tellPrimary(message);
+    if (message.t === 'packed-logs') return sendBatch(agent, message.batch);
+    if (isBehind(agent)) return false;
+    sendJson(agent, message);
+    return true;
+  }
+
+  #tellPrimary(message: FromWorker): boolean {
+    if (!process.connected) return false;
     this.#unread += 1;
     // Node copies the message before this returns.
     process.send?.(message, undefined, {}, () => (this.#unread -= 1));

@@ -11,6 +11,8 @@ import type { Servers } from '../listen.ts';
 import type { RouterSettings } from '../settings.ts';
 import { WORKER_FLAG, type FromWorker, type ToWorker } from './primary-link.ts';
 
+const FULL_LOAD = 1;
+
 export type WorkerOwner = {
   readonly state: () => Iterable<AgentMessage>;
   readonly servers: Servers;
@@ -34,8 +36,11 @@ export class Worker {
   #counts: RouterCounts = { run: '', apps: {} };
   /** Until then, the worker serves nothing and needs no messages. */
   #hasState = false;
-  #measuresLoad = false;
-  #onLoad: (load: number) => void = () => {};
+  /** Null unless the worker has yet to report its load. */
+  #load: PromiseWithResolvers<number> | null = null;
+  /** One mean follows each question, so that messages for a worker that hangs cannot pile up. */
+  #isOwedMean = false;
+  #lastLoad = 0;
 
   constructor(owner: WorkerOwner, onEnd: (cause: string) => void) {
     this.#owner = owner;
@@ -45,7 +50,6 @@ export class Worker {
     this.#child.on('error', (error) => console.error(`A router worker failed: ${error.message}`));
     this.#child.once('close', (status, signal) => {
       for (const done of [this.#started.resolve, ...this.#syncs, ...this.#drains.values()]) done();
-      this.#onLoad(0);
       onEnd(signal ?? `status ${status}`);
     });
   }
@@ -64,15 +68,19 @@ export class Worker {
     clearTimeout(timer);
   }
 
-  /** A worker that is starting, or older, counts as idle. */
+  /** A late answer counts in the next round. A worker that still has not answered cannot take more clients. */
   async measureLoad(): Promise<number> {
-    if (!this.#measuresLoad) return 0;
+    if (!this.#hasState || this.#load !== null) return FULL_LOAD;
+    this.#isOwedMean = true;
+    const { promise, resolve } = (this.#load = Promise.withResolvers());
+    using _ = setTimeout(resolve, this.#owner.settings.compareLoadsMs, this.#lastLoad);
     this.#send({ t: 'measure-load' });
-    return await new Promise((resolve) => (this.#onLoad = resolve));
+    return await promise;
   }
 
   tellMeanLoad(mean: number): void {
-    if (this.#measuresLoad) this.#send({ t: 'mean-load', mean });
+    if (this.#isOwedMean) this.#send({ t: 'mean-load', mean });
+    this.#isOwedMean = false;
   }
 
   async drain(dyno: DynoId): Promise<void> {
@@ -94,7 +102,7 @@ export class Worker {
   }
 
   #onMessage(message: FromWorker): void {
-    if (message.t === 'waiting') this.#sendState(message);
+    if (message.t === 'waiting') this.#sendState(new DeltaEncoder(message));
     else if (message.t === 'load') this.#onLoad(message.load);
     else if (message.t === 'served') this.#syncs.shift()?.();
     else if (message.t === 'drained') this.#drains.get(message.n)?.();
@@ -108,9 +116,14 @@ export class Worker {
     } else this.#owner.onMessage(message);
   }
 
-  #sendState(greeting: Extract<FromWorker, { t: 'waiting' }>): void {
-    this.#deltas = new DeltaEncoder(greeting);
-    this.#measuresLoad = greeting.measuresLoad === true;
+  #onLoad(load: number): void {
+    this.#lastLoad = load;
+    this.#load?.resolve(load);
+    this.#load = null;
+  }
+
+  #sendState(deltas: DeltaEncoder): void {
+    this.#deltas = deltas;
     const { state, servers } = this.#owner;
     this.#hasState = true;
     this.#send({ t: 'pack-logs' });
