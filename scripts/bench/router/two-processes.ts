@@ -21,6 +21,7 @@ export async function doubleCostOf(
   const halves = double.pids.map((idle) => ({ ...double, idle }));
   // These routers have been idle for minutes, and V8 drops the code that it has not run lately.
   await costRatio(halves, [single, twin], ms);
+  await costRatio(floorPair, [floor, floor], ms / 2);
   const aparts: number[] = [];
   for (const half of halves) aparts.push(await costRatio([half], [twin], ms));
   return {
