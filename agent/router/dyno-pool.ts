@@ -13,7 +13,7 @@ const BUSY_REQUESTS = 100;
 const BUSY_IDLE_FACTOR = 10;
 /**
  * The pause after a retirement. One is enough to free a thread, and costs as much as dozens of requests. A server that
- * keeps many connections open has threads to spare, so its pause is longer.
+ * keeps many connections open rarely has all its threads taken, so its pause is longer.
  */
 const RETIRE_PAUSE_MS = { min: 100, perConnection: 25, max: 500 } as const;
 const MINUTE_MS = 60_000;
