@@ -54,7 +54,7 @@ export class PrimaryLink {
     this.send({ t: 'waiting', takesDeltas: true });
   }
 
-  /** Returns false if the message was not sent. Log lines keep to one way at a time, so that none overtake others. */
+  /** Returns false if the message was not sent. Log lines use one channel at a time, so that they stay in order. */
   send(message: FromWorker): boolean {
     if (message.t !== 'logs' && message.t !== 'packed-logs') return this.#tellPrimary(message);
     const agent = this.#logs.reachAgent();

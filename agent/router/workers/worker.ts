@@ -36,7 +36,7 @@ export class Worker {
   #counts: RouterCounts = { run: '', apps: {} };
   /** Until then, the worker serves nothing and needs no messages. */
   #hasState = false;
-  /** Null unless the worker has yet to report its load. */
+  /** Set while the primary waits for the worker's load. */
   #load: PromiseWithResolvers<number> | null = null;
   /** One mean follows each question, so that messages for a worker that hangs cannot pile up. */
   #isOwedMean = false;
