@@ -68,7 +68,7 @@ export class PeerLinks {
     return queue.add((dialled) => this.#dial(target, this.#waysTo(target), dialled), take);
   }
 
-  /** Opens a link while a request waits for a dyno to boot. A failure is left for the request's own dial to find. */
+  /** Opens a link while a request waits for a dyno to boot. Ignores a failure, because the request dials again. */
   dialAhead(target: RouteTarget): void {
     const { peer } = target;
     if (this.#dialsAhead.has(peer) || this.isAvoided(target) || (this.#idle.get(peer)?.length ?? 0) > 0)
@@ -185,7 +185,7 @@ export class PeerLinks {
     const served = [...Object.values(table.apps), ...Object.values({ ...table.ports, ...table.services })];
     const places = new Map<PeerId, RouteTarget>();
     for (const { up } of served) for (const target of up) if (!target.local) places.set(target.peer, target);
-    // A peer that lost its dynos and boots new ones has probably restarted, so it gets a new chance.
+    // A peer that lost its dynos and boots new ones has probably restarted, so stop avoiding it.
     for (const peer of this.#returns.keys())
       if (!members.has(peer) || !places.has(peer)) this.#returns.stop(peer);
     for (const { coming } of Object.values(table.apps))

@@ -15,10 +15,10 @@ test.each([
   ['the other process is three quarters full', 1, 0.875, 8],
   ['all processes are full', 1, 1, 0],
   ['the loads differ only slightly', 1, 0.96, 0],
-  ['this process is the less busy', 0.25, 0.5, 0],
-  ['there is little traffic', 0.08, 0.04, 0],
-  ['there is no traffic', 0, 0, 0],
-])('if %s (load %d, mean %d), it moves %i of 64 busy clients', (_, own, mean, moved) => {
+  ['the other processes are busier', 0.25, 0.5, 0],
+  ['traffic is light', 0.08, 0.04, 0],
+  ['all processes are idle', 0, 0, 0],
+])('when %s (load %d, mean %d), a process moves %i of 64 busy clients', (_, own, mean, moved) => {
   const spread = new LoadSpread();
   spread.compare(own, mean);
   expect(movedOf(64, spread)).toBe(moved);

@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 
-/** An older agent never listens. */
+/** The pause between attempts to connect. An older agent does not have this socket. */
 const RETRY_MS = 1_000;
 
 export function logSocketPath(dir: string): string {
@@ -18,7 +18,7 @@ export class LogLink {
     this.#path = logSocketPath(dir);
   }
 
-  /** Returns null while there is no connection, and then tries to open one for later lines. */
+  /** Returns the connection to the agent. If there is none, starts to connect and returns null. */
   reachAgent(): Socket | null {
     if (this.#agent === null && performance.now() >= this.#mayConnectAt) this.#connect();
     return this.#agent;

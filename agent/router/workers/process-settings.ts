@@ -12,7 +12,7 @@ const DIVIDED = [
   'dynoClosesMax',
 ] as const;
 
-/** A process gives up its connections early for the sake of the others. */
+/** Each process closes connections early, so that the others get their share. */
 const CAPPED = [
   // Another process may be waiting for the dyno's only thread.
   ['dynoReuseMs', 100],

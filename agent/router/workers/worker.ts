@@ -38,7 +38,7 @@ export class Worker {
   #hasState = false;
   /** Set while the primary waits for the worker's load. */
   #load: PromiseWithResolvers<number> | null = null;
-  /** One mean follows each question, so that messages for a worker that hangs cannot pile up. */
+  /** The mean is sent once per measurement, so that messages to a hung worker do not pile up. */
   #isOwedMean = false;
   #lastLoad = 0;
 
