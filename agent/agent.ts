@@ -14,7 +14,7 @@ import { servePeers } from './boot/serve-peers.ts';
 import { startLoop } from './boot/start-loop.ts';
 import { openUserServices } from './boot/user-services.ts';
 import type { AgentConfig } from './config/config.ts';
-import { endSpawned } from './lib/side-process.ts';
+import { endSpawned } from './lib/processes/side-process.ts';
 import { handOver } from './peer/hand-over.ts';
 
 const ROUTER_SHUTDOWN_MS = 5_000;

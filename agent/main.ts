@@ -13,8 +13,8 @@ import { PlatformError } from '../src/errors.ts';
 import { openAgent } from './agent.ts';
 import type { CloseMode } from './boot/context.ts';
 import { greeting, readableLog } from './boot/terminal.ts';
-import { explainDenied } from './lib/foreign-files.ts';
-import { explainNoSpace } from './lib/no-space.ts';
+import { explainDenied } from './lib/files/foreign-files.ts';
+import { explainNoSpace } from './lib/files/no-space.ts';
 import { AGENT_USAGE, findDataDir, defaultDataDir, readConfig, type AgentConfig } from './config/config.ts';
 import { startChosenVersion, switchVersion } from './upgrades/launch.ts';
 

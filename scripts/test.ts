@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { findStackEngine } from '../agent/lib/stack-engine.ts';
+import { findStackEngine } from '../agent/lib/docker/stack-engine.ts';
 import { STACK_IMAGE } from '../src/api/stack.ts';
 
 /**

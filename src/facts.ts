@@ -1,6 +1,6 @@
 import type { AppId, BlobId, DynoId, PeerId, ProcessType, ReleaseId, SlotKey } from './ids.ts';
 import type { Hlc } from './ledger/hlc.ts';
-import type { NapFact } from './nap.ts';
+import type { NapFact } from './reports/nap.ts';
 
 /** What a dyno is doing, as peers, routers and `ps` see it. Only `up` is routed. */
 export type DynoPhase = 'fetching' | 'starting' | 'up' | 'draining' | 'stopping' | 'crashed';

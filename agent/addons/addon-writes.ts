@@ -1,4 +1,4 @@
-import { DRAIN_URL_KEY, parseLogDrainUrl } from '../../src/log-drain-url.ts';
+import { DRAIN_URL_KEY, parseLogDrainUrl } from '../../src/names/log-drain-url.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId, LogDrainId, OpId } from '../../src/ids.ts';
 import { ADDON_DRAIN_KEY } from '../../src/ledger/addons/addon-types.ts';

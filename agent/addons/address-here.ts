@@ -1,4 +1,4 @@
-import { atInternalHost } from '../../src/internal-host.ts';
+import { atInternalHost } from '../../src/names/internal-host.ts';
 
 /** Translates a URL from the ledger or a config var for use on this peer. `kith.internal` differs on each peer. */
 export type AddressHere = (address: URL) => URL;

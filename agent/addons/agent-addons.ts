@@ -1,8 +1,8 @@
 import { timingSafeEqual } from 'node:crypto';
-import type { Counts } from '../../src/data-counts.ts';
+import type { Counts } from '../../src/databases/data-counts.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AddonId, AppId } from '../../src/ids.ts';
-import { INTERNAL_HOST } from '../../src/internal-host.ts';
+import { INTERNAL_HOST } from '../../src/names/internal-host.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
 import { findAddonById, varsOf } from '../../src/ledger/addons/attachments.ts';
 import { PROVIDER_PASSWORD_KEY, PROVIDER_SALT_KEY } from '../../src/ledger/addons/provider-types.ts';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { PlatformError } from '../../src/errors.ts';
 import { configKey, envValue } from '../../src/api/fields.ts';
-import { plainText } from '../../src/plain-text.ts';
+import { plainText } from '../../src/text/plain-text.ts';
 import type {
   AddonProvider,
   Deprovision,

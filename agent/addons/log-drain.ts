@@ -1,4 +1,4 @@
-import { parseLogDrainUrl } from '../../src/log-drain-url.ts';
+import { parseLogDrainUrl } from '../../src/names/log-drain-url.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type {
   AddonProvider,

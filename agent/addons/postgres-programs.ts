@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { afterLoad, ARCHIVE_HEAD_BYTES } from '../../src/postgres-after-load.ts';
-import { postgresEnvironment } from '../../src/postgres-environment.ts';
+import { afterLoad, ARCHIVE_HEAD_BYTES } from '../../src/databases/postgres-after-load.ts';
+import { postgresEnvironment } from '../../src/databases/postgres-environment.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { readerOf, toolsFor, type PostgresTools } from './postgres-tools.ts';
 import { isWorking, majorAt, mustSeeAllRows } from './postgres-server.ts';

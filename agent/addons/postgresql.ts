@@ -1,4 +1,4 @@
-import { countRows, type Counts } from '../../src/data-counts.ts';
+import { countRows, type Counts } from '../../src/databases/data-counts.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AddonId } from '../../src/ids.ts';
 import type {

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
 import { PlatformError } from '../../src/errors.ts';
-import { missingProgram } from '../lib/missing-program.ts';
+import { missingProgram } from '../lib/processes/missing-program.ts';
 
 /** Concurrent programs per agent. */
 const PROGRAMS_MAX = 8;

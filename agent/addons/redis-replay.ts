@@ -1,4 +1,4 @@
-import { DUMP_END, DUMP_START } from '../../src/redis-dump.ts';
+import { DUMP_END, DUMP_START } from '../../src/databases/redis-dump.ts';
 import { broken, Reader } from './redis-dump.ts';
 import type { RedisAdmin } from './redis-server.ts';
 
@@ -7,7 +7,7 @@ const BATCH = { commands: 500, bytes: 4 * 1024 ** 2 };
 const COMMAND_MAX = { words: 50_000, bytes: 256 * 1024 ** 2 };
 const LENGTH_CHARS_MAX = 13;
 
-/** Replaces the selected database with a dump from `src/redis-dump.ts`. A failure leaves a part of the dump. */
+/** Replaces the selected database with a dump from `src/databases/redis-dump.ts`. A failure leaves a part of the dump. */
 export async function replayDump(client: RedisAdmin, dump: AsyncIterable<Uint8Array>): Promise<void> {
   const reader = new Reader(dump);
   if (!echoes(await readCommand(reader), DUMP_START)) throw broken('its header is invalid');

@@ -1,4 +1,4 @@
-import { countKeys, type Counts } from '../../src/data-counts.ts';
+import { countKeys, type Counts } from '../../src/databases/data-counts.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AddonId } from '../../src/ids.ts';
 import type {
@@ -9,7 +9,7 @@ import type {
   ProviderSettings,
   Rotation,
 } from '../../src/interfaces/addon-provider.ts';
-import { dumpRedis } from '../../src/redis-dump.ts';
+import { dumpRedis } from '../../src/databases/redis-dump.ts';
 import type { AddressHere } from './address-here.ts';
 import { claim, databaseOf, release } from './redis-databases.ts';
 import { dumpKeys, restoreKeys } from './redis-dump.ts';

@@ -1,7 +1,7 @@
 import { PassThrough, Writable, type Duplex } from 'node:stream';
 import { PlatformError, type ErrorRecord } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
-import { INTERNAL_HOST } from '../../src/internal-host.ts';
+import { INTERNAL_HOST } from '../../src/names/internal-host.ts';
 import {
   encodeFrame,
   FRAME,

@@ -30,7 +30,7 @@ import type { Releases } from '../../src/interfaces/releases.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { LocalStack } from '../../src/interfaces/stack.ts';
 import type { Volumes } from '../../src/interfaces/volumes.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import type { AttachSessions } from './attach-sessions.ts';
 import { parseJson } from './body.ts';
 import type { BuildJobs } from './build-jobs.ts';

@@ -2,7 +2,7 @@ import { PlatformError } from '../../src/errors.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { runningStack } from '../../src/api/app.ts';
 import { CONTAINER_STACK, findStack, NEWEST_STACK, STACK_NAMES } from '../../src/stacks.ts';
-import { stackObstacle } from '../lib/stack-obstacle.ts';
+import { stackObstacle } from '../lib/docker/stack-obstacle.ts';
 import type { ApiRequest } from './api.ts';
 
 /**

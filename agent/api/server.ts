@@ -26,7 +26,7 @@ import type { LocalStack } from '../../src/interfaces/stack.ts';
 import type { Volumes } from '../../src/interfaces/volumes.ts';
 import { DISTRIBUTION_ROUTES } from './registry/distribution.ts';
 import { Pushes } from './registry/pushes.ts';
-import { Tasks } from '../lib/tasks.ts';
+import { Tasks } from '../lib/waiting/tasks.ts';
 import type { Api } from './api.ts';
 import { AttachSessions } from './attach-sessions.ts';
 import { isAttachUpgrade } from './attach-upgrade.ts';

@@ -2,7 +2,7 @@
  * A backup of the cluster is a sealed tar archive:
  *
  *   cluster.cbor          the data keys, and the private key of the peer that made the backup
- *   ledger/N              the ledger, one pack of ops each (`agent/lib/op-packs.ts`)
+ *   ledger/N              the ledger, one pack of ops each (`agent/lib/archives/op-packs.ts`)
  *   blobs/SHA256          slugs, git histories, stack images and build output
  *   volumes/ID.tar.zst    the files of each volume
  */
@@ -16,8 +16,8 @@ import { PlatformError } from '../../src/errors.ts';
 import type { BlobId, VolumeId } from '../../src/ids.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import type { View } from '../../src/ledger/view.ts';
-import { inBatches, writePacks } from '../lib/op-packs.ts';
-import { removeIfDamaged } from '../lib/remove-if-damaged.ts';
+import { inBatches, writePacks } from '../lib/archives/op-packs.ts';
+import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
 import {
   type BackupParts,
   type Chunks,

@@ -7,7 +7,7 @@ import { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
 import type { View } from '../../src/ledger/view.ts';
-import { pause } from '../lib/pause.ts';
+import { pause } from '../lib/waiting/pause.ts';
 import { readUnsealed } from './backup-files.ts';
 import { type BackupParts, POSTGRESQL_SERVICE, isPeerAlive, backupDeadline, failureText } from './parts.ts';
 import { spool } from './temporary-blob.ts';

@@ -14,7 +14,7 @@ import { FORMAT } from '../../src/ledger/format.ts';
 import { latestSlugs } from '../../src/ledger/reach.ts';
 import { createSigner } from '../../src/ledger/signing.ts';
 import { lostWith } from '../../src/ledger/volumes/lost-volume.ts';
-import { inBatches, readPacks, type OpBatch } from '../lib/op-packs.ts';
+import { inBatches, readPacks, type OpBatch } from '../lib/archives/op-packs.ts';
 import { listSome } from '../lib/list-some.ts';
 import { unsealStream } from './age.ts';
 import { CLUSTER_ENTRY, LEDGER_FOLDER } from './cluster-archive.ts';

@@ -2,9 +2,9 @@ import { hash } from 'node:crypto';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { PlatformError } from '../../src/errors.ts';
-import { portOf } from '../lib/get-url.ts';
-import { pause } from '../lib/pause.ts';
-import { type UrlRules, outsideLookup } from '../lib/resolve-outside.ts';
+import { portOf } from '../lib/outside/get-url.ts';
+import { pause } from '../lib/waiting/pause.ts';
+import { type UrlRules, outsideLookup } from '../lib/outside/resolve-outside.ts';
 import { failureText } from './parts.ts';
 
 export type Bucket = {

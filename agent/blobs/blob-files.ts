@@ -5,7 +5,7 @@ import { mkdir, open, readdir, rename, rm, statfs, type FileHandle } from 'node:
 import { join } from 'node:path';
 import { PlatformError } from '../../src/errors.ts';
 import type { BlobId } from '../../src/ids.ts';
-import { isNoSpace } from '../lib/no-space.ts';
+import { isNoSpace } from '../lib/files/no-space.ts';
 import { isBlobId } from '../lib/peer-service/shapes.ts';
 
 const TEMP_PREFIX = 'tmp-';

@@ -6,12 +6,12 @@ import { z } from 'zod';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
-import { jsonLines, sendJson } from '../lib/json-lines.ts';
+import { jsonLines, sendJson } from '../lib/processes/json-lines.ts';
 import { openStream } from '../lib/peer-service/ask.ts';
 import { serveStream } from '../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../lib/peer-service/service.ts';
 import { blobIdShape } from '../lib/peer-service/shapes.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { failWhenStalled } from './stall.ts';
 
 // The receiver sends a heartbeat every BEAT_MS while it fetches. The offer fails after SILENCE_MS without one.

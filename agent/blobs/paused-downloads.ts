@@ -1,5 +1,5 @@
 import type { BlobId } from '../../src/ids.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import type { PartialBlob } from './partial-blob.ts';
 
 const KEPT_MS = 3_600_000;

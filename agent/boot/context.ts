@@ -9,7 +9,7 @@ import { holdersIn } from '../../src/peer/holders.ts';
 import { livePeersIn } from '../../src/peer/peer-statuses.ts';
 import type { AgentConfig } from '../config/config.ts';
 import { DataKeys } from '../keys/data-keys.ts';
-import { Tasks } from '../lib/tasks.ts';
+import { Tasks } from '../lib/waiting/tasks.ts';
 import { now } from '../peer/clock.ts';
 import { registerMeshEffects } from '../peer/mesh-effects.ts';
 import { PeerLoop } from '../peer/peer-loop.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { access, constants, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { PlatformError } from '../../src/errors.ts';
-import { readSecretFile, writeSecretFile } from '../lib/secret-file.ts';
+import { readSecretFile, writeSecretFile } from '../lib/files/secret-file.ts';
 
 /** Paths in a peer's data directory. */
 export type DataDir = {

@@ -3,8 +3,8 @@ import type { CertTable, NamedPair } from '../../src/routing/choose-certificate.
 import { issueDomainLeaf } from '../api/ca.ts';
 import { DomainCertificate } from '../certificates/domain-certificate.ts';
 import { keyIdOf } from '../keys/data-keys.ts';
-import { Semaphore } from '../lib/semaphore.ts';
-import { every } from '../lib/timers.ts';
+import { Semaphore } from '../lib/waiting/semaphore.ts';
+import { every } from '../lib/waiting/timers.ts';
 import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
 

@@ -5,7 +5,7 @@ import type { RouteTable } from '../../src/routing/table.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { groupRoutes, localGroups } from '../../src/peer/group-routes.ts';
 import { GroupKeeper } from '../peer/group-keeper.ts';
-import { coalesce } from '../lib/timers.ts';
+import { coalesce } from '../lib/waiting/timers.ts';
 import { http2Dynos } from '../peer/http2-dynos.ts';
 import type { AgentContext } from './context.ts';
 

@@ -5,7 +5,7 @@ import type { View } from '../../src/ledger/view.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { createClusterCa } from '../api/ca.ts';
 import type { DataKeys } from '../keys/data-keys.ts';
-import { readSecretFile, writeSecretFile } from '../lib/secret-file.ts';
+import { readSecretFile, writeSecretFile } from '../lib/files/secret-file.ts';
 
 export const CA_KEY_NAME = 'ca-key';
 

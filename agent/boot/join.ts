@@ -10,7 +10,7 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { JoinGrant, Mesh } from '../../src/interfaces/mesh.ts';
 import type { Store } from '../../src/interfaces/store.ts';
 import type { DataKeys } from '../keys/data-keys.ts';
-import { readSecretFile, writeSecretFile } from '../lib/secret-file.ts';
+import { readSecretFile, writeSecretFile } from '../lib/files/secret-file.ts';
 import { openMesh } from '../mesh/mesh.ts';
 import { parseInvite } from '../peer/invite-token.ts';
 import type { Joining } from '../sync/copy-ledger.ts';

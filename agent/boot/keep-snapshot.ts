@@ -4,7 +4,7 @@ import { SAVE_EVERY_OPS, type Snapshots } from '../snapshots/snapshots.ts';
 import { forksOf } from '../snapshots/stored-ops.ts';
 import type { PeerLoop } from '../peer/peer-loop.ts';
 import type { Store } from '../../src/interfaces/store.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 
 type Parts = {
   readonly loop: PeerLoop;

@@ -6,7 +6,7 @@ import { formatPlace, isLoopback, multiaddrOfPlace } from '../../src/place.ts';
 import { type Announced, announcedAddresses, isEverywhere } from '../config/addresses.ts';
 import { ROUTER_PORT_ABOVE } from '../config/advertise.ts';
 import type { AgentConfig } from '../config/config.ts';
-import { every } from '../lib/timers.ts';
+import { every } from '../lib/waiting/timers.ts';
 import type { ListenPorts } from './past.ts';
 
 const LOOK_EVERY_MS = 1_000;

@@ -3,7 +3,7 @@ import type { TlsPair } from '../../src/routing/choose-certificate.ts';
 import { issueLeaf, type PemPair } from '../api/ca.ts';
 import type { DataKeys } from '../keys/data-keys.ts';
 import { keyIdOf } from '../keys/data-keys.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { CA_KEY_NAME } from './found.ts';
 import type { OwnAddresses } from './own-addresses.ts';
 

@@ -1,4 +1,4 @@
-import { coversName } from '../../src/covers-name.ts';
+import { coversName } from '../../src/names/covers-name.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { RouterHandle } from '../../src/interfaces/router.ts';
 import { clusterDomain, pairInUse } from '../../src/ledger/https/cluster-domain.ts';

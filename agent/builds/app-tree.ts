@@ -1,7 +1,7 @@
 import { constants, open, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseSlugignore } from '../../src/builds/slugignore.ts';
-import { decodeText } from '../../src/decode-text.ts';
+import { decodeText } from '../../src/text/decode-text.ts';
 
 // These files are normally tiny, but a build can replace them with anything.
 const TEXT_BYTES_MAX = 1024 * 1024;

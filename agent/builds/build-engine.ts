@@ -3,8 +3,8 @@ import { existsSync, realpathSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import type Docker from 'dockerode';
 import type { AppId } from '../../src/ids.ts';
-import { isGone } from '../lib/docker.ts';
-import { findEngine } from '../lib/engine.ts';
+import { isGone } from '../lib/docker/docker.ts';
+import { findEngine } from '../lib/docker/engine.ts';
 import { certificateFiles } from './build-certificates.ts';
 
 /** The Docker Engine that runs builds, and the settings for their containers. */

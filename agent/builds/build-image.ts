@@ -4,7 +4,7 @@ import type { ImageInspectInfo } from 'dockerode';
 import { PlatformError } from '../../src/errors.ts';
 import type { DockerfileNeeds } from '../../src/builds/dockerfile-needs.ts';
 import type { AppId } from '../../src/ids.ts';
-import { followAnswer, isGone } from '../lib/docker.ts';
+import { followAnswer, isGone } from '../lib/docker/docker.ts';
 import { buildImageName, type BuildEngine } from './build-engine.ts';
 import { buildByBuildKit, trimCache } from './buildkit.ts';
 import { readTraces, TRACE_ID } from './buildkit-log.ts';

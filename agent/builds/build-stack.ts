@@ -4,7 +4,7 @@ import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { DEFAULT_STACK, stackKey, STACKS } from '../../src/stacks.ts';
-import { StackEngine } from '../lib/stack-engine.ts';
+import { StackEngine } from '../lib/docker/stack-engine.ts';
 import { containerSandbox, type Sandbox } from './sandbox.ts';
 
 export type BuildStack = {

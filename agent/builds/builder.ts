@@ -26,7 +26,7 @@ import type { AppId, BlobId, PeerId } from '../../src/ids.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { UserEmail } from '../../src/ledger/values.ts';
 import { buildStartedText } from '../../src/logs/api-lines.ts';
-import { hideUrlSecrets } from '../../src/secret-url.ts';
+import { hideUrlSecrets } from '../../src/names/secret-url.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type {
   AnyBuildRequest,
@@ -36,9 +36,9 @@ import type {
   PackedSlug,
 } from '../../src/interfaces/builds.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import { missingProgram } from '../lib/missing-program.ts';
-import { staleEntries } from '../lib/stale-entries.ts';
-import { Tasks } from '../lib/tasks.ts';
+import { missingProgram } from '../lib/processes/missing-program.ts';
+import { staleEntries } from '../lib/files/stale-entries.ts';
+import { Tasks } from '../lib/waiting/tasks.ts';
 import { openBuildEngine, removeLeftovers, removeOldImages } from './build-engine.ts';
 import { shareCertificates } from './build-certificates.ts';
 import { buildEnv } from './build-env.ts';

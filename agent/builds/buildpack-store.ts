@@ -3,11 +3,11 @@ import { access, chown, cp, mkdir, readdir, rename, rm, writeFile } from 'node:f
 import { join } from 'node:path';
 import { parseBuildpack, type BuildpackSource } from '../../src/builds/buildpack-choice.ts';
 import { PlatformError } from '../../src/errors.ts';
-import { hideUrlSecrets, shownUrl } from '../../src/secret-url.ts';
-import { getUrl } from '../lib/get-url.ts';
-import type { UrlRules } from '../lib/resolve-outside.ts';
-import { addressOfRepository, isRedirect, redirected } from '../lib/git-address.ts';
-import type { GitAddress } from '../lib/git-address.ts';
+import { hideUrlSecrets, shownUrl } from '../../src/names/secret-url.ts';
+import { getUrl } from '../lib/outside/get-url.ts';
+import type { UrlRules } from '../lib/outside/resolve-outside.ts';
+import { addressOfRepository, isRedirect, redirected } from '../lib/outside/git-address.ts';
+import type { GitAddress } from '../lib/outside/git-address.ts';
 import { runInSandbox } from './run-in-sandbox.ts';
 import type { Sandbox } from './sandbox.ts';
 import { unpackSource } from './source.ts';

@@ -6,7 +6,7 @@ import { extract } from 'tar-stream';
 import { PlatformError } from '../../src/errors.ts';
 import { JSON_BYTES_MAX, LAYERS_MAX } from '../../src/images/manifest.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
-import { readLayerRecord, storeLayer, writeLayerRecord, type Part } from '../lib/image-layers.ts';
+import { readLayerRecord, storeLayer, writeLayerRecord, type Part } from '../lib/docker/image-layers.ts';
 
 export type ImageParts = { readonly config: Part; readonly layers: readonly Part[] };
 

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { PlatformError } from '../../src/errors.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
-import { unpackTar } from '../lib/unpack-tar.ts';
+import { unpackTar } from '../lib/archives/unpack-tar.ts';
 import { removeTree } from './build-folders.ts';
 import type { BuildpackStore } from './buildpack-store.ts';
 import type { HostTools } from './host-tools.ts';

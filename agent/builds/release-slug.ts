@@ -1,7 +1,7 @@
 import { fragileSingletons } from '../../src/api/placement-rules.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { BlobId, PeerId, ReleaseId } from '../../src/ids.ts';
-import { shortDigest } from '../../src/image-name.ts';
+import { shortDigest } from '../../src/names/image-name.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { blobsOfSlug, bundlesOfSlug } from '../../src/ledger/releases/blobs-of-slug.ts';
 import { releaseCommandOf } from '../../src/ledger/releases/release-status.ts';
@@ -10,7 +10,7 @@ import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { AnyBuildRequest } from '../../src/interfaces/builds.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { releasesOfOps } from '../../src/ledger/releases/release-history.ts';
-import { Semaphore } from '../lib/semaphore.ts';
+import { Semaphore } from '../lib/waiting/semaphore.ts';
 
 export type ReleaseParts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'command'>;

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, lstatSync, readlinkSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { dropCapabilities } from '../lib/capabilities.ts';
+import { dropCapabilities } from '../lib/processes/capabilities.ts';
 import { certificateFiles } from './build-certificates.ts';
 import type { BuildEngine } from './build-engine.ts';
 

@@ -4,7 +4,7 @@ import type { Readable } from 'node:stream';
 import { PlatformError } from '../../src/errors.ts';
 import { SOURCE_BYTES_MAX, SOURCE_ENTRIES_MAX } from '../../src/builds/source-limits.ts';
 import { readTar, type TarEntry } from '../../src/builds/read-tar.ts';
-import { gunzipped } from '../lib/gunzipped.ts';
+import { gunzipped } from '../lib/archives/gunzipped.ts';
 import { hasWindowsLines } from './unix-scripts.ts';
 
 export type Noticed = {

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { rootCertificates } from 'node:tls';
 import type * as acme from 'acme-client';
-import { plainLine } from '../../src/plain-text.ts';
+import { plainLine } from '../../src/text/plain-text.ts';
 
 /** Limit for text from a certificate authority: a paragraph or two. */
 const SAID_LENGTH_MAX = 400;

@@ -20,7 +20,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../src/errors.ts';
-import { coversName } from '../../src/covers-name.ts';
+import { coversName } from '../../src/names/covers-name.ts';
 import type { CertId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { findWanted, type WantedCertificate } from '../../src/ledger/domains/certificate-duties.ts';
@@ -30,10 +30,10 @@ import { backOffMs, failuresKnown, failureStatus, orderDueAt } from '../../src/a
 import { uuidOf } from '../../src/api/ids.ts';
 import { certName } from '../../src/api/sni-endpoint.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import { ACME_KEY_NAME } from '../lib/acme-key-name.ts';
-import { certKeyName } from '../lib/cert-key-name.ts';
-import { mustBeGood } from '../lib/check-certificate.ts';
-import { Semaphore } from '../lib/semaphore.ts';
+import { ACME_KEY_NAME } from '../lib/certificates/acme-key-name.ts';
+import { certKeyName } from '../lib/certificates/cert-key-name.ts';
+import { mustBeGood } from '../lib/certificates/check-certificate.ts';
+import { Semaphore } from '../lib/waiting/semaphore.ts';
 import { AcmeError } from './acme-transport.ts';
 import { awaitChallenge } from './await-challenge.ts';
 import { orderWithDns, type DnsHookParts } from './dns-hook.ts';

@@ -5,11 +5,11 @@ import { digest } from '../../src/ledger/codec.ts';
 import type { Cert } from '../../src/ledger/domains/cert-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { CertTable, ServedCert, TlsPair } from '../../src/routing/choose-certificate.ts';
-import { certKeyName } from '../lib/cert-key-name.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import { certKeyName } from '../lib/certificates/cert-key-name.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { OwnCertificates, type Issue } from './own-certificates.ts';
-import { fromValues } from '../../src/from-values.ts';
-import { remembered } from '../../src/remembered.ts';
+import { fromValues } from '../../src/collections/from-values.ts';
+import { remembered } from '../../src/collections/remembered.ts';
 import { isMadeFrom } from '../../src/peer/work.ts';
 
 /** A new router holds all handshakes until its first table. Issuing for more apps than this is a noticeable wait on a slow host. */

@@ -1,4 +1,4 @@
-import { coversName } from '../../src/covers-name.ts';
+import { coversName } from '../../src/names/covers-name.ts';
 import { HTTPS_KEY_NAME, pairInUse } from '../../src/ledger/https/cluster-domain.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { NamedPair, TlsPair } from '../../src/routing/choose-certificate.ts';

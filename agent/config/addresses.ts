@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { isLoopback } from '../../src/place.ts';
-import { isInside } from '../lib/inside-networks.ts';
+import { isInside } from '../lib/outside/inside-networks.ts';
 import type { Advertised } from './advertise.ts';
 
 type Interfaces = ReturnType<typeof networkInterfaces>;

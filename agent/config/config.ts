@@ -3,11 +3,11 @@ import { isIP, isIPv6 } from 'node:net';
 import { homedir, hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { decodeText } from '../../src/decode-text.ts';
+import { decodeText } from '../../src/text/decode-text.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { type Advertised, parseAdvertise } from './advertise.ts';
-import { parseRouterProcesses, parseTrustProxy, parseUpgrades } from '../../src/host-settings.ts';
+import { parseRouterProcesses, parseTrustProxy, parseUpgrades } from '../../src/settings/host-settings.ts';
 
 export type RuntimeChoice = 'auto' | 'docker' | 'process';
 

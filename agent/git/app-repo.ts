@@ -5,7 +5,7 @@ import type { App } from '../../src/ledger/apps/app-types.ts';
 import { latestPush } from '../../src/ledger/releases/latest-push.ts';
 import { loadHistory, type FetchBundle, type HistoryStore } from './bundles.ts';
 import { mustGit, outputOf, type Quarantine } from './git-process.ts';
-import { staleEntries } from '../lib/stale-entries.ts';
+import { staleEntries } from '../lib/files/stale-entries.ts';
 
 /** The branches that are built when they are pushed. */
 export const DEPLOY_REFS: readonly string[] = ['refs/heads/main', 'refs/heads/master'];

@@ -9,7 +9,7 @@ import { basesToKeep } from '../../src/blobs/bundle-chain.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { BlobId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
-import { removeIfDamaged } from '../lib/remove-if-damaged.ts';
+import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
 import { mustGit, outputOf, tryGit, type Quarantine } from './git-process.ts';
 
 export type Tip = { readonly commit: string; readonly ref: string };

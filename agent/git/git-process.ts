@@ -2,7 +2,7 @@ import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process'
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { PlatformError } from '../../src/errors.ts';
-import { killWhenStuck } from '../lib/kill-when-stuck.ts';
+import { killWhenStuck } from '../lib/processes/kill-when-stuck.ts';
 
 /** Where a push's objects are before it is accepted. */
 export type Quarantine = { readonly objects: string; readonly alternates: string };

@@ -22,7 +22,7 @@ import { exchange, parseService, protocolEnv, start, type Service } from './git-
 import { RemoteRepositories } from './remote-repositories.ts';
 import { spawnGit } from './git-process.ts';
 import { receivePush, type PushParts } from './receive-push.ts';
-import { missingProgram } from '../lib/missing-program.ts';
+import { missingProgram } from '../lib/processes/missing-program.ts';
 
 export type GitServerOptions = AppReposOptions & Omit<PushParts, 'repos'>;
 

@@ -2,11 +2,11 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import type { Remote } from '../../src/interfaces/repositories.ts';
-import { parseRepositoryUrl } from '../../src/repository-url.ts';
-import type { RepositoryPlace } from '../../src/repository-url.ts';
-import { addressOfRepository } from '../lib/git-address.ts';
-import { resolveOutside } from '../lib/resolve-outside.ts';
-import type { UrlRules } from '../lib/resolve-outside.ts';
+import { parseRepositoryUrl } from '../../src/names/repository-url.ts';
+import type { RepositoryPlace } from '../../src/names/repository-url.ts';
+import { addressOfRepository } from '../lib/outside/git-address.ts';
+import { resolveOutside } from '../lib/outside/resolve-outside.ts';
+import type { UrlRules } from '../lib/outside/resolve-outside.ts';
 
 /** Settings that restrict git to checked addresses and keep secrets off its command line. */
 export type RemoteWay = {

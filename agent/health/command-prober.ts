@@ -3,7 +3,7 @@ import { join } from 'shlex';
 import type { DynoId } from '../../src/ids.ts';
 import type { ExecSession, Runtime } from '../../src/interfaces/runtime.ts';
 import type { CommandProbe, Outcome } from '../../src/ledger/health-checks/check-types.ts';
-import { within } from '../lib/within.ts';
+import { within } from '../lib/waiting/within.ts';
 import { failed, OUTPUT_LENGTH_MAX, unknown } from './outcomes.ts';
 import { unlessLate } from './unless-late.ts';
 

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Outcome } from '../../src/ledger/health-checks/check-types.ts';
-import { plainLine } from '../../src/plain-text.ts';
+import { plainLine } from '../../src/text/plain-text.ts';
 
 /** With its cause, the output must fit into a dyno's `lastEnd`. */
 export const OUTPUT_LENGTH_MAX = 180;

@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import type { DynoAddress } from '../../src/interfaces/runtime.ts';
 import type { HttpProbe, Outcome } from '../../src/ledger/health-checks/check-types.ts';
-import { isShortage } from '../lib/is-shortage.ts';
+import { isShortage } from '../lib/processes/is-shortage.ts';
 import { failed, unknown } from './outcomes.ts';
 import { unlessLate } from './unless-late.ts';
 

@@ -5,7 +5,7 @@ import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
-import type { Part } from '../lib/image-layers.ts';
+import type { Part } from '../lib/docker/image-layers.ts';
 
 export type ClusterLayerParts = {
   readonly localPeer: Pick<LocalPeer, 'view'>;

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { addAbortListener } from 'node:events';
 import { isAllowed, isLocalUser, roleOf } from '../../src/api/access.ts';
 import { mustRunImage } from '../../src/api/image.ts';
-import { parseImageName } from '../../src/image-name.ts';
+import { parseImageName } from '../../src/names/image-name.ts';
 import { mayUpdate } from '../../src/images/may-update.ts';
 import type { Builds, ClusterBuilds } from '../../src/interfaces/builds.ts';
 import type { Images } from '../../src/interfaces/images.ts';
@@ -12,8 +12,8 @@ import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { appOfImageDuty, imageDuties } from '../../src/ledger/images/image-duties.ts';
 import type { UserEmail } from '../../src/ledger/values.ts';
-import { uuidOf } from '../../src/uuid-of.ts';
-import { pause } from '../lib/pause.ts';
+import { uuidOf } from '../../src/names/uuid-of.ts';
+import { pause } from '../lib/waiting/pause.ts';
 
 export type FollowTagParts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'peers'>;

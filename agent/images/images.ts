@@ -12,7 +12,7 @@
 import assert from 'node:assert/strict';
 import { mustRunImage, registriesOf } from '../../src/api/image.ts';
 import { mustHaveNewDockerHosts } from '../../src/containers/new-hosts.ts';
-import { parseImageName, shortDigest, type ImageName } from '../../src/image-name.ts';
+import { parseImageName, shortDigest, type ImageName } from '../../src/names/image-name.ts';
 import { imageArchs } from '../../src/images/image-hosts.ts';
 import type { ImageBuild } from '../../src/interfaces/builds.ts';
 import type { Images, ImageSource, PullRequest, RegistryWay, TagCheck } from '../../src/interfaces/images.ts';

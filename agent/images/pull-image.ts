@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { exposedBy, unkeptVolumes } from '../../src/containers/image-defaults.ts';
 import { imageChecks } from '../../src/health/image-checks.ts';
-import { shortDigest } from '../../src/image-name.ts';
+import { shortDigest } from '../../src/names/image-name.ts';
 import { chooseCommands, dynoTypes, processTypesOf } from '../../src/images/image-commands.ts';
 import { imageWarnings } from '../../src/containers/image-warnings.ts';
 import {

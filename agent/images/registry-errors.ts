@@ -3,9 +3,9 @@ import { z } from 'zod';
 import { PlatformError } from '../../src/errors.ts';
 import { JSON_BYTES_MAX } from '../../src/images/manifest.ts';
 import type { RegistryWay } from '../../src/interfaces/images.ts';
-import { plainLine } from '../../src/plain-text.ts';
-import type { Got } from '../lib/get-url.ts';
-import { certificateProblem } from '../lib/trusted-context.ts';
+import { plainLine } from '../../src/text/plain-text.ts';
+import type { Got } from '../lib/outside/get-url.ts';
+import { certificateProblem } from '../lib/outside/trusted-context.ts';
 
 const errorBody = z.object({ errors: z.array(z.object({ message: z.string() })) });
 

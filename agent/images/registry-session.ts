@@ -1,11 +1,11 @@
 import { z } from 'zod';
 import { PlatformError } from '../../src/errors.ts';
-import { DOCKER_HUB } from '../../src/image-name.ts';
+import { DOCKER_HUB } from '../../src/names/image-name.ts';
 import type { RegistryWay } from '../../src/interfaces/images.ts';
-import { getUrl, type GetOptions, type Got } from '../lib/get-url.ts';
-import { pause } from '../lib/pause.ts';
-import type { UrlRules } from '../lib/resolve-outside.ts';
-import { contextTrusting, trustedContext } from '../lib/trusted-context.ts';
+import { getUrl, type GetOptions, type Got } from '../lib/outside/get-url.ts';
+import { pause } from '../lib/waiting/pause.ts';
+import type { UrlRules } from '../lib/outside/resolve-outside.ts';
+import { contextTrusting, trustedContext } from '../lib/outside/trusted-context.ts';
 import { connectionError, readSmall, refusal } from './registry-errors.ts';
 
 export type SessionOptions = {

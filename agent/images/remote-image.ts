@@ -1,6 +1,6 @@
 import { createHash, hash } from 'node:crypto';
 import { PlatformError } from '../../src/errors.ts';
-import { DIGEST_PATTERN, shortDigest, type ImageName } from '../../src/image-name.ts';
+import { DIGEST_PATTERN, shortDigest, type ImageName } from '../../src/names/image-name.ts';
 import {
   chooseManifest,
   MANIFEST_TYPES,
@@ -9,7 +9,7 @@ import {
   type Descriptor,
   type ImageManifest,
 } from '../../src/images/manifest.ts';
-import type { Got } from '../lib/get-url.ts';
+import type { Got } from '../lib/outside/get-url.ts';
 import { refusal } from './registry-errors.ts';
 import { ATTEMPTS_MAX, type RegistrySession } from './registry-session.ts';
 

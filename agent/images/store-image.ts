@@ -6,9 +6,15 @@ import type { ImageSource } from '../../src/interfaces/images.ts';
 import { CONTAINER_STACK } from '../../src/stacks.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
-import { isLayer, readLayerRecord, storeLayer, writeLayerRecord, type Part } from '../lib/image-layers.ts';
-import { renewBlob } from '../lib/renew-blob.ts';
-import { Semaphore } from '../lib/semaphore.ts';
+import {
+  isLayer,
+  readLayerRecord,
+  storeLayer,
+  writeLayerRecord,
+  type Part,
+} from '../lib/docker/image-layers.ts';
+import { renewBlob } from '../lib/files/renew-blob.ts';
+import { Semaphore } from '../lib/waiting/semaphore.ts';
 import { clusterLayers, isFetched, type ClusterLayerParts } from './cluster-layers.ts';
 
 export type ImageStore = ClusterLayerParts & {

@@ -11,7 +11,7 @@ import type { JobRun, RunsOf } from '../../src/jobs/run-types.ts';
 import type { Job } from '../../src/ledger/jobs/job-types.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
-import { every } from '../lib/timers.ts';
+import { every } from '../lib/waiting/timers.ts';
 import { jobsService, runJobService } from './job-services.ts';
 import type { Scheduler, SchedulerParts } from './scheduler.ts';
 

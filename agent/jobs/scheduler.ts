@@ -10,7 +10,7 @@ import { stepJobs } from '../../src/jobs/step-jobs.ts';
 import { withoutPromises } from '../../src/jobs/sync-jobs.ts';
 import { JOB_TYPE, type Job } from '../../src/ledger/jobs/job-types.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { jobsService } from './job-services.ts';
 import type { JobStore } from './job-store.ts';
 

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { PlatformError } from '../../src/errors.ts';
 import type { SealOwner } from '../../src/interfaces/local-peer.ts';
-import { readSecretFile, writeSecretFile } from '../lib/secret-file.ts';
+import { readSecretFile, writeSecretFile } from '../lib/files/secret-file.ts';
 
 const KEY_ID_BYTES = 8;
 const NONCE_BYTES = 12;

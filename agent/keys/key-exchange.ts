@@ -6,7 +6,7 @@ import type { Mesh } from '../../src/interfaces/mesh.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { type DataKeys, keysShape } from './data-keys.ts';
 import { keysInUse } from './keys-in-use.ts';
 

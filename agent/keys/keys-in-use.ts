@@ -1,8 +1,8 @@
-import { fromChunks } from '../../src/from-values.ts';
+import { fromChunks } from '../../src/collections/from-values.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { canaryRelease } from '../../src/ledger/traffic/canary-dynos.ts';
 import type { View } from '../../src/ledger/view.ts';
-import { remembered } from '../../src/remembered.ts';
+import { remembered } from '../../src/collections/remembered.ts';
 import { keyIdOf } from './data-keys.ts';
 
 type Secrets = readonly (Uint8Array | null | undefined)[];

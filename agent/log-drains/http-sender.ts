@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
-import type { LogDrainTarget } from '../../src/log-drain-url.ts';
+import type { LogDrainTarget } from '../../src/names/log-drain-url.ts';
 import { drainDelayMs } from '../../src/logs/drain-back-off.ts';
 import type { LogDrainBatch } from '../../src/logs/drain-buffer.ts';
 import { DRAIN_CONTENT_TYPE, batchFrame } from '../../src/logs/drain-frame.ts';
-import { pause } from '../lib/pause.ts';
+import { pause } from '../lib/waiting/pause.ts';
 import { VERSION } from '../lib/version.ts';
-import { HttpPoster } from '../lib/http-poster.ts';
+import { HttpPoster } from '../lib/outside/http-poster.ts';
 import { FINISH_MS, type SenderParts } from './sender.ts';
 
 export type HttpTarget = Extract<LogDrainTarget, { readonly via: 'http' }>;

@@ -1,9 +1,9 @@
 import { connect as connectTcp, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import type { LogDrainTarget } from '../../src/log-drain-url.ts';
-import { outsideLookup } from '../lib/resolve-outside.ts';
-import type { UrlRules } from '../lib/resolve-outside.ts';
-import { trustedContext } from '../lib/trusted-context.ts';
+import type { LogDrainTarget } from '../../src/names/log-drain-url.ts';
+import { outsideLookup } from '../lib/outside/resolve-outside.ts';
+import type { UrlRules } from '../lib/outside/resolve-outside.ts';
+import { trustedContext } from '../lib/outside/trusted-context.ts';
 
 export type SyslogTarget = Extract<LogDrainTarget, { readonly via: 'syslog' }>;
 

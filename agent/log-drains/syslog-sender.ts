@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { drainDelayMs } from '../../src/logs/drain-back-off.ts';
 import type { LogDrainBatch } from '../../src/logs/drain-buffer.ts';
 import { syslogFrame } from '../../src/logs/drain-frame.ts';
-import { pause } from '../lib/pause.ts';
+import { pause } from '../lib/waiting/pause.ts';
 import { FINISH_MS, type SenderParts } from './sender.ts';
 import { SyslogConnection, type SyslogTarget } from './syslog-connection.ts';
 

@@ -6,7 +6,7 @@ import type { LogFilter, LogLine } from '../../src/logs/line.ts';
 import type { LogPosition } from '../../src/logs/position.ts';
 import { isRecord, parseNumberedLine, toNumberedLine } from '../../src/logs/wire.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
-import { jsonLines, toJsonLine } from '../lib/json-lines.ts';
+import { jsonLines, toJsonLine } from '../lib/processes/json-lines.ts';
 import { openStream } from '../lib/peer-service/ask.ts';
 import { serveStream } from '../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../lib/peer-service/service.ts';

@@ -3,11 +3,11 @@ import { z } from 'zod';
 import type { AppId, PeerId } from '../../src/ids.ts';
 import type { LogPosition } from '../../src/logs/position.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
-import { pause } from '../lib/pause.ts';
+import { pause } from '../lib/waiting/pause.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
-import { Tasks } from '../lib/tasks.ts';
+import { Tasks } from '../lib/waiting/tasks.ts';
 import { positionShape } from './exchange.ts';
 import type { Known, NewsBoard } from './news-board.ts';
 

@@ -1,10 +1,10 @@
 import { mkdir, readFile, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
-import { FLOOR_MIB } from '../../src/disk-need.ts';
+import { FLOOR_MIB } from '../../src/limits/disk-need.ts';
 import type { AppId } from '../../src/ids.ts';
 import { PAGE_BYTES, type LogPage } from '../../src/logs/page.ts';
-import { Tasks } from '../lib/tasks.ts';
+import { Tasks } from '../lib/waiting/tasks.ts';
 
 const SEGMENT_BYTES = 8 * PAGE_BYTES;
 /** For all apps together: about ten seconds of 100,000 lines a second. */

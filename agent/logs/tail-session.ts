@@ -7,7 +7,7 @@ import { parsePage } from '../../src/logs/page.ts';
 import { advance, isLater, type LogPosition } from '../../src/logs/position.ts';
 import { fromWireLine, type LogBatch } from '../../src/logs/wire.ts';
 import type { LogItem } from '../../src/interfaces/logs.ts';
-import { pause } from '../lib/pause.ts';
+import { pause } from '../lib/waiting/pause.ts';
 import type { LogReply } from './exchange.ts';
 import { WatchQueue } from './watch-queue.ts';
 

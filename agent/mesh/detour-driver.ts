@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import type { PeerId } from '../../src/ids.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import type { Circuit } from './circuit.ts';
 import { type DetoursEffect, type DetoursEvent, nextAskAt, startDetours, stepDetours } from './detours.ts';
 

@@ -1,8 +1,8 @@
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
 import type { Logger } from 'pino';
 import type { PeerId } from '../../src/ids.ts';
-import { isOnline } from '../lib/inside-networks.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import { isOnline } from '../lib/outside/inside-networks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { answering } from './answering.ts';
 import {
   type DialerEffect,

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import type { Gossip } from './gossip.ts';
 import type { Libp2pNode } from './libp2p-node.ts';
 import type { Link, Links } from './links.ts';

@@ -4,7 +4,7 @@ import type { Connection } from '@libp2p/interface';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../src/errors.ts';
 import type { PeerId } from '../../src/ids.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { abortQuietly } from './abort.ts';
 import { openEnvelope, readEnvelope, sealEnvelope } from './envelope.ts';
 import type { Gate } from './gate.ts';

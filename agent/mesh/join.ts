@@ -8,7 +8,7 @@ import { ERROR_CODES, type ErrorCode, PlatformError } from '../../src/errors.ts'
 import type { PeerId } from '../../src/ids.ts';
 import type { JoinGrant, JoinRequest } from '../../src/interfaces/mesh.ts';
 import { idShape } from '../lib/peer-service/shapes.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { abortQuietly } from './abort.ts';
 import { answering } from './answering.ts';
 import { Channel } from './channel.ts';

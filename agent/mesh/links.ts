@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { Connection, Stream } from '@libp2p/interface';
 import type { Logger } from 'pino';
 import type { PeerId } from '../../src/ids.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { abortQuietly } from './abort.ts';
 import { relayOf } from './circuit.ts';
 import { Control } from './control.ts';

@@ -23,7 +23,7 @@ import { PlatformError } from '../../src/errors.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { JoinGrant, JoinRequest, LinkEnd, Mesh, StandingHandler } from '../../src/interfaces/mesh.ts';
 import { placeOfMultiaddr } from '../../src/place.ts';
-import { Tasks } from '../lib/tasks.ts';
+import { Tasks } from '../lib/waiting/tasks.ts';
 import { abortQuietly } from './abort.ts';
 import { Circuit, RELAY_PROTOCOL } from './circuit.ts';
 import { DetourDriver } from './detour-driver.ts';

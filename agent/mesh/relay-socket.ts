@@ -4,8 +4,8 @@ import type { Duplex } from 'node:stream';
 import type { Logger } from 'pino';
 import type { PeerId } from '../../src/ids.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
-import { listenPrivately } from '../lib/listen-privately.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import { listenPrivately } from '../lib/processes/listen-privately.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 
 const SERVICE = 'router';
 /** Limit per direction. Each connection buffers at most about 1 MiB in its channel and two sockets. */

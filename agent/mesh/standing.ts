@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import { z } from 'zod';
 import type { PeerId } from '../../src/ids.ts';
 import type { StandingHandler } from '../../src/interfaces/mesh.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { abortQuietly } from './abort.ts';
 import { Channel } from './channel.ts';
 import { PROTOCOL } from './protocols.ts';

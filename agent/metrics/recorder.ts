@@ -6,7 +6,7 @@ import type { RouterHandle } from '../../src/interfaces/router.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { addSample, NO_HISTORY, sampleOf, TICK_SECONDS, type History } from '../../src/metrics/history.ts';
 import type { Reading } from '../../src/metrics/reading.ts';
-import { pause } from '../lib/pause.ts';
+import { pause } from '../lib/waiting/pause.ts';
 import { loadHistory, saveHistory } from './history-file.ts';
 import { findSensors, readHost } from './read-host.ts';
 

@@ -1,7 +1,7 @@
-import type { HttpTarget, Target } from '../../src/channel-url.ts';
+import type { HttpTarget, Target } from '../../src/names/channel-url.ts';
 import type { Message } from '../../src/notifications/finding.ts';
-import { HttpPoster } from '../lib/http-poster.ts';
-import type { UrlRules } from '../lib/resolve-outside.ts';
+import { HttpPoster } from '../lib/outside/http-poster.ts';
+import type { UrlRules } from '../lib/outside/resolve-outside.ts';
 import { VERSION } from '../lib/version.ts';
 
 const DISCORD_URL =

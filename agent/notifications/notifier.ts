@@ -11,7 +11,7 @@ import {
 } from '../../src/notifications/step-notifier.ts';
 import type { NotifierEffect, NotifierState, Send } from '../../src/notifications/step-notifier.ts';
 import type { Step } from '../../src/step.ts';
-import { Tasks } from '../lib/tasks.ts';
+import { Tasks } from '../lib/waiting/tasks.ts';
 import type { Courier } from './courier.ts';
 
 /** Performs what `stepNotifier` decides. Disposing waits for deliveries and their records, so a restart repeats nothing. */

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createTransport } from 'nodemailer';
-import type { MailTarget } from '../../src/channel-url.ts';
+import type { MailTarget } from '../../src/names/channel-url.ts';
 import type { Message } from '../../src/notifications/finding.ts';
-import { outsideLookup, type UrlRules } from '../lib/resolve-outside.ts';
-import { trustedContext } from '../lib/trusted-context.ts';
+import { outsideLookup, type UrlRules } from '../lib/outside/resolve-outside.ts';
+import { trustedContext } from '../lib/outside/trusted-context.ts';
 
 export async function sendMail(
   target: MailTarget,

@@ -1,4 +1,4 @@
-import { diskNeedMiB, diskTrouble } from '../../src/disk-need.ts';
+import { diskNeedMiB, diskTrouble } from '../../src/limits/disk-need.ts';
 import { sizeOf } from '../../src/dyno-sizes.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { PeerFacts } from '../../src/facts.ts';

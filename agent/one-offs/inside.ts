@@ -5,10 +5,10 @@ import type { UserEmail } from '../../src/ledger/values.ts';
 import type { DynoPlace } from '../../src/interfaces/local-peer.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { ExecSession, ExecSpec, Runtime } from '../../src/interfaces/runtime.ts';
-import { splitsOutput } from '../lib/splits-output.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import { splitsOutput } from '../lib/processes/splits-output.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { AttachStream } from './attach-stream.ts';
-import { within } from '../lib/within.ts';
+import { within } from '../lib/waiting/within.ts';
 
 /** Time limit for the runtime to start a command or a copy. */
 const BEGIN_MS = 20_000;

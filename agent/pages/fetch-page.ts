@@ -1,7 +1,7 @@
 import { gunzipSync } from 'node:zlib';
 import { withBase, type CustomPage } from '../../src/routing/custom-pages.ts';
-import { getUrl } from '../lib/get-url.ts';
-import type { UrlRules } from '../lib/resolve-outside.ts';
+import { getUrl } from '../lib/outside/get-url.ts';
+import type { UrlRules } from '../lib/outside/resolve-outside.ts';
 
 const PAGE_BYTES_MAX = 512 * 1024;
 const FETCH_MS = 10_000;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { CustomPage } from '../../src/routing/custom-pages.ts';
-import { readSecretFile, writeSecretFile } from '../lib/secret-file.ts';
+import { readSecretFile, writeSecretFile } from '../lib/files/secret-file.ts';
 
 /** Even with every byte escaped, all pages fit in one message to the router. */
 const ALL_BYTES_MAX = 8 * 1024 * 1024;

@@ -3,7 +3,7 @@ import type { Examination } from '../../src/examination.ts';
 import type { Duplex, Readable } from 'node:stream';
 import { PlatformError } from '../../src/errors.ts';
 import { versionOf } from '../../src/deltas/delta.ts';
-import type { DynoUsage } from '../../src/dyno-usage.ts';
+import type { DynoUsage } from '../../src/reports/dyno-usage.ts';
 import type { AppId, OpId, PeerId } from '../../src/ids.ts';
 import type { When } from '../../src/interfaces/when.ts';
 import { decodeOp, mentions } from '../../src/ledger/codec.ts';

@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os';
-import { Semaphore } from '../lib/semaphore.ts';
+import { Semaphore } from '../lib/waiting/semaphore.ts';
 
 /** After this time, a dyno that is still booting stops counting toward the limit. */
 const BOOT_MS = 5_000;

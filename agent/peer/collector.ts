@@ -7,7 +7,7 @@ import { slugsInUse } from '../../src/peer/slugs-in-use.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { Collected } from '../../src/interfaces/local-peer.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
-import { every } from '../lib/timers.ts';
+import { every } from '../lib/waiting/timers.ts';
 import type { PeerLoop } from './peer-loop.ts';
 
 const COLLECT_EVERY_MS = 10 * 60_000;

@@ -2,8 +2,8 @@ import { statfs } from 'node:fs/promises';
 import { freemem, totalmem } from 'node:os';
 import type { ErrorRecord } from '../../src/errors.ts';
 import type { DiskFact } from '../../src/facts.ts';
-import { isReadOnly } from '../lib/read-only.ts';
-import { every } from '../lib/timers.ts';
+import { isReadOnly } from '../lib/files/read-only.ts';
+import { every } from '../lib/waiting/timers.ts';
 import type { PeerLoop } from './peer-loop.ts';
 
 /** Space reserved for other peers' ops, which are small, and for LevelDB compaction. */

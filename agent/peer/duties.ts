@@ -1,8 +1,8 @@
 import type { Logger } from 'pino';
 import type { DutyKind } from '../../src/ledger/area-types.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
-import { pause } from '../lib/pause.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import { pause } from '../lib/waiting/pause.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 
 /**
  * Works on a duty until it is complete or `signal` aborts because this peer no longer has it. Another peer may already

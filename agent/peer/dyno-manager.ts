@@ -4,7 +4,7 @@ import { PlatformError } from '../../src/errors.ts';
 import { FETCH_TIMEOUT_MS } from '../../src/dynos/timeouts.ts';
 import type { DynoEffect, DynoEvent, DynoLife } from '../../src/dynos/types.ts';
 import type { When } from '../../src/interfaces/when.ts';
-import { withInternalHost } from '../../src/internal-host.ts';
+import { withInternalHost } from '../../src/names/internal-host.ts';
 import type { BlobId, DynoId, PeerId, VolumeId } from '../../src/ids.ts';
 import type { WantedSlot } from '../../src/placement/types.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
@@ -18,9 +18,9 @@ import type {
   RuntimeEvent,
 } from '../../src/interfaces/runtime.ts';
 import type { MountOf } from '../../src/volumes/mount-of.ts';
-import { removeIfDamaged } from '../lib/remove-if-damaged.ts';
-import { fetchSlug, slugBlobs, slugFiles, type SlugBlobs } from '../lib/slug-files.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
+import { fetchSlug, slugBlobs, slugFiles, type SlugBlobs } from '../lib/files/slug-files.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { StartQueue, type Preparation } from './start-queue.ts';
 import { labelsOf } from './dyno-labels.ts';
 import type { OutputPositions } from './output-positions.ts';

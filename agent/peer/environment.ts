@@ -4,7 +4,7 @@ import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { Release } from '../../src/ledger/releases/release-types.ts';
 import { addonChanges } from '../../src/ledger/traffic/addon-changes.ts';
 import type { View } from '../../src/ledger/view.ts';
-import type { ReleaseVar } from '../../src/platform-vars.ts';
+import type { ReleaseVar } from '../../src/settings/platform-vars.ts';
 import type { DataKeys } from '../keys/data-keys.ts';
 
 /** The environment of a formation dyno. Throws `not_found` if its release is not in this peer's ledger. */

@@ -4,7 +4,7 @@ import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Problem } from '../../src/examination.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
-import { findEngine } from '../lib/engine.ts';
+import { findEngine } from '../lib/docker/engine.ts';
 
 /** A healthy disk syncs a small file in milliseconds. A worn SD card takes seconds. */
 const SLOW_MS = 1_000;

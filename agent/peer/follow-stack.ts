@@ -3,7 +3,7 @@ import type { View } from '../../src/ledger/view.ts';
 import type { Builds } from '../../src/interfaces/builds.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import type { PeerLoop } from './peer-loop.ts';
 
 export type FollowStackParts = {

@@ -2,10 +2,10 @@ import type { AppId } from '../../src/ids.ts';
 import type { Builds } from '../../src/interfaces/builds.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
-import type { Tasks } from '../lib/tasks.ts';
-import { fromValues } from '../../src/from-values.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
+import { fromValues } from '../../src/collections/from-values.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
-import { listChanges } from '../../src/list-changes.ts';
+import { listChanges } from '../../src/collections/list-changes.ts';
 
 const destroyedIn = fromValues(({ id, destroyed }: App) => (destroyed ? [id] : []));
 

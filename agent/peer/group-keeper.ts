@@ -5,8 +5,8 @@ import type { PortReport } from '../../src/interfaces/router.ts';
 import { groupLinks, localGroups } from '../../src/peer/group-routes.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import type { RouteTable } from '../../src/routing/table.ts';
-import { pause } from '../lib/pause.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import { pause } from '../lib/waiting/pause.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 
 const RETRY_MS = 3_000;
 const ADMIT_MS_MAX = 30_000;

@@ -1,8 +1,8 @@
 import type { Logger } from 'pino';
 import type { PortReport, RouterHandle } from '../../src/interfaces/router.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
-import { pause } from '../lib/pause.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import { pause } from '../lib/waiting/pause.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 
 const RETRY_MS = 3_000;
 

@@ -15,7 +15,7 @@ import type { PeerEvent } from '../../src/peer/events.ts';
 import type { GossipMessage, PeerMessage } from '../../src/peer/messages.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { Store } from '../../src/interfaces/store.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { registerSendOps } from './op-transfer.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import { sendMessage } from './send-message.ts';

@@ -4,7 +4,7 @@ import type { PeerEvent } from '../../src/peer/events.ts';
 import { nextWake, stepPeer } from '../../src/peer/step-peer.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import type { Step } from '../../src/step.ts';
-import { Changes } from '../lib/changes.ts';
+import { Changes } from '../lib/waiting/changes.ts';
 import { now } from './clock.ts';
 
 /** A timer this late means that the event loop stalled, so this peer's failure detection is unreliable. */

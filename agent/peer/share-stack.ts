@@ -3,8 +3,8 @@ import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
-import { every } from '../lib/timers.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import { every } from '../lib/waiting/timers.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 
 /** Packing the image occupies a CPU for half a minute, so the first check waits until well after boot. */
 const CHECK_EVERY_MS = 10 * 60_000;

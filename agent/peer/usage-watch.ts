@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { sizeOf } from '../../src/dyno-sizes.ts';
-import { memoryOf, type DynoUsage, type Load } from '../../src/dyno-usage.ts';
+import { memoryOf, type DynoUsage, type Load } from '../../src/reports/dyno-usage.ts';
 import { nextLoad, type CpuMark } from '../../src/dynos/load.ts';
 import { metricsLines, quotaLines } from '../../src/dynos/usage-lines.ts';
 import type { AppId, DynoId } from '../../src/ids.ts';
@@ -9,8 +9,8 @@ import type { Reading } from '../../src/metrics/reading.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
-import type { Tasks } from '../lib/tasks.ts';
-import { every } from '../lib/timers.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
+import { every } from '../lib/waiting/timers.ts';
 
 // Heroku's interval for R14 errors and metrics. https://devcenter.heroku.com/articles/log-runtime-metrics
 const LOOK_EVERY_MS = 20_000;

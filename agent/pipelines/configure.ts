@@ -7,10 +7,10 @@ import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { Setup } from '../../src/ledger/pipelines/setup-types.ts';
 import { stageConfigOf } from '../../src/api/pipeline-config.ts';
 import { findStack, isSetupStack, STACK_NAMES } from '../../src/stacks.ts';
-import { BUILDPACK_SECRET_KEY, sealUrls } from '../../src/secret-url.ts';
+import { BUILDPACK_SECRET_KEY, sealUrls } from '../../src/names/secret-url.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import { stackObstacle } from '../lib/stack-obstacle.ts';
+import { stackObstacle } from '../lib/docker/stack-obstacle.ts';
 import { readManifest } from './read-manifest.ts';
 import { SetupFailure } from './setup-failure.ts';
 

@@ -1,10 +1,10 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { decodeText } from '../../src/decode-text.ts';
+import { decodeText } from '../../src/text/decode-text.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { SOURCE_BYTES_MAX, SOURCE_ENTRIES_MAX } from '../../src/builds/source-limits.ts';
 import { IncompleteTarError, readTar } from '../../src/builds/read-tar.ts';
-import { gunzipped } from '../lib/gunzipped.ts';
+import { gunzipped } from '../lib/archives/gunzipped.ts';
 
 const NAME = 'app.json';
 const BYTES_MAX = 1024 * 1024;

@@ -24,7 +24,7 @@ import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { OneOff, OneOffRequest, LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { DynoRuntimeEvent, FoundDyno } from '../../src/interfaces/runtime.ts';
 import { OutputLog } from '../lib/output-log.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { EndedDynos, type Ending } from './ended-dynos.ts';
 
 /** A release command fails if it takes longer. https://devcenter.heroku.com/articles/release-phase */

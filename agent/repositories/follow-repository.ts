@@ -33,7 +33,7 @@ import { latestPush } from '../../src/ledger/releases/latest-push.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Remote, Repositories } from '../../src/interfaces/repositories.ts';
 import { mustStillDeploy } from '../../src/api/repository.ts';
-import { Semaphore } from '../lib/semaphore.ts';
+import { Semaphore } from '../lib/waiting/semaphore.ts';
 import type { CommitStatuses } from './commit-statuses.ts';
 import { untilNextCheck } from './next-check.ts';
 import { remoteOf, tokenOf } from './open-repository.ts';

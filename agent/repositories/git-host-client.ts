@@ -14,11 +14,11 @@ import {
   statusCall,
 } from '../../src/api/git-host.ts';
 import type { CommitStatus, GitHostApi, GitHostCall, PullRequest } from '../../src/api/git-host.ts';
-import { parseRepositoryUrl } from '../../src/repository-url.ts';
-import { portOf } from '../lib/get-url.ts';
-import { outsideLookup } from '../lib/resolve-outside.ts';
-import type { UrlRules } from '../lib/resolve-outside.ts';
-import { trustedContext } from '../lib/trusted-context.ts';
+import { parseRepositoryUrl } from '../../src/names/repository-url.ts';
+import { portOf } from '../lib/outside/get-url.ts';
+import { outsideLookup } from '../lib/outside/resolve-outside.ts';
+import type { UrlRules } from '../lib/outside/resolve-outside.ts';
+import { trustedContext } from '../lib/outside/trusted-context.ts';
 import { VERSION } from '../lib/version.ts';
 
 const ANSWER_MS = 20_000;

@@ -1,5 +1,5 @@
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import { pause } from '../lib/pause.ts';
+import { pause } from '../lib/waiting/pause.ts';
 
 /** The shortest wait, so that a burst of webhooks causes few requests to the git host. */
 const GAP_MS = 500;

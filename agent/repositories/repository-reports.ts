@@ -3,7 +3,7 @@ import { repositoryOfDuty } from '../../src/ledger/repositories/repository-dutie
 import type { FoundRepository } from '../../src/ledger/repositories/repository-duties.ts';
 import type { RepositoryReport } from '../../src/ledger/repositories/repository-types.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import { Semaphore } from '../lib/semaphore.ts';
+import { Semaphore } from '../lib/waiting/semaphore.ts';
 
 const REASON_CHARS_MAX = 2_000;
 const NEVER = new AbortController().signal;

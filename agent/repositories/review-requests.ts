@@ -11,7 +11,7 @@ import { hasNewcomer, planReviews, reviewedBy } from '../../src/api/plan-reviews
 import type { ReviewStep } from '../../src/api/plan-reviews.ts';
 import { DEPLOY_KEY, HOOK_SECRET, REPOSITORY_TOKEN } from '../../src/api/repository.ts';
 import { reviewAppName } from '../../src/api/review-app.ts';
-import { openUrl, sealUrl } from '../../src/secret-url.ts';
+import { openUrl, sealUrl } from '../../src/names/secret-url.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Remote, Repositories } from '../../src/interfaces/repositories.ts';
 import type { CommitStatuses } from './commit-statuses.ts';

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { isShortage } from '../lib/is-shortage.ts';
+import { isShortage } from '../lib/processes/is-shortage.ts';
 import type { Failure } from './failures.ts';
 import { PatientSocket } from './patient-socket.ts';
 

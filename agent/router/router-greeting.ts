@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../src/errors.ts';
 import { PACKED, unpackLines } from '../../src/logs/packed-lines.ts';
-import { JSON_LINE_BYTES_MAX, onJsonLines, parseJsonLine } from '../lib/json-lines.ts';
+import { JSON_LINE_BYTES_MAX, onJsonLines, parseJsonLine } from '../lib/processes/json-lines.ts';
 import type { RouterMessage } from './control.ts';
 
 const HELLO_WITHIN_MS = 30_000;

@@ -2,13 +2,13 @@ import type { Socket } from 'node:net';
 import { extname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { isRunning } from '../lib/is-running.ts';
-import { sendJson } from '../lib/json-lines.ts';
-import { ensureSideProcess } from '../lib/side-process.ts';
+import { isRunning } from '../lib/processes/is-running.ts';
+import { sendJson } from '../lib/processes/json-lines.ts';
+import { ensureSideProcess } from '../lib/processes/side-process.ts';
 import type { AgentMessage, ListenOptions } from './control.ts';
 import { routerGreeting, type Greeted, type Hello } from './router-greeting.ts';
 import { ROUTER_BUILD } from './router-build.ts';
-import { ROUTER_FLAGS } from '../lib/compile-ahead.ts';
+import { ROUTER_FLAGS } from '../lib/processes/compile-ahead.ts';
 
 // Use this file's extension: .ts in a checkout, .js in the package.
 const ROUTER_MAIN = join(import.meta.dirname, `main${extname(import.meta.filename)}`);

@@ -4,7 +4,7 @@ import { PlatformError } from '../../src/errors.ts';
 import type { DynoId, PeerId } from '../../src/ids.ts';
 import { publicKeyOf } from '../../src/ledger/signing.ts';
 import type { RouteTable } from '../../src/routing/table.ts';
-import { sendJson } from '../lib/json-lines.ts';
+import { sendJson } from '../lib/processes/json-lines.ts';
 import type { AgentMessage, StateMessage } from './control.ts';
 import { DeltaEncoder } from './deltas.ts';
 import type { Hello } from './router-greeting.ts';

@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import { PlatformError } from '../../src/errors.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
-import { findEngine } from '../lib/engine.ts';
+import { findEngine } from '../lib/docker/engine.ts';
 import { lastRuntime, noteRuntime } from './last-runtime.ts';
 import { countLeftRunning } from './process/left-running.ts';
 import { openProcessRuntime } from './process/process-runtime.ts';

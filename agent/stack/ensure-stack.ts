@@ -1,6 +1,6 @@
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
-import type { EngineImage, StackEngine } from '../lib/stack-engine.ts';
+import type { EngineImage, StackEngine } from '../lib/docker/stack-engine.ts';
 
 /** Where a stack image comes from when the Engine has none. */
 export type StackSource =

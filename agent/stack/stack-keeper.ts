@@ -27,7 +27,7 @@ import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { EngineStack, LocalStack, StackFile } from '../../src/interfaces/stack.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { ensureStack, type StackSource } from './ensure-stack.ts';
-import { findStackEngine, type StackEngine } from '../lib/stack-engine.ts';
+import { findStackEngine, type StackEngine } from '../lib/docker/stack-engine.ts';
 import { inspectStack } from './inspect.ts';
 
 // Allows for 300 MB over a home uplink, plus an import on a slow disk.

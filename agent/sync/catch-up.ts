@@ -8,11 +8,11 @@ import { z } from 'zod';
 import type { PeerId } from '../../src/ids.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { Vector } from '../../src/ledger/author-logs.ts';
-import type { OpBatch } from '../lib/op-packs.ts';
+import type { OpBatch } from '../lib/archives/op-packs.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../lib/peer-service/service.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { pullOps } from './op-stream.ts';
 
 const OFFER_MS = 10_000;

@@ -9,7 +9,7 @@ import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { Store } from '../../src/interfaces/store.ts';
 import { rangesMissing, type LogRange, type Vector } from '../../src/ledger/author-logs.ts';
 import { decodeOp } from '../../src/ledger/codec.ts';
-import { inBatches, readPacks, writePacks, type OpBatch } from '../lib/op-packs.ts';
+import { inBatches, readPacks, writePacks, type OpBatch } from '../lib/archives/op-packs.ts';
 import { openStream } from '../lib/peer-service/ask.ts';
 import { serveStream } from '../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../lib/peer-service/service.ts';

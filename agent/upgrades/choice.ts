@@ -3,7 +3,7 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import gte from 'semver/functions/gte.js';
 import valid from 'semver/functions/valid.js';
-import { readSecretFile, writeSecretFile } from '../lib/secret-file.ts';
+import { readSecretFile, writeSecretFile } from '../lib/files/secret-file.ts';
 
 export type StoredVersion = { readonly version: string; readonly blob: string };
 

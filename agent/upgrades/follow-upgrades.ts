@@ -18,7 +18,7 @@ import {
   type UpgradeHost,
 } from '../../src/ledger/upgrades/plan-upgrade.ts';
 import { NOTE_LENGTH_MAX, type Upgrade } from '../../src/ledger/upgrades/upgrade-types.ts';
-import { pause } from '../lib/pause.ts';
+import { pause } from '../lib/waiting/pause.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';

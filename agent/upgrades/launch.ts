@@ -1,6 +1,6 @@
 /* What an agent and its supervisor (supervisor.ts) expect of each other. They are of different versions. */
 import { extname, join } from 'node:path';
-import { SIDE_FLAGS } from '../lib/compile-ahead.ts';
+import { SIDE_FLAGS } from '../lib/processes/compile-ahead.ts';
 import { VERSION } from '../lib/version.ts';
 import { chooseVersion } from './choice.ts';
 

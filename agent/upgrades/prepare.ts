@@ -1,8 +1,8 @@
 import gt from 'semver/functions/gt.js';
 import type { BlobId } from '../../src/ids.ts';
 import type { Upgrade, UpgradeReport } from '../../src/ledger/upgrades/upgrade-types.ts';
-import { pause } from '../lib/pause.ts';
-import { removeIfDamaged } from '../lib/remove-if-damaged.ts';
+import { pause } from '../lib/waiting/pause.ts';
+import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
 import { VERSION } from '../lib/version.ts';
 import { isPrivate, readChoice } from './choice.ts';
 import { INSTALLED_VERSION } from './launch.ts';

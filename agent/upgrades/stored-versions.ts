@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { SIDE_FLAGS } from '../lib/compile-ahead.ts';
-import { unpackTar } from '../lib/unpack-tar.ts';
+import { SIDE_FLAGS } from '../lib/processes/compile-ahead.ts';
+import { unpackTar } from '../lib/archives/unpack-tar.ts';
 import { programOf, readChoice, versionsDir, type StoredVersion } from './choice.ts';
 
 const run = promisify(execFile);

@@ -3,7 +3,7 @@
  * comes from the installed package, so it can go back however broken the new version is. Keep its imports small.
  */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { SIDE_FLAGS } from '../lib/compile-ahead.ts';
+import { SIDE_FLAGS } from '../lib/processes/compile-ahead.ts';
 import { VERSION } from '../lib/version.ts';
 import {
   chooseVersion,

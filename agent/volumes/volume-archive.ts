@@ -6,7 +6,7 @@ import { createZstdCompress, createZstdDecompress } from 'node:zlib';
 import { PlatformError } from '../../src/errors.ts';
 import type { BlobId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
-import { endOf, TAR_ENV, unpackFolder } from '../lib/folder-tar.ts';
+import { endOf, TAR_ENV, unpackFolder } from '../lib/archives/folder-tar.ts';
 
 /** Preserves numeric owners, timestamps, extended attributes, ACLs and sparse files. */
 const PACK = [

@@ -3,8 +3,8 @@ import type { VolumeId } from '../../src/ids.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { planVolumes, type VolumeStep } from '../../src/volumes/plan-volumes.ts';
-import type { Tasks } from '../lib/tasks.ts';
-import { every } from '../lib/timers.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
+import { every } from '../lib/waiting/timers.ts';
 import type { VolumeFolders } from './volume-folders.ts';
 
 /** Retry interval for failed steps. */

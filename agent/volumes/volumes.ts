@@ -33,7 +33,7 @@ import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import { anyReply, withReply, type PeerService } from '../lib/peer-service/service.ts';
 import { blobIdShape, idShape } from '../lib/peer-service/shapes.ts';
-import type { Tasks } from '../lib/tasks.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
 import { COPY_MS, newCopy, VolumeCopying, type VolumeCopyingParts } from './volume-copying.ts';
 import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
 

@@ -1,4 +1,4 @@
-import { shownUrl } from '../../src/secret-url.ts';
+import { shownUrl } from '../../src/names/secret-url.ts';
 import { isBuildpack, readBuildpacks, writeBuildpacks } from '../lib/deploy/buildpacks.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';

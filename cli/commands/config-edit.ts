@@ -1,4 +1,4 @@
-import { isGarbled } from '../../src/decode-text.ts';
+import { isGarbled } from '../../src/text/decode-text.ts';
 import { patchConfig, type ConfigVars } from '../lib/config-vars.ts';
 import { EditedFile } from '../lib/edited-file.ts';
 import { envLine, parseEnvFile } from '../lib/env-file.ts';

@@ -1,4 +1,4 @@
-import { shortDigest } from '../../src/image-name.ts';
+import { shortDigest } from '../../src/names/image-name.ts';
 import { describeUpdates, listImages, NO_IMAGES, ONE_APP_FLAGS } from '../lib/images.ts';
 import { defineCommand } from '../lib/line/command.ts';
 

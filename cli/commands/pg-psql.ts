@@ -1,4 +1,4 @@
-import { postgresEnvironment } from '../../src/postgres-environment.ts';
+import { postgresEnvironment } from '../../src/databases/postgres-environment.ts';
 import { addressOf, findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { runDatabaseClient } from '../lib/databases/database-client.ts';

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { decodeText } from '../../src/decode-text.ts';
+import { decodeText } from '../../src/text/decode-text.ts';
 import type { ProviderResource } from '../../src/api/provider.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { fileReason } from '../lib/line/file-error.ts';

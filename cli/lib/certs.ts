@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { coversName } from '../../src/covers-name.ts';
-import { decodeText } from '../../src/decode-text.ts';
+import { coversName } from '../../src/names/covers-name.ts';
+import { decodeText } from '../../src/text/decode-text.ts';
 import type { DomainResource } from '../../src/api/domain.ts';
 import type { SniEndpointResource } from '../../src/api/sni-endpoint.ts';
 import { CliError, UsageError } from './line/cli-error.ts';

@@ -1,6 +1,6 @@
 import type { AppResource } from '../../src/api/app.ts';
 import type { FormationResource } from '../../src/api/formation.ts';
-import { overrideNotes } from '../../src/platform-vars.ts';
+import { overrideNotes } from '../../src/settings/platform-vars.ts';
 import { CliError } from './line/cli-error.ts';
 import type { Context } from './line/context.ts';
 

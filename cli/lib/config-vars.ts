@@ -1,4 +1,4 @@
-import { oversize } from '../../src/config-size.ts';
+import { oversize } from '../../src/limits/config-size.ts';
 import { CONFIG_KEY_PATTERN } from '../../src/ids.ts';
 import { noteChange } from './config-notes.ts';
 import { UsageError } from './line/cli-error.ts';

@@ -1,5 +1,5 @@
 import { CONFIG_KEY_PATTERN } from '../../src/ids.ts';
-import { isGarbled } from '../../src/decode-text.ts';
+import { isGarbled } from '../../src/text/decode-text.ts';
 import type { ConfigVars } from './config-vars.ts';
 import { UsageError } from './line/cli-error.ts';
 

@@ -1,5 +1,5 @@
 import type { CheckResource, HealthChecksResource } from '../../src/api/health-check.ts';
-import { visibleText } from '../../src/visible-text.ts';
+import { visibleText } from '../../src/text/visible-text.ts';
 import type { Screen } from './print/screen.ts';
 
 export const TYPE_ARG = { type: { is: 'required', summary: 'process type, such as web' } } as const;

@@ -1,5 +1,5 @@
 import type { ImageResource } from '../../src/api/image.ts';
-import { parseRegistryHost } from '../../src/image-name.ts';
+import { parseRegistryHost } from '../../src/names/image-name.ts';
 import { UsageError } from './line/cli-error.ts';
 import type { Context } from './line/context.ts';
 import type { FlagSpecs } from './line/specs.ts';

@@ -1,5 +1,5 @@
 import type { AppSetupResource } from '../../src/api/app-setup.ts';
-import { colouredText } from '../../src/visible-text.ts';
+import { colouredText } from '../../src/text/visible-text.ts';
 import { ApiError, CliError } from './line/cli-error.ts';
 import type { Context } from './line/context.ts';
 import { poll } from './api/poll.ts';

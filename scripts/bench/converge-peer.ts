@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { randomId } from '../../agent/boot/past.ts';
-import { Tasks } from '../../agent/lib/tasks.ts';
+import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { openMesh } from '../../agent/mesh/mesh.ts';
 import { now } from '../../agent/peer/clock.ts';
 import { Commands } from '../../agent/peer/commands.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DynoResource } from '../../src/api/dyno.ts';
 import { sumOf } from '../../src/metrics/request-counts.ts';
-import { isRunning } from '../../agent/lib/is-running.ts';
+import { isRunning } from '../../agent/lib/processes/is-running.ts';
 import { packCheckout } from '../../test/upgrades/packages.ts';
 import type { AgentProcess } from '../lib/agent-process.ts';
 import { appRequest } from '../lib/app-request.ts';

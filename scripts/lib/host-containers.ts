@@ -1,5 +1,5 @@
 import { realpathSync } from 'node:fs';
-import { connectEngine, unlessGone, type Engine } from '../../agent/lib/engine.ts';
+import { connectEngine, unlessGone, type Engine } from '../../agent/lib/docker/engine.ts';
 import { ownFilter, peerHash } from '../../agent/runtimes/docker/labels.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { isRunning } from '../../agent/lib/is-running.ts';
+import { isRunning } from '../../agent/lib/processes/is-running.ts';
 
 const GONE_MS = 10_000;
 const LOOK_MS = 5;

@@ -1,7 +1,7 @@
 import type { Problem } from '../examination.ts';
 import type { Channel } from '../ledger/notifications/notify-types.ts';
 import type { View } from '../ledger/view.ts';
-import { describeTarget, type Target } from '../channel-url.ts';
+import { describeTarget, type Target } from '../names/channel-url.ts';
 import { isoTime } from './time.ts';
 
 export type ChannelResource = {

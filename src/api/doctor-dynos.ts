@@ -1,9 +1,9 @@
-import { CRASHES_FORGIVEN_MS } from '../crashes.ts';
+import { CRASHES_FORGIVEN_MS } from '../limits/crashes.ts';
 import type { Problem } from '../examination.ts';
 import type { PeerFacts } from '../facts.ts';
 import type { SlotKey } from '../ids.ts';
 import { parseSlotKey } from '../ids.ts';
-import { isNormalWait } from '../lease-waits.ts';
+import { isNormalWait } from '../limits/lease-waits.ts';
 import { groupProblems } from './doctor-groups.ts';
 import {
   FORMAT_WITH_CONTAINERS,

@@ -1,4 +1,4 @@
-import { diskTrouble, FLOOR_MIB } from '../disk-need.ts';
+import { diskTrouble, FLOOR_MIB } from '../limits/disk-need.ts';
 import type { Examination, Problem } from '../examination.ts';
 import type { PeerFacts } from '../facts.ts';
 import type { PeerId } from '../ids.ts';

@@ -1,6 +1,6 @@
 import type { PeerId } from '../ids.ts';
 import type { View } from '../ledger/view.ts';
-import { copyText, REMOVED } from '../removed.ts';
+import { copyText, REMOVED } from '../reports/removed.ts';
 import type { Twins } from '../interfaces/local-peer.ts';
 import type { Problem } from '../examination.ts';
 

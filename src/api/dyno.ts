@@ -1,4 +1,4 @@
-import { dynosByApp } from '../dynos-by-app.ts';
+import { dynosByApp } from '../reports/dynos-by-app.ts';
 import { PlatformError } from '../errors.ts';
 import type { DynoFact, DynoPhase, OneOffFact } from '../facts.ts';
 import type { DynoId, PeerId, ReleaseId } from '../ids.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { RepositoryPlace } from '../repository-url.ts';
+import type { RepositoryPlace } from '../names/repository-url.ts';
 
 /** The supported git host APIs. `forgejo` also covers Gitea, and `github` covers GitHub Enterprise Server. */
 export type GitHostKind = 'github' | 'forgejo' | 'gitlab';

@@ -1,5 +1,5 @@
 import { PlatformError } from '../errors.ts';
-import type { ImageName } from '../image-name.ts';
+import type { ImageName } from '../names/image-name.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import type { ImageUpdates, KnownRegistry } from '../ledger/images/image-types.ts';
 import { runningImage, type PulledSlug, type TagStatus } from '../ledger/images/running-image.ts';

@@ -1,5 +1,5 @@
 import { PlatformError } from '../errors.ts';
-import { INTERNAL_HOST } from '../internal-host.ts';
+import { INTERNAL_HOST } from '../names/internal-host.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import type { InternalPort } from '../ledger/internal-ports/port-types.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';

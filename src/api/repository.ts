@@ -3,7 +3,7 @@ import type { App } from '../ledger/apps/app-types.ts';
 import { isWished } from '../ledger/repositories/plan-deploy.ts';
 import type { Repository } from '../ledger/repositories/repository-types.ts';
 import type { View } from '../ledger/view.ts';
-import { shownUrl } from '../secret-url.ts';
+import { shownUrl } from '../names/secret-url.ts';
 import { isAllowed, isLocalUser, roleOf } from './access.ts';
 import { appRef } from './app.ts';
 import type { AppRef } from './app.ts';

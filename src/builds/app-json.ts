@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { DYNO_SIZES, parseSize } from '../dyno-sizes.ts';
-import { isGarbled } from '../decode-text.ts';
+import { isGarbled } from '../text/decode-text.ts';
 import { PlatformError } from '../errors.ts';
 import { CONFIG_KEY_PATTERN, PROCESS_TYPE_PATTERN } from '../ids.ts';
 import type { SlugSetup } from '../ledger/releases/release-types.ts';

@@ -10,7 +10,7 @@
  *    key and built without access to the app. See buildpacks/nodejs/bin/layers for an example.
  */
 import { PlatformError } from '../errors.ts';
-import { shownUrl } from '../secret-url.ts';
+import { shownUrl } from '../names/secret-url.ts';
 
 /** Where a buildpack comes from. */
 export type BuildpackSource =

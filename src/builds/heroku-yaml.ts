@@ -1,4 +1,4 @@
-import { isGarbled } from '../decode-text.ts';
+import { isGarbled } from '../text/decode-text.ts';
 import { PlatformError } from '../errors.ts';
 import { PROCESS_TYPE_PATTERN } from '../ids.ts';
 import type { Commands } from './procfile.ts';

@@ -1,4 +1,4 @@
-import { decodeText, isGarbled } from '../decode-text.ts';
+import { decodeText, isGarbled } from '../text/decode-text.ts';
 
 /** Root files that control how an app is built and run. */
 const KNOWN_FILES = [

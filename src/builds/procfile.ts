@@ -1,4 +1,4 @@
-import { isGarbled } from '../decode-text.ts';
+import { isGarbled } from '../text/decode-text.ts';
 import { PlatformError } from '../errors.ts';
 
 /** Process types and the shell command of each, in the order of the file. */

@@ -9,7 +9,7 @@ import {
 import type { ProcessType } from '../ids.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import { mountPaths } from '../ledger/volumes/shares.ts';
-import { plainLine } from '../plain-text.ts';
+import { plainLine } from '../text/plain-text.ts';
 
 type Image = { readonly config: ImageDefaults };
 

@@ -6,7 +6,7 @@
 import { dequal } from 'dequal';
 import type { DynoFact, PeerFacts } from '../facts.ts';
 import type { PeerId } from '../ids.ts';
-import { listChanges } from '../list-changes.ts';
+import { listChanges } from '../collections/list-changes.ts';
 import { editList } from './edit-list.ts';
 
 /** These names are part of the protocol. Agents refuse item changes of other fields, so a new field goes in `set`. */

@@ -1,4 +1,4 @@
-import type { Load } from '../dyno-usage.ts';
+import type { Load } from '../reports/dyno-usage.ts';
 
 const WINDOWS_MS = [60_000, 300_000, 900_000] as const;
 const IDLE: Load = [0, 0, 0];

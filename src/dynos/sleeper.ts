@@ -1,7 +1,7 @@
 import type { Verdict } from '../facts.ts';
 import type { Now } from '../step.ts';
-import { isAsleep, laterNap, type Nap, type NapFact } from '../nap.ts';
-import { isLost } from '../reported-sleep.ts';
+import { isAsleep, laterNap, type Nap, type NapFact } from '../reports/nap.ts';
+import { isLost } from '../reports/reported-sleep.ts';
 
 /** When a split heals, the side that slept reports the others as down. They need a moment to refute that. */
 const REFUTE_MS = 3_000;
@@ -36,7 +36,7 @@ export type Surroundings = {
 
 export type SleeperStep = { readonly sleeper: Sleeper; readonly fact: NapFact; readonly dueAt: number };
 
-/** Applies the rules at the top of `src/nap.ts`. */
+/** Applies the rules at the top of `src/reports/nap.ts`. */
 export function stepSleeper(before: Sleeper, around: Surroundings, now: Now): SleeperStep {
   const { afterMs, revision, usedAt, changedAt } = before;
   const { witnesses, canWake, isSettled } = around;

@@ -1,4 +1,4 @@
-import { CRASHES_FORGIVEN_MS } from '../crashes.ts';
+import { CRASHES_FORGIVEN_MS } from '../limits/crashes.ts';
 import type { Now } from '../step.ts';
 import { restartDelayMs } from './back-off.ts';
 import { enter, log, signal, type LifeStep } from './life-step.ts';

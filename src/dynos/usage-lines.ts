@@ -1,4 +1,4 @@
-import { memoryOf, type DynoUsage } from '../dyno-usage.ts';
+import { memoryOf, type DynoUsage } from '../reports/dyno-usage.ts';
 import type { AppId } from '../ids.ts';
 import { memoryLine, R14 } from './error-lines.ts';
 

@@ -1,6 +1,6 @@
 import { PlatformError } from '../errors.ts';
 import type { ProcessType } from '../ids.ts';
-import { parseImageName, type ImageName } from '../image-name.ts';
+import { parseImageName, type ImageName } from '../names/image-name.ts';
 import type { PullRequest } from '../interfaces/images.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import type { ImageOrigin } from '../ledger/images/image-types.ts';

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { PlatformError } from '../errors.ts';
-import { DIGEST_PATTERN } from '../image-name.ts';
-import { plainLine } from '../plain-text.ts';
+import { DIGEST_PATTERN } from '../names/image-name.ts';
+import { plainLine } from '../text/plain-text.ts';
 
 /** The total compressed size of an image's layers. */
 export const IMAGE_BYTES_MAX = 32 * 1024 ** 3;

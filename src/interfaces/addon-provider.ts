@@ -1,4 +1,4 @@
-import type { Counts } from '../data-counts.ts';
+import type { Counts } from '../databases/data-counts.ts';
 import type { AddonId } from '../ids.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { ImageName } from '../image-name.ts';
+import type { ImageName } from '../names/image-name.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import type { ImageOrigin, ImageUpdates } from '../ledger/images/image-types.ts';
 import type { TagStatus } from '../ledger/images/running-image.ts';

@@ -1,7 +1,7 @@
 import type { Duplex, Readable } from 'node:stream';
 import type { AddonId, AppId, DynoId, OpId, PeerId, PipelineId, ReleaseId, SlotKey } from '../ids.ts';
 import type { FactsVersion } from '../deltas/delta.ts';
-import type { DynoUsage } from '../dyno-usage.ts';
+import type { DynoUsage } from '../reports/dyno-usage.ts';
 import type { Examination } from '../examination.ts';
 import type { PeerFacts, Verdict } from '../facts.ts';
 import type { Command, CommandContext } from '../ledger/command.ts';

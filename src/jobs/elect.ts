@@ -2,7 +2,7 @@ import type { PeerId } from '../ids.ts';
 import { rendezvousOrder } from '../ledger/home.ts';
 import { dueTicks, isClockSet, nextTick, type DueTicks } from '../schedule/schedule.ts';
 import type { TickRange } from '../schedule/schedule-types.ts';
-import { uuidOf } from '../uuid-of.ts';
+import { uuidOf } from '../names/uuid-of.ts';
 import { candidatesIn, supportersOf, type Ballot } from './ballot.ts';
 import { AHEAD_MS_MAX, gapOf, handledUntil } from './history.ts';
 import { majorityIn, problemOf, runnersOf } from './job-peers.ts';

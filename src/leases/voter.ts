@@ -1,5 +1,5 @@
 import type { SlotKey } from '../ids.ts';
-import { PROMISE_MS } from '../lease-waits.ts';
+import { PROMISE_MS } from '../limits/lease-waits.ts';
 import type { Bid, LeaseAsk, Vote } from './lease.ts';
 
 /** The highest fencing token that this peer has voted for, by slot. Stored before the vote is sent. */

@@ -1,4 +1,4 @@
-import { onOneLine } from '../visible-text.ts';
+import { onOneLine } from '../text/visible-text.ts';
 import { formatLogTime } from './format.ts';
 import type { LogLine } from './line.ts';
 

@@ -1,4 +1,4 @@
-import { colouredText, hasControls } from '../visible-text.ts';
+import { colouredText, hasControls } from '../text/visible-text.ts';
 import type { LogLine } from './line.ts';
 import { formatLogLine } from './format.ts';
 

@@ -1,4 +1,4 @@
-import { ChunkedMap } from '../chunked-map.ts';
+import { ChunkedMap } from '../collections/chunked-map.ts';
 import type { PeerId } from '../ids.ts';
 import { judge } from './evidence.ts';
 import { silence, silenceEvidence } from './gossip.ts';

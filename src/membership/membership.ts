@@ -13,7 +13,7 @@
  * `src/placement/plan.ts` describes how other peers then take over its dynos.
  */
 
-import { ChunkedMap } from '../chunked-map.ts';
+import { ChunkedMap } from '../collections/chunked-map.ts';
 import type { Verdict } from '../facts.ts';
 import type { PeerId } from '../ids.ts';
 import { nextRandom } from '../prng.ts';

@@ -1,4 +1,4 @@
-import type { ChunkedMap } from '../chunked-map.ts';
+import type { ChunkedMap } from '../collections/chunked-map.ts';
 import type { PeerId } from '../ids.ts';
 import type { Verdict } from '../facts.ts';
 import { nextRandom } from '../prng.ts';

@@ -1,10 +1,10 @@
-import { dynosByApp } from '../dynos-by-app.ts';
+import { dynosByApp } from '../reports/dynos-by-app.ts';
 import type { DynoFact } from '../facts.ts';
 import type { ProcessType } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import { isCanaryIndex } from '../ledger/traffic/canary-dynos.ts';
-import { reportedSleep } from '../reported-sleep.ts';
+import { reportedSleep } from '../reports/reported-sleep.ts';
 
 export type ProcessHealth = {
   readonly type: ProcessType;

@@ -1,7 +1,7 @@
 import { digest } from '../ledger/codec.ts';
 import { TOLD_CHARS_MAX } from '../ledger/notifications/notify-bodies.ts';
 import type { Channel, Told, ToldRecord } from '../ledger/notifications/notify-types.ts';
-import { plainLine } from '../plain-text.ts';
+import { plainLine } from '../text/plain-text.ts';
 import type { Message, Notice } from './finding.ts';
 import type { Watch, Watched } from './watch.ts';
 

@@ -9,7 +9,7 @@ import type { PeerId } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import { TOLD_CHARS_MAX } from '../ledger/notifications/notify-bodies.ts';
 import type { Channel, ToldRecord } from '../ledger/notifications/notify-types.ts';
-import { plainLine } from '../plain-text.ts';
+import { plainLine } from '../text/plain-text.ts';
 import type { Step } from '../step.ts';
 import { changesFor } from './changes.ts';
 import type { Finding, Message } from './finding.ts';

@@ -2,7 +2,7 @@ import { isChecked } from '../dynos/health.ts';
 import { nextDynoWake } from '../dynos/life.ts';
 import type { DynoLife } from '../dynos/types.ts';
 import type { PeerState } from './state.ts';
-import { fromChunks, fromMap, joined } from '../from-values.ts';
+import { fromChunks, fromMap, joined } from '../collections/from-values.ts';
 
 type BusyDynos = {
   readonly crashed: readonly DynoLife[];

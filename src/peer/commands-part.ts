@@ -15,7 +15,7 @@ import { decide } from '../ledger/decide.ts';
 import { FORMAT } from '../ledger/format.ts';
 import { homeKey, rendezvousOrder } from '../ledger/home.ts';
 import { verdictOf } from '../membership/membership.ts';
-import { copyText, REMOVED } from '../removed.ts';
+import { copyText, REMOVED } from '../reports/removed.ts';
 import { mayBelong, STANDING_WAIT_MS } from './boot-part.ts';
 import { appendOwn, askForMissing } from './ledger-part.ts';
 import { isRemoved } from './membership-part.ts';

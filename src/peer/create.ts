@@ -16,14 +16,14 @@ import { beginEpoch } from './ledger-part.ts';
 import { stepPeer } from './step-peer.ts';
 import { dueIn } from './release-part.ts';
 import type { PeerIdentity, PeerState } from './state.ts';
-import type { TwinEnd } from '../twins.ts';
+import type { TwinEnd } from '../reports/twins.ts';
 import { beginWork } from './work.ts';
 import { electorateOf } from '../leases/electorate.ts';
 import { createVoter, type Fences } from '../leases/voter.ts';
-import type { Naps } from '../nap.ts';
+import type { Naps } from '../reports/nap.ts';
 import { createSleep } from './sleep-part.ts';
 import { emptyLedger, withStoredOps, type Ledger } from '../ledger/ledger.ts';
-import { ChunkedMap } from '../chunked-map.ts';
+import { ChunkedMap } from '../collections/chunked-map.ts';
 
 /** A local dyno that outlived the previous agent. */
 export type AdoptedDyno = Parameters<typeof adoptLife>[0];

@@ -1,10 +1,10 @@
 import { phaseOf } from '../dynos/life.ts';
 import type { DynoLife } from '../dynos/types.ts';
 import type { DynoFact, PeerFacts } from '../facts.ts';
-import { remembered } from '../remembered.ts';
+import { remembered } from '../collections/remembered.ts';
 import { END_LENGTH_MAX } from './parse-facts.ts';
 import type { PeerState } from './state.ts';
-import { fromMap, fromValues, valuesWhere } from '../from-values.ts';
+import { fromMap, fromValues, valuesWhere } from '../collections/from-values.ts';
 import { busyIn } from './busy-dynos.ts';
 
 /** After this many consecutive crashes, a peer avoids the slot so that another peer can take it. */

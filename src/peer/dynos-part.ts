@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { ChunkedMap } from '../chunked-map.ts';
+import { ChunkedMap } from '../collections/chunked-map.ts';
 import { cycleAt } from '../dynos/cycling.ts';
 import { beginLife, nextDynoWake, stepDyno, wantsRestart } from '../dynos/life.ts';
 import { FETCH_TIMEOUT_MS } from '../dynos/timeouts.ts';

@@ -15,7 +15,7 @@ import type { StoredOp } from '../ledger/op.ts';
 import type { DynoEffect, DynoLife } from '../dynos/types.ts';
 import type { WantedSlot } from '../placement/types.ts';
 import type { GossipMessage, PeerMessage, ProbeTarget } from './messages.ts';
-import type { Naps } from '../nap.ts';
+import type { Naps } from '../reports/nap.ts';
 
 /** An action for the shell to perform. An effect may run only once any earlier `persist` of its step is durable. */
 export type PeerEffect =

@@ -4,7 +4,7 @@ import { httpsExpiry } from '../api/doctor-https.ts';
 import { unsentProblems } from '../api/doctor-messages.ts';
 import { certProblems } from '../api/doctor.ts';
 import { peerRef } from '../api/peer-names.ts';
-import { FLOOR_MIB } from '../disk-need.ts';
+import { FLOOR_MIB } from '../limits/disk-need.ts';
 import type { Problem } from '../examination.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { RunsOf } from '../jobs/run-types.ts';

@@ -1,4 +1,4 @@
-import { ChunkedMap } from '../chunked-map.ts';
+import { ChunkedMap } from '../collections/chunked-map.ts';
 import {
   applyDelta,
   blocks,
@@ -9,7 +9,7 @@ import {
   type FactsDelta,
 } from '../deltas/delta.ts';
 import type { PeerFacts } from '../facts.ts';
-import { rememberedPair } from '../remembered-pair.ts';
+import { rememberedPair } from '../collections/remembered-pair.ts';
 import { noteAnnounced } from './addresses-part.ts';
 import { askOwner, canAsk } from './ask-facts.ts';
 import { detect, isMember } from './membership-part.ts';

@@ -3,7 +3,7 @@ import type { DynoPhase } from '../facts.ts';
 import { hasRival } from '../leases/electorate.ts';
 import type { Bid, Round } from '../leases/lease.ts';
 import { isTaken } from '../leases/voter.ts';
-import { NORMAL_WAITS } from '../lease-waits.ts';
+import { NORMAL_WAITS } from '../limits/lease-waits.ts';
 import { verdictOf } from '../membership/membership.ts';
 import type { WantedSlot } from '../placement/types.ts';
 import { uptimeOf } from '../step.ts';

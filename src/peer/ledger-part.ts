@@ -22,7 +22,7 @@ import { applyOps } from '../ledger/fold.ts';
 import { adoptHlc } from '../ledger/hlc.ts';
 import type { OpDraft, StoredOp } from '../ledger/op.ts';
 import { compareFacts } from './compare-facts.ts';
-import { remembered } from '../remembered.ts';
+import { remembered } from '../collections/remembered.ts';
 import type { FactVersions, PeerMessage } from './messages.ts';
 import { noteReplay } from './replay-part.ts';
 import { checkNewOps } from './restore-part.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { remembered } from '../remembered.ts';
+import { remembered } from '../collections/remembered.ts';
 import type { GossipMessage, PeerMessage } from './messages.ts';
 import { FACTS_READERS } from './parse-deltas.ts';
 import { parseSwim } from './parse-swim.ts';

@@ -13,7 +13,7 @@ import { homeOfKey, write } from './commands-part.ts';
 import { ownFacts } from './facts-part.ts';
 import type { DueRelease, PeerState } from './state.ts';
 import { withEntry, withoutEntry, type Work } from './work.ts';
-import { fromValues } from '../from-values.ts';
+import { fromValues } from '../collections/from-values.ts';
 
 /** Another peer's attempt may already be on its way here. */
 const ASSIGN_DELAY_MS = 100;

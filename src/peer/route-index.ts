@@ -1,4 +1,4 @@
-import { dynosByApp } from '../dynos-by-app.ts';
+import { dynosByApp } from '../reports/dynos-by-app.ts';
 import type { DynoLife } from '../dynos/types.ts';
 import type { DynoFact, PeerFacts } from '../facts.ts';
 import type { AppId, PeerId } from '../ids.ts';

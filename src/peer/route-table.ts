@@ -11,7 +11,7 @@ import { comingTarget, isStarting, upTargets, type RouteCandidate } from './rout
 import type { PeerState } from './state.ts';
 import { clusterDomain } from '../ledger/https/cluster-domain.ts';
 import { routePolicy } from './route-policy.ts';
-import { ChunkedMap } from '../chunked-map.ts';
+import { ChunkedMap } from '../collections/chunked-map.ts';
 
 const WEB = 'web' as ProcessType;
 

@@ -16,14 +16,14 @@ import type { MembershipState } from '../membership/membership.ts';
 import type { PlacementState } from '../placement/plan.ts';
 import type { Unplaced, WantedSlot } from '../placement/types.ts';
 import type { View } from '../ledger/view.ts';
-import type { Takeovers, TwinEnd } from '../twins.ts';
+import type { Takeovers, TwinEnd } from '../reports/twins.ts';
 import type { LinkEnd } from '../interfaces/mesh.ts';
 import type { AddressBook } from './address-book.ts';
 import type { Electorate } from '../leases/electorate.ts';
 import type { Lease } from '../leases/lease.ts';
 import type { Voter } from '../leases/voter.ts';
 import type { Sleeper } from '../dynos/sleeper.ts';
-import type { NapFact, Naps } from '../nap.ts';
+import type { NapFact, Naps } from '../reports/nap.ts';
 
 /** What a peer knows about itself at startup. Only its addresses and isolation change while the agent runs. */
 export type PeerIdentity = {
@@ -74,7 +74,7 @@ export type DutiesFrom = {
   readonly older: ReadonlyMap<PeerId, number>;
 };
 
-/** This peer's share in putting apps to sleep; see `src/nap.ts`. */
+/** This peer's share in putting apps to sleep; see `src/reports/nap.ts`. */
 export type SleepState = {
   /** The apps that may sleep according to `view`. */
   readonly sleepers: ReadonlyMap<AppId, Sleeper>;

@@ -1,4 +1,4 @@
-import { diskTrouble } from '../disk-need.ts';
+import { diskTrouble } from '../limits/disk-need.ts';
 import { runsStack } from '../stacks.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { loadAt } from './cluster-snapshot.ts';

@@ -1,11 +1,11 @@
 import type { BlobId } from '../ids.ts';
-import { listChanges } from '../list-changes.ts';
+import { listChanges } from '../collections/list-changes.ts';
 import { obstacleOf, spareMiB } from './eligible.ts';
 import type { Context } from './plan-context.ts';
 import { meritsFor, outranks } from './rank.ts';
 import { hasStandbys, slotsNearby, standbysOf } from './standbys.ts';
 import type { PlacementAction, PlacementInput, PlacementPeer, WantedSlot } from './types.ts';
-import { remembered } from '../remembered.ts';
+import { remembered } from '../collections/remembered.ts';
 
 /** This many of the best-ranked peers keep the slug ready, so that a takeover needs no download. */
 const WARM_RANKS = 2;

@@ -2,11 +2,11 @@ import { sizeOf } from '../dyno-sizes.ts';
 import type { DynoFact, PeerFacts } from '../facts.ts';
 import type { PeerId, SlotKey } from '../ids.ts';
 import { FORMAT_WITH_STEADY_RANKS } from '../ledger/format.ts';
-import { isLost } from '../reported-sleep.ts';
+import { isLost } from '../reports/reported-sleep.ts';
 import type { ClusterSnapshot, Load } from './cluster-snapshot.ts';
 import { emptyLoad, isClaim, isWilling, kindOf, runsAsWanted } from './cluster-snapshot.ts';
 import { misfitOf, stoppedVolume } from './eligible.ts';
-import { listChanges } from '../list-changes.ts';
+import { listChanges } from '../collections/list-changes.ts';
 import type { Claim, PlacementInput, PlacementPeer, WantedSlot } from './types.ts';
 import { compareText, stopsFirst } from './wanted.ts';
 

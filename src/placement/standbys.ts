@@ -6,7 +6,7 @@
 
 import type { PeerId } from '../ids.ts';
 import { unitOf } from '../prng.ts';
-import { remembered } from '../remembered.ts';
+import { remembered } from '../collections/remembered.ts';
 import { type ClusterSnapshot, kindOf, loadAt } from './cluster-snapshot.ts';
 import { obstacleOf } from './eligible.ts';
 import type { PlacementPeer, WantedSlot } from './types.ts';

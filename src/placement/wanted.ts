@@ -1,4 +1,4 @@
-import { diskNeedMiB } from '../disk-need.ts';
+import { diskNeedMiB } from '../limits/disk-need.ts';
 import { containerRulesOf } from '../ledger/containers/container-of.ts';
 import { sizeOf } from '../dyno-sizes.ts';
 import { slotKey, type AppId, type PeerId } from '../ids.ts';
@@ -14,7 +14,7 @@ import { sharesMark, volumesOf } from './slot-volumes.ts';
 import type { WantedSlot } from './types.ts';
 import { isSingleton, quantityOf } from '../ledger/apps/placement-rules.ts';
 import { canaryIndexes, canaryRelease } from '../ledger/traffic/canary-dynos.ts';
-import { fromChunks, fromValues, joined } from '../from-values.ts';
+import { fromChunks, fromValues, joined } from '../collections/from-values.ts';
 
 type Made = { readonly members: View['members']; readonly slots: readonly WantedSlot[] };
 type Chunk = { readonly apps: readonly App[]; readonly ids: ReadonlySet<AppId>; made?: Made };

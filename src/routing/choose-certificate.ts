@@ -1,4 +1,4 @@
-import { coversName } from '../covers-name.ts';
+import { coversName } from '../names/covers-name.ts';
 import type { AppId, CertId } from '../ids.ts';
 import { matchDomain } from './match-hostname.ts';
 

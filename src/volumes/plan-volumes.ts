@@ -1,7 +1,7 @@
 import type { AppId, PeerId, VolumeId } from '../ids.ts';
 import type { View } from '../ledger/view.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
-import { valuesWhere } from '../from-values.ts';
+import { valuesWhere } from '../collections/from-values.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 
 /**

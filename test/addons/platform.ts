@@ -3,7 +3,7 @@ import { pino } from 'pino';
 import { AddonWorker } from '../../agent/addons/addon-worker.ts';
 import { AgentAddons } from '../../agent/addons/agent-addons.ts';
 import { LastDumps } from '../../agent/addons/last-dumps.ts';
-import { Tasks } from '../../agent/lib/tasks.ts';
+import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { Duties } from '../../agent/peer/duties.ts';
 import type { DutyWorkers } from '../../agent/peer/duties.ts';
 import { addonDuties } from '../../src/ledger/addons/addon-work.ts';

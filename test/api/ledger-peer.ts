@@ -1,8 +1,8 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { Readable, type Duplex } from 'node:stream';
-import { Changes } from '../../agent/lib/changes.ts';
+import { Changes } from '../../agent/lib/waiting/changes.ts';
 import { PlatformError } from '../../src/errors.ts';
-import type { DynoUsage } from '../../src/dyno-usage.ts';
+import type { DynoUsage } from '../../src/reports/dyno-usage.ts';
 import type { Examination } from '../../src/examination.ts';
 import type { PeerFacts } from '../../src/facts.ts';
 import type { AppId, ClusterId, DynoId, Epoch, OpId, PeerId, SlotKey } from '../../src/ids.ts';

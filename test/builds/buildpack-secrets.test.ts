@@ -8,7 +8,7 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import type { Build } from '../../src/ledger/releases/release-types.ts';
-import { BUILDPACK_SECRET_KEY, sealUrl } from '../../src/secret-url.ts';
+import { BUILDPACK_SECRET_KEY, sealUrl } from '../../src/names/secret-url.ts';
 import { filesWith } from '../helpers/files-with.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { openBuildPeer, writeFiles } from './build-peer.ts';

@@ -5,7 +5,7 @@ import { readAppFile } from '../../agent/builds/app-tree.ts';
 import { cleanFiles } from '../../agent/builds/clean-files.ts';
 import { readConfig } from '../../agent/config/config.ts';
 import { parseProcfile } from '../../src/builds/procfile.ts';
-import { decodeText } from '../../src/decode-text.ts';
+import { decodeText } from '../../src/text/decode-text.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 test('reads files saved by Windows editors and shells', async () => {

@@ -2,7 +2,7 @@ import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { CertFeed } from '../../agent/certificates/cert-feed.ts';
 import type { Issue } from '../../agent/certificates/own-certificates.ts';
-import { Tasks } from '../../agent/lib/tasks.ts';
+import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { CertId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';

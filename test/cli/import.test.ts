@@ -11,7 +11,7 @@ import { herokuAccess, netrcPassword } from '../../cli/lib/import/platform/herok
 import { herokuSource } from '../../cli/lib/import/platform/heroku-source.ts';
 import { portableScript } from '../../cli/lib/import/postgres-script.ts';
 import type { Source } from '../../cli/lib/import/source.ts';
-import { countDifferences, countKeys } from '../../src/data-counts.ts';
+import { countDifferences, countKeys } from '../../src/databases/data-counts.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { FakeHeroku } from '../import/fake-heroku.ts';
 import { fakeWorld } from './run-kith.ts';

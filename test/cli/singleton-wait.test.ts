@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { dynoProblems } from '../../src/api/doctor-dynos.ts';
 import type { SlotKey } from '../../src/ids.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
-import { NORMAL_WAITS } from '../../src/lease-waits.ts';
+import { NORMAL_WAITS } from '../../src/limits/lease-waits.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
 import { appId } from '../ledger/builders.ts';
 import { appOf, dynoOf } from './resources.ts';

@@ -1,5 +1,5 @@
 import { planEntry, readEntry } from '../../cli/lib/catalogue/entries.ts';
-import { parseImageName } from '../../src/image-name.ts';
+import { parseImageName } from '../../src/names/image-name.ts';
 import type { ImageSpec, TestRegistry } from '../helpers/images.ts';
 
 /** Taken from each upstream's Dockerfile and manual, so that a wrong catalogue entry fails. */

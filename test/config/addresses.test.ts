@@ -2,7 +2,7 @@ import type { networkInterfaces, NetworkInterfaceInfo } from 'node:os';
 import { expect, test } from 'vitest';
 import { announcedAddresses, outwardAddresses } from '../../agent/config/addresses.ts';
 import { parseAdvertise } from '../../agent/config/advertise.ts';
-import { isOnline } from '../../agent/lib/inside-networks.ts';
+import { isOnline } from '../../agent/lib/outside/inside-networks.ts';
 
 function at(...addresses: string[]): NetworkInterfaceInfo[] {
   return addresses.map((address) => {

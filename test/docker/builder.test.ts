@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { zstdCompressSync } from 'node:zlib';
 import { beforeAll, expect, test } from 'vitest';
-import { findEngine } from '../../agent/lib/engine.ts';
+import { findEngine } from '../../agent/lib/docker/engine.ts';
 import { BUILD_LABEL } from '../../agent/builds/build-engine.ts';
 import { ensureNetwork } from '../../agent/runtimes/docker/network.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { connectEngine } from '../../agent/lib/engine.ts';
+import { connectEngine } from '../../agent/lib/docker/engine.ts';
 import { inEngine, removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { must } from '../../scripts/lib/kith.ts';
 import type { DynoResource } from '../../src/api/dyno.ts';

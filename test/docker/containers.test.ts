@@ -1,7 +1,7 @@
 import { readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { connectEngine } from '../../agent/lib/engine.ts';
+import { connectEngine } from '../../agent/lib/docker/engine.ts';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { answers, formationMet } from '../cluster/apps.ts';
 import { useCluster, WAIT_MS } from '../cluster/cluster.ts';

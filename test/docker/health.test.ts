@@ -1,7 +1,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { connectEngine } from '../../agent/lib/engine.ts';
+import { connectEngine } from '../../agent/lib/docker/engine.ts';
 import { LABEL } from '../../agent/runtimes/docker/labels.ts';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { SOON, useCluster, WAIT_MS } from '../cluster/cluster.ts';

@@ -1,6 +1,6 @@
 import { realpathSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { connectEngine } from '../../agent/lib/engine.ts';
+import { connectEngine } from '../../agent/lib/docker/engine.ts';
 import { setGroupRules } from '../../agent/runtimes/docker/group-rules.ts';
 import { peerHash } from '../../agent/runtimes/docker/labels.ts';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';

@@ -6,8 +6,8 @@ import { buffer, text } from 'node:stream/consumers';
 import { createZstdDecompress, zstdCompressSync } from 'node:zlib';
 import { extract, pack } from 'tar-stream';
 import { afterAll, expect, test } from 'vitest';
-import { findEngine } from '../../agent/lib/engine.ts';
-import { findStackEngine, type StackEngine } from '../../agent/lib/stack-engine.ts';
+import { findEngine } from '../../agent/lib/docker/engine.ts';
+import { findStackEngine, type StackEngine } from '../../agent/lib/docker/stack-engine.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 const NAME = `kith/test-stack:${randomUUID()}`;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { createWithVisible } from '../../agent/builds/visible-mounts.ts';
-import { findEngine } from '../../agent/lib/engine.ts';
+import { findEngine } from '../../agent/lib/docker/engine.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 
 async function mount(paths: readonly string[]) {

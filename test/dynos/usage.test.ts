@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { DynoUsage } from '../../src/dyno-usage.ts';
+import type { DynoUsage } from '../../src/reports/dyno-usage.ts';
 import { nextLoad } from '../../src/dynos/load.ts';
 import { metricsLines, quotaLines } from '../../src/dynos/usage-lines.ts';
 import type { AppId, DynoId } from '../../src/ids.ts';

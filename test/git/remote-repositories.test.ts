@@ -3,7 +3,7 @@ import { chmod, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test, vi } from 'vitest';
-import { makeSshKey } from '../../agent/lib/ssh-key.ts';
+import { makeSshKey } from '../../agent/lib/outside/ssh-key.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { Remote } from '../../src/interfaces/repositories.ts';
 import { FakeHost } from '../builds/fake-host.ts';

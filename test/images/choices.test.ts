@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { PeerId, ProcessType } from '../../src/ids.ts';
-import { parseImageName } from '../../src/image-name.ts';
+import { parseImageName } from '../../src/names/image-name.ts';
 import { chooseCommands, processTypesOf } from '../../src/images/image-commands.ts';
 import { imageArchs } from '../../src/images/image-hosts.ts';
 import { imageWarnings } from '../../src/containers/image-warnings.ts';

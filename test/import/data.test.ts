@@ -4,7 +4,7 @@ import { buffer, text } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { aliasOf, aliasUrl } from '../../cli/lib/databases/url-alias.ts';
 import { spool } from '../../cli/lib/import/spool.ts';
-import { dumpRedis, type SendRedis } from '../../src/redis-dump.ts';
+import { dumpRedis, type SendRedis } from '../../src/databases/redis-dump.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 const MIB = Buffer.alloc(1024 ** 2);

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import { Changes } from '../../agent/lib/changes.ts';
+import { Changes } from '../../agent/lib/waiting/changes.ts';
 
 const FOREVER = { withinMs: Infinity };
 

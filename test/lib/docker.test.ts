@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { followAnswer } from '../../agent/lib/docker.ts';
+import { followAnswer } from '../../agent/lib/docker/docker.ts';
 
 test.for([
   { error: 'no space left' },

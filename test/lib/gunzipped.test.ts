@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { gunzipped } from '../../agent/lib/gunzipped.ts';
+import { gunzipped } from '../../agent/lib/archives/gunzipped.ts';
 
 test.for(['', 'x', 'some text'])(
   'reads "%s", compressed or not, when it arrives byte by byte',

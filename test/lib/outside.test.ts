@@ -3,9 +3,9 @@ import type { RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { closedKind, isInNetwork } from '../../agent/lib/address-kind.ts';
-import { getUrl } from '../../agent/lib/get-url.ts';
-import { resolveOutside } from '../../agent/lib/resolve-outside.ts';
+import { closedKind, isInNetwork } from '../../agent/lib/outside/address-kind.ts';
+import { getUrl } from '../../agent/lib/outside/get-url.ts';
+import { resolveOutside } from '../../agent/lib/outside/resolve-outside.ts';
 
 test('distinguishes public from non-public addresses in any notation', () => {
   const closed = {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isReadOnlyIn } from '../../agent/lib/read-only.ts';
+import { isReadOnlyIn } from '../../agent/lib/files/read-only.ts';
 
 const MOUNTS = [
   '22 1 179:2 / / rw,noatime shared:1 - ext4 /dev/mmcblk0p2 rw',

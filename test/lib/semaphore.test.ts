@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Semaphore } from '../../agent/lib/semaphore.ts';
+import { Semaphore } from '../../agent/lib/waiting/semaphore.ts';
 
 const never = new AbortController().signal;
 

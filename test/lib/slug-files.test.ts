@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { Changes } from '../../agent/lib/changes.ts';
-import { fetchSlug } from '../../agent/lib/slug-files.ts';
+import { Changes } from '../../agent/lib/waiting/changes.ts';
+import { fetchSlug } from '../../agent/lib/files/slug-files.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 

@@ -4,7 +4,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { Tasks } from '../../agent/lib/tasks.ts';
+import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { DialDriver } from '../../agent/mesh/dial-driver.ts';
 import type { Libp2pNode } from '../../agent/mesh/libp2p-node.ts';
 import type { PeerId } from '../../src/ids.ts';

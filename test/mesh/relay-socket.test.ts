@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { openRelaySocket } from '../../agent/mesh/relay-socket.ts';
-import { Tasks } from '../../agent/lib/tasks.ts';
+import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { MemoryNetwork } from '../helpers/memory-mesh.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { log } from './peers.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { describeTarget, parseChannelUrl } from '../../src/channel-url.ts';
+import { describeTarget, parseChannelUrl } from '../../src/names/channel-url.ts';
 
 test.each([
   ['https://ntfy.sh/secret', { kind: 'ntfy', url: 'https://ntfy.sh/', topic: 'secret' }],

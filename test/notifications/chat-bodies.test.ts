@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { bodyFor, type Letter } from '../../agent/notifications/deliver.ts';
-import { parseChannelUrl, type HttpTarget } from '../../src/channel-url.ts';
+import { parseChannelUrl, type HttpTarget } from '../../src/names/channel-url.ts';
 
 const body = (url: string, text: string): object =>
   bodyFor(parseChannelUrl(url) as HttpTarget, { title: 'Down', text } as Letter);

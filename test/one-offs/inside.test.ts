@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { PassThrough, type Duplex } from 'node:stream';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { Tasks } from '../../agent/lib/tasks.ts';
+import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { Inside, watched } from '../../agent/one-offs/inside.ts';
 import { copyRemotely, execRemotely, serveInside } from '../../agent/one-offs/remote-inside.ts';
 import { readTar } from '../../src/builds/read-tar.ts';

@@ -1,7 +1,7 @@
 import { PassThrough, type Duplex } from 'node:stream';
 import { pino } from 'pino';
-import { Changes } from '../../agent/lib/changes.ts';
-import { Tasks } from '../../agent/lib/tasks.ts';
+import { Changes } from '../../agent/lib/waiting/changes.ts';
+import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { OneOffs } from '../../agent/one-offs/one-offs.ts';
 import type { OneOffFact } from '../../src/facts.ts';
 import type { DynoId, PeerId } from '../../src/ids.ts';

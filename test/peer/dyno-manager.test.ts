@@ -2,7 +2,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { Tasks } from '../../agent/lib/tasks.ts';
+import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { DynoManager, type DynoManagerParts } from '../../agent/peer/dyno-manager.ts';
 import { adoptedFrom, labelsOf } from '../../agent/peer/dyno-labels.ts';
 import { STARTING_FILE } from '../../agent/peer/starting-file.ts';

@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { Tasks } from '../../agent/lib/tasks.ts';
+import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { InternalPortKeeper } from '../../agent/peer/internal-port-keeper.ts';
 import type { PortReport } from '../../src/interfaces/router.ts';
 

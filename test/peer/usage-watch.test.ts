@@ -1,6 +1,6 @@
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { Tasks } from '../../agent/lib/tasks.ts';
+import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { UsageWatch } from '../../agent/peer/usage-watch.ts';
 import type { OneOffFact } from '../../src/facts.ts';
 import type { AppId, DynoId, ReleaseId } from '../../src/ids.ts';

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { pino } from 'pino';
 import { expect, test, vi } from 'vitest';
-import { Changes } from '../../agent/lib/changes.ts';
+import { Changes } from '../../agent/lib/waiting/changes.ts';
 import { openReleases, type ReleasesParts } from '../../agent/release-phase/releases.ts';
 import type { AppId, ReleaseId } from '../../src/ids.ts';
 import { startPair } from '../mesh/peers.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { pino } from 'pino';
-import { Changes } from '../../agent/lib/changes.ts';
+import { Changes } from '../../agent/lib/waiting/changes.ts';
 import { CommitStatuses } from '../../agent/repositories/commit-statuses.ts';
 import { RepositoryReports } from '../../agent/repositories/repository-reports.ts';
 import { RepositoryFollower } from '../../agent/repositories/follow-repository.ts';

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { GitHostClient } from '../../agent/repositories/git-host-client.ts';
 import { gitHostApis } from '../../src/api/git-host.ts';
 import type { CommitStatus } from '../../src/api/git-host.ts';
-import { parseRepositoryUrl } from '../../src/repository-url.ts';
+import { parseRepositoryUrl } from '../../src/names/repository-url.ts';
 
 const COMMIT = 'a'.repeat(40);
 const { signal } = new AbortController();

@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http';
 import { connect, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { isRunning } from '../../agent/lib/is-running.ts';
+import { isRunning } from '../../agent/lib/processes/is-running.ts';
 import { openRouter } from '../../agent/router/handle.ts';
 import { pino } from 'pino';
 import { PackedLine } from '../../src/logs/packed-lines.ts';

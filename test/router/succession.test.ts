@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { sendJson } from '../../agent/lib/json-lines.ts';
+import { sendJson } from '../../agent/lib/processes/json-lines.ts';
 import { ROOT } from '../../scripts/lib/agent-process.ts';
 import { hostProcesses } from '../../scripts/lib/host-processes.ts';
 import { eventually } from '../helpers/eventually.ts';

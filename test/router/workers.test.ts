@@ -5,7 +5,7 @@ import type { ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { readConfig } from '../../agent/config/config.ts';
-import { isRunning } from '../../agent/lib/is-running.ts';
+import { isRunning } from '../../agent/lib/processes/is-running.ts';
 import { logSocketPath } from '../../agent/router/workers/log-link.ts';
 import { hostProcesses } from '../../scripts/lib/host-processes.ts';
 import { eventually } from '../helpers/eventually.ts';

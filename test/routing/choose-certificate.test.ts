@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { AppId, CertId } from '../../src/ids.ts';
-import { coversName } from '../../src/covers-name.ts';
+import { coversName } from '../../src/names/covers-name.ts';
 import { chooseCertificate } from '../../src/routing/choose-certificate.ts';
 import type { CertTable } from '../../src/routing/choose-certificate.ts';
 

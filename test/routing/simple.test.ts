@@ -11,7 +11,7 @@ import { forwardRequest, forwardResponse, requestIdOf } from '../../src/routing/
 import { addSimpleLogLine, dynoPart, endingPart } from '../../src/routing/simple/simple-log-line.ts';
 import { SimpleRequest } from '../../src/routing/simple/simple-request.ts';
 import { SimpleResponse } from '../../src/routing/simple/simple-response.ts';
-import { visibleText } from '../../src/visible-text.ts';
+import { visibleText } from '../../src/text/visible-text.ts';
 
 const ID = '0a1b2c3d-0000-4000-8000-00000000abcd';
 const DATE = 'Fri, 25 Dec 2026 21:47:31 GMT';

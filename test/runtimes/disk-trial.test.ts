@@ -1,6 +1,6 @@
 import { pino } from 'pino';
 import { afterEach, expect, test, vi } from 'vitest';
-import type { Engine } from '../../agent/lib/engine.ts';
+import type { Engine } from '../../agent/lib/docker/engine.ts';
 import { describeIsolation, isolationOf } from '../../agent/runtimes/docker/isolation.ts';
 
 const NETWORK = { name: 'kith', bridge: 'kith0', gateway: '172.18.0.1', hasIpv6: false };

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { connectEngine } from '../../agent/lib/engine.ts';
+import { connectEngine } from '../../agent/lib/docker/engine.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 /** Returns the request path sent to an Engine that supports this range of API versions. */

@@ -67,7 +67,7 @@ test("unpacking with the service's rights keeps owners and clears setuid bits", 
     `--inh-caps=${caps}`,
     `--ambient-caps=${caps}`,
   ];
-  const module = new URL('../../agent/lib/folder-tar.ts', import.meta.url).href;
+  const module = new URL('../../agent/lib/archives/folder-tar.ts', import.meta.url).href;
   const script = `import('${module}').then((tar) => tar.unpackFolder([process.stdin], '${to.path}'))`;
   execFileSync('setpriv', [...rights, process.execPath, '-e', script], {
     input: execFileSync('tar', ['-cC', from.path, '.']),

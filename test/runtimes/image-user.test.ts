@@ -1,6 +1,6 @@
 import type { ContainerCreateOptions } from 'dockerode';
 import { expect, test } from 'vitest';
-import type { Engine } from '../../agent/lib/engine.ts';
+import type { Engine } from '../../agent/lib/docker/engine.ts';
 import type { NetworkHolders } from '../../agent/runtimes/docker/network-holders.ts';
 import { DynoMaker } from '../../agent/runtimes/docker/dyno-maker.ts';
 import type { DockerParts } from '../../agent/runtimes/docker/parts.ts';

@@ -1,6 +1,6 @@
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { Tasks } from '../../agent/lib/tasks.ts';
+import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { PortGateRepair } from '../../agent/runtimes/docker/port-gate-repair.ts';
 import { eventually } from '../helpers/eventually.ts';
 

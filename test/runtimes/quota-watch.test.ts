@@ -1,6 +1,6 @@
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Tasks } from '../../agent/lib/tasks.ts';
+import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { QuotaWatch } from '../../agent/runtimes/docker/quota-watch.ts';
 
 beforeEach(() => {

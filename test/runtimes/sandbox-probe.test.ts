@@ -1,6 +1,6 @@
 import { pino } from 'pino';
 import { expect, test, vi } from 'vitest';
-import { explainNoSpace } from '../../agent/lib/no-space.ts';
+import { explainNoSpace } from '../../agent/lib/files/no-space.ts';
 import { makeDynoFiles } from '../../agent/runtimes/process/dyno-files.ts';
 import { openSandbox } from '../../agent/runtimes/process/sandbox.ts';
 import { tempDir } from '../helpers/temp-dir.ts';

@@ -7,7 +7,7 @@ import { dataKeysService, openKeyExchange } from '../../agent/keys/key-exchange.
 import { askPeer } from '../../agent/lib/peer-service/ask.ts';
 import { serve } from '../../agent/lib/peer-service/serve.ts';
 import { anyReply } from '../../agent/lib/peer-service/service.ts';
-import { Tasks } from '../../agent/lib/tasks.ts';
+import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { serveOneOffs, startOnFirst, type RemoteRequest } from '../../agent/one-offs/remote-one-offs.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
 import type { View } from '../../src/ledger/view.ts';

@@ -15,7 +15,7 @@ import { configProblems, formationProblems, slugProblems } from './ledger-oracle
 import type { SimProvider } from './sim-addons.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { Workload } from './workload.ts';
-import { ChunkedMap } from '../../src/chunked-map.ts';
+import { ChunkedMap } from '../../src/collections/chunked-map.ts';
 
 /** Checks the invariants that must hold once the cluster has recovered. Returns the violations. */
 export function unsettled(peers: readonly SimPeer[], workload: Workload, provider: SimProvider): string[] {

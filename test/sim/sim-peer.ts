@@ -31,7 +31,7 @@ import type { SimProvider } from './sim-addons.ts';
 import { storedLedger } from './sim-snapshots.ts';
 import { SimRuntime } from './sim-runtime.ts';
 import type { Fences } from '../../src/leases/voter.ts';
-import type { Naps } from '../../src/nap.ts';
+import type { Naps } from '../../src/reports/nap.ts';
 
 /** The peer's membership status. The final checks cover only members. */
 export type Standing = 'stranger' | 'member' | 'removed';

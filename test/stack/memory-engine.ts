@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import type { EngineImage } from '../../agent/lib/stack-engine.ts';
+import type { EngineImage } from '../../agent/lib/docker/stack-engine.ts';
 
 /** A fake Engine that keeps its images in memory. */
 export class MemoryEngine {

@@ -4,7 +4,7 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { FORMAT_WITH_REGISTRY } from '../../../src/ledger/format.ts';
 import { blobsOfTags } from '../../../src/ledger/registry/fold-registry.ts';
 import type { PushedBlob } from '../../../src/ledger/registry/registry-types.ts';
-import { renewBlob } from '../../lib/renew-blob.ts';
+import { renewBlob } from '../../lib/files/renew-blob.ts';
 import type { Api } from '../api.ts';
 
 /** Copies on other peers. */

@@ -6,7 +6,7 @@ import { distributionEndpoints as endpoints } from '../../../src/api/endpoints/r
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import type { PushedBlob } from '../../../src/ledger/registry/registry-types.ts';
-import { renewBlob } from '../../lib/renew-blob.ts';
+import { renewBlob } from '../../lib/files/renew-blob.ts';
 import type { ApiRequest } from '../api.ts';
 import { bodyUntil } from '../body-until.ts';
 import { route, type Route } from '../router.ts';

@@ -11,7 +11,7 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { appSetupEndpoints } from '../../../src/api/endpoints/app-setups.ts';
 import { grantOf } from '../../../src/api/grant.ts';
 import { isSetupStack, STACK_NAMES } from '../../../src/stacks.ts';
-import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/secret-url.ts';
+import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/names/secret-url.ts';
 import { accepted, ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import { firstStack } from '../choose-stack.ts';

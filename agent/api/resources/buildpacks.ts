@@ -8,7 +8,7 @@ import { PlatformError } from '../../../src/errors.ts';
 import { buildpackInstallations } from '../../../src/api/buildpack-installation.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { buildpackEndpoints } from '../../../src/api/endpoints/buildpacks.ts';
-import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/secret-url.ts';
+import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/names/secret-url.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';

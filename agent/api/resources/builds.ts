@@ -11,7 +11,7 @@ import { buildsFor } from '../../../src/api/history-pages.ts';
 import { parseRange } from '../../../src/api/range.ts';
 import type { AnyBuildRequest } from '../../../src/interfaces/builds.ts';
 import { grantOf } from '../../../src/api/grant.ts';
-import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/secret-url.ts';
+import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/names/secret-url.ts';
 import { created, ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';

@@ -7,7 +7,7 @@ import {
   mustRunImage,
   type ImageCheckResource,
 } from '../../../src/api/image.ts';
-import { parseImageName, type ImageName } from '../../../src/image-name.ts';
+import { parseImageName, type ImageName } from '../../../src/names/image-name.ts';
 import { nodeArch } from '../../../src/images/manifest.ts';
 import type { ImageUpdates } from '../../../src/ledger/images/image-types.ts';
 import { runningImage } from '../../../src/ledger/images/running-image.ts';

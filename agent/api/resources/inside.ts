@@ -11,7 +11,7 @@ import { attachUrlOf } from '../attach-url.ts';
 import { download } from '../download.ts';
 import { route } from '../router.ts';
 import { endsInput, envOf, splitOf, ttyOf } from '../terminal.ts';
-import { reportedSleep } from '../../../src/reported-sleep.ts';
+import { reportedSleep } from '../../../src/reports/reported-sleep.ts';
 
 export const insideRoutes = [route(dynoEndpoints.exec, exec), route(dynoEndpoints.copy, copy)];
 

@@ -16,7 +16,7 @@ import type { ApiRequest } from '../api.ts';
 import { route } from '../router.ts';
 import { visiblePeers } from './kith-peers.ts';
 import { listedDynos } from '../../../src/api/autosleep.ts';
-import { reportedSleep } from '../../../src/reported-sleep.ts';
+import { reportedSleep } from '../../../src/reports/reported-sleep.ts';
 
 export const dashboardRoutes = [
   route(dashboardEndpoints.overview, (request) => ok(overview(request))),

@@ -4,7 +4,7 @@ import { httpsEndpoints } from '../../../src/api/endpoints/kith-https.ts';
 import { httpsResource } from '../../../src/api/https.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { ClusterDomain, SealedPair } from '../../../src/ledger/https/https-types.ts';
-import { sealPair } from '../../lib/seal-pair.ts';
+import { sealPair } from '../../lib/certificates/seal-pair.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import { appleProfile } from '../apple-profile.ts';
 import { createDomainCa } from '../ca.ts';

@@ -3,7 +3,7 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { registryAccessEndpoints as endpoints } from '../../../src/api/endpoints/images.ts';
 import { registriesOf, registryAccessResource, registryOwner } from '../../../src/api/image.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { parseRegistryHost } from '../../../src/image-name.ts';
+import { parseRegistryHost } from '../../../src/names/image-name.ts';
 import { registryKey } from '../../../src/ledger/images/registries.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
 import { ok, type ApiRequest } from '../api.ts';

@@ -12,10 +12,10 @@ import {
   repositoryResource,
 } from '../../../src/api/repository.ts';
 import type { RepositoryResource } from '../../../src/api/repository.ts';
-import { parseRepositoryUrl } from '../../../src/repository-url.ts';
-import { openUrl, sealUrl } from '../../../src/secret-url.ts';
-import { resolveOutside } from '../../lib/resolve-outside.ts';
-import { makeSshKey } from '../../lib/ssh-key.ts';
+import { parseRepositoryUrl } from '../../../src/names/repository-url.ts';
+import { openUrl, sealUrl } from '../../../src/names/secret-url.ts';
+import { resolveOutside } from '../../lib/outside/resolve-outside.ts';
+import { makeSshKey } from '../../lib/outside/ssh-key.ts';
 import { accepted, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';

@@ -11,7 +11,7 @@ import { mustFindSlug } from '../../../src/api/release.ts';
 import { slugIdOf, slugResource } from '../../../src/api/slug.ts';
 import type { SlugResource } from '../../../src/api/slug.ts';
 import { STACK_NAME } from '../../../src/api/stack.ts';
-import { CheckedStream, parseChecksum } from '../../lib/checked-stream.ts';
+import { CheckedStream, parseChecksum } from '../../lib/archives/checked-stream.ts';
 import { created, ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import { bodyUntil } from '../body-until.ts';

@@ -2,7 +2,7 @@ import { addAbortSignal, type Duplex } from 'node:stream';
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
-import { sendJson } from '../json-lines.ts';
+import { sendJson } from '../processes/json-lines.ts';
 import { readHead } from './read-head.ts';
 import { parseReply } from './reply-line.ts';
 import type { PeerService } from './service.ts';

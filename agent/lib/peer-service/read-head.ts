@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { parseJsonLine } from '../json-lines.ts';
+import { parseJsonLine } from '../processes/json-lines.ts';
 
 /** Anything larger belongs in the bytes that follow the line. */
 const HEAD_BYTES_MAX = 1024 * 1024;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { ERROR_CODES, type ErrorCode, type ErrorRecord } from '../../../src/errors.ts';
-import { toJsonLine } from '../json-lines.ts';
+import { toJsonLine } from '../processes/json-lines.ts';
 
 /**
  * How a reply is written on the wire.

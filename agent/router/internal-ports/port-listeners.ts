@@ -9,7 +9,7 @@
  *    also remembers a type's last number for when it is reopened.
  * 2. The type's dynos start a new generation (src/ledger/apps/generation.ts), receive $PORT and appear in
  *    every peer's route table (src/peer/route-targets.ts).
- * 3. Config vars use the hostname `kith.internal`. src/internal-host.ts replaces it with this peer's address
+ * 3. Config vars use the hostname `kith.internal`. src/names/internal-host.ts replaces it with this peer's address
  *    in the environment of dynos and builds.
  * 4. This file opens a listener for each port on that address (`Runtime.internalHost`: the peer's loopback
  *    address or the Docker bridge gateway) and reports them to the agent. agent/peer/internal-port-keeper.ts

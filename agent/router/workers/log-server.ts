@@ -1,6 +1,6 @@
 import { createServer, type Socket } from 'node:net';
 import type { Logger } from 'pino';
-import { listenPrivately } from '../../lib/listen-privately.ts';
+import { listenPrivately } from '../../lib/processes/listen-privately.ts';
 import type { LogBatch } from '../log-buffer.ts';
 import { onRouterMessages } from '../router-greeting.ts';
 import { leaveRouter } from '../router-lifecycle.ts';

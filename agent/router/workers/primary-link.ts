@@ -1,6 +1,6 @@
 import { Server } from 'node:net';
 import type { LoadSpread } from '../../../src/routing/load-spread.ts';
-import { sendJson } from '../../lib/json-lines.ts';
+import { sendJson } from '../../lib/processes/json-lines.ts';
 import type { AgentMessage, RouterMessage } from '../control.ts';
 import { DeltaDecoder, type DeltaMessage } from '../deltas.ts';
 import { BACKLOG, type Servers } from '../listen.ts';

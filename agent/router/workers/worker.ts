@@ -3,7 +3,7 @@ import type { Server } from 'node:net';
 import type { DynoId } from '../../../src/ids.ts';
 import type { RouterCounts } from '../../../src/metrics/request-counts.ts';
 import type { LoadSpread } from '../../../src/routing/load-spread.ts';
-import { parseJsonLine } from '../../lib/json-lines.ts';
+import { parseJsonLine } from '../../lib/processes/json-lines.ts';
 import type { AgentMessage, RouterMessage } from '../control.ts';
 import { DeltaEncoder } from '../deltas.ts';
 import type { RequestCounters } from '../request-counters.ts';

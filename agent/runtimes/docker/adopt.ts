@@ -3,7 +3,7 @@ import type { DynoId } from '../../../src/ids.ts';
 import type { DynoRuntimeEvent } from '../../../src/interfaces/runtime.ts';
 import { networkHolderIdOf, networkHolderOf, type NetworkHolder } from './network-holders.ts';
 import { DockerDyno } from './docker-dyno.ts';
-import { within } from '../../lib/engine.ts';
+import { within } from '../../lib/docker/engine.ts';
 import { LABEL } from './labels.ts';
 import type { DockerParts } from './parts.ts';
 import { acceptingAddress } from '../lib/watch-address.ts';

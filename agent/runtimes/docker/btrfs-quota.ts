@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Container } from 'dockerode';
-import { unlessGone, within, type Engine } from '../../lib/engine.ts';
+import { unlessGone, within, type Engine } from '../../lib/docker/engine.ts';
 import { ownedBy } from './labels.ts';
 
 const ASK_MS_MAX = 10_000;

@@ -3,7 +3,7 @@ import { MEMORY_VARIABLE } from '../../../src/dyno-sizes.ts';
 import { DYNO_UID, isRootUser } from '../../../src/containers/users.ts';
 import { imageCommand } from '../../../src/containers/image-command.ts';
 import type { DynoSpec } from '../../../src/interfaces/runtime.ts';
-import { splitsOutput } from '../../lib/splits-output.ts';
+import { splitsOutput } from '../../lib/processes/splits-output.ts';
 import type { NetworkHolder } from './network-holders.ts';
 import { diskQuota } from './disk-quota.ts';
 import { LABEL, ownedBy } from './labels.ts';

@@ -1,6 +1,6 @@
 import type { Container } from 'dockerode';
 import type { Logger } from 'pino';
-import { reasonOf, statusOf, unlessGone, within, type Engine } from '../../lib/engine.ts';
+import { reasonOf, statusOf, unlessGone, within, type Engine } from '../../lib/docker/engine.ts';
 import { countQuotas, hasLostCount, type QuotaHelper } from './btrfs-quota.ts';
 import { ownedBy } from './labels.ts';
 

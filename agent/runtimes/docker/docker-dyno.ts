@@ -6,7 +6,7 @@ import type { DynoAddress, DynoRuntimeEvent, FoundDyno } from '../../../src/inte
 import type { HeldStdio } from './container-stdio.ts';
 import { AskAgain, DynoLog } from './dyno-log.ts';
 import { openLog } from './open-log.ts';
-import { statusOf, within } from '../../lib/engine.ts';
+import { statusOf, within } from '../../lib/docker/engine.ts';
 import type { LogPosition } from './launch-files.ts';
 import { watchAddress } from '../lib/watch-address.ts';
 

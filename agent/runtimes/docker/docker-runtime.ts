@@ -1,5 +1,5 @@
 /*
- * The Docker runtime. "The Engine" is the host's Docker daemon (agent/lib/engine.ts). The life of a container:
+ * The Docker runtime. "The Engine" is the host's Docker daemon (agent/lib/docker/engine.ts). The life of a container:
  *
  * 1. agent/runtimes/choose.ts picks Docker if an Engine responds and has the stack image. It waits for an Engine that
  *    this peer used before, and stays with processes while a previous agent's process dynos are running.
@@ -29,8 +29,8 @@ import type {
   RuntimeEvent,
 } from '../../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../../src/interfaces/slug-files.ts';
-import { engineError, unlessGone, within } from '../../lib/engine.ts';
-import { Tasks } from '../../lib/tasks.ts';
+import { engineError, unlessGone, within } from '../../lib/docker/engine.ts';
+import { Tasks } from '../../lib/waiting/tasks.ts';
 import { adoptDynos, dynoIdOf } from './adopt.ts';
 import { NetworkHolders } from './network-holders.ts';
 import { copyOutOf } from './copy-out.ts';

@@ -1,5 +1,5 @@
 import { PlatformError } from '../../../src/errors.ts';
-import { reasonOf, within, type Engine } from '../../lib/engine.ts';
+import { reasonOf, within, type Engine } from '../../lib/docker/engine.ts';
 
 const ASK_MS_MAX = 15_000;
 

@@ -2,7 +2,7 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { agreeOnApi, reasonOf, within, type Engine } from '../../lib/engine.ts';
+import { agreeOnApi, reasonOf, within, type Engine } from '../../lib/docker/engine.ts';
 import { LABEL } from './labels.ts';
 
 /** Shorter outages, such as an upgrade or a slow response, are not reported. */

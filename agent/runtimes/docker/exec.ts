@@ -5,11 +5,11 @@ import type { Container, Exec } from 'dockerode';
 import { listedWords } from '../../../src/containers/image-command.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { ExecSession, ExecSpec } from '../../../src/interfaces/runtime.ts';
-import { splitsOutput } from '../../lib/splits-output.ts';
-import type { Tasks } from '../../lib/tasks.ts';
+import { splitsOutput } from '../../lib/processes/splits-output.ts';
+import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { familyOf, listProcesses, signalAll } from '../keeper/process-tree.ts';
 import { holdStdio, type HeldStdio } from './container-stdio.ts';
-import { engineError, statusOf, within } from '../../lib/engine.ts';
+import { engineError, statusOf, within } from '../../lib/docker/engine.ts';
 import { isIn } from './inside.ts';
 import { execEnv, wrapperArgv } from './wrapper.ts';
 

@@ -1,5 +1,5 @@
 import { PlatformError } from '../../../src/errors.ts';
-import { reasonOf } from '../../lib/engine.ts';
+import { reasonOf } from '../../lib/docker/engine.ts';
 import { runHostScript, type HostHelper } from './host-script.ts';
 import { hostNameServers } from './name-servers.ts';
 

@@ -1,7 +1,7 @@
 import { PlatformError } from '../../../src/errors.ts';
 import type { GroupLinks } from '../../../src/interfaces/group-network.ts';
 import { SERVICE_NETWORK } from '../../../src/ledger/groups/groups-of.ts';
-import { reasonOf } from '../../lib/engine.ts';
+import { reasonOf } from '../../lib/docker/engine.ts';
 import { runHostScript, type HostHelper } from './host-script.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { reasonOf, unlessGone, within, type Engine } from '../../lib/engine.ts';
+import { reasonOf, unlessGone, within, type Engine } from '../../lib/docker/engine.ts';
 import { ownedBy } from './labels.ts';
 
 const RUN_MS_MAX = 30_000;

@@ -1,6 +1,6 @@
 import type { ContainerInfo } from 'dockerode';
 import type { DynoId } from '../../../src/ids.ts';
-import type { Tasks } from '../../lib/tasks.ts';
+import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { dynoIdOf } from './adopt.ts';
 import type { NetworkHolders } from './network-holders.ts';
 import { guardBridge } from './firewall.ts';

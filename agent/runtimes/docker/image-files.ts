@@ -3,7 +3,7 @@ import { pipeline, type Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { Container } from 'dockerode';
 import { extract } from 'tar-stream';
-import { statusOf, within } from '../../lib/engine.ts';
+import { statusOf, within } from '../../lib/docker/engine.ts';
 import { ownedBy } from './labels.ts';
 import { removeContainer } from './own-containers.ts';
 import type { DockerParts } from './parts.ts';

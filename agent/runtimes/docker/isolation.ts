@@ -1,4 +1,4 @@
-import { within, type Engine } from '../../lib/engine.ts';
+import { within, type Engine } from '../../lib/docker/engine.ts';
 import { tryDiskQuota, type DiskQuota, type QuotaTrial } from './disk-quota.ts';
 import type { DynoNetwork } from './network.ts';
 

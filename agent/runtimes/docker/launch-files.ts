@@ -3,7 +3,7 @@ import { chmod, chown, mkdir, readdir, readFile, rename, rm, writeFile } from 'n
 import { join } from 'node:path';
 import { DYNO_UID } from '../../../src/containers/users.ts';
 import type { DynoFile, VolumeMount } from '../../../src/interfaces/runtime.ts';
-import { mayChangeOwners } from '../../lib/capabilities.ts';
+import { mayChangeOwners } from '../../lib/processes/capabilities.ts';
 
 /** How far a dyno's log has been read. `since` is the Engine's timestamp of the last line counted. */
 export type LogPosition = {

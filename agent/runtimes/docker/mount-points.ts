@@ -2,7 +2,7 @@ import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PlatformError } from '../../../src/errors.ts';
 import type { VolumeMount } from '../../../src/interfaces/runtime.ts';
-import { isWithin } from '../../../src/mount-paths.ts';
+import { isWithin } from '../../../src/limits/mount-paths.ts';
 
 /**
  * The Engine cannot create a mount point in a read-only volume. Kith does not either, since the dyno may not change it.

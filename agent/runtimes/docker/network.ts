@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { isIPv4 } from 'node:net';
 import { promisify } from 'node:util';
 import { PlatformError } from '../../../src/errors.ts';
-import { reasonOf, statusOf, type Engine } from '../../lib/engine.ts';
+import { reasonOf, statusOf, type Engine } from '../../lib/docker/engine.ts';
 
 /** Linux limits interface names to 15 characters. */
 const BRIDGE_CHARS_MAX = 15;

@@ -1,6 +1,6 @@
 import type { ContainerInfo } from 'dockerode';
 import type { DynoId } from '../../../src/ids.ts';
-import { unlessGone, within, type Engine } from '../../lib/engine.ts';
+import { unlessGone, within, type Engine } from '../../lib/docker/engine.ts';
 import { LABEL, ownFilter } from './labels.ts';
 import type { DockerParts } from './parts.ts';
 

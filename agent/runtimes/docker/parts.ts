@@ -1,7 +1,7 @@
 import { mkdir, realpath } from 'node:fs/promises';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../../src/errors.ts';
-import { connectEngine, statusOf, within, type Engine } from '../../lib/engine.ts';
+import { connectEngine, statusOf, within, type Engine } from '../../lib/docker/engine.ts';
 import { cannotRunDynos, factsOf, remapsUsers } from './engine-facts.ts';
 import { guardBridge } from './firewall.ts';
 import { DockerGroups } from './docker-groups.ts';

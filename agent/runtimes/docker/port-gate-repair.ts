@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
-import { pause } from '../../lib/pause.ts';
-import type { Tasks } from '../../lib/tasks.ts';
+import { pause } from '../../lib/waiting/pause.ts';
+import type { Tasks } from '../../lib/waiting/tasks.ts';
 import type { PortGate } from './port-gate.ts';
 
 const RETRY_MS = 1_000;

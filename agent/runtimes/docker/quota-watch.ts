@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
-import { reasonOf } from '../../lib/engine.ts';
-import type { Tasks } from '../../lib/tasks.ts';
+import { reasonOf } from '../../lib/docker/engine.ts';
+import type { Tasks } from '../../lib/waiting/tasks.ts';
 
 const CHECK_EVERY_MS = 2_000;
 /** Most rescans finish within this time and are not worth reporting. */

@@ -1,5 +1,5 @@
 import type { DynoStats } from '../../../src/interfaces/runtime.ts';
-import { engineError, statusOf, within } from '../../lib/engine.ts';
+import { engineError, statusOf, within } from '../../lib/docker/engine.ts';
 import type { DockerDynoParts } from './docker-dyno.ts';
 
 const ASK_MS_MAX = 15_000;

@@ -4,7 +4,7 @@ import { createConnection } from 'node:net';
 import { join } from 'node:path';
 import { DEFAULT_SIZE } from '../../../src/dyno-sizes.ts';
 import type { AppId, BlobId, DynoId } from '../../../src/ids.ts';
-import { unlessGone, within } from '../../lib/engine.ts';
+import { unlessGone, within } from '../../lib/docker/engine.ts';
 import type { NetworkHolder, NetworkHolders } from './network-holders.ts';
 import { containerOf } from './container-spec.ts';
 import { cannotRunDynos, factsOf, setupOf } from './engine-facts.ts';

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { sendJson } from '../../lib/json-lines.ts';
+import { sendJson } from '../../lib/processes/json-lines.ts';
 import type { KeptDyno } from './kept-dyno.ts';
 import type { KeeperRecord, Told } from './protocol.ts';
 

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { onJsonLines } from '../../lib/json-lines.ts';
+import { onJsonLines } from '../../lib/processes/json-lines.ts';
 import { AgentLink } from './agent-link.ts';
 import { KeptDyno } from './kept-dyno.ts';
 import { listProcesses, type ProcessEntry } from './process-tree.ts';

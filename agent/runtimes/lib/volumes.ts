@@ -2,9 +2,9 @@ import { execFile } from 'node:child_process';
 import { opendir, stat } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { PlatformError } from '../../../src/errors.ts';
-import { isPlainPath, isReservedPath } from '../../../src/mount-paths.ts';
+import { isPlainPath, isReservedPath } from '../../../src/limits/mount-paths.ts';
 import type { VolumeMount } from '../../../src/interfaces/runtime.ts';
-import { mayChangeOwners } from '../../lib/capabilities.ts';
+import { mayChangeOwners } from '../../lib/processes/capabilities.ts';
 
 const HOME = '/app';
 

@@ -5,7 +5,7 @@ import type { DynoSpec } from '../../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../../src/interfaces/slug-files.ts';
 import type { CgroupFiles } from '../keeper/protocol.ts';
 import { ownVolumes } from '../lib/volumes.ts';
-import { mayChangeOwners } from '../../lib/capabilities.ts';
+import { mayChangeOwners } from '../../lib/processes/capabilities.ts';
 import type { Cgroups } from './cgroups.ts';
 import { dynoFiles, makeDynoFiles, removeDynoFiles, type DynoFiles } from './dyno-files.ts';
 import { leftoverDirs } from './dynos-dir.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { listProcesses } from '../keeper/process-tree.ts';
 import type { CgroupFiles, DynoRecord, Launch } from '../keeper/protocol.ts';
-import { dropCapabilities } from '../../lib/capabilities.ts';
+import { dropCapabilities } from '../../lib/processes/capabilities.ts';
 import type { DynoFiles } from './dyno-files.ts';
 import { joinCgroups } from './join-cgroups.ts';
 import { changeUser } from './users.ts';

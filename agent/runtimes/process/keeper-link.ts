@@ -2,8 +2,8 @@ import { extname, join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { ensureSideProcess } from '../../lib/side-process.ts';
-import type { Tasks } from '../../lib/tasks.ts';
+import { ensureSideProcess } from '../../lib/processes/side-process.ts';
+import type { Tasks } from '../../lib/waiting/tasks.ts';
 import type { DynoRecord, Request } from '../keeper/protocol.ts';
 import { attachToKeeper, KeeperClient, type KeeperEvent } from './keeper-client.ts';
 

@@ -1,6 +1,6 @@
 import { MEMORY_VARIABLE } from '../../../src/dyno-sizes.ts';
 import type { DynoSpec } from '../../../src/interfaces/runtime.ts';
-import { splitsOutput } from '../../lib/splits-output.ts';
+import { splitsOutput } from '../../lib/processes/splits-output.ts';
 import type { CgroupFiles, Launch } from '../keeper/protocol.ts';
 import { MEMORY_HARD_FACTOR } from './cgroups.ts';
 import type { DynoFiles } from './dyno-files.ts';

@@ -24,8 +24,8 @@ import type {
   RuntimeEvent,
 } from '../../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../../src/interfaces/slug-files.ts';
-import { splitsOutput } from '../../lib/splits-output.ts';
-import { Tasks } from '../../lib/tasks.ts';
+import { splitsOutput } from '../../lib/processes/splits-output.ts';
+import { Tasks } from '../../lib/waiting/tasks.ts';
 import type { DynoRecord } from '../keeper/protocol.ts';
 import { Cgroups } from './cgroups.ts';
 import { DynoPlaces, mustBeSlug } from './dyno-places.ts';

@@ -1,4 +1,4 @@
-import { dropCapabilities } from '../../lib/capabilities.ts';
+import { dropCapabilities } from '../../lib/processes/capabilities.ts';
 import type { Logger } from 'pino';
 import { bubblewrapFailure, bubblewrapFeatures, confineWithBubblewrap } from './bubblewrap.ts';
 import type { Cgroups } from './cgroups.ts';

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { PlatformError } from '../../../src/errors.ts';
 import type { SlugFile, SlugFiles } from '../../../src/interfaces/slug-files.ts';
-import { killWhenStuck } from '../../lib/kill-when-stuck.ts';
-import { unpackTar } from '../../lib/unpack-tar.ts';
+import { killWhenStuck } from '../../lib/processes/kill-when-stuck.ts';
+import { unpackTar } from '../../lib/archives/unpack-tar.ts';
 
 /** Prefixes for the store's other directories. Slug ids never start with a dot. */
 const UNFINISHED = '.unfinished-';

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { parseImageName } from '../../../src/image-name.ts';
+import { parseImageName } from '../../../src/names/image-name.ts';
 import { Field } from '../compose/file/field.ts';
 import { loadProject } from '../compose/file/project.ts';
 import { readLocalText } from '../compose/file/read-local.ts';

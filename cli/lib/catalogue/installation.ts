@@ -1,6 +1,6 @@
 import type { AppResource } from '../../../src/api/app.ts';
 import type { DomainResource } from '../../../src/api/domain.ts';
-import { parseRegistryHost } from '../../../src/image-name.ts';
+import { parseRegistryHost } from '../../../src/names/image-name.ts';
 import { changeIf, type UpOptions } from '../compose/apply/change.ts';
 import { comparePlan, type ServiceChanges } from '../compose/apply/compare.ts';
 import type { Installation } from '../compose/apply/marker.ts';

@@ -1,4 +1,4 @@
-import { INTERNAL_HOST, INTERNAL_HOST_VARIABLE } from '../../../src/internal-host.ts';
+import { INTERNAL_HOST, INTERNAL_HOST_VARIABLE } from '../../../src/names/internal-host.ts';
 import type { DynoResource } from '../../../src/api/dyno.ts';
 import type { Context } from '../line/context.ts';
 import { shellQuote } from '../print/quote.ts';

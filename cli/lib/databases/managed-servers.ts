@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { INTERNAL_HOST } from '../../../src/internal-host.ts';
+import { INTERNAL_HOST } from '../../../src/names/internal-host.ts';
 import { UsageError } from '../line/cli-error.ts';
 
 /** A database server that Kith runs as an app for a built-in provider. */

@@ -1,5 +1,5 @@
 import type { BuildpackInstallationResource } from '../../../src/api/buildpack-installation.ts';
-import { shownUrl } from '../../../src/secret-url.ts';
+import { shownUrl } from '../../../src/names/secret-url.ts';
 import type { Context } from '../line/context.ts';
 
 export type Installations = readonly BuildpackInstallationResource[];

@@ -1,5 +1,5 @@
 import type { ConfigVars } from '../../../src/api/config-vars.ts';
-import { INTERNAL_HOST } from '../../../src/internal-host.ts';
+import { INTERNAL_HOST } from '../../../src/names/internal-host.ts';
 import { aliasOf, aliasUrl } from '../databases/url-alias.ts';
 import { composeText, literal } from './compose-text.ts';
 import { DYNO_USER, portOfProcess, processService, type Process } from './process-service.ts';

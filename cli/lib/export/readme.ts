@@ -1,4 +1,4 @@
-import { INTERNAL_HOST } from '../../../src/internal-host.ts';
+import { INTERNAL_HOST } from '../../../src/names/internal-host.ts';
 import { configOf, type Project } from './compose-files.ts';
 import { dockerArch } from './image-folder.ts';
 import { WEB_PORT } from './process-service.ts';

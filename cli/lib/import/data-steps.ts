@@ -1,4 +1,4 @@
-import { countDifferences, describeCounts } from '../../../src/data-counts.ts';
+import { countDifferences, describeCounts } from '../../../src/databases/data-counts.ts';
 import { DUMP_MS } from '../databases/databases.ts';
 import { CliError } from '../line/cli-error.ts';
 import { formatBytes } from '../print/bytes.ts';

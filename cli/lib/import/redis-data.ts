@@ -1,5 +1,5 @@
-import { countKeys } from '../../../src/data-counts.ts';
-import { dumpRedis, type SendRedis } from '../../../src/redis-dump.ts';
+import { countKeys } from '../../../src/databases/data-counts.ts';
+import { dumpRedis, type SendRedis } from '../../../src/databases/redis-dump.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { SourceData } from './source.ts';
 

@@ -1,4 +1,4 @@
-import type { Counts } from '../../../src/data-counts.ts';
+import type { Counts } from '../../../src/databases/data-counts.ts';
 
 /**
  * A platform that `kith import` reads apps from. A source only describes and streams: `plan.ts` decides what to do,
@@ -116,7 +116,7 @@ export type { Counts };
 
 export type SourceData = {
   readonly kind: 'postgresql' | 'redis';
-  /** A custom archive or a script (`postgres-script.ts`), or the format of `src/redis-dump.ts`. */
+  /** A custom archive or a script (`postgres-script.ts`), or the format of `src/databases/redis-dump.ts`. */
   readonly open: OpenBytes;
   /** Called after the dump has been read. */
   count(): Promise<Counts>;

@@ -1,4 +1,4 @@
-import { decodeText } from '../../../src/decode-text.ts';
+import { decodeText } from '../../../src/text/decode-text.ts';
 import { CliError } from './cli-error.ts';
 import type { World } from './world.ts';
 

@@ -1,4 +1,4 @@
-import { colouredText, hasControls } from '../../../src/visible-text.ts';
+import { colouredText, hasControls } from '../../../src/text/visible-text.ts';
 import { toTerminal } from './paint.ts';
 import type { Paint } from './paint.ts';
 

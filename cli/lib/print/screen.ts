@@ -16,7 +16,7 @@ const escaped = (char: string): string => `\\u${char.charCodeAt(0).toString(16).
 
 /**
  * A command's output: results go to stdout, progress and warnings to stderr. Untrusted text passes through
- * src/visible-text.ts so that it cannot control the terminal.
+ * src/text/visible-text.ts so that it cannot control the terminal.
  */
 export class Screen {
   readonly paint: Paint;

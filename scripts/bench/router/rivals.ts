@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { ROUTER_FLAGS } from '../../../agent/lib/compile-ahead.ts';
+import { ROUTER_FLAGS } from '../../../agent/lib/processes/compile-ahead.ts';
 import { appRequest } from '../../lib/app-request.ts';
 import { waitFor } from '../cluster.ts';
 import { caddyConfig, haproxyConfig, nginxFar, nginxNear, type Ports, type Way } from './configs.ts';

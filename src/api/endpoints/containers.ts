@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { isPlainPath, isReservedPath } from '../../mount-paths.ts';
+import { isPlainPath, isReservedPath } from '../../limits/mount-paths.ts';
 import { FILE_BYTES_MAX } from '../../ledger/containers/container-types.ts';
 import { get, patch } from '../endpoint.ts';
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { parseLogDrainUrl } from '../../log-drain-url.ts';
+import { parseLogDrainUrl } from '../../names/log-drain-url.ts';
 import { PlatformError } from '../../errors.ts';
 import { del, get, post, put } from '../endpoint.ts';
 

@@ -1,4 +1,4 @@
-import { coversName } from '../../covers-name.ts';
+import { coversName } from '../../names/covers-name.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
 import { hookFor } from '../https/cluster-domain.ts';
@@ -7,7 +7,7 @@ import type { View } from '../view.ts';
 import type { Acme } from './acm-types.ts';
 import type { Cert } from './cert-types.ts';
 import type { Domain } from './domain-types.ts';
-import { valuesWhere } from '../../from-values.ts';
+import { valuesWhere } from '../../collections/from-values.ts';
 
 const KEY = 'certificate/';
 const MARK_LENGTH = 8;

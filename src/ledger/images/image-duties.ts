@@ -3,7 +3,7 @@ import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
 import { FORMAT_WITH_PULLS } from '../format.ts';
 import type { View } from '../view.ts';
-import { fromValues } from '../../from-values.ts';
+import { fromValues } from '../../collections/from-values.ts';
 
 const dutiesOfApps = fromValues(({ id, destroyed, imageUpdates }: App): readonly Duty[] =>
   destroyed || imageUpdates?.isAutomatic !== true

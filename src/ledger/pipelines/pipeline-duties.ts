@@ -4,7 +4,7 @@ import type { Duty } from '../duty.ts';
 import type { View } from '../view.ts';
 import { promotionRequest } from './pipeline-types.ts';
 import type { Promotion } from './pipeline-types.ts';
-import { valuesWhere } from '../../from-values.ts';
+import { valuesWhere } from '../../collections/from-values.ts';
 
 const PROMOTION = 'promotion/';
 const SETUP = 'setup/';

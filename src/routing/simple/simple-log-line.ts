@@ -1,4 +1,4 @@
-import { visibleText } from '../../visible-text.ts';
+import { visibleText } from '../../text/visible-text.ts';
 import { ByteWriter } from '../byte-writer.ts';
 import { tlsFields } from '../log-line.ts';
 import { SimpleRequest } from './simple-request.ts';

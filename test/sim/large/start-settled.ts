@@ -1,4 +1,4 @@
-import { ChunkedMap } from '../../../src/chunked-map.ts';
+import { ChunkedMap } from '../../../src/collections/chunked-map.ts';
 import { beginLife } from '../../../src/dynos/life.ts';
 import type { DynoId, PeerId } from '../../../src/ids.ts';
 import { electorateOf } from '../../../src/leases/electorate.ts';
@@ -7,7 +7,7 @@ import { periodMs } from '../../../src/membership/timing.ts';
 import type { PeerState } from '../../../src/peer/state.ts';
 import { createPlacement, type PlacementState, planPlacement } from '../../../src/placement/plan.ts';
 import { wantedSlots } from '../../../src/placement/wanted.ts';
-import { uuidOf } from '../../../src/uuid-of.ts';
+import { uuidOf } from '../../../src/names/uuid-of.ts';
 import { meshAt, type SimPeer } from '../sim-peer.ts';
 import type { Sim } from '../sim.ts';
 import { sharedLedger } from './shared-ledger.ts';

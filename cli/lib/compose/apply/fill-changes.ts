@@ -1,7 +1,7 @@
 import { createReadStream, statSync } from 'node:fs';
 import { createZstdCompress } from 'node:zlib';
 import type { VolumeResource } from '../../../../src/api/volume.ts';
-import { isWithin } from '../../../../src/mount-paths.ts';
+import { isWithin } from '../../../../src/limits/mount-paths.ts';
 import { poll } from '../../api/poll.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';

@@ -1,4 +1,4 @@
-import { isPlainPath, isReservedPath } from '../../../../src/mount-paths.ts';
+import { isPlainPath, isReservedPath } from '../../../../src/limits/mount-paths.ts';
 import { anonymousVolume } from '../plan/mounts.ts';
 import type { Plan, ServicePlan } from '../plan/plan-types.ts';
 import { planStores } from '../plan/stores.ts';

@@ -1,4 +1,4 @@
-import { isWithin } from '../../../../src/mount-paths.ts';
+import { isWithin } from '../../../../src/limits/mount-paths.ts';
 import { MOUNTS_MAX } from '../../../../src/ledger/volumes/mount-rules.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Plan, ServicePlan } from '../plan/plan-types.ts';

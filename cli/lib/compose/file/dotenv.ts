@@ -1,4 +1,4 @@
-import { isGarbled } from '../../../../src/decode-text.ts';
+import { isGarbled } from '../../../../src/text/decode-text.ts';
 import { UsageError } from '../../line/cli-error.ts';
 import { interpolate, type Scope } from './interpolate.ts';
 

@@ -1,5 +1,5 @@
 import { readFileSync, statSync } from 'node:fs';
-import { decodeText } from '../../../../src/decode-text.ts';
+import { decodeText } from '../../../../src/text/decode-text.ts';
 import { fileError } from '../../line/file-error.ts';
 import { formatBytes } from '../../print/bytes.ts';
 

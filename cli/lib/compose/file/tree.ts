@@ -1,5 +1,5 @@
 import { Pair, visit, YAMLMap, type Document } from 'yaml';
-import { isGarbled } from '../../../../src/decode-text.ts';
+import { isGarbled } from '../../../../src/text/decode-text.ts';
 import { UsageError } from '../../line/cli-error.ts';
 import { parseYaml } from './parse-yaml.ts';
 

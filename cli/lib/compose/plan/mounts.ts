@@ -1,7 +1,7 @@
 import { statSync, type Stats } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { ContainerFiles } from '../../../../src/api/container.ts';
-import { isPlainPath, isReservedPath, isWithin } from '../../../../src/mount-paths.ts';
+import { isPlainPath, isReservedPath, isWithin } from '../../../../src/limits/mount-paths.ts';
 import {
   FILE_BYTES_MAX,
   FILES_BYTES_MAX,

@@ -1,5 +1,5 @@
 import { containerEndpoints } from '../../../../src/api/endpoints/containers.ts';
-import { isWithin } from '../../../../src/mount-paths.ts';
+import { isWithin } from '../../../../src/limits/mount-paths.ts';
 import { checkFields } from '../../../../src/ledger/health-checks/check-fields.ts';
 import { UsageError } from '../../line/cli-error.ts';
 import { Field } from '../file/field.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { PlatformError } from '../../../../src/errors.ts';
-import { parseImageName } from '../../../../src/image-name.ts';
+import { parseImageName } from '../../../../src/names/image-name.ts';
 import type { Field } from '../file/field.ts';
 import { variablesOf } from '../file/load-files.ts';
 import { readLocalText } from '../file/read-local.ts';

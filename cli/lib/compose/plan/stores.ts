@@ -1,5 +1,5 @@
 import { relative } from 'node:path/posix';
-import { isWithin } from '../../../../src/mount-paths.ts';
+import { isWithin } from '../../../../src/limits/mount-paths.ts';
 import type { Planning, ServicePlan, Store } from './plan-types.ts';
 
 /** Gives each service the volumes that it asks for with `volumes_from`. Its own mounts win. */

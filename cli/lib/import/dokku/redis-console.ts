@@ -4,7 +4,7 @@
  */
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
-import type { SendRedis } from '../../../../src/redis-dump.ts';
+import type { SendRedis } from '../../../../src/databases/redis-dump.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { RemoteProgram } from './remote-program.ts';
 

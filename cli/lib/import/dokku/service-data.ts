@@ -1,7 +1,7 @@
 import { createWriteStream } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { TABLES_SQL, type Counts } from '../../../../src/data-counts.ts';
+import { TABLES_SQL, type Counts } from '../../../../src/databases/data-counts.ts';
 import { checkSurvey, scriptOf, SURVEY, type Survey } from '../postgres-data.ts';
 import { connectedRedisData } from '../redis-data.ts';
 import type { SourceData } from '../source.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { ReleaseResource } from '../../../../src/api/release.ts';
-import { INTERNAL_HOST } from '../../../../src/internal-host.ts';
+import { INTERNAL_HOST } from '../../../../src/names/internal-host.ts';
 import { failOnStall } from '../../api/stall.ts';
 import { DUMP_MS } from '../../databases/databases.ts';
 import { followRelease } from '../../deploy/follow-release.ts';

@@ -1,0 +1,39 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createReadStream } from 'node:fs';
+import { pipeline } from 'node:stream/promises';
+import { createZstdDecompress } from 'node:zlib';
+import { killWhenStuck } from '../processes/kill-when-stuck.ts';
+
+/** Each chunk costs a trip to the thread pool, and the default is 16 KiB. */
+const CHUNK_BYTES = 256 * 1024;
+
+/**
+ * Unpacks a `.tar.zst` into `dir`. Existing files are replaced, never modified in place, so they can safely be hard
+ * links into another tree.
+ * @param uid the user to unpack as if the agent is root, so that the archive cannot create device nodes
+ */
+export async function unpackTar(path: string, dir: string, uid: number | null): Promise<void> {
+  const user = uid === null ? {} : { uid, gid: uid };
+  const tar = spawn('tar', ['-x', '--no-same-owner', '-p'], {
+    cwd: dir,
+    stdio: ['pipe', 'ignore', 'pipe'],
+    ...user,
+  });
+  killWhenStuck(tar);
+  let said = '';
+  tar.stderr.on('data', (data: Buffer) => (said = (said + data.toString()).slice(-500)));
+  const closed = once(tar, 'close') as Promise<[number | null]>;
+  const fed = pipeline(createReadStream(path), createZstdDecompress({ chunkSize: CHUNK_BYTES }), tar.stdin);
+  const [end, feed] = await Promise.allSettled([closed, fed]);
+  if (end.status === 'rejected') throw end.reason;
+  if (tar.killed) throw new Error('tar stopped making progress');
+  if (end.value[0] !== 0) throw new Error(`tar: ${said.trim()}`);
+  // tar stops reading at the end-of-archive marker, so writing the padding after it may fail harmlessly.
+  if (feed.status === 'rejected' && !isReaderGone(feed.reason)) throw feed.reason;
+}
+
+function isReaderGone(error: unknown): boolean {
+  const { code } = error as NodeJS.ErrnoException;
+  return code === 'EPIPE' || code === 'ERR_STREAM_PREMATURE_CLOSE';
+}

@@ -1,0 +1,29 @@
+import { peerRef } from '../../../src/api/peer-names.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
+import { isOwnStack, type StackSpec } from '../../../src/stacks.ts';
+
+/** Returns the reason why the cluster cannot build apps on a stack yet, or null if it can. */
+export function stackObstacle(
+  localPeer: Pick<LocalPeer, 'view' | 'peers'>,
+  app: string,
+  { name, image, suite }: StackSpec,
+): PlatformError | null {
+  if (!isOwnStack(name)) return null;
+  const cannot = `Cannot build "${app}" on the stack "${name}"`;
+  const view = localPeer.view();
+  // An older agent would run the slug on the only stack it knows.
+  const old = localPeer
+    .peers()
+    .find(({ verdict, facts }) => verdict === 'alive' && facts?.stacks === undefined);
+  if (old !== undefined) {
+    const { name: peer } = peerRef(view, old.peer);
+    return new PlatformError('conflict', `${cannot} while "${peer}" runs an older version of Kith`, {
+      hint: 'Upgrade Kith on that host first',
+    });
+  }
+  if (view.stacks.values().some((known) => known.name === image)) return null;
+  return new PlatformError('conflict', `${cannot}: the cluster has no image for that stack`, {
+    hint: `Build one with scripts/stack --suite ${suite}, and import it: kith stack:import FILE`,
+  });
+}
