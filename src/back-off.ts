@@ -1,0 +1,20 @@
+/** How the waits between attempts grow. */
+export type BackOff = {
+  /** The wait after the first failure. Each further failure doubles it. */
+  readonly firstMs: number;
+  /** No wait is longer. */
+  readonly maxMs: number;
+};
+
+/** Jitter shortens a wait by up to this share. It never lengthens one, so that `maxMs` stays a true limit. */
+const JITTER = 0.4;
+
+/**
+ * The wait before the next attempt. Jitter keeps peers that failed together from retrying together.
+ * @param failures consecutive failures, including this one
+ * @param random in [0, 1): `Math.random()` in the shell, a number from `src/prng.ts` in the core
+ */
+export function backOffMs({ firstMs, maxMs }: BackOff, failures: number, random: number): number {
+  const fullMs = Math.min(maxMs, firstMs * 2 ** Math.min(Math.max(0, failures - 1), 64));
+  return Math.round(fullMs * (1 - JITTER * (1 - random)));
+}
