@@ -5,7 +5,13 @@ export type Scope = {
   readonly variables: ReadonlyMap<string, string>;
   /** Collects the variables that were used without a value or a default. */
   readonly unset: Set<string>;
+  /** Collects how the texts of commands were written, by their result. */
+  readonly templates?: Map<string, Template>;
 };
+
+export type Template = Pick<Scope, 'variables'> & { readonly written: string };
+
+const IN_COMMAND = /\.(?:command|entrypoint|test)(?:\[\d+\])?$/;
 
 const REFERENCE = /\$(\$|\{|[A-Za-z_]\w*)/;
 const BRACED = /^([A-Za-z_]\w*)(?:(:?)([-?+])(.*))?$/s;
@@ -34,7 +40,11 @@ export function interpolate(text: string, scope: Scope, at: string): string {
 export function interpolateTree(tree: Tree, scope: Scope, at: string): Tree {
   if (isList(tree)) return tree.map((item, index) => interpolateTree(item, scope, `${at}[${index}]`));
   if (isMap(tree)) return mapValues(tree, (value, key) => interpolateTree(value, scope, `${at}.${key}`));
-  return tree === null ? null : interpolate(tree, scope, at);
+  if (tree === null) return null;
+  const text = interpolate(tree, scope, at);
+  if (text !== tree && IN_COMMAND.test(at))
+    scope.templates?.set(text, { written: tree, variables: scope.variables });
+  return text;
 }
 
 function closingBrace(text: string, at: string): number {

@@ -71,7 +71,8 @@ export function projectName(place: Place, flags: ProjectFlags): string {
 export function loadProject(found: ProjectFiles): Project {
   const project = { ...found, variables: new Map(found.variables).set('COMPOSE_PROJECT_NAME', found.name) };
   const home = found.variables.get('HOME') ?? homedir();
-  return { ...project, tree: loadFiles(found.files, { ...project, home, trail: [] }) };
+  const templates: Scope['templates'] = new Map();
+  return { ...project, templates, tree: loadFiles(found.files, { ...project, templates, home, trail: [] }) };
 }
 
 export function parseProjectName(text: string): string {
