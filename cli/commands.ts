@@ -20,6 +20,7 @@ import { pipelines } from './command-groups/pipelines.ts';
 import { releases } from './command-groups/releases.ts';
 import { other } from './command-groups/other.ts';
 import { volumes } from './command-groups/volumes.ts';
+import type { CommandList } from './lib/line/command-list.ts';
 
 export type CommandEntry = Listed & { readonly name: string };
 
@@ -95,11 +96,20 @@ export function findCommand(name: string): CommandEntry | null {
   return null;
 }
 
-export function summaryOf(name: string): string {
+function summaryOf(name: string): string {
   return findCommand(name)?.summary ?? '';
 }
 
 /** All command names, excluding aliases. */
 export function commandNames(): readonly string[] {
   return GROUPS.flatMap(({ commands }) => Object.keys(commands));
+}
+
+export const COMMAND_LIST: CommandList = { groups: GROUPS, names: commandNames, summaryOf, helpOf };
+
+async function helpOf(name: string): Promise<string | null> {
+  const entry = findCommand(name);
+  if (entry === null) return null;
+  const { commandHelp } = await import('./lib/line/help.ts');
+  return commandHelp(entry.name, await entry.load(), COMMAND_LIST);
 }

@@ -41,9 +41,11 @@ test('the CLI imports the core and never the agent', () => {
   expect(wrong).toEqual([]);
 });
 
-test('the dashboard imports only types from other folders, because the package lacks their sources', () => {
+test('the dashboard imports only types from other folders, except for the back-off function', () => {
   const wrong = globSync('dashboard/**/*.{ts,tsx}', { cwd: root }).filter((file) =>
-    /^import (?!type )[^;]*\.\.\/(?:src|agent|cli)\//m.test(readFileSync(join(root, file), 'utf8')),
+    /^import (?!type )[^;]*\.\.\/(?:src|agent|cli)\/(?!back-off)/m.test(
+      readFileSync(join(root, file), 'utf8'),
+    ),
   );
   expect(wrong).toEqual([]);
 });
@@ -75,9 +77,7 @@ test('there are no import cycles', () => {
     ['src', 'agent', 'cli'].flatMap((folder) => ownImports(`${folder}/**/*.ts`)),
     ([from]) => from,
   );
-  // Command groups load their commands lazily. One of them is `help`, which imports the groups.
-  const targets = (file: string): string[] =>
-    file.startsWith('cli/command-groups/') ? [] : (imports.get(file) ?? []).map(([, to]) => to);
+  const targets = (file: string): string[] => (imports.get(file) ?? []).map(([, to]) => to);
   const done = new Set<string>();
   const circles: string[] = [];
   const visit = (file: string, path: readonly string[]): void => {

@@ -11,10 +11,10 @@ export default defineCommand({
     'kith completion zsh > ~/.zfunc/_kith',
     'kith completion fish > ~/.config/fish/completions/kith.fish',
   ],
-  async run({ args, world }) {
+  async run({ args, commands, world }) {
     const shell = SHELLS.find((each) => each === args.shell);
     if (shell === undefined)
       throw new UsageError(`Unsupported shell "${args.shell}"`, 'Use bash, zsh or fish');
-    world.stdout.write(completionScript(shell));
+    world.stdout.write(completionScript(shell, commands));
   },
 });

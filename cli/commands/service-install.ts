@@ -10,6 +10,7 @@ import type { World } from '../lib/line/world.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import { installHostPackages } from '../lib/service/host-packages.ts';
 import { DATA_DIR, PACKAGE_MARK, PROGRAM_DIR, SYSTEMD_MARK } from '../lib/service/paths.ts';
+import type { Context } from '../lib/line/context.ts';
 import { installProgram } from '../lib/service/program-files.ts';
 import { hasPeer, moveData, mustBeMovable, mustBeUnused, ownData } from '../lib/service/service-data.ts';
 import {
@@ -34,7 +35,7 @@ export default defineCommand({
   },
   details: `Requires root and systemd. Copies Kith to ${PROGRAM_DIR}, creates the user kith and ${DATA_DIR}, starts the agent now and at every boot, and logs you in. You can run it again at any time. Dynos keep running unless a setting or the unit changes.`,
   examples: ['kith service:install --http 80 --https 443', 'kith service:install --join TOKEN'],
-  async run({ screen, flags, world }) {
+  async run({ screen, commands, flags, world }) {
     const settings = parseSettings(flags);
     await mustManageService('service:install', flags);
     const invite = flags.join === undefined ? null : await readInvite(flags.join, world);
@@ -43,7 +44,7 @@ export default defineCommand({
       throw new CliError('Cannot join: systemd is not running', { hint: 'Boot this system first' });
     const user = await sudoUser(world.env);
     const from = flags.from === undefined ? earlierData(user, screen) : resolve(world.cwd, flags.from);
-    const mustRestart = await install(from === DATA_DIR ? null : from, settings, screen);
+    const mustRestart = await install(from === DATA_DIR ? null : from, settings, { screen, commands });
     const cluster = isBooted ? await start({ mustRestart, invite, user }, screen, world) : null;
     if (screen.isJson) return screen.json({ data: DATA_DIR, settings: settingsFile(DATA_DIR), cluster });
     if (cluster === null)
@@ -63,12 +64,16 @@ function earlierData(user: SudoUser | null, screen: Screen): string | null {
 }
 
 /** Returns whether a running service needs a full restart. */
-async function install(from: string | null, settings: Settings, screen: Screen): Promise<boolean> {
+async function install(
+  from: string | null,
+  settings: Settings,
+  { screen, commands }: Pick<Context, 'screen' | 'commands'>,
+): Promise<boolean> {
   if (from !== null) await mustBeMovable(from);
   if (!(await isActive())) await mustBeUnused(DATA_DIR);
   process.umask(0o022);
   if (existsSync(PACKAGE_MARK)) screen.note(`Using the Debian package in ${PROGRAM_DIR}`);
-  else await screen.progress(`Installing Kith in ${PROGRAM_DIR}`, installProgram);
+  else await screen.progress(`Installing Kith in ${PROGRAM_DIR}`, () => installProgram(commands));
   await installHostPackages(screen);
   if (from !== null) {
     await screen.progress(

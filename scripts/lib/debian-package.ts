@@ -2,6 +2,7 @@ import { chmodSync, readFileSync } from 'node:fs';
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { COMMAND_LIST } from '../../cli/commands.ts';
 import { packInstallation } from '../../cli/lib/service/pack-installation.ts';
 import { LAUNCHER, PACKAGE_MARK, PROGRAM_DIR, UNIT_FILE } from '../../cli/lib/service/paths.ts';
 import { addCommands } from '../../cli/lib/service/program-files.ts';
@@ -59,7 +60,7 @@ export async function buildDebianPackage(file: string, options: PackageOptions):
     isBuilt: true,
   });
   putFile(at(PACKAGE_MARK), '');
-  addCommands(at('usr'), 'share/zsh/vendor-completions/_kith');
+  addCommands(COMMAND_LIST, at('usr'), 'share/zsh/vendor-completions/_kith');
   putFile(at('usr/share/doc/kith/copyright'), readFileSync(join(ROOT, 'LICENSE'), 'utf8'));
   putFile(at('usr/share/doc/kith/grafana.json'), readFileSync(join(ROOT, 'docs', 'grafana.json'), 'utf8'));
   const sizeKiB = Number.parseInt(await runProgram('du', ['-sk', dir.path]), 10);

@@ -1,5 +1,6 @@
 import { Client } from '../api/client.ts';
 import { UsageError } from './cli-error.ts';
+import type { CommandList } from './command-list.ts';
 import type { ArgSpecs, ArgValues, FlagSpecs, FlagValues } from './specs.ts';
 import { resolveEndpoint, type Endpoint } from '../api/endpoint.ts';
 import { remoteApp } from '../deploy/git.ts';
@@ -16,11 +17,13 @@ export class Context<F extends FlagSpecs = FlagSpecs, A extends ArgSpecs = ArgSp
   readonly flags: FlagValues<F>;
   readonly args: ArgValues<A>;
   readonly screen: Screen;
+  readonly commands: CommandList;
   readonly #parsed: Parsed;
   #endpoint: Endpoint | null = null;
   #client: Client | null = null;
 
-  constructor(world: World, parsed: Parsed) {
+  constructor(world: World, parsed: Parsed, commands: CommandList) {
+    this.commands = commands;
     this.world = world;
     this.#parsed = parsed;
     // The casts are safe because `parseArgs` used the same specs that these types derive from.

@@ -1,4 +1,4 @@
-import { GROUPS, summaryOf } from '../../commands.ts';
+import type { CommandList } from './command-list.ts';
 import type { Command } from './command.ts';
 import type { ArgSpecs, FlagSpec } from './specs.ts';
 import { flagsOf } from './parse-args.ts';
@@ -22,7 +22,7 @@ const FIRST_COMMANDS = [
 ];
 
 /** The commands that a new user needs first. */
-export function firstCommands(): string {
+export function firstCommands({ summaryOf }: CommandList): string {
   const rows = aligned(FIRST_COMMANDS.map((name) => [name, summaryOf(name)]));
   const next = [
     'Deploy with `git push kith main`.',
@@ -32,12 +32,12 @@ export function firstCommands(): string {
 }
 
 /** Lists all commands by group. */
-export function overview(): string {
+export function overview({ groups }: CommandList): string {
   const lines = [...INTRO];
   const width = Math.max(
-    ...GROUPS.flatMap(({ commands }) => Object.keys(commands).map((name) => name.length)),
+    ...groups.flatMap(({ commands }) => Object.keys(commands).map((name) => name.length)),
   );
-  for (const { title, commands } of GROUPS) {
+  for (const { title, commands } of groups) {
     lines.push('', title.toUpperCase());
     for (const [name, { summary }] of Object.entries(commands))
       lines.push(`  ${name.padEnd(width)}  ${summary}`);
@@ -47,7 +47,7 @@ export function overview(): string {
 }
 
 /** Usage, flags and examples of one command. */
-export function commandHelp(name: string, command: Command): string {
+export function commandHelp(name: string, command: Command, { summaryOf }: CommandList): string {
   const lines = [
     summaryOf(name),
     '',

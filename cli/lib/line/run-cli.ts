@@ -1,4 +1,4 @@
-import { findCommand, commandNames } from '../../commands.ts';
+import { COMMAND_LIST, findCommand, commandNames } from '../../commands.ts';
 import { CliError } from './cli-error.ts';
 import type { Command } from './command.ts';
 import { keepClusterKnown } from '../api/learn-cluster.ts';
@@ -13,7 +13,7 @@ export async function runCli(words: readonly string[], world: World): Promise<nu
   try {
     if (words.length === 0) {
       const { firstCommands } = await import('./help.ts');
-      world.stdout.write(firstCommands());
+      world.stdout.write(firstCommands(COMMAND_LIST));
       return 0;
     }
     const [name, rest] = nameOf(words);
@@ -35,10 +35,10 @@ async function runCommand(
   const parsed = parseArgs(name, command, words);
   if (parsed.flags['help'] === true) {
     const { commandHelp } = await import('./help.ts');
-    world.stdout.write(commandHelp(name, command));
+    world.stdout.write(commandHelp(name, command, COMMAND_LIST));
     return 0;
   }
-  const context = new Context(world, parsed);
+  const context = new Context(world, parsed, COMMAND_LIST);
   const status = (await command.run?.(context)) ?? 0;
   await keepClusterKnown(context);
   return status;

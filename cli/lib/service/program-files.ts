@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { CliError } from '../line/cli-error.ts';
+import type { CommandList } from '../line/command-list.ts';
 import { completionScript } from '../line/completion-script.ts';
 import { ownRoot, packInstallation } from './pack-installation.ts';
 import { COMMANDS, LAUNCHER, PROGRAM_DIR } from './paths.ts';
@@ -17,23 +18,23 @@ const COMPLETIONS = {
 } as const;
 
 /** Copies the running Kith to `PROGRAM_DIR` and puts it on the PATH. */
-export async function installProgram(): Promise<void> {
+export async function installProgram(list: CommandList): Promise<void> {
   if (!existsSync(PROGRAM_DIR) || realpathSync(PROGRAM_DIR) !== ownRoot()) await replaceCopy();
-  addCommands(PREFIX);
+  addCommands(list, PREFIX);
   // A copy of a checkout bundles its CLI at the first run, which only root can do here.
   await runProgram(LAUNCHER, ['version']);
 }
 
 /** Creates the commands and their shell completions under `prefix`. */
-export function addCommands(prefix: string, zshFile: string = COMPLETIONS.zsh): void {
+export function addCommands(list: CommandList, prefix: string, zshFile: string = COMPLETIONS.zsh): void {
   mkdirSync(join(prefix, 'bin'), { recursive: true });
   for (const command of COMMANDS) {
     rmSync(join(prefix, 'bin', command), { force: true });
     symlinkSync(LAUNCHER, join(prefix, 'bin', command));
   }
-  putFile(join(prefix, COMPLETIONS.bash), completionScript('bash'));
-  putFile(join(prefix, zshFile), completionScript('zsh'));
-  putFile(join(prefix, COMPLETIONS.fish), completionScript('fish'));
+  putFile(join(prefix, COMPLETIONS.bash), completionScript('bash', list));
+  putFile(join(prefix, zshFile), completionScript('zsh', list));
+  putFile(join(prefix, COMPLETIONS.fish), completionScript('fish', list));
 }
 
 export function removeProgram(): void {

@@ -1,0 +1,15 @@
+/**
+ * What commands such as `help` know about all commands. They get it from their context, because importing
+ * `cli/commands.ts` would form a circle.
+ */
+export type CommandList = {
+  readonly groups: readonly {
+    readonly title: string;
+    readonly commands: Readonly<Record<string, { readonly summary: string }>>;
+  }[];
+  /** All command names, excluding aliases. */
+  readonly names: () => readonly string[];
+  readonly summaryOf: (name: string) => string;
+  /** The help text of a command or alias. Null if the name is unknown. */
+  readonly helpOf: (name: string) => Promise<string | null>;
+};
