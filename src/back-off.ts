@@ -6,8 +6,10 @@ export type BackOff = {
   readonly maxMs: number;
 };
 
-/** Jitter shortens a wait by up to this share. It never lengthens one, so that `maxMs` stays a true limit. */
-const JITTER = 0.4;
+/** Jitter changes a wait by up to this share, in either direction. */
+const JITTER = 0.2;
+/** As `random`, for a time limit that must be the same at every look. */
+export const NO_JITTER = 0.5;
 
 /**
  * The wait before the next attempt. Jitter keeps peers that failed together from retrying together.
@@ -15,6 +17,6 @@ const JITTER = 0.4;
  * @param random in [0, 1): `Math.random()` in the shell, a number from `src/prng.ts` in the core
  */
 export function backOffMs({ firstMs, maxMs }: BackOff, failures: number, random: number): number {
-  const fullMs = Math.min(maxMs, firstMs * 2 ** Math.min(Math.max(0, failures - 1), 64));
-  return Math.round(fullMs * (1 - JITTER * (1 - random)));
+  const plainMs = Math.min(maxMs, firstMs * 2 ** Math.min(Math.max(0, failures - 1), 64));
+  return Math.min(maxMs, Math.round(plainMs * (1 + JITTER * (2 * random - 1))));
 }

@@ -23,6 +23,7 @@
 
 import type { Logger } from 'pino';
 import { z } from 'zod';
+import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AddonId, AppId } from '../../src/ids.ts';
 import { ADDON_OPTIONS_KEY } from '../../src/ledger/addons/addon-types.ts';
@@ -45,8 +46,7 @@ import { oldDynosRun } from './old-dynos.ts';
 /** Heroku's time limits for a provider's response and for an add-on to become ready. */
 const CALL_MS = 25_000;
 const PROVISION_MS = 12 * 60 * 60_000;
-const RETRY_MS = 1_000;
-const RETRY_MS_MAX = 60_000;
+const RETRY: BackOff = { firstMs: 1_000, maxMs: 60_000 };
 const ASK_AGAIN_MS = 2_000;
 /** How long old credentials may stay valid. A forgotten `kith run bash` must not keep them alive forever. */
 const ROTATION_MS = 30 * 60_000;
@@ -85,10 +85,10 @@ export class AddonWorker {
         failures = 0;
       } catch (err) {
         signal.throwIfAborted();
-        const waitMs = Math.min(RETRY_MS * 2 ** failures, RETRY_MS_MAX) * (0.5 + Math.random());
         failures += 1;
+        const waitMs = backOffMs(RETRY, failures, Math.random());
         this.#parts.log.warn(
-          { addon: addon.name, step: step.do, retryMs: Math.round(waitMs), err },
+          { addon: addon.name, step: step.do, retryMs: waitMs, err },
           'add-on step failed',
         );
         await this.#pause(id, step, waitMs, signal);

@@ -1,10 +1,10 @@
+import { backOffMs, NO_JITTER, type BackOff } from '../../src/back-off.ts';
 import { PlatformError } from '../../src/errors.ts';
 
 type Failures = { count: number; at: number };
 
 const FREE_MAX = 5;
-const WAIT_MS = 1_000;
-const WAIT_MS_MAX = 60_000;
+const WAIT: BackOff = { firstMs: 1_000, maxMs: 60_000 };
 /** How long failures are remembered. A provider that received its new password late starts afresh after this. */
 const KEPT_MS = 15 * 60_000;
 const KEYS_MAX = 1_000;
@@ -29,7 +29,7 @@ export class FailedLogins {
   mustNotWait(service: string, address: string): void {
     const known = this.#failures.get(keyOf(service, address));
     if (known === undefined || known.count < FREE_MAX) return;
-    const waitMs = Math.min(WAIT_MS * 2 ** (known.count - FREE_MAX), WAIT_MS_MAX);
+    const waitMs = backOffMs(WAIT, known.count - FREE_MAX + 1, NO_JITTER);
     const leftMs = known.at + waitMs - this.#now();
     if (leftMs <= 0) return;
     throw new PlatformError(

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
+import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { portOf } from '../lib/outside/get-url.ts';
 import { pause } from '../lib/waiting/pause.ts';
@@ -18,7 +19,8 @@ export type Bucket = {
 };
 
 const SILENCE_MS = 120_000;
-const RETRY_MS = [500, 2_000, 6_000];
+const RETRY: BackOff = { firstMs: 1_200, maxMs: 6_000 };
+const RETRIES_MAX = 3;
 const PASSING_CODES = new Set(['InternalError', 'ServiceUnavailable', 'SlowDown', 'RequestTimeout']);
 const XML_LENGTH_MAX = 65_536;
 
@@ -55,13 +57,12 @@ async function withRetries<T>(bucket: Bucket, work: () => Promise<T>): Promise<T
       return await work();
     } catch (cause) {
       if (cause instanceof PlatformError) throw cause;
-      const waitMs = RETRY_MS[attempt];
-      if (waitMs === undefined || bucket.signal.aborted) {
+      if (attempt === RETRIES_MAX || bucket.signal.aborted) {
         throw new PlatformError('unavailable', `Cannot use "${bucket.url}": ${failureText(cause)}`, {
           cause,
         });
       }
-      await pause(waitMs * (0.5 + Math.random()), bucket.signal);
+      await pause(backOffMs(RETRY, attempt + 1, Math.random()), bucket.signal);
     }
   }
 }

@@ -19,6 +19,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
+import { backOffMs } from '../../src/back-off.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { coversName } from '../../src/names/covers-name.ts';
 import type { CertId } from '../../src/ids.ts';
@@ -26,7 +27,7 @@ import type { Command } from '../../src/ledger/command.ts';
 import { findWanted, type WantedCertificate } from '../../src/ledger/domains/certificate-duties.ts';
 import { mustHaveRoom } from '../../src/ledger/domains/decide-cert.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
-import { backOffMs, failuresKnown, failureStatus, orderDueAt } from '../../src/api/acm.ts';
+import { ORDER_RETRY, failuresKnown, failureStatus, orderDueAt } from '../../src/api/acm.ts';
 import { uuidOf } from '../../src/api/ids.ts';
 import { certName } from '../../src/api/sni-endpoint.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
@@ -100,7 +101,7 @@ export class AutoCertificates {
   }
 
   #backOff(failures: number, signal: AbortSignal): Promise<void> {
-    return sleep(backOffMs(failures, Math.random()), undefined, { signal, ref: false });
+    return sleep(backOffMs(ORDER_RETRY, failures, Math.random()), undefined, { signal, ref: false });
   }
 
   /** Throws until the data key arrives. That must not be reported as a failure of the domain. */

@@ -2,6 +2,7 @@ import { generateKeyPair } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { Authorization, Client, Order } from 'acme-client';
+import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import { AcmeError, detailText, withAcme, type AcmeCall } from './acme-transport.ts';
 
 export type OrderOptions = AcmeCall & {
@@ -21,8 +22,7 @@ export type Ordered = { readonly chain: string; readonly key: string };
 
 /** RFC 8555 6.7. */
 const NO_ACCOUNT = 'urn:ietf:params:acme:error:accountDoesNotExist';
-const POLL_MS = 250;
-const POLL_MS_MAX = 5_000;
+const POLL: BackOff = { firstMs: 250, maxMs: 5_000 };
 /** Generous, because an authority validates from several locations and may be busy. */
 const WAIT_MS = 120_000;
 
@@ -113,12 +113,12 @@ function orderError(order: Order): string {
 /** Polls with exponential backoff until `look` returns a value. */
 async function polled<T>(signal: AbortSignal, look: () => Promise<T | null>): Promise<T> {
   const deadline = performance.now() + WAIT_MS;
-  for (let waitMs = POLL_MS; ; waitMs = Math.min(waitMs * 2, POLL_MS_MAX)) {
+  for (let looks = 1; ; looks += 1) {
     const found = await look();
     if (found !== null) return found;
     if (performance.now() > deadline)
       throw new AcmeError('Timed out after two minutes waiting for the certificate authority');
-    await sleep(waitMs, undefined, { signal });
+    await sleep(backOffMs(POLL, looks, Math.random()), undefined, { signal });
   }
 }
 

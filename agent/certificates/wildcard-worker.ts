@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { backOffMs, wildcardDueAt } from '../../src/api/acm.ts';
+import { backOffMs } from '../../src/back-off.ts';
+import { ORDER_RETRY, wildcardDueAt } from '../../src/api/acm.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { wildcardDuties, wildcardFailure } from '../../src/ledger/https/https-duties.ts';
@@ -19,7 +20,7 @@ export async function keepWildcard(parts: Parts, duty: Duty, signal: AbortSignal
   const { localPeer, log } = parts;
   const pause = (ms: number): Promise<void> => sleep(ms, undefined, { signal, ref: false });
   let failures = wildcardFailure(localPeer.view()) === null ? 0 : 1;
-  if (failures > 0) await pause(backOffMs(failures, Math.random()));
+  if (failures > 0) await pause(backOffMs(ORDER_RETRY, failures, Math.random()));
   while (wildcardDuties(localPeer.view()).some(({ key }) => key === duty.key)) {
     const waitMs = wildcardDueAt(localPeer.view()) - Date.now();
     if (waitMs > 0) {
@@ -36,7 +37,7 @@ export async function keepWildcard(parts: Parts, duty: Duty, signal: AbortSignal
       log.warn({ failures, err }, 'wildcard certificate order failed');
       await report(parts, duty, err instanceof Error ? err : new Error(String(err)));
     }
-    if (failures > 0) await pause(backOffMs(failures, Math.random()));
+    if (failures > 0) await pause(backOffMs(ORDER_RETRY, failures, Math.random()));
   }
 }
 

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { addAbortListener } from 'node:events';
+import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import { isAllowed, isLocalUser, roleOf } from '../../src/api/access.ts';
 import { mustRunImage } from '../../src/api/image.ts';
 import { parseImageName } from '../../src/names/image-name.ts';
@@ -25,7 +26,7 @@ export type FollowTagParts = {
 
 const CHECK_MS = 3_600_000;
 /** Each failed update adds a build to the ledger, so the pauses grow. */
-const CHECK_MS_MAX = 24 * CHECK_MS;
+const RETRY: BackOff = { firstMs: 2 * CHECK_MS, maxMs: 24 * CHECK_MS };
 /** An agent that has just started may lack the network, and the latest releases. */
 const STARTING_MS = 5 * 60_000;
 const ANSWER_MS = 5 * 60_000;
@@ -41,15 +42,17 @@ export function tagFollower(parts: FollowTagParts): (duty: Duty, signal: AbortSi
       return app !== undefined && mayUpdate(localPeer.view(), app, localPeer.peers()) ? app : null;
     };
     if (atStart.has(duty.key)) await wait(STARTING_MS);
-    for (let waitMs = CHECK_MS; !signal.aborted; await wait(waitMs)) {
+    let failures = 0;
+    const waitMs = (): number => (failures === 0 ? CHECK_MS : backOffMs(RETRY, failures, Math.random()));
+    for (; !signal.aborted; await wait(waitMs())) {
       const app = ready();
       if (app?.imageUpdates == null) continue;
       try {
         await updateImage(parts, app, app.imageUpdates.user, signal);
-        waitMs = CHECK_MS;
+        failures = 0;
       } catch (error) {
         if (signal.aborted) return;
-        waitMs = Math.min(waitMs * 2, CHECK_MS_MAX);
+        failures += 1;
         const text = `Automatic update of ${app.imageUpdates.image} failed: ${(error as Error).message}`;
         logs.append({ app: app.id, source: 'app', process: 'api', text });
       }

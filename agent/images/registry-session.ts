@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { backOffMs } from '../../src/back-off.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { DOCKER_HUB } from '../../src/names/image-name.ts';
 import type { RegistryWay } from '../../src/interfaces/images.ts';
@@ -86,7 +87,8 @@ export class RegistrySession {
 
   async backOff(attempt: number, signal: AbortSignal, atLeastMs = 0): Promise<void> {
     const { retryMs = 500 } = this.#options;
-    await pause(atLeastMs + retryMs * 2 ** (attempt - 1) * (0.5 + Math.random()), signal);
+    const waitMs = backOffMs({ firstMs: retryMs, maxMs: RETRY_AFTER_MS_MAX }, attempt, Math.random());
+    await pause(atLeastMs + waitMs, signal);
     signal.throwIfAborted();
   }
 

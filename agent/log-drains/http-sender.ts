@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
+import { backOffMs } from '../../src/back-off.ts';
 import type { LogDrainTarget } from '../../src/names/log-drain-url.ts';
-import { drainDelayMs } from '../../src/logs/drain-back-off.ts';
+import { DRAIN_RETRY } from '../../src/logs/drain-back-off.ts';
 import type { LogDrainBatch } from '../../src/logs/drain-buffer.ts';
 import { DRAIN_CONTENT_TYPE, batchFrame } from '../../src/logs/drain-frame.ts';
 import { pause } from '../lib/waiting/pause.ts';
@@ -68,7 +69,7 @@ class HttpSender {
         queue.abandon(batch);
         break;
       }
-      const waitMs = drainDelayMs(this.#failures, Math.random());
+      const waitMs = backOffMs(DRAIN_RETRY, this.#failures, Math.random());
       await pause(waitMs, signal);
       // The next carrier sends it.
       if (signal.aborted) return queue.putBack(batch);

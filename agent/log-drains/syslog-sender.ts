@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { drainDelayMs } from '../../src/logs/drain-back-off.ts';
+import { backOffMs } from '../../src/back-off.ts';
+import { DRAIN_RETRY } from '../../src/logs/drain-back-off.ts';
 import type { LogDrainBatch } from '../../src/logs/drain-buffer.ts';
 import { syslogFrame } from '../../src/logs/drain-frame.ts';
 import { pause } from '../lib/waiting/pause.ts';
@@ -37,7 +38,7 @@ export async function sendBySyslog(
       failures = stream.hasSettled ? 1 : failures + 1;
       queue.setReceiverUp(false);
       parts.onFailure(err);
-      const retryMs = drainDelayMs(failures, Math.random());
+      const retryMs = backOffMs(DRAIN_RETRY, failures, Math.random());
       log.info(
         { host: target.host, port: target.port, failures, retryMs, err },
         'log drain receiver unreachable',

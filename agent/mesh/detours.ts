@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import { unitOf } from '../../src/prng.ts';
+import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import type { PeerId } from '../../src/ids.ts';
 import { assertNever, type Step } from '../../src/step.ts';
 
@@ -8,8 +10,7 @@ const FIRST_MS = 400;
 const START_MS = 3_000;
 const RELAY_NEWS_MS = 1_000;
 /** Backoff between failed rounds, so that an unreachable member costs almost nothing. */
-const RETRY_MS_MIN = 1_000;
-export const RETRY_MS_MAX = 60_000;
+export const RETRY: BackOff = { firstMs: 1_000, maxMs: 60_000 };
 /** The relays of a round are tried in sequence. */
 export const RELAYS_PER_ROUND = 2;
 /** Maximum rounds started at once. The rest are postponed by `CROWD_MS`. */
@@ -125,7 +126,7 @@ function askDue(state: DetoursState, now: number): Step<DetoursState, DetoursEff
       lost.set(peer, { ...entry, askAt: now + CROWD_MS });
       continue;
     }
-    const waitMs = Math.min(RETRY_MS_MAX, RETRY_MS_MIN * 2 ** entry.failures);
+    const waitMs = backOffMs(RETRY, entry.failures + 1, unitOf(`${state.self} ${peer}`));
     lost.set(peer, { ...entry, failures: Math.min(entry.failures + 1, 16), askAt: now + waitMs });
     effects.push({ tag: 'ask', peer, relays: relaysFor(state, peer, entry) });
   }

@@ -1,12 +1,12 @@
+import { backOffMs, NO_JITTER, type BackOff } from '../../src/back-off.ts';
 import type { PeerId } from '../../src/ids.ts';
 import { assertNever, type Step } from '../../src/step.ts';
 import type { Lost } from './lost-peer-watch.ts';
 
-/** Backoff between dials: doubles from 0.5 s to 15 s and never gives up. libp2p's reconnect stops after 31 s. */
-export const RETRY_MS_MIN = 500;
-export const RETRY_MS_MAX = 15_000;
+/** Back-off between dials, which never end. libp2p's reconnect stops after 31 s. */
+export const RETRY: BackOff = { firstMs: 375, maxMs: 12_000 };
 /** Retry interval for a peer with a relayed link. A direct link is better, but not urgent. */
-const RELAYED_RETRY_MS = 30_000;
+const RELAYED_RETRY: BackOff = { firstMs: 22_500, maxMs: 22_500 };
 /** Extra delay for the peer with the higher id, so that two peers rarely dial each other at once. */
 const YIELD_MS = 1_000;
 /**
@@ -25,8 +25,7 @@ const LATE_TRIES = 3;
  */
 const NEWS_EVERY_MS = 5_000;
 /** Connect timeout per address. It doubles after each failure to give a busy host more time. */
-const PATIENCE_MS_MIN = 4_000;
-export const PATIENCE_MS_MAX = 16_000;
+export const PATIENCE: BackOff = { firstMs: 4_000, maxMs: 16_000 };
 
 type Target = {
   /** From the ledger's members and the peers' facts. */
@@ -288,11 +287,7 @@ function firstDelay(self: PeerId, peer: PeerId, random: () => number): number {
 
 function retry(target: Target, now: number, random: () => number): Target {
   if (target.hasNews) return { ...target, state: 'down', hasNews: false, dialAt: now + random() * NEWS_MS };
-  const delay = target.isRelayed
-    ? RELAYED_RETRY_MS
-    : Math.min(RETRY_MS_MAX, RETRY_MS_MIN * 2 ** target.failures);
-  // Wait 50-100% of the delay, so that two peers that lost each other do not retry in lockstep.
-  const dialAt = now + delay * (0.5 + random() / 2);
+  const dialAt = now + backOffMs(target.isRelayed ? RELAYED_RETRY : RETRY, target.failures + 1, random());
   return { ...target, state: 'down', failures: Math.min(target.failures + 1, 16), dialAt };
 }
 
@@ -314,7 +309,7 @@ function dialDue(state: DialerState, now: number): Step<DialerState, DialerEffec
     dialing += 1;
     targets.set(peer, { ...target, state: 'dialing', hasNews: false });
     const addrs = [...new Set([...target.addrs, ...target.learned])].slice(0, ADDRS_MAX);
-    const patienceMs = Math.min(PATIENCE_MS_MAX, PATIENCE_MS_MIN * 2 ** target.failures);
+    const patienceMs = backOffMs(PATIENCE, target.failures + 1, NO_JITTER);
     effects.push({ tag: 'dial', peer, addrs, patienceMs });
   }
   return effects.length === 0 ? { state, effects } : { state: { ...state, targets }, effects };

@@ -12,7 +12,7 @@ import type { Tasks } from '../lib/waiting/tasks.ts';
 import { abortQuietly } from './abort.ts';
 import { answering } from './answering.ts';
 import { Channel } from './channel.ts';
-import { PATIENCE_MS_MAX } from './dialer.ts';
+import { PATIENCE } from './dialer.ts';
 import type { Gate } from './gate.ts';
 import type { Libp2pNode } from './libp2p-node.ts';
 import { PROTOCOL } from './protocols.ts';
@@ -152,7 +152,7 @@ async function dialOneOf(
 ): Promise<Connection> {
   let failure: unknown = new Error('no address is reachable');
   // Dial a single address without probing it, which gives a more specific error.
-  for await (const addr of addrs.length === 1 ? addrs : answering(addrs, PATIENCE_MS_MAX, signal)) {
+  for await (const addr of addrs.length === 1 ? addrs : answering(addrs, PATIENCE.maxMs, signal)) {
     try {
       return await libp2p.dial(addr, { signal, force: true });
     } catch (error) {

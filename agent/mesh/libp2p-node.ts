@@ -8,7 +8,7 @@ import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
 import { PlatformError } from '../../src/errors.ts';
 import type { Circuit } from './circuit.ts';
-import { PATIENCE_MS_MAX } from './dialer.ts';
+import { PATIENCE } from './dialer.ts';
 import type { Discovery } from './discovery.ts';
 import type { Gate } from './gate.ts';
 import { tunedGossipsub } from './gossip-tuning.ts';
@@ -82,9 +82,9 @@ export async function startLibp2pNode({
         maxIncomingPendingConnections: 200,
         maxParallelDials: 64,
         // Upper bounds only: the dialer sets the timeout for each address.
-        dialTimeout: PATIENCE_MS_MAX,
-        addressDialTimeout: PATIENCE_MS_MAX,
-        inboundUpgradeTimeout: PATIENCE_MS_MAX,
+        dialTimeout: PATIENCE.maxMs,
+        addressDialTimeout: PATIENCE.maxMs,
+        inboundUpgradeTimeout: PATIENCE.maxMs,
         // gossipsub opens streams sequentially, so one frozen peer delays all others for this long.
         outboundStreamProtocolNegotiationTimeout: 4_000,
         reconnectRetries: 0,

@@ -1,3 +1,4 @@
+import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
@@ -16,7 +17,7 @@ import { valuesWhere } from '../../src/collections/from-values.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 
 const REFRESH_MS = 10 * 60_000;
-const FIRST_RETRY_MS = 5_000;
+const RETRY: BackOff = { firstMs: 5_000, maxMs: REFRESH_MS };
 /** Enough that one slow server does not delay the other pages. */
 const FETCHES_MAX = 4;
 
@@ -81,9 +82,8 @@ export class PageFeed {
       if (problem !== told) this.#tell(key, source, problem);
       told = problem;
       failures = problem === null ? 0 : failures + 1;
-      const delayMs =
-        failures === 0 ? REFRESH_MS : Math.min(REFRESH_MS, FIRST_RETRY_MS * 2 ** (failures - 1));
-      await pause(delayMs * (0.8 + 0.4 * Math.random()), signal);
+      // A page that was fetched waits longest.
+      await pause(backOffMs(RETRY, failures === 0 ? Infinity : failures, Math.random()), signal);
     }
   }
 

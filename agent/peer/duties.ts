@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import type { DutyKind } from '../../src/ledger/area-types.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { pause } from '../lib/waiting/pause.ts';
@@ -11,8 +12,7 @@ import type { Tasks } from '../lib/waiting/tasks.ts';
 export type DutyWorker = (duty: Duty, signal: AbortSignal) => Promise<void>;
 export type DutyWorkers = { readonly [Kind in DutyKind]: DutyWorker };
 
-const RETRY_MS = 1_000;
-const RETRY_MS_MAX = 60_000;
+const RETRY: BackOff = { firstMs: 1_000, maxMs: 60_000 };
 
 type Running = { readonly stop: AbortController };
 
@@ -52,14 +52,15 @@ export class Duties {
   /** A duty only ends when the ledger stops listing it. Until then, the worker is rerun with exponential backoff. */
   async #work(duty: Duty, signal: AbortSignal): Promise<void> {
     const worker: DutyWorker = this.#workers[duty.kind];
-    for (let waitMs = RETRY_MS; !signal.aborted; waitMs = Math.min(waitMs * 2, RETRY_MS_MAX)) {
+    for (let runs = 1; !signal.aborted; runs += 1) {
+      const waitMs = backOffMs(RETRY, runs, Math.random());
       try {
         await worker(duty, signal);
       } catch (err) {
         if (signal.aborted) return;
         this.#log.warn({ duty: duty.key, retryMs: waitMs, err }, 'duty failed');
       }
-      await pause(waitMs * (0.5 + Math.random()), signal);
+      await pause(waitMs, signal);
     }
   }
 }

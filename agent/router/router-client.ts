@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Logger } from 'pino';
+import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import type { AppId, DynoId, PeerId } from '../../src/ids.ts';
 import type { RouterCounts } from '../../src/metrics/request-counts.ts';
 import type { CertTable } from '../../src/routing/choose-certificate.ts';
@@ -15,7 +16,7 @@ import { RouterNews } from './router-news.ts';
 import { openLogServer } from './workers/log-server.ts';
 import type { PageTable } from '../../src/routing/custom-pages.ts';
 
-const RECONNECT_MS = { first: 50, max: 2_000 } as const;
+const RECONNECT: BackOff = { firstMs: 50, maxMs: 2_000 };
 
 /**
  * The agent's end of the control socket. Adopts or starts the router process, and does so again whenever the connection
@@ -196,18 +197,14 @@ export class RouterClient implements RouterHandle {
 
   async #reconnect(): Promise<void> {
     const { signal } = this.#closed;
-    for (
-      let delayMs: number = RECONNECT_MS.first;
-      !signal.aborted;
-      delayMs = Math.min(delayMs * 2, RECONNECT_MS.max)
-    ) {
+    for (let failures = 1; !signal.aborted; failures += 1) {
       try {
         await this.open(false);
         return;
       } catch (err) {
         this.#log.error({ err }, 'could not restart the router');
       }
-      await pause(delayMs * (0.5 + Math.random()), signal);
+      await pause(backOffMs(RECONNECT, failures, Math.random()), signal);
     }
   }
 

@@ -1,5 +1,5 @@
-import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { JoinGrant, Mesh } from '../../src/interfaces/mesh.ts';
 import type { Store } from '../../src/interfaces/store.ts';
@@ -9,8 +9,7 @@ import { checkCopied } from '../../src/sync/check-copied.ts';
 import { opsBeyond, resumeFrom } from '../../src/sync/heights.ts';
 import { pullOps } from './op-stream.ts';
 
-const RETRY_MS = 100;
-const RETRY_MS_MAX = 10_000;
+const RETRY: BackOff = { firstMs: 100, maxMs: 10_000 };
 
 /** The store record `joining`. It exists from the admission until the peer has loaded the whole ledger. */
 export type Joining = Pick<JoinGrant, 'cluster' | 'members'> & NonNullable<JoinGrant['ledger']>;
@@ -58,8 +57,7 @@ export async function copyLedger(joining: Joining, parts: CopyParts): Promise<vo
       failures += 1;
       report(error instanceof Error ? error.message : String(error));
     }
-    const waitMs = Math.min(RETRY_MS * 2 ** failures, RETRY_MS_MAX);
-    await sleep(randomInt(waitMs / 2, waitMs), undefined, { signal });
+    await sleep(backOffMs(RETRY, failures + 1, Math.random()), undefined, { signal });
   }
 }
 

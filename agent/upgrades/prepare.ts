@@ -1,4 +1,5 @@
 import gt from 'semver/functions/gt.js';
+import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import type { BlobId } from '../../src/ids.ts';
 import type { Upgrade, UpgradeReport } from '../../src/ledger/upgrades/upgrade-types.ts';
 import { pause } from '../lib/waiting/pause.ts';
@@ -13,7 +14,7 @@ export type Outcome = Omit<UpgradeReport, 'upgrade'>;
 
 const FETCH_MS = 30 * 60_000;
 const FETCH_TRIES = 5;
-const RETRY_MS = 5_000;
+const RETRY: BackOff = { firstMs: 5_000, maxMs: 20_000 };
 
 /** How the upgrade ends on this host, or null if the host still has to switch. */
 export function outcomeHere({ config }: UpgradeParts, upgrade: Upgrade): Outcome | null {
@@ -59,7 +60,7 @@ async function fetchBundle({ blobs, holders, closing }: UpgradeParts, blob: Blob
       );
     } catch (error) {
       if (tries === FETCH_TRIES || closing.aborted) throw error;
-      await pause(tries * RETRY_MS * (0.5 + Math.random()), closing);
+      await pause(backOffMs(RETRY, tries, Math.random()), closing);
     }
   }
 }

@@ -1,4 +1,5 @@
 import { useEffect } from 'preact/hooks';
+import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import { toApiError } from './api.ts';
 import type { ApiError } from './api.ts';
 import { Store, useStore } from './store.ts';
@@ -9,8 +10,7 @@ type Work = {
   readonly onError: (error: ApiError) => void;
 };
 
-const RETRY_MS = 500;
-const RETRY_MS_MAX = 8_000;
+const RETRY: BackOff = { firstMs: 1_000, maxMs: 8_000 };
 
 const visible = new Store(!document.hidden);
 document.addEventListener('visibilitychange', () => visible.set(!document.hidden));
@@ -40,7 +40,7 @@ async function repeat({ run, onError }: Work, signal: AbortSignal): Promise<void
       if (signal.aborted) return;
       onError(toApiError(error));
       failures += 1;
-      await pause(Math.min(RETRY_MS * 2 ** failures, RETRY_MS_MAX));
+      await pause(backOffMs(RETRY, failures, Math.random()));
     }
   }
 }

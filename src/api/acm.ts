@@ -1,3 +1,4 @@
+import type { BackOff } from '../back-off.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import { digest } from '../ledger/codec.ts';
 import type { Cert } from '../ledger/domains/cert-types.ts';
@@ -75,18 +76,9 @@ function shortHash(text: string): string {
   return digest(text).slice(0, 4);
 }
 
-const BACK_OFF_MS = 60_000;
-const BACK_OFF_MS_MAX = 12 * 3_600_000;
+export const ORDER_RETRY: BackOff = { firstMs: 60_000, maxMs: 12 * 3_600_000 };
 /** Consecutive failures after which the problem no longer counts as transient. They take about 15 minutes. */
 const FAILURES_UNTIL_FAILED = 5;
-
-/**
- * @param failures consecutive failures, at least 1
- * @param random in [0, 1)
- */
-export function backOffMs(failures: number, random: number): number {
-  return Math.min(BACK_OFF_MS * 2 ** (failures - 1), BACK_OFF_MS_MAX) * (0.8 + 0.4 * random);
-}
 
 export function failureStatus(failures: number): 'failing' | 'failed' {
   return failures < FAILURES_UNTIL_FAILED ? 'failing' : 'failed';

@@ -5,6 +5,8 @@
  * There is no queue. A host that was cut off therefore has no stale "all others are down" to deliver when it returns.
  * A sender that dies between sending and recording causes a repeat, which is better than a lost alarm.
  */
+import { unitOf } from '../prng.ts';
+import { backOffMs, type BackOff } from '../back-off.ts';
 import type { PeerId } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import { TOLD_CHARS_MAX } from '../ledger/notifications/notify-bodies.ts';
@@ -22,8 +24,7 @@ export const DELIVERY_MS_MAX = 15_000;
 const TAKEOVER_MS = DELIVERY_MS_MAX + 10_000;
 /** After a longer gap between two looks, another peer may have taken over. */
 const STALL_MS = 15_000;
-const RETRY_MS = 5_000;
-const RETRY_MS_MAX = 15 * 60_000;
+const RETRY: BackOff = { firstMs: 5_000, maxMs: 15 * 60_000 };
 /** About three hours. */
 export const ATTEMPTS_MAX = 20;
 
@@ -105,8 +106,7 @@ export function settleSend(
   const state = { ...before, busy: before.busy.filter((each) => each !== channel) };
   const attempts = (state.retries.get(id)?.attempts ?? 0) + 1;
   if (error !== null && attempts < ATTEMPTS_MAX) {
-    const jitter = 0.9 + (id.charCodeAt(attempts) % 20) / 100;
-    const at = now + jitter * Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** (attempts - 1));
+    const at = now + backOffMs(RETRY, attempts, unitOf(`${id} ${attempts}`));
     return { state: { ...state, retries: new Map(state.retries).set(id, { attempts, at }) }, effects: [] };
   }
   const record = {

@@ -1,7 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { backOffMs } from '../../src/back-off.ts';
 import type { AppId, PeerId } from '../../src/ids.ts';
-import { drainDelayMs } from '../../src/logs/drain-back-off.ts';
+import { DRAIN_RETRY } from '../../src/logs/drain-back-off.ts';
 import {
   DRAIN_MESSAGES_MAX,
   LogDrainBuffer,
@@ -129,8 +130,8 @@ test.each([null, {}, [1], [['ash', 1]], [['ash', -1, 2]], [['x'.repeat(100), 1, 
 );
 
 test('the retry delay doubles up to five minutes', () => {
-  expect([1, 2, 3, 9, 10, 500].map((failures) => drainDelayMs(failures, 1))).toEqual([
+  expect([1, 2, 3, 9, 10, 500].map((failures) => backOffMs(DRAIN_RETRY, failures, 0.5))).toEqual([
     1_000, 2_000, 4_000, 256_000, 300_000, 300_000,
   ]);
-  expect(drainDelayMs(1, 0)).toBe(500);
+  expect(backOffMs(DRAIN_RETRY, 1, 0)).toBe(800);
 });

@@ -3,7 +3,7 @@ import {
   type DetoursEvent,
   type DetoursState,
   nextAskAt,
-  RETRY_MS_MAX,
+  RETRY,
   startDetours,
   stepDetours,
 } from '../../agent/mesh/detours.ts';
@@ -56,7 +56,8 @@ test('dials a lost member through two relays per round, rotating them and backin
     waitMs = nextAskAt(state) - at;
   }
   expect(new Set(relays)).toEqual(new Set([r1, r2, r3]));
-  expect(waitMs).toBe(RETRY_MS_MAX);
+  expect(waitMs).toBeGreaterThanOrEqual(0.8 * RETRY.maxMs);
+  expect(waitMs).toBeLessThanOrEqual(RETRY.maxMs);
 });
 
 test('stops trying relays once there is a link or no relay is left', () => {
@@ -79,7 +80,7 @@ test('tries a returning relay soon, regardless of the backoff', () => {
   let { state } = play([[1_000, { tag: 'down', peer: lost, relay: null }]], linked());
   for (let round = 0; round < 10; round += 1)
     ({ state } = play([[nextAskAt(state), { tag: 'tick' }]], state));
-  const now = nextAskAt(state) - RETRY_MS_MAX + 1;
+  const now = nextAskAt(state) - RETRY.maxMs + 1;
   const back = play(
     [
       [now, { tag: 'down', peer: r1, relay: null }],

@@ -4,7 +4,7 @@ import {
   type DialerEvent,
   type DialerState,
   nextDialAt,
-  RETRY_MS_MAX,
+  RETRY,
   startDialer,
   stepDialer,
 } from '../../agent/mesh/dialer.ts';
@@ -61,7 +61,7 @@ test('redials an unreachable peer indefinitely, at most 15 s apart', () => {
   }
   expect(waits[0]).toBe(375);
   expect(waits[1]).toBe(750);
-  expect(Math.max(...waits)).toBeLessThanOrEqual(RETRY_MS_MAX);
+  expect(Math.max(...waits)).toBeLessThanOrEqual(RETRY.maxMs);
 });
 
 test('skips the backoff when an address is learned or another lost peer returns', () => {
@@ -182,7 +182,7 @@ test('dials a relayed peer less often, and immediately when the relayed link is 
     [0, { tag: 'relayed', peer: later }],
     [10, { tag: 'failed', peer: later }],
   ]);
-  expect(nextDialAt(state)).toBeGreaterThan(RETRY_MS_MAX);
+  expect(nextDialAt(state)).toBeGreaterThan(RETRY.maxMs);
   ({ state } = play([[20, { tag: 'down', peer: later }]], state));
   expect(nextDialAt(state)).toBe(Infinity); // A dial is pending.
 });
@@ -195,7 +195,7 @@ test('redials all lost peers when one responds, restarting pending dials', () =>
   let now = 2_000;
   for (let tries = 0; tries < 4; tries += 1) {
     for (const peer of [later, other]) ({ state } = stepDialer(state, { tag: 'failed', peer }, now, half));
-    now += RETRY_MS_MAX;
+    now += RETRY.maxMs;
     ({ state } = stepDialer(state, { tag: 'tick' }, now, half));
   }
   expect([...state.targets.values()].map((target) => target.state)).toEqual(['dialing', 'dialing']);

@@ -1,12 +1,12 @@
 import type { Logger } from 'pino';
+import { backOffMs, type BackOff } from '../../../src/back-off.ts';
 import { reasonOf } from '../../lib/docker/engine.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 
 const CHECK_EVERY_MS = 2_000;
 /** Most rescans finish within this time and are not worth reporting. */
 const QUIET_MS = 10_000;
-const RETRY_MS = 5_000;
-const RETRY_MS_MAX = 3_600_000;
+const RETRY: BackOff = { firstMs: 5_000, maxMs: 3_600_000 };
 /** A rescan reads all file metadata on the disk, so pause for this multiple of its duration before the next. */
 const REST_SHARE = 3;
 
@@ -31,7 +31,7 @@ export class QuotaWatch {
   #holds: boolean;
   #lostAt: number | null = null;
   #retryAt = 0;
-  #retryMs = RETRY_MS;
+  #recounts = 0;
   #isChecking = false;
   #isCounting = false;
 
@@ -56,7 +56,7 @@ export class QuotaWatch {
       const now = performance.now();
       if (!isLost) {
         this.#lostAt = null;
-        this.#retryMs = RETRY_MS;
+        this.#recounts = 0;
         this.#tell(true);
         return;
       }
@@ -73,15 +73,16 @@ export class QuotaWatch {
     const { log, recount } = this.#options;
     this.#isCounting = true;
     const begun = performance.now();
+    this.#recounts += 1;
+    const retryMs = backOffMs(RETRY, this.#recounts, Math.random());
     try {
       await recount();
       log.info({ tookMs: Math.round(performance.now() - begun) }, 'rescanned inconsistent btrfs quotas');
     } catch (error) {
-      log.warn({ reason: reasonOf(error), retryMs: this.#retryMs }, 'could not rescan btrfs quotas');
+      log.warn({ reason: reasonOf(error), retryMs }, 'could not rescan btrfs quotas');
     }
     const ended = performance.now();
-    this.#retryAt = ended + Math.max(this.#retryMs, (ended - begun) * REST_SHARE);
-    this.#retryMs = Math.min(this.#retryMs * 2, RETRY_MS_MAX);
+    this.#retryAt = ended + Math.max(retryMs, (ended - begun) * REST_SHARE);
     this.#isCounting = false;
   }
 

@@ -2,6 +2,7 @@ import { extname, join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
+import { backOffMs, type BackOff } from '../../../src/back-off.ts';
 import { ensureSideProcess } from '../../lib/processes/side-process.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import type { DynoRecord, Request } from '../keeper/protocol.ts';
@@ -9,8 +10,7 @@ import { attachToKeeper, KeeperClient, type KeeperEvent } from './keeper-client.
 
 // Same extension as this file: .ts in a checkout, .js in the package.
 const KEEPER_MAIN = join(import.meta.dirname, '..', 'keeper', `main${extname(import.meta.filename)}`);
-const RETRY_MS = 250;
-const RETRY_MS_MAX = 5_000;
+const RETRY: BackOff = { firstMs: 250, maxMs: 5_000 };
 const CONNECTED_MS_MAX = 30_000;
 
 type Options = {
@@ -98,7 +98,7 @@ export class KeeperLink implements AsyncDisposable {
   }
 
   async #regain(): Promise<KeeperClient> {
-    for (let retryMs = RETRY_MS; ; retryMs = Math.min(retryMs * 2, RETRY_MS_MAX)) {
+    for (let failures = 1; ; failures += 1) {
       this.#closing.signal.throwIfAborted();
       try {
         const client = await this.#connect();
@@ -107,6 +107,7 @@ export class KeeperLink implements AsyncDisposable {
         this.#options.onRegained(client, kept);
         return client;
       } catch (err) {
+        const retryMs = backOffMs(RETRY, failures, Math.random());
         this.#options.log.error({ err, retryMs }, 'keeper could not be started');
         await sleep(retryMs, undefined, { signal: this.#closing.signal });
       }

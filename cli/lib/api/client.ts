@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders, RequestOptions } from 'node:http';
 import type { Duplex, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backOffMs, type BackOff } from '../../../src/back-off.ts';
 import { ApiError, CliError, UnreachableError } from '../line/cli-error.ts';
 import type { World } from '../line/world.ts';
 import { connectionError, isLostConnection } from './connection-error.ts';
@@ -24,10 +25,9 @@ export type RequestExtras = {
 };
 
 const TIMEOUT_MS = 60_000;
-/**
- * Delays between retries, since a restarting peer drops connections. Reusing the Request-Id makes writes safe to retry.
- */
-const RETRY_MS = [200, 500, 1_000];
+/** A restarting peer drops connections. Reusing the Request-Id makes writes safe to retry. */
+const RETRY: BackOff = { firstMs: 250, maxMs: 1_000 };
+const RETRIES_MAX = 3;
 
 /**
  * Client for a peer's API. Responses are not validated: `T` names the type from src/api that the peer is trusted to
@@ -140,11 +140,10 @@ export class Client {
         const value: T = text === '' ? {} : JSON.parse(text);
         return { body: value, nextRange: response.headers['next-range']?.toString() ?? null };
       } catch (error) {
-        const waitMs = RETRY_MS[attempt];
         if (error instanceof SyntaxError) throw this.#notJson(error);
         if (error instanceof CliError && !(error instanceof UnreachableError)) throw error;
-        if (waitMs === undefined) throw connectionError(error, this.#endpoint);
-        if (isLostConnection(error)) await sleep(waitMs);
+        if (attempt === RETRIES_MAX) throw connectionError(error, this.#endpoint);
+        if (isLostConnection(error)) await sleep(backOffMs(RETRY, attempt + 1, Math.random()));
         // The Request-Id stays the same, so the next peer does not repeat a write that the first one accepted.
         else if (!(await this.#finder.lookAgain(this.#endpoint)))
           throw connectionError(error, this.#endpoint);

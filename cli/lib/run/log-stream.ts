@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backOffMs, type BackOff } from '../../../src/back-off.ts';
 import { ApiError, CliError } from '../line/cli-error.ts';
 import type { Client } from '../api/client.ts';
 import { SseParser } from '../api/sse.ts';
@@ -15,7 +16,7 @@ const SILENCE_MS = 90_000;
 const RETRY_MS_DEFAULT = 1_000;
 /** A tail gives up after this many consecutive failed attempts, which takes about a minute. */
 const TRIES_MAX = 15;
-const RETRY_MS_MAX = 5_000;
+const RETRY: BackOff = { firstMs: RETRY_MS_DEFAULT, maxMs: 5_000 };
 
 /**
  * Yields batches of log lines. If a tail loses its connection, it resumes the same session after the last line received. It opens
@@ -58,7 +59,7 @@ export async function* streamLog(
       if (url === null && error instanceof ApiError && error.status < 500) throw error;
       onLost(reasonOf(error));
       if (error instanceof ApiError) url = null;
-      retryMs = Math.min(RETRY_MS_MAX, RETRY_MS_DEFAULT * 2 ** Math.min(tries, 3));
+      retryMs = backOffMs(RETRY, tries + 1, Math.random());
     }
     await sleep(retryMs);
   }

@@ -1,3 +1,4 @@
+import { backOffMs, type BackOff } from '../../back-off.ts';
 import type { DeployReport, Repository } from './repository-types.ts';
 
 /** Stops a build that crashes its peer from moving through the cluster forever. */
@@ -5,7 +6,7 @@ export const ATTEMPTS_MAX = 3;
 const CHECK_MS = 60_000;
 /** Poll interval when webhooks are active, in case one is lost. */
 const HOOKED_CHECK_MS = 15 * 60_000;
-const CHECK_MS_MAX = 15 * 60_000;
+const RETRY: BackOff = { firstMs: CHECK_MS, maxMs: 15 * 60_000 };
 /** Consecutive failed polls before a failure is recorded, so that a restart of the git host goes unreported. */
 const QUIET_FAILURES = 3;
 
@@ -55,9 +56,8 @@ export function deployRequest({ repository }: Repository, { turn, commit }: Depl
  * @param chance jitter from 0 to 1, so that repositories are not all polled at once
  */
 export function nextLookMs(failures: number, isHooked: boolean, chance: number): number {
-  const every = isHooked ? HOOKED_CHECK_MS : CHECK_MS;
-  const backOff = Math.min(CHECK_MS * 2 ** Math.max(0, failures - QUIET_FAILURES), CHECK_MS_MAX);
-  return (failures === 0 ? every : backOff) * (0.75 + chance / 2);
+  if (failures > 0) return backOffMs(RETRY, failures - QUIET_FAILURES + 1, chance);
+  return (isHooked ? HOOKED_CHECK_MS : CHECK_MS) * (0.75 + chance / 2);
 }
 
 /** Whether a failed poll should be recorded in the ledger. */

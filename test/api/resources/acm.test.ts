@@ -1,8 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { backOffMs } from '../../../src/back-off.ts';
 import type { CertId, OpId } from '../../../src/ids.ts';
 import type { Cert } from '../../../src/ledger/domains/cert-types.ts';
-import { acmStanding, backOffMs, failureStatus, orderDueAt, renewalDueAt } from '../../../src/api/acm.ts';
+import { acmStanding, ORDER_RETRY, failureStatus, orderDueAt, renewalDueAt } from '../../../src/api/acm.ts';
 import { app } from './builders.ts';
 
 const DAY = 24 * 3_600_000;
@@ -47,9 +48,9 @@ test('an order is due immediately without a certificate, but never before the CA
 });
 
 test('the backoff doubles from a minute to 12 hours, and the status becomes failed after 15 minutes', () => {
-  const minutes = [1, 2, 3, 4, 5, 11, 40].map((failures) => backOffMs(failures, 0.5) / 60_000);
+  const minutes = [1, 2, 3, 4, 5, 11, 40].map((failures) => backOffMs(ORDER_RETRY, failures, 0.5) / 60_000);
   expect(minutes).toEqual([1, 2, 4, 8, 16, 720, 720]);
-  expect(backOffMs(1, 0)).toBeLessThan(60_000);
+  expect(backOffMs(ORDER_RETRY, 1, 0)).toBeLessThan(60_000);
   expect([1, 4, 5, 9].map(failureStatus)).toEqual(['failing', 'failing', 'failed', 'failed']);
 });
 

@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
+import { backOffMs } from '../../../../src/back-off.ts';
 import type { Endpoint } from '../../api/endpoint.ts';
 import { followPages, type Page } from '../../api/follow-pages.ts';
 import { openRequest } from '../../api/open-request.ts';
@@ -88,7 +89,10 @@ export class PlatformApi {
         if (attempt >= retries) throw this.#explained(error);
         if (attempt === 0 && retries === RETRIES.rateLimit)
           this.world.stderr.write('Waiting for the rate limit... ');
-        await sleep(Math.min(2 ** attempt, WAIT_SECONDS_MAX) * this.world.pollMs * (1 + Math.random() / 4));
+        const { pollMs } = this.world;
+        await sleep(
+          backOffMs({ firstMs: pollMs, maxMs: WAIT_SECONDS_MAX * pollMs }, attempt + 1, Math.random()),
+        );
       }
     }
   }
