@@ -26,9 +26,11 @@ services:
       OVERWRITEHOST: ${URL_HOST}
       OVERWRITEPROTOCOL: ${URL_SCHEME}
       OVERWRITECLIURL: ${URL}
-      # Apache would believe X-Real-IP, which any client can send. The router connects from Docker's network.
+      # Nextcloud reads the client's address itself. The router connects from Docker's network.
       APACHE_DISABLE_REWRITE_IP: 1
       TRUSTED_PROXIES: 172.16.0.0/12
+      # In X-Forwarded-For, Nextcloud would skip a client in that range and believe what the client sent.
+      FORWARDED_FOR_HEADERS: HTTP_X_REAL_IP
     volumes:
       - html:/var/www/html
     depends_on:

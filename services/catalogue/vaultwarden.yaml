@@ -18,8 +18,8 @@ services:
       DOMAIN: ${URL}
       ADMIN_TOKEN: ${ADMIN_TOKEN}
       SIGNUPS_ALLOWED: 'false'
-      # Limits on logins would otherwise follow X-Real-IP, which any client can send.
-      IP_HEADER: X-Forwarded-For
+      # Limits on logins count the first address in this header, which a client cannot choose.
+      IP_HEADER: X-Real-IP
     volumes:
       - data:/data
 

@@ -11,9 +11,9 @@ const TRAILERS_BYTES_MAX = 64 * 1024;
 /** Allows chunks of up to 2^48 bytes, which keeps the size a safe integer. */
 const SIZE_DIGITS_MAX = 12;
 
-/** Trailers that a dyno could mistake for routing or framing headers. */
+/** Trailers that a dyno could mistake for routing or framing headers, or for the client's address. */
 const FORBIDDEN_TRAILER =
-  /^(?:content-length|transfer-encoding|host|connection|upgrade|te|trailer|expect|kith-.*)$/i;
+  /^(?:content-length|transfer-encoding|host|connection|upgrade|te|trailer|expect|x.real.ip|kith-.*)$/i;
 
 type State =
   | 'size'

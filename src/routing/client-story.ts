@@ -57,6 +57,12 @@ export function tellOfClient(
   };
 }
 
+/** The value of `X-Real-IP`: the one address in `X-Forwarded-For` that the client cannot choose. */
+export function realAddress(forwardedFor: string): string {
+  const comma = forwardedFor.lastIndexOf(',');
+  return comma === -1 ? forwardedFor : forwardedFor.slice(comma + 1).trim();
+}
+
 /** Traefik reports WebSockets as ws or wss, but apps expect http or https. */
 const SCHEMES: ReadonlyMap<string, 'http' | 'https'> = new Map([
   ['http', 'http'],

@@ -9,7 +9,7 @@ const COMMON =
   Kith-Dyno Last-Modified Location Origin Priority Referer Sec-CH-UA Sec-CH-UA-Mobile Sec-CH-UA-Platform
   Sec-Fetch-Dest Sec-Fetch-Mode Sec-Fetch-Site Sec-Fetch-User Server Set-Cookie Total-Route-Time Transfer-Encoding
   Upgrade-Insecure-Requests User-Agent Vary Via X-Forwarded-For X-Forwarded-Host X-Forwarded-Port
-  X-Forwarded-Proto X-Powered-By X-Request-Id X-Request-Start`.split(/\s+/);
+  X-Forwarded-Proto X-Powered-By X-Real-IP X-Request-Id X-Request-Start`.split(/\s+/);
 
 const SLOTS = 1024;
 const TABLE: readonly HeaderName[][] = Array.from({ length: SLOTS }, () => []);

@@ -29,6 +29,7 @@ export const OURS: ReadonlySet<string> = new Set([
   'x-forwarded-proto',
   'x-forwarded-port',
   'x-forwarded-host',
+  'x-real-ip',
   'x-request-id',
   'x-request-start',
   'via',
@@ -42,11 +43,16 @@ export const OURS: ReadonlySet<string> = new Set([
  */
 const NEVER_STRIPPED = new Set(['host', 'content-length', 'transfer-encoding', 'content-type']);
 
+/** CGI-like servers turn any punctuation in a name into `_`, so that `x.real_ip` passes for `x-real-ip`. */
+function foldedName(key: string): string {
+  return /[^a-z\d-]/.test(key) ? key.replaceAll(/[^a-z\d]/g, '-') : key;
+}
+
 /** @param key a header's name in lower case */
 export function roleOf(key: string): HeaderRole {
   // CGI-like servers read `content_length` as `content-length`.
   const plain = key.includes('_') ? key.replaceAll('_', '-') : key;
   if (HOP_BY_HOP.has(plain) || plain.startsWith(ROUTER_PREFIX)) return 'hop';
   if (NEVER_STRIPPED.has(plain)) return plain === key ? 'essential' : 'hop';
-  return OURS.has(plain) ? 'ours' : 'ordinary';
+  return OURS.has(foldedName(key)) ? 'ours' : 'ordinary';
 }

@@ -1,7 +1,8 @@
 import type { DynoId } from '../ids.ts';
-import type { ClientStory } from './client-story.ts';
+import { realAddress, type ClientStory } from './client-story.ts';
 import { HeadCopy } from './head-copy.ts';
 import type { HeaderLine } from './header-lines.ts';
+import { OURS } from './header-role.ts';
 import { valueOf } from './http-syntax.ts';
 import type { BodyLength } from './http-syntax.ts';
 import type { RequestHead } from './request-head.ts';
@@ -36,7 +37,8 @@ export function forwardRequest(head: RequestHead, forwarded: ForwardedRequest): 
   const via = valueOf(head.headers, 'via');
   // Each piece of a string costs time when it is written, so line ends are part of the next literal.
   text +=
-    `X-Forwarded-For: ${client.forwardedFor}\r\nX-Forwarded-Proto: ${client.protocol}` +
+    `X-Forwarded-For: ${client.forwardedFor}\r\nX-Real-IP: ${realAddress(client.forwardedFor)}` +
+    `\r\nX-Forwarded-Proto: ${client.protocol}` +
     `\r\nX-Forwarded-Port: ${client.port}\r\nX-Forwarded-Host: ${client.host}` +
     `\r\nX-Request-Id: ${forwarded.requestId}\r\nX-Request-Start: ${forwarded.startMs}` +
     routeLines(via, Math.round(forwarded.connectMs), Math.round(forwarded.routeMs));
@@ -44,20 +46,29 @@ export function forwardRequest(head: RequestHead, forwarded: ForwardedRequest): 
   return text + requestEnd(head, forwarded.close);
 }
 
-/** Builds the request head that the far router forwards. The near router has already added the client details. */
+/**
+ * Builds the request head that the far router forwards. The near router has already added the client details.
+ * `X-Real-IP` is set again, because an older near router passes on the client's.
+ */
 export function relayRequest(head: RequestHead, close: boolean): string {
-  return copyRequest(head, true) + requestEnd(head, close);
+  const forwardedFor = valueOf(head.headers, 'x-forwarded-for');
+  const real = forwardedFor === null ? '' : `X-Real-IP: ${realAddress(forwardedFor)}\r\n`;
+  return copyRequest(head, true) + real + requestEnd(head, close);
 }
 
-function copyRequest(head: RequestHead, keepsOurs: boolean): string {
+function copyRequest(head: RequestHead, isRelayed: boolean): string {
   const { text, method, target } = head;
   const isUnchanged = head.minor === 1 && text[method.length + 1] === '/';
   const copy = new HeadCopy(text, isUnchanged ? null : `${method} ${target} HTTP/1.1\r\n`);
   for (const header of head.headers) {
     if (isStripped(header, head.connection) || header.key === 'content-length') continue;
-    if (keepsOurs || header.role !== 'ours') copy.add(header);
+    if (header.role !== 'ours' || (isRelayed && isFromNearRouter(header.key))) copy.add(header);
   }
   return copy.text;
+}
+
+function isFromNearRouter(key: string): boolean {
+  return key !== 'x-real-ip' && OURS.has(key);
 }
 
 function routeLines(via: string | null, connectMs: number, routeMs: number): string {

@@ -64,9 +64,10 @@ const WEB_SOCKET = { ':method': 'CONNECT', ':protocol': 'websocket', 'sec-websoc
 
 test('joins cookies, sets Host, strips internal headers and logs the request', async () => {
   const seen: unknown = JSON.parse(
-    (await answerOf(ask('/', { cookie: ['a=1', 'b=2'], 'kith-dyno': 'x' }))).body,
+    (await answerOf(ask('/', { cookie: ['a=1', 'b=2'], 'kith-dyno': 'x', 'x-real-ip': '6.6.6.6' }))).body,
   );
   expect(seen).toMatchObject({ host: HOST, cookie: 'a=1; b=2', 'x-forwarded-proto': 'https' });
+  expect(seen).toHaveProperty('x-real-ip', '127.0.0.1');
   expect(seen).not.toHaveProperty('kith-dyno');
   await logged(/^at=info method=GET path="\/" .*status=200 .*protocol=https tls=true/);
 });

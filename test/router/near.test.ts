@@ -15,6 +15,7 @@ test("routes a request by its Host header and adds Heroku's headers", async () =
       'x-forwarded-proto': 'https',
       'kith-dyno': 'x',
       X_Forwarded_Proto: 'y',
+      'x-real-ip': '9.9.9.9',
     },
   });
   expect(reply.status).toBe(200);
@@ -23,6 +24,7 @@ test("routes a request by its Host header and adds Heroku's headers", async () =
   expect(seen).toMatchObject({
     host: HOST,
     'x-forwarded-for': '9.9.9.9, 127.0.0.1',
+    'x-real-ip': '127.0.0.1',
     'x-forwarded-proto': 'http',
     'x-forwarded-port': String(router.handle.httpPort),
     'x-forwarded-host': HOST,
@@ -49,8 +51,14 @@ test('reports the original client to the app and the log behind a trusted proxy'
     'x-forwarded-host': 'www.example.com',
   };
   const told = async (host: string): Promise<unknown> =>
-    JSON.parse((await send(router.handle.httpPort, { headers: { ...client, host } })).body);
-  expect(await told('blog.localhost')).toMatchObject({ ...client, host: 'blog.localhost' });
+    JSON.parse(
+      (await send(router.handle.httpPort, { headers: { ...client, host, 'x-real-ip': '6.6.6.6' } })).body,
+    );
+  expect(await told('blog.localhost')).toMatchObject({
+    ...client,
+    host: 'blog.localhost',
+    'x-real-ip': '192.0.2.9',
+  });
   // A client can forge X-Forwarded-Host, so only the app's own hostnames are accepted.
   expect(await told(HOST)).toMatchObject({ ...client, 'x-forwarded-host': HOST });
   expect(await eventually(() => router.lines[0])).toMatch(/ fwd="192\.0\.2\.9" .* protocol=https$/);

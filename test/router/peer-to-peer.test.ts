@@ -41,10 +41,13 @@ test('forwards requests to a remote dyno over pooled links, adding headers only 
   await using far = await startRouter();
   await link(near, far, dyno, [farTarget(far, dyno)]);
   for (let i = 0; i < 5; i += 1) {
-    const reply = await send(near.handle.httpPort, { headers: { 'x-forwarded-for': '9.9.9.9' } });
+    const reply = await send(near.handle.httpPort, {
+      headers: { 'x-forwarded-for': '9.9.9.9', 'x-real-ip': '9.9.9.9' },
+    });
     expect(reply.headers['via']).toBe('1.1 kith');
     const seen = JSON.parse(reply.body) as Record<string, string>;
     expect(seen).toMatchObject({ host: HOST, via: '1.1 kith', 'x-forwarded-for': '9.9.9.9, 127.0.0.1' });
+    expect(seen['x-real-ip']).toBe('127.0.0.1');
     expect(seen).not.toHaveProperty('kith-dyno');
   }
   expect(await eventually(() => near.lines[4])).toContain('status=200');

@@ -6,6 +6,7 @@ import type { ResponseHead } from '../../src/routing/response-head.ts';
 import {
   forwardRequest,
   forwardResponse,
+  relayRequest,
   requestIdOf,
   type ForwardedRequest,
 } from '../../src/routing/rewrite.ts';
@@ -41,10 +42,27 @@ test('adds the client details to a request and strips hop-by-hop and reserved he
       'Forwarded: for=6;host=b\r\nX-Forwarded-For: 9.9.9.9\r\nTE: trailers\r\nVia: 1.0 other\r\nKith-Dyno: x\r\nX: \xe9\r\n',
   );
   expect(forwardRequest(head, CLIENT)).toBe(
-    'GET /p HTTP/1.1\r\nHost: a\r\nX: \xe9\r\nX-Forwarded-For: 9.9.9.9, 1.2.3.4\r\nX-Forwarded-Proto: http\r\n' +
-      'X-Forwarded-Port: 80\r\nX-Forwarded-Host: a\r\nX-Request-Id: id\r\nX-Request-Start: 1700000000000\r\n' +
+    'GET /p HTTP/1.1\r\nHost: a\r\nX: \xe9\r\nX-Forwarded-For: 9.9.9.9, 1.2.3.4\r\nX-Real-IP: 1.2.3.4\r\n' +
+      'X-Forwarded-Proto: http\r\nX-Forwarded-Port: 80\r\nX-Forwarded-Host: a\r\nX-Request-Id: id\r\nX-Request-Start: 1700000000000\r\n' +
       'Via: 1.0 other, 1.1 kith\r\nConnect-Time: 1\r\nTotal-Route-Time: 2\r\nConnection: close\r\n\r\n',
   );
+});
+
+const FORGED = ['X-Real-IP', 'x-real-ip', 'X-REAL-IP', 'X_Real_IP', 'x-real_ip', 'X.Real.IP', 'x~real-ip']
+  .map((name) => `${name}: 6.6.6.6\r\n`)
+  .join('');
+const realLines = (text: string): unknown => text.match(/^x.real.ip:.*/gim);
+
+test('replaces every spelling of X-Real-IP, even if Connection lists it', () => {
+  for (const lines of [FORGED, `${FORGED}Connection: X-Real-IP\r\n`])
+    expect(realLines(forwardRequest(request(lines), CLIENT))).toEqual(['X-Real-IP: 1.2.3.4']);
+});
+
+test('the far router sets X-Real-IP once, also if an older near router passed on forged ones', () => {
+  const older = request(`${FORGED}X-Forwarded-For: 6.6.6.6, 2001:db8::1\r\n`);
+  expect(realLines(relayRequest(older, false))).toEqual(['X-Real-IP: 2001:db8::1']);
+  const current = forwardRequest(request(FORGED), CLIENT).replace(/^.*\r\n.*\r\n|\r\n$/g, '');
+  expect(realLines(relayRequest(request(current), false))).toEqual(['X-Real-IP: 1.2.3.4']);
 });
 
 test('names the dyno, writes one Content-Length and repeats the upgrade between routers', () => {

@@ -34,7 +34,7 @@ const SPECIAL = [
   ...['0', '2', '02', '+2', '2, 2', ''].map((value) => `Content-Length: ${value}`),
   ...`Host Close TE te Via Upgrade Expect Keep-Alive Date Forwarded X-Forwarded-For X-Forwarded-Proto X-Forwarded-Other
   X-Request-Id X_Request_Id Content_Length Kith-Dyno kith-error Kith Proxy-Connection HTTP2-Settings Connect-Time
-  Strict-Transport-Security`
+  Strict-Transport-Security X-Real-IP x-real-ip X_Real_IP X.Real.IP`
     .split(/\s+/)
     .map((name) => `${name}: ${'a'.repeat(20)}`),
   'Transfer-Encoding: chunked',

@@ -25,6 +25,7 @@ const NAMES = new NameTable(
 );
 
 const FOR = ByteWriter.of('X-Forwarded-For: ');
+const REAL = ByteWriter.of('\r\nX-Real-IP: ');
 const HTTP_PORT = ByteWriter.of('\r\nX-Forwarded-Proto: http\r\nX-Forwarded-Port: ');
 const HTTPS_PORT = ByteWriter.of('\r\nX-Forwarded-Proto: https\r\nX-Forwarded-Port: ');
 const HOST = ByteWriter.of('\r\nX-Forwarded-Host: ');
@@ -83,6 +84,8 @@ export class SimpleRequest {
     this.addressStart = out.length;
     out.addLatin1(caller.address);
     this.addressEnd = out.length;
+    out.add(REAL);
+    out.addPart(out, this.addressStart, this.addressEnd);
     out.add(caller.protocol === 'https' ? HTTPS_PORT : HTTP_PORT);
     out.addInteger(caller.port);
     out.add(HOST);
