@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { NEED_NAMES } from './test/helpers/needs.ts';
 
 /** Tests that start whole agents, with their routers, keepers and dynos. */
 const WHOLE_PEERS = [
@@ -42,6 +43,7 @@ const PARTS = {
 export default defineConfig({
   test: {
     pool: 'forks',
+    tags: NEED_NAMES.map((name) => ({ name })),
     projects: [
       {
         test: {

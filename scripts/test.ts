@@ -1,91 +1,85 @@
+/*
+ * Sets up what the tests need, and runs the format, lint and type checks and all tests. The last line of the output is
+ * `N passed, N failed`.
+ *
+ * - `npm test -- NAME...` runs only the test files whose names contain a NAME.
+ * - `--all` fails the tests whose needs are unmet instead of leaving them out, and always builds the stack image.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
-import { findStackEngine } from '../agent/lib/docker/stack-engine.ts';
-import { STACK_IMAGE } from '../src/api/stack.ts';
+import { globSync, statSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { tempDir } from '../test/helpers/temp-dir.ts';
+import { ROOT } from './lib/agent-process.ts';
+import { run } from './lib/kith.ts';
+import { failed, outcomesOf, PASSED, summarize, type Outcome, type Report } from './test/outcome.ts';
+import { buildStack, hasStack, installPackages, startEngine, unmetNeeds } from './test/set-up.ts';
 
-/**
- * Runs the format, lint and type checks, then vitest. Finally it prints the failures and one line of totals, `N passed,
- * N failed`, and sets the exit status. `npm test -- NAME...` runs only the test files whose names contain a NAME.
- */
-type Totals = { passed: number; failed: number };
+/** The same as `npm run check`. */
+const CHECKS = {
+  format: ['oxfmt', '--check', '.'],
+  lint: ['oxlint', '--type-aware', '--deny-warnings'],
+  types: ['tsc', '--noEmit'],
+  "the dashboard's types": ['tsc', '--project', 'dashboard'],
+} as const;
 
-/** The fields of vitest's JSON report that this script uses. */
-type Report = {
-  numPassedTests: number;
-  numFailedTests: number;
-  numPendingTests: number;
-  testResults: readonly {
-    name: string;
-    status: string;
-    message: string;
-    assertionResults: readonly { fullName: string; status: string; failureMessages: readonly string[] }[];
-  }[];
-};
+const isStrict = process.argv.includes('--all');
+const filters = process.argv.slice(2).filter((word) => word !== '--all');
+const outcomes: Outcome[] = [];
 
-/** How many lines of a failure's text are repeated at the end. */
-const FAILURE_LINES = 25;
+await runAll();
+await returnCaches();
+const { text, isGood } = summarize(outcomes, isStrict);
+process.stdout.write(text);
+process.exitCode = isGood ? 0 : 1;
 
-const root = join(import.meta.dirname, '..');
-const filters = process.argv.slice(2);
-const failures: string[] = [];
-
-async function run(command: string, args: readonly string[]): Promise<number> {
-  const child = spawn(join(root, 'node_modules', '.bin', command), args, { cwd: root, stdio: 'inherit' });
-  const [status] = (await once(child, 'exit')) as [number | null];
-  return status ?? 1;
+async function runAll(): Promise<void> {
+  await using scratch = await tempDir('kith-test-');
+  const checks = filters.length === 0 ? check() : null;
+  await installPackages();
+  const usesDocker = selectsDocker();
+  await using started = new AsyncDisposableStack();
+  if (usesDocker) started.use(await startEngine(scratch.path));
+  await Promise.all([
+    usesDocker ? stack(scratch.path) : null,
+    checks,
+    // This must not overlap with tests that use Docker. See `vitest.config.ts`.
+    vitest(scratch.path, 'browser'),
+  ]);
+  await vitest(scratch.path, 'parts', 'together');
+  // Both spend much of their time waiting for peers or for Docker.
+  await Promise.all([vitest(scratch.path, 'peers'), vitest(scratch.path, 'docker')]);
 }
 
-async function check(name: string, command: string, args: readonly string[]): Promise<Totals> {
-  const status = await run(command, args);
-  process.stdout.write(`${status === 0 ? 'ok' : 'FAILED'}: ${name}\n`);
-  if (status !== 0) failures.push(`${name}: run \`npm run check\` for details`);
-  return status === 0 ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 };
+function selectsDocker(): boolean {
+  const files = globSync('test/docker/*.test.ts', { cwd: ROOT });
+  return filters.length === 0 || files.some((file) => filters.some((filter) => file.includes(filter)));
 }
 
-/** Returns why the Docker tests cannot run, or null if they can. They need a Docker Engine and the stack image. */
-async function lackForContainers(): Promise<string | null> {
-  const engine = await findStackEngine();
-  if (engine === null) return 'cannot reach a Docker Engine';
-  const found = await engine.image(STACK_IMAGE);
-  return found === null ? `the image "${STACK_IMAGE}" is missing. Build it with scripts/stack.` : null;
+async function stack(scratch: string): Promise<void> {
+  if (!isStrict && (await hasStack())) return;
+  if (!(await buildStack(scratch)) && isStrict) outcomes.push(failed('the stack image (see above)'));
 }
 
-/** Runs the Docker tests. If they cannot run, they are skipped, or fail with KITH_TEST_DOCKER=required. */
-async function containers(): Promise<Totals> {
-  const lack = await lackForContainers();
-  if (lack === null) return vitest('docker');
-  const isRequired = process.env['KITH_TEST_DOCKER'] === 'required';
-  process.stdout.write(`${isRequired ? 'FAILED' : 'left out'}: Docker tests: ${lack}\n`);
-  if (isRequired) failures.push(`Docker tests: ${lack}`);
-  return { passed: 0, failed: isRequired ? 1 : 0 };
+async function check(): Promise<void> {
+  for (const [name, [tool, ...args]] of Object.entries(CHECKS)) {
+    const isOk = await succeeds(tool, args);
+    process.stdout.write(`${isOk ? 'ok' : 'FAILED'}: ${name}\n`);
+    outcomes.push(isOk ? PASSED : failed(`${name}: run \`npm run check\` for details`));
+  }
 }
 
-/** Lists failed tests, skipped tests and files that failed to load, each with the start of its error message. */
-function failuresOf(report: Report): string[] {
-  return report.testResults.flatMap((file) => {
-    const name = relative(root, file.name);
-    const tests = file.assertionResults.filter(({ status }) => status !== 'passed');
-    if (tests.length === 0) return file.status === 'failed' ? [`${name}\n${startOf(file.message)}`] : [];
-    return tests.map(
-      (test) => `${name}: ${test.fullName} (${test.status})\n${startOf(test.failureMessages.join('\n'))}`,
-    );
-  });
-}
-
-function startOf(text: string): string {
-  return text.split('\n').slice(0, FAILURE_LINES).join('\n');
-}
-
-/** Runs the named projects from `vitest.config.ts`. */
-async function vitest(...projects: readonly string[]): Promise<Totals> {
-  const report = join(tmpdir(), `kith-test-${process.pid}-${projects.join('-')}.json`);
-  const status = await run('vitest', [
+/** Runs the named projects from `vitest.config.ts`, without the tests whose needs are unmet. */
+async function vitest(scratch: string, ...projects: readonly string[]): Promise<void> {
+  const name = projects.join(', ');
+  const report = join(scratch, `${projects.join('-')}.json`);
+  const unmet = await unmetNeeds();
+  const isOk = await succeeds('vitest', [
     'run',
     ...filters,
     ...projects.map((project) => `--project=${project}`),
+    ...unmet.map((need) => `--tagsFilter=!${need}`),
     // A filter may match no file in these projects.
     '--passWithNoTests',
     '--reporter=default',
@@ -93,37 +87,24 @@ async function vitest(...projects: readonly string[]): Promise<Totals> {
     `--outputFile.json=${report}`,
   ]);
   try {
-    const found = JSON.parse(await readFile(report, 'utf8')) as Report;
-    const told = failuresOf(found);
-    failures.push(...told);
-    // Load errors, skipped tests and unhandled errors all count as failures.
-    const others = found.numPendingTests + (found.numFailedTests === 0 && status !== 0 ? 1 : 0);
-    if (others > 0 && told.length === 0)
-      failures.push(`${projects.join(', ')}: an error occurred outside the tests (see above)`);
-    return { passed: found.numPassedTests, failed: found.numFailedTests + others };
+    const found = outcomesOf(JSON.parse(await readFile(report, 'utf8')) as Report, unmet);
+    outcomes.push(...found);
+    if (!isOk && found.every(({ failures }) => failures.length === 0))
+      outcomes.push(failed(`${name}: an error occurred outside the tests (see above)`));
   } catch (error) {
-    failures.push(`${projects.join(', ')}: cannot read the vitest report: ${String(error)}`);
-    return { passed: 0, failed: 1 };
-  } finally {
-    await rm(report, { force: true });
+    outcomes.push(failed(`${name}: cannot read the vitest report: ${String(error)}`));
   }
 }
 
-const totals: Totals[] = [];
-// These must not overlap with tests that use Docker. See `vitest.config.ts`.
-const browser = vitest('browser');
-if (filters.length === 0) {
-  totals.push(await check('format', 'oxfmt', ['--check', '.']));
-  totals.push(await check('lint', 'oxlint', ['--type-aware', '--deny-warnings']));
-  totals.push(await check('types', 'tsc', ['--noEmit']));
+async function succeeds(tool: string, args: readonly string[]): Promise<boolean> {
+  const child = spawn(join(ROOT, 'node_modules', '.bin', tool), args, { cwd: ROOT, stdio: 'inherit' });
+  const [status] = (await once(child, 'exit')) as [number | null];
+  return status === 0;
 }
-totals.push(await browser);
-totals.push(await vitest('parts', 'together'));
-// Run these in parallel, because both spend most of their time waiting for peers or for Docker.
-totals.push(...(await Promise.all([vitest('peers'), containers()])));
-const passed = totals.reduce((sum, part) => sum + part.passed, 0);
-const failed = totals.reduce((sum, part) => sum + part.failed, 0);
-// Repeat the failures, so that they appear at the end of a long log.
-for (const failure of failures) process.stdout.write(`FAILED: ${failure}\n`);
-process.stdout.write(`${passed} passed, ${failed} failed\n`);
-process.exitCode = failed === 0 && passed > 0 ? 0 : 1;
+
+/** After `sudo`, gives the tools' caches back to the owner of the checkout, who could not update them otherwise. */
+async function returnCaches(): Promise<void> {
+  const { uid, gid } = statSync(ROOT);
+  const caches = globSync(['.cache', 'node_modules/.{cache,vite*}'], { cwd: ROOT });
+  if (process.getuid?.() === 0 && uid !== 0) await run('chown', ['-hR', `${uid}:${gid}`, ...caches]);
+}

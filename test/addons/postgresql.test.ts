@@ -1,3 +1,4 @@
+// @module-tag postgresql
 import { randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { Client } from 'pg';

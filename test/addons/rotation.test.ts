@@ -1,3 +1,4 @@
+// @module-tag postgresql
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import type { AddonId } from '../../src/ids.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';

@@ -1,3 +1,4 @@
+// @module-tag go
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -109,51 +110,59 @@ with zipfile.ZipFile(sys.argv[1], 'w') as made:
   return server;
 }
 
-test('builds a Go app with a dependency on the first push', { timeout: PACK_MS }, async () => {
-  await using dir = await tempDir();
-  await using proxy = await goProxy(dir.path, {
-    path: 'example.com/greet',
-    version: 'v1.0.0',
-    files: {
-      'go.mod': 'module example.com/greet\n\ngo 1.19\n',
-      'greet.go': 'package greet\n\nfunc Hello() string { return "hi" }\n',
-    },
-  });
-  const { port } = proxy.address() as AddressInfo;
-  peer.localPeer.setConfig(app.id, {
-    GOPROXY: `http://127.0.0.1:${port}`,
-    GONOSUMDB: '*',
-    GOFLAGS: '-mod=mod',
-  });
-  const { outcome, output } = await peer.build(app, {
-    'go.mod': 'module example.com/gopher\n\ngo 1.19\n\nrequire example.com/greet v1.0.0\n',
-    'main.go': 'package main\n\nimport "example.com/greet"\n\nfunc main() { println(greet.Hello()) }\n',
-  });
-  expect(outcome.status, output).toBe('succeeded');
-  expect(output).toContain('go: downloading example.com/greet v1.0.0');
-  expect(peer.localPeer.current(app.id).slug?.processTypes).toEqual({ web: 'bin/gopher' });
-});
+test(
+  'builds a Go app with a dependency on the first push',
+  { timeout: PACK_MS, tags: ['python'] },
+  async () => {
+    await using dir = await tempDir();
+    await using proxy = await goProxy(dir.path, {
+      path: 'example.com/greet',
+      version: 'v1.0.0',
+      files: {
+        'go.mod': 'module example.com/greet\n\ngo 1.19\n',
+        'greet.go': 'package greet\n\nfunc Hello() string { return "hi" }\n',
+      },
+    });
+    const { port } = proxy.address() as AddressInfo;
+    peer.localPeer.setConfig(app.id, {
+      GOPROXY: `http://127.0.0.1:${port}`,
+      GONOSUMDB: '*',
+      GOFLAGS: '-mod=mod',
+    });
+    const { outcome, output } = await peer.build(app, {
+      'go.mod': 'module example.com/gopher\n\ngo 1.19\n\nrequire example.com/greet v1.0.0\n',
+      'main.go': 'package main\n\nimport "example.com/greet"\n\nfunc main() { println(greet.Hello()) }\n',
+    });
+    expect(outcome.status, output).toBe('succeeded');
+    expect(output).toContain('go: downloading example.com/greet v1.0.0');
+    expect(peer.localPeer.current(app.id).slug?.processTypes).toEqual({ web: 'bin/gopher' });
+  },
+);
 
-test('fetches a newer Go toolchain from the module proxy', { timeout: PACK_MS }, async () => {
-  await using dir = await tempDir();
-  // Reports a newer version and delegates to the host's Go. Module zips have no file modes and only one go.mod.
-  const go = `#!/bin/sh
+test(
+  'fetches a newer Go toolchain from the module proxy',
+  { timeout: PACK_MS, tags: ['python'] },
+  async () => {
+    await using dir = await tempDir();
+    // Reports a newer version and delegates to the host's Go. Module zips have no file modes and only one go.mod.
+    const go = `#!/bin/sh
 [ -f "\${0%/bin/go}/src/go.mod" ] || exit 1
 if [ "$*" = 'env GOVERSION' ]; then echo go1.97.0; else exec /usr/bin/go "$@"; fi
 `;
-  const arch = process.arch === 'arm64' ? 'arm64' : 'amd64';
-  await using proxy = await goProxy(dir.path, {
-    path: 'golang.org/toolchain',
-    version: `v0.0.1-go1.97.0.linux-${arch}`,
-    files: { 'bin/go': go, 'pkg/tool/x': '', 'src/_go.mod': 'module std\n' },
-  });
-  const { port } = proxy.address() as AddressInfo;
-  peer.localPeer.setConfig(app.id, { GOPROXY: `http://127.0.0.1:${port}`, GONOSUMDB: '*' });
-  const files = { 'go.mod': 'module example.com/gopher\n\ngo 1.97\n', 'main.go': MAIN };
-  const { outcome, output } = await peer.build(app, files);
-  expect(outcome.status, output).toBe('succeeded');
-  expect(output).toContain('Fetching Go 1.97.0, which this app requires');
-  expect(output).toContain('Using go1.97.0');
-  const later = await peer.build(app, { ...files, 'go.mod': 'module example.com/gopher\n\ngo 1.98\n' });
-  expect(later.output).toContain("Download failed. Trying the stack's 1.");
-});
+    const arch = process.arch === 'arm64' ? 'arm64' : 'amd64';
+    await using proxy = await goProxy(dir.path, {
+      path: 'golang.org/toolchain',
+      version: `v0.0.1-go1.97.0.linux-${arch}`,
+      files: { 'bin/go': go, 'pkg/tool/x': '', 'src/_go.mod': 'module std\n' },
+    });
+    const { port } = proxy.address() as AddressInfo;
+    peer.localPeer.setConfig(app.id, { GOPROXY: `http://127.0.0.1:${port}`, GONOSUMDB: '*' });
+    const files = { 'go.mod': 'module example.com/gopher\n\ngo 1.97\n', 'main.go': MAIN };
+    const { outcome, output } = await peer.build(app, files);
+    expect(outcome.status, output).toBe('succeeded');
+    expect(output).toContain('Fetching Go 1.97.0, which this app requires');
+    expect(output).toContain('Using go1.97.0');
+    const later = await peer.build(app, { ...files, 'go.mod': 'module example.com/gopher\n\ngo 1.98\n' });
+    expect(later.output).toContain("Download failed. Trying the stack's 1.");
+  },
+);

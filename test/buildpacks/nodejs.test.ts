@@ -126,14 +126,18 @@ test('explains why a Node.js app cannot be built', { timeout: NODE_MS }, async (
   expect(peer.localPeer.current(app.id).number).toBe(1);
 });
 
-test("does not require a start script in a framework app's package.json", { timeout: NODE_MS }, async () => {
-  await using peer = await openBuildPeer();
-  const app = peer.localPeer.createApp('shop');
-  const { outcome, output } = await peer.build(app, {
-    'package.json': json({ scripts: { build: 'echo body{} > site.css' } }),
-    'manage.py': 'print("no static files")\n',
-  });
-  expect(outcome.status, output).toBe('succeeded');
-  expect(output).not.toContain('This app has nothing to run');
-  expect(peer.localPeer.current(app.id).slug?.buildpack).toBe('Python');
-});
+test(
+  "does not require a start script in a framework app's package.json",
+  { timeout: NODE_MS, tags: ['python'] },
+  async () => {
+    await using peer = await openBuildPeer();
+    const app = peer.localPeer.createApp('shop');
+    const { outcome, output } = await peer.build(app, {
+      'package.json': json({ scripts: { build: 'echo body{} > site.css' } }),
+      'manage.py': 'print("no static files")\n',
+    });
+    expect(outcome.status, output).toBe('succeeded');
+    expect(output).not.toContain('This app has nothing to run');
+    expect(peer.localPeer.current(app.id).slug?.buildpack).toBe('Python');
+  },
+);

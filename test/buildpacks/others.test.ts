@@ -59,7 +59,7 @@ async function wheelApp(dir: string): Promise<void> {
   await makeWheel(join(dir, 'vendor'), 'tiny', { 'tiny.py': 'WORD = "from the wheel"\n' });
 }
 
-test('installs Python requirements from vendored wheels', { timeout: PACK_MS }, async () => {
+test('installs Python requirements from vendored wheels', { timeout: PACK_MS, tags: ['pip'] }, async () => {
   await using peer = await openBuildPeer();
   await using dir = await tempDir();
   await wheelApp(dir.path);
@@ -73,26 +73,34 @@ test('installs Python requirements from vendored wheels', { timeout: PACK_MS }, 
   expect(stdout).toBe('from the wheel\n');
 });
 
-test('provides the python command to an app without packages', { timeout: PACK_MS }, async () => {
-  await using peer = await openBuildPeer();
-  const app = peer.localPeer.createApp('snake');
-  const { outcome, output } = await peer.build(app, {
-    'app.py': 'print("hi")\n',
-    Procfile: 'web: python app.py\n',
-  });
-  expect(outcome.status, output).toBe('succeeded');
-  const [file, args, { cwd, env }] = inDyno(await peer.slug(app), 'python app.py', {});
-  expect((await promisify(execFile)(file, args, { cwd, env })).stdout).toBe('hi\n');
-});
+test(
+  'provides the python command to an app without packages',
+  { timeout: PACK_MS, tags: ['python'] },
+  async () => {
+    await using peer = await openBuildPeer();
+    const app = peer.localPeer.createApp('snake');
+    const { outcome, output } = await peer.build(app, {
+      'app.py': 'print("hi")\n',
+      Procfile: 'web: python app.py\n',
+    });
+    expect(outcome.status, output).toBe('succeeded');
+    const [file, args, { cwd, env }] = inDyno(await peer.slug(app), 'python app.py', {});
+    expect((await promisify(execFile)(file, args, { cwd, env })).stdout).toBe('hi\n');
+  },
+);
 
-test('reports an unavailable Python version or a missing server by name', { timeout: PACK_MS }, async () => {
-  await using peer = await openBuildPeer();
-  const app = peer.localPeer.createApp('snake');
-  const { output } = await peer.build(app, { 'requirements.txt': '', 'runtime.txt': 'python-2.7.18\n' });
-  expect(output).toContain(' !     This app requires Python 2.7.18, but the stack has 3.');
-  const bare = await peer.build(app, { 'requirements.txt': '', Procfile: 'web: hypercorn app:app\n' });
-  expect(bare.output).toContain('The Procfile runs "hypercorn", which this app does not install.');
-});
+test(
+  'reports an unavailable Python version or a missing server by name',
+  { timeout: PACK_MS, tags: ['python'] },
+  async () => {
+    await using peer = await openBuildPeer();
+    const app = peer.localPeer.createApp('snake');
+    const { output } = await peer.build(app, { 'requirements.txt': '', 'runtime.txt': 'python-2.7.18\n' });
+    expect(output).toContain(' !     This app requires Python 2.7.18, but the stack has 3.');
+    const bare = await peer.build(app, { 'requirements.txt': '', Procfile: 'web: hypercorn app:app\n' });
+    expect(bare.output).toContain('The Procfile runs "hypercorn", which this app does not install.');
+  },
+);
 
 test('scripts of the bundled buildpacks have no syntax errors', async () => {
   const root = join(import.meta.dirname, '../../buildpacks');

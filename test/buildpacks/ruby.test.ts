@@ -53,7 +53,7 @@ BUNDLED WITH
 
 test(
   "installs a Ruby app's gems, compiles its assets and sets a default web process",
-  { timeout: PACK_MS },
+  { timeout: PACK_MS, tags: ['ruby'] },
   async () => {
     await using gems = await serveGems({
       rake: await rake(),
@@ -90,7 +90,7 @@ test(
   },
 );
 
-test('explains why a Ruby app cannot run', { timeout: PACK_MS }, async () => {
+test('explains why a Ruby app cannot run', { timeout: PACK_MS, tags: ['ruby'] }, async () => {
   await using peer = await openBuildPeer();
   const app = peer.localPeer.createApp('gem');
   const said = async (files: Files) => (await peer.build(app, files)).output;

@@ -1,3 +1,4 @@
+// @module-tag pebble
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';

@@ -37,7 +37,7 @@ test.each([
   ['home.lan', 'otherhome.lan', 'permitted subtree violation'],
   ['home.lan', '192.0.2.1', 'excluded subtree violation'],
   ['home.lan', '2001:db8::1', 'excluded subtree violation'],
-])('OpenSSL checks the root of %s against %s: %s', async (domain, name, verdict) => {
+])('OpenSSL checks the root of %s against %s: %s', { tags: ['openssl'] }, async (domain, name, verdict) => {
   await using dir = await tempDir();
   const ca = await createDomainCa(domain);
   writeFileSync(join(dir.path, 'root'), ca.certPem);

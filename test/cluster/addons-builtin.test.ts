@@ -1,3 +1,6 @@
+// @module-tag postgresql
+// @module-tag python
+// @module-tag redis
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';

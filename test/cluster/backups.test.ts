@@ -1,3 +1,5 @@
+// @module-tag postgresql
+// @module-tag python
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

@@ -1,3 +1,5 @@
+// @module-tag chromium
+// @module-tag python
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';

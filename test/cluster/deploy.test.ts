@@ -1,3 +1,4 @@
+// @module-tag python
 import { createHmac } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';

@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ReleaseResource } from '../../src/api/release.ts';
 import { eventually } from '../helpers/eventually.ts';
+import { isMet, NEEDS } from '../helpers/needs.ts';
 import { inviteOf, useCluster, WAIT_MS } from './cluster.ts';
 import type { Peer } from './peer.ts';
 
@@ -24,7 +25,7 @@ const MIB = 1024 * 1024;
 
 /** A peer on a small, separate disk. Mounting the disk requires root, so its test runs only as root. */
 const small = cluster.stranger('small');
-const isRoot = process.getuid?.() === 0;
+const isRoot = isMet(NEEDS.root);
 
 beforeAll(() => {
   mkdirSync(small.dir);
@@ -53,12 +54,9 @@ function fill(dir: string): () => void {
   return () => rmSync(path);
 }
 
-// Skipped tests count as failures, so this test is not registered without root.
-const onSmallDisk: (...test: [string, typeof LONG, () => Promise<void>]) => void = isRoot ? test : () => {};
-
-onSmallDisk(
+test(
   'a peer with a full disk rejects writes with a clear error, loses nothing, and recovers once space is freed',
-  LONG,
+  { ...LONG, tags: ['root'] },
   async () => {
     await small.start({ args: ['--join', await inviteOf(ash)] });
     await cluster.allAlive([...cluster.peers, small]);

@@ -1,3 +1,4 @@
+// @module-tag rsyslog
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { LogDrainResource } from '../../src/api/log-drain.ts';

@@ -1,3 +1,4 @@
+// @module-tag busybox
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { answers } from './apps.ts';

@@ -1,3 +1,4 @@
+// @module-tag pebble
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -117,21 +118,25 @@ test("a webhook proves an app's wildcard domain, and removes its record", LONG, 
   expect((await ash.tryKith(setHook)).stderr).toContain('networks:allow');
 });
 
-test('a command proves a public cluster domain, once it is installed', LONG, async () => {
-  const enable = ['https:enable', 'home.example.com', '--public', '--confirm', 'home.lan'];
-  await ash.kith(['acme:dns:set', 'example.com', '--command', '--delay', '0']);
-  await ash.kith(enable);
-  await eventually(async () => (await https()).failure?.includes('must be executable') === true, WAIT);
-  const script = `#!/bin/sh
+test(
+  'a command proves a public cluster domain, once it is installed',
+  { ...LONG, tags: ['curl'] },
+  async () => {
+    const enable = ['https:enable', 'home.example.com', '--public', '--confirm', 'home.lan'];
+    await ash.kith(['acme:dns:set', 'example.com', '--command', '--delay', '0']);
+    await ash.kith(enable);
+    await eventually(async () => (await https()).failure?.includes('must be executable') === true, WAIT);
+    const script = `#!/bin/sh
 [ "$1" = cleanup ] || printf '{"host":"%s","value":"%s"}' "$2" "$3" | curl -fsS --noproxy '*' -d @- ${pebble.dnsApi}/set-txt\n`;
-  for (const { dir } of cluster.peers) writeFileSync(join(dir, 'dns-hook'), script, { mode: 0o700 });
-  await ash.kith(enable);
-  for (const { agent } of cluster.peers) {
-    await serves(agent.ready.http, 'shop.home.example.com', null);
-    await serves(agent.ready.api, 'kith.home.example.com', null);
-  }
-  await expect.poll(https, SOON).toMatchObject({ public: true, failure: null });
-});
+    for (const { dir } of cluster.peers) writeFileSync(join(dir, 'dns-hook'), script, { mode: 0o700 });
+    await ash.kith(enable);
+    for (const { agent } of cluster.peers) {
+      await serves(agent.ready.http, 'shop.home.example.com', null);
+      await serves(agent.ready.api, 'kith.home.example.com', null);
+    }
+    await expect.poll(https, SOON).toMatchObject({ public: true, failure: null });
+  },
+);
 
 test('doctor warns about a removed host until the root is replaced', LONG, async () => {
   await ash.kith(['https:enable', 'home.lan', '--confirm', 'home.example.com']);

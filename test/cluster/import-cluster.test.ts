@@ -1,3 +1,6 @@
+// @module-tag postgresql
+// @module-tag python
+// @module-tag redis
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { request, type IncomingMessage } from 'node:http';

@@ -1,3 +1,6 @@
+// @module-tag busybox
+// @module-tag postgresql
+// @module-tag redis
 import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';

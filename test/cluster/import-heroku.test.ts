@@ -1,3 +1,6 @@
+// @module-tag postgresql
+// @module-tag python
+// @module-tag redis
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';

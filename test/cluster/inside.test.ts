@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { beforeAll, expect, test, type TestOptions } from 'vitest';
 import { must } from '../../scripts/lib/kith.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { formationMet } from './apps.ts';
@@ -15,8 +15,10 @@ const ash = cluster.peer('ash');
 const birch = cluster.peer('birch');
 const cedar = cluster.peer('cedar');
 const INSIDE = ['ps:exec', '-a', APP, '--dyno', 'worker.1'] as const;
+/** Without bubblewrap, a dyno also sees the host's processes. */
+const COUNTS_PROCESSES: TestOptions = { timeout: TEST_MS, tags: ['bubblewrap', 'procps'] };
 
-test('a command runs inside a running dyno, through any peer', { timeout: TEST_MS }, async () => {
+beforeAll(async () => {
   const repo = await Repo.create(join(cluster.dir, 'source'), {
     Procfile:
       'worker: echo born $DYNO > mark; mkdir -p log; ln -s ../mark log/link; echo ready; exec sleep 1000\n',
@@ -33,6 +35,9 @@ test('a command runs inside a running dyno, through any peer', { timeout: TEST_M
       withinMs: WAIT_MS,
     },
   );
+}, TEST_MS);
+
+test('a command runs inside a running dyno, through any peer', COUNTS_PROCESSES, async () => {
   for (const peer of cluster.peers) {
     const script = 'cat mark -; echo "; $GREETING; $A; $PWD = $HOME"; pgrep -c sleep; exit 7';
     const words = [...INSIDE, '-e', 'A=1', '--', 'bash', '-c', script];
@@ -115,21 +120,25 @@ test('reports a dyno that does not exist', { timeout: TEST_MS }, async () => {
   }
 });
 
-test('a client disconnect stops its command but not the dyno', { timeout: TEST_MS }, async () => {
-  const count = async (): Promise<number> =>
-    Number((await ash.tryKith([...INSIDE, '--', 'bash', '-c', 'pgrep -fc "[s]leep 4321" || true'])).stdout);
-  for (const peer of cluster.peers) {
-    {
-      using terminal = openCli(peer, [...INSIDE, 'sleep 4321']);
-      await terminal.shows(/up, worker\.1/);
-      await eventually(async () => (await count()) === 1, { withinMs: WAIT_MS });
+test(
+  'a client disconnect stops its command but not the dyno',
+  { timeout: TEST_MS, tags: ['procps'] },
+  async () => {
+    const count = async (): Promise<number> =>
+      Number((await ash.tryKith([...INSIDE, '--', 'bash', '-c', 'pgrep -fc "[s]leep 4321" || true'])).stdout);
+    for (const peer of cluster.peers) {
+      {
+        using terminal = openCli(peer, [...INSIDE, 'sleep 4321']);
+        await terminal.shows(/up, worker\.1/);
+        await eventually(async () => (await count()) === 1, { withinMs: WAIT_MS });
+      }
+      await eventually(async () => (await count()) === 0, { withinMs: WAIT_MS });
     }
-    await eventually(async () => (await count()) === 0, { withinMs: WAIT_MS });
-  }
-  await formationMet(birch, APP, 1);
-});
+    await formationMet(birch, APP, 1);
+  },
+);
 
-test('restarting a dyno stops the commands running inside it', { timeout: TEST_MS }, async () => {
+test('restarting a dyno stops the commands running inside it', COUNTS_PROCESSES, async () => {
   const [before] = await formationMet(ash, APP, 1);
   for (const peer of cluster.peers) await formationMet(peer, APP, 1, ([seen]) => seen?.id === before?.id);
   const running = cluster.peers.map(async (peer) => {

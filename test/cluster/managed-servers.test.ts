@@ -1,3 +1,6 @@
+// @module-tag redis
+// @module-tag postgresql
+// @module-tag python
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ProviderResource } from '../../src/api/provider.ts';

@@ -1,3 +1,5 @@
+// @module-tag python
+// @module-tag zstd
 import { linkSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFailed, test } from 'vitest';

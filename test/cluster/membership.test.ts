@@ -1,3 +1,4 @@
+// @module-tag python
 import { connect } from 'node:net';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';

@@ -1,3 +1,5 @@
+// @module-tag python
+// @module-tag zstd
 /* One agent of format version 1 (birch) and two current ones use each other's peer services. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @module-tag netlab
 import { expect, test } from 'vitest';
 import { run } from '../../scripts/lib/kith.ts';
 

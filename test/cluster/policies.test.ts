@@ -1,3 +1,4 @@
+// @module-tag python
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer, request, type IncomingMessage } from 'node:http';

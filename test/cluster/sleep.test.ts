@@ -1,3 +1,4 @@
+// @module-tag python
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { appRequest } from '../../scripts/lib/app-request.ts';
@@ -45,7 +46,7 @@ test('requests are held while the app wakes, even at a peer whose agent restarts
   await expect.poll(() => kith('logs'), SOON).toContain('heroku[web.1]: Unidling');
 });
 
-test('the app wakes when an agent joins that could not wake it', SLOW, async () => {
+test('the app wakes when an agent joins that could not wake it', { ...SLOW, tags: ['zstd'] }, async () => {
   const old = await unpackAgent(1, join(cluster.dir, 'old'));
   const elder = cluster.stranger('elder');
   await asleep();

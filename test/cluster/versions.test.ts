@@ -1,3 +1,5 @@
+// @module-tag python
+// @module-tag zstd
 import { mkdirSync, readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { once } from 'node:events';

@@ -52,14 +52,8 @@ globals()[sys.argv[1]](*sys.argv[2:])
 `;
 import { dynoSpec } from '../runtimes/dyno-spec.ts';
 
-/**
- * Contract tests for every runtime: exec commands, file copies, limits and volumes.
- * @param boundsProcesses whether the runtime can limit a dyno's process count on this host
- */
-export function insideContract(name: string, makeRuntime: RuntimeMaker, boundsProcesses = true): void {
-  // Skipped tests count as failures, so define these only if processes can be limited.
-  const whereBounded: (name: string, run: () => Promise<void>) => void = boundsProcesses ? test : () => {};
-
+/** Contract tests for every runtime: exec commands, file copies, limits and volumes. */
+export function insideContract(name: string, makeRuntime: RuntimeMaker): void {
   describe(`inside a dyno: ${name}`, () => {
     let dir: Awaited<ReturnType<typeof tempDir>>;
     let runtime: Runtime;
@@ -300,7 +294,7 @@ export function insideContract(name: string, makeRuntime: RuntimeMaker, boundsPr
         await kill(dyno);
       });
 
-      test('closing the stream early stops only the copy', async () => {
+      test('closing the stream early stops only the copy', { tags: ['procps'] }, async () => {
         const dyno = await ready('head -c 50000000 /dev/zero >big');
         for (let round = 0; round < 5; round += 1) {
           const tar = await runtime.copyOut(dyno, 'big');
@@ -315,7 +309,7 @@ export function insideContract(name: string, makeRuntime: RuntimeMaker, boundsPr
       });
     });
 
-    describe('limits', () => {
+    describe('limits', { tags: ['python'] }, () => {
       test('kills a dyno at twice its memory quota and reports it as out of memory', async () => {
         const dyno = await start('python3 app.py eat 0.02', { size: TINY });
         const exited = await events.exited(dyno, 60_000);
@@ -335,7 +329,8 @@ export function insideContract(name: string, makeRuntime: RuntimeMaker, boundsPr
         expect(events.of(dyno).at(-1)).toMatchObject({ tag: 'exited', outOfMemory: false });
       });
 
-      whereBounded('a fork bomb affects only its own dyno and can be killed', async () => {
+      // Without cgroups, a non-root agent cannot always limit a dyno's process count.
+      test('a fork bomb affects only its own dyno and can be killed', { tags: ['root'] }, async () => {
         const neighbour = await ready('true', { size: TINY });
         const web = await start('python3 -m http.server $PORT', { web: true });
         const url = urlOf(await events.listening(web));

@@ -55,8 +55,9 @@ export function leaseAndDevicesContract(name: string, makeRuntime: RuntimeMaker)
     });
 
     // Only root can create a device.
-    test.runIf(process.getuid?.() === 0)(
+    test(
       'a dyno opens a device of another group through nested folders of links',
+      { tags: ['root'] },
       async () => {
         // A container's /tmp allows no devices.
         await using dir = await tempDir('kith-', runtime.kind === 'docker' ? '/var/tmp' : '/tmp');

@@ -1,3 +1,4 @@
+// @module-tag docker
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';

@@ -1,3 +1,4 @@
+// @module-tag docker
 import { execFile } from 'node:child_process';
 import { Readable } from 'node:stream';
 import { promisify } from 'node:util';

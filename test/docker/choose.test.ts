@@ -1,3 +1,4 @@
+// @module-tag docker
 import { randomUUID } from 'node:crypto';
 import { mkdir, symlink } from 'node:fs/promises';
 import { pino, type Logger } from 'pino';

@@ -1,3 +1,4 @@
+// @module-tag docker
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import type { ImageCheckResource } from '../../src/api/image.ts';

@@ -1,3 +1,4 @@
+// @module-tag docker
 import { randomBytes } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';

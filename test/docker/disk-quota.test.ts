@@ -1,3 +1,4 @@
+// @module-tag docker
 import { expect, test } from 'vitest';
 import { hasLostCount } from '../../agent/runtimes/docker/btrfs-quota.ts';
 import type { DynoId } from '../../src/ids.ts';

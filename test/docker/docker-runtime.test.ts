@@ -1,3 +1,4 @@
+// @module-tag docker
 import { pino } from 'pino';
 import { openDockerRuntime } from '../../agent/runtimes/docker/docker-runtime.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';

@@ -1,3 +1,4 @@
+// @module-tag docker
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';

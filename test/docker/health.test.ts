@@ -1,3 +1,4 @@
+// @module-tag docker
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag docker
 import { afterAll, expect, test } from 'vitest';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { answers } from '../cluster/apps.ts';

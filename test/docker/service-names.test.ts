@@ -1,3 +1,4 @@
+// @module-tag docker
 import { realpathSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { connectEngine } from '../../agent/lib/docker/engine.ts';

@@ -1,3 +1,4 @@
+// @module-tag docker
 import { beforeAll, expect, test, vi } from 'vitest';
 import { DEPLOY_HELLO, getHello, inDyno, MOUNT_VOLUME } from '../../scripts/installs/hello.ts';
 import { buildHostImage, SystemdHost } from '../../scripts/installs/systemd-host.ts';

@@ -1,3 +1,4 @@
+// @module-tag docker
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { writeFile } from 'node:fs/promises';

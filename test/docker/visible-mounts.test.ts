@@ -1,3 +1,4 @@
+// @module-tag docker
 import { expect, test } from 'vitest';
 import { createWithVisible } from '../../agent/builds/visible-mounts.ts';
 import { findEngine } from '../../agent/lib/docker/engine.ts';

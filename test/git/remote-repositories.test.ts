@@ -110,16 +110,19 @@ test('blocks disallowed addresses over HTTP, SSH and the git protocol', async ()
   expect(there.asked).toEqual([]);
 });
 
-test('passes the deploy key, checked address and first-seen host keys to ssh', async () => {
-  await using one = await openOne();
-  await using there = await startGitHost();
-  await using dir = await tempDir();
-  const commit = await there.copy.commit({ Procfile: 'web: x' });
-  await there.push('main');
-  // A fake ssh that records its arguments and runs git's command locally.
-  const bin = join(dir.path, 'bin');
-  await mkdir(bin);
-  const script = `#!/bin/bash
+test(
+  'passes the deploy key, checked address and first-seen host keys to ssh',
+  { tags: ['ssh'] },
+  async () => {
+    await using one = await openOne();
+    await using there = await startGitHost();
+    await using dir = await tempDir();
+    const commit = await there.copy.commit({ Procfile: 'web: x' });
+    await there.push('main');
+    // A fake ssh that records its arguments and runs git's command locally.
+    const bin = join(dir.path, 'bin');
+    await mkdir(bin);
+    const script = `#!/bin/bash
 printf '%s\\n' "$@" > '${dir.path}/args'
 for each; do case "$each" in
   IdentityFile=*) file=\${each#*=}; ssh-keygen -y -f "\${file//\\"/}" > '${dir.path}/public' ;;
@@ -127,29 +130,30 @@ for each; do case "$each" in
 esac; done
 exec git upload-pack '${there.bare}'
 `;
-  await writeFile(join(bin, 'ssh'), script);
-  await chmod(join(bin, 'ssh'), 0o755);
-  vi.stubEnv('PATH', `${bin}:${process.env['PATH'] ?? ''}`);
-  try {
-    const key = makeSshKey('kith-blog');
-    const { port } = new URL(there.url);
-    const remote = { url: `ssh://git@localhost:${port}/blog.git`, deployKey: key.private, hostKeys: null };
-    const found = await one.peer.repositories.look(remote, 'main', signal);
-    expect(found).toEqual({ commit, hostKeys: 'localhost ssh-ed25519 AAAA\n' });
-    expect(key.public.startsWith((await readFile(join(dir.path, 'public'), 'utf8')).trim())).toBe(true);
-    const first = (await readFile(join(dir.path, 'args'), 'utf8')).split('\n');
-    expect(first).toEqual(
-      expect.arrayContaining([`HostKeyAlias=[localhost]:${port}`, 'StrictHostKeyChecking=accept-new']),
-    );
-    expect(first.find((each) => each.startsWith('HostName='))).toMatch(/^HostName=(127\.0\.0\.1|::1)$/);
-    await one.peer.repositories.look({ ...remote, hostKeys: found.hostKeys }, 'main', signal);
-    expect(await readFile(join(dir.path, 'args'), 'utf8')).toContain('StrictHostKeyChecking=yes');
-  } finally {
-    vi.unstubAllEnvs();
-  }
-});
+    await writeFile(join(bin, 'ssh'), script);
+    await chmod(join(bin, 'ssh'), 0o755);
+    vi.stubEnv('PATH', `${bin}:${process.env['PATH'] ?? ''}`);
+    try {
+      const key = makeSshKey('kith-blog');
+      const { port } = new URL(there.url);
+      const remote = { url: `ssh://git@localhost:${port}/blog.git`, deployKey: key.private, hostKeys: null };
+      const found = await one.peer.repositories.look(remote, 'main', signal);
+      expect(found).toEqual({ commit, hostKeys: 'localhost ssh-ed25519 AAAA\n' });
+      expect(key.public.startsWith((await readFile(join(dir.path, 'public'), 'utf8')).trim())).toBe(true);
+      const first = (await readFile(join(dir.path, 'args'), 'utf8')).split('\n');
+      expect(first).toEqual(
+        expect.arrayContaining([`HostKeyAlias=[localhost]:${port}`, 'StrictHostKeyChecking=accept-new']),
+      );
+      expect(first.find((each) => each.startsWith('HostName='))).toMatch(/^HostName=(127\.0\.0\.1|::1)$/);
+      await one.peer.repositories.look({ ...remote, hostKeys: found.hostKeys }, 'main', signal);
+      expect(await readFile(join(dir.path, 'args'), 'utf8')).toContain('StrictHostKeyChecking=yes');
+    } finally {
+      vi.unstubAllEnvs();
+    }
+  },
+);
 
-test('ssh-keygen reads the deploy key', async () => {
+test('ssh-keygen reads the deploy key', { tags: ['ssh'] }, async () => {
   await using dir = await tempDir();
   const key = makeSshKey('kith-blog');
   const file = join(dir.path, 'key');

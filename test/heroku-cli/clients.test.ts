@@ -1,3 +1,4 @@
+// @module-tag python
 import { randomUUID } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';

@@ -21,7 +21,7 @@ async function selfSigned(name: string, host: string): Promise<readonly [string,
   return [crt, key];
 }
 
-test('adds, lists, shows, assigns, replaces and removes certificates', async () => {
+test('adds, lists, shows, assigns, replaces and removes certificates', { tags: ['openssl'] }, async () => {
   await heroku.run('apps:create', APP);
   await heroku.shows(['certs', '-a', APP], 'has no SSL certificates');
   const [crt, key] = await selfSigned('first', HOST);
@@ -45,16 +45,20 @@ test('adds, lists, shows, assigns, replaces and removes certificates', async () 
   await heroku.shows(['certs', '-a', APP], 'has no SSL certificates');
 });
 
-test('domains:update assigns a certificate that is in use to another domain', async () => {
-  const [crt, key] = await selfSigned('third', HOST);
-  await heroku.run('domains:add', HOST, '-a', APP);
-  // Without a terminal, the CLI adds the certificate and then exits at the prompt for domains.
-  const { status } = await heroku.try(['certs:add', crt, key, '-a', APP]);
-  expect(status).not.toBe(2);
-  const name = /^ *(\S+-\d+) /m.exec(await heroku.shows(['certs', '-a', APP], HOST))?.[1] ?? '';
-  await heroku.run('domains:update', HOST, '--cert', name, '-a', APP);
-  await heroku.shows(['domains', '-a', APP], new RegExp(`www\\.front\\.example\\.com .*${name}`));
-});
+test(
+  'domains:update assigns a certificate that is in use to another domain',
+  { tags: ['openssl'] },
+  async () => {
+    const [crt, key] = await selfSigned('third', HOST);
+    await heroku.run('domains:add', HOST, '-a', APP);
+    // Without a terminal, the CLI adds the certificate and then exits at the prompt for domains.
+    const { status } = await heroku.try(['certs:add', crt, key, '-a', APP]);
+    expect(status).not.toBe(2);
+    const name = /^ *(\S+-\d+) /m.exec(await heroku.shows(['certs', '-a', APP], HOST))?.[1] ?? '';
+    await heroku.run('domains:update', HOST, '--cert', name, '-a', APP);
+    await heroku.shows(['domains', '-a', APP], new RegExp(`www\\.front\\.example\\.com .*${name}`));
+  },
+);
 
 test('shows the status of automatic certificates, and refuses to order them without an ACME account', async () => {
   await heroku.shows(['certs:auto', '-a', APP], 'Automatic Certificate Management is disabled');

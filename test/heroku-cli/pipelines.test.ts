@@ -1,3 +1,4 @@
+// @module-tag python
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { answers, deploy, formationMet, writeApp } from '../cluster/apps.ts';

@@ -22,10 +22,6 @@ import { makeSlug } from './slug.ts';
 import { dynoSpec } from './dyno-spec.ts';
 
 const isRoot = process.getuid?.() === 0;
-// Skipped tests count as failures, so define these only if cgroups can be created.
-const tried = await Cgroups.open(randomUUID(), isRoot);
-await tried?.close();
-const whereGroups: (name: string, run: () => Promise<void>) => void = tried === null ? () => {} : test;
 const log = pino({ level: 'silent' });
 const TINY: DynoSize = { name: 'Tiny', memoryMiB: 64, cpuShares: 2_048, processes: 48 };
 
@@ -98,37 +94,46 @@ test('does not split the cgroup of a systemd service, where the next agent will 
   expect(maySplit('/sys/fs/cgroup/user.slice/user-1000.slice/session-2.scope')).toBe(true);
 });
 
-whereGroups('creates a cgroup with the limits of the dyno size, and removes it completely', async () => {
-  const cgroups = await Cgroups.open(randomUUID(), isRoot);
-  if (cgroups === null) throw new Error('Expected cgroups to be available');
-  const files = await cgroups.make('dyno', TINY);
-  if (files.pidsMax !== null) expect(await readFile(files.pidsMax, 'utf8')).toBe('56\n');
-  expect(cgroups.find('dyno')).toEqual(files);
-  expect(cgroups.find('other')).toBeNull();
-  expect(await cgroups.leftovers(new Set(['dyno']))).toEqual([]);
-  expect(await cgroups.leftovers(new Set())).toEqual(['dyno']);
-  await cgroups.close();
-  for (const path of files.procs) expect(existsSync(dirname(dirname(path)))).toBe(false);
-});
+test(
+  'creates a cgroup with the limits of the dyno size, and removes it completely',
+  { tags: ['cgroups'] },
+  async () => {
+    const cgroups = await Cgroups.open(randomUUID(), isRoot);
+    if (cgroups === null) throw new Error('Expected cgroups to be available');
+    const files = await cgroups.make('dyno', TINY);
+    if (files.pidsMax !== null) expect(await readFile(files.pidsMax, 'utf8')).toBe('56\n');
+    expect(cgroups.find('dyno')).toEqual(files);
+    expect(cgroups.find('other')).toBeNull();
+    expect(await cgroups.leftovers(new Set(['dyno']))).toEqual([]);
+    expect(await cgroups.leftovers(new Set())).toEqual(['dyno']);
+    await cgroups.close();
+    for (const path of files.procs) expect(existsSync(dirname(dirname(path)))).toBe(false);
+  },
+);
 
 for (const bubblewrap of ['auto', 'off'] as const) {
   for (const cgroups of ['auto', 'off'] as const) {
-    test(`kills the whole dyno if a child exceeds the memory limit: bubblewrap ${bubblewrap}, cgroups ${cgroups}`, async () => {
-      await using temp = await tempDir('kith-cgroups-');
-      const runtime = await openProcessRuntime({ dir: `${temp.path}/data`, log, bubblewrap, cgroups });
-      const events = new Recorder(runtime);
-      const slug = await makeSlug(temp.path, { file: 'x' });
-      const eat = `python3 -c 'import time\nx = []\nwhile True: x.append(b"x" * 8000000); time.sleep(0.02)'`;
-      const dyno = dynoSpec(slug, `${eat} & wait; echo survived; sleep 1000`, { size: TINY });
-      await runtime.start(dyno);
-      expect(await events.exited(dyno.dyno, 60_000)).toMatchObject({ status: 137, outOfMemory: true });
-      await runtime.shutdown();
-    });
+    test(
+      `kills the whole dyno if a child exceeds the memory limit: bubblewrap ${bubblewrap}, cgroups ${cgroups}`,
+      { tags: ['python'] },
+      async () => {
+        await using temp = await tempDir('kith-cgroups-');
+        const runtime = await openProcessRuntime({ dir: `${temp.path}/data`, log, bubblewrap, cgroups });
+        const events = new Recorder(runtime);
+        const slug = await makeSlug(temp.path, { file: 'x' });
+        const eat = `python3 -c 'import time\nx = []\nwhile True: x.append(b"x" * 8000000); time.sleep(0.02)'`;
+        const dyno = dynoSpec(slug, `${eat} & wait; echo survived; sleep 1000`, { size: TINY });
+        await runtime.start(dyno);
+        expect(await events.exited(dyno.dyno, 60_000)).toMatchObject({ status: 137, outOfMemory: true });
+        await runtime.shutdown();
+      },
+    );
   }
 }
 
-whereGroups(
+test(
   'removes leftover cgroups and files at startup if the keeper died while no agent was running',
+  { tags: ['cgroups'] },
   async () => {
     await using temp = await tempDir('kith-cgroups-');
     const dir = `${temp.path}/data`;

@@ -52,26 +52,30 @@ test('finishes seeding a volume after an interruption', async () => {
   expect(await readdir(dir.path)).toEqual(['volume']);
 });
 
-test("unpacking with the service's rights keeps owners and clears setuid bits", async () => {
-  await using from = await tempDir();
-  await using to = await tempDir();
-  await writeFile(join(from.path, 'tool'), '', { mode: 0o4755 });
-  await chown(from.path, 999, 998);
-  await chmod(from.path, 0o2700);
-  const granted = /AmbientCapabilities=(CAP_CHOWN.*)/.exec(unitText({ hasDocker: true }))?.[1] ?? '';
-  const caps = granted.replaceAll('CAP_', '+').replaceAll(' ', ',').toLowerCase();
-  const rights = [
-    '--reuid=65534',
-    '--regid=65534',
-    '--clear-groups',
-    `--inh-caps=${caps}`,
-    `--ambient-caps=${caps}`,
-  ];
-  const module = new URL('../../agent/lib/archives/folder-tar.ts', import.meta.url).href;
-  const script = `import('${module}').then((tar) => tar.unpackFolder([process.stdin], '${to.path}'))`;
-  execFileSync('setpriv', [...rights, process.execPath, '-e', script], {
-    input: execFileSync('tar', ['-cC', from.path, '.']),
-  });
-  expect(await stat(to.path)).toMatchObject({ uid: 999, gid: 998, mode: 0o42700 });
-  expect(await stat(join(to.path, 'tool'))).toMatchObject({ uid: 0, mode: 0o100755 });
-});
+test(
+  "unpacking with the service's rights keeps owners and clears setuid bits",
+  { tags: ['root'] },
+  async () => {
+    await using from = await tempDir();
+    await using to = await tempDir();
+    await writeFile(join(from.path, 'tool'), '', { mode: 0o4755 });
+    await chown(from.path, 999, 998);
+    await chmod(from.path, 0o2700);
+    const granted = /AmbientCapabilities=(CAP_CHOWN.*)/.exec(unitText({ hasDocker: true }))?.[1] ?? '';
+    const caps = granted.replaceAll('CAP_', '+').replaceAll(' ', ',').toLowerCase();
+    const rights = [
+      '--reuid=65534',
+      '--regid=65534',
+      '--clear-groups',
+      `--inh-caps=${caps}`,
+      `--ambient-caps=${caps}`,
+    ];
+    const module = new URL('../../agent/lib/archives/folder-tar.ts', import.meta.url).href;
+    const script = `import('${module}').then((tar) => tar.unpackFolder([process.stdin], '${to.path}'))`;
+    execFileSync('setpriv', [...rights, process.execPath, '-e', script], {
+      input: execFileSync('tar', ['-cC', from.path, '.']),
+    });
+    expect(await stat(to.path)).toMatchObject({ uid: 999, gid: 998, mode: 0o42700 });
+    expect(await stat(join(to.path, 'tool'))).toMatchObject({ uid: 0, mode: 0o100755 });
+  },
+);

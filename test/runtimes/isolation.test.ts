@@ -9,7 +9,6 @@ import { makeSlug } from './slug.ts';
 import { dynoSpec } from './dyno-spec.ts';
 
 const log = pino({ level: 'silent' });
-const isRoot = process.getuid?.() === 0;
 
 /** Runs a command in a new dyno and returns its output. */
 async function linesOf(runtime: Runtime, dir: string, command: string): Promise<string[]> {
@@ -22,14 +21,17 @@ async function linesOf(runtime: Runtime, dir: string, command: string): Promise<
   return [`dyno ${spec.dyno}`, ...events.lines(spec.dyno)];
 }
 
-test('with bubblewrap, a dyno has its own files, processes, hostname and user, and cannot see the agent', async () => {
-  await using temp = await tempDir('kith-isolation-');
-  const dir = `${temp.path}/data`;
-  await mkdir(dir, { recursive: true });
-  await writeFile(`${dir}/key`, 'secret key');
-  const runtime = await openProcessRuntime({ dir, log });
-  expect(runtime.isolation).toContain('bubblewrap');
-  const command = `
+test(
+  'with bubblewrap, a dyno has its own files, processes, hostname and user, and cannot see the agent',
+  { tags: ['bubblewrap'] },
+  async () => {
+    await using temp = await tempDir('kith-isolation-');
+    const dir = `${temp.path}/data`;
+    await mkdir(dir, { recursive: true });
+    await writeFile(`${dir}/key`, 'secret key');
+    const runtime = await openProcessRuntime({ dir, log });
+    expect(runtime.isolation).toContain('bubblewrap');
+    const command = `
     [ -e ${dir} ] && echo data; [ -e ${process.cwd()}/package.json ] && echo checkout; [ -e /root ] && echo root
     ls / | grep -vxE 'app|bin|dev|etc|lib|lib32|lib64|libx32|proc|run|sbin|tmp|usr|var'
     ls /proc | grep -cE '^[0-9]+$' | awk '{ if ($1 > 6) print "processes" }'
@@ -40,13 +42,15 @@ test('with bubblewrap, a dyno has its own files, processes, hostname and user, a
     touch /tmp/x /dev/shm/x $HOME/x || echo cannot write
     whoami; hostname; pwd; getent hosts localhost >/dev/null && echo hosts
   `;
-  const lines = await linesOf(runtime, temp.path, command);
-  expect(lines.slice(1)).toEqual(['dyno', lines[0]?.slice('dyno '.length), '/app', 'hosts']);
-  await runtime.shutdown();
-});
+    const lines = await linesOf(runtime, temp.path, command);
+    expect(lines.slice(1)).toEqual(['dyno', lines[0]?.slice('dyno '.length), '/app', 'hosts']);
+    await runtime.shutdown();
+  },
+);
 
-test.runIf(isRoot)(
+test(
   'under a root agent, each dyno has its own user and cannot see or signal other dynos',
+  { tags: ['root'] },
   async () => {
     await using temp = await tempDir('kith-isolation-');
     for (const bubblewrap of ['auto', 'off'] as const) {

@@ -1,11 +1,10 @@
+// @module-tag python
 import { pino } from 'pino';
 import { openProcessRuntime } from '../../agent/runtimes/process/process-runtime.ts';
 import { insideContract } from '../contract/inside.ts';
 import { runtimeContract } from '../contract/runtime.ts';
 import { leaseAndDevicesContract } from '../contract/lease-and-devices.ts';
 
-// Without cgroups, a non-root agent cannot always limit a dyno's process count.
-const isRoot = process.getuid?.() === 0;
 const log = pino({ level: 'silent' });
 
 runtimeContract('process with bubblewrap', (dir) => openProcessRuntime({ dir: `${dir}/data`, log }));
@@ -18,10 +17,8 @@ for (const bubblewrap of ['auto', 'off'] as const) {
     openProcessRuntime({ dir: `${dir}/data`, log, bubblewrap }),
   );
   for (const cgroups of ['auto', 'off'] as const) {
-    insideContract(
-      `process, bubblewrap ${bubblewrap}, control groups ${cgroups}`,
-      (dir) => openProcessRuntime({ dir: `${dir}/data`, log, bubblewrap, cgroups }),
-      isRoot,
+    insideContract(`process, bubblewrap ${bubblewrap}, control groups ${cgroups}`, (dir) =>
+      openProcessRuntime({ dir: `${dir}/data`, log, bubblewrap, cgroups }),
     );
   }
 }

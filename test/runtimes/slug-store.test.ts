@@ -52,7 +52,7 @@ test('reports a damaged slug and leaves no files', async () => {
   expect(readdirSync(join(temp.path, 'slugs'))).toEqual([]);
 });
 
-test.runIf(unpackUid !== null)('rejects device nodes in a slug, even if the agent is root', async () => {
+test('rejects device nodes in a slug, even if the agent is root', { tags: ['root'] }, async () => {
   await using temp = await tempDir();
   const store = await SlugStore.open(join(temp.path, 'slugs'), unpackUid);
   const tree = join(temp.path, 'tree');

@@ -56,7 +56,7 @@ test('rejects an invalid archive with a clear error and leaves no copy', async (
   expect(readdirSync(join(dir.path, 'volumes', '.partial'))).toEqual([]);
 });
 
-test.runIf(isRoot)('unpacking removes device files and setuid bits', async () => {
+test('unpacking removes device files and setuid bits', { tags: ['root'] }, async () => {
   await using dir = await tempDir('kith-volumes-');
   const [from, to, store] = ['from', 'to', 'blobs'].map((name) => join(dir.path, name)) as [
     string,

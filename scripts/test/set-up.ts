@@ -1,0 +1,111 @@
+/* Meets the needs of the tests, as far as this host and user allow. `test/helpers/needs.ts` lists them. */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { open, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { findStackEngine } from '../../agent/lib/docker/stack-engine.ts';
+import { STACK_IMAGE } from '../../src/api/stack.ts';
+import { isMet, missingPackages, NEED_NAMES, NEEDS, type NeedName } from '../../test/helpers/needs.ts';
+import { ROOT } from '../lib/agent-process.ts';
+import { run } from '../lib/kith.ts';
+
+const STEP_MS = 1_800_000;
+const ENGINE_START_MS = 60_000;
+const ENGINE_STOP_MS = 30_000;
+const ERROR_LINES = 30;
+
+/** Inside a container, cgroups may not be mounted yet. */
+const MOUNT_CGROUPS = `
+  if [ -e /sys/fs/cgroup/cgroup.controllers ] || [ -d /sys/fs/cgroup/memory ]; then exit; fi
+  mount -t tmpfs -o uid=0,gid=0,mode=0755 cgroup /sys/fs/cgroup || exit
+  for controller in $(awk '!/^#/ && $4 == 1 { print $1 }' /proc/cgroups); do
+    mkdir -p "/sys/fs/cgroup/$controller"
+    mount -t cgroup -o "$controller" cgroup "/sys/fs/cgroup/$controller" || rmdir "/sys/fs/cgroup/$controller"
+  done`;
+
+export async function unmetNeeds(): Promise<NeedName[]> {
+  const unmet = NEED_NAMES.filter((name) => !isMet(NEEDS[name]));
+  return unmet.includes('docker') || (await hasStack()) ? unmet : [...unmet, 'docker'];
+}
+
+/** Installs the missing packages, as root on a host with apt. */
+export async function installPackages(): Promise<void> {
+  const missing = [...new Set(Object.values(NEEDS).flatMap(missingPackages))];
+  if (missing.length === 0 || process.getuid?.() !== 0 || !existsSync('/usr/bin/apt-get')) return;
+  say(`Installing Debian packages for the tests: ${missing.join(' ')}`);
+  await step('update the package lists', 'apt-get', ['update', '-qq']);
+  // One unknown name fails the whole installation, and other releases than Debian 12 may lack a package.
+  const { stdout } = await run('apt-cache', ['show', '--no-all-versions', ...missing]);
+  const known = missing.filter((name) => stdout.includes(`Package: ${name}\n`));
+  const flags = ['-y', '-qq', '--no-install-recommends', '--no-remove'];
+  await step('install the packages', 'apt-get', ['install', ...flags, ...known]);
+}
+
+/** Starts a Docker Engine unless one is running. Disposal stops only an Engine that was started here. */
+export async function startEngine(scratch: string): Promise<AsyncDisposable | null> {
+  if (!isMet(NEEDS.docker) || (await findStackEngine()) !== null) return null;
+  await step('mount the cgroups', 'sh', ['-c', MOUNT_CGROUPS]);
+  const path = join(scratch, 'dockerd.log');
+  await using log = await open(path, 'a');
+  // Docker picks the best storage driver for the disk. On some disks only vfs works, and it must be named.
+  for (const args of [[], ['--storage-driver=vfs']]) {
+    const engine = spawn('dockerd', args, { stdio: ['ignore', log.fd, log.fd] });
+    if (await isReady(engine)) return { [Symbol.asyncDispose]: () => stop(engine) };
+    await stop(engine);
+  }
+  say(`Cannot start the Docker Engine:\n${endOf(await readFile(path, 'utf8'))}`);
+  return null;
+}
+
+export async function hasStack(): Promise<boolean> {
+  return ((await (await findStackEngine())?.image(STACK_IMAGE)) ?? null) !== null;
+}
+
+/** Builds the stack image, if the Docker tests can run here. @returns false if the build failed */
+export async function buildStack(scratch: string): Promise<boolean> {
+  if (!isMet(NEEDS.docker) || (await findStackEngine()) === null) return true;
+  say(`Building the image "${STACK_IMAGE}" for the Docker tests`);
+  const args = ['--level', '1', '--out', join(scratch, 'stack.tar.zst')];
+  return step('build the stack image', join(ROOT, 'scripts', 'stack'), args);
+}
+
+async function isReady(engine: ChildProcess): Promise<boolean> {
+  engine.on('error', (error) => say(`Cannot run dockerd: ${error.message}`));
+  const deadline = performance.now() + ENGINE_START_MS;
+  while (isRunning(engine) && performance.now() < deadline) {
+    if ((await findStackEngine()) !== null) return true;
+    await sleep(250);
+  }
+  return false;
+}
+
+/** Docker stops its own containers and containerd. */
+async function stop(engine: ChildProcess): Promise<void> {
+  if (!isRunning(engine)) return;
+  const timer = setTimeout(() => engine.kill('SIGKILL'), ENGINE_STOP_MS);
+  engine.kill();
+  await once(engine, 'exit');
+  clearTimeout(timer);
+}
+
+function isRunning(child: ChildProcess): boolean {
+  return child.exitCode === null && child.signalCode === null;
+}
+
+/** Runs a program quietly. A failure is printed, not thrown, because most tests can still run. */
+async function step(what: string, program: string, args: readonly string[]): Promise<boolean> {
+  const env = { DEBIAN_FRONTEND: 'noninteractive' };
+  const { status, stdout, stderr } = await run(program, args, { env, withinMs: STEP_MS });
+  if (status !== 0) say(`Cannot ${what}:\n${endOf(stdout + stderr)}`);
+  return status === 0;
+}
+
+function endOf(text: string): string {
+  return text.trimEnd().split('\n').slice(-ERROR_LINES).join('\n');
+}
+
+function say(line: string): void {
+  process.stdout.write(`${line}\n`);
+}

@@ -1,0 +1,114 @@
+/*
+ * What tests need beyond git, tar, bash and npm. Each need is a vitest tag.
+ *
+ * - One test or suite declares its needs in its options: `test('…', { tags: ['redis', 'root'] }, …)`.
+ * - A whole file declares them in its first lines, one `// @module-tag redis` for each.
+ *
+ * `npm test` installs the packages if it can, and leaves out the tests whose needs are still unmet. In CI, they fail.
+ */
+import { spawnSync } from 'node:child_process';
+import { globSync } from 'node:fs';
+
+export type Need = {
+  /** Debian packages, each with a pattern for a file that shows it is installed, by apt or otherwise. */
+  readonly packages?: Readonly<Record<string, string>>;
+  /** A shell command that must also succeed. */
+  readonly check?: string;
+};
+
+const CHECK_MS = 30_000;
+/** Root in a container may lack the right to create namespaces and mounts. */
+const IS_ROOT = '[ "$(id -u)" = 0 ] && unshare --mount --net true';
+
+/** The folders that dynos and builds search too. A program in a user's home is out of their reach. */
+function program(name: string): string {
+  return `{/usr/local,/usr,}/{bin,sbin}/${name}`;
+}
+
+export const NEEDS = {
+  bubblewrap: {
+    packages: { bubblewrap: program('bwrap') },
+    // Some hosts forbid user namespaces.
+    check: 'bwrap --unshare-pid --unshare-uts --ro-bind / / --proc /proc true',
+  },
+  busybox: { packages: { 'busybox-static': '/usr/share/doc/busybox-static' } },
+  cgroups: {
+    check: `${IS_ROOT} && { cd /sys/fs/cgroup; [ -w cgroup.procs ] || [ -w memory/cgroup.procs ]; }`,
+  },
+  chromium: { packages: { chromium: program('chromium'), 'fonts-inter': '/usr/share/fonts/*/inter' } },
+  curl: { packages: { curl: program('curl') } },
+  /** Also requires a running Engine with the stack image. The tests start further Engines and read firewall rules. */
+  docker: {
+    packages: {
+      'docker.io': program('dockerd'),
+      'docker-compose': program('docker-compose'),
+      'docker-registry': program('docker-registry'),
+      'btrfs-progs': program('mkfs.btrfs'),
+      xfsprogs: program('mkfs.xfs'),
+      iproute2: program('ip'),
+      iptables: program('iptables'),
+      'busybox-static': '/usr/share/doc/busybox-static',
+      procps: program('pgrep'),
+      // For scripts/stack.
+      curl: program('curl'),
+      debootstrap: program('debootstrap'),
+      'xz-utils': program('xz'),
+      zstd: program('zstd'),
+    },
+    check: IS_ROOT,
+  },
+  go: { packages: { 'golang-go': '/usr/bin/go' } },
+  netlab: { packages: { iproute2: program('ip'), nftables: program('nft') }, check: IS_ROOT },
+  openssl: { packages: { openssl: program('openssl') } },
+  pebble: { packages: { pebble: '/usr/bin/pebble' } },
+  php: {
+    packages: {
+      'php-cli': program('php'),
+      'php-fpm': program('php-fpm*'),
+      composer: program('composer'),
+      'apache2-bin': program('apache2'),
+      nginx: program('nginx'),
+      unzip: program('unzip'),
+    },
+  },
+  pip: {
+    packages: {
+      'python3-pip': '/usr/lib/python3/dist-packages/pip',
+      'python3-venv': '/usr/lib/python3*/ensurepip',
+    },
+  },
+  postgresql: {
+    packages: { postgresql: '/usr/lib/postgresql/*/bin/initdb', 'postgresql-client': program('psql') },
+  },
+  procps: { packages: { procps: program('pgrep') } },
+  python: { packages: { python3: '/usr/lib/python3*/http/server.py' } },
+  redis: { packages: { 'redis-server': '/usr/bin/{redis,valkey}-server' } },
+  root: { check: IS_ROOT },
+  rsyslog: {
+    packages: { rsyslog: program('rsyslogd'), 'rsyslog-gnutls': '/usr/lib/*/rsyslog/lmnsd_gtls.so' },
+  },
+  ruby: { packages: { ruby: program('ruby'), bundler: program('bundle') } },
+  ssh: { packages: { 'openssh-client': program('ssh-keygen') } },
+  zstd: { packages: { zstd: program('zstd') } },
+} as const satisfies Readonly<Record<string, Need>>;
+
+export type NeedName = keyof typeof NEEDS;
+export const NEED_NAMES = Object.keys(NEEDS) as readonly NeedName[];
+
+declare module 'vitest' {
+  interface TestTags {
+    tags: NeedName;
+  }
+}
+
+export function missingPackages({ packages = {} }: Need): string[] {
+  return Object.entries(packages)
+    .filter(([, pattern]) => globSync(pattern).length === 0)
+    .map(([name]) => name);
+}
+
+export function isMet(need: Need): boolean {
+  if (missingPackages(need).length > 0) return false;
+  if (need.check === undefined) return true;
+  return spawnSync('sh', ['-c', need.check], { stdio: 'ignore', timeout: CHECK_MS }).status === 0;
+}

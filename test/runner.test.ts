@@ -1,0 +1,73 @@
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { ROOT } from '../scripts/lib/agent-process.ts';
+import { outcomesOf, summarize } from '../scripts/test/outcome.ts';
+import { isMet, missingPackages, type NeedName } from './helpers/needs.ts';
+
+/** Text in a test file that reveals a need. CI meets every need, so it cannot notice a missing tag otherwise. */
+const SIGNS: readonly (readonly [NeedName, RegExp])[] = [
+  ['chromium', /startChromium\(/],
+  ['docker', /KITH_RUNTIME: 'docker'|OwnEngine\.start|openDockerRuntime\(|startRegistry\(/],
+  ['pebble', /new Pebble\(/],
+  ['postgresql', /PostgresProcess\.start|ServiceProcess\.make\('postgresql'/],
+  ['python', /writeApp\(|writeVisitsApp\(|python3 -m http|'\/usr\/bin\/python3'/],
+  ['redis', /RedisProcess\.start|ServiceProcess\.make\('redis'/],
+  ['rsyslog', /startRsyslog\(/],
+  ['zstd', /unpackAgent\(/],
+];
+
+function summaryOf(tests: readonly (readonly string[])[], { isStrict = false, status = 'passed' } = {}) {
+  const assertionResults = tests.map(([result = '', ...tags]) => ({
+    fullName: 'works',
+    status: result,
+    tags,
+    failureMessages: [],
+  }));
+  const testResults = [{ name: join(ROOT, 'a.test.ts'), status, message: 'cannot load', assertionResults }];
+  return summarize(outcomesOf({ testResults }, ['redis', 'root']), isStrict);
+}
+
+test('passes without the tests whose needs are unmet, and names the command that adds them', () => {
+  expect(summaryOf([['passed'], ['skipped', 'root'], ['skipped', 'python', 'redis']])).toEqual({
+    isGood: true,
+    text: expect.stringMatching(
+      /^Left out 2 tests that need redis, root\.\n.*sudo \.ci\/run\n1 passed, 0 failed\n$/,
+    ),
+  });
+});
+
+test('fails on an unmet need in CI', () => {
+  expect(summaryOf([['passed'], ['skipped', 'root']], { isStrict: true })).toEqual({
+    isGood: false,
+    text: expect.stringMatching(/^FAILED: Cannot run 1 test that needs root\..*\n1 passed, 1 failed\n$/),
+  });
+});
+
+test('fails if a test is skipped for another reason, a file does not load, or no test exists', () => {
+  expect(summaryOf([['passed'], ['skipped', 'python']]).text).toMatch(/1 passed, 1 failed\n$/);
+  expect(summaryOf([], { status: 'failed' }).text).toBe(
+    'FAILED: a.test.ts\ncannot load\n0 passed, 1 failed\n',
+  );
+  expect(summaryOf([]).isGood).toBe(false);
+});
+
+test('a need is met if its files exist and its check succeeds', () => {
+  const packages = { dash: '/{usr/,}bin/sh', absent: '/no/such/file' };
+  expect(missingPackages({ packages })).toEqual(['absent']);
+  expect([{ packages }, { check: 'false' }, { check: 'true' }].map(isMet)).toEqual([false, false, true]);
+});
+
+test('test files declare the needs of the helpers that they use', () => {
+  const undeclared = globSync('test/*/**/*.test.ts', { cwd: ROOT }).flatMap((file) => {
+    const text = readFileSync(join(ROOT, file), 'utf8');
+    const declares = (need: NeedName) =>
+      new RegExp(`@module-tag ${need}\\b|tags: \\[[^\\]]*'${need}'`).test(text);
+    // A host that runs Docker tests has had everything else installed.
+    if (declares('docker')) return [];
+    return SIGNS.filter(([need, sign]) => sign.test(text) && !declares(need)).map(
+      ([need]) => `${file}: ${need}`,
+    );
+  });
+  expect(undeclared, 'see test/helpers/needs.ts').toEqual([]);
+});
