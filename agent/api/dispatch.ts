@@ -1,5 +1,6 @@
 import { createHash, randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { PLAIN_LINKS_HEADER } from '../../src/api/plain-links.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { CommandContext } from '../../src/ledger/command.ts';
 import type { UserEmail } from '../../src/ledger/values.ts';
@@ -236,6 +237,6 @@ function checkAccept(accept: string | undefined): void {
 function baseUrlOf(message: IncomingMessage, door: Door): string {
   const host = message.headers.host ?? '';
   if (door.user !== null || !HOST_PATTERN.test(host)) return door.fallbackUrl();
-  const scheme = 'encrypted' in message.socket ? 'https' : 'http';
+  const scheme = 'encrypted' in message.socket && !(PLAIN_LINKS_HEADER in message.headers) ? 'https' : 'http';
   return URL.canParse(`${scheme}://${host}`) ? `${scheme}://${host}` : door.fallbackUrl();
 }

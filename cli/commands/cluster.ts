@@ -1,4 +1,5 @@
 import type { ClusterResource } from '../../src/api/cluster.ts';
+import { fingerprintOf } from '../lib/api/cluster-tls.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -11,6 +12,7 @@ export default defineCommand({
       Id: cluster.id ?? 'not known yet',
       'This peer': cluster.self.name,
       Members: String(cluster.members.length),
+      'CA fingerprint': cluster.ca_cert === null ? 'not known yet' : fingerprintOf(cluster.ca_cert),
     });
     screen.line();
     screen.table(

@@ -14,12 +14,14 @@ const TOKEN_SECONDS = 12 * 3_600;
 export default defineCommand({
   flags: PRINT_FLAG,
   details:
-    "The link signs you in with your token. It works once, within five minutes. Over SSH to a host, or through its agent's socket, the link has the host's network address and a new token that expires after 12 hours.",
+    "The link signs you in with your token. It works once, within five minutes. Over SSH to a host, or through its agent's socket, the link has the host's network address and a new token that expires after 12 hours. A login with TLS also gets such a token, because the link uses plain HTTP.",
   async run(context) {
     const { api, endpoint, screen, flags, world } = context;
     const self = await api.get<PeerResource>('/kith/peers/~');
     const own = endpoint.kind === 'http' ? endpoint.token : null;
-    const token = sharedBase(endpoint, world.env) === null ? await shortToken(api, own) : own;
+    // The browser does not know a pinned CA, so its link uses plain HTTP.
+    const isPinned = endpoint.kind === 'http' && endpoint.ca !== undefined;
+    const token = isPinned || sharedBase(endpoint, world.env) === null ? await shortToken(api, own) : own;
     const { path, expires_at } = await api.post<SignInResource>('/kith/sign-ins', { token });
     // Only the peer that responded knows the link, and after a failover it is not the configured one.
     const base = sharedBase(await api.endpoint(), world.env) ?? `http://${self.addresses.api}`;

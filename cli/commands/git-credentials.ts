@@ -44,9 +44,14 @@ async function answerGit(words: readonly string[], world: World): Promise<number
  * Uses the local agent's token only if `git:remote` configured its data directory. Otherwise uses the saved login for
  * exactly this host, then KITH_TOKEN. This keeps a stored token from reaching the wrong host.
  */
-async function findToken(base: string, data: string | null, { env }: World): Promise<string | null> {
+async function findToken(base: string, data: string | null, { env, stderr }: World): Promise<string | null> {
   if (data !== null) return readToken(data);
-  return readLogins(env).hosts[base]?.token ?? (env['KITH_TOKEN'] || null);
+  const login = readLogins(env).hosts[base];
+  if (login?.pin !== undefined && base.startsWith('http:'))
+    stderr.write(
+      'This remote sends your token unencrypted. To use TLS, run `kith git:remote` in this repository\n',
+    );
+  return login?.token ?? (env['KITH_TOKEN'] || null);
 }
 
 async function readToken(dir: string): Promise<string | null> {

@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { parseHost } from '../lib/api/endpoint.ts';
 import { PeerFinder } from '../lib/api/peer-finder.ts';
-import { credentialHelper } from '../lib/deploy/git-setup.ts';
-import { Forwarder } from '../lib/heroku/forwarder.ts';
+import { credentialSettings } from '../lib/deploy/git-setup.ts';
+import { openGitWay } from '../lib/deploy/git-way.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import type { Command } from '../lib/line/command.ts';
 import type { World } from '../lib/line/world.ts';
@@ -26,17 +26,10 @@ async function transport(words: readonly string[], world: World): Promise<number
   const found = await new PeerFinder(parseHost(origin, world.env), world).current();
   if (found.kind === 'unix' || found.ca === undefined)
     return runGit([`remote-${protocol.slice(0, -1)}`, remote, url], {});
-  const { hostname, port } = new URL(found.base);
-  const target = { host: hostname.replace(/^\[(.*)\]$/, '$1'), port: Number(port), ca: found.ca };
-  await using forwarder = await Forwarder.open(target, 0);
-  const near = `http://127.0.0.1:${forwarder.port}`;
-  const key = `credential.${near}.helper`;
-  // The empty entry stops the user's other credential helpers from storing the token.
-  const helper = ['-c', `${key}=`, '-c', `${key}=${credentialHelper({ endpoint: found })}`];
-  // Bypass any HTTP proxy, which could not reach the forwarder on loopback.
-  const settings = [...helper, '-c', `http.${near}.proxy=`];
+  await using way = await openGitWay(found);
+  const settings = [...way.settings, ...credentialSettings({ endpoint: found }, way.origin)];
   // The `await` is required: the forwarder closes when this function returns.
-  return await runGit([...settings, 'remote-http', remote, `${near}${pathname}`], {
+  return await runGit([...settings, 'remote-http', remote, `${way.origin}${pathname}`], {
     KITH_TOKEN: found.token ?? '',
   });
 }

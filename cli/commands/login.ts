@@ -2,44 +2,63 @@ import type { AccountResource } from '../../src/api/account.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { Client } from '../lib/api/client.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { parseBase } from '../lib/api/endpoint.ts';
+import { choosePin } from '../lib/api/choose-pin.ts';
+import { parseBase, type Endpoint } from '../lib/api/endpoint.ts';
 import { loginsPath, readLogins, writeLogins, type Login } from '../lib/api/logins.ts';
 import { learnCluster } from '../lib/api/learn-cluster.ts';
 import { readSecret } from '../lib/line/prompt.ts';
 
 export default defineCommand({
   args: { host: { is: 'optional', summary: 'API address of a peer, such as 10.0.0.2:5001' } },
+  flags: {
+    fingerprint: {
+      kind: 'string',
+      value: 'SHA256',
+      summary: "log in only if the cluster's CA has this fingerprint",
+    },
+  },
   details:
-    'Prompts for a token (or reads it from stdin), verifies it and saves it. Later commands use that peer, and fall back to other peers in the cluster if it does not respond. To get a token, run `kith tokens:create` on any host in the cluster.',
+    "Prompts for a token (or reads it from stdin), verifies it and saves it. The login uses TLS and pins the cluster's CA, unless the address begins with http:// or the peer offers no TLS. Later commands use that peer, and fall back to other peers in the cluster if it does not respond. To get a token, run `kith tokens:create` on any host in the cluster.",
   examples: ['kith login 10.0.0.2:5001', 'kith login 10.0.0.2:5001 < token'],
   async run(context) {
-    const { screen, args, world } = context;
-    const base = baseOf(context.endpoint, args.host);
-    const token = await readSecret(world, `Token for ${base}: `);
+    const { screen, args, flags, world } = context;
+    const typed = args.host ?? context.namedHost;
+    const asked = args.host === undefined ? baseOf(context.endpoint) : parseBase(args.host);
+    const earlier = readLogins(world.env).hosts[asked];
+    const wish = {
+      base: asked,
+      isBare: asked.startsWith('http:') && typed?.includes('://') !== true,
+      pinned: earlier?.pin,
+      fingerprint: flags.fingerprint,
+    };
+    const { base, ca } = await choosePin(wish, screen);
+    const token = await readSecret(world, `Token for ${new URL(base).host}: `);
     if (token === '')
       throw new UsageError(
         'No token was given',
         'Create one by running `kith tokens:create USER` on a host in the cluster',
       );
-    const api = new Client({ kind: 'http', base, token }, world);
+    // A new cluster has new tokens, so the saved token is only for the saved CA.
+    const pin = token === earlier?.token && flags.fingerprint === undefined ? (earlier.pin ?? ca) : ca;
+    const api = new Client({ kind: 'http', base, token, ...(pin === undefined ? {} : { ca: pin }) }, world);
     const account = await api.get<AccountResource>('/account');
     const cluster = await learnCluster(api, base, world.now());
-    const { hosts } = readLogins(world.env);
-    const login: Login = { token, user: account.email, ...(cluster === null ? {} : { cluster }) };
-    writeLogins(world.env, { default: base, hosts: { ...hosts, [base]: login } });
+    const login: Login = {
+      token,
+      user: account.email,
+      ...(pin === undefined ? {} : { pin }),
+      ...(cluster === null ? {} : { cluster }),
+    };
+    writeLogins(world.env, { default: base, hosts: { ...readLogins(world.env).hosts, [base]: login } });
     if (screen.isJson) return screen.json(account);
-    screen.line(`Logged in to ${base} as ${account.email}`);
+    screen.line(`Logged in to ${pin === undefined ? base : new URL(base).host} as ${account.email}`);
     const peers = Object.keys(cluster?.apis ?? {});
     if (peers.length > 1) screen.note(`Any of these peers can handle your commands: ${peers.join(', ')}`);
     screen.note(`Token saved in ${loginsPath(world.env)}`);
   },
 });
 
-function baseOf(
-  endpoint: { kind: 'http'; base: string } | { kind: 'unix' },
-  host: string | undefined,
-): string {
-  if (host !== undefined) return parseBase(host);
+function baseOf(endpoint: Endpoint): string {
   if (endpoint.kind === 'http') return endpoint.base;
   throw new UsageError(
     'No peer specified',

@@ -1,6 +1,9 @@
-import { mkdirSync, statSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { pipeline } from 'node:stream';
+import { expect, onTestFinished, test } from 'vitest';
 import { ROOT } from '../../scripts/lib/agent-process.ts';
 import { must, run, type Ran } from '../../scripts/lib/kith.ts';
 import type { ReleaseResource } from '../../src/api/release.ts';
@@ -98,4 +101,33 @@ test('login verifies a token and saves it for the peer; logout removes it', asyn
   expect(statSync(saved).mode & 0o777).toBe(0o600);
   must(await remotely(['logout', ash.api], {}));
   expect((await remotely(['peers'], { KITH_HOST: ash.api })).status).not.toBe(0);
+});
+
+test('after a login, commands and git send nothing unencrypted, and links still begin with http', async () => {
+  const firstBytes = new Set<number | undefined>();
+  const relay = createServer((near) => {
+    const far = connect(Number(new URL(ash.api).port), '127.0.0.1');
+    near.once('data', (chunk: Buffer) => firstBytes.add(chunk[0]));
+    pipeline(near, far, near, () => far.destroy());
+  });
+  await once(relay.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void relay.close());
+  const host = `127.0.0.1:${(relay.address() as AddressInfo).port}`;
+  const { stderr } = must(await remotely(['login', host], {}, ash.token));
+  expect(stderr).toContain(/CA fingerprint: +(\S+)/.exec(await ash.kith(['cluster']))?.[1]);
+  const made = must(await remotely(['apps:create', 'pinned', '--json'], { KITH_HOST: host }));
+  expect(JSON.parse(made.stdout).git_url).toBe(`http://${host}/pinned.git`);
+  const folder = join(cluster.dir, 'pinned');
+  must(await remotely(['git:clone', 'pinned', folder], { KITH_HOST: host }));
+  writeFileSync(join(folder, 'Procfile'), 'worker: sleep 999\n');
+  const env = { XDG_CONFIG_HOME: join(cluster.dir, 'home', '.config'), KITH_TOKEN: '', KITH_HOST: '' };
+  for (const line of [
+    'add Procfile',
+    '-c user.name=Ada -c user.email=ada@example.com commit -m One',
+    'push kith HEAD:refs/heads/main',
+  ])
+    must(await run('git', line.split(' '), { cwd: folder, env }));
+  expect(await ash.kith(['releases', '-a', 'pinned'])).toContain('Deploy');
+  const TLS_HANDSHAKE = 0x16;
+  expect([...firstBytes]).toEqual([TLS_HANDSHAKE]);
 });

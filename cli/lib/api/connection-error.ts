@@ -29,6 +29,12 @@ export function connectionError(error: unknown, endpoint: Endpoint): CliError {
       'Run this command as the user that runs the agent, or log in with `kith login` and use --host';
     return new CliError(`Cannot connect to the agent at "${label}": permission denied`, { hint, cause });
   }
+  const host = label.replace(/^https:\/\//, '');
+  const anew = `If you expect a new cluster there, run \`kith logout ${host}\` and log in again`;
+  if (endpoint.kind === 'http' && endpoint.ca !== undefined && /^(EPROTO$|ERR_SSL_)/.test(code)) {
+    const said = 'it no longer offers TLS, so the token was not sent';
+    return new UnreachableError(`Cannot reach the peer at "${label}": ${said}`, { hint: anew, cause });
+  }
   const hints: Readonly<Record<string, readonly [said: string, hint: string]>> = {
     ECONNREFUSED: [
       'connection refused',
@@ -47,8 +53,9 @@ export function connectionError(error: unknown, endpoint: Endpoint): CliError {
     ],
     SELF_SIGNED_CERT_IN_CHAIN: [
       "its certificate is signed by the cluster's CA, which this host does not trust",
-      'Save the ca_cert from `kith cluster --json` to a file, and set NODE_EXTRA_CA_CERTS to its path',
+      `Log in with \`kith login ${host}\`, or set NODE_EXTRA_CA_CERTS to a file with the ca_cert from \`kith cluster --json\``,
     ],
+    OTHER_CA: ["its certificate is not from your cluster's CA, so the token was not sent", anew],
     timeout: ['the request timed out', 'Try again, or use another peer with --host HOST'],
   };
   const [said, hint] = hints[code] ?? [code, 'Try another peer with --host HOST or KITH_HOST'];

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
+import type { Place } from '../../../src/place.ts';
 import { UsageError } from '../line/cli-error.ts';
 import { readLogins, type Logins, type KnownCluster } from './logins.ts';
 import type { World } from '../line/world.ts';
@@ -11,7 +12,7 @@ export type Endpoint =
       readonly kind: 'http';
       readonly base: string;
       readonly token: string | null;
-      /** The only CA trusted for this endpoint. Absent if the address came from the user rather than from a peer. */
+      /** If set, connections use TLS and trust only this CA, also if `base` begins with `http:`. */
       readonly ca?: string;
       /** The cluster of the saved login. Its other peers are tried if this one does not respond. */
       readonly cluster?: KnownCluster;
@@ -54,20 +55,30 @@ export function parseHost(host: string, env: World['env']): Endpoint {
   const base = parseBase(host);
   const saved = readLogins(env);
   const own = saved.hosts[base];
-  const token = nonEmpty(env['KITH_TOKEN']) ?? own?.token ?? null;
-  if (token === null) return learnedEndpoint(base, saved) ?? { kind: 'http', base, token };
-  return { kind: 'http', base, token, ...(own?.cluster === undefined ? {} : { cluster: own.cluster }) };
+  const given = nonEmpty(env['KITH_TOKEN']);
+  if (own === undefined)
+    return learnedEndpoint(base, saved, given) ?? { kind: 'http', base, token: given ?? null };
+  const { token, pin, cluster } = own;
+  return {
+    kind: 'http',
+    base,
+    token: given ?? token,
+    ...(pin === undefined ? {} : { ca: pin }),
+    ...(cluster === undefined ? {} : { cluster }),
+  };
 }
 
 /**
  * Finds a saved login for another peer in the same cluster. Its token works here too, but is sent only after this peer
  * presents a certificate from the cluster's CA.
+ * @param given KITH_TOKEN. It counts only if it is the token of a pinned login, which must never use plain HTTP
  */
-function learnedEndpoint(base: string, { hosts }: Logins): Endpoint | null {
+function learnedEndpoint(base: string, { hosts }: Logins, given: string | undefined): Endpoint | null {
   const api = new URL(base).host;
-  for (const { token, cluster } of Object.values(hosts)) {
-    if (cluster !== undefined && Object.values(cluster.apis).flat().includes(api))
-      return { kind: 'http', base: `https://${api}`, token, ca: cluster.ca };
+  for (const { token, pin, cluster } of Object.values(hosts)) {
+    if (cluster === undefined || !Object.values(cluster.apis).flat().includes(api)) continue;
+    if (given === undefined) return { kind: 'http', base: `https://${api}`, token, ca: cluster.ca };
+    if (given === token && pin !== undefined) return { kind: 'http', base, token, ca: pin };
   }
   return null;
 }
@@ -88,6 +99,12 @@ export function parseBase(host: string): string {
   // A bare hostname defaults to the API port. A full URL is used as given.
   const port = url.port === '' && text !== host && !host.endsWith(':80') ? `:${API_PORT}` : '';
   return `${url.protocol}//${url.host}${port}`;
+}
+
+/** The host, without brackets, and the port of a base URL. */
+export function placeOf(base: string): Place {
+  const { protocol, hostname, port } = new URL(base);
+  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) || (protocol === 'https:' ? 443 : 80) };
 }
 
 export function endpointLabel(endpoint: Endpoint): string {

@@ -2,31 +2,37 @@ import type { ClusterResource } from '../../../src/api/cluster.ts';
 import type { PeerResource } from '../../../src/api/peer.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
-import type { Client } from './client.ts';
+import type { Client, RequestExtras } from './client.ts';
 import { rememberCluster, type KnownCluster } from './logins.ts';
 
 /** Peers and their addresses change, so the first command after this long refreshes the saved list. */
-const KNOWN_MS = 3_600_000;
+const KNOWN_MS = 300_000;
 /** Short enough that the user hardly notices the refresh. */
-const ANSWER_MS = 1_000;
+const REFRESH_MS_MAX = 1_000;
 const NEAR = /^(127\.|localhost:|\[::1\]|0\.0\.0\.0|\[::\])/;
 
 /**
  * Fetches the API addresses of all peers and the CA certificate that authenticates them.
- * @param base the address in use; loopback addresses are kept only if this is one too
+ * @param base the address in use
  * @returns null if a request fails (the token may lack access) or the cluster has no CA certificate yet
  */
-export async function learnCluster(api: Client, base: string, now: number): Promise<KnownCluster | null> {
-  const extras = { timeoutMs: ANSWER_MS };
+export async function learnCluster(
+  api: Client,
+  base: string,
+  now: number,
+  extras: RequestExtras = {},
+): Promise<KnownCluster | null> {
   try {
     const { id, ca_cert: ca } = await api.get<ClusterResource>('/kith/cluster', extras);
     const peers = await api.get<readonly PeerResource[]>('/kith/peers', extras);
     if (id === null || ca === null) return null;
     const isNear = NEAR.test(new URL(base).host);
-    const apis = peers.map(({ name, addresses }): [string, readonly string[]] => [
-      name,
-      apisOf(addresses).filter((address) => NEAR.test(address) === isNear),
-    ]);
+    const apis = peers.map(({ name, addresses }): [string, readonly string[]] => {
+      const all = apisOf(addresses);
+      const far = all.filter((address) => !NEAR.test(address));
+      // Every host has the same loopback addresses. They lead to another peer only if it has no others and shares our host.
+      return [name, isNear && far.length === 0 ? all : far];
+    });
     return { id, ca, apis: Object.fromEntries(apis), askedAt: now };
   } catch (error) {
     // A failed refresh must not fail a command that already succeeded.
@@ -35,12 +41,12 @@ export async function learnCluster(api: Client, base: string, now: number): Prom
   }
 }
 
-/** Runs after each command and refreshes the saved login's cluster details if they are stale. */
-export async function keepClusterKnown({ spokenTo, api, world }: Context): Promise<void> {
+/** Runs after each command. Refreshes the saved login's cluster details if they are stale, or the command was about peers. */
+export async function keepClusterKnown({ spokenTo, api, world }: Context, command: string): Promise<void> {
   if (spokenTo?.kind !== 'http' || spokenTo.cluster === undefined) return;
   const { base, cluster } = spokenTo;
-  if (world.now() - cluster.askedAt < KNOWN_MS) return;
-  const learned = await learnCluster(api, base, world.now());
+  if (Math.abs(world.now() - cluster.askedAt) < KNOWN_MS && !/^(peers|join$)/.test(command)) return;
+  const learned = await learnCluster(api, base, world.now(), { timeoutMs: REFRESH_MS_MAX });
   if (learned === null) return;
   const { instead } = cluster;
   rememberCluster(world.env, base, instead === undefined ? learned : { ...learned, instead });
@@ -52,7 +58,8 @@ function apisOf({ api, mesh }: PeerResource['addresses']): readonly string[] {
   const port = api.slice(api.lastIndexOf(':') + 1);
   const hosts = mesh.flatMap((address) => {
     const [, family, host] = address.split('/');
-    if (host === undefined) return [];
+    // The host in a relayed address is the relay's.
+    if (host === undefined || address.includes('/p2p-circuit')) return [];
     return [family === 'ip6' ? `[${host}]:${port}` : `${host}:${port}`];
   });
   return [...new Set([api, ...hosts])];

@@ -21,6 +21,8 @@ export type KnownCluster = {
 export type Login = {
   readonly token: string;
   readonly user: string;
+  /** The CA (PEM) that the peer showed at the login. The token then travels only over TLS, to servers of that CA. */
+  readonly pin?: string;
   /** Absent in logins saved by older versions. */
   readonly cluster?: KnownCluster;
 };

@@ -1,12 +1,17 @@
 import type * as Http from 'node:http';
-import type { ClientRequest, RequestOptions } from 'node:http';
-import type { Endpoint } from './endpoint.ts';
+import type { ClientRequest, OutgoingHttpHeaders, RequestOptions } from 'node:http';
+import type { TcpNetConnectOpts } from 'node:net';
+import { PLAIN_LINKS_HEADER } from '../../../src/api/plain-links.ts';
+import { placeOf, type Endpoint } from './endpoint.ts';
 
 /** An offline host sends no reply at all, and the operating system would keep trying for minutes. */
 const CONNECT_MS_MAX = 5_000;
+const IDLE_MS = 5_000;
+
+type Options = Omit<RequestOptions, 'headers'> & { readonly headers?: OutgoingHttpHeaders };
 
 /** Creates an API request without sending it. The request fails with `timeout` if it cannot connect in time. */
-export async function openRequest(endpoint: Endpoint, options: RequestOptions): Promise<ClientRequest> {
+export async function openRequest(endpoint: Endpoint, options: Options): Promise<ClientRequest> {
   const request = await requestTo(endpoint, options);
   request.once('socket', (socket) => {
     if (!socket.connecting) return;
@@ -16,29 +21,30 @@ export async function openRequest(endpoint: Endpoint, options: RequestOptions): 
   return request;
 }
 
-async function requestTo(endpoint: Endpoint, options: RequestOptions): Promise<ClientRequest> {
+async function requestTo(endpoint: Endpoint, options: Options): Promise<ClientRequest> {
   if (endpoint.kind === 'unix') {
     return http().request({ ...options, socketPath: endpoint.path, host: 'localhost' });
   }
-  const { protocol, hostname, port } = new URL(endpoint.base);
-  const target = { ...options, hostname: hostname.replace(/^\[|\]$/g, ''), port };
-  if (protocol === 'http:') return http().request(target);
-  const https = await import('node:https');
-  if (endpoint.ca === undefined) return https.request(target);
-  return https.request({ ...target, ...provenBy(endpoint.ca) });
+  const { base, ca } = endpoint;
+  const isHttps = base.startsWith('https:');
+  const target = { ...options, ...placeOf(base) };
+  if (ca === undefined) return (isHttps ? await import('node:https') : http()).request(target);
+  // Links in responses go to git, browsers and git hosts, which do not know the CA.
+  const headers = { ...options.headers, ...(isHttps ? {} : { [PLAIN_LINKS_HEADER]: '1' }) };
+  return http().request({ ...target, headers, agent: await agentFor(ca) });
 }
 
-/**
- * TLS options that accept any peer of a cluster. The hostname check is skipped because the cluster's CA signs only for
- * the cluster's own servers, whose addresses can change. No server name is sent, because `kith.DOMAIN` would select
- * the cluster domain's certificate.
- */
-export function provenBy(ca: string): {
-  readonly ca: string;
-  readonly servername: string;
-  readonly checkServerIdentity: () => undefined;
-} {
-  return { ca, servername: '', checkServerIdentity: () => undefined };
+const agents = new Map<string, Http.Agent>();
+
+/** Keeps connections to a cluster's peers open between requests, as Node's global agent does. */
+async function agentFor(ca: string): Promise<Http.Agent> {
+  const { connectToCluster } = await import('./cluster-tls.ts');
+  const known = agents.get(ca);
+  if (known !== undefined) return known;
+  const agent = new (http().Agent)({ keepAlive: true, timeout: IDLE_MS });
+  agent.createConnection = (options) => connectToCluster(options as TcpNetConnectOpts, ca);
+  agents.set(ca, agent);
+  return agent;
 }
 
 /**

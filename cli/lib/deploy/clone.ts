@@ -2,20 +2,22 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
-import { credentialHelper, gitUrl } from './git-setup.ts';
+import { credentialSettings, gitUrl } from './git-setup.ts';
+import { openGitWay } from './git-way.ts';
 
-/** Clones an app's repository from the peer at `base`. */
+/** Clones an app's repository from the peer at `base`. The caller must set the remote's URL, or remove it. */
 export async function clone(context: Context, base: string, app: string, folder: string): Promise<void> {
-  const { world, remote } = context;
-  // The empty entry stops the user's other credential helpers from storing the token.
-  const helpers = ['', credentialHelper(context)].flatMap((helper) => ['-c', `credential.helper=${helper}`]);
+  const { world, remote, endpoint } = context;
+  await using way = await openGitWay(endpoint.kind === 'http' ? endpoint : { base });
+  const settings = [...way.settings, ...credentialSettings(context, way.origin)];
+  const token = endpoint.kind === 'http' && endpoint.token !== null ? { KITH_TOKEN: endpoint.token } : {};
   const progress = world.stderr.isTTY === true ? '--progress' : '--quiet';
   const child = spawn(
     'git',
-    [...helpers, 'clone', progress, `--origin=${remote}`, '--', gitUrl(base, app), folder],
+    [...settings, 'clone', progress, `--origin=${remote}`, '--', gitUrl(way.origin, app), folder],
     {
       cwd: world.cwd,
-      env: { ...world.env, GIT_TERMINAL_PROMPT: '0' },
+      env: { ...world.env, ...token, GIT_TERMINAL_PROMPT: '0' },
       stdio: ['ignore', 'ignore', 'pipe'],
     },
   );

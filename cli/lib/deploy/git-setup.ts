@@ -73,19 +73,39 @@ export async function setUpGit(
 /** The git remote helper that fails over to another peer when the remote's peer does not respond. */
 const TRANSPORT = 'git-remote-kith';
 
-/** Enables the remote helper if it is on PATH. Otherwise the remote uses plain HTTP, without failover. */
-async function findOthers({ world, remote }: Pick<Context, 'world' | 'remote'>): Promise<void> {
+/** Since version 2.29, git also finds a remote helper among its aliases. */
+const OLD_GIT = /^git version (1\.|2\.(1?\d|2[0-8])\.)/;
+
+/** Enables the remote helper where git can find it. Otherwise the remote uses plain HTTP, without failover. */
+async function findOthers({
+  world,
+  remote,
+  endpoint,
+}: Pick<Context, 'world' | 'remote' | 'endpoint'>): Promise<void> {
   const folders = (world.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
-  const isThere = folders.some((folder) => existsSync(join(folder, TRANSPORT)));
+  const isOnPath = folders.some((folder) => existsSync(join(folder, TRANSPORT)));
+  // Only the helper keeps the token of a pinned login on TLS.
+  const isPinned = endpoint.kind === 'http' && endpoint.ca !== undefined;
+  const isAlias = !isOnPath && isPinned && !OLD_GIT.test((await git(world, 'version')) ?? '');
+  if (isAlias) await git(world, 'config', '--local', 'alias.remote-kith', `!${launcher()} git:transport`);
   const key = `remote.${remote}.vcs`;
-  if (isThere) await git(world, 'config', '--local', key, 'kith');
+  if (isOnPath || isAlias) await git(world, 'config', '--local', key, 'kith');
   else await git(world, 'config', '--local', '--unset-all', key);
 }
 
+/** Options for one git command, which then gets its token for `origin` from Kith. */
+export function credentialSettings(context: Pick<Context, 'endpoint'>, origin: string): readonly string[] {
+  // The empty entry stops the user's other credential helpers from storing the token.
+  return ['', credentialHelper(context)].flatMap((helper) => ['-c', `credential.${origin}.helper=${helper}`]);
+}
+
+function launcher(): string {
+  return shellQuote(resolve(import.meta.dirname, '../../kith'));
+}
+
 /** The command that git runs to get a token. */
-export function credentialHelper({ endpoint }: Pick<Context, 'endpoint'>): string {
-  const kith = shellQuote(resolve(import.meta.dirname, '../../kith'));
+function credentialHelper({ endpoint }: Pick<Context, 'endpoint'>): string {
   const data =
     endpoint.kind === 'unix' && endpoint.dataDir !== null ? ` --data ${shellQuote(endpoint.dataDir)}` : '';
-  return `!${kith} git:credentials${data}`;
+  return `!${launcher()} git:credentials${data}`;
 }

@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
-import { provenBy } from '../api/open-request.ts';
+import { connectToCluster } from '../api/cluster-tls.ts';
 import { CliError } from '../line/cli-error.ts';
 
 /** Plenty for a user, a browser and a few pushes. More suggests a runaway program. */
@@ -74,7 +73,7 @@ export function forwardPort(target: { readonly host: string; readonly port: numb
 
 function connectTo({ ca, ...target }: ForwardTarget): Socket {
   const options = { ...target, allowHalfOpen: true, timeout: CONNECT_WITHIN_MS };
-  return ca === undefined ? connect(options) : connectTls({ ...options, ...provenBy(ca) });
+  return ca === undefined ? connect(options) : connectToCluster(options, ca);
 }
 
 /** Pipes one direction. A half-close is passed on, and an error closes both sockets. */

@@ -4,6 +4,7 @@ import type { ClusterResource } from '../../../src/api/cluster.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { gitBase } from '../deploy/git-setup.ts';
+import { endpointLabel, placeOf } from '../api/endpoint.ts';
 import { loginsPath } from '../api/logins.ts';
 
 /** A peer's API address. `isNear` means that it is on loopback, so the Heroku CLI can use it directly. */
@@ -20,16 +21,15 @@ const NEAR = new Set(['127.0.0.1', 'localhost']);
 export async function targetOf(context: Context): Promise<Target> {
   const endpoint = await context.api.endpoint();
   const base = endpoint.kind === 'http' ? endpoint.base : await gitBase(context);
-  const { protocol, hostname, port } = new URL(base);
-  const host = hostname.replace(/^\[(.*)\]$/, '$1');
-  return { host, port: Number(port) || (protocol === 'https:' ? 443 : 80), isNear: NEAR.has(host) };
+  const place = placeOf(base);
+  return { ...place, isNear: NEAR.has(place.host) };
 }
 
 /** The token for the peer, from the saved login, KITH_TOKEN or the local agent's data directory. */
 export function tokenOf({ endpoint, world }: Context): string {
   if (endpoint.kind === 'http') {
     if (endpoint.token !== null) return endpoint.token;
-    const hint = `Log in with \`kith login --host ${endpoint.base}\`, or set KITH_TOKEN`;
+    const hint = `Log in with \`kith login --host ${endpointLabel(endpoint)}\`, or set KITH_TOKEN`;
     throw new CliError(`There is no token for ${endpoint.base}`, { hint });
   }
   const own = endpoint.dataDir === null ? null : readToken(join(endpoint.dataDir, 'token'));

@@ -41,6 +41,11 @@ export class Context<F extends FlagSpecs = FlagSpecs, A extends ArgSpecs = ArgSp
     return this.#endpoint;
   }
 
+  /** The address in `--host` or KITH_HOST, as the user wrote it. */
+  get namedHost(): string | undefined {
+    return this.#text('host') ?? (this.world.env['KITH_HOST'] || undefined);
+  }
+
   /** The endpoint, or null if the command never used the API. */
   get spokenTo(): Endpoint | null {
     return this.#client === null ? null : this.endpoint;

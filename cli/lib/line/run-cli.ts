@@ -40,7 +40,7 @@ async function runCommand(
   }
   const context = new Context(world, parsed, COMMAND_LIST);
   const status = (await command.run?.(context)) ?? 0;
-  await keepClusterKnown(context);
+  await keepClusterKnown(context, name);
   return status;
 }
 

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CliError } from '../../line/cli-error.ts';
 import { programOutput } from '../program-output.ts';
 import type { SourceCode } from '../source.ts';
+import { openGitWay } from '../../deploy/git-way.ts';
 import { scratchFolder } from '../../scratch-folder.ts';
 import type { PlatformApi } from './platform-api.ts';
 
@@ -88,7 +89,10 @@ async function* gitArchive(
     LOGIN_HEADER: `Authorization: Basic ${Buffer.from(`git:${token}`).toString('base64')}`,
   };
   const settings = ['--config-env=http.extraHeader=LOGIN_HEADER', '-c', 'http.followRedirects=false'];
-  await text(programOutput('git', [...settings, 'clone', '--bare', '--quiet', '--', url, repo], env));
+  // A pinned login has an address with `http:`, but must use TLS.
+  await using way = ca !== undefined && url.startsWith('http:') ? await openGitWay(access.endpoint) : null;
+  const from = way === null ? url : `${way.origin}${new URL(url).pathname}`;
+  await text(programOutput('git', [...settings, 'clone', '--bare', '--quiet', '--', from, repo], env));
   const git = (...args: string[]): AsyncIterable<Buffer> =>
     programOutput('git', [`--git-dir=${repo}`, ...args], env);
   const files = await text(git('ls-tree', '-r', commit)).catch((cause: unknown) => {

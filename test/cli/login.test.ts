@@ -1,0 +1,178 @@
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { expect, test, vi } from 'vitest';
+import { createClusterCa, createDomainCa, issueLeaf, type PemPair } from '../../agent/api/ca.ts';
+import { serveOnePort } from '../../agent/api/one-port.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
+import { peerOf } from './resources.ts';
+import { runKith } from './run-kith.ts';
+
+async function pairOf(ca: PemPair) {
+  const leaf = await issueLeaf(ca, []);
+  return { key: leaf.keyPem, cert: `${leaf.certPem}\n${ca.certPem}` };
+}
+
+/** An API port that speaks HTTP and TLS as an agent's does, and records how each token arrived. */
+async function stage(peers: readonly unknown[] = []) {
+  const home = await tempDir();
+  const ca = await createClusterCa();
+  const state = { pair: (await pairOf(ca)) as Awaited<ReturnType<typeof pairOf>> | null, peers };
+  const tokens: string[] = [];
+  const server = createServer((request, response) => {
+    const token = request.headers.authorization?.replace('Bearer ', '');
+    if (token !== undefined) tokens.push(`${'encrypted' in request.socket ? 'tls' : 'plain'} ${token}`);
+    const answers: Record<string, unknown> = {
+      '/account': { email: 'ada@x' },
+      '/kith/cluster': { id: 'c1', ca_cert: ca.certPem },
+      '/kith/peers': state.peers,
+    };
+    response.setHeader('connection', 'close').end(JSON.stringify(answers[request.url ?? ''] ?? []));
+  });
+  serveOnePort(server, {
+    tls: () => state.pair,
+    onRendezvous: (socket) => socket.destroy(),
+    log: pino({ enabled: false }),
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return {
+    host,
+    ca,
+    state,
+    fingerprint: new X509Certificate(ca.certPem).fingerprint256,
+    /** The ways in which tokens arrived since the last call. */
+    seen: () => [...new Set(tokens.splice(0))],
+    kith: (line: string, stdin = 'secret', env = {}) =>
+      runKith(line.split(' '), { env: { HOME: home.path, ...env }, stdin }),
+    saved: async () =>
+      JSON.parse(await readFile(join(home.path, '.config/kith/hosts.json'), 'utf8')).hosts[`http://${host}`],
+    async [Symbol.asyncDispose]() {
+      server.close();
+      await home[Symbol.asyncDispose]();
+    },
+  };
+}
+
+test('a login uses TLS and shows the fingerprint, and so does every way to name its peer', async () => {
+  await using peer = await stage();
+  const login = await peer.kith(`login ${peer.host}`);
+  expect(login).toMatchObject({ status: 0, stderr: expect.stringContaining(peer.fingerprint) });
+  for (const line of [
+    'apps',
+    `apps --host ${peer.host}`,
+    `apps --host http://${peer.host}`,
+    `login http://${peer.host}`,
+  ])
+    expect((await peer.kith(line)).status).toBe(0);
+  expect((await peer.kith('apps', '', { KITH_HOST: peer.host, KITH_TOKEN: 'other' })).status).toBe(0);
+  expect(peer.seen()).toEqual(['tls secret', 'tls other']);
+});
+
+test('http:// and KITH_HOST without a login keep using plain HTTP, until a login names no protocol', async () => {
+  await using peer = await stage();
+  expect(await peer.kith('apps', '', { KITH_HOST: peer.host, KITH_TOKEN: 'secret' })).toMatchObject({
+    status: 0,
+    stderr: '',
+  });
+  await peer.kith(`login http://${peer.host}`);
+  await peer.kith('apps');
+  expect(peer.seen()).toEqual(['plain secret']);
+  await peer.kith('login');
+  await peer.kith('apps');
+  expect(peer.seen()).toEqual(['tls secret']);
+});
+
+test('a login warns and uses HTTP if the peer offers no TLS', async () => {
+  await using peer = await stage();
+  peer.state.pair = null;
+  const login = await peer.kith(`login ${peer.host}`);
+  expect(login).toMatchObject({ status: 0, stderr: expect.stringContaining('does not offer TLS') });
+  expect(peer.seen()).toEqual(['plain secret']);
+});
+
+test('a pinned login never goes back to HTTP until the user logs out', async () => {
+  await using peer = await stage();
+  await peer.kith(`login ${peer.host}`);
+  peer.seen();
+  peer.state.pair = null;
+  for (const line of ['apps', `login ${peer.host}`, `login http://${peer.host}`])
+    expect((await peer.kith(line, 'new')).status).toBe(1);
+  expect(peer.seen()).toEqual([]);
+  await peer.kith(`logout ${peer.host}`);
+  expect((await peer.kith(`login ${peer.host}`)).status).toBe(0);
+});
+
+test('another CA never gets the saved token, and a new token only after a warning', async () => {
+  await using peer = await stage();
+  await peer.kith(`login ${peer.host}`);
+  peer.seen();
+  const other = await createClusterCa();
+  peer.state.pair = await pairOf(other);
+  for (const line of ['apps', `login ${peer.host}`])
+    expect(await peer.kith(line)).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining(`kith logout ${peer.host}`),
+    });
+  expect(peer.seen()).toEqual([]);
+  expect(await peer.kith(`login ${peer.host}`, 'new')).toMatchObject({
+    status: 0,
+    stderr: expect.stringContaining('has another CA'),
+  });
+  expect((await peer.saved()).pin.trim()).toBe(other.certPem.trim());
+});
+
+test('--fingerprint lets a login go on only with that CA', async () => {
+  await using peer = await stage();
+  expect((await peer.kith(`login ${peer.host} --fingerprint ${'0'.repeat(64)}`)).status).toBe(1);
+  expect((await peer.kith(`login ${peer.host} --fingerprint abc`)).status).toBe(2);
+  expect(peer.seen()).toEqual([]);
+  const digits = peer.fingerprint.replaceAll(':', '').toLowerCase();
+  expect((await peer.kith(`login ${peer.host} --fingerprint ${digits}`)).status).toBe(0);
+});
+
+test("a CA that is not a cluster's is never pinned", async () => {
+  await using peer = await stage();
+  peer.state.pair = await pairOf(await createDomainCa('home.lan'));
+  expect((await peer.kith(`login ${peer.host}`)).status).toBe(1);
+  expect(peer.seen()).toEqual([]);
+});
+
+test.each(['2001-01-01', '2099-01-01'])(
+  'a certificate from a host whose clock says %s counts only if the pinned CA signed it',
+  async (date) => {
+    await using peer = await stage();
+    const other = await createClusterCa();
+    const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.parse(date));
+    const [own, foreign] = await Promise.all([pairOf(peer.ca), issueLeaf(other, [])]).finally(() =>
+      clock.mockRestore(),
+    );
+    peer.state.pair = own;
+    expect((await peer.kith(`login ${peer.host}`)).status).toBe(0);
+    expect(peer.seen()).toEqual(['tls secret']);
+    peer.state.pair = { key: foreign.keyPem, cert: `${foreign.certPem}\n${peer.ca.certPem}` };
+    expect((await peer.kith('apps')).status).toBe(1);
+    expect(peer.seen()).toEqual([]);
+  },
+);
+
+test("a login on a host saves the other hosts' network addresses, and `kith peers` renews them", async () => {
+  const onHost = (name: string, ip: string) =>
+    peerOf({
+      name,
+      addresses: {
+        mesh: [`/ip4/${ip}/tcp/4001`, '/ip4/127.0.0.1/tcp/4001', '/ip4/10.0.0.9/tcp/4001/p2p/x/p2p-circuit'],
+        api: `${ip}:5001`,
+        http: null,
+      },
+    });
+  await using peer = await stage([onHost('attic', '10.0.0.2')]);
+  await peer.kith(`login http://${peer.host}`);
+  peer.state.peers = [onHost('attic', '10.0.0.2'), onHost('cellar', '10.0.0.3')];
+  await peer.kith('peers --json');
+  expect((await peer.saved()).cluster.apis).toEqual({ attic: ['10.0.0.2:5001'], cellar: ['10.0.0.3:5001'] });
+});
