@@ -1,12 +1,11 @@
-import { readFileSync } from 'node:fs';
 import { isIP, isIPv6 } from 'node:net';
 import { homedir, hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { decodeText } from '../../src/text/decode-text.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { type Advertised, parseAdvertise } from './advertise.ts';
+import { readConfigFile } from './config-file.ts';
 import { parseRouterProcesses, parseTrustProxy, parseUpgrades } from '../../src/settings/host-settings.ts';
 
 export type RuntimeChoice = 'auto' | 'docker' | 'process';
@@ -114,13 +113,14 @@ export function readConfig(argv: readonly string[], env: NodeJS.ProcessEnv, logL
   const flags = readFlags(argv);
   const dir = findDataDir(argv, env);
   const named = flags['config'] ?? env['KITH_CONFIG'];
+  const known = Object.keys(SETTINGS);
   const file =
     named === undefined
       ? {
-          ...readConfigFile(join(dir, 'config.json'), 'optional'),
-          ...readConfigFile(join(dir, 'kith.json'), 'optional'),
+          ...readConfigFile(join(dir, 'config.json'), known, 'optional'),
+          ...readConfigFile(join(dir, 'kith.json'), known, 'optional'),
         }
-      : readConfigFile(named, 'required');
+      : readConfigFile(named, known, 'required');
   const get = (setting: Setting): string | null => {
     const fromEnv = env[SETTINGS[setting].env];
     // The CLI also reads KITH_HOST, as an API address with a port or scheme. Only a bare address is for the agent.
@@ -129,7 +129,7 @@ export function readConfig(argv: readonly string[], env: NodeJS.ProcessEnv, logL
     return (
       flags[setting] ??
       (isOurs && fromEnv !== undefined && fromEnv !== '' ? fromEnv : null) ??
-      file[setting] ??
+      file[setting]?.() ??
       null
     );
   };
@@ -194,36 +194,6 @@ function gatherAddresses(argv: readonly string[]): string[] {
   return end - start < 2
     ? [...argv]
     : [...argv.slice(0, start), argv.slice(start, end).join(','), ...argv.slice(end)];
-}
-
-function readConfigFile(path: string, need: 'optional' | 'required'): Partial<Record<string, string>> {
-  let text: string;
-  try {
-    text = decodeText(readFileSync(path));
-  } catch (cause) {
-    const { code } = cause as NodeJS.ErrnoException;
-    if (need === 'optional' && (code === 'ENOENT' || code === 'ENOTDIR')) return {};
-    throw new PlatformError('bad_request', `Cannot read the config file "${path}"`, { cause });
-  }
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (cause) {
-    const found = cause instanceof Error ? cause.message : String(cause);
-    throw new PlatformError('bad_request', `The config file "${path}" is not valid JSON: ${found}`, {
-      cause,
-    });
-  }
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw new PlatformError('bad_request', `The config file "${path}" must contain a JSON object`);
-  }
-  const unknown = Object.keys(value).find((key) => !(key in SETTINGS));
-  if (unknown !== undefined) {
-    throw new PlatformError('bad_request', `The config file "${path}" has an unknown setting "${unknown}"`, {
-      hint: `Known settings: ${Object.keys(SETTINGS).join(', ')}`,
-    });
-  }
-  return Object.fromEntries(Object.entries(value).map(([key, setting]) => [key, String(setting)]));
 }
 
 function parsePort(setting: Setting, text: string): number {

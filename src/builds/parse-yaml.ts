@@ -1,7 +1,7 @@
-import { parseDocument } from 'yaml';
+import { isScalar, parseDocument, visit } from 'yaml';
 import { PlatformError } from '../errors.ts';
 
-/** Every scalar is a string, so `1.10` and `yes` stay as written. An empty value is ''. */
+/** Every scalar is a string, so `1.10` and `yes` stay as written. An empty value is '', and a key whose value is `null` is absent. */
 export type Yaml = string | readonly Yaml[] | { readonly [key: string]: Yaml };
 
 const CHARS_MAX = 100_000;
@@ -33,11 +33,18 @@ export function parseYaml(text: string, file: string): Yaml {
     });
   }
   try {
+    visit(document, { Pair: (_, { value }) => (isNull(value) ? visit.REMOVE : undefined) });
     return (document.toJS({ maxAliasCount: ALIASES_MAX }) ?? '') as Yaml;
   } catch (cause) {
     // Too many aliases, or nesting too deep.
     throw refused(file, cause instanceof Error ? cause.message : String(cause));
   }
+}
+
+function isNull(node: unknown): boolean {
+  if (!isScalar(node) || node.type !== 'PLAIN' || node.anchor !== undefined || node.tag !== undefined)
+    return false;
+  return /^(?:~|null|Null|NULL)$/.test(node.source ?? '');
 }
 
 function refused(file: string, reason: string): PlatformError {

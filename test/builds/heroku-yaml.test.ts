@@ -186,3 +186,14 @@ test('never throws on a .dockerignore line', () => {
     fc.property(fc.string(), fc.string(), (line, path) => typeof parseDockerignore(line)(path) === 'boolean'),
   );
 });
+
+test('a null value is not set, unless it has quotes', () => {
+  const text = `
+build:
+  config: { A: null, B: ~, C: "null" }
+release: { command: null }
+run: { web: serve, worker: null }
+`;
+  const { args, release, run } = parseHerokuYaml(text);
+  expect({ args, release, run }).toEqual({ args: { C: 'null' }, release: null, run: { web: 'serve' } });
+});
