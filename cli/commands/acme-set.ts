@@ -37,7 +37,7 @@ export default defineCommand({
       email: args.email ?? null,
       terms_agreed: true,
       directory_url: directory,
-      ca: flags.ca === undefined ? null : await readPem(flags.ca),
+      ca: flags.ca === undefined ? null : readPem(flags.ca),
     };
     const acme = await screen.progress('Saving ACME settings', () =>
       api.put<AcmeResource>('/kith/acme', body),

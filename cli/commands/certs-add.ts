@@ -20,7 +20,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags, world } = context;
     const app = await context.app();
-    const pair = await readPair(args.crt, args.key);
+    const pair = readPair(args.crt, args.key);
     const title = flags['display-name'];
     const body = title === undefined ? pair : { ...pair, display_name: title };
     const cert = await screen.progress(`Adding a certificate to ${screen.app(app)}`, () =>

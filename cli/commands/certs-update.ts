@@ -27,7 +27,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags, world } = context;
     const app = await context.app();
-    const pair = await readPair(args.crt, args.key);
+    const pair = readPair(args.crt, args.key);
     const { id, name } = await findCert(api, app, flags.name);
     await confirm(world, app, flags.confirm, `This replaces the certificate ${name} of ⬢ ${app}`);
     const cert = await screen.progress(`Replacing ${name} of ${screen.app(app)}`, () =>

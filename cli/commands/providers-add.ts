@@ -1,16 +1,16 @@
-import { readFile } from 'node:fs/promises';
 import { decodeText } from '../../src/text/decode-text.ts';
 import type { ProviderResource } from '../../src/api/provider.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { fileReason } from '../lib/line/file-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { readWhole } from '../lib/line/read-whole.ts';
 
 export default defineCommand({
   args: { manifest: { is: 'required', summary: 'path to addon-manifest.json' } },
   details:
     "A provider is any HTTP service that implements version 3 of Heroku's Add-on Partner API. Its password and SSO salt are stored encrypted in the ledger. To update a provider, register it again.",
   async run({ api, screen, args }) {
-    const manifest = await readManifest(args.manifest);
+    const manifest = readManifest(args.manifest);
     const provider = await screen.progress(`Registering ${args.manifest}`, () =>
       api.post<ProviderResource>('/kith/providers', manifest),
     );
@@ -21,11 +21,12 @@ export default defineCommand({
   },
 });
 
-async function readManifest(path: string): Promise<unknown> {
+function readManifest(path: string): unknown {
   try {
-    return JSON.parse(decodeText(await readFile(path)));
+    return JSON.parse(decodeText(readWhole(path)));
   } catch (cause) {
-    const reason = cause instanceof SyntaxError ? 'it is not valid JSON' : fileReason(cause);
+    if (cause instanceof CliError && cause.cause === undefined) throw cause;
+    const reason = cause instanceof CliError ? fileReason(cause.cause) : 'it is not valid JSON';
     throw new CliError(`Cannot register "${path}": ${reason}`, { cause });
   }
 }

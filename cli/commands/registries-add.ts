@@ -32,7 +32,7 @@ export default defineCommand({
     }
     const path = registryPath(args.registry, flags.shared);
     const body = {
-      ca: ca === undefined ? null : await readPem(ca),
+      ca: ca === undefined ? null : readPem(ca),
       username,
       password: username === undefined ? null : await readPassword(world),
       plain_http: isPlain,

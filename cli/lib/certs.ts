@@ -1,11 +1,10 @@
 import { X509Certificate } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import { coversName } from '../../src/names/covers-name.ts';
 import { decodeText } from '../../src/text/decode-text.ts';
 import type { DomainResource } from '../../src/api/domain.ts';
 import type { SniEndpointResource } from '../../src/api/sni-endpoint.ts';
 import { CliError, UsageError } from './line/cli-error.ts';
-import { fileError } from './line/file-error.ts';
+import { readWhole } from './line/read-whole.ts';
 import type { Client } from './api/client.ts';
 import type { Screen } from './print/screen.ts';
 import { formatMoment } from './print/time.ts';
@@ -43,17 +42,15 @@ export async function findCert(
 }
 
 /** Reads a certificate and key into an API request body. */
-export async function readPair(
+export function readPair(
   certPath: string,
   keyPath: string,
-): Promise<{ readonly certificate_chain: string; readonly private_key: string }> {
-  return { certificate_chain: await readPem(certPath), private_key: await readPem(keyPath) };
+): { readonly certificate_chain: string; readonly private_key: string } {
+  return { certificate_chain: readPem(certPath), private_key: readPem(keyPath) };
 }
 
-export async function readPem(path: string): Promise<string> {
-  const bytes = await readFile(path).catch((cause: unknown) => {
-    throw fileError(path, cause);
-  });
+export function readPem(path: string): string {
+  const bytes = readWhole(path);
   // Detect DER, which Windows uses for .cer, .der, .pfx and .p12 files. It starts with a SEQUENCE tag and a long-form
   // length.
   if (bytes[0] === 0x30 && ((bytes[1] ?? 0) & 0x80) !== 0) {

@@ -1,5 +1,5 @@
 /** A line of Heroku's `config --shell` with a backslash in the value. */
-const LINE = /^(\w+)='([^'\n]*\\[^'\n]*)'\r?$/gm;
+const LINE = /^(\w+)='([^'\n\\]*\\[^'\n]*)'\r?$/gm;
 
 /**
  * Config vars whose backslashes Heroku's CLI may have doubled. Before 11.9, `config --shell` doubled each backslash in

@@ -4,21 +4,24 @@ import type { ConfigVars } from './config-vars.ts';
 import { UsageError } from './line/cli-error.ts';
 
 /** Matches `KEY=`, with an optional `export` prefix. */
-const START = /^[ \t]*(?:export[ \t]+)?([^\s=#][^=\n]*?)[ \t]*=[ \t]*/;
+const START = /^[ \t]*(?:export[ \t]+)?([^\s=#](?:[^=\n]*[^=\n \t])?)[ \t]*=[ \t]*/;
 /** Names that are safe to quote in an error. Any other text before a "=" could be part of a secret. */
 const SHOWN_NAME = /^[\w.-]{1,40}$/;
 /** A shell word made of quoted parts, followed by a comment or the end of the line. */
-const QUOTED = /^(?:'[^']*'|"(?:[^"\\]|\\[\s\S])*"|\\')+(?=[ \t]*(?:#[^\n]*)?(?:\n|$))/;
+const QUOTED = /^(?:'[^']*'|"[^"\\]*(?:\\[^][^"\\]*)*"|\\')+(?=[ \t]*(?:#[^\n]*)?(?:\n|$))/;
 /** Extra quoting that `.env` parsers accept: an escaped quote inside single quotes, and backticks. */
 const OTHER_QUOTED = /^(?:'(?:\\'|[^'])*'|`[^`]*`)(?=[ \t]*(?:#[^\n]*)?(?:\n|$))/;
-const PARTS = /'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|\\(')/g;
+const PARTS = /'([^']*)'|"([^"\\]*(?:\\[^][^"\\]*)*)"|\\(')/g;
 /** Escapes and variable references inside double quotes. */
 const SPECIAL = /\\([\s\S])|\$\{\w+\}/g;
 const REFERENCE = /\$\{(\w+)\}/g;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 
-/** Config vars defined on earlier lines. */
-type Known = ReadonlyMap<string, string>;
+/** How much text the references of one file may insert: far more than an app's config vars can hold. */
+const INSERTED_MIB_MAX = 4;
+
+/** Returns the value of a config var from an earlier line. */
+type Known = (name: string) => string | undefined;
 
 /**
  * Parses an `.env` file: `KEY=value` lines, comments and quoted values, which can span lines. Outside single quotes,
@@ -33,6 +36,15 @@ export function parseEnvFile(text: string, source: string): ConfigVars {
   const refuse = (what: string, hint?: string): UsageError => {
     const line = all.slice(0, end - rest.length).split('\n').length;
     return new UsageError(`Cannot read line ${line} of ${source}: ${what}`, hint);
+  };
+  let insertedChars = 0;
+  const known: Known = (name) => {
+    insertedChars += vars.get(name)?.length ?? 0;
+    if (insertedChars <= INSERTED_MIB_MAX * 1024 ** 2) return vars.get(name);
+    throw refuse(
+      `its \${…} references expand past the limit of ${INSERTED_MIB_MAX} MiB`,
+      'Look for values that repeat each other. Single quotes keep ${NAME} as written',
+    );
   };
   while (rest !== '') {
     const blank = /^[ \t]*(?:#[^\n]*)?(?:\n|$)/.exec(rest);
@@ -59,13 +71,14 @@ export function parseEnvFile(text: string, source: string): ConfigVars {
     if (isPlain && /^["'][^"']*$/.test(plain)) throw refuse(`the quote after ${key}= is not closed`);
     const value =
       quoted !== undefined
-        ? unquote(quoted, vars)
+        ? unquote(quoted, known)
         : other !== undefined
           ? other.slice(1, -1).replaceAll(String.raw`\'`, "'")
-          : readPlain(plain, vars);
+          : readPlain(plain, known);
     if (isGarbled(value)) throw refuse(`the value of ${key} is not UTF-8`, 'Save the file in UTF-8');
     vars.set(key, value);
-    rest = after.slice((quoted ?? other ?? plain).length).replace(/^[^\n]*\n?/, '');
+    const lineEnd = after.indexOf('\n', (quoted ?? other ?? plain).length);
+    rest = lineEnd === -1 ? '' : after.slice(lineEnd + 1);
   }
   return Object.fromEntries(vars);
 }
@@ -89,7 +102,7 @@ export function envLine(key: string, value: string): string {
 /** Reads the rest of a line as a value. Strips enclosing quotes even if there are more inside, as in `"{"a": 1}"`. */
 function readPlain(line: string, known: Known): string {
   const whole = line.trimEnd();
-  const bare = whole.replace(/(?:^|[ \t]+)#.*$/, '').trimEnd();
+  const bare = whole.replace(/(?:^|[ \t])#[^]*/, '').trimEnd();
   for (const text of [whole, bare]) {
     const [, quote, inner = ''] = /^(["'])(.*)\1$/.exec(text) ?? [];
     if (quote !== undefined) return quote === '"' ? withoutEscapes(inner, known) : inner;
@@ -114,5 +127,5 @@ function withoutEscapes(double: string, known: Known): string {
 
 /** Expands `${NAME}`. Unknown names are left unchanged, because the app may expand them itself. */
 function withValues(text: string, known: Known): string {
-  return text.replaceAll(REFERENCE, (whole, name: string) => known.get(name) ?? whole);
+  return text.replaceAll(REFERENCE, (whole, name: string) => known(name) ?? whole);
 }

@@ -170,3 +170,20 @@ test("a shell reads the original value from envLine's output", () => {
     value,
   );
 });
+
+test('refuses references that multiply a value, and names the line', () => {
+  const doubling = Array.from({ length: 40 }, (_, n) => `V${n + 1}="\${V${n}}\${V${n}}"`);
+  const parse = (lines: readonly string[]): unknown =>
+    parseEnvFile(['V0=xxxxxxxx', ...lines].join('\n'), 'stdin');
+  expect(() => parse(doubling)).toThrow(/line 20 of stdin: .* past the limit of 4 MiB/);
+  const copies = Array.from({ length: 1_000 }, (_, n) => `W${n}=\${V10}`);
+  expect(() => parse([...doubling.slice(0, 10), ...copies])).toThrow('past the limit');
+});
+
+test('reads long files and long lines', () => {
+  const lines = Array.from({ length: 50_000 }, (_, n) => `V${n}="${n}" # comment`);
+  expect(parseEnvFile(lines.join('\n'), 'stdin')).toHaveProperty('V49999', '49999');
+  const gap = ' '.repeat(500_000);
+  expect(parseEnvFile(`A${gap}=a${gap}b`, 'stdin')).toEqual({ A: `a${gap}b` });
+  expect(() => parseEnvFile(`A${gap}B`, 'stdin')).toThrow('it has no "="');
+});

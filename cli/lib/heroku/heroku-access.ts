@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import type { ClusterResource } from '../../../src/api/cluster.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
+import { readWhole } from '../line/read-whole.ts';
 import { gitBase } from '../deploy/git-setup.ts';
 import { endpointLabel, placeOf } from '../api/endpoint.ts';
 import { loginsPath } from '../api/logins.ts';
@@ -77,10 +78,10 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 function readTrusted(file: string | undefined): string {
   if (file === undefined || file === '') return '';
   try {
-    return readFileSync(file, 'utf8');
+    return readWhole(file).toString();
   } catch (error) {
     // An unreadable file contributes no certificates.
-    if (error instanceof Error && 'code' in error) return '';
+    if (error instanceof CliError) return '';
     throw error;
   }
 }

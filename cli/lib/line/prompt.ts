@@ -1,5 +1,6 @@
 import { decodeText } from '../../../src/text/decode-text.ts';
 import { CliError } from './cli-error.ts';
+import { tooLarge, WHOLE_BYTES_MAX } from './read-whole.ts';
 import type { World } from './world.ts';
 
 const ENTER = ['\r', '\n', '\u0004'];
@@ -15,7 +16,12 @@ export async function readSecret(world: World, question: string): Promise<string
 /** Reads all of stdin. */
 export async function readAll({ stdin }: World): Promise<string> {
   const chunks: Buffer[] = [];
-  for await (const chunk of stdin) chunks.push(Buffer.from(chunk));
+  let bytes = 0;
+  for await (const chunk of stdin) {
+    chunks.push(Buffer.from(chunk));
+    bytes += Buffer.byteLength(chunk);
+    if (bytes > WHOLE_BYTES_MAX) throw tooLarge('stdin', WHOLE_BYTES_MAX);
+  }
   return decodeText(Buffer.concat(chunks));
 }
 

@@ -2,9 +2,9 @@ import { isGarbled } from '../../../../src/text/decode-text.ts';
 import { UsageError } from '../../line/cli-error.ts';
 import { interpolate, type Scope } from './interpolate.ts';
 
-const BLANK = /^(?:\s|#.*)*/;
+const BLANK = /^\s*(?:#.*\s*)*/;
 const ENTRY =
-  /^(?:export[ \t]+)?([\p{L}\p{N}_.[\]-]+)[ \t]*(?:[=:][ \t]*("(?:[^"\\]|\\[^])*"|'(?:[^'\\]|\\[^])*'|.*)|(?=\n|$))/u;
+  /^(?:export[ \t]+)?([\p{L}\p{N}_.[\]-]+)[ \t]*(?:[=:][ \t]*("[^"\\]*(?:\\[^][^"\\]*)*"|'[^'\\]*(?:\\[^][^'\\]*)*'|.*)|(?=\n|$))/u;
 const RAW_ENTRY = /^([^\s=]+)(?:=(.*)|(?=\n|$))/;
 const ESCAPES: Readonly<Record<string, string>> = {
   a: '\u0007',
@@ -33,15 +33,25 @@ export function parseDotenv(
 ): ReadonlyMap<string, string> {
   const vars = new Map<string, string>();
   const variables = new Map([...earlier, ...outer.variables]);
-  const all = text.replaceAll(/\r+\n?/g, '\n');
-  for (let rest = all.replace(BLANK, ''); rest !== '';) {
-    const at = `line ${all.slice(0, all.length - rest.length).split('\n').length} of ${file}`;
+  const scope = { ...outer, variables };
+  outer.budget?.spend(file, variables.size, text.length);
+  let line = 1;
+  /** Skips `read` and the blanks and comments after it. */
+  const after = (all: string, read: string): string => {
+    const skipped = read + (BLANK.exec(all.slice(read.length))?.[0] ?? '');
+    line += skipped.split('\n').length - 1;
+    return all.slice(skipped.length);
+  };
+  for (let rest = after(text.replaceAll(/\r+\n?/g, '\n'), ''); rest !== '';) {
+    const at = `line ${line} of ${file}`;
+    outer.budget?.spend(at, 1);
     const [entry, key = '', written] = (isRaw ? RAW_ENTRY : ENTRY).exec(rest) ?? [];
     if (entry === undefined) throw new UsageError(`Cannot read ${at}: expected KEY=value`);
-    rest = rest.slice(entry.length).replace(BLANK, '');
-    const given = isRaw || written === undefined ? written : valueOf(written, { ...outer, variables }, at);
+    rest = after(rest, entry);
+    const given = isRaw || written === undefined ? written : valueOf(written, scope, at);
     const value = given ?? variables.get(key);
     if (value === undefined) continue;
+    if (given === undefined) outer.budget?.spend(at, 0, value.length);
     if (isGarbled(value))
       throw new UsageError(`Cannot read ${at}: it is not UTF-8`, 'Save the file in UTF-8');
     vars.set(key, value);

@@ -1,4 +1,5 @@
 import { UsageError } from '../../line/cli-error.ts';
+import { mustBeShallow, type Budget } from './budget.ts';
 import { isList, isMap, mapValues, type Tree } from './tree.ts';
 
 export type Scope = {
@@ -7,11 +8,15 @@ export type Scope = {
   readonly unset: Set<string>;
   /** Collects how the texts of commands were written, by their result. */
   readonly templates?: Map<string, Template>;
+  readonly budget?: Budget;
 };
 
 export type Template = Pick<Scope, 'variables'> & { readonly written: string };
 
 const IN_COMMAND = /\.(?:command|entrypoint|test)(?:\[\d+\])?$/;
+
+/** As much as a file can hold. */
+const VALUE_CHARS_MAX = 1024 ** 2;
 
 const REFERENCE = /\$(\$|\{|[A-Za-z_]\w*)/;
 const BRACED = /^([A-Za-z_]\w*)(?:(:?)([-?+])(.*))?$/s;
@@ -20,7 +25,8 @@ const BRACED = /^([A-Za-z_]\w*)(?:(:?)([-?+])(.*))?$/s;
  * Replaces `$NAME` and `${NAME}`, with the operators `-`, `?` and `+` and their `:` forms.
  * @param at the place to name in errors, which never quote the text because it may be secret
  */
-export function interpolate(text: string, scope: Scope, at: string): string {
+export function interpolate(text: string, scope: Scope, at: string, depth = 0): string {
+  mustBeShallow(depth, 'variables', at);
   let done = '';
   let rest = text;
   for (let match = REFERENCE.exec(rest); match !== null; match = REFERENCE.exec(rest)) {
@@ -29,10 +35,12 @@ export function interpolate(text: string, scope: Scope, at: string): string {
     rest = rest.slice(match.index + whole.length);
     if (word === '{') {
       const end = closingBrace(rest, at);
-      done += expand(rest.slice(0, end), scope, at);
+      done += expand(rest.slice(0, end), scope, at, depth);
       rest = rest.slice(end + 1);
-    } else done += word === '$' ? word : expand(word, scope, at);
+    } else done += word === '$' ? word : expand(word, scope, at, depth);
+    if (done.length > VALUE_CHARS_MAX) throw tooLong(at);
   }
+  scope.budget?.spend(at, 0, done.length);
   return done + rest;
 }
 
@@ -56,20 +64,28 @@ function closingBrace(text: string, at: string): number {
   throw malformed(at);
 }
 
-function expand(expression: string, scope: Scope, at: string): string {
+function expand(expression: string, scope: Scope, at: string, depth: number): string {
   const [, name, colon, operator, operand = ''] = BRACED.exec(expression) ?? [];
   if (name === undefined) throw malformed(at);
+  scope.budget?.spend(at, 1);
   const value = scope.variables.get(name);
   const isSet = value !== undefined && (colon !== ':' || value !== '');
-  if (operator === '+') return isSet ? interpolate(operand, scope, at) : '';
+  if (operator === '+') return isSet ? interpolate(operand, scope, at, depth + 1) : '';
   if (isSet) return value;
-  if (operator === '-') return interpolate(operand, scope, at);
+  if (operator === '-') return interpolate(operand, scope, at, depth + 1);
   if (operator === '?') {
-    const reason = operand === '' ? '' : `: ${interpolate(operand, scope, at)}`;
+    const reason = operand === '' ? '' : `: ${interpolate(operand, scope, at, depth + 1)}`;
     throw new UsageError(`${at} requires the variable ${name}${reason}`, 'Set it in .env or in your shell');
   }
   scope.unset.add(name);
   return '';
+}
+
+function tooLong(at: string): UsageError {
+  return new UsageError(
+    `The value at ${at} is too long: its variables expand past the limit of 1 MiB`,
+    'Look for variables that repeat each other',
+  );
 }
 
 function malformed(at: string): UsageError {

@@ -1,23 +1,39 @@
-import { parseAllDocuments, type Document, type YAMLError } from 'yaml';
+import {
+  isCollection,
+  isMap,
+  isPair,
+  isScalar,
+  parseAllDocuments,
+  YAMLParseError,
+  type Document,
+  type YAMLError,
+} from 'yaml';
 import { UsageError } from '../../line/cli-error.ts';
+import { mustBeShallow } from './budget.ts';
 
 const REPAIRS_MAX = 200;
+/** Each repair parses the whole file again, so a large file gets fewer. */
+const REPARSED_CHARS_MAX = 4 * 1024 ** 2;
 const INDENT = ' '.repeat(80);
 
 /** Also accepts what Compose's parser accepts against the standard: unindented lines in quotes and brackets, and `"a"#b`. */
 export function parseYaml(text: string, file: string): readonly Document[] {
   const written = text.replaceAll(/\r+\n?/g, '\n');
+  const repairsMax = Math.min(REPAIRS_MAX, REPARSED_CHARS_MAX / written.length);
   let first: YAMLError | undefined;
   let lines: string | null = written;
-  for (let repairs = 0; lines !== null && repairs <= REPAIRS_MAX; repairs += 1) {
+  for (let repairs = 0; lines !== null && repairs <= repairsMax; repairs += 1) {
     const documents = parse(lines);
-    const error = documents
-      .flatMap(({ errors }) => errors)
-      .find(({ message }) => !message.startsWith('Comments must be separated'));
+    const error =
+      documents
+        .flatMap(({ errors }) => errors)
+        .find(({ message }) => !message.startsWith('Comments must be separated')) ??
+      documents.values().map(repeatedKey).find(Boolean);
     if (error === undefined) return documents;
     first ??= error;
     lines = repaired(lines, error);
   }
+  if (first?.code === 'RESOURCE_EXHAUSTION') mustBeShallow(Infinity, 'values', file);
   const before = written.slice(0, first?.pos[0]);
   // The parser reports an open quote where it gave up.
   const quote = /^Missing closing (.)quote/.exec(first?.message ?? '')?.[1];
@@ -31,10 +47,28 @@ function parse(text: string): readonly Document[] {
     customTags: ['null', 'bool'],
     merge: true,
     stringKeys: true,
-    uniqueKeys: (a, b) => a.toString() === b.toString() && a.toString() !== '<<',
+    // The library's check takes quadratic time. See `repeatedKey`.
+    uniqueKeys: false,
     prettyErrors: false,
     logLevel: 'silent',
   });
+}
+
+function repeatedKey({ contents }: Document): YAMLError | undefined {
+  const nodes: unknown[] = [contents];
+  for (const node of nodes) {
+    if (!isCollection(node)) continue;
+    for (const item of node.items) nodes.push(isPair(item) ? item.value : item);
+    const keys = new Set<unknown>();
+    for (const { key } of isMap(node) ? node.items : []) {
+      if (!isScalar(key) || key.value === '<<') continue;
+      const at = key.range?.[0] ?? 0;
+      if (keys.has(key.value))
+        return new YAMLParseError([at, at], 'DUPLICATE_KEY', 'Map keys must be unique');
+      keys.add(key.value);
+    }
+  }
+  return undefined;
 }
 
 /** Indents the line that continues an open quote or bracket, where indentation has no meaning. */

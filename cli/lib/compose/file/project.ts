@@ -4,6 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { UsageError } from '../../line/cli-error.ts';
 import type { FlagSpecs, FlagValues } from '../../line/specs.ts';
 import type { World } from '../../line/world.ts';
+import { Budget } from './budget.ts';
 import { Field } from './field.ts';
 import { interpolate, type Scope } from './interpolate.ts';
 import { loadFiles, withEnvFiles } from './load-files.ts';
@@ -27,7 +28,7 @@ export type ProjectFiles = Scope & {
   readonly dir: string;
   readonly files: readonly string[];
 };
-export type Project = ProjectFiles & { readonly tree: TreeMap };
+export type Project = ProjectFiles & { readonly tree: TreeMap; readonly budget: Budget };
 
 type Place = Pick<World, 'cwd' | 'env'>;
 
@@ -40,7 +41,7 @@ const OVERRIDE_NAMES = ['compose', 'docker-compose'].flatMap((name) => [
 /** Finds the files, variables and name of a project as Compose does. */
 export function findProject({ cwd, env }: Place, flags: ProjectFlags): ProjectFiles {
   const defined = Object.entries(env).filter((pair): pair is [string, string] => pair[1] !== undefined);
-  const shell: Scope = { variables: new Map(defined), unset: new Set() };
+  const shell: Scope = { variables: new Map(defined), unset: new Set(), budget: new Budget() };
   const envFiles = (
     flags['env-file'].length > 0 ? flags['env-file'] : (env['COMPOSE_ENV_FILES']?.split(',') ?? [])
   )
@@ -69,10 +70,25 @@ export function projectName(place: Place, flags: ProjectFlags): string {
 }
 
 export function loadProject(found: ProjectFiles): Project {
-  const project = { ...found, variables: new Map(found.variables).set('COMPOSE_PROJECT_NAME', found.name) };
+  const project = {
+    ...found,
+    budget: new Budget(),
+    variables: new Map(found.variables).set('COMPOSE_PROJECT_NAME', found.name),
+  };
   const home = found.variables.get('HOME') ?? homedir();
   const templates: Scope['templates'] = new Map();
-  return { ...project, templates, tree: loadFiles(found.files, { ...project, templates, home, trail: [] }) };
+  return {
+    ...project,
+    templates,
+    tree: loadFiles(found.files, {
+      ...project,
+      templates,
+      home,
+      trail: [],
+      parsed: new Map(),
+      filled: new Map(),
+    }),
+  };
 }
 
 export function parseProjectName(text: string): string {

@@ -1,7 +1,7 @@
-import { Pair, visit, YAMLMap, type Document } from 'yaml';
-import { isGarbled } from '../../../../src/text/decode-text.ts';
 import { UsageError } from '../../line/cli-error.ts';
+import { Budget } from './budget.ts';
 import { parseYaml } from './parse-yaml.ts';
+import { resolveAliases, TAGS } from './resolve-aliases.ts';
 
 /** Every scalar but null is a string, so `1.10` and `22:22` stay as written. */
 export type Tree = string | null | readonly Tree[] | TreeMap;
@@ -9,10 +9,6 @@ export type TreeMap = { readonly [key: string]: Tree };
 
 /** One YAML document. `cleared` lists the keys that `!reset` and `!override` remove from earlier documents. */
 export type Layer = { readonly tree: TreeMap; readonly cleared: readonly (readonly string[])[] };
-
-/** Limits alias expansion, because a few lines can expand to billions of nodes. */
-const ALIASES_MAX = 5_000;
-const TAGS = ['!reset', '!override'];
 
 export function isList(tree: Tree | undefined): tree is readonly Tree[] {
   return Array.isArray(tree);
@@ -26,25 +22,13 @@ export function mapValues(map: TreeMap, change: (value: Tree, key: string) => Tr
   return Object.fromEntries(Object.entries(map).map(([key, value]) => [key, change(value, key)]));
 }
 
-export function parseLayers(text: string, file: string): readonly Layer[] {
-  return parseYaml(text, file).map((document) => layerOf(document, file));
+export function parseLayers(text: string, file: string, budget = new Budget()): readonly Layer[] {
+  return parseYaml(text, file).map((document) => layerOf(resolveAliases(document, file, budget), file));
 }
 
-function layerOf(document: Document, file: string): Layer {
-  // A tag becomes a map with the tag as its key, so that it passes through aliases and `<<`.
-  visit(document, {
-    Value(_, node) {
-      const { tag, anchor } = node;
-      if (tag === undefined || !TAGS.includes(tag)) return undefined;
-      delete node.tag;
-      delete node.anchor;
-      const wrapper = Object.assign(new YAMLMap(), anchor === undefined ? {} : { anchor });
-      wrapper.items.push(new Pair(tag, node));
-      return wrapper;
-    },
-  });
+function layerOf(tagged: Tree, file: string): Layer {
   const cleared: string[][] = [];
-  const tree = untagged(treeOf(document, file), [], cleared) ?? {};
+  const tree = untagged(tagged, [], cleared) ?? {};
   if (isMap(tree)) return { tree, cleared };
   throw new UsageError(`Cannot read ${file}: expected "key: value" lines, such as "services:"`);
 }
@@ -63,17 +47,4 @@ function untagged(tree: Tree, path: string[], cleared: string[][]): Tree | undef
       return plain === undefined ? [] : [[key, plain]];
     }),
   );
-}
-
-function treeOf(document: Document, file: string): Tree {
-  const reviver = (key: unknown, value: unknown): unknown => {
-    if (typeof value === 'string' && isGarbled(value))
-      throw new Error(`the value of "${String(key)}" is not UTF-8. Save the file in UTF-8`);
-    return typeof value === 'boolean' ? String(value) : value;
-  };
-  try {
-    return document.toJS({ maxAliasCount: ALIASES_MAX, reviver }) as Tree;
-  } catch (cause) {
-    throw new UsageError(`Cannot read ${file}: ${cause instanceof Error ? cause.message : String(cause)}`);
-  }
 }

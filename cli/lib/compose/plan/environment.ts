@@ -9,7 +9,7 @@ import type { Planning } from './plan-types.ts';
 
 /** `environment` wins over `env_file`, and a later file over an earlier one. */
 export function planConfig(service: Field, planning: Planning): ConfigVars {
-  const { unset } = planning.project;
+  const { unset, budget } = planning.project;
   const variables = variablesOf(service, planning.project);
   const environment = service.get('environment');
   const given = inherited(environment, variables);
@@ -18,7 +18,7 @@ export function planConfig(service: Field, planning: Planning): ConfigVars {
     const path = item.get('path').mustText();
     const isRaw = item.get('format').text() === 'raw';
     if (item.get('required').flag() === false && !existsSync(path)) continue;
-    const scope = { variables: new Map([...given, ...variables]), unset };
+    const scope = { variables: new Map([...given, ...variables]), unset, budget };
     for (const [key, value] of parseDotenv(readLocalText(path), path, scope, vars, isRaw))
       vars.set(key, value);
   }

@@ -1,4 +1,5 @@
 import { UsageError } from '../../line/cli-error.ts';
+import { mustBeShallow } from '../file/budget.ts';
 import type { Field } from '../file/field.ts';
 import { CONDITIONS, type Dependency } from './plan-types.ts';
 
@@ -10,10 +11,11 @@ export function selectServices(
   all: ReadonlyMap<string, Field>,
   selection: Selection,
 ): ReadonlyMap<string, Field> {
-  const active = [...activeServices(all, selection.profiles).keys()];
+  const active = activeServices(all, selection.profiles);
   const ordered = new Map<string, Field>();
   const visit = (name: string, trail: readonly string[]): void => {
     if (ordered.has(name)) return;
+    mustBeShallow(trail.length, 'dependencies', `services.${name}`);
     if (trail.includes(name))
       throw new UsageError(`Services depend on each other: ${[...trail, name].join(' -> ')}`);
     const service = all.get(name);
@@ -25,11 +27,11 @@ export function selectServices(
       );
     }
     for (const need of dependenciesOf(service)) {
-      if (need.isRequired || active.includes(need.service)) visit(need.service, [...trail, name]);
+      if (need.isRequired || active.has(need.service)) visit(need.service, [...trail, name]);
     }
     ordered.set(name, service);
   };
-  for (const name of selection.services.length > 0 ? selection.services : active) visit(name, []);
+  for (const name of selection.services.length > 0 ? selection.services : active.keys()) visit(name, []);
   if (ordered.size > 0) return ordered;
   throw all.size === 0
     ? new UsageError('The Compose file has no services', 'List them under "services:"')
@@ -51,7 +53,7 @@ export function dependenciesOf(service: Field): readonly Dependency[] {
     .get('links')
     .texts()
     .map((link) => link.replace(/:.*/, ''))
-    .filter((name) => !declared.some((need) => need.service === name));
+    .filter((name) => !Object.hasOwn(service.get('depends_on').map(), name));
   return [
     ...declared,
     ...linked.map((name) => ({ service: name, condition: CONDITIONS[0], isRequired: true })),

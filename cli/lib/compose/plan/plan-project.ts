@@ -10,12 +10,20 @@ import { planMounts } from './mounts.ts';
 import { appNameOf, planHostnames } from './names.ts';
 import { activeServices, dependenciesOf, selectServices, type Selection } from './order.ts';
 import type { Note, Plan, Planning, ServicePlan } from './plan-types.ts';
-import { planPorts, withMentionedPorts } from './ports.ts';
+import { mentionedPorts, planPorts, withMentionedPorts } from './ports.ts';
 import { planCheck, planFormation, planProcess } from './runtime.ts';
-import { planSource } from './source.ts';
+import { findBuilders, planSource } from './source.ts';
 import { planStores, withVolumesFrom } from './stores.ts';
 
 export type PlanOptions = Partial<Selection>;
+
+/** What the plan of one service needs to know about all others. */
+type Survey = {
+  /** Services whose end another service waits for. */
+  readonly awaited: ReadonlySet<string>;
+  /** Whether any service always restarts. */
+  readonly hasServers: boolean;
+};
 
 /** Loads and plans a project. An error names the unset variables, which are its usual cause. */
 export function planFiles(found: ProjectFiles, { services = [], profiles = [] }: PlanOptions): Plan {
@@ -36,19 +44,21 @@ export function planProject(
 ): Plan {
   const notes: Note[] = [];
   const root = new Field(project.tree);
+  const all = new Map(root.get('services').entries());
   const planning: Planning = {
     project,
     root,
+    builders: findBuilders(all.values()),
     note: ({ at }, text) => void notes.push({ at, text, blocks: false }),
     block: ({ at }, text) => void notes.push({ at, text, blocks: true }),
   };
-  const all = new Map(root.get('services').entries());
   const wanted = selectServices(all, { services: named, profiles });
   // A service must get the same plan whether it is named alone or started with the others.
   const active = new Map([...wanted, ...activeServices(all, profiles)]);
   const hostnames = planHostnames(all, planning);
+  const others = surveyServices(all);
   const services = withVolumesFrom(
-    [...active].map(([name, field]) => planService(name, field, hostnames.get(name) ?? [], planning)),
+    [...active].map(([name, field]) => planService(name, field, hostnames.get(name) ?? [], others, planning)),
     planning,
   );
   mustHaveDistinctApps(services);
@@ -58,21 +68,27 @@ export function planProject(
   noteUnread(planning);
   for (const name of project.unset)
     planning.note({ at: `$${name}` }, 'The variable is not set, so it is empty');
-  const texts = services.flatMap(textsOf);
+  const mentions = mentionedPorts(services.flatMap(textsOf));
   return {
     project: project.name,
     services: services
       .filter(({ service }) => wanted.has(service))
-      .map((service) => withMentionedPorts(service, texts)),
+      .map((service) => withMentionedPorts(service, mentions)),
     stores: planStores(services),
     declared: [...all.keys()],
     notes,
   };
 }
 
-function planService(name: string, field: Field, names: readonly string[], planning: Planning): ServicePlan {
+function planService(
+  name: string,
+  field: Field,
+  names: readonly string[],
+  others: Survey,
+  planning: Planning,
+): ServicePlan {
   const { http, ports } = planPorts(field, planning);
-  const runsOnce = field.get('x-kith').get('once').flag() === true || isAwaited(name, planning);
+  const runsOnce = field.get('x-kith').get('once').flag() === true || others.awaited.has(name);
   const service: ServicePlan = {
     service: name,
     app: appNameOf(planning.project.name, name, field),
@@ -90,7 +106,8 @@ function planService(name: string, field: Field, names: readonly string[], plann
     check: planCheck(field.get('healthcheck')),
     needs: dependenciesOf(field),
   };
-  noteSurprises(service, field, planning);
+  planning.project.budget.spendOn(field.at, [service.source, service.config, service.files]);
+  noteSurprises(service, field, others, planning);
   noteNetworkMode(field, planning);
   mustSuitApi(service, field);
   return service;
@@ -112,24 +129,27 @@ function alwaysRestarts(service: Field): boolean {
   return ['always', 'unless-stopped'].includes(service.get('restart').text() ?? '');
 }
 
-function isAwaited(name: string, { root }: Planning): boolean {
-  return root
-    .get('services')
-    .entries()
-    .flatMap(([, other]) => dependenciesOf(other))
-    .some(({ service, condition }) => service === name && condition === 'service_completed_successfully');
+function surveyServices(all: ReadonlyMap<string, Field>): Survey {
+  const fields = [...all.values()];
+  const awaited = fields
+    .flatMap(dependenciesOf)
+    .filter(({ condition }) => condition === 'service_completed_successfully');
+  return {
+    awaited: new Set(awaited.map(({ service }) => service)),
+    // The copies leave `restart` unread.
+    hasServers: fields.some(({ value, at }) => alwaysRestarts(new Field(value, at))),
+  };
 }
 
 function noteSurprises(
   { runsOnce, source, volumes, devices, quantity, ports, check }: ServicePlan,
   field: Field,
-  { note, root }: Planning,
+  others: Survey,
+  { note }: Planning,
 ): void {
   const restart = field.get('restart');
   // Many files set `restart` for their servers, and leave it out for their tasks.
-  const others = new Field(root.value).get('services').entries();
-  const isLikeTask =
-    ports.length === 0 && check === null && others.some(([, other]) => alwaysRestarts(other));
+  const isLikeTask = ports.length === 0 && check === null && others.hasServers;
   if (!runsOnce && !alwaysRestarts(field) && (restart.value !== null || isLikeTask))
     note(restart, 'Kith restarts a dyno whenever it exits. For a task that ends, set x-kith.once');
   if (runsOnce && devices.length > 0) note(field.get('devices'), 'Ignored. One-off dynos get no devices');

@@ -92,6 +92,8 @@ export type Plan = {
 export type Planning = {
   readonly project: Project;
   readonly root: Field;
+  /** See `findBuilders`. */
+  readonly builders: ReadonlyMap<string, Field>;
   readonly note: (field: Pick<Field, 'at'>, text: string) => void;
   readonly block: (field: Pick<Field, 'at'>, text: string) => void;
 };

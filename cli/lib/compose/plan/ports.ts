@@ -42,12 +42,22 @@ export function planPorts(
   return { http, ports };
 }
 
-/** Under Compose, services also reach undeclared ports. This opens each that the project mentions as `NAME:PORT`. */
-export function withMentionedPorts(service: ServicePlan, texts: readonly string[]): ServicePlan {
-  const mentioned = texts
+/** The ports that texts mention as `NAME:PORT`, by name in lower case. */
+export function mentionedPorts(texts: readonly string[]): ReadonlyMap<string, readonly number[]> {
+  const mentions = texts
     .flatMap((text) => [...text.matchAll(/(?<![\w.-])([\w.-]+):([1-9]\d{1,4})(?![\w@.])/g)])
-    .filter(([, name = '', port]) => service.names.includes(name.toLowerCase()) && Number(port) <= 65_535)
-    .map(([, , port]) => Number(port));
+    .map(([, name = '', port]) => ({ name: name.toLowerCase(), port: Number(port) }))
+    .filter(({ port }) => port <= 65_535);
+  const byName = Map.groupBy(mentions, ({ name }) => name);
+  return new Map([...byName].map(([name, same]) => [name, same.map(({ port }) => port)]));
+}
+
+/** Under Compose, services also reach undeclared ports. This opens each that the project mentions. */
+export function withMentionedPorts(
+  service: ServicePlan,
+  mentions: ReadonlyMap<string, readonly number[]>,
+): ServicePlan {
+  const mentioned = service.names.flatMap((name) => mentions.get(name) ?? []);
   const ports = [...new Set([...service.ports, ...mentioned])].slice(0, SERVICE_PORTS_MAX);
   return { ...service, ports: ports.toSorted((a, b) => a - b) };
 }

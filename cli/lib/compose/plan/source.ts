@@ -16,15 +16,20 @@ export function planSource(service: Field, planning: Planning): Source {
   if (!['always', 'missing', 'if_not_present', 'build', null].includes(policy.text()))
     planning.note(policy, 'Ignored. Kith pulls an image when its name changes, or with --pull');
   // An image that another service builds is in no registry.
-  const namesakes = planning.root
-    .get('services')
-    .entries()
-    .map(([, other]) => other)
-    .filter((other) => image !== null && other.get('image').text() === image);
-  const builder = [service, ...namesakes].find((each) => each.get('build').value !== null);
+  const builder = service.get('build').value === null ? planning.builders.get(image ?? '') : service;
   if (builder !== undefined) return planBuild(builder, planning);
   if (!image) throw service.invalid('it has neither "image" nor "build"');
   return { tag: 'image', image: imageName(service.get('image')), pullsAlways: policy.text() === 'always' };
+}
+
+/** The first service that builds each image, by the image's name. */
+export function findBuilders(services: Iterable<Field>): ReadonlyMap<string, Field> {
+  const builders = new Map<string, Field>();
+  for (const service of services) {
+    const image = service.get('image').text();
+    if (image && service.get('build').value !== null && !builders.has(image)) builders.set(image, service);
+  }
+  return builders;
 }
 
 function imageName(field: Field): string {

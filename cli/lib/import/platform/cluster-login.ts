@@ -1,8 +1,7 @@
-import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { parseBase, parseHost } from '../../api/endpoint.ts';
 import { UsageError } from '../../line/cli-error.ts';
-import { fileError } from '../../line/file-error.ts';
+import { readWhole } from '../../line/read-whole.ts';
 import type { World } from '../../line/world.ts';
 import type { PlatformAccess } from './platform-api.ts';
 
@@ -21,7 +20,7 @@ export async function clusterAccess(
   if (token === null) throw new UsageError(`No token found for "${label}"`, loginHint);
   if (caFile !== undefined && !base.startsWith('https:'))
     throw new UsageError('--from-ca needs an https:// address');
-  const ca = caFile === undefined ? saved.ca : await readCa(resolve(cwd, caFile));
+  const ca = caFile === undefined ? saved.ca : readCa(resolve(cwd, caFile));
   return {
     label,
     loginHint,
@@ -29,10 +28,8 @@ export async function clusterAccess(
   };
 }
 
-async function readCa(path: string): Promise<string> {
-  const pem = await readFile(path, 'utf8').catch((error: unknown) => {
-    throw fileError(path, error);
-  });
+function readCa(path: string): string {
+  const pem = readWhole(path).toString();
   if (/-----BEGIN CERTIFICATE-----\r?\n/.test(pem)) return pem;
   throw new UsageError(
     `"${path}" is not a PEM certificate`,

@@ -1,10 +1,9 @@
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { UsageError } from '../../line/cli-error.ts';
-import { fileError } from '../../line/file-error.ts';
+import { readWhole } from '../../line/read-whole.ts';
 import type { World } from '../../line/world.ts';
 import { programOutput } from '../program-output.ts';
 import type { PlatformAccess } from './platform-api.ts';
@@ -55,9 +54,7 @@ async function readNetrc(env: World['env']): Promise<string> {
   if (path === undefined) return '';
   if (path.endsWith('.gpg'))
     return text(programOutput('gpg', ['--batch', '--quiet', '--decrypt', path], env));
-  const bytes = await readFile(path).catch((error: unknown) => {
-    throw fileError(path, error);
-  });
+  const bytes = readWhole(path);
   return bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8');
 }
 
