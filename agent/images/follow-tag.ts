@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { addAbortListener } from 'node:events';
 import { backOffMs, type BackOff } from '../../src/back-off.ts';
-import { isAllowed, isLocalUser, roleOf } from '../../src/api/access.ts';
+import { isAllowed, roleOf } from '../../src/api/access.ts';
+import { isLocalUser } from '../../src/ledger/access/permissions.ts';
 import { mustRunImage } from '../../src/api/image.ts';
 import { parseImageName } from '../../src/names/image-name.ts';
 import { mayUpdate } from '../../src/images/may-update.ts';

@@ -5,7 +5,7 @@ export default defineCommand({
   ofApp: true,
   args: { type: { is: 'required', summary: 'process type that has an internal port' } },
   details:
-    'Other dynos can no longer connect to the process type, and its dynos restart without $PORT. If you reopen the port later, it gets the same number if that is still free.',
+    'Other dynos can no longer connect to the process type, and its dynos restart without $PORT. The number stays reserved: you get it again if you reopen the port, and other users cannot request it.',
   examples: ['kith ports:close postgres -a db'],
   async run(context) {
     const { api, screen, args } = context;

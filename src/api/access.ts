@@ -28,7 +28,7 @@ import type { App } from '../ledger/apps/app-types.ts';
 import type { UserEmail } from '../ledger/values.ts';
 import type { View } from '../ledger/view.ts';
 import type { ProviderCaller } from '../interfaces/addons.ts';
-import { PERMISSIONS, sameUser } from '../rights.ts';
+import { permissionsOn } from '../ledger/access/permissions.ts';
 import type { Permission, Role, Scope } from '../rights.ts';
 import { findApp, liveApps, mustFindApp } from './app.ts';
 import type { Endpoint } from './endpoint.ts';
@@ -63,11 +63,6 @@ export function localUser(host: string): UserEmail {
   return `local@${host}`;
 }
 
-/** Local users need no role in the ledger: access to the socket authorizes them. */
-export function isLocalUser(user: UserEmail): boolean {
-  return user.startsWith('local@');
-}
-
 export function callerOf(view: View, { user, scopes, token }: Token): Caller {
   return { user, role: roleOf(view, user), scopes, token };
 }
@@ -79,17 +74,6 @@ export function providerCaller(provider: ProviderCaller): Caller {
 
 export function roleOf(view: View, user: UserEmail): Role | null {
   return view.users.get(user.toLowerCase())?.role ?? null;
-}
-
-/** The caller's permissions on an app. Admins and the owner have all of them. */
-export function permissionsOn(
-  { user, role }: Pick<Caller, 'user' | 'role'>,
-  app: App,
-): readonly Permission[] {
-  if (role === 'admin' || sameUser(app.owner, user)) return PERMISSIONS;
-  const given = app.collaborators.get(user.toLowerCase())?.permissions;
-  if (given !== undefined) return given;
-  return role === 'member' || role === 'viewer' ? ['view'] : [];
 }
 
 export function isAllowed(caller: Pick<Caller, 'user' | 'role'>, permission: Permission, app: App): boolean {

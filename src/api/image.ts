@@ -5,7 +5,8 @@ import type { ImageUpdates, KnownRegistry } from '../ledger/images/image-types.t
 import { runningImage, type PulledSlug, type TagStatus } from '../ledger/images/running-image.ts';
 import type { UserEmail } from '../ledger/values.ts';
 import type { View } from '../ledger/view.ts';
-import { isLocalUser, localUser } from './access.ts';
+import { localUser } from './access.ts';
+import { isLocalUser } from '../ledger/access/permissions.ts';
 import { appRef, type AppRef } from './app.ts';
 
 export type ImageResource = {

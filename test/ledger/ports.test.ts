@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { ProcessType } from '../../src/ids.ts';
 import { generationOf, listens } from '../../src/ledger/apps/generation.ts';
 import { homeKey } from '../../src/ledger/home.ts';
-import { freeNumber } from '../../src/ledger/internal-ports/port-numbers.ts';
+import { freeNumber, NO_PORT_NUMBERS, numberFor } from '../../src/ledger/internal-ports/port-numbers.ts';
 import { PORT_NUMBER_MAX, PORT_NUMBER_MIN } from '../../src/ledger/internal-ports/port-types.ts';
 import { WEB, appId, clusterWithApp, createApp, deploy, refusal, sync } from './builders.ts';
 import type { TestPeer } from './builders.ts';
@@ -184,4 +184,52 @@ test('a free number is found as long as there is one', () => {
     }),
     { numRuns: 20 },
   );
+});
+
+const BOB = { user: 'bob@example.com' };
+
+test.each([
+  ['closed', closeInternalPort('db')],
+  ['moved', openInternalPort('db', 64_999)],
+  ['destroyed with its app', { type: 'app.destroy', app: appId(1) } as const],
+])('the number of a port that was %s goes only to its owner or an admin', (_, end) => {
+  const peer = onePeer();
+  peer.run(createApp(3, 'stranger'), BOB);
+  // The number that the stranger's app would get by default.
+  const number = freeNumber({ app: appId(3), type: DB }, () => true) ?? NaN;
+  peer.run(openInternalPort('db', number));
+  peer.run(end);
+  peer.wall += 10 * 365 * 86_400_000;
+  expect(refusal(peer.decide(openInternalPort('db', number, 3), BOB)).message).toContain(
+    "another user's app",
+  );
+  expect(peer.decide(openInternalPort('db', number, 2)).ok).toBe(true);
+  expect(peer.decide(openInternalPort('db', number, 3), { user: 'local@attic' }).ok).toBe(true);
+  peer.run(openInternalPort('db', null, 3), BOB);
+  expect(numberOf(peer, 3)).not.toBe(number);
+  peer.run({ type: 'user.set', user: BOB.user, role: 'admin' });
+  peer.run(openInternalPort('db', number, 3), BOB);
+  expect(numberOf(peer, 3)).toBe(number);
+});
+
+test('closed numbers are ordered by their closing, even if a clock is years behind', () => {
+  const [left, right] = peers(2) as [TestPeer, TestPeer];
+  left.wall += 1e11;
+  left.run(openInternalPort('db', 61_500));
+  left.run(openInternalPort('db', 61_501, 2));
+  left.run(closeInternalPort('db', 2));
+  sync(left, right);
+  right.run(closeInternalPort('db'));
+  sync(left, right);
+  for (const { fold } of [left, right]) expect([...fold.state.ports.closed.keys()]).toEqual([61_501, 61_500]);
+});
+
+test("once every number was used, a port gets the requester's closed number, or else the oldest", () => {
+  const all = Array.from({ length: PORT_NUMBER_MAX - PORT_NUMBER_MIN + 1 }, (_, at) => PORT_NUMBER_MAX - at);
+  const closed = new Map(all.map((number) => [number, { app: appId(number === 62_000 ? 2 : 1), type: DB }]));
+  const numbers = { ...NO_PORT_NUMBERS, closed };
+  const port = { app: appId(3), type: DB };
+  expect(numberFor(numbers, port, ({ app }) => app === appId(2))).toBe(62_000);
+  expect(numberFor(numbers, port, () => false)).toBe(PORT_NUMBER_MAX);
+  expect(numberFor({ ...NO_PORT_NUMBERS, holders: closed }, port, () => true)).toBe(null);
 });

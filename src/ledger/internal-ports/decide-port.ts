@@ -2,13 +2,14 @@ import { PlatformError } from '../../errors.ts';
 import { PROCESS_TYPE_PATTERN } from '../../ids.ts';
 import type { ProcessType } from '../../ids.ts';
 import { mustApp } from '../apps/decide-app.ts';
-import type { CommandOf } from '../command.ts';
+import { actorOf, mayOperate } from '../access/permissions.ts';
+import type { CommandContext, CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { Hlc } from '../hlc.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { RELEASE_TYPE } from '../releases/release-status.ts';
-import { numberFor } from './port-numbers.ts';
+import { numberFor, type InternalPortHolder } from './port-numbers.ts';
 import { PORT_NUMBER_MAX, PORT_NUMBER_MIN } from './port-types.ts';
 import type { InternalPort } from './port-types.ts';
 
@@ -19,7 +20,11 @@ const PORTS_MAX = 20;
  * requesting a different number moves it. If a conflict renumbered the port, requesting its current number makes that
  * the wanted number.
  */
-export function openInternalPort(fold: Fold, command: CommandOf<'port.open'>): readonly OpDraft[] {
+export function openInternalPort(
+  fold: Fold,
+  command: CommandOf<'port.open'>,
+  by: CommandContext,
+): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
   const type = mustType(command.process);
   const refuse = (code: 'invalid_params' | 'conflict', found: string, hint: string): never => {
@@ -40,7 +45,19 @@ export function openInternalPort(fold: Fold, command: CommandOf<'port.open'>): r
   if (command.number !== null && !isFree(command.number)) {
     refuse('conflict', `port ${command.number} is taken`, 'Omit the number to get a free one');
   }
-  const number = command.number ?? numberFor(fold.state.ports, { app: app.id, type }, isFree);
+  const isTheirs = (holder: InternalPortHolder): boolean => {
+    const former = fold.view.apps.get(holder.app);
+    return holder.app === app.id || (former !== undefined && mayOperate(actorOf(fold.view, by.user), former));
+  };
+  const former = command.number === null ? undefined : fold.state.ports.closed.get(command.number);
+  if (former !== undefined && !isTheirs(former)) {
+    refuse(
+      'conflict',
+      `port ${command.number} belonged to another user's app, whose clients may still connect to it`,
+      'Omit the number to get a free one, or ask an admin to open the port',
+    );
+  }
+  const number = command.number ?? numberFor(fold.state.ports, { app: app.id, type }, isTheirs);
   if (number === null) return refuse('conflict', 'all ports are taken', 'See `kith ports --all`');
   const parents = headsOf(state.ports.get(type)?.number);
   return [{ parents, body: { kind: 'port.set', app: app.id, type, number, ...seenIn(fold) } }];

@@ -17,6 +17,8 @@ export type PortNumbers = {
   readonly ofApp: ReadonlyMap<AppId, ReadonlyMap<ProcessType, number>>;
   /** The last number of each type, including types whose port is now closed. */
   readonly had: ReadonlyMap<AppId, ReadonlyMap<ProcessType, number>>;
+  /** The last holder of each number that was used and is now free, in the order of closing. */
+  readonly closed: ReadonlyMap<number, InternalPortHolder>;
   /** When a number was last claimed or released, or null if never. */
   readonly latest: Hlc | null;
 };
@@ -25,6 +27,7 @@ export const NO_PORT_NUMBERS: PortNumbers = {
   holders: new Map(),
   ofApp: new Map(),
   had: new Map(),
+  closed: new Map(),
   latest: null,
 };
 
@@ -54,7 +57,23 @@ export function assignPortNumbers(apps: readonly AppState[]): PortNumbers {
     holders.set(number, port);
     note(ofApp, port, number);
   }
-  return { holders, ofApp, had, latest: latestWrite(apps) };
+  return { holders, ofApp, had, closed: closedNumbers(settled, holders), latest: latestWrite(apps) };
+}
+
+function closedNumbers(
+  settled: ReadonlyMap<NumberClaim, number>,
+  holders: PortNumbers['holders'],
+): PortNumbers['closed'] {
+  const last = new Map([...settled].map(([claim, number]) => [number, claim]));
+  // A slow clock can date an app's destruction before the opening of its port.
+  const endOf = ({ hlc, until }: NumberClaim): Hlc =>
+    until !== null && compareHlc(until, hlc) > 0 ? until : hlc;
+  return new Map(
+    [...last]
+      .filter(([number]) => !holders.has(number))
+      .sort(([m, a], [n, b]) => compareHlc(endOf(a), endOf(b)) || m - n)
+      .map(([number, { port }]) => [number, port]),
+  );
 }
 
 function latestWrite(apps: readonly AppState[]): Hlc | null {
@@ -73,14 +92,25 @@ function note(
   numbers.set(app, (numbers.get(app) ?? new Map<ProcessType, number>()).set(type, number));
 }
 
-/** Picks the number for a port being opened. Prefers its previous number, which config vars may still refer to. */
+/**
+ * Picks the number for a port being opened. Clients of a closed port keep sending their passwords to its number, and no
+ * clock can tell when they stop. The order is therefore: the port's previous number, a number that was never used, one
+ * of the requester's closed numbers, and only then the number that has been closed longest.
+ * @param isTheirs whether the requester may take over from this holder
+ */
 export function numberFor(
-  { had }: PortNumbers,
+  { holders, had, closed }: PortNumbers,
   port: InternalPortHolder,
-  isFree: (number: number) => boolean,
+  isTheirs: (holder: InternalPortHolder) => boolean,
 ): number | null {
   const own = had.get(port.app)?.get(port.type);
-  return own !== undefined && isFree(own) ? own : freeNumber(port, isFree);
+  if (own !== undefined && closed.get(own)?.app === port.app) return own;
+  return (
+    freeNumber(port, (number) => !holders.has(number) && !closed.has(number)) ??
+    closed.entries().find(([, holder]) => isTheirs(holder))?.[0] ??
+    closed.keys().next().value ??
+    null
+  );
 }
 
 /** Picks a free number deterministically from the app and process type. Returns null if all are taken. */

@@ -1,0 +1,29 @@
+import { PERMISSIONS, sameUser, type Permission, type Role } from '../../rights.ts';
+import type { App } from '../apps/app-types.ts';
+import type { UserEmail } from '../values.ts';
+import type { View } from '../view.ts';
+
+/** A user with their current role, or null if they have none. */
+export type Actor = { readonly user: UserEmail; readonly role: Role | null };
+
+/** Local users need no role in the ledger: access to the socket authorizes them. */
+export function isLocalUser(user: UserEmail): boolean {
+  return user.startsWith('local@');
+}
+
+/** The user who requested a command. */
+export function actorOf({ users }: Pick<View, 'users'>, user: UserEmail): Actor {
+  return { user, role: isLocalUser(user) ? 'admin' : (users.get(user.toLowerCase())?.role ?? null) };
+}
+
+/** A user's permissions on an app. Admins and the owner have all of them. */
+export function permissionsOn({ user, role }: Actor, app: App): readonly Permission[] {
+  if (role === 'admin' || sameUser(app.owner, user)) return PERMISSIONS;
+  const given = app.collaborators.get(user.toLowerCase())?.permissions;
+  if (given !== undefined) return given;
+  return role === 'member' || role === 'viewer' ? ['view'] : [];
+}
+
+export function mayOperate(actor: Actor, app: App): boolean {
+  return permissionsOn(actor, app).includes('operate');
+}
