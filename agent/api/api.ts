@@ -60,6 +60,8 @@ export type Api = {
   readonly log: Logger;
   readonly tasks: Tasks;
   readonly webUrl: (app: App) => string;
+  /** The setting `--domain` of this peer. */
+  readonly hostDomain: string | null;
   readonly attachSessions: AttachSessions;
   readonly buildJobs: BuildJobs;
   readonly logSessions: LogSessions;

@@ -73,6 +73,7 @@ export type ApiOptions = {
   readonly tls: (serverName?: string) => TlsPair | null;
   /** Where the cluster serves an app. */
   readonly webUrl: (app: App) => string;
+  readonly hostDomain?: string | null;
 };
 
 export type ApiServer = { readonly port: number } & AsyncDisposable;
@@ -120,6 +121,7 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     log,
     tasks,
     webUrl: options.webUrl,
+    hostDomain: options.hostDomain ?? null,
     attachSessions,
     releases: options.releases,
     buildJobs: new BuildJobs(builds, options.releases, closing.signal),

@@ -6,10 +6,11 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { createClusterCa } from '../api/ca.ts';
 import type { DataKeys } from '../keys/data-keys.ts';
 import { readSecretFile, writeSecretFile } from '../lib/files/secret-file.ts';
+import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
 
 export const CA_KEY_NAME = 'ca-key';
 
-/** Writes a cluster's first op, which names its founder, certificate authority and first data key. */
+/** Writes a cluster's first op, which names its founder, certificate authority, safeguards and first data key. */
 export async function foundCluster(localPeer: LocalPeer, keys: DataKeys, name: string): Promise<void> {
   const key = keys.create();
   const { certPem, keyPem } = await createClusterCa();
@@ -21,6 +22,7 @@ export async function foundCluster(localPeer: LocalPeer, keys: DataKeys, name: s
     caCert: certPem,
     caKey,
     key,
+    safeguards: SAFEGUARDS,
   } as const;
   await localPeer.command(command, { user: 'kith', request: null });
 }

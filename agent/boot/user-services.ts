@@ -102,6 +102,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
   const api = parts.use(
     await openApi({
       ...agent,
+      hostDomain: config.domain,
       ...shared,
       git,
       started: loop.started,

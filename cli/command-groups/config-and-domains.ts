@@ -21,5 +21,8 @@ export const configAndDomains: CommandGroup = {
       () => import('../commands/domains-clear.ts'),
     ),
     'domains:wait': entry('wait until domains are served', () => import('../commands/domains-wait.ts')),
+    zones: entry('list the zones that are reserved for admins', () => import('../commands/zones.ts')),
+    'zones:add': entry('reserve a zone, or delegate it to a user', () => import('../commands/zones-add.ts')),
+    'zones:remove': entry('remove a zone or a delegation', () => import('../commands/zones-remove.ts')),
   },
 };

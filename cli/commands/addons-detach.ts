@@ -1,15 +1,23 @@
 import type { AttachmentResource } from '../../src/api/addon.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { getOrFind } from '../lib/api/get-or-find.ts';
 
 export default defineCommand({
   ofApp: true,
   args: { attachment: { is: 'required', summary: 'attachment name in this app, such as CACHE' } },
+  details: 'Needs permission to operate this app, or the app that owns the add-on.',
   async run(context) {
     const { api, screen, args } = context;
     const path = await context.appPath(`/addon-attachments/${encodeURIComponent(args.attachment)}`);
-    const { id, name, addon } = await api.get<AttachmentResource>(path);
+    const app = await context.app();
+    const { id, name, addon } = await getOrFind<AttachmentResource>(
+      api,
+      path,
+      '/addon-attachments',
+      (each) => each.app.name === app && each.name === args.attachment.toUpperCase(),
+    );
     const detached = await screen.progress(
-      `Detaching ${screen.paintErr.cyan(name)} (${addon.name}) from ${screen.app(await context.app())}`,
+      `Detaching ${screen.paintErr.cyan(name)} (${addon.name}) from ${screen.app(app)}`,
       () => api.delete<AttachmentResource>(`/addon-attachments/${id}`),
     );
     if (screen.isJson) screen.json(detached);

@@ -13,6 +13,10 @@ export default defineCommand({
       'This peer': cluster.self.name,
       Members: String(cluster.members.length),
       'CA fingerprint': cluster.ca_cert === null ? 'not known yet' : fingerprintOf(cluster.ca_cert),
+      Safeguards:
+        Object.entries(cluster.safeguards ?? {})
+          .map(([name, isOn]) => `${name}=${isOn ? 'on' : 'off'}`)
+          .join(' ') || 'none',
     });
     screen.line();
     screen.table(

@@ -19,7 +19,7 @@ export default defineCommand({
     port: { kind: 'list', value: 'PORT', summary: 'TCP port that the image does not expose; repeatable' },
   },
   details:
-    "Replaces the names and ports of one process type. Only dynos of the group can connect to them. Joining restarts the app's dynos on hosts with Docker, and needs permission to operate every app of the group.",
+    "Replaces the names and ports of one process type. Only dynos of the group can connect to them. Joining restarts the app's dynos on hosts with Docker, and needs permission to operate every app of the group, unless you own its first app.",
   examples: ['kith names:set db --group shop --port 5432 -a shop-db', 'kith names:set --group shop -a shop'],
   async run(context) {
     const { api, screen, flags } = context;

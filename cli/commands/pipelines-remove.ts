@@ -1,13 +1,19 @@
 import type { CouplingResource } from '../../src/api/pipeline.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { couplingOf } from '../lib/pipelines.ts';
+import { getOrFind } from '../lib/api/get-or-find.ts';
 
 export default defineCommand({
   ofApp: true,
+  details: 'Needs permission to operate the app, or ownership of the pipeline.',
   async run(context) {
     const { api, screen } = context;
     const app = await context.app();
-    const { id, pipeline } = await couplingOf(api, app);
+    const { id, pipeline } = await getOrFind<CouplingResource>(
+      api,
+      await context.appPath('/pipeline-couplings'),
+      '/pipeline-couplings',
+      (each) => each.app.name === app,
+    );
     const gone = await screen.progress(`Removing ${screen.app(app)} from ${pipeline.name}`, () =>
       api.delete<CouplingResource>(`/pipeline-couplings/${id}`),
     );

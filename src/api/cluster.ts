@@ -1,6 +1,7 @@
 import type { View } from '../ledger/view.ts';
 import type { PeerId } from '../ids.ts';
 import { peerRef } from './peer-names.ts';
+import { SAFEGUARDS } from '../ledger/safeguards/safeguard-types.ts';
 
 export type ClusterResource = {
   readonly id: string | null;
@@ -13,6 +14,8 @@ export type ClusterResource = {
   readonly writes: number;
   /** Changes each time the responding agent starts. Older agents omit it. */
   readonly run?: string;
+  /** Whether each safeguard is on. Older agents omit it. */
+  readonly safeguards?: Readonly<Record<string, boolean>>;
 };
 
 export function clusterResource(view: View, self: PeerId, run: string): ClusterResource {
@@ -26,5 +29,6 @@ export function clusterResource(view: View, self: PeerId, run: string): ClusterR
       .map(({ peer }) => peerRef(view, peer)),
     writes: view.known,
     run,
+    safeguards: Object.fromEntries(SAFEGUARDS.map((name) => [name, view.safeguards.has(name)])),
   };
 }

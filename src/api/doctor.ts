@@ -17,6 +17,7 @@ import { removalProblem } from './doctor-members.ts';
 import { peerResources } from './peer.ts';
 import type { PeerResource } from './peer.ts';
 import { isoTime } from './time.ts';
+import { linkProblems } from './doctor-links.ts';
 
 export type DoctorResource = {
   readonly problems: readonly Problem[];
@@ -34,7 +35,7 @@ export function doctorResource(
   examinations: readonly Examination[],
   self: PeerId,
   now: number,
-  jobProblems: readonly Problem[] = [],
+  others: readonly Problem[] = [],
 ): DoctorResource {
   const removal = removalProblem(view, self);
   if (removal !== null) return { problems: [removal], quarantined: [], waiting: 0 };
@@ -48,7 +49,8 @@ export function doctorResource(
     ...liveApps(view).flatMap((app) => acmProblems(view, app)),
     ...httpsProblems(view, now),
     ...liveApps(view).flatMap((app) => volumeProblems(view, app)),
-    ...jobProblems,
+    ...others,
+    ...linkProblems(view),
     ...backupProblems(view),
     ...[...view.apps.values()].flatMap(dumpProblems),
     ...ledgerProblems(view),

@@ -1,13 +1,15 @@
 import { PlatformError } from '../errors.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import type { Domain } from '../ledger/domains/domain-types.ts';
-import type { Https } from '../ledger/https/https-types.ts';
+import type { View } from '../ledger/view.ts';
+import { hookRefusal } from '../ledger/zones/must-not-be-reserved.ts';
 import { acmChangedAt, acmStanding } from './acm.ts';
-import type { AcmStatus } from './acm.ts';
+import type { AcmStanding, AcmStatus } from './acm.ts';
 import { appRef } from './app.ts';
 import type { AppRef } from './app.ts';
 import { uuidOf } from './ids.ts';
 import { isoTime } from './time.ts';
+import { uploadedFor } from '../ledger/domains/certificate-duties.ts';
 
 export type DomainResource = {
   readonly id: string;
@@ -25,21 +27,21 @@ export type DomainResource = {
   readonly updated_at: string;
 };
 
-/** The app's default domain, taken from `webUrl`, followed by its custom domains. */
+/** The app's default domain, taken from `webUrl`, followed by these custom domains. */
 export function domainResources(
   app: App,
   webUrl: string,
-  hook: Https['hook'] = null,
+  view: View | null = null,
+  custom: Iterable<Domain> = app.domains.values(),
 ): readonly DomainResource[] {
   const ownName = new URL(webUrl).hostname;
   const own = domain(
     app,
     { hostname: ownName, domain: uuidOf('domain', app.id), createdAt: app.createdAt, cert: null },
     null,
-    hook,
+    view,
   );
-  const custom = [...app.domains.values()].map((each) => domain(app, each, ownName, hook));
-  return [own, ...custom];
+  return [own, ...[...custom].map((each) => domain(app, each, ownName, view))];
 }
 
 export function mustFindDomain(domains: readonly DomainResource[], idOrHostname: string): DomainResource {
@@ -49,10 +51,10 @@ export function mustFindDomain(domains: readonly DomainResource[], idOrHostname:
   throw new PlatformError('not_found', `Couldn't find the domain "${idOrHostname}".`, { resource: 'domain' });
 }
 
-function domain(app: App, each: Domain, cname: string | null, hook: Https['hook']): DomainResource {
+function domain(app: App, each: Domain, cname: string | null, view: View | null): DomainResource {
   const { hostname, domain: id, createdAt, cert } = each;
   const endpoint = cert === null ? undefined : app.certs.get(cert);
-  const { status, reason } = cname === null ? { status: null, reason: null } : acmStanding(app, each, hook);
+  const { status, reason } = cname === null ? { status: null, reason: null } : standing(app, each, view);
   return {
     id,
     app: appRef(app),
@@ -65,5 +67,16 @@ function domain(app: App, each: Domain, cname: string | null, hook: Https['hook'
     acm_status_reason: reason,
     created_at: isoTime(createdAt),
     updated_at: isoTime(acmChangedAt(app, each)),
+  };
+}
+
+function standing(app: App, each: Domain, view: View | null): AcmStanding {
+  const isOrdered = view !== null && app.acm.on && uploadedFor(app, each) === null;
+  const refusal = isOrdered ? hookRefusal(view, app, each) : null;
+  if (refusal === null) return acmStanding(app, each, view?.https.hook);
+  const command = `kith zones:add ${refusal.zone} --user ${app.owner}`;
+  return {
+    status: 'failed',
+    reason: `The name is reserved: ${refusal.reason}. An admin can allow it: ${command}`,
   };
 }

@@ -76,16 +76,16 @@ export function resolveAttachments(
 }
 
 /**
- * @param isVisible whether the caller may view an app; attachments of other apps are ignored
+ * @param isVisible whether the caller may see an attachment; others are ignored
  * @throws PlatformError `not_found` or `multiple_matches`
  */
 export function mustFindAttachment(
   view: View,
   app: App | null,
   name: string,
-  isVisible: (app: App) => boolean,
+  isVisible: (app: App, attachment: Attachment) => boolean,
 ): { readonly app: App; readonly attachment: Attachment } {
-  const found = resolveAttachments(view, app, name).filter((each) => isVisible(each.app));
+  const found = resolveAttachments(view, app, name).filter((each) => isVisible(each.app, each.attachment));
   const [only] = found;
   if (only !== undefined && found.length === 1) return only;
   if (only === undefined) {

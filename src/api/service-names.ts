@@ -2,10 +2,11 @@ import { PlatformError } from '../errors.ts';
 import { servicePorts } from '../ledger/groups/service-ports.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import { digest } from '../ledger/codec.ts';
-import { groupsOf } from '../ledger/groups/groups-of.ts';
+import { groupsOf, type Group } from '../ledger/groups/groups-of.ts';
 import type { View } from '../ledger/view.ts';
 import { isAllowed, type Caller } from './access.ts';
 import { appRef, type AppRef } from './app.ts';
+import { sameUser } from '../rights.ts';
 
 export type ServiceNamesResource = {
   readonly app: AppRef;
@@ -34,16 +35,29 @@ export function serviceNamesResource(app: App): ServiceNamesResource {
 
 /**
  * The id of the group with this name, or of a new one. A member can connect to every service of the group, as a one-off
- * dyno of those apps could, so joining needs the same permission on each.
+ * dyno of those apps could, so joining needs the same permission on each. The group's owner is exempt, so that other
+ * users' apps cannot lock them out.
  * @throws PlatformError `forbidden`
  */
 export function mustJoinableGroup(view: View, caller: Caller, app: App, name: string): string {
   const named = [...groupsOf(view).values()].filter((group) => group.name === name);
   if (named.length === 0) return digest(`${name} ${caller.user.toLowerCase()}`);
-  const allowed = named.filter(({ apps }) => apps.every((member) => isAllowed(caller, 'operate', member)));
+  const allowed = named.filter(
+    (group) => ownsGroup(caller, group) || group.apps.every((member) => isAllowed(caller, 'operate', member)),
+  );
   const group = allowed.find(({ id }) => id === app.group?.id) ?? allowed[0];
   if (group !== undefined) return group.id;
   throw new PlatformError('forbidden', `You need permission to operate every app of the group "${name}".`, {
     hint: "Choose another group name, or ask the apps' owners for `kith access:add`",
   });
+}
+
+/** The owner of a group sees all its apps, and may remove any of them. */
+export function ownsGroupOf(view: View, caller: Caller, app: App): boolean {
+  const group = app.group === null ? undefined : groupsOf(view).get(app.group.id);
+  return group !== undefined && ownsGroup(caller, group);
+}
+
+function ownsGroup({ user }: Caller, { first }: Group): boolean {
+  return sameUser(first.owner, user);
 }

@@ -25,6 +25,8 @@ import type { RepositoryBody, RepositoryCommand } from './repositories/repositor
 import type { VolumeBody, VolumeCommand } from './volumes/volume-types.ts';
 import type { UpgradeBody, UpgradeCommand } from './upgrades/upgrade-types.ts';
 import type { TrafficBody, TrafficCommand } from './traffic/traffic-types.ts';
+import type { SafeguardBody, SafeguardCommand } from './safeguards/safeguard-types.ts';
+import type { ZoneBody, ZoneCommand } from './zones/zone-types.ts';
 
 /** The op and command types of each ledger area. `areas.ts` lists the implementations. */
 export type Areas = {
@@ -48,9 +50,11 @@ export type Areas = {
   readonly registry: Area<RegistryBody, RegistryCommand>;
   readonly releases: Area<ReleaseBody, ReleaseCommand>;
   readonly repositories: Area<RepositoryBody, RepositoryCommand>;
+  readonly safeguards: Area<SafeguardBody, SafeguardCommand>;
   readonly traffic: Area<TrafficBody, TrafficCommand>;
   readonly upgrades: Area<UpgradeBody, UpgradeCommand>;
   readonly volumes: Area<VolumeBody, VolumeCommand>;
+  readonly zones: Area<ZoneBody, ZoneCommand>;
 };
 
 type Area<Body, Command> = { readonly body: Body; readonly command: Command };

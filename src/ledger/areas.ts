@@ -28,6 +28,8 @@ import type { View } from './view.ts';
 import { volumeArea } from './volumes/volume-area.ts';
 import { upgradeArea } from './upgrades/upgrade-area.ts';
 import { trafficArea } from './traffic/traffic-area.ts';
+import { safeguardArea } from './safeguards/safeguard-area.ts';
+import { zoneArea } from './zones/zone-area.ts';
 
 const AREAS: { readonly [Name in keyof Areas]: Area<Areas[Name]['body'], Areas[Name]['command']> } = {
   access: accessArea,
@@ -50,9 +52,11 @@ const AREAS: { readonly [Name in keyof Areas]: Area<Areas[Name]['body'], Areas[N
   registry: registryArea,
   releases: releaseArea,
   repositories: repositoryArea,
+  safeguards: safeguardArea,
   traffic: trafficArea,
   upgrades: upgradeArea,
   volumes: volumeArea,
+  zones: zoneArea,
 };
 
 const all = Object.values(AREAS);

@@ -25,6 +25,8 @@ import type { PortNumbers } from './internal-ports/port-numbers.ts';
 import type { View } from './view.ts';
 import { NO_HTTPS, toHttps, type HttpsState } from './https/fold-https.ts';
 import { toUpgrade, type UpgradeState } from './upgrades/fold-upgrade.ts';
+import { toSafeguards, type SafeguardsState } from './safeguards/fold-safeguards.ts';
+import { toZones, type ZonesState } from './zones/fold-zones.ts';
 
 /**
  * The state derived from a set of ops, plus the bookkeeping needed to apply more. An op counts once all its ancestors
@@ -75,6 +77,8 @@ export type ClusterState = {
   readonly stacks: StacksState;
   readonly networks: NetworksState;
   readonly https: HttpsState;
+  readonly safeguards: SafeguardsState;
+  readonly zones: ZonesState;
   readonly registries: RegistriesState;
   readonly channels: ChannelsState;
   readonly acme: AcmeState;
@@ -96,6 +100,8 @@ export function emptyState(): FoldState {
     stacks: new Map(),
     networks: new Map(),
     https: NO_HTTPS,
+    safeguards: new Map(),
+    zones: new Map(),
     registries: new Map(),
     channels: new Map(),
     acme: [],
@@ -143,6 +149,11 @@ export function toView(
     providers:
       previous?.state.providers === state.providers ? previous.view.providers : toProviders(state.providers),
     https: previous?.state.https === state.https ? previous.view.https : toHttps(state.https),
+    safeguards:
+      hasSameMembers && previous.state.safeguards === state.safeguards
+        ? previous.view.safeguards
+        : toSafeguards(state.safeguards, founding?.body.safeguards),
+    zones: previous?.state.zones === state.zones ? previous.view.zones : toZones(state.zones),
     acme: previous?.state.acme === state.acme ? previous.view.acme : toAcme(state.acme),
     upgrade: previous?.state.upgrade === state.upgrade ? previous.view.upgrade : toUpgrade(state.upgrade),
     stacks: previous?.state.stacks === state.stacks ? previous.view.stacks : toStacks(state.stacks),

@@ -22,6 +22,8 @@ export const FORMAT_WITH_SHARES = 5;
 export const FORMAT_WITH_HEALTH_CHECKS = 5;
 /** Older agents would run paused jobs. */
 export const FORMAT_WITH_JOB_PAUSES = 5;
+/** The first version that enforces safeguards. */
+export const FORMAT_WITH_SAFEGUARDS = 6;
 
 /** Placement ranks peers as if their exiting dynos had already exited. */
 export const FORMAT_WITH_STEADY_RANKS = 5;

@@ -12,6 +12,8 @@ import type { Pipeline, Promotion } from './pipelines/pipeline-types.ts';
 import type { InternalPortHolder } from './internal-ports/port-numbers.ts';
 import type { Https } from './https/https-types.ts';
 import type { Upgrade } from './upgrades/upgrade-types.ts';
+import type { Safeguard } from './safeguards/safeguard-types.ts';
+import type { Zones } from './zones/zone-types.ts';
 
 /**
  * The cluster state derived from the ledger. Peers with the same ops have the same view, regardless of arrival order.
@@ -46,6 +48,9 @@ export type View = {
   readonly acme: Acme | null;
   /** The cluster domain and the DNS hook. */
   readonly https: Https;
+  /** The safeguards that are on. */
+  readonly safeguards: ReadonlySet<Safeguard>;
+  readonly zones: Zones;
   /** The latest `kith upgrade`. It stays when it is done, so that hosts that were off catch up. */
   readonly upgrade: Upgrade | null;
   /** The stack image of each architecture. */

@@ -239,6 +239,11 @@ admin          global          PATCH  /kith/peers/:peer
 user           read            GET    /kith/peers/:peer
 user           read            GET    /kith/ports
 user           read            GET    /kith/service-names
+admin          global          PATCH  /kith/cluster
+user           read            GET    /kith/zones
+admin          global          POST   /kith/zones
+admin          global          DELETE /kith/zones/:zone
+admin          global          DELETE /kith/zones/:zone/users/:user
 admin          global          POST   /kith/providers
 user           read            GET    /kith/providers
 admin          global          DELETE /kith/providers/:provider

@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
 import { mustJoinableGroup } from '../../src/api/service-names.ts';
+import type { Command } from '../../src/ledger/command.ts';
+import type { AppId } from '../../src/ids.ts';
+import { addonId, createAddon, settleAddon } from '../ledger/addon-builders.ts';
 import { bareApp } from '../helpers/bare-app.ts';
-import { startApi, type Answer, type Harness } from './harness.ts';
+import { as, letIn, tokenFor } from './callers.ts';
+import { at, startApi, type Answer, type Harness } from './harness.ts';
+
+type Call = ReturnType<typeof as>;
 
 const DB = { type: 'worker', names: ['db'], ports: [5432] };
 
@@ -49,4 +55,49 @@ test('a running app cannot join without Docker, or while an agent is older', asy
   expect(JSON.stringify(await join(api, 'blog', 'shop'))).toContain('no host runs dynos with Docker');
   api.localPeer.announce({ runtime: 'docker', format: 4 });
   expect(JSON.stringify(await join(api, 'blog', 'shop'))).toContain('older agent');
+});
+
+test("an owner can change her group and evict a removed collaborator's app, even if she may not view it", async () => {
+  await using api = await startApi();
+  const [ada, bob] = ['ada', 'bob'].map((name) => as(api, tokenFor(api, name, { role: 'member' }))) as [
+    Call,
+    Call,
+  ];
+  const two = at((await bob('POST', '/apps', { name: 'two' })).body, 'id');
+  const one = at((await ada('POST', '/apps', { name: 'one' })).body, 'id') as AppId;
+  const pipeline = at((await ada('POST', '/pipelines', { name: 'site' })).body, 'id');
+  for (const command of [createAddon(), settleAddon(1, 'provisioned', {})])
+    api.localPeer.write({ ...command, app: one } as Command, { user: 'ada', request: null });
+  await ada('PUT', '/kith/apps/one/service-names', { group: 'shop', services: [DB] });
+  await ada('POST', '/pipeline-couplings', { app: one, pipeline, stage: 'production' });
+  letIn(api, one, 'bob', ['deploy', 'operate']);
+  await bob('PUT', '/kith/apps/two/service-names', { group: 'shop' });
+  const coupling = at(
+    (await bob('POST', '/pipeline-couplings', { app: two, pipeline, stage: 'staging' })).body,
+    'id',
+  );
+  const attachment = at(
+    (await bob('POST', '/addon-attachments', { app: two, addon: addonId(1) })).body,
+    'id',
+  );
+  await ada('DELETE', '/apps/one/collaborators/bob');
+  tokenFor(api, 'ada', { role: 'collaborator' });
+
+  const names = { group: 'shop', services: [{ ...DB, names: ['cache'] }] };
+  expect((await bob('PUT', '/kith/apps/two/service-names', names)).status).toBe(403);
+  expect((await bob('DELETE', '/kith/apps/one/service-names')).status).toBe(403);
+  expect((await ada('PUT', '/kith/apps/one/service-names', names)).status).toBe(200);
+  for (const path of ['/kith/service-names', '/pipeline-couplings', '/addon-attachments'])
+    expect(JSON.stringify((await ada('GET', path)).body)).toContain('"two"');
+  for (const path of [
+    '/kith/apps/two/service-names',
+    `/pipeline-couplings/${coupling}`,
+    `/addon-attachments/${attachment}`,
+  ])
+    expect((await ada('DELETE', path)).status).toBe(200);
+  expect(api.localPeer.view().apps.get(two as AppId)).toMatchObject({
+    group: null,
+    coupling: null,
+    attachments: new Map(),
+  });
 });

@@ -74,6 +74,8 @@ function view(...apps: readonly App[]): View {
     channels: new Map(),
     registries: [],
     allowedNetworks: [],
+    safeguards: new Set(),
+    zones: new Map(),
     pipelines: new Map(),
     ports: new Map(),
     promotions: new Map(),

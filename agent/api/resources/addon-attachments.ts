@@ -2,7 +2,8 @@ import type { AttachmentId } from '../../../src/ids.ts';
 import type { Attachment } from '../../../src/ledger/addons/addon-types.ts';
 import { attachmentsOf, findAddonById, freeAttachmentName } from '../../../src/ledger/addons/attachments.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { isAllowed, mustBeAllowed, visibleApps } from '../../../src/api/access.ts';
+import { isAllowed, mustBeAllowed } from '../../../src/api/access.ts';
+import { liveApps } from '../../../src/api/app.ts';
 import { attachmentResource, attachmentsIn } from '../../../src/api/addon.ts';
 import {
   mustFindAddon,
@@ -23,8 +24,10 @@ export const attachmentRoutes = [
   route(attachmentEndpoints.all, (request) =>
     list(
       request,
-      visibleApps(request.view(), request.caller).flatMap((app) =>
-        attachmentsIn(app).map((attachment) => ({ app, attachment })),
+      liveApps(request.view()).flatMap((app) =>
+        attachmentsIn(app)
+          .filter((attachment) => isVisible(request, app, attachment))
+          .map((attachment) => ({ app, attachment })),
       ),
     ),
   ),
@@ -38,8 +41,8 @@ export const attachmentRoutes = [
   route(attachmentEndpoints.ofAddon, (request) =>
     list(
       request,
-      attachmentsOf(request.view(), seenAddon(request).id).filter(({ app }) =>
-        isAllowed(request.caller, 'view', app),
+      attachmentsOf(request.view(), seenAddon(request).id).filter(({ app, attachment }) =>
+        isVisible(request, app, attachment),
       ),
     ),
   ),
@@ -81,11 +84,18 @@ async function create(request: ApiRequest, body: BodyOf<typeof attachmentEndpoin
   return created(shown(request, mustFind(request, null, id)));
 }
 
+/** Either side may end an attachment. */
 async function destroy(request: ApiRequest): Promise<Reply> {
   const { app, attachment } = found(request, null);
-  mustBeAllowed(request.caller, 'operate', app);
+  const isEviction = !isAllowed(request.caller, 'operate', app);
+  if (!lends(request, attachment)) mustBeAllowed(request.caller, 'operate', app);
   const resource = shown(request, { app, attachment });
-  await request.command({ type: 'attachment.remove', app: app.id, attachment: attachment.id });
+  await request.command({
+    type: 'attachment.remove',
+    app: app.id,
+    attachment: attachment.id,
+    ...(isEviction && { isEviction }),
+  });
   return ok(resource);
 }
 
@@ -106,9 +116,21 @@ function found(request: ApiRequest, app: App | null): Found {
   return mustFind(request, app, request.param('attachment'));
 }
 
-/** Searches only the apps that the caller may view. */
+/** Whether the caller may operate the app that owns the attached add-on. */
+function lends(request: ApiRequest, { addon }: Attachment): boolean {
+  const id = findAddonById(request.view(), addon)?.app;
+  const owner = id === undefined ? undefined : request.view().apps.get(id);
+  return owner !== undefined && isAllowed(request.caller, 'operate', owner);
+}
+
+function isVisible(request: ApiRequest, app: App, attachment: Attachment): boolean {
+  return isAllowed(request.caller, 'view', app) || lends(request, attachment);
+}
+
 function mustFind(request: ApiRequest, app: App | null, name: string): Found {
-  return mustFindAttachment(request.view(), app, name, (each) => isAllowed(request.caller, 'view', each));
+  return mustFindAttachment(request.view(), app, name, (each, attachment) =>
+    isVisible(request, each, attachment),
+  );
 }
 
 function shown(request: ApiRequest, { app, attachment }: Found): AttachmentResource {

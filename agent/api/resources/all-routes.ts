@@ -66,6 +66,7 @@ import { webhookRoutes } from './webhooks.ts';
 import { volumeShareRoutes } from './volume-shares.ts';
 import { volumeRoutes } from './volumes.ts';
 import { trafficRoutes } from './traffic.ts';
+import { zoneRoutes } from './kith-zones.ts';
 
 const RESOURCES: readonly Route[] = [
   ...catalogRoutes,
@@ -109,6 +110,7 @@ const RESOURCES: readonly Route[] = [
   ...stackArchiveRoutes,
   ...upgradeRoutes,
   ...networkRoutes,
+  ...zoneRoutes,
   ...tokenRoutes,
   ...kithAppRoutes,
   ...trafficRoutes,

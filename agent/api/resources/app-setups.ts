@@ -18,6 +18,7 @@ import { firstStack } from '../choose-stack.ts';
 import type { Reply } from '../reply.ts';
 import { streamOutput } from '../output-stream.ts';
 import { route } from '../router.ts';
+import { mustNotTakeName } from './apps.ts';
 
 export const appSetupRoutes = [
   route(appSetupEndpoints.create, create),
@@ -63,6 +64,7 @@ export async function startSetup(
   },
 ): Promise<SetUp> {
   const { api } = request;
+  if (asked.name !== null) mustNotTakeName(request, asked.name);
   const app = request.freshId('app') as AppId;
   const setup = request.freshId('app-setup') as SetupId;
   const fallbackName = randomAppName([random(), random(), random()]);

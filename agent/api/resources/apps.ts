@@ -19,6 +19,7 @@ import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { createdApp } from './results.ts';
+import { mustNotTakeAppName } from '../../../src/ledger/zones/must-not-be-reserved.ts';
 
 /** The most add-ons to list in an error message. */
 const NAMES_MAX = 5;
@@ -63,6 +64,7 @@ export async function createApp(
   request: ApiRequest,
   { name, stack }: BodyOf<typeof appEndpoints.create>,
 ): Promise<Reply> {
+  if (name != null) mustNotTakeName(request, name);
   const app = request.freshId('app') as AppId;
   const fallbackName = randomAppName([random(), random(), random()]);
   const ops = await request.command({
@@ -82,7 +84,10 @@ async function update(
   const app = request.app();
   if (build_stack !== undefined) mustFitStack(request, app, build_stack, upgrade_database);
   // As on Heroku, renaming requires `manage` and other changes `operate`. Neither permission implies the other.
-  if (name !== undefined && name !== app.name) mustBeAllowed(request.caller, 'manage', app);
+  if (name !== undefined && name !== app.name) {
+    mustBeAllowed(request.caller, 'manage', app);
+    mustNotTakeName(request, name);
+  }
   if (maintenance !== undefined || build_stack !== undefined) mustBeAllowed(request.caller, 'operate', app);
   if (name !== undefined || maintenance !== undefined || build_stack !== undefined) {
     const change = {
@@ -93,6 +98,11 @@ async function update(
     await request.command({ type: 'app.update', app: app.id, ...change });
   }
   return ok(presentApp(request, request.api.localPeer.view().apps.get(app.id) ?? app));
+}
+
+/** The ledger checks names under the cluster domain, but only this peer knows its own `--domain`. */
+export function mustNotTakeName(request: ApiRequest, name: string): void {
+  mustNotTakeAppName(request.view(), request.caller, name, request.api.hostDomain);
 }
 
 export async function destroyApp(request: ApiRequest): Promise<Reply> {

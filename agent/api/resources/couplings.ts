@@ -17,6 +17,7 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { presentApp } from './apps.ts';
 import { pipelineOf } from './pipelines.ts';
+import { sameUser } from '../../../src/rights.ts';
 
 export const couplingRoutes = [
   route(couplingEndpoints.list, (request) => listed(request, visible(request))),
@@ -30,7 +31,14 @@ export const couplingRoutes = [
 ];
 
 function visible(request: ApiRequest): readonly Coupled[] {
-  return couplingsIn(request.view()).filter(({ app }) => isAllowed(request.caller, 'view', app));
+  return couplingsIn(request.view()).filter(
+    (coupled) => isAllowed(request.caller, 'view', coupled.app) || ownsPipeline(request, coupled),
+  );
+}
+
+/** The owner of a pipeline sees all its apps, and may remove any of them. */
+function ownsPipeline({ caller }: ApiRequest, { pipeline }: Coupled): boolean {
+  return sameUser(pipeline.owner, caller.user);
 }
 
 function listed(request: ApiRequest, coupled: readonly Coupled[]): Reply {
@@ -88,7 +96,7 @@ async function update(
 
 async function destroy(request: ApiRequest): Promise<Reply> {
   const coupled = mustFind(request);
-  mustBeAllowed(request.caller, 'operate', coupled.app);
+  if (!ownsPipeline(request, coupled)) mustBeAllowed(request.caller, 'operate', coupled.app);
   await request.command({ type: 'coupling.set', app: coupled.app.id, coupling: null });
   return ok(couplingResource(coupled));
 }

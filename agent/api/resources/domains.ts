@@ -9,11 +9,12 @@ import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { mustNotTakeDomain } from '../../../src/ledger/zones/must-not-be-reserved.ts';
 
 export const domainRoutes = [
   route(domainEndpoints.list, (request) => request.list(domainsOf(request), ['hostname', 'id'])),
   route(domainEndpoints.create, create),
-  route(domainEndpoints.info, (request) => ok(mustFindDomain(domainsOf(request), request.param('domain')))),
+  route(domainEndpoints.info, (request) => ok(mustFind(request, request.param('domain')))),
   route(domainEndpoints.update, update),
   route(domainEndpoints.destroy, remove),
 ];
@@ -22,6 +23,7 @@ async function create(
   request: ApiRequest,
   { hostname, sni_endpoint: endpoint = null }: BodyOf<typeof domainEndpoints.create>,
 ): Promise<Reply> {
+  mustNotTakeDomain(request.view(), request.caller, hostname, request.api.hostDomain);
   await request.command({
     type: 'domain.add',
     app: request.app().id,
@@ -29,14 +31,14 @@ async function create(
     domain: request.freshId('domain'),
     cert: endpoint === null ? null : mustFindCert(request.app(), endpoint).id,
   });
-  return created(mustFindDomain(domainsOf(request), hostname));
+  return created(mustFind(request, hostname));
 }
 
 async function update(
   request: ApiRequest,
   { sni_endpoint: endpoint }: BodyOf<typeof domainEndpoints.update>,
 ): Promise<Reply> {
-  const { hostname, kind } = mustFindDomain(domainsOf(request), request.param('domain'));
+  const { hostname, kind } = mustFind(request, request.param('domain'));
   const cert = endpoint === null ? null : mustFindCert(request.app(), endpoint);
   if (kind === 'custom') {
     await request.command({ type: 'domain.update', app: request.app().id, hostname, cert: cert?.id ?? null });
@@ -45,11 +47,11 @@ async function update(
     throw new PlatformError('invalid_params', `Cannot serve "${hostname}" with "${cert.name}": ${found}`);
   }
   // The default domain needs no write: it is served with any matching certificate.
-  return ok(mustFindDomain(domainsOf(request), hostname));
+  return ok(mustFind(request, hostname));
 }
 
 async function remove(request: ApiRequest): Promise<Reply> {
-  const domain = mustFindDomain(domainsOf(request), request.param('domain'));
+  const domain = mustFind(request, request.param('domain'));
   if (domain.kind === 'heroku') {
     throw new PlatformError(
       'invalid_params',
@@ -65,5 +67,14 @@ async function remove(request: ApiRequest): Promise<Reply> {
 
 function domainsOf(request: ApiRequest): readonly DomainResource[] {
   const app = request.app();
-  return domainResources(app, request.api.webUrl(app), request.view().https.hook);
+  return domainResources(app, request.api.webUrl(app), request.view());
+}
+
+/** Presents only the wanted domain, because an app may have thousands. */
+function mustFind(request: ApiRequest, idOrHostname: string): DomainResource {
+  const app = request.app();
+  const wanted = idOrHostname.toLowerCase();
+  const found = app.domains.get(wanted) ?? app.domains.values().find(({ domain }) => domain === wanted);
+  const custom = found === undefined ? [] : [found];
+  return mustFindDomain(domainResources(app, request.api.webUrl(app), request.view(), custom), idOrHostname);
 }

@@ -11,9 +11,13 @@ import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { FORMAT_WITH_SAFEGUARDS } from '../../../src/ledger/format.ts';
+import { reservedNameProblems } from '../../../src/api/doctor-names.ts';
+import { mustHaveNewAgents } from './formation.ts';
 
 export const clusterRoutes = [
   route(clusterEndpoints.info, show),
+  route(clusterEndpoints.update, update),
   route(clusterEndpoints.ca, ca),
   route(clusterEndpoints.invite, invite),
   route(clusterEndpoints.join, join),
@@ -22,6 +26,16 @@ export const clusterRoutes = [
 
 function show({ api: { localPeer } }: ApiRequest): Reply {
   return ok(clusterResource(localPeer.view(), localPeer.self, localPeer.run));
+}
+
+async function update(
+  request: ApiRequest,
+  { safeguards }: BodyOf<typeof clusterEndpoints.update>,
+): Promise<Reply> {
+  if (Object.values(safeguards).includes(true))
+    mustHaveNewAgents(request, 'safeguards', FORMAT_WITH_SAFEGUARDS);
+  await request.command({ type: 'safeguard.set', changes: safeguards });
+  return show(request);
 }
 
 function ca({ api, response }: ApiRequest): null {
@@ -51,7 +65,7 @@ async function join(request: ApiRequest, { token }: BodyOf<typeof clusterEndpoin
   return show(request);
 }
 
-async function doctor({ api: { localPeer, jobs } }: ApiRequest): Promise<Reply> {
+async function doctor({ api: { localPeer, jobs, hostDomain } }: ApiRequest): Promise<Reply> {
   const examinations = await localPeer.examine();
   const found = doctorResource(
     localPeer.view(),
@@ -60,7 +74,10 @@ async function doctor({ api: { localPeer, jobs } }: ApiRequest): Promise<Reply> 
     examinations,
     localPeer.self,
     Date.now(),
-    liveApps(localPeer.view()).flatMap((app) => jobProblems(app, jobs.runsOf)),
+    [
+      ...liveApps(localPeer.view()).flatMap((app) => jobProblems(app, jobs.runsOf)),
+      ...reservedNameProblems(localPeer.view(), localPeer.peers(), hostDomain),
+    ],
   );
   return ok(withTwins(found, localPeer.twins()));
 }

@@ -1,7 +1,8 @@
-import { visibleApps } from '../../../src/api/access.ts';
+import { isAllowed, mustBeAllowed, mustFindAppFor } from '../../../src/api/access.ts';
+import { liveApps } from '../../../src/api/app.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { serviceNameEndpoints } from '../../../src/api/endpoints/service-names.ts';
-import { mustJoinableGroup, serviceNamesResource } from '../../../src/api/service-names.ts';
+import { mustJoinableGroup, ownsGroupOf, serviceNamesResource } from '../../../src/api/service-names.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { FORMAT_WITH_GROUPS } from '../../../src/ledger/format.ts';
 import type { AppGroup } from '../../../src/ledger/groups/group-types.ts';
@@ -12,12 +13,15 @@ import { mustHaveNewAgents } from './formation.ts';
 
 export const serviceNameRoutes = [
   route(serviceNameEndpoints.listAll, (request) => {
-    const apps = visibleApps(request.view(), request.caller);
-    return ok(apps.filter(({ group }) => group !== null).map(serviceNamesResource));
+    const [view, caller] = [request.view(), request.caller];
+    const apps = liveApps(view).filter(
+      (app) => app.group !== null && (isAllowed(caller, 'view', app) || ownsGroupOf(view, caller, app)),
+    );
+    return ok(apps.map(serviceNamesResource));
   }),
   route(serviceNameEndpoints.info, (request) => ok(serviceNamesResource(request.app()))),
   route(serviceNameEndpoints.set, join),
-  route(serviceNameEndpoints.leave, (request) => write(request, null)),
+  route(serviceNameEndpoints.leave, leave),
 ];
 
 async function join(request: ApiRequest, body: BodyOf<typeof serviceNameEndpoints.set>): Promise<Reply> {
@@ -30,6 +34,12 @@ async function join(request: ApiRequest, body: BodyOf<typeof serviceNameEndpoint
     ports: [...new Set(ports)],
   }));
   return await write(request, { id, name: body.group, services });
+}
+
+async function leave(request: ApiRequest): Promise<Reply> {
+  const app = mustFindAppFor(request.view(), request.caller, request.param('app'));
+  if (!ownsGroupOf(request.view(), request.caller, app)) mustBeAllowed(request.caller, 'operate', app);
+  return await write(request, null);
 }
 
 /** A group's dynos need Docker, so joining must not leave the app's dynos without a host. */

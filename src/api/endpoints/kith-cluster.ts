@@ -1,11 +1,17 @@
 import { z } from 'zod';
-import { get, post } from '../endpoint.ts';
+import { get, patch, post } from '../endpoint.ts';
 import { label } from '../fields.ts';
+import { SAFEGUARDS } from '../../ledger/safeguards/safeguard-types.ts';
 
 export const INVITE_TTL_SECONDS_MAX = 7 * 24 * 3_600;
 
 export const clusterEndpoints = {
   info: get('/kith/cluster', { title: 'Show the cluster', needs: 'user' }),
+  update: patch('/kith/cluster', {
+    title: 'Turn safeguards on or off',
+    needs: 'admin',
+    body: z.object({ safeguards: z.partialRecord(z.enum(SAFEGUARDS), z.boolean()) }),
+  }),
   // Public, because every TLS handshake reveals it anyway.
   ca: get('/kith/ca.pem', {
     title: "Download the cluster's CA certificate",

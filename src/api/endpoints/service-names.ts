@@ -12,12 +12,13 @@ export const serviceNameEndpoints = {
     title: "Show an app's group and service names",
     needs: 'view',
   }),
-  /** Works before the first release. Also needs `operate` on every other app of the group. */
+  /** Works before the first release. Also needs `operate` on every other app of the group, or ownership of the group. */
   set: put('/kith/apps/:app/service-names', {
     title: "Join a group, and replace the app's service names",
     needs: 'operate',
     isProtected: true,
     body: set,
   }),
-  leave: del('/kith/apps/:app/service-names', { title: 'Leave the group', needs: 'operate' }),
+  /** Needs `operate` on the app, or ownership of its group. */
+  leave: del('/kith/apps/:app/service-names', { title: 'Leave the group', needs: 'user' }),
 };

@@ -3,16 +3,18 @@ import { PERMISSIONS_DEFAULT, completePermissions, sameUser } from '../../rights
 import type { Permission } from '../../rights.ts';
 import type { AppState } from '../apps/app-state.ts';
 import { mustApp } from '../apps/decide-app.ts';
-import type { CommandOf } from '../command.ts';
+import type { CommandContext, CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import type { UserEmail } from '../values.ts';
 import { headsOf } from '../register.ts';
+import { endLinkDrafts } from './end-links.ts';
 
 /** The owner already has every permission, and so cannot be added or removed as a collaborator. */
 export function setCollaborator(
   fold: Fold,
   { app: id, user, permissions }: CommandOf<'collaborator.set'>,
+  by: CommandContext,
 ): readonly OpDraft[] {
   const { state, app } = mustApp(fold, id);
   if (sameUser(app.owner, user)) {
@@ -21,7 +23,10 @@ export function setCollaborator(
       hint: 'To change the owner, use `kith apps:transfer`',
     });
   }
-  return collaboratorDraft(state, user, permissions);
+  return [
+    ...collaboratorDraft(state, user, permissions),
+    ...endLinkDrafts(fold, { user, apps: [app], left: permissions ?? [] }, by),
+  ];
 }
 
 /** The former owner stays a collaborator, as on Heroku. */

@@ -1,25 +1,36 @@
 import { PlatformError } from '../../errors.ts';
 import { sameUser } from '../../rights.ts';
 import type { Role } from '../../rights.ts';
-import type { Command } from '../command.ts';
+import type { Command, CommandContext } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import type { UserEmail } from '../values.ts';
 import { headsOf } from '../register.ts';
 import { collaboratorDraft } from './decide-collaborator.ts';
+import { undelegateDrafts } from '../zones/decide-zone.ts';
+import { endLinkDrafts } from './end-links.ts';
 
 /**
- * Sets or removes a user's role. Removal also revokes their tokens and permissions. A token created for them on the
+ * Sets or removes a user's role. Removal also revokes their tokens, permissions and zones. A token created for them on the
  * other side of a partition gives access to their own apps at most.
  */
 export function setUser(
   fold: Fold,
   { user, role }: Extract<Command, { type: 'user.set' }>,
+  by: CommandContext,
 ): readonly OpDraft[] {
   if (role !== 'admin') mustLeaveAdmin(fold, user);
-  return role === null
-    ? [...roleDraft(fold, user, null), ...tokensOf(fold, user), ...permissionsOf(fold, user)]
-    : roleDraft(fold, user, role);
+  if (role !== null) return roleDraft(fold, user, role);
+  const apps = [...fold.view.apps.values()].filter(({ collaborators }) =>
+    collaborators.has(user.toLowerCase()),
+  );
+  return [
+    ...roleDraft(fold, user, null),
+    ...tokensOf(fold, user),
+    ...permissionsOf(fold, user),
+    ...undelegateDrafts(fold, user),
+    ...endLinkDrafts(fold, { user, apps, left: [] }, by),
+  ];
 }
 
 /** Records the role explicitly, even if a token from before roles existed already implies it. */

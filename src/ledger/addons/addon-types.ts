@@ -196,7 +196,13 @@ export type AddonCommand =
       readonly version: string;
       readonly vars: SealedConfig;
     }
-  | { readonly type: 'attachment.remove'; readonly app: AppId; readonly attachment: AttachmentId }
+  | {
+      readonly type: 'attachment.remove';
+      readonly app: AppId;
+      readonly attachment: AttachmentId;
+      /** The request comes from the add-on's side, not from a user of the app. */
+      readonly isEviction?: boolean;
+    }
   /** Updates an app with the current config of an attached add-on. */
   | {
       readonly type: 'attachment.sync';

@@ -186,6 +186,6 @@ export function destroyAddon(
   const own = attachedHere(app, addon.id);
   return [
     { parents: headsOf(registers.destroyed), body },
-    ...(own.length === 0 || app.destroyed ? [] : [detachDraft(fold, { state, app }, addon, own, by)]),
+    ...(own.length === 0 || app.destroyed ? [] : [detachDraft(fold, { state, app }, own, by)]),
   ];
 }

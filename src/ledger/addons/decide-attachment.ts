@@ -84,36 +84,56 @@ export function removeAttachment(
       { hint: 'Destroy the add-on, or attach it under another name first' },
     );
   }
-  return [detachDraft(fold, { state, app }, addon, [attachment], by)];
+  const detach = command.isEviction === true ? evictDraft : detachDraft;
+  return [detach(fold, { state, app }, [attachment], by)];
 }
 
-/**
- * A release that removes these attachments of one add-on, and unsets their config vars unless another attachment also
- * sets them.
- */
+/** A release that removes these attachments, and unsets their config vars unless another attachment also sets them. */
 export function detachDraft(
   fold: Fold,
-  { state, app }: On,
-  addon: Addon | null,
+  on: On,
   attachments: readonly Attachment[],
   by: CommandContext,
 ): OpDraft {
+  return releaseDraft(on.state, by, { ...detachment(fold, on.app, attachments), ...RUNS_COMMAND });
+}
+
+/** Like `detachDraft`, but skips the release command. By failing, it would let the app keep another user's add-on. */
+export function evictDraft(
+  fold: Fold,
+  on: On,
+  attachments: readonly Attachment[],
+  by: CommandContext,
+): OpDraft {
+  return releaseDraft(on.state, by, detachment(fold, on.app, attachments));
+}
+
+function detachment(
+  { view }: Fold,
+  app: App,
+  attachments: readonly Attachment[],
+): Parameters<typeof releaseDraft>[2] {
   const gone = new Set(attachments.map(({ id }) => id));
   const left = new Map([...app.attachments].filter(([id]) => !gone.has(id)));
-  const kept = attachmentVars(fold.view, { ...app, attachments: left });
-  const vars = addon === null ? [] : varsOf(addon, attachments).map(({ name }) => name);
-  const unset = vars.filter((name) => !kept.has(name) && (app.config.get(name)?.value ?? null) !== null);
-  return releaseDraft(state, by, {
+  const kept = attachmentVars(view, { ...app, attachments: left });
+  const vars = attachmentVars(view, {
+    ...app,
+    attachments: new Map(attachments.map((each) => [each.id, each])),
+  });
+  const unset = [...vars.keys()].filter(
+    (name) => !kept.has(name) && (app.config.get(name)?.value ?? null) !== null,
+  );
+  const addons = new Set(attachments.map(({ addon }) => findAddonById(view, addon)?.name ?? 'gone'));
+  return {
     cause: 'addon',
     description: detachDescription(
       attachments.map(({ name }) => name),
-      addon?.name ?? 'gone',
+      [...addons].join(', '),
     ),
     slug: null,
     config: Object.fromEntries(unset.map((name) => [name, null])),
     attachments: Object.fromEntries(attachments.map(({ id }) => [id, null])),
-    ...RUNS_COMMAND,
-  });
+  };
 }
 
 /** A release with the add-on's current config, after its provider has provisioned it or changed its values. */

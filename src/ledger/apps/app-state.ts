@@ -21,7 +21,6 @@ import { NO_SETUP, toSetup } from '../pipelines/fold-setup.ts';
 import type { SetupState } from '../pipelines/fold-setup.ts';
 import type { CouplingPlace } from '../pipelines/pipeline-types.ts';
 import type { ImageUpdatesSet } from '../images/image-types.ts';
-import type { AppGroup } from '../groups/group-types.ts';
 import type { CheckSetting } from '../health-checks/check-types.ts';
 import type { TagState } from '../registry/registry-types.ts';
 import { toInternalPorts } from '../internal-ports/fold-port.ts';
@@ -42,6 +41,8 @@ import type { CanaryOrder, Hsts, HttpsRedirect } from '../traffic/traffic-types.
 import type { App, Autosleep, Pin } from './app-types.ts';
 import { NOTHING_RECENT, type Recent } from '../releases/recent.ts';
 import { ConvertedMap } from '../map-view.ts';
+import type { Domain } from '../domains/domain-types.ts';
+import { NO_GROUP, toGroup, type GroupState } from '../groups/fold-group.ts';
 
 /** An app's registers. The view's `App` is derived from them, and new ops take their parents from them. */
 export type AppState = {
@@ -70,8 +71,8 @@ export type AppState = {
   readonly pins: ReadonlyMap<ProcessType, Register<Pin | null>>;
   /** Restart requests by scope: `''`, `web`, `web.1`. */
   readonly restarts: ReadonlyMap<string, Register<null>>;
-  /** Domain ids by hostname. Null marks a removed domain. */
-  readonly domains: ReadonlyMap<string, Register<string | null>>;
+  /** By hostname. Null marks a removed domain. */
+  readonly domains: ReadonlyMap<string, Register<Pick<Domain, 'domain' | 'addedBy'> | null>>;
   readonly builds: LayeredMap<string, Register<OpOf<'build.record'>['body']>>;
   readonly releases: ReleaseGraph;
   readonly recent: Recent;
@@ -89,7 +90,7 @@ export type AppState = {
   readonly redirect: Register<HttpsRedirect | null>;
   readonly hsts: Register<Hsts | null>;
   readonly acm: AcmState;
-  readonly group: Register<AppGroup | null>;
+  readonly group: GroupState;
   readonly drains: ReadonlyMap<LogDrainId, LogDrainState>;
   readonly checks: ReadonlyMap<ProcessType, Register<CheckSetting | null>>;
   readonly jobs: ReadonlyMap<JobId, JobState>;
@@ -143,7 +144,7 @@ export function newApp(id: AppId): AppState {
     redirect: [],
     hsts: [],
     acm: NO_ACM,
-    group: [],
+    group: NO_GROUP,
     drains: new Map(),
     checks: new Map(),
     jobs: new Map(),
@@ -203,11 +204,11 @@ export function toApp(
     domains: latest(state.domains, ({ value, hlc }, hostname) =>
       value === null
         ? null
-        : { hostname, domain: value, createdAt: hlc.ms, cert: certOfDomain(state.certs, value) },
+        : { hostname, ...value, createdAt: hlc.ms, cert: certOfDomain(state.certs, value.domain) },
     ),
     certs: toCerts(state.certs),
     acm: toAcm(state.acm),
-    group: state.group[0]?.value ?? null,
+    group: toGroup(state.group),
     builds: new ConvertedMap(state.builds, ([write]) =>
       toBuild(write as NonNullable<typeof write>, releases),
     ),

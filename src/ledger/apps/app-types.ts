@@ -23,7 +23,7 @@ import type { LogDrain } from '../log-drains/drain-types.ts';
 import type { ImportedRelease, ImportRecord } from '../imports/import-types.ts';
 import type { Job, JobPause } from '../jobs/job-types.ts';
 import type { UserEmail } from '../values.ts';
-import type { AppGroup } from '../groups/group-types.ts';
+import type { JoinedGroup } from '../groups/group-types.ts';
 import type { CheckSetting } from '../health-checks/check-types.ts';
 import type { ImageUpdatesSet } from '../images/image-types.ts';
 import type { RegistryTag } from '../registry/registry-types.ts';
@@ -222,7 +222,7 @@ export type App = Traffic & {
   /** Internal ports by process type. Every dyno in the cluster can connect to them. */
   readonly ports: ReadonlyMap<ProcessType, InternalPort>;
   /** The group whose service names the app shares. */
-  readonly group: AppGroup | null;
+  readonly group: JoinedGroup | null;
   /** Add-ons that the app owns, including deprovisioned ones. */
   readonly addons: ReadonlyMap<AddonId, Addon>;
   /** Add-ons attached to this app, including those that other apps own. */

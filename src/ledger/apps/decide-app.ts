@@ -11,6 +11,9 @@ import type { Release } from '../releases/release-types.ts';
 import type { AppState } from './app-state.ts';
 import type { App } from './app-types.ts';
 import { mustShareNothing } from '../volumes/mount-rules.ts';
+import { actorOf } from '../access/permissions.ts';
+import type { UserEmail } from '../values.ts';
+import { mustNotTakeAppName } from '../zones/must-not-be-reserved.ts';
 
 const NAME_LENGTH_MIN = 3;
 const NAME_LENGTH_MAX = 30;
@@ -42,7 +45,7 @@ export function createApp(
 ): readonly OpDraft[] {
   if (fold.state.apps.has(app))
     throw new PlatformError('conflict', `Cannot create app "${app}": its id is in use`);
-  const appName = mustFreeName(fold, name ?? fallbackName);
+  const appName = mustFreeName(fold, name ?? fallbackName, user);
   const release = (description: string): OpBody => ({
     kind: 'release',
     app,
@@ -63,10 +66,14 @@ export function createApp(
   ];
 }
 
-export function updateApp(fold: Fold, command: CommandOf<'app.update'>): readonly OpDraft[] {
+export function updateApp(
+  fold: Fold,
+  command: CommandOf<'app.update'>,
+  { user }: CommandContext,
+): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
   const renames = command.name !== undefined && command.name !== app.name;
-  const name = renames ? { name: mustFreeName(fold, command.name) } : {};
+  const name = renames ? { name: mustFreeName(fold, command.name, user) } : {};
   const switches = command.maintenance !== undefined && command.maintenance !== app.maintenance;
   const maintenance = switches ? { maintenance: command.maintenance } : {};
   const changed = Object.entries(command.features ?? {}).filter(
@@ -123,9 +130,10 @@ export function setBuildpacks(fold: Fold, command: CommandOf<'buildpacks.set'>):
   return [{ parents: headsOf(state.buildpacks), body: { kind: 'buildpacks.set', app: app.id, buildpacks } }];
 }
 
-function mustFreeName(fold: Fold, name: string): AppName {
+function mustFreeName(fold: Fold, name: string, user: UserEmail): AppName {
   if (!APP_NAME_PATTERN.test(name)) throw new PlatformError('invalid_params', nameFault(name));
   if (fold.view.names.has(name)) throw new PlatformError('invalid_params', `Name ${name} is already taken`);
+  mustNotTakeAppName(fold.view, actorOf(fold.view, user), name);
   return name as AppName;
 }
 

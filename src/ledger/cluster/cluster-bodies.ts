@@ -4,7 +4,12 @@ import type { BodySchemas } from '../body-fields.ts';
 import type { ClusterBody } from './cluster-types.ts';
 
 export const clusterBodies: BodySchemas<ClusterBody> = {
-  'cluster.found': z.object({ name, caCert: text(65_536), caKey: bytes }),
+  'cluster.found': z.object({
+    name,
+    caCert: text(65_536),
+    caKey: bytes,
+    safeguards: z.array(name).optional(),
+  }),
   'member.admit': z.object({ peer, invite: name.nullable(), name }),
   'member.remove': z.object({ peer, cut: z.record(text(64), z.number().int().min(-1)) }),
   'stack.set': z.object({ name, arch: text(32), blob, bytes: count }),

@@ -4,7 +4,14 @@ import type { Hlc } from '../hlc.ts';
 
 /** Cluster-wide ops: founding, membership, stack images and allowed networks. */
 export type ClusterBody =
-  | { readonly kind: 'cluster.found'; readonly name: string; readonly caCert: string; readonly caKey: Sealed }
+  | {
+      readonly kind: 'cluster.found';
+      readonly name: string;
+      readonly caCert: string;
+      readonly caKey: Sealed;
+      /** The safeguards that the cluster starts with. Absent before version 6. */
+      readonly safeguards?: readonly string[] | undefined;
+    }
   | {
       readonly kind: 'member.admit';
       readonly peer: PeerId;
@@ -35,6 +42,7 @@ export type ClusterCommand =
       readonly caCert: string;
       readonly caKey: Sealed;
       readonly key: string;
+      readonly safeguards?: readonly string[];
     }
   | {
       readonly type: 'member.admit';

@@ -16,9 +16,9 @@ export function foundCluster({ view }: Fold, command: CommandOf<'cluster.found'>
       `Cannot create a cluster: this peer already belongs to "${view.cluster}"`,
     );
   }
-  const { name, caCert, caKey, key } = command;
+  const { name, caCert, caKey, key, safeguards } = command;
   return [
-    { parents: [], body: { kind: 'cluster.found', name, caCert, caKey } },
+    { parents: [], body: { kind: 'cluster.found', name, caCert, caKey, ...(safeguards && { safeguards }) } },
     { parents: [], body: { kind: 'key.rotate', key } },
   ];
 }

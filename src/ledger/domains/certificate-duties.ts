@@ -8,6 +8,7 @@ import type { Acme } from './acm-types.ts';
 import type { Cert } from './cert-types.ts';
 import type { Domain } from './domain-types.ts';
 import { valuesWhere } from '../../collections/from-values.ts';
+import { hookRefusal } from '../zones/must-not-be-reserved.ts';
 
 const KEY = 'certificate/';
 const MARK_LENGTH = 8;
@@ -26,7 +27,8 @@ export function certificateDuties(view: View): readonly Duty[] {
       .filter(
         (domain) =>
           view.domains.get(domain.hostname) === app.id &&
-          whyNotOrdered(app, domain, view.https.hook) === null,
+          whyNotOrdered(app, domain, view.https.hook) === null &&
+          hookRefusal(view, app, domain) === null,
       )
       .map(({ hostname }): Duty => {
         const hook = hookFor(view.https.hook, hostname);
@@ -87,6 +89,6 @@ export function findWanted(view: View, { key }: Duty): WantedCertificate | null 
   if (acme === null || app === undefined || domain === undefined) return null;
   const hook = hookFor(view.https.hook, hostname);
   if (!app.acm.on || app.destroyed || key !== keyOf(hostname, acme, app, hook)) return null;
-  if (whyNotOrdered(app, domain, hook) !== null) return null;
+  if (whyNotOrdered(app, domain, hook) !== null || hookRefusal(view, app, domain) !== null) return null;
   return { acme, app, domain, hook, cert: orderedFor(app, domain) };
 }

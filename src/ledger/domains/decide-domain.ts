@@ -3,13 +3,15 @@ import type { CertId } from '../../ids.ts';
 import type { AppState } from '../apps/app-state.ts';
 import type { App } from '../apps/app-types.ts';
 import { mustApp } from '../apps/decide-app.ts';
-import type { CommandOf } from '../command.ts';
+import type { CommandContext, CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { orderedFor } from './certificate-duties.ts';
 import { mustCert, removeCertDraft } from './decide-cert.ts';
 import type { Domain } from './domain-types.ts';
+import { actorOf } from '../access/permissions.ts';
+import { mustNotTakeDomain } from '../zones/must-not-be-reserved.ts';
 
 const HOSTNAME_LENGTH_MAX = 253;
 /**
@@ -19,7 +21,11 @@ const HOSTNAME_LENGTH_MAX = 253;
 export const HOSTNAME_PATTERN =
   /^(?:\*\.)?(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+(?!\d+$)[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 
-export function addDomain(fold: Fold, command: CommandOf<'domain.add'>): readonly OpDraft[] {
+export function addDomain(
+  fold: Fold,
+  command: CommandOf<'domain.add'>,
+  { user }: CommandContext,
+): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
   const hostname = command.hostname.toLowerCase();
   if (hostname.length > HOSTNAME_LENGTH_MAX || !HOSTNAME_PATTERN.test(hostname)) {
@@ -34,10 +40,13 @@ export function addDomain(fold: Fold, command: CommandOf<'domain.add'>): readonl
   if (app.domains.has(hostname)) {
     throw new PlatformError('invalid_params', `${hostname} is already added to this app.`);
   }
+  const actor = actorOf(fold.view, user);
+  mustNotTakeDomain(fold.view, actor, hostname);
+  const addedBy = { user, isAdmin: actor.role === 'admin' };
   const parents = headsOf(state.domains.get(hostname));
   const { domain, cert = null } = command;
   return [
-    { parents, body: { kind: 'domain.add', app: app.id, hostname, domain } },
+    { parents, body: { kind: 'domain.add', app: app.id, hostname, domain, addedBy } },
     ...(cert === null ? [] : [certOfDomainDraft(state, app, { domain }, cert)]),
   ];
 }

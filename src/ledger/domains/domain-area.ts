@@ -23,8 +23,10 @@ const foldAcm: AppFold<AcmAppBody> = (app, op, body) => app.set({ acm: applyAcm(
 export const domainArea: Area<AcmBody | CertBody | DomainBody, AcmCommand | CertCommand | DomainCommand> = {
   bodies: { ...acmBodies, ...certBodies, ...domainBodies },
   folds: {
-    'domain.add': (app, op, { hostname, domain }) => {
-      app.change('domains', hostname, (before) => writtenBy(op, before, domain));
+    'domain.add': (app, op, { hostname, domain, addedBy }) => {
+      app.change('domains', hostname, (before) =>
+        writtenBy(op, before, { domain, ...(addedBy && { addedBy }) }),
+      );
       app.hasNewDomains = true;
     },
     'domain.remove': (app, op, { hostname }) => {

@@ -1,8 +1,18 @@
 import type { AppId, CertId } from '../../ids.ts';
+import type { UserEmail } from '../values.ts';
+
+/** The user who added a domain, and whether they were an admin then. Unknown before version 6. */
+export type AddedBy = { readonly user: UserEmail; readonly isAdmin: boolean };
 
 /** Ops for custom domains: an app's hostnames other than its default one. */
 export type DomainBody =
-  | { readonly kind: 'domain.add'; readonly app: AppId; readonly hostname: string; readonly domain: string }
+  | {
+      readonly kind: 'domain.add';
+      readonly app: AppId;
+      readonly hostname: string;
+      readonly domain: string;
+      readonly addedBy?: AddedBy | undefined;
+    }
   | { readonly kind: 'domain.remove'; readonly app: AppId; readonly hostname: string }
   /** `domain` is the domain's id. If `cert` is null, any matching certificate is used. */
   | {
@@ -33,6 +43,7 @@ export type Domain = {
   readonly hostname: string;
   readonly domain: string;
   readonly createdAt: number;
+  readonly addedBy?: AddedBy;
   /** The preferred certificate. If null, any matching certificate of the app is used. */
   readonly cert: CertId | null;
 };

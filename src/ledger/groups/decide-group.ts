@@ -21,7 +21,14 @@ export function setGroup(fold: Fold, { app: id, group }: CommandOf<'group.set'>)
     mustHaveFreeNames(fold.view, app, group);
   }
   if (textOf(group) === textOf(app.group)) return [];
-  return [{ parents: headsOf(state.group), body: { kind: 'group.set', app: id, group } }];
+  const placed = group && { ...group, place: placeIn(fold.view, app, group) };
+  return [{ parents: headsOf(state.group.writes), body: { kind: 'group.set', app: id, group: placed } }];
+}
+
+function placeIn(view: View, app: App, { id }: AppGroup): number {
+  if (app.group?.id === id) return app.group.place ?? 0;
+  const members = groupsOf(view).get(id)?.apps ?? [];
+  return members.reduce((place, { group }) => Math.max(place, (group?.place ?? 0) + 1), 0);
 }
 
 function textOf(group: AppGroup | null): string {

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { PROCESS_TYPE_PATTERN, type ProcessType } from '../../ids.ts';
-import { app, name, type BodySchemas } from '../body-fields.ts';
+import { app, count, name, type BodySchemas } from '../body-fields.ts';
 import { SERVICE_PORTS_MAX, type GroupBody } from './group-types.ts';
 
 const NAMES_MAX = 16;
@@ -34,6 +34,8 @@ export const namedServices = z
 export const groupBodies: BodySchemas<GroupBody> = {
   'group.set': z.object({
     app,
-    group: z.object({ id: name, name: groupName, services: namedServices }).nullable(),
+    group: z
+      .object({ id: name, name: groupName, services: namedServices, place: count.optional() })
+      .nullable(),
   }),
 };

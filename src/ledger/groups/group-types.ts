@@ -1,4 +1,5 @@
 import type { AppId, ProcessType } from '../../ids.ts';
+import type { Hlc } from '../hlc.ts';
 
 /** Limits a service's given ports, and separately those that its image exposes. */
 export const SERVICE_PORTS_MAX = 32;
@@ -18,7 +19,12 @@ export type AppGroup = {
   readonly name: string;
   /** Empty if the app only connects to others. */
   readonly services: readonly NamedService[];
+  /** Higher than that of every app that was in the group when this one joined. Absent before version 6. */
+  readonly place?: number | undefined;
 };
+
+/** `joinedAt` is the app's earliest write to this group. It orders apps with the same `place`. */
+export type JoinedGroup = AppGroup & { readonly joinedAt?: Hlc | undefined };
 
 export type GroupBody = { readonly kind: 'group.set'; readonly app: AppId; readonly group: AppGroup | null };
 

@@ -3,6 +3,7 @@ import type { ProcessType } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import type { View } from '../view.ts';
 import { valuesWhere } from '../../collections/from-values.ts';
+import { compareHlc } from '../hlc.ts';
 
 /** Part of the reserved block 240.0.0.0/4, which no home network or VPN needs to reach. */
 export const SERVICE_NETWORK = '246.0.0.0/8';
@@ -13,6 +14,8 @@ export type Group = {
   readonly id: string;
   readonly name: string;
   readonly apps: readonly App[];
+  /** The app that has been in the group longest. Its owner owns the group. */
+  readonly first: App;
   /** By the name's address. If a split gave a name to two apps, the older app has it. */
   readonly holders: ReadonlyMap<string, NameHolder>;
 };
@@ -37,8 +40,21 @@ function collect(all: View['apps']): ReadonlyMap<string, Group> {
   const members = appsInGroups(all).toSorted((a, b) => a.createdAt - b.createdAt || (a.id < b.id ? -1 : 1));
   const groups = new Map<string, Group>();
   for (const [id, apps] of Map.groupBy(members, (app) => app.group?.id ?? ''))
-    groups.set(id, { id, name: apps[0]?.group?.name ?? '', apps, holders: holdersAmong(apps) });
+    groups.set(id, {
+      id,
+      name: apps[0]?.group?.name ?? '',
+      apps,
+      first: apps.reduce(earlierMember),
+      holders: holdersAmong(apps),
+    });
   return groups;
+}
+
+function earlierMember(a: App, b: App): App {
+  const [left, right] = [a.group?.joinedAt, b.group?.joinedAt];
+  const order =
+    (a.group?.place ?? 0) - (b.group?.place ?? 0) || (left && right ? compareHlc(left, right) : 0);
+  return order <= 0 ? a : b;
 }
 
 function holdersAmong(apps: readonly App[]): Group['holders'] {

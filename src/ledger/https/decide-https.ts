@@ -1,19 +1,26 @@
 import { PlatformError } from '../../errors.ts';
+import type { OpId } from '../../ids.ts';
 import type { CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import type { View } from '../view.ts';
 import { clusterDomain, hookFor } from './cluster-domain.ts';
+import { mustNotReserveHeldNames } from '../zones/must-not-be-reserved.ts';
+
+/** Stands in for the op of a setting that is only being checked. */
+const UNWRITTEN = { by: '' as OpId, setAt: 0 };
 
 export function setDomain({ state, view }: Fold, { domain }: CommandOf<'https.set'>): readonly OpDraft[] {
   if (domain.isOn && domain.name !== clusterDomain(view.https)) mustNotRedirectDomains(view, domain.name);
+  mustNotReserveHeldNames(view, { domain: { ...domain, ...UNWRITTEN } });
   if (domain.isOn && domain.authority === null) mustBeAbleToOrder(view, domain.name);
   return [{ parents: headsOf(state.https.domain), body: { kind: 'https.set', domain } }];
 }
 
 export function setHook({ state, view }: Fold, { hook }: CommandOf<'acme.dns'>): readonly OpDraft[] {
   if (hook === null && view.https.hook === null) return [];
+  if (hook !== null) mustNotReserveHeldNames(view, { hook: { ...hook, ...UNWRITTEN } });
   return [{ parents: headsOf(state.https.hook), body: { kind: 'acme.dns', hook } }];
 }
 

@@ -39,6 +39,8 @@ const view: View = {
   channels: new Map(),
   registries: [],
   allowedNetworks: [],
+  safeguards: new Set(),
+  zones: new Map(),
   pipelines: new Map(),
   ports: new Map(),
   promotions: new Map(),

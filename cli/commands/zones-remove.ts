@@ -1,0 +1,24 @@
+import type { ZoneResource } from '../../src/api/zone.ts';
+import { defineCommand } from '../lib/line/command.ts';
+import { printZones } from '../lib/zones.ts';
+
+export default defineCommand({
+  args: { zone: { is: 'required', summary: 'zone that `kith zones:add` added' } },
+  flags: {
+    user: { kind: 'string', value: 'EMAIL', summary: 'remove only this user, and keep the zone reserved' },
+  },
+  details:
+    'Apps keep the domains that they have, but the DNS hook stops renewing certificates for users who lose a zone. `kith doctor` lists those domains.',
+  async run({ api, args, flags, screen }) {
+    const { user } = flags;
+    const path = `/kith/zones/${encodeURIComponent(args.zone)}`;
+    const zones = await screen.progress(
+      user === undefined ? `Removing ${args.zone}` : `Removing ${user} from ${args.zone}`,
+      () =>
+        api.delete<readonly ZoneResource[]>(
+          user === undefined ? path : `${path}/users/${encodeURIComponent(user)}`,
+        ),
+    );
+    printZones(screen, zones);
+  },
+});

@@ -1,0 +1,24 @@
+import { z } from 'zod';
+import { del, get, post } from '../endpoint.ts';
+import { hostname, userName } from '../fields.ts';
+
+const name = hostname.refine(
+  (text) => !text.startsWith('*.'),
+  'must not start with "*.", because a zone includes all names below it',
+);
+
+/** Each endpoint responds with all zones. The resource is in `src/api/zone.ts`. */
+export const zoneEndpoints = {
+  list: get('/kith/zones', { title: 'List the reserved zones', needs: 'user' }),
+  add: post('/kith/zones', {
+    title: 'Reserve a zone, or delegate it to a user',
+    needs: 'admin',
+    body: z.object({ name, user: userName.nullish() }),
+    status: 200,
+  }),
+  remove: del('/kith/zones/:zone', { title: 'Remove a zone and its delegations', needs: 'admin' }),
+  removeUser: del('/kith/zones/:zone/users/:user', {
+    title: 'End the delegation of a zone to a user',
+    needs: 'admin',
+  }),
+};

@@ -1,0 +1,16 @@
+import type { Register } from '../register.ts';
+import { SAFEGUARDS, type Safeguard } from './safeguard-types.ts';
+
+/** The choices that admins made, by safeguard. */
+export type SafeguardsState = ReadonlyMap<string, Register<boolean>>;
+
+/**
+ * The safeguards that are on.
+ * @param founded those that the founding op lists
+ */
+export function toSafeguards(
+  state: SafeguardsState,
+  founded: readonly string[] = [],
+): ReadonlySet<Safeguard> {
+  return new Set(SAFEGUARDS.filter((name) => state.get(name)?.[0]?.value ?? founded.includes(name)));
+}

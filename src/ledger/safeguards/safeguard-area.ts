@@ -1,0 +1,25 @@
+import { z } from 'zod';
+import { anywhere, type Area } from '../area.ts';
+import { name as text } from '../body-fields.ts';
+import type { Fold } from '../fold-state.ts';
+import type { OpDraft } from '../op.ts';
+import { headsOf, writtenBy } from '../register.ts';
+import { SAFEGUARDS, type SafeguardBody, type SafeguardCommand } from './safeguard-types.ts';
+
+export const safeguardArea: Area<SafeguardBody, SafeguardCommand> = {
+  bodies: { 'safeguard.set': z.object({ name: text, isOn: z.boolean() }) },
+  folds: {
+    'safeguard.set': ({ safeguards }, op, { name, isOn }) => ({
+      safeguards: new Map(safeguards).set(name, writtenBy(op, safeguards.get(name), isOn)),
+    }),
+  },
+  commands: { 'safeguard.set': { home: anywhere, decide: setSafeguards } },
+};
+
+function setSafeguards({ view, state }: Fold, { changes }: SafeguardCommand): readonly OpDraft[] {
+  return SAFEGUARDS.flatMap((name): OpDraft[] => {
+    const isOn = changes[name];
+    if (isOn === undefined || isOn === view.safeguards.has(name)) return [];
+    return [{ parents: headsOf(state.safeguards.get(name)), body: { kind: 'safeguard.set', name, isOn } }];
+  });
+}

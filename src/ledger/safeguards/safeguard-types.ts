@@ -1,0 +1,17 @@
+/*
+ * A safeguard is a safer rule that would break an existing cluster. The founding op lists the safeguards that its agent
+ * knew, so each is on in clusters created after it, and off in older ones until an admin runs `kith cluster:set`.
+ *
+ * To add one, name it here, describe it in `docs/access.md`, and check `view.safeguards.has(NAME)`.
+ */
+
+export const SAFEGUARDS = ['end-links', 'reserve-names'] as const;
+export type Safeguard = (typeof SAFEGUARDS)[number];
+
+/** `name` is any text, because newer agents know more safeguards. */
+export type SafeguardBody = { readonly kind: 'safeguard.set'; readonly name: string; readonly isOn: boolean };
+
+export type SafeguardCommand = {
+  readonly type: 'safeguard.set';
+  readonly changes: Readonly<Partial<Record<Safeguard, boolean>>>;
+};
