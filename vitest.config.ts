@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { NEED_NAMES } from './test/helpers/needs.ts';
 
@@ -24,75 +25,55 @@ const TOGETHER = [
   'sim',
 ].map((folder) => `test/${folder}/**/*.test.ts`);
 
-/** Tests of the Docker runtime. They all share one Docker Engine. */
+/** Tests of the Docker runtime. They share one Docker Engine, so they run one after another. */
 const ENGINE = ['test/docker/**/*.test.ts'];
 
 /** Chromium aborts its requests when a network interface comes or goes, so no container may start or stop meanwhile. */
 const BROWSER = ['test/cluster/dashboard.test.ts'];
 
-/** Settings for the tests of individual components. */
-const PARTS = {
+/** Tests that call `vi.mock`, which requires Vite's module runner. */
+const MOCKING = ['test/runtimes/sandbox-probe.test.ts', 'test/snapshots/snapshot-records.test.ts'];
+
+const COMMON = {
   // Some tests need 30 s of CPU on an idle host, and the host may be busy.
   testTimeout: 240_000,
   hookTimeout: 240_000,
-  // Real servers and dynos share the host. More workers than cores would cause spurious timeouts.
+  // Most tests spend half their time waiting for other processes. Many more workers would cause spurious timeouts.
   maxWorkers: 3,
-  sequence: { groupOrder: 0 },
+  // Node loads the sources itself, as in production. They load and run faster than in Vite's module runner.
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  // Workers and the programs that they start share one cache, even those with a new home folder.
+  env: { NODE_COMPILE_CACHE: join(import.meta.dirname, '.cache', 'node') },
 };
+
+const WITH_AGENTS = { ...COMMON, testTimeout: 400_000, globalSetup: 'test/cluster/bundle-agent.ts' };
+
+/** `scripts/test.ts` decides which projects overlap. Within one run, they start in the order of their names. */
+const PROJECTS = [
+  { ...WITH_AGENTS, name: 'agents', include: WHOLE_PEERS, exclude: BROWSER },
+  { ...COMMON, name: 'mocking', include: MOCKING, experimental: { viteModuleRunner: true } },
+  {
+    ...COMMON,
+    name: 'parts',
+    include: ['test/**/*.test.ts'],
+    exclude: [...TOGETHER, ...WHOLE_PEERS, ...ENGINE, ...MOCKING],
+  },
+  {
+    ...COMMON,
+    name: 'together',
+    include: TOGETHER,
+    isolate: false,
+    maxWorkers: 2,
+    sequence: { groupOrder: 1 },
+  },
+  { ...WITH_AGENTS, name: 'docker', include: ENGINE, maxWorkers: 1, sequence: { groupOrder: 2 } },
+  { ...WITH_AGENTS, name: 'browser', include: BROWSER, sequence: { groupOrder: 3 } },
+];
 
 export default defineConfig({
   test: {
     pool: 'forks',
     tags: NEED_NAMES.map((name) => ({ name })),
-    projects: [
-      {
-        test: {
-          name: 'parts',
-          include: ['test/**/*.test.ts'],
-          exclude: [...TOGETHER, ...WHOLE_PEERS, ...ENGINE],
-          ...PARTS,
-        },
-      },
-      {
-        test: {
-          name: 'together',
-          include: TOGETHER,
-          // With one process per file, loading the sources would take longer than most tests.
-          isolate: false,
-          ...PARTS,
-        },
-      },
-      {
-        test: {
-          name: 'peers',
-          include: WHOLE_PEERS,
-          exclude: BROWSER,
-          testTimeout: 400_000,
-          hookTimeout: 240_000,
-          // Peers spend half their time waiting for each other.
-          maxWorkers: 2,
-          sequence: { groupOrder: 1 },
-        },
-      },
-      {
-        test: {
-          name: 'docker',
-          include: ENGINE,
-          testTimeout: 180_000,
-          hookTimeout: 240_000,
-          maxWorkers: 1,
-          sequence: { groupOrder: 2 },
-        },
-      },
-      {
-        test: {
-          name: 'browser',
-          include: BROWSER,
-          testTimeout: 400_000,
-          hookTimeout: 240_000,
-          sequence: { groupOrder: 3 },
-        },
-      },
-    ],
+    projects: PROJECTS.map((test) => ({ test })),
   },
 });

@@ -36,20 +36,22 @@ process.exitCode = isGood ? 0 : 1;
 
 async function runAll(): Promise<void> {
   await using scratch = await tempDir('kith-test-');
-  const checks = filters.length === 0 ? check() : null;
+  const checks = filters.length === 0 ? check() : Promise.resolve();
   await installPackages();
   const usesDocker = selectsDocker();
   await using started = new AsyncDisposableStack();
   if (usesDocker) started.use(await startEngine(scratch.path));
-  await Promise.all([
+  // Containers need the stack image, and must not start while the browser runs. See `vitest.config.ts`.
+  const mayUseDocker = Promise.all([
     usesDocker ? stack(scratch.path) : null,
-    checks,
-    // This must not overlap with tests that use Docker. See `vitest.config.ts`.
     vitest(scratch.path, 'browser'),
   ]);
-  await vitest(scratch.path, 'parts', 'together');
-  // Both spend much of their time waiting for peers or for Docker.
-  await Promise.all([vitest(scratch.path, 'peers'), vitest(scratch.path, 'docker')]);
+  // These only compute, so they fill the time in which the others wait for the network, the disk or Docker.
+  const computed = checks.then(() => vitest(scratch.path, 'together'));
+  await Promise.all([
+    mayUseDocker.then(() => vitest(scratch.path, 'docker')),
+    Promise.all([mayUseDocker, computed]).then(() => vitest(scratch.path, 'agents', 'mocking', 'parts')),
+  ]);
 }
 
 function selectsDocker(): boolean {

@@ -11,7 +11,7 @@ const SIGNS: readonly (readonly [NeedName, RegExp])[] = [
   ['docker', /KITH_RUNTIME: 'docker'|OwnEngine\.start|openDockerRuntime\(|startRegistry\(/],
   ['pebble', /new Pebble\(/],
   ['postgresql', /PostgresProcess\.start|ServiceProcess\.make\('postgresql'/],
-  ['python', /writeApp\(|writeVisitsApp\(|python3 -m http|'\/usr\/bin\/python3'/],
+  ['python', /writeApp\(|writeVisitsApp\(|python3 -m http/],
   ['redis', /RedisProcess\.start|ServiceProcess\.make\('redis'/],
   ['rsyslog', /startRsyslog\(/],
   ['zstd', /unpackAgent\(/],

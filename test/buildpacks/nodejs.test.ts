@@ -128,7 +128,7 @@ test('explains why a Node.js app cannot be built', { timeout: NODE_MS }, async (
 
 test(
   "does not require a start script in a framework app's package.json",
-  { timeout: NODE_MS, tags: ['python'] },
+  { timeout: NODE_MS, tags: ['pip'] },
   async () => {
     await using peer = await openBuildPeer();
     const app = peer.localPeer.createApp('shop');

@@ -75,7 +75,7 @@ test('installs Python requirements from vendored wheels', { timeout: PACK_MS, ta
 
 test(
   'provides the python command to an app without packages',
-  { timeout: PACK_MS, tags: ['python'] },
+  { timeout: PACK_MS, tags: ['pip'] },
   async () => {
     await using peer = await openBuildPeer();
     const app = peer.localPeer.createApp('snake');
@@ -91,7 +91,7 @@ test(
 
 test(
   'reports an unavailable Python version or a missing server by name',
-  { timeout: PACK_MS, tags: ['python'] },
+  { timeout: PACK_MS, tags: ['pip'] },
   async () => {
     await using peer = await openBuildPeer();
     const app = peer.localPeer.createApp('snake');

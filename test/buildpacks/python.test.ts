@@ -1,4 +1,4 @@
-// @module-tag python
+// @module-tag pip
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -36,7 +36,7 @@ async function plan(files: Files): Promise<{ steps: readonly string[]; hashed: s
 
 test(
   'builds a Django app with uv.lock, static files, a python command and arbitrary config var names',
-  { timeout: PACK_MS, tags: ['pip'] },
+  { timeout: PACK_MS },
   async () => {
     await using peer = await openBuildPeer();
     await using dir = await tempDir();
@@ -321,33 +321,29 @@ async function pythonMirror(dir: string): Promise<Server> {
   return server;
 }
 
-test(
-  'fetches a Python that the stack lacks and ships it with the app',
-  { timeout: PACK_MS, tags: ['pip'] },
-  async () => {
-    await using dir = await tempDir();
-    await using mirror = await pythonMirror(dir.path);
-    vi.stubEnv('KITH_PYTHON_MIRROR', `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`);
-    await using peer = await openBuildPeer();
-    vi.unstubAllEnvs();
-    const source = join(dir.path, 'source');
-    await writeFiles(source, {
-      '.python-version': '3.97\n',
-      'requirements.txt': 'tiny==1.0\n',
-      'wheels/.keep': '',
-      Procfile: 'worker: hello\n',
-    });
-    await makeWheel(join(source, 'wheels'), 'tiny', {
-      'tiny.py': 'import sys\ndef hello(): print(sys.executable)\n',
-      'tiny-1.0.dist-info/entry_points.txt': '[console_scripts]\nhello = tiny:hello\n',
-    });
-    const app = peer.localPeer.createApp('snake');
-    const { outcome, output } = await peer.build(app, await tarFolder(source));
-    expect(outcome.status, output).toBe('succeeded');
-    expect(output).toContain('Fetching cpython-3.97.1');
-    const slug = await peer.slug(app);
-    const [file, args, options] = inDyno(slug, 'hello', {});
-    const { stdout } = await run(file, args, { cwd: options.cwd, env: options.env });
-    expect(stdout).toMatch(/\/\.kith\/cpython\/bin\/python3\n$/);
-  },
-);
+test('fetches a Python that the stack lacks and ships it with the app', { timeout: PACK_MS }, async () => {
+  await using dir = await tempDir();
+  await using mirror = await pythonMirror(dir.path);
+  vi.stubEnv('KITH_PYTHON_MIRROR', `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`);
+  await using peer = await openBuildPeer();
+  vi.unstubAllEnvs();
+  const source = join(dir.path, 'source');
+  await writeFiles(source, {
+    '.python-version': '3.97\n',
+    'requirements.txt': 'tiny==1.0\n',
+    'wheels/.keep': '',
+    Procfile: 'worker: hello\n',
+  });
+  await makeWheel(join(source, 'wheels'), 'tiny', {
+    'tiny.py': 'import sys\ndef hello(): print(sys.executable)\n',
+    'tiny-1.0.dist-info/entry_points.txt': '[console_scripts]\nhello = tiny:hello\n',
+  });
+  const app = peer.localPeer.createApp('snake');
+  const { outcome, output } = await peer.build(app, await tarFolder(source));
+  expect(outcome.status, output).toBe('succeeded');
+  expect(output).toContain('Fetching cpython-3.97.1');
+  const slug = await peer.slug(app);
+  const [file, args, options] = inDyno(slug, 'hello', {});
+  const { stdout } = await run(file, args, { cwd: options.cwd, env: options.env });
+  expect(stdout).toMatch(/\/\.kith\/cpython\/bin\/python3\n$/);
+});

@@ -1,4 +1,3 @@
-// @module-tag python
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -99,7 +98,7 @@ test('flags override the environment, which overrides the config file', LONG, as
   await eventually(() => hostProcesses(dir).length === 0, { withinMs: WAIT_MS });
 });
 
-test('builds and runs apps under umask 077', LONG, async () => {
+test('builds and runs apps under umask 077', { ...LONG, tags: ['python'] }, async () => {
   const dir = join(cluster.dir, 'hidden');
   const loopback = ['--host', '127.0.0.1', '--http', '0', '--api', '0', '--mesh', '0'];
   const agent = await agentWith(['--data', dir, ...loopback, '--runtime', 'process'], {}, '077');
@@ -154,7 +153,7 @@ test('reports a port or data directory that another agent is using', LONG, async
 
 test(
   'SIGHUP stops only the agent: its dynos and router keep serving, and the next agent adopts them',
-  LONG,
+  { ...LONG, tags: ['python'] },
   async () => {
     await deploy(ash, 'steady', writeApp(join(cluster.dir, 'steady')));
     await spreadOut(birch, 'steady', { web: 2 }, 2);
@@ -175,7 +174,7 @@ test(
 
 test(
   'SIGTERM hands over all dynos before the agent exits; a second SIGTERM skips the wait',
-  LONG,
+  { ...LONG, tags: ['python'] },
   async () => {
     await deploy(ash, 'steady', writeApp(join(cluster.dir, 'steady')));
     await formationMet(ash, 'steady', 2, spread);

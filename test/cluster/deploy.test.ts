@@ -187,7 +187,7 @@ test('excludes files in .slugignore from the build and the slug', { timeout: DEP
   expect(files).not.toMatch(/logo\.psd|manual\.md/);
 });
 
-test("installs a Python app's vendored wheels", { timeout: DEPLOY_MS }, async () => {
+test("installs a Python app's vendored wheels", { timeout: DEPLOY_MS, tags: ['pip'] }, async () => {
   const repo = await create('snake', {
     Procfile: 'web: python3 web.py',
     'requirements.txt': 'greeter==1.0\n',
@@ -222,7 +222,7 @@ test('serves a folder with an index.html as a static site', { timeout: DEPLOY_MS
   await answer(birch, 'site', 'color: green', '/style.css');
 });
 
-test('builds a Go app with its vendored modules', { timeout: DEPLOY_MS }, async () => {
+test('builds a Go app with its vendored modules', { timeout: DEPLOY_MS, tags: ['go'] }, async () => {
   const repo = await create('gopher', {
     'go.mod': 'module example.com/gopher\n\ngo 1.19\n\nrequire example.com/greeter v1.0.0\n',
     'main.go': `package main
@@ -246,6 +246,8 @@ func main() {
     'vendor/example.com/greeter/greeter.go':
       'package greeter\n\nconst Text = "Hello from a vendored module"\n',
   });
+  // Reuse the precompiled standard library. Recompiling it takes 30 s.
+  await birch.kith(['config:set', 'GOFLAGS=-trimpath=false', '-a', 'gopher']);
   const { stderr } = must(await repo.push(birch, 'gopher'));
   expect(stderr).toContain('-----> Go app detected');
   await answer(cedar, 'gopher', 'Hello from a vendored module');

@@ -1,4 +1,3 @@
-// @module-tag python
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -107,7 +106,7 @@ test('concurrent releases on all peers are numbered without gaps or duplicates',
 
 test(
   'a rollback on another peer restores code and config as a new release, and all releases verify',
-  LONG,
+  { ...LONG, tags: ['python'] },
   async () => {
     await deploy(ash, 'rolls', writeApp(join(cluster.dir, 'rolls'), 'one'));
     await birch.kith(['config:set', 'GREETING=hello', '-a', 'rolls']);
@@ -139,14 +138,14 @@ test(
   },
 );
 
-test('rejects a rollback to an invalid release and changes nothing', async () => {
+test('rejects a rollback to an invalid release and changes nothing', { tags: ['python'] }, async () => {
   const before = await releases(ash, 'notes');
   expect((await ash.tryKith(['rollback', 'v99', '-a', 'notes'])).stderr).toContain('v99');
   expect((await ash.tryKith(['rollback', 'v1', '-a', 'notes'])).status).not.toBe(0);
   expect((await releases(ash, 'notes')).length).toBe(before.length);
 });
 
-test('no peer stores config values in plain text', LONG, async () => {
+test('no peer stores config values in plain text', { ...LONG, tags: ['python'] }, async () => {
   await deploy(ash, 'sealed', writeApp(join(cluster.dir, 'sealed')));
   await ash.kith(['config:set', `GREETING=${SECRET}`, '-a', 'sealed']);
   for (const peer of cluster.peers) {
@@ -162,18 +161,22 @@ test('no peer stores config values in plain text', LONG, async () => {
   }
 });
 
-test('destroying an app removes it from all peers, frees its name and stops its dynos', LONG, async () => {
-  await deploy(ash, 'passing', writeApp(join(cluster.dir, 'passing')));
-  await formationMet(birch, 'passing', 1);
-  expect((await cedar.tryKith(['apps:destroy', 'passing', '--confirm', 'other'])).status).not.toBe(0);
-  await cedar.kith(['apps:destroy', 'passing', '--confirm', 'passing']);
-  for (const peer of cluster.peers) {
-    await eventually(async () => !(await peer.kith(['apps'])).includes('passing'), WITHIN);
-    await eventually(async () => (await peer.request('passing')).status === 404, { withinMs: WAIT_MS });
-  }
-  await birch.kith(['apps:create', 'passing', '--no-remote']);
-  expect(await birch.json<Record<string, string>>(['config', '-a', 'passing'])).toEqual({});
-});
+test(
+  'destroying an app removes it from all peers, frees its name and stops its dynos',
+  { ...LONG, tags: ['python'] },
+  async () => {
+    await deploy(ash, 'passing', writeApp(join(cluster.dir, 'passing')));
+    await formationMet(birch, 'passing', 1);
+    expect((await cedar.tryKith(['apps:destroy', 'passing', '--confirm', 'other'])).status).not.toBe(0);
+    await cedar.kith(['apps:destroy', 'passing', '--confirm', 'passing']);
+    for (const peer of cluster.peers) {
+      await eventually(async () => !(await peer.kith(['apps'])).includes('passing'), WITHIN);
+      await eventually(async () => (await peer.request('passing')).status === 404, { withinMs: WAIT_MS });
+    }
+    await birch.kith(['apps:create', 'passing', '--no-remote']);
+    expect(await birch.json<Record<string, string>>(['config', '-a', 'passing'])).toEqual({});
+  },
+);
 
 test('merges releases from both sides of a partition without losing or renumbering any', LONG, async () => {
   await ash.kith(['apps:create', 'forked', '--no-remote']);

@@ -1,4 +1,3 @@
-// @module-tag python
 import { connect } from 'node:net';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
@@ -100,35 +99,39 @@ test('drops a connection that sends garbage to the mesh port, and keeps working'
   await cluster.allAlive();
 });
 
-test('a removed peer runs no dynos, cannot replicate writes and cannot reconnect', LONG, async () => {
-  await deploy(ash, 'shared', writeApp(join(cluster.dir, 'shared')));
-  await spreadOut(ash, 'shared', { web: 3 }, 3);
-  await formationMet(birch, 'shared', 3, (dynos) => dynos.some(({ peer }) => peer.id === cedar.id));
-  await ash.kith(['peers:remove', 'cedar', '--confirm', 'cedar']);
-  expect((await ash.peers()).map(({ name }) => name)).toEqual(['ash', 'birch']);
-  await formationMet(birch, 'shared', 3, (dynos) => dynos.every(({ peer }) => peer.id !== cedar.id));
-  await cluster.allAlive([ash, birch]);
-  await eventually(async () => (await cedar.dynos('shared')).every(({ peer }) => peer.id !== cedar.id), {
-    withinMs: WAIT_MS,
-  });
+test(
+  'a removed peer runs no dynos, cannot replicate writes and cannot reconnect',
+  { ...LONG, tags: ['python'] },
+  async () => {
+    await deploy(ash, 'shared', writeApp(join(cluster.dir, 'shared')));
+    await spreadOut(ash, 'shared', { web: 3 }, 3);
+    await formationMet(birch, 'shared', 3, (dynos) => dynos.some(({ peer }) => peer.id === cedar.id));
+    await ash.kith(['peers:remove', 'cedar', '--confirm', 'cedar']);
+    expect((await ash.peers()).map(({ name }) => name)).toEqual(['ash', 'birch']);
+    await formationMet(birch, 'shared', 3, (dynos) => dynos.every(({ peer }) => peer.id !== cedar.id));
+    await cluster.allAlive([ash, birch]);
+    await eventually(async () => (await cedar.dynos('shared')).every(({ peer }) => peer.id !== cedar.id), {
+      withinMs: WAIT_MS,
+    });
 
-  const foreign = await cedar.tryKith(['apps:create', 'foreign', '--no-remote']);
-  expect(foreign.stderr).toContain('removed');
-  expect(foreign.status).not.toBe(0);
-  expect((await cedar.tryKith(['config:set', 'A=foreign', '-a', 'shared'])).status).not.toBe(0);
-  cedar.kill();
-  await cedar.start();
-  expect((await cedar.tryKith(['apps:create', 'foreign', '--no-remote'])).status).not.toBe(0);
-  await ash.kith(['config:set', 'A=ours', '-a', 'shared']);
-  await eventually(async () => (await birch.kith(['config:get', 'A', '-a', 'shared'])).trim() === 'ours', {
-    withinMs: WAIT_MS,
-  });
-  for (const peer of [ash, birch]) expect(await peer.kith(['apps'])).not.toContain('foreign');
-});
+    const foreign = await cedar.tryKith(['apps:create', 'foreign', '--no-remote']);
+    expect(foreign.stderr).toContain('removed');
+    expect(foreign.status).not.toBe(0);
+    expect((await cedar.tryKith(['config:set', 'A=foreign', '-a', 'shared'])).status).not.toBe(0);
+    cedar.kill();
+    await cedar.start();
+    expect((await cedar.tryKith(['apps:create', 'foreign', '--no-remote'])).status).not.toBe(0);
+    await ash.kith(['config:set', 'A=ours', '-a', 'shared']);
+    await eventually(async () => (await birch.kith(['config:get', 'A', '-a', 'shared'])).trim() === 'ours', {
+      withinMs: WAIT_MS,
+    });
+    for (const peer of [ash, birch]) expect(await peer.kith(['apps'])).not.toContain('foreign');
+  },
+);
 
 test(
   'a peer removed while offline learns of its removal on return, and its writes do not replicate',
-  LONG,
+  { ...LONG, tags: ['python'] },
   async () => {
     const holly = cluster.stranger('holly');
     await holly.start({ args: ['--join', await inviteOf(ash)] });

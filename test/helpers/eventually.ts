@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
+const REST_MS_MAX = 400;
+
 /** Polls until `check` returns a truthy value, and returns that value. Retries on errors, and throws on timeout. */
 export async function eventually<T>(
   check: () => T | Promise<T>,
@@ -8,6 +10,7 @@ export async function eventually<T>(
   const deadline = performance.now() + withinMs;
   let last: unknown;
   for (;;) {
+    const began = performance.now();
     try {
       const value = await check();
       if (value !== false && value !== null && value !== undefined) return value;
@@ -23,6 +26,7 @@ export async function eventually<T>(
         },
       );
     }
-    await sleep(everyMs);
+    // A costly check, such as a CLI command, would otherwise take a whole core from the work that it waits for.
+    await sleep(Math.max(everyMs, Math.min(2 * (performance.now() - began), REST_MS_MAX)));
   }
 }

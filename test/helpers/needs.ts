@@ -58,7 +58,12 @@ export const NEEDS = {
     check: IS_ROOT,
   },
   go: { packages: { 'golang-go': '/usr/bin/go' } },
-  netlab: { packages: { iproute2: program('ip'), nftables: program('nft') }, check: IS_ROOT },
+  netlab: {
+    packages: { iproute2: program('ip'), nftables: program('nft'), nodejs: program('node') },
+    check: IS_ROOT,
+  },
+  /** A Node for apps that are built without the Node.js buildpack. */
+  nodejs: { packages: { nodejs: program('node') } },
   openssl: { packages: { openssl: program('openssl') } },
   pebble: { packages: { pebble: '/usr/bin/pebble' } },
   php: {
