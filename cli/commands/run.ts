@@ -18,14 +18,15 @@ export default defineCommand({
   },
   details:
     'The dyno stops when the command exits, when you disconnect (SIGHUP, then SIGKILL 20 s later), after an hour without input or ' +
-    'output, or after one day. You can also put flags for `kith run` after the command, ' +
-    'unless the command follows `--`.',
+    'output, or after one day. Flags at the end go to Kith if none of its flags came before the command. ' +
+    'A final `--app APP` always does. Put `--` before the command to pass all flags on.',
   examples: [
     'kith run bash',
     'kith run --app blog rake db:migrate',
     'kith run psql < dump.sql',
     'kith run --size Standard-2X --env "A=1;B=2" node job.js',
     'kith run rake db:migrate --size basic -a blog',
+    'kith run -a blog -- git diff --exit-code',
   ],
   async run(context) {
     const { screen, args, flags, world } = context;

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import herokuCommand from '../../cli/commands/heroku.ts';
+import runCommand from '../../cli/commands/run.ts';
 import { defineCommand } from '../../cli/lib/line/command.ts';
 import { ENV_FLAG, ONE_OFF_FLAGS } from '../../cli/lib/run/one-off.ts';
 import { parseArgs } from '../../cli/lib/line/parse-args.ts';
@@ -77,6 +79,56 @@ test('accepts Kith flags after a remote command, but leaves ambiguous flags to t
     expect([args['first'], ...(args['others'] as string[])]).toEqual(words);
     expect(flags).toMatchObject({ env: [], size: undefined, app: undefined, remote: undefined, tail: false });
   }
+});
+
+/** Parses a line of `kith run`. */
+function parseRun(line: string) {
+  const { flags, args, notes } = parseArgs('run', runCommand, line.split(' '));
+  return { flags, command: (args['command'] as string[]).join(' '), notes };
+}
+
+test("passes trailing flags to the command if Kith's flags came first, and says so", () => {
+  for (const [line, flag] of [
+    ['git diff --exit-code', '--exit-code'],
+    ['ansible -e A=secret', '-e'],
+    ['report --type=daily', '--type'],
+    ['git archive --remote origin', '--remote'],
+  ]) {
+    const parsed = parseRun(`-a blog ${line}`);
+    expect(parsed.command).toBe(line);
+    expect(parsed.flags).toEqual(parseRun('-a blog true').flags);
+    expect(parsed.notes).toEqual([expect.stringMatching(`^${flag} went to the command, .*\`--\``)]);
+  }
+});
+
+test('says which trailing flags Kith took', () => {
+  expect(parseRun('rake -e A=secret --exit-code -a blog')).toMatchObject({
+    flags: { app: 'blog', env: ['A=secret'], 'exit-code': true },
+    command: 'rake',
+    notes: [expect.stringMatching(/^-e, --exit-code went to Kith, .*`--`/)],
+  });
+});
+
+test("takes a final --app even after Kith's flags, and says so if the app was already named", () => {
+  expect(parseRun('--no-tty rake --size basic -a blog')).toMatchObject({
+    flags: { app: 'blog', size: undefined },
+    command: 'rake --size basic',
+    notes: [expect.stringMatching(/^--size went to the command/)],
+  });
+  expect(parseRun('-a blog ls -a log')).toMatchObject({
+    flags: { app: 'log' },
+    notes: [expect.stringMatching(/^-a went to Kith/)],
+  });
+});
+
+test('prints no note if the line is clear', () => {
+  for (const line of ['bash -a blog', '-a blog ls -l', '-a blog -- git diff --exit-code', '-- ls -a log'])
+    expect(parseRun(line).notes).toEqual([]);
+});
+
+test("passes all flags after the command to Heroku's CLI", () => {
+  const words = ['run', 'tool', '--env'];
+  expect(parseArgs('heroku', herokuCommand, words)).toMatchObject({ args: { command: words }, notes: [] });
 });
 
 test('names the invalid argument and gives a hint', () => {

@@ -10,7 +10,7 @@ export type CommandSpec<F extends FlagSpecs, A extends ArgSpecs> = {
   readonly examples?: readonly string[];
   /** The command acts on an app, given by `--app` or inferred. */
   readonly ofApp?: boolean;
-  /** Everything after the first argument is positional, even with dashes, except for trailing Kith flags. */
+  /** Everything after the first argument is positional, even with dashes, except as trailing-flags.ts describes. */
   readonly endsFlags?: boolean;
   /** @returns the exit status (default: 0) */
   readonly run: (context: Context<F, A>) => Promise<number | void>;

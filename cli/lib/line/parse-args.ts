@@ -10,6 +10,7 @@ import {
   type Parsed,
 } from './specs.ts';
 import { nearest } from './suggest.ts';
+import { splitTrailing } from './trailing-flags.ts';
 
 /** The command's own flags, plus the app flags if it acts on an app, plus the global flags. */
 export function flagsOf(command: Command): FlagSpecs {
@@ -25,6 +26,8 @@ export function parseArgs(name: string, command: Command, words: readonly string
     flags[flag] = kind === 'boolean' ? false : kind === 'list' ? [] : undefined;
   }
   const positional: string[] = [];
+  const given = new Set<string>();
+  const notes: string[] = [];
   const queue = [...words];
   for (let word = queue.shift(); word !== undefined; word = queue.shift()) {
     if (word === '--') {
@@ -34,13 +37,15 @@ export function parseArgs(name: string, command: Command, words: readonly string
     if (!isFlag(word)) {
       positional.push(word);
       if (command.endsFlags !== true) continue;
-      const known = { ...command.flags, ...(command.ofApp === true ? APP_FLAGS : {}) };
-      const { own, ours } = splitTrailing(queue, known);
-      positional.push(...own);
-      queue.splice(0, queue.length, ...ours);
+      const known = command.ofApp === true ? { ...command.flags, ...APP_FLAGS } : {};
+      const trailing = splitTrailing(queue, known, given);
+      positional.push(...trailing.own);
+      notes.push(...trailing.notes);
+      queue.splice(0, queue.length, ...trailing.ours);
       continue;
     }
     const { flag, spec, inline, cluster } = findFlag(word, specs, hint);
+    given.add(flag);
     if (cluster !== '') queue.unshift(`-${cluster}`);
     if (spec.kind === 'boolean') {
       if (inline !== null) throw new UsageError(`--${flag} takes no value, found "${inline}"`, hint);
@@ -53,34 +58,8 @@ export function parseArgs(name: string, command: Command, words: readonly string
     flags[flag] = spec.kind === 'list' ? [...(Array.isArray(former) ? former : []), value] : value;
   }
   // --help works without the required arguments.
-  return { flags, args: flags['help'] === true ? {} : placeArgs(command.args ?? {}, positional, hint) };
-}
-
-/**
- * Splits trailing Kith flags from a remote command, because Heroku users type `kith run bash -a blog`. If the words
- * include `--`, they all belong to the remote command.
- */
-function splitTrailing(
-  words: readonly string[],
-  specs: FlagSpecs,
-): { readonly own: readonly string[]; readonly ours: readonly string[] } {
-  let end = words.includes('--') ? 0 : words.length;
-  if (end === 0) return { own: words, ours: [] };
-  for (let length = oursAtEnd(words, specs); length > 0; length = oursAtEnd(words.slice(0, end), specs))
-    end -= length;
-  return { own: words.slice(0, end), ours: words.slice(end) };
-}
-
-/** The number of trailing words that form one Kith flag with its value, or 0 if they belong to the remote command. */
-function oursAtEnd(words: readonly string[], specs: FlagSpecs): number {
-  const [before = '', last = ''] = words.length < 2 ? ['', words[0]] : words.slice(-2);
-  const inline = /^--([a-z-]+)=(.*)$/s.exec(last);
-  const withValue = (spec: FlagSpec | undefined, value: string): boolean =>
-    spec !== undefined && spec.kind !== 'boolean' && (spec.takes?.(value) ?? true);
-  if (inline !== null) return withValue(specs[inline[1] ?? ''], inline[2] ?? '') ? 1 : 0;
-  if (last.startsWith('--') && specs[last.slice(2)]?.kind === 'boolean') return 1;
-  const short = Object.values(specs).find((spec) => before === `-${spec.short}` && spec.takes !== undefined);
-  return withValue(before.startsWith('--') ? specs[before.slice(2)] : short, last) ? 2 : 0;
+  const args = flags['help'] === true ? {} : placeArgs(command.args ?? {}, positional, hint);
+  return { flags, args, notes };
 }
 
 /** A lone `-` stands for stdin, and `-1` for a number. */

@@ -39,6 +39,7 @@ async function runCommand(
     return 0;
   }
   const context = new Context(world, parsed, COMMAND_LIST);
+  for (const note of parsed.notes ?? []) context.screen.note(`Note: ${note}`);
   const status = (await command.run?.(context)) ?? 0;
   await keepClusterKnown(context, name);
   return status;

@@ -64,4 +64,6 @@ export type FlagValue = string | boolean | readonly string[] | undefined;
 export type Parsed = {
   readonly flags: Readonly<Record<string, FlagValue>>;
   readonly args: Readonly<Record<string, string | readonly string[] | undefined>>;
+  /** Lines for stderr that say how ambiguous words were read. */
+  readonly notes?: readonly string[];
 };
