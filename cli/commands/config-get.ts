@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
 import type { ConfigVars } from '../lib/config-vars.ts';
-import { envLine } from '../lib/env-file.ts';
+import { shellLine } from '../lib/env-file.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -17,7 +17,7 @@ export default defineCommand({
     }
     for (const key of keys) {
       const value = valueOf(key) ?? '';
-      screen.raw(flags.shell ? envLine(key, value) : value);
+      screen.raw(flags.shell ? shellLine(key, value) : value);
     }
   },
 });

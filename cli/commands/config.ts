@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { showVars, type ConfigVars } from '../lib/config-vars.ts';
-import { envLine } from '../lib/env-file.ts';
+import { shellLine } from '../lib/env-file.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -11,7 +11,7 @@ export default defineCommand({
     const vars = await api.get<ConfigVars>(await context.appPath('/config-vars'));
     if (screen.isJson) return screen.json(vars);
     if (flags.shell) {
-      for (const [key, value] of Object.entries(vars)) screen.raw(envLine(key, value));
+      for (const [key, value] of Object.entries(vars)) screen.raw(shellLine(key, value));
       return;
     }
     screen.heading(`${await context.app()} Config Vars`);

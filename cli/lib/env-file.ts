@@ -2,6 +2,7 @@ import { CONFIG_KEY_PATTERN } from '../../src/ids.ts';
 import { isGarbled } from '../../src/text/decode-text.ts';
 import type { ConfigVars } from './config-vars.ts';
 import { UsageError } from './line/cli-error.ts';
+import { shellQuote } from './print/quote.ts';
 
 /** Matches `KEY=`, with an optional `export` prefix. */
 const START = /^[ \t]*(?:export[ \t]+)?([^\s=#](?:[^=\n]*[^=\n \t])?)[ \t]*=[ \t]*/;
@@ -85,14 +86,26 @@ export function parseEnvFile(text: string, source: string): ConfigVars {
 
 /**
  * Normalizes line endings to LF. A lone CR counts as a line ending only if the text has no LF, because Heroku's `config
- * --shell` prints CRs inside values unescaped.
+ * --shell` prints CRs inside values unescaped. A single-quoted value that is followed by a bare LF keeps its CRLFs, as
+ * in a shell.
  */
 function withLineFeeds(text: string): string {
-  const lines = text.replaceAll(/\r+\n/g, '\n');
+  const lines = text.replaceAll(/(^\w+='[^']*'(?:\\''[^']*')*\n)|(?<!\r)\r+\n/gm, (_, kept?: string) => kept ?? '\n');
   return lines.includes('\n') ? lines : lines.replaceAll('\r', '\n');
 }
 
-/** Formats `KEY=value` so that both shells and `.env` parsers can read it. Multi-line values span several lines. */
+/**
+ * Formats `KEY=value` for a shell. A value such as a URL stays bare, for `cut` and `docker run --env-file`, which do not
+ * remove quotes. Other values also suit `.env` parsers where possible.
+ */
+export function shellLine(key: string, value: string): string {
+  const word = shellQuote(value);
+  // zsh expands a "=" at the start of a value or after a colon.
+  const isBare = word === value && !/(?:^|:)=/.test(value);
+  return isBare || value.includes('\r') ? `${key}=${word}` : envLine(key, value);
+}
+
+/** Formats `KEY=value` for an `.env` file. Multi-line values span several lines. CRs are escaped, to survive editors. */
 export function envLine(key: string, value: string): string {
   if (/^[\w@%+./-]*$/.test(value)) return `${key}=${value}`;
   if (!/['\r]/.test(value)) return `${key}='${value}'`;

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { perhapsDoubled } from '../../cli/lib/doubled-backslashes.ts';
-import { envLine, parseEnvFile } from '../../cli/lib/env-file.ts';
+import { envLine, parseEnvFile, shellLine } from '../../cli/lib/env-file.ts';
 import { quote } from '../../node_modules/heroku/dist/lib/config/quote.js';
 
 test('parses common .env syntax', () => {
@@ -132,7 +132,7 @@ const varsOf = (list: readonly string[]): Record<string, string> =>
   Object.fromEntries(list.map((each, at) => [`V${at}`, each]));
 
 test('any value round-trips through the shell output of Kith and the Heroku CLI', () => {
-  const writers = [envLine, (key: string, value: string): string => `${key}=${quote(value)}`];
+  const writers = [envLine, shellLine, (key: string, value: string): string => `${key}=${quote(value)}`];
   fc.assert(
     fc.property(values, (list) => {
       const vars = varsOf(list);
@@ -164,11 +164,24 @@ test('detects every value whose backslashes a Heroku CLI before 11.9 doubled', (
   expect(perhapsDoubled(`${String.raw`A='\\d'`}\n${String.raw`B='C:\x'`}`)).toEqual([]);
 });
 
-test("a shell reads the original value from envLine's output", () => {
-  const value = `it's "a" $HOME \`x\` \\ !\nline # 2`;
-  expect(execFileSync('sh', ['-c', `${envLine('V', value)}; printf %s "$V"`], { encoding: 'utf8' })).toBe(
-    value,
-  );
+test('a shell reads the original values from `config --shell`', () => {
+  const list = [`it's "a" $HOME \`x\` \\ !\nline # 2`, 'a\r\nb\r\n', "it's\r", '', '~/x:~/y'];
+  const vars = varsOf([...list, ...fc.sample(values, { seed: SEED, numRuns: 100 }).flat()]);
+  const script = Object.entries(vars).map(([key, each]) => `${shellLine(key, each)}\nprintf '%s\\0' "$${key}"\n`);
+  const printed = execFileSync('sh', { input: script.join(''), encoding: 'utf8' });
+  expect(printed.split('\0').slice(0, -1)).toEqual(Object.values(vars));
+});
+
+test('`config --shell` leaves URLs and lists bare', () => {
+  for (const value of ['postgres://u:p@db.internal:5432/d', 'a,b', 'YQ==', ''])
+    expect(shellLine('V', value)).toBe(`V=${value}`);
+  expect(shellLine('V', '=ls')).toBe("V='=ls'");
+});
+
+test('keeps a CRLF inside single quotes only if the line itself ends with LF', () => {
+  expect(parseEnvFile("A='a\r\nb'\nB=1\r\n", 'x')).toEqual({ A: 'a\r\nb', B: '1' });
+  expect(parseEnvFile("A='a\r\nb'\r\nB=1\n", 'x')).toEqual({ A: 'a\nb', B: '1' });
+  expect(envLine('A', 'a\r\nb')).toBe('A="a\\r\nb"');
 });
 
 test('refuses references that multiply a value, and names the line', () => {
