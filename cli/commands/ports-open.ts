@@ -1,9 +1,7 @@
 import { PlatformError } from '../../src/errors.ts';
-import { RELEASE_TYPE } from '../../src/ledger/releases/release-status.ts';
-import type { FormationResource } from '../../src/api/formation.ts';
 import type { InternalPortResource } from '../../src/api/internal-port.ts';
-import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { warnOfUnknownType } from '../lib/unknown-type.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -23,19 +21,12 @@ export default defineCommand({
     const app = await context.app();
     const { type } = args;
     const number = flags.number === undefined ? null : parseNumber(flags.number);
-    const types = await api.get<readonly FormationResource[]>(await context.appPath('/formation'));
-    const others = types.map((each) => each.type).filter((each) => each !== RELEASE_TYPE);
-    // Ports can be opened before the first deploy, when the app has no process types yet.
-    if (types.length > 0 && !types.some((each) => each.type === type)) {
-      throw new CliError(`${app} has no process type "${type}"`, {
-        hint: `Available types: ${others.join(', ')}. To add one, declare it in the Procfile and deploy`,
-      });
-    }
     const path = `/kith${await context.appPath('/ports')}`;
     const port = await screen.progress(
       `Opening ${screen.paintErr.cyan(type)} of ${screen.app(app)} to all dynos`,
       () => api.post<InternalPortResource>(path, { type, number }),
     );
+    await warnOfUnknownType(context, type);
     if (screen.isJson) return screen.json(port);
     screen.line(`${type} is reachable at ${screen.paint.cyan(port.address)}`);
     screen.note('The process must listen on $PORT and should require a password.');

@@ -7,7 +7,7 @@ const ONE_OFF_TYPES: readonly string[] = ['run', RELEASE_TYPE, JOB_TYPE];
 
 /** A setting may precede its process type, so a misspelt type is accepted and has no effect. */
 export async function warnOfUnknownType(context: Context, type: string): Promise<void> {
-  if (context.screen.isJson || ONE_OFF_TYPES.includes(type)) return;
+  if (ONE_OFF_TYPES.includes(type)) return;
   const formation = await context.api.get<readonly FormationResource[]>(await context.appPath('/formation'));
   const types = formation.map((entry) => entry.type);
   if (types.length === 0 || types.includes(type)) return;

@@ -46,7 +46,7 @@ test('ports:open prints the address and validates --number', async () => {
   stub.on('GET /apps/blog/formation', [formationOf(), formationOf({ type: 'db' })]);
   expect((await kith(stub, 'ports:open db')).status).toBe(0);
   const unknown = await kith(stub, 'ports:open postgres');
-  expect(unknown.status).toBe(1);
-  expect(unknown.stderr).toContain('blog has no process type "postgres"\n ›   Available types: web, db.');
+  expect(unknown.status).toBe(0);
+  expect(unknown.stderr).toContain('no effect until the app has a process type "postgres". It has: web, db');
   expect((await kith(stub, 'ports:close db')).stdout).toBe('kith.internal:61500 is closed\n');
 });

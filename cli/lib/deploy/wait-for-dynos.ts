@@ -21,7 +21,13 @@ export async function waitForDynos(
   // Skip failed releases, which never run.
   const newest = (await newestReleases(api, appPath, 10)).find(({ status }) => status !== 'failed');
   const readFormation = (): Promise<readonly FormationResource[]> => api.get(`${appPath}/formation`);
-  const goal = canaryGoal(await readFormation(), flags.type) ?? newest?.label;
+  const declared = await readFormation();
+  if (declared.length === 0 && newest !== undefined && newest.slug !== null) {
+    screen.warn(
+      `Nothing to run: ${newest.label} declares no process type. To run dynos, add a Procfile with a line like "web: COMMAND"`,
+    );
+  }
+  const goal = canaryGoal(declared, flags.type) ?? newest?.label;
   const isWanted = ({ type }: { readonly type: string }): boolean =>
     flags.type === undefined || type === flags.type;
   return await screen.progress(
@@ -33,10 +39,6 @@ export async function waitForDynos(
             readFormation(),
             api.get<readonly DynoResource[]>(`${appPath}/dynos`),
           ]);
-          if (formation.length === 0 && newest !== undefined && newest.slug !== null) {
-            const hint = 'Add a Procfile with a line like "web: COMMAND", and push again';
-            throw new CliError(`Nothing to run: ${newest.label} declares no process type`, { hint });
-          }
           const wanted = formation
             .filter(isWanted)
             .reduce((sum, entry) => sum + entry.quantity + (entry.canary?.quantity ?? 0), 0);
