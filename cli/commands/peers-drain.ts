@@ -1,7 +1,7 @@
 import type { PeerResource } from '../../src/api/peer.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { peerPath } from '../lib/peers.ts';
+import { describeDrain, peerPath } from '../lib/peers.ts';
 import { poll } from '../lib/api/poll.ts';
 import { parseDuration } from '../lib/print/time.ts';
 
@@ -48,6 +48,8 @@ export default defineCommand({
                 : `done, ${name} runs only dynos with volumes`,
         );
     if (!flags.off && !screen.isJson) {
+      const lasting = describeDrain(drained);
+      if (lasting !== null) screen.note(lasting);
       for (const { app, dyno } of drained.pinned ?? []) {
         screen.note(`${dyno} of ${app} stays: it is pinned to ${drained.name}. See kith help ps:unpin`);
       }

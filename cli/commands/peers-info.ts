@@ -1,6 +1,6 @@
 import type { PeerResource } from '../../src/api/peer.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { formatDisk, formatMemory, paintState, peerPath } from '../lib/peers.ts';
+import { describeDrain, formatDisk, formatMemory, paintState, peerPath } from '../lib/peers.ts';
 import { formatMoment } from '../lib/print/time.ts';
 
 export default defineCommand({
@@ -14,6 +14,7 @@ export default defineCommand({
     screen.facts({
       Id: peer.id,
       State: paintState(peer, screen.paint),
+      Drain: describeDrain(peer) ?? undefined,
       Version: peer.version ?? undefined,
       Architecture: peer.arch ?? undefined,
       Runtime: peer.runtime ?? undefined,

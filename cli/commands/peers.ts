@@ -1,6 +1,13 @@
 import type { PeerResource } from '../../src/api/peer.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { formatDisk, formatMemory, paintRuntime, paintState, relayedPairs } from '../lib/peers.ts';
+import {
+  describeDrain,
+  formatDisk,
+  formatMemory,
+  paintRuntime,
+  paintState,
+  relayedPairs,
+} from '../lib/peers.ts';
 
 export default defineCommand({
   async run({ api, screen }) {
@@ -29,6 +36,8 @@ export default defineCommand({
     }
     for (const { peers: pair, through } of relayedPairs(peers))
       screen.line(`${pair} are linked through ${through}`);
+    for (const text of peers.flatMap((peer) => describeDrain(peer) ?? []))
+      screen.line(screen.paint.yellow(text));
     for (const { name, runtime_down: down } of peers) {
       if (down !== null) screen.line(screen.paint.red(`${name} cannot start dynos: ${down}`));
     }

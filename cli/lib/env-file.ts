@@ -90,7 +90,10 @@ export function parseEnvFile(text: string, source: string): ConfigVars {
  * in a shell.
  */
 function withLineFeeds(text: string): string {
-  const lines = text.replaceAll(/(^\w+='[^']*'(?:\\''[^']*')*\n)|(?<!\r)\r+\n/gm, (_, kept?: string) => kept ?? '\n');
+  const lines = text.replaceAll(
+    /(^\w+='[^']*'(?:\\''[^']*')*\n)|(?<!\r)\r+\n/gm,
+    (_, kept?: string) => kept ?? '\n',
+  );
   return lines.includes('\n') ? lines : lines.replaceAll('\r', '\n');
 }
 

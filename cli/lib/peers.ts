@@ -8,6 +8,13 @@ export function paintState({ state, draining }: PeerResource, paint: Paint): str
   return colour(draining ? `${state}, draining` : state);
 }
 
+/** Says that a drain does not end by itself. Null unless the peer is alive and draining. */
+export function describeDrain({ name, state, draining }: PeerResource): string | null {
+  // A peer also reports `draining` while its agent stops, so the flag says nothing about one that has left.
+  if (!draining || state !== 'alive') return null;
+  return `A drained host stays empty, even after a reboot, until you run \`kith peers:drain ${name} --off\``;
+}
+
 /** `docker`, or `docker, away` while the runtime is not responding. */
 export function paintRuntime({ runtime, runtime_down: down }: PeerResource, paint: Paint): string {
   if (runtime === null) return '';

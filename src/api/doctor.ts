@@ -110,7 +110,7 @@ function acmProblems({ https }: View, app: App): readonly Problem[] {
 
 function peerProblems(peer: PeerResource): readonly Problem[] {
   if (peer.state === 'alive') {
-    if (peer.runtime_down === null) return [];
+    if (peer.runtime_down === null) return drainProblems(peer);
     return [
       {
         id: 'runtime_down',
@@ -130,6 +130,19 @@ function peerProblems(peer: PeerResource): readonly Problem[] {
       hint: isDown
         ? `Start its agent. If the host is gone for good, run \`kith peers:${peer.volumes.length > 0 ? 'replace' : 'remove'} ${peer.name} --confirm ${peer.name}\``
         : 'It may be restarting or disconnected. Check again in a moment',
+    },
+  ];
+}
+
+/** A drain outlasts a reboot, so it is easy to forget. A peer also reports `draining` while its agent stops. */
+function drainProblems({ name, draining }: PeerResource): readonly Problem[] {
+  if (!draining) return [];
+  return [
+    {
+      id: 'peer_drained',
+      severity: 'warning',
+      message: `The peer "${name}" is draining: it accepts only dynos that are pinned to it or have a volume there`,
+      hint: `A drained host stays empty, even after a reboot, until you run \`kith peers:drain ${name} --off\`. If its agent is only shutting down, do nothing`,
     },
   ];
 }

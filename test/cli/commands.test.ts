@@ -111,8 +111,8 @@ const CASES: readonly {
   },
   {
     line: 'config --shell',
-    api: { 'GET /apps/blog/config-vars': { A: '1', B: "it's" } },
-    shows: 'A=1\nB="it\'s"\n',
+    api: { 'GET /apps/blog/config-vars': { A: '1', B: "it's", C: 'redis://h:1', D: 'a\r\n' } },
+    shows: `A=1\nB="it's"\nC=redis://h:1\nD='a\r\n'\n`,
   },
   { line: 'config:get A', api: { 'GET /apps/blog/config-vars': { A: '1' } }, shows: '1\n' },
   {
@@ -486,6 +486,12 @@ const CASES: readonly {
     shows: /\npi-1 and pi-2 are linked through pi-3\n$/,
   },
   {
+    line: 'peers',
+    api: { 'GET /kith/peers': [peerOf({ draining: true })] },
+    shows:
+      /alive, draining.*stays empty, even after a reboot, until you run `kith peers:drain pi-1 --off`\n$/s,
+  },
+  {
     line: 'peers:info pi-1',
     api: {
       'GET /kith/peers/pi-1': peerOf({
@@ -541,11 +547,13 @@ const CASES: readonly {
     api: {
       'PATCH /kith/peers/~': peerOf({
         dynos: 1,
+        draining: true,
         staying: [{ app: 'blog', dyno: 'web.1', volume: 'data' }],
       }),
     },
     says:
       'Moving all dynos elsewhere... done, pi-1 runs only dynos with volumes\n' +
+      'A drained host stays empty, even after a reboot, until you run `kith peers:drain pi-1 --off`\n' +
       'web.1 of blog stays: its volume data is on pi-1. To move it: kith volumes:move data PEER -a blog\n',
   },
   {
@@ -740,7 +748,7 @@ test('ps:wait fails if a dyno keeps crashing or there are no process types', asy
   expect(ran.stderr).toContain('kith logs --dyno web.1');
   stub.on('GET /apps/blog/formation', []).on('GET /apps/blog/dynos', []);
   const idle = await kith(stub, 'ps:wait');
-  expect(idle.status).toBe(1);
+  expect(idle.status).toBe(0);
   expect(idle.stderr).toContain('Nothing to run: v7 declares no process type');
 });
 

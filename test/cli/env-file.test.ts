@@ -167,7 +167,9 @@ test('detects every value whose backslashes a Heroku CLI before 11.9 doubled', (
 test('a shell reads the original values from `config --shell`', () => {
   const list = [`it's "a" $HOME \`x\` \\ !\nline # 2`, 'a\r\nb\r\n', "it's\r", '', '~/x:~/y'];
   const vars = varsOf([...list, ...fc.sample(values, { seed: SEED, numRuns: 100 }).flat()]);
-  const script = Object.entries(vars).map(([key, each]) => `${shellLine(key, each)}\nprintf '%s\\0' "$${key}"\n`);
+  const script = Object.entries(vars).map(
+    ([key, each]) => `${shellLine(key, each)}\nprintf '%s\\0' "$${key}"\n`,
+  );
   const printed = execFileSync('sh', { input: script.join(''), encoding: 'utf8' });
   expect(printed.split('\0').slice(0, -1)).toEqual(Object.values(vars));
 });

@@ -155,6 +155,32 @@ test('doctor reports add-ons that did not get the requested name', () => {
   );
 });
 
+test('doctor says how to end the drain of a live peer', () => {
+  const facts = {
+    peer: other,
+    name: 'cellar',
+    draining: true,
+    dynos: [],
+    oneOffs: [],
+    addrs: {},
+    capacity: {},
+    version: '0.1.0',
+  };
+  const found = (verdict: string) =>
+    doctorResource(
+      view,
+      [{ peer: other, verdict, facts }] as unknown as PeerStatus[],
+      [],
+      [],
+      self,
+      0,
+    ).problems.filter(({ id }) => id === 'peer_drained');
+  expect(found('alive')).toMatchObject([
+    { severity: 'warning', hint: expect.stringContaining('`kith peers:drain cellar --off`') as unknown },
+  ]);
+  expect(found('gone')).toEqual([]);
+});
+
 test('doctor reports dead peers, unplaced dynos and quarantined ops, most severe first', () => {
   const statuses = [{ peer: other, verdict: 'unreachable' as const, facts: null }];
   const unplaced = [{ slot: `${APP_ID}/web.1` as SlotKey, reason: 'no room' }];
