@@ -21,6 +21,8 @@ export type AppJson = {
   readonly stack: string | null;
   readonly jobs: readonly JobSpec[];
   readonly checks?: AppJsonChecks;
+  /** Why jobs or health checks were left out. */
+  readonly skipped?: readonly string[];
 };
 
 export type AddonWish = {
@@ -39,6 +41,8 @@ export type EnvWish = {
 };
 
 const QUANTITY_MAX = 100;
+/** Keeps a long list of invalid entries from flooding the build output. */
+const SKIPPED_MAX = 20;
 const COMMAND_LENGTH_MAX = 32_768;
 
 const text = z
@@ -77,10 +81,7 @@ const cronList = z
   .transform((all) =>
     all.filter(({ maintenance }) => maintenance !== true).map((job) => toJobSpec(job, 'allow')),
   )
-  .refine(
-    (jobs) => new Set(jobs.map(jobKey)).size === jobs.length,
-    'has the same command and schedule twice',
-  );
+  .transform((jobs) => [...new Map(jobs.map((job) => [jobKey(job), job])).values()]);
 const shape = z.object({
   env: z.record(z.string().regex(CONFIG_KEY_PATTERN, 'is not a valid config var name'), env).nullish(),
   formation: z
@@ -148,12 +149,39 @@ export function readAppJson(
     const reason = cause instanceof Error ? cause.message : String(cause);
     return { errors: [`it is not valid JSON: ${reason.slice(0, 200)}`] };
   }
-  const parsed = shape.safeParse(withEnvironment(withMaps(json), environment));
-  if (parsed.success) return { appJson: toAppJson(parsed.data) };
-  const errors = parsed.error.issues
-    .map((issue) => plainIssue(issue))
-    .map(({ path, message }) => `${path.length > 0 ? `"${path.join('.')}": ` : ''}${message}`);
-  return { errors };
+  return readFields(withEnvironment(withMaps(json), environment), []);
+}
+
+/** Other tools define these fields, and an app runs without them. The number is the length of an entry's path. */
+const SKIPPABLE: ReadonlyMap<unknown, number> = new Map([
+  ['cron', 2],
+  ['healthchecks', 3],
+]);
+
+function readFields(json: unknown, skipped: readonly string[]): ReturnType<typeof readAppJson> {
+  const parsed = shape.safeParse(json);
+  if (parsed.success)
+    return { appJson: { ...toAppJson(parsed.data), ...(skipped.length > 0 ? { skipped } : {}) } };
+  const issues = parsed.error.issues.map((issue) => plainIssue(issue));
+  const describe = ({ path, message }: (typeof issues)[number]): string =>
+    `${path.length > 0 ? `"${path.join('.')}": ` : ''}${message}`;
+  const fatal = issues.filter(({ path }) => !SKIPPABLE.has(path[0]));
+  if (fatal.length > 0) return { errors: fatal.map(describe) };
+  const paths = new Set(
+    issues.map(({ path }) => JSON.stringify(path.slice(0, SKIPPABLE.get(path[0])).map(String))),
+  );
+  // Every round removes something, so this ends.
+  return readFields(without(json, paths, []), [...skipped, ...issues.slice(0, SKIPPED_MAX).map(describe)]);
+}
+
+/** Removes the entries at `paths`, each a JSON list of keys. */
+function without(value: unknown, paths: ReadonlySet<string>, at: readonly string[]): unknown {
+  const isAboveEntries = at.length === 0 || at.length < (SKIPPABLE.get(at[0]) ?? 0);
+  if (typeof value !== 'object' || value === null || !isAboveEntries) return value;
+  const kept = Object.entries(value)
+    .filter(([key]) => !paths.has(JSON.stringify([...at, key])))
+    .map(([key, each]) => [key, without(each, paths, [...at, key])] as const);
+  return Array.isArray(value) ? kept.map(([, each]) => each) : Object.fromEntries(kept);
 }
 
 /** Unwraps the error inside an invalid key or union. The last member of a union gives the most detail. */

@@ -1,3 +1,4 @@
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseAppJson } from '../../src/builds/app-json.ts';
 import { FakeHost } from './fake-host.ts';
@@ -119,4 +120,32 @@ test('sets unset config vars in one release before the first build, and lists th
   );
   await setUpConfig(localPeer, after, { env }, 'me@example.com', () => {});
   expect(localPeer.app(id).releases.size).toBe(3);
+});
+
+test('skips invalid jobs and health checks, and keeps the rest', () => {
+  const daily = { command: 'report', schedule: '@daily' };
+  const cron = [{ command: 'warm', schedule: '@reboot' }, daily, daily, 7];
+  const healthchecks = { web: [{ path: 'up' }, { path: '/up' }], 'no type': [], worker: 1 };
+  const read = parseAppJson(JSON.stringify({ cron, healthchecks }));
+  expect(read.jobs).toMatchObject([{ command: 'report' }]);
+  expect(read.checks?.byType).toEqual({ web: [expect.objectContaining({ isStartOnly: true })] });
+  expect(read.skipped?.map((reason) => reason.split('"')[1])).toEqual([
+    'cron.0.schedule',
+    'cron.3',
+    'healthchecks.web.0.path',
+    'healthchecks.no type',
+    'healthchecks.worker',
+  ]);
+  expect(() => parseAppJson(JSON.stringify({ cron, stack: 1 }))).toThrow('Cannot read app.json: "stack"');
+});
+
+test('any value of cron or healthchecks still deploys', () => {
+  const entry = fc.oneof(fc.jsonValue(), fc.record({ schedule: fc.jsonValue(), path: fc.jsonValue() }));
+  const value = fc.oneof(fc.jsonValue(), fc.array(entry), fc.dictionary(fc.string(), fc.array(entry)));
+  fc.assert(
+    fc.property(value, value, (cron, healthchecks) => {
+      expect(parseAppJson(JSON.stringify({ cron, healthchecks, stack: 'x' })).stack).toBe('x');
+    }),
+    { seed: 1, numRuns: 60 },
+  );
 });

@@ -42,7 +42,9 @@ test("reads Dokku's checks, and warns about what it skips", () => {
     warnings: ['A health check of web is skipped: "warn" is not supported'],
   });
   expect(parse('/health')?.byType).toEqual({});
-  expect(() => parse({ web: [{ path: 'up' }] })).toThrow('"healthchecks.web.0.path": must be');
+  expect(parse({ web: [{ path: 'up' }, { uptime: 9 }] })?.byType).toMatchObject({
+    web: [{ probe: { ms: 9_000 } }],
+  });
 });
 
 test('a setting overrides app.json, which overrides the image', () => {
