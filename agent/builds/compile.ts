@@ -1,17 +1,15 @@
-import { access, chmod, chown, mkdir, readdir, writeFile } from 'node:fs/promises';
+import { access, chmod, chown, mkdir, writeFile } from 'node:fs/promises';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { parseBuildpack } from '../../src/builds/buildpack-choice.ts';
-import { bundledOrder } from '../../src/builds/bundled-order.ts';
-import { missingToolFile } from '../../src/builds/tool-files.ts';
-import { wayOut } from '../../src/builds/other-languages.ts';
 import type { Commands } from '../../src/builds/procfile.ts';
 import { parseReleaseDefaults, type ReleaseDefaults } from '../../src/builds/release-yaml.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { shownUrl } from '../../src/names/secret-url.ts';
 import type { UrlRules } from '../lib/outside/resolve-outside.ts';
 import type { BuildpackStore } from './buildpack-store.ts';
+import { chooseBundled, type Choice, type Pack } from './choose-bundled.ts';
 import type { HostTools } from './host-tools.ts';
 import type { Layer, LayerStore } from './layer-store.ts';
 import { parseLayerWish } from './layer-wish.ts';
@@ -19,7 +17,6 @@ import { runInSandbox } from './run-in-sandbox.ts';
 import { type Ended } from './sandbox.ts';
 import type { Sandbox, SandboxCommand, ShownFolder } from './sandbox.ts';
 import { makePlaces, showLayers } from './show-layers.ts';
-import { unbuiltLanguage } from './unbuilt-language.ts';
 
 export type CompileJob = {
   /** The build's private folder. Its `app/` holds the source and becomes the slug. */
@@ -31,6 +28,8 @@ export type CompileJob = {
   readonly config: ReadonlyMap<string, string>;
   /** Null if the app has no Procfile. */
   readonly procfile: Commands | null;
+  /** Whether the app has web dynos now. */
+  readonly runsWeb: boolean;
   readonly env: Readonly<Record<string, string>>;
   readonly sandbox: Sandbox;
   readonly tools: HostTools;
@@ -54,8 +53,6 @@ export type Compiled = {
   readonly layers: readonly Layer[];
 };
 
-type Pack = { readonly text: string; readonly dir: string; readonly name: string };
-
 const COMPILE = `
 exec 2>&1
 pack=$1 build=$2 cache=$3 env=$4; shift 4
@@ -70,7 +67,7 @@ cd "$build" && exec "$pack/bin/compile" "$build" "$cache" "$env"
  */
 export async function compileApp(job: CompileJob): Promise<Compiled> {
   await prepareFolders(job);
-  const chosen = job.buildpacks.length > 0 ? [] : await chooseBundled(job);
+  const chosen = job.buildpacks.length > 0 ? [] : await chooseBundled(choiceFor(job));
   const packs: Pack[] = [];
   const layers = new Map<string, Layer>();
   const texts = job.buildpacks.length > 0 ? job.buildpacks : chosen.map(({ text }) => text);
@@ -90,14 +87,7 @@ export async function compileApp(job: CompileJob): Promise<Compiled> {
   }
   const last = packs.at(-1);
   if (last === undefined) throw new PlatformError('build_failed', 'No buildpack is set');
-  const released = await release(job, last, job.print);
-  if (released === null) {
-    // A bundled bin/release fails only if the app has nothing to run.
-    const what = isOurs(last.text)
-      ? `this ${last.name} app has nothing to run.`
-      : `bin/release of the ${last.name} buildpack failed.`;
-    throw new PlatformError('build_failed', what);
-  }
+  const released = (await release(job, last, job.print)) ?? withoutRelease(job, last);
   // If Kith added the Node.js buildpack, keep its `npm start` in case the framework has no default. Its bin/release is
   // allowed to fail.
   const added = chosen.length > 1 && packs[0] !== undefined ? await release(job, packs[0], () => {}) : null;
@@ -108,6 +98,24 @@ export async function compileApp(job: CompileJob): Promise<Compiled> {
     configVars: isOurs(last.text) ? released.configVars : {},
     layers: [...layers.values()],
   };
+}
+
+/** A bundled bin/release fails only if the app has nothing to run. That suits `kith run`, but would take a site down. */
+function withoutRelease(job: CompileJob, { text, name }: Pack): ReleaseDefaults {
+  if (!isOurs(text)) throw new PlatformError('build_failed', `bin/release of the ${name} buildpack failed.`);
+  if (job.runsWeb) {
+    throw new PlatformError(
+      'build_failed',
+      `this ${name} app has nothing to run, so its web dynos would stop.`,
+      {
+        hint: 'If it no longer needs a web process, run `kith ps:scale web=0` and push again',
+      },
+    );
+  }
+  job.print(
+    ' !     The app is deployed without a process type. Only `kith run` and scheduled jobs can use it.',
+  );
+  return { defaults: {}, configVars: {} };
 }
 
 /** Creates the build's writable folders, owned by the build user. Only that user can read the config vars. */
@@ -132,42 +140,36 @@ async function ownAll(job: CompileJob, paths: readonly string[]): Promise<void> 
   if (uid !== null) await promisify(execFile)('chown', ['-hR', `${uid}:${uid}`, '--', ...paths]);
 }
 
-async function chooseBundled(job: CompileJob): Promise<readonly Pack[]> {
-  job.print('-----> Determining which buildpack to use for this app');
+function choiceFor(job: CompileJob): Choice {
   const appDir = join(job.workDir, 'app');
-  const names = await readdir(appDir);
-  const { ask, hasScripts } = bundledOrder(names);
-  const unbuilt = await unbuiltLanguage(appDir, job.procfile);
-  // Without a Procfile, an HTML page next to the sources may be the whole site, so try `static` before failing.
-  const last = job.procfile === null ? 'procfile' : 'static';
-  for (const name of ask) {
-    if (unbuilt !== null && name === last) {
-      throw new PlatformError(
-        'build_failed',
-        `this app uses ${unbuilt.name}, and no bundled buildpack installs its dependencies.`,
-        { hint: wayOut(unbuilt) },
+  const offline = { isOffline: true };
+  return {
+    appDir,
+    procfile: job.procfile,
+    config: job.config,
+    print: job.print,
+    detect: (name) => detect(job, name, join(job.workDir, 'packs', `try-${name}`)),
+    async obstacle({ dir }) {
+      const said: string[] = [];
+      const { status } = await run(
+        job,
+        'exec "$1/bin/check" "$2"',
+        [dir, appDir],
+        (line) => said.push(line),
+        offline,
       );
-    }
-    const pack = await detect(job, name, join(job.workDir, 'packs', `try-${name}`));
-    if (pack === null) continue;
-    const lost = missingToolFile(job.procfile ?? {}, names);
-    if (lost !== null && !job.config.has('BUNDLE_GEMFILE')) {
-      throw new PlatformError(
-        'build_failed',
-        `the Procfile runs "${lost.command}" as ${lost.type}, but the app has no ${lost.file}.`,
-        { hint: `Commit ${lost.file} at the root of the repository, or correct the Procfile` },
-      );
-    }
-    const node =
-      hasScripts && name !== 'nodejs'
-        ? await detect(job, 'nodejs', join(job.workDir, 'packs', 'try-nodejs'))
-        : null;
-    return node === null ? [pack] : [node, pack];
-  }
-  job.print(' !     No default language could be detected for this app.');
-  throw new PlatformError('build_failed', 'no buildpack recognizes this app', {
-    hint: `Kith looks for package.json, Gemfile, requirements.txt, go.mod, composer.json, index.html or Procfile at the root. Choose another buildpack with \`kith buildpacks:set\``,
-  });
+      return status === 0
+        ? null
+        : said
+            .map((line) => line.replace(/^ !/, '').trim())
+            .join(' ')
+            .trim();
+    },
+    async isInstalled(program) {
+      const { status } = await run(job, 'command -v "$1"', [program], () => {}, offline);
+      return status === 0;
+    },
+  };
 }
 
 async function detect(job: CompileJob, text: string, dir: string): Promise<Pack | null> {

@@ -89,6 +89,8 @@ export async function makeSlug(
   const procfile = await procfileOf(appDir);
   await letScriptsRun(appDir, Object.values(procfile ?? {}), print);
   const appJson = await appJsonOf(appDir, request.environment ?? null);
+  for (const reason of appJson?.skipped ?? [])
+    print(` !     Skipping an invalid entry of app.json: ${visibleText(reason)}`);
   const app =
     appJson === null ? job.app : await setUpConfig(parts.localPeer, job.app, appJson, request.user, print);
   const config = configOf(parts, app);
@@ -127,6 +129,7 @@ export async function makeSlug(
     buildpacks,
     config,
     procfile,
+    runsWeb: runsWeb(app),
     env: {
       ...parts.env,
       SOURCE_VERSION: request.version ?? '',
@@ -166,6 +169,12 @@ export async function makeSlug(
     ...(below.length === 0 ? {} : { layers: below }),
   };
   return { ref, buildpacks: compiled.buildpacks };
+}
+
+function runsWeb({ current, releases, formation }: App): boolean {
+  const slug = current === null ? null : releases.get(current)?.slug;
+  const isScaled = formation.values().some(({ type, quantity }) => type === 'web' && quantity > 0);
+  return isScaled && Object.hasOwn(slug?.processTypes ?? {}, 'web');
 }
 
 /** Warns about Git LFS pointers, whose content is not deployed. */

@@ -4,13 +4,20 @@ title() { echo "-----> $*"; }
 info() { echo "       $*"; }
 indent() { sed -u 's/^/       /'; }
 
-# fail LINE...: prints the lines and fails the build.
-fail() {
+warn() {
   echo
   for line in "$@"; do echo " !     $line"; done
   echo
+}
+
+# fail LINE...: prints the lines and fails the build.
+fail() {
+  warn "$@"
   exit 1
 }
+
+# cannot_start TYPE LINE...: fails the build for web. Other process types may never be scaled up, so it only warns.
+cannot_start() { if [ "$1" = web ]; then fail "${@:2}"; else warn "${@:2}"; fi; }
 
 # is_own_var NAME: whether a config var with this name would break the build. `*` is the glob of an empty folder.
 is_own_var() {

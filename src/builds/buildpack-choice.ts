@@ -8,6 +8,8 @@
  * 3. Put a large runtime in a layer that apps share. `bin/layers BUILD CACHE ENV` prints `.kith/NAME KEY`, and
  *    `bin/make-layer KEY DIR CACHE` fills DIR. The key alone must determine the content, because layers are cached by
  *    key and built without access to the app. See buildpacks/nodejs/bin/layers for an example.
+ * 4. If other apps often carry the language's files, list it in src/builds/start-needs.ts and add `bin/check BUILD`, which
+ *    fails if a build cannot begin. Kith then skips the buildpack for apps that can run without it.
  */
 import { PlatformError } from '../errors.ts';
 import { shownUrl } from '../names/secret-url.ts';

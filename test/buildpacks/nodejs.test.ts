@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
+import type { ProcessType } from '../../src/ids.ts';
 import { openBuildPeer, tarFolder, type Files } from '../builds/build-peer.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { inDyno } from './in-dyno.ts';
@@ -117,14 +118,32 @@ test('explains why a Node.js app cannot be built', { timeout: NODE_MS }, async (
   expect(broken.output).toContain('Push rejected, failed to compile Node.js app.');
   const impossible = await peer.build(app, { 'package.json': json({ engines: { node: '999.x' } }) });
   expect(impossible.output).toContain(' !     No version of Node.js matches "999.x".');
-  const idle = await peer.build(app, { 'package.json': json({ name: 'x' }) });
-  expect(idle.output).toContain(' !     This app has nothing to run: package.json has no "start" script');
-  expect(idle.output).toContain('Push rejected, this Node.js app has nothing to run.');
-  expect(idle.outcome.status).toBe('failed');
   const failing = await peer.build(app, { 'package.json': json({ scripts: { build: 'exit 3' } }) });
   expect(failing.output).toContain(' !     The script "build" in package.json failed.');
   expect(peer.localPeer.current(app.id).number).toBe(1);
 });
+
+test(
+  'deploys an app with nothing to run, unless that would stop web dynos',
+  { timeout: NODE_MS },
+  async () => {
+    await using peer = await openBuildPeer();
+    const web = { type: 'web' as ProcessType, quantity: 1, size: 'Basic', updatedAt: 0 };
+    const { id } = peer.localPeer.createApp('blog', { formation: new Map([[web.type, web]]) });
+    const push = (files: Files) => peer.build(peer.localPeer.app(id), files);
+    const tasks = { 'package.json': json({ name: 'x' }) };
+    const first = await push(tasks);
+    expect(first.outcome.status, first.output).toBe('succeeded');
+    expect(first.output).toContain(' !     This app has nothing to run: package.json has no "start" script');
+    expect(peer.localPeer.current(id).slug?.processTypes).toEqual({});
+    await push({ Procfile: 'web: sleep 9\n' });
+    const refused = await push(tasks);
+    expect(refused.outcome.status).toBe('failed');
+    expect(refused.output).toContain(
+      'Push rejected, this Node.js app has nothing to run, so its web dynos would stop.',
+    );
+  },
+);
 
 test(
   "does not require a start script in a framework app's package.json",

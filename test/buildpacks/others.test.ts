@@ -99,6 +99,31 @@ test(
     expect(output).toContain(' !     This app requires Python 2.7.18, but the stack has 3.');
     const bare = await peer.build(app, { 'requirements.txt': '', Procfile: 'web: hypercorn app:app\n' });
     expect(bare.output).toContain('The Procfile runs "hypercorn", which this app does not install.');
+    expect(bare.outcome.status).toBe('failed');
+    const worker = await peer.build(app, { 'requirements.txt': '', Procfile: 'admin: hypercorn app:app\n' });
+    expect(worker.output).toContain('The Procfile runs "hypercorn"');
+    expect(worker.outcome.status).toBe('succeeded');
+  },
+);
+
+test(
+  'a failed collectstatic fails the push only if pages need its manifest',
+  { timeout: PACK_MS, tags: ['python'] },
+  async () => {
+    await using peer = await openBuildPeer();
+    const app = peer.localPeer.createApp('snake');
+    // The buildpack looks only for the package's folder.
+    const files = {
+      'manage.py': 'raise KeyError("SECRET_KEY")\n',
+      'bin/pre_compile': '#!/bin/sh\nmkdir -p .kith/python/django\n',
+    };
+    const plain = await peer.build(app, files);
+    expect(plain.output).toContain('Django could not collect the static files');
+    expect(plain.outcome.status).toBe('succeeded');
+    const settings = 'STORAGE = "whitenoise.storage.CompressedManifestStaticFilesStorage"\n';
+    const hashed = await peer.build(app, { ...files, 'shop/settings.py': settings });
+    expect(hashed.output).toContain('Django could not collect the static files');
+    expect(hashed.outcome.status).toBe('failed');
   },
 );
 

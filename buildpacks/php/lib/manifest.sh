@@ -1,0 +1,11 @@
+# Prints `packages` if composer.json requires any (not counting PHP and extensions), and `compile` if it has that
+# script.
+manifest() {
+  php -r '
+    $text = preg_replace("/^\xEF\xBB\xBF/", "", file_get_contents("composer.json"));
+    $json = json_decode($text, true);
+    if (!is_array($json)) { echo json_last_error_msg(); exit(1); }
+    file_put_contents("composer.json", $text);
+    foreach ($json["require"] ?? [] as $name => $_) if (str_contains($name, "/")) { echo "packages\n"; break; }
+    if (isset($json["scripts"]["compile"])) echo "compile\n";'
+}
