@@ -63,11 +63,11 @@ test('every relative link leads to a file, and to a heading in it', () => {
 });
 
 test('every file and folder that a page or a comment names exists', () => {
-  const sources = globSync(['{agent,cli,scripts,src}/**/*.ts'], { cwd: root });
+  const sources = globSync(['{agent,cli,outside,scripts,src}/**/*.ts'], { cwd: root });
   const named = ['ARCHITECTURE.md', 'docs/formats.md', ...sources].flatMap((file) =>
     [
       ...read(file).matchAll(
-        /[`( ]((?:agent|buildpacks|cli|docs|samples|scripts|src|test)\/[\w/.-]*(?:\.ts|\.md|\/(?=`)))/g,
+        /[`( ]((?:agent|buildpacks|cli|docs|outside|samples|scripts|src|test)\/[\w/.-]*(?:\.ts|\.md|\/(?=`)))/g,
       ),
     ].map(([, path = '']) => ({ file, path })),
   );

@@ -34,11 +34,28 @@ test('the core uses no sockets, files, clocks or randomness', () => {
   expect(wrong).toEqual([]);
 });
 
-test('the CLI imports the core and never the agent', () => {
-  const wrong = ownImports('cli/**/*.ts').filter(
-    ([, to]) => !to.startsWith('src/') && !to.startsWith('cli/'),
-  );
+test('the CLI imports the core and outside/, and never the agent', () => {
+  const wrong = ownImports('cli/**/*.ts').filter(([, to]) => !/^(?:src|outside|cli)\//.test(to));
   expect(wrong).toEqual([]);
+});
+
+test('outside/ imports only the core', () => {
+  const wrong = ownImports('outside/**/*.ts').filter(([, to]) => !/^(?:src|outside)\//.test(to));
+  expect(wrong).toEqual([]);
+});
+
+test('HTTP requests that leave the cluster go through send()', () => {
+  const client =
+    /^import (?!type )(?:[^;]*\b(?:request|get|Agent)\b[^;]*|[^{;]*) from 'node:https?'|\('node:https?'\)|'(?:undici|axios)'/m;
+  const found = globSync('{agent,cli}/**/*.ts', { cwd: root }).filter((file) =>
+    client.test(readFileSync(join(root, file), 'utf8')),
+  );
+  // These reach only dynos and peers. The linter forbids `fetch`.
+  expect(found.toSorted()).toEqual([
+    'agent/health/probe-http.ts',
+    'cli/lib/api/open-request.ts',
+    'cli/lib/heroku/registry-preload.ts',
+  ]);
 });
 
 test('the dashboard imports only types from other folders, except for the back-off function', () => {
@@ -74,7 +91,7 @@ test('within the core, only src/peer may import all sibling folders', () => {
 
 test('there are no import cycles', () => {
   const imports = Map.groupBy(
-    ['src', 'agent', 'cli'].flatMap((folder) => ownImports(`${folder}/**/*.ts`)),
+    ['src', 'outside', 'agent', 'cli'].flatMap((folder) => ownImports(`${folder}/**/*.ts`)),
     ([from]) => from,
   );
   const targets = (file: string): string[] => (imports.get(file) ?? []).map(([, to]) => to);

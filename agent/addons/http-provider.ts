@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
+import { readAtMost, send } from '../../outside/send.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { configKey, envValue } from '../../src/api/fields.ts';
 import { plainText } from '../../src/text/plain-text.ts';
@@ -129,29 +130,30 @@ export class HttpProvider implements AddonProvider {
     body?: unknown,
   ): Promise<{ status: number; body: Partial<z.infer<typeof reply>> }> {
     const { id, baseUrl, password } = this.#options;
-    const response = await fetch(baseUrl.replace(/\/+$/, '') + path, {
+    const { status, body: stream } = await send(new URL(baseUrl.replace(/\/+$/, '') + path), {
+      // Only admins register providers.
+      rules: null,
       method,
       signal,
-      // Never follow a redirect: the credentials are only for the registered URL.
-      redirect: 'manual',
       headers: {
         accept: ACCEPT,
         authorization: `Basic ${Buffer.from(`${id}:${password()}`).toString('base64')}`,
         ...(body === undefined ? {} : { 'content-type': 'application/json' }),
       },
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+      body: JSON.stringify(body),
     }).catch((cause: unknown) => {
       throw new PlatformError('unavailable', `The provider "${id}" did not respond to a ${method} request`, {
         cause,
       });
     });
-    const text = await readAtMost(response, REPLY_BYTES_MAX);
-    const { status } = response;
+    const text = (await readAtMost(stream, REPLY_BYTES_MAX))?.toString();
+    if (text === undefined)
+      throw new PlatformError('unavailable', `The provider's response exceeded ${REPLY_BYTES_MAX} bytes`);
     if (status === 422) throw new PlatformError('invalid_params', refusalOf(text, id));
     if (method === 'DELETE' && (status === 404 || status === 410)) {
       throw new PlatformError('gone', `The provider "${id}" has no such add-on`);
     }
-    if (!response.ok) {
+    if (status >= 300) {
       throw new PlatformError(
         'unavailable',
         `The provider "${id}" responded to ${method} with status ${status}`,
@@ -203,16 +205,4 @@ function parseJson(text: string): unknown {
   } catch {
     return null; // The caller's schema rejects null.
   }
-}
-
-async function readAtMost(response: Response, bytesMax: number): Promise<string> {
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of response.body ?? []) {
-    bytes += chunk.length;
-    if (bytes > bytesMax)
-      throw new PlatformError('unavailable', `The provider's response exceeded ${bytesMax} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString('utf8');
 }

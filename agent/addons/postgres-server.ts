@@ -1,4 +1,5 @@
 import type { Client } from 'pg';
+import { AnsweringSocket } from '../../outside/answering-socket.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AddonId } from '../../src/ids.ts';
 import type { AddressHere } from './address-here.ts';
@@ -63,6 +64,7 @@ export class PostgresServer {
     const driver = await import('pg');
     signal.throwIfAborted();
     const client = new driver.Client({
+      stream: () => new AnsweringSocket(),
       connectionString: driverAddress(url),
       connectionTimeoutMillis: CONNECT_MS,
       statement_timeout: this.#statementMs,
@@ -107,6 +109,7 @@ export async function majorAt(url: URL, signal: AbortSignal): Promise<number | n
   signal.throwIfAborted();
   const driver = await import('pg');
   const client = new driver.Client({
+    stream: () => new AnsweringSocket(),
     connectionString: driverAddress(url),
     connectionTimeoutMillis: CONNECT_MS,
     query_timeout: CONNECT_MS,

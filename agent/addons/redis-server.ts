@@ -1,3 +1,4 @@
+import { answeringLookup } from '../../outside/dial.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AddressHere } from './address-here.ts';
 
@@ -76,7 +77,11 @@ export class RedisServer {
       url: url.href,
       RESP: 2,
       commandOptions: { timeout: COMMAND_MS, typeMapping: { [RESP_TYPES.BLOB_STRING]: String } },
-      socket: { connectTimeout: CONNECT_MS, reconnectStrategy: false },
+      socket: {
+        connectTimeout: CONNECT_MS,
+        reconnectStrategy: false,
+        lookup: answeringLookup(Number(url.port || 6379)),
+      },
     });
     // Without a listener, a lost connection would crash the agent. The pending command rejects anyway.
     client.on('error', () => {});

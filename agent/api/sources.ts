@@ -1,6 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
+import { type Got, getUrl } from '../../outside/get-url.ts';
+import { closedKind } from '../../src/outside/address-kind.ts';
+import { portOf } from '../../src/outside/ip-address.ts';
+import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { blobsInReach } from '../../src/blobs/reach.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { BlobId } from '../../src/ids.ts';
@@ -10,10 +14,6 @@ import type { Entry } from '../../src/api/grant.ts';
 import { shownUrl } from '../../src/names/secret-url.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { LocalPeer, PeerStatus } from '../../src/interfaces/local-peer.ts';
-import { closedKind } from '../lib/outside/address-kind.ts';
-import type { Got } from '../lib/outside/get-url.ts';
-import { getUrl, portOf } from '../lib/outside/get-url.ts';
-import type { UrlRules } from '../lib/outside/resolve-outside.ts';
 import { CheckedStream, mismatch, parseChecksum } from '../lib/archives/checked-stream.ts';
 import { limitBytes } from './limit-bytes.ts';
 import { PeerSources } from './peer-sources.ts';
@@ -219,7 +219,7 @@ async function fetchArchive(url: string, rules: UrlRules): Promise<Readable> {
   }
   let found: Got;
   try {
-    found = await getUrl(url, rules, AbortSignal.timeout(FETCH_WITHIN_MS));
+    found = await getUrl(url, { rules, signal: AbortSignal.timeout(FETCH_WITHIN_MS) });
   } catch (cause) {
     if (cause instanceof PlatformError) throw cause;
     throw new PlatformError('invalid_params', `Cannot fetch the source from "${new URL(url).host}"`, {

@@ -21,7 +21,7 @@ export function storageOf(parts: BackupParts, target: BackupTarget): BackupStora
   if (target.type === 'peer') return null;
   if (target.type === 'directory') return new DirectoryStorage(target.path);
   const secret = localPeer.open('cluster', BACKUP_SECRETS.s3, target.secret);
-  const rules = { allowed: localPeer.view().allowedNetworks };
+  const rules = { allowed: localPeer.view().allowedNetworks, trustsProxy: true };
   return new S3Storage({ ...target, secret, rules, signal: backupDeadline(parts) });
 }
 

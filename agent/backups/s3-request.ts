@@ -1,11 +1,10 @@
 import { hash } from 'node:crypto';
-import { request as httpRequest, type IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import type { IncomingMessage } from 'node:http';
+import { send } from '../../outside/send.ts';
+import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import { PlatformError } from '../../src/errors.ts';
-import { portOf } from '../lib/outside/get-url.ts';
 import { pause } from '../lib/waiting/pause.ts';
-import { type UrlRules, outsideLookup } from '../lib/outside/resolve-outside.ts';
 import { failureText } from './parts.ts';
 
 export type Bucket = {
@@ -31,7 +30,7 @@ export function s3Request(
   path: string,
   body: Buffer = Buffer.alloc(0),
 ): Promise<IncomingMessage> {
-  return withRetries(bucket, async () => accepted(await send(bucket, method, path, body)));
+  return withRetries(bucket, async () => accepted(await sendSigned(bucket, method, path, body)));
 }
 
 /**
@@ -40,7 +39,7 @@ export function s3Request(
  */
 export function completeUpload(bucket: Bucket, upload: string, list: Buffer): Promise<void> {
   return withRetries(bucket, async () => {
-    const xml = await readXml(await accepted(await send(bucket, 'POST', upload, list)));
+    const xml = await readXml(await accepted(await sendSigned(bucket, 'POST', upload, list)));
     const code = errorCode(xml);
     if (code === '' && xml.includes('<ETag>')) return;
     const message = `The storage did not complete the upload: ${code || 'incomplete response'}`;
@@ -100,10 +99,14 @@ async function accepted(response: IncomingMessage): Promise<IncomingMessage> {
   });
 }
 
-async function send(bucket: Bucket, method: string, path: string, body: Buffer): Promise<IncomingMessage> {
+async function sendSigned(
+  bucket: Bucket,
+  method: string,
+  path: string,
+  body: Buffer,
+): Promise<IncomingMessage> {
   const url = new URL(`${bucket.url}/${path}`);
   const { region, keyId, secret, rules, signal } = bucket;
-  const lookup = await outsideLookup(url.hostname, portOf(url), rules);
   const { AwsV4Signer } = await import('aws4fetch');
   const signed = await new AwsV4Signer({
     method,
@@ -118,11 +121,6 @@ async function send(bucket: Bucket, method: string, path: string, body: Buffer):
       ...(method === 'PUT' ? { 'content-md5': hash('md5', body, 'base64') } : {}),
     },
   }).sign();
-  const headers = { ...Object.fromEntries(signed.headers), 'content-length': body.length };
-  const options = { method, headers, lookup, signal, agent: false, timeout: SILENCE_MS };
-  return new Promise((resolve, reject) => {
-    const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, options, resolve);
-    request.on('timeout', () => request.destroy(new Error('The storage stopped responding')));
-    request.on('error', reject).end(body);
-  });
+  const headers = Object.fromEntries(signed.headers);
+  return (await send(url, { rules, method, headers, body, signal, idleMs: SILENCE_MS })).body;
 }

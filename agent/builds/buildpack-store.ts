@@ -1,11 +1,12 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { access, chown, cp, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { getUrl } from '../../outside/get-url.ts';
+import { gitCaEnv } from '../../outside/git-cas.ts';
+import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { parseBuildpack, type BuildpackSource } from '../../src/builds/buildpack-choice.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { hideUrlSecrets, shownUrl } from '../../src/names/secret-url.ts';
-import { getUrl } from '../lib/outside/get-url.ts';
-import type { UrlRules } from '../lib/outside/resolve-outside.ts';
 import { addressOfRepository, isRedirect, redirected } from '../lib/outside/git-address.ts';
 import type { GitAddress } from '../lib/outside/git-address.ts';
 import { runInSandbox } from './run-in-sandbox.ts';
@@ -140,6 +141,8 @@ export class BuildpackStore {
     // Git reads this file from $HOME. Arguments and environment variables would expose the credentials to other users.
     const loginFile = join(dir, '.git-credentials');
     if (login !== null) await writeFile(loginFile, `${login}\n`, { mode: 0o600 });
+    const caFile = join(dir, '.git-cas.pem');
+    const cas = await gitCaEnv(url, caFile, this.#env);
     const { uid } = this.#sandbox;
     if (uid !== null) {
       for (const path of login === null ? [dir] : [dir, loginFile]) await chown(path, uid, uid);
@@ -151,7 +154,7 @@ export class BuildpackStore {
         {
           script: GIT_FETCH,
           args: [dir, url, ref ?? 'HEAD', ...settings],
-          env: { ...this.#env, ...env, HOME: dir, GIT_TERMINAL_PROMPT: '0' },
+          env: { ...this.#env, ...env, ...cas, HOME: dir, GIT_TERMINAL_PROMPT: '0' },
           writable: [dir],
           readable: [],
           shown: [],
@@ -161,13 +164,13 @@ export class BuildpackStore {
       );
       return status === 0 ? null : said.slice(-3).join('; ') || 'git failed';
     } finally {
-      await rm(loginFile, { force: true });
+      for (const path of [loginFile, caFile]) await rm(path, { force: true });
     }
   }
 }
 
 async function fetchTar(url: string, dir: string, rules: UrlRules, signal: AbortSignal): Promise<void> {
-  const { status, body } = await getUrl(url, rules, signal);
+  const { status, body } = await getUrl(url, { rules, signal });
   if (status !== 200) {
     body.destroy();
     throw new Error(`the server responded with status ${status}`);

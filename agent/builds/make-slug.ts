@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join, posix } from 'node:path';
+import { portOf } from '../../src/outside/ip-address.ts';
+import type { UrlRules } from '../../src/outside/url-rules.ts';
 import type { AppJson } from '../../src/builds/app-json.ts';
 import { mustBeOpenToAll } from '../../src/builds/buildpack-choice.ts';
 import { parseProcfile } from '../../src/builds/procfile.ts';
@@ -14,9 +16,7 @@ import { visibleText } from '../../src/text/visible-text.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { BuildRequest } from '../../src/interfaces/builds.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import { portOf } from '../lib/outside/get-url.ts';
 import { listSome } from '../lib/list-some.ts';
-import type { UrlRules } from '../lib/outside/resolve-outside.ts';
 import { liftOnlyFolder, pruneSource, readAppFile } from './app-tree.ts';
 import type { BuildEngine } from './build-engine.ts';
 import { stackOf } from './build-stack.ts';

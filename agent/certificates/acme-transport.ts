@@ -1,8 +1,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
-import { rootCertificates } from 'node:tls';
 import type * as acme from 'acme-client';
+import { KeptLinks } from '../../outside/kept-links.ts';
+import { readAtMost, send } from '../../outside/send.ts';
 import { plainLine } from '../../src/text/plain-text.ts';
 
 /** Limit for text from a certificate authority: a paragraph or two. */
@@ -29,6 +29,7 @@ export class AcmeError extends Error {
 /** `ca` is an additional root certificate (PEM) to trust for the authority's server. */
 export type AcmeCall = { readonly ca: string | null; readonly signal: AbortSignal };
 
+type KeptCall = AcmeCall & { readonly kept: KeptLinks };
 type AcmeModule = typeof acme;
 type Asked = {
   readonly url?: string;
@@ -39,30 +40,31 @@ type Asked = {
 
 const REQUEST_MS = 30_000;
 const ANSWER_BYTES_MAX = 1024 * 1024;
-/** Carries each call's options to `send`, because the library uses one global HTTP client. */
-const calls = new AsyncLocalStorage<AcmeCall>();
+/** Carries each call's options to `ask`, because the library uses one global HTTP client. */
+const calls = new AsyncLocalStorage<KeptCall>();
 let library: Promise<AcmeModule> | null = null;
 
 /**
  * Runs `work` with the ACME library, which is loaded on first use. The call's signal cancels its requests. Failed
  * requests throw immediately, so that the caller decides whether and when to retry.
  */
-export function withAcme<T>(call: AcmeCall, work: (acme: AcmeModule) => Promise<T>): Promise<T> {
+export async function withAcme<T>(call: AcmeCall, work: (acme: AcmeModule) => Promise<T>): Promise<T> {
   library ??= load();
   const loaded = library;
-  return calls.run(call, async () => work(await loaded));
+  using kept = new KeptLinks();
+  return await calls.run({ ...call, kept }, async () => work(await loaded));
 }
 
 async function load(): Promise<AcmeModule> {
   const loaded = await import('acme-client');
   loaded.axios.defaults.adapter = async <Config extends Asked>(config: Config) => ({
-    ...(await send(config)),
+    ...(await ask(config)),
     config,
   });
   return loaded;
 }
 
-async function send({ url = '', method = 'GET', data, headers }: Asked) {
+async function ask({ url = '', method = 'GET', data, headers }: Asked) {
   const call = calls.getStore();
   if (call === undefined) throw new Error('ACME request sent outside withAcme()');
   const response = await exchange(call, url, method.toUpperCase(), data, headers);
@@ -73,7 +75,7 @@ async function send({ url = '', method = 'GET', data, headers }: Asked) {
 }
 
 async function exchange(
-  { ca, signal }: AcmeCall,
+  { ca, signal, kept }: KeptCall,
   url: string,
   method: string,
   data: unknown,
@@ -82,18 +84,18 @@ async function exchange(
   if (!url.startsWith('https://'))
     throw new AcmeError(`Expected an https URL for the certificate authority, got "${url}"`);
   const limit = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_MS)]);
-  const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
-  const out = httpsRequest(url, {
-    method,
-    headers: headers.toJSON() as Record<string, string>,
-    signal: limit,
-    ...(ca === null ? {} : { ca: [...rootCertificates, ca] }),
-  });
-  out.once('response', resolve);
-  out.once('error', reject);
-  out.end(typeof data === 'string' ? data : undefined);
   try {
-    return await promise;
+    const { body } = await send(new URL(url), {
+      // Only admins choose the authority.
+      rules: null,
+      method,
+      headers: headers.toJSON() as Record<string, string>,
+      body: typeof data === 'string' ? data : undefined,
+      signal: limit,
+      ca,
+      kept,
+    });
+    return body;
   } catch (cause) {
     signal.throwIfAborted();
     throw unreachable(url, cause);
@@ -101,22 +103,17 @@ async function exchange(
 }
 
 async function textOf(response: IncomingMessage, url: string): Promise<string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
   try {
-    for await (const chunk of response as AsyncIterable<Buffer>) {
-      bytes += chunk.length;
-      if (bytes > ANSWER_BYTES_MAX) throw new Error('the response is too large');
-      chunks.push(chunk);
-    }
+    const bytes = await readAtMost(response, ANSWER_BYTES_MAX);
+    if (bytes === null) throw new Error('the response is too large');
+    return bytes.toString('utf8');
   } catch (cause) {
     throw unreachable(url, cause);
   }
-  return Buffer.concat(chunks).toString('utf8');
 }
 
 function unreachable(url: string, cause: unknown): AcmeError {
-  const found = cause instanceof Error && cause.name === 'AbortError' ? 'timed out' : describe(cause);
+  const found = cause instanceof Error && cause.name === 'TimeoutError' ? 'timed out' : describe(cause);
   return new AcmeError(`The certificate authority cannot be reached at "${serverOf(url)}": ${found}`, {
     cause,
   });
@@ -128,9 +125,7 @@ function serverOf(url: string): string {
 }
 
 function describe(cause: unknown): string {
-  if (!(cause instanceof Error)) return String(cause);
-  // If all of a hostname's addresses fail, Node's error has a code but no message.
-  return cause.message === '' && 'code' in cause ? String(cause.code) : cause.message;
+  return cause instanceof Error ? cause.message : String(cause);
 }
 
 /** Throws for an error response (RFC 8555 6.7), except for `badNonce`, which the library retries. */

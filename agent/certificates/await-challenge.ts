@@ -1,6 +1,5 @@
-import { once } from 'node:events';
-import { request, type IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { readAtMost, send } from '../../outside/send.ts';
 
 const RETRY_MS = 50;
 const ANSWER_MS = 1_000;
@@ -44,21 +43,11 @@ async function answerOf(
 ): Promise<string | null> {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]);
   try {
-    const url = `http://${router}/.well-known/acme-challenge/${token}`;
-    const out = request(url, {
-      headers: { host: hostname, connection: 'close' },
-      agent: false,
-      signal: limit,
-    });
-    out.end();
-    const [response] = (await once(out, 'response', { signal: limit })) as [IncomingMessage];
-    let text = '';
-    for await (const chunk of response.setEncoding('latin1') as AsyncIterable<string>) {
-      text += chunk;
-      // Too long for the challenge, so this is the app's response.
-      if (text.length > authorization.length) break;
-    }
-    return text;
+    const url = new URL(`http://${router}/.well-known/acme-challenge/${token}`);
+    // Without an environment there is no proxy, which would follow the Host header instead of the router's address.
+    const { body } = await send(url, { rules: null, env: {}, headers: { host: hostname }, signal: limit });
+    // A longer response is the app's.
+    return (await readAtMost(body, authorization.length))?.toString('latin1') ?? null;
   } catch {
     signal.throwIfAborted();
     return null; // Not up yet, or unreachable. The caller retries until the deadline.

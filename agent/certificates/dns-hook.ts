@@ -1,10 +1,10 @@
 /* Publishes DNS-01 challenges. Both kinds of hook follow lego's conventions (`exec`, `httpreq`), so its hooks work here. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
+import { send } from '../../outside/send.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { DNS_HOOK_NAME } from '../../src/ledger/https/cluster-domain.ts';
 import type { DnsHook } from '../../src/ledger/https/https-types.ts';
-import { postJson } from '../lib/outside/get-url.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
 import { AcmeError } from './acme-transport.ts';
 import { orderCertificate, type Ordered, type OrderOptions } from './order-certificate.ts';
@@ -88,6 +88,13 @@ async function callWebhook(
 ): Promise<void> {
   const url = new URL(localPeer.open('cluster', DNS_HOOK_NAME, sealed));
   url.pathname = `${url.pathname.replace(/\/$/, '')}/${action}`;
-  const status = await postJson(url, record, { allowed: localPeer.view().allowedNetworks }, signal);
+  const { status, body } = await send(url, {
+    rules: { allowed: localPeer.view().allowedNetworks, trustsProxy: true },
+    method: 'POST',
+    headers: { 'Content-Type': 'application/json' },
+    body: JSON.stringify(record),
+    signal,
+  });
+  body.destroy();
   if (status < 200 || status > 299) throw new Error(`the webhook responded with status ${status}`);
 }

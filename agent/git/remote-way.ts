@@ -1,12 +1,13 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
+import { gitCaEnv } from '../../outside/git-cas.ts';
+import { resolveOutside } from '../../outside/resolve-outside.ts';
+import type { UrlRules } from '../../src/outside/url-rules.ts';
 import type { Remote } from '../../src/interfaces/repositories.ts';
 import { parseRepositoryUrl } from '../../src/names/repository-url.ts';
 import type { RepositoryPlace } from '../../src/names/repository-url.ts';
 import { addressOfRepository } from '../lib/outside/git-address.ts';
-import { resolveOutside } from '../lib/outside/resolve-outside.ts';
-import type { UrlRules } from '../lib/outside/resolve-outside.ts';
 
 /** Settings that restrict git to checked addresses and keep secrets off its command line. */
 export type RemoteWay = {
@@ -40,7 +41,8 @@ export async function wayTo(remote: Remote, home: string, rules: UrlRules): Prom
   if (found.login !== null) {
     await writeFile(join(home, '.git-credentials'), `${found.login}\n`, { mode: 0o600 });
   }
-  return { url: found.url, settings: found.settings, env: { ...env, ...found.env } };
+  const cas = await gitCaEnv(found.url, join(home, 'cas.pem'), env);
+  return { url: found.url, settings: found.settings, env: { ...env, ...found.env, ...cas } };
 }
 
 /** The SSH host keys that the server presented, for verifying later connections. */
@@ -58,12 +60,12 @@ async function wayBySsh(
 ): Promise<RemoteWay> {
   const found = await resolveOutside(host, port, rules);
   // ssh takes one address. Prefer IPv4, because IPv6 is broken on many home networks.
-  const first = found.find(({ address }) => !isIPv6(address)) ?? found[0];
+  const first = found.find((address) => !isIPv6(address)) ?? found[0];
   const keyFile = join(home, 'key');
   await writeFile(keyFile, deployKey ?? '', { mode: 0o600 });
   await writeFile(knownHosts(home), hostKeys ?? '', { mode: 0o600 });
   const options = {
-    HostName: first?.address ?? host,
+    HostName: first ?? host,
     HostKeyAlias: port === 22 ? host : `[${host}]:${port}`,
     UserKnownHostsFile: `"${knownHosts(home)}"`,
     GlobalKnownHostsFile: '/dev/null',
@@ -74,7 +76,7 @@ async function wayBySsh(
     IdentityAgent: 'none',
     BatchMode: 'yes',
     ConnectTimeout: String(CONNECT_S),
-    AddressFamily: isIPv6(first?.address ?? '') ? 'inet6' : 'any',
+    AddressFamily: isIPv6(first ?? '') ? 'inet6' : 'any',
   };
   const words = Object.entries(options).flatMap(([key, value]) => ['-o', `${key}=${value}`]);
   // Git passes this command to a shell.

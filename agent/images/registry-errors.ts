@@ -1,11 +1,12 @@
 import type { IncomingMessage } from 'node:http';
 import { z } from 'zod';
+import type { Got } from '../../outside/get-url.ts';
+import { readAtMost } from '../../outside/send.ts';
+import { certificateProblem } from '../../outside/trusted-context.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { JSON_BYTES_MAX } from '../../src/images/manifest.ts';
 import type { RegistryWay } from '../../src/interfaces/images.ts';
 import { plainLine } from '../../src/text/plain-text.ts';
-import type { Got } from '../lib/outside/get-url.ts';
-import { certificateProblem } from '../lib/outside/trusted-context.ts';
 
 const errorBody = z.object({ errors: z.array(z.object({ message: z.string() })) });
 
@@ -66,13 +67,7 @@ export function connectionError({ host }: RegistryWay, cause: unknown, hasAnswer
 
 /** Reads a response that should be a small JSON document. */
 export async function readSmall(body: IncomingMessage): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of body as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > JSON_BYTES_MAX)
-      throw new PlatformError('too_large', "The registry's response exceeded 4 MiB");
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
+  const bytes = await readAtMost(body, JSON_BYTES_MAX);
+  if (bytes === null) throw new PlatformError('too_large', "The registry's response exceeded 4 MiB");
+  return bytes;
 }

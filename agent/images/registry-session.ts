@@ -1,12 +1,11 @@
 import { z } from 'zod';
+import { getUrl, type GetOptions, type Got } from '../../outside/get-url.ts';
+import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { backOffMs } from '../../src/back-off.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { DOCKER_HUB } from '../../src/names/image-name.ts';
 import type { RegistryWay } from '../../src/interfaces/images.ts';
-import { getUrl, type GetOptions, type Got } from '../lib/outside/get-url.ts';
 import { pause } from '../lib/waiting/pause.ts';
-import type { UrlRules } from '../lib/outside/resolve-outside.ts';
-import { contextTrusting, trustedContext } from '../lib/outside/trusted-context.ts';
 import { connectionError, readSmall, refusal } from './registry-errors.ts';
 
 export type SessionOptions = {
@@ -15,6 +14,8 @@ export type SessionOptions = {
   /** The first pause between attempts. It doubles each time. */
   readonly retryMs?: number;
 };
+
+type Asked = Pick<GetOptions, 'method' | 'headers' | 'authorizations'>;
 
 export const ATTEMPTS_MAX = 5;
 /** Pauses of about half a minute in all, in which a registry or a home router can restart. */
@@ -37,25 +38,22 @@ export class RegistrySession {
   readonly way: RegistryWay;
   readonly #options: SessionOptions;
   readonly #origin: string;
-  readonly #connection: GetOptions;
   /** By origin, so that a redirect to a CDN carries no credentials. */
   readonly #authorizations = new Map<string, string>();
   /** The origins that have responded. */
   readonly #answered = new Set<string>();
 
   constructor(options: SessionOptions) {
-    const { host, ca, isPlainHttp } = options.way;
+    const { host, isPlainHttp } = options.way;
     this.way = options.way;
     this.#options = options;
     this.#origin = new URL(
       `${isPlainHttp ? 'http' : 'https'}://${host === DOCKER_HUB ? 'registry-1.docker.io' : host}`,
     ).origin;
-    const secureContext = ca === null ? trustedContext() : contextTrusting(ca);
-    this.#connection = { secureContext, isHttpsOnly: !isPlainHttp, idleMs: IDLE_MS };
   }
 
   /** Requests `/v2/PATH`. The response may have any status. */
-  async get(path: string, options: GetOptions, signal: AbortSignal): Promise<Got> {
+  async get(path: string, options: Asked, signal: AbortSignal): Promise<Got> {
     const send = (): Promise<Got> =>
       this.#send(`${this.#origin}/v2/${path}`, { ...options, authorizations: this.#authorizations }, signal);
     let got = await send();
@@ -111,12 +109,14 @@ export class RegistrySession {
     );
   }
 
-  async #send(url: string, options: GetOptions, signal: AbortSignal): Promise<Got> {
+  async #send(url: string, options: Asked, signal: AbortSignal): Promise<Got> {
     const { origin } = new URL(url);
+    const { ca, isPlainHttp } = this.way;
+    const connection = { rules: this.#options.rules, ca, isHttpsOnly: !isPlainHttp, idleMs: IDLE_MS };
     for (let attempt = 1; ; attempt += 1) {
       let waitMs = 0;
       try {
-        const got = await getUrl(url, this.#options.rules, signal, { ...this.#connection, ...options });
+        const got = await getUrl(url, { ...connection, ...options, signal });
         this.#answered.add(origin);
         waitMs = retryAfterMs(got.body.headers['retry-after']);
         if (!PASSING_STATUSES.includes(got.status) || attempt >= ATTEMPTS_MAX || waitMs > RETRY_AFTER_MS_MAX)

@@ -1,4 +1,5 @@
 import { createHash, hash } from 'node:crypto';
+import type { Got } from '../../outside/get-url.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { DIGEST_PATTERN, shortDigest, type ImageName } from '../../src/names/image-name.ts';
 import {
@@ -9,7 +10,6 @@ import {
   type Descriptor,
   type ImageManifest,
 } from '../../src/images/manifest.ts';
-import type { Got } from '../lib/outside/get-url.ts';
 import { refusal } from './registry-errors.ts';
 import { ATTEMPTS_MAX, type RegistrySession } from './registry-session.ts';
 

@@ -1,12 +1,12 @@
 import type { Logger } from 'pino';
+import { certificateProblem } from '../../outside/trusted-context.ts';
+import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { parseLogDrainUrl, type LogDrainTarget } from '../../src/names/log-drain-url.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import { certificateText } from '../../src/logs/drain-frame.ts';
 import type { LogDrainCursor } from '../../src/logs/drain-cursor.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
-import type { UrlRules } from '../lib/outside/resolve-outside.ts';
-import { certificateProblem } from '../lib/outside/trusted-context.ts';
 import { LogDrainQueue } from './drain-queue.ts';
 import { sendByHttp } from './http-sender.ts';
 import type { Patience, SenderParts } from './sender.ts';

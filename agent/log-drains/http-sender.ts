@@ -1,4 +1,7 @@
 import { randomUUID } from 'node:crypto';
+import { finished } from 'node:stream/promises';
+import { KeptLinks } from '../../outside/kept-links.ts';
+import { send } from '../../outside/send.ts';
 import { backOffMs } from '../../src/back-off.ts';
 import type { LogDrainTarget } from '../../src/names/log-drain-url.ts';
 import { DRAIN_RETRY } from '../../src/logs/drain-back-off.ts';
@@ -6,7 +9,6 @@ import type { LogDrainBatch } from '../../src/logs/drain-buffer.ts';
 import { DRAIN_CONTENT_TYPE, batchFrame } from '../../src/logs/drain-frame.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { VERSION } from '../lib/version.ts';
-import { HttpPoster } from '../lib/outside/http-poster.ts';
 import { FINISH_MS, type SenderParts } from './sender.ts';
 
 export type HttpTarget = Extract<LogDrainTarget, { readonly via: 'http' }>;
@@ -24,9 +26,9 @@ type Outcome = 'done' | 'refused' | 'again';
 
 /** Sends a drain's messages in batches over HTTP until `signal` aborts. */
 export async function sendByHttp(target: HttpTarget, parts: SenderParts, signal: AbortSignal): Promise<void> {
-  using poster = new HttpPoster(target.url, parts.rules);
+  using kept = new KeptLinks();
   const { queue } = parts;
-  const sender = new HttpSender(target, parts, poster);
+  const sender = new HttpSender(target, parts, kept);
   while (!signal.aborted) {
     await queue.filled(signal);
     // A receiver that rejects everything would otherwise get the same L10 for ever.
@@ -41,14 +43,14 @@ class HttpSender {
   wasRefused = false;
   readonly #target: HttpTarget;
   readonly #parts: SenderParts;
-  readonly #poster: HttpPoster;
+  readonly #kept: KeptLinks;
   /** Consecutive failures across batches, so that a new batch does not reset the backoff. */
   #failures = 0;
 
-  constructor(target: HttpTarget, parts: SenderParts, poster: HttpPoster) {
+  constructor(target: HttpTarget, parts: SenderParts, kept: KeptLinks) {
     this.#target = target;
     this.#parts = parts;
-    this.#poster = poster;
+    this.#kept = kept;
   }
 
   /** Retries until the batch is delivered or rejected, up to `ATTEMPTS_MAX` attempts. */
@@ -78,13 +80,12 @@ class HttpSender {
   }
 
   async #try(batch: LogDrainBatch, frame: string, signal: AbortSignal): Promise<Outcome> {
-    const { token, log, onFailure, answerMs = ANSWER_MS, finishMs = FINISH_MS } = this.#parts;
+    const { token, rules, log, onFailure, answerMs = ANSWER_MS, finishMs = FINISH_MS } = this.#parts;
     const { url, authorization } = this.#target;
     const { hostname: host } = new URL(url);
     const body = batch.messages.map(batchFrame).join('');
     const headers = {
       'Content-Type': DRAIN_CONTENT_TYPE,
-      'Content-Length': Buffer.byteLength(body),
       'Logplex-Msg-Count': batch.messages.length,
       'Logplex-Frame-Id': frame,
       'Logplex-Drain-Token': token,
@@ -93,7 +94,10 @@ class HttpSender {
     };
     using within = deadline(signal, answerMs, finishMs);
     try {
-      const status = await this.#poster.post(body, headers, within.signal);
+      const asked = { rules, method: 'POST', headers, body, signal: within.signal, kept: this.#kept };
+      const { status, body: answer } = await send(new URL(url), asked);
+      // The connection can be reused only after the response has been read to the end.
+      await finished(answer.resume());
       const outcome = outcomeOf(status);
       if (outcome !== 'again') this.#failures = 0;
       if (outcome !== 'done')

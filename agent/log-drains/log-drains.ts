@@ -18,6 +18,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { z } from 'zod';
+import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { DRAIN_URL_KEY } from '../../src/names/log-drain-url.ts';
 import type { AppId, LogDrainId, PeerId } from '../../src/ids.ts';
 import { logDrainOfDuty, type FoundLogDrain } from '../../src/ledger/log-drains/drain-duties.ts';
@@ -29,7 +30,6 @@ import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../lib/peer-service/service.ts';
 import { idShape } from '../lib/peer-service/shapes.ts';
-import type { UrlRules } from '../lib/outside/resolve-outside.ts';
 import { carryLogDrain } from './carrier.ts';
 import { LogDrainCursors } from './drain-cursors.ts';
 import { FINISH_MS, type Patience } from './sender.ts';

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { UrlRules } from '../lib/outside/resolve-outside.ts';
+import type { UrlRules } from '../../src/outside/url-rules.ts';
 import type { LogDrainQueue } from './drain-queue.ts';
 
 /** A sender takes batches from the queue until its signal aborts, and puts undelivered ones back. */

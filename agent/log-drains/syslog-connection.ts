@@ -1,9 +1,8 @@
-import { connect as connectTcp, isIP, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import type { Socket } from 'node:net';
+import { connectLimit, dial } from '../../outside/dial.ts';
+import { secured } from '../../outside/open-link.ts';
+import type { UrlRules } from '../../src/outside/url-rules.ts';
 import type { LogDrainTarget } from '../../src/names/log-drain-url.ts';
-import { outsideLookup } from '../lib/outside/resolve-outside.ts';
-import type { UrlRules } from '../lib/outside/resolve-outside.ts';
-import { trustedContext } from '../lib/outside/trusted-context.ts';
 
 export type SyslogTarget = Extract<LogDrainTarget, { readonly via: 'syslog' }>;
 
@@ -44,29 +43,10 @@ export class SyslogConnection implements Disposable {
     signal: AbortSignal,
   ): Promise<SyslogConnection> {
     const { host, port, isSecure } = target;
-    const lookup = rules === null ? {} : { lookup: await outsideLookup(host, port, rules) };
-    signal.throwIfAborted();
-    const socket = isSecure
-      ? connectTls({
-          host,
-          port,
-          ...lookup,
-          secureContext: trustedContext(),
-          ...(isIP(host) === 0 ? { servername: host } : {}),
-        })
-      : connectTcp({ host, port, ...lookup });
-    const within = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_MS)]);
-    try {
-      await new Promise<void>((resolve, reject) => {
-        socket.once(isSecure ? 'secureConnect' : 'connect', () => resolve());
-        socket.once('error', reject);
-        within.addEventListener('abort', () => reject(new Error('Connection timed out')), { once: true });
-      });
-    } catch (error) {
-      socket.on('error', () => {}); // Ignore further errors from the abandoned socket.
-      socket.destroy();
-      throw error;
-    }
+    using limit = connectLimit(CONNECT_MS);
+    const within = AbortSignal.any([signal, limit.signal]);
+    const plain = await dial(host, port, rules, within);
+    const socket = isSecure ? await secured(plain, host, {}, within) : plain;
     socket.setNoDelay(true).setKeepAlive(true, 30_000);
     return new SyslogConnection(socket, onOver);
   }

@@ -3,7 +3,6 @@ import type { Libp2p } from '@libp2p/interface';
 import type { GossipSub } from '@libp2p/gossipsub';
 import { identify, type Identify } from '@libp2p/identify';
 import { noise } from '@libp2p/noise';
-import { tcp } from '@libp2p/tcp';
 import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
 import { PlatformError } from '../../src/errors.ts';
@@ -15,6 +14,7 @@ import { tunedGossipsub } from './gossip-tuning.ts';
 import type { Identity } from './identity.ts';
 import { lazyYamux } from './lazy-windows.ts';
 import { STREAMS_MAX } from './protocols.ts';
+import { tcpTransport } from './tcp-transport.ts';
 import { nativeTls } from './tls.ts';
 
 export type Libp2pNode = Libp2p<{
@@ -60,7 +60,7 @@ export async function startLibp2pNode({
       // links.ts detects dead connections. Disable the 2 min socket timeout and the connection monitor, whose pings
       // would be 95% of an idle peer's traffic.
       transports: [
-        tcp({ inboundSocketInactivityTimeout: 0, outboundSocketInactivityTimeout: 0 }),
+        tcpTransport({ inboundSocketInactivityTimeout: 0, outboundSocketInactivityTimeout: 0 }),
         (components) => circuit.createTransport(components),
       ],
       connectionMonitor: { enabled: false },

@@ -67,7 +67,7 @@ export class Courier implements Notifications {
       if (sealed === undefined) return 'The peer does not know this channel';
       const target = parseChannelUrl(localPeer.open('cluster', CHANNEL_URL_KEY, sealed));
       const letter = { ...message, cluster: view.clusterName, peer: peerRef(view, via).name };
-      await deliver(target, letter, { allowed: view.allowedNetworks }, signal);
+      await deliver(target, letter, { allowed: view.allowedNetworks, trustsProxy: true }, signal);
       return null;
     } catch (error) {
       return signal.aborted

@@ -1,8 +1,7 @@
+import { send } from '../../outside/send.ts';
+import type { UrlRules } from '../../src/outside/url-rules.ts';
 import type { HttpTarget, Target } from '../../src/names/channel-url.ts';
 import type { Message } from '../../src/notifications/finding.ts';
-import { HttpPoster } from '../lib/outside/http-poster.ts';
-import type { UrlRules } from '../lib/outside/resolve-outside.ts';
-import { VERSION } from '../lib/version.ts';
 
 const DISCORD_URL =
   /^https:\/\/(?:\w+\.)?discord(?:app)?\.com\/api\/(?:v\d+\/)?webhooks\/\d+\/[\w-]+\/?(?:\?|$)/;
@@ -23,13 +22,14 @@ export async function deliver(
     const { sendMail } = await import('./send-mail.ts');
     return await sendMail(target, { ...letter, text }, rules, signal);
   }
-  using poster = new HttpPoster(target.url, rules);
-  const headers = {
-    'Content-Type': 'application/json',
-    'User-Agent': `kith/${VERSION}`,
-    'Idempotency-Key': letter.id,
-  };
-  const status = await poster.post(JSON.stringify(bodyFor(target, { ...letter, text })), headers, signal);
+  const { status, body } = await send(new URL(target.url), {
+    rules,
+    method: 'POST',
+    headers: { 'Content-Type': 'application/json', 'Idempotency-Key': letter.id },
+    body: JSON.stringify(bodyFor(target, { ...letter, text })),
+    signal,
+  });
+  body.destroy();
   if (status < 200 || status >= 300) throw new Error(`The server answered with status ${status}`);
 }
 

@@ -1,10 +1,10 @@
-import { once } from 'node:events';
-import { connect } from 'node:net';
+import { addAbortSignal } from 'node:stream';
 import { createTransport } from 'nodemailer';
+import { dial } from '../../outside/dial.ts';
+import { trustedContext } from '../../outside/trusted-context.ts';
+import type { UrlRules } from '../../src/outside/url-rules.ts';
 import type { MailTarget } from '../../src/names/channel-url.ts';
 import type { Message } from '../../src/notifications/finding.ts';
-import { outsideLookup, type UrlRules } from '../lib/outside/resolve-outside.ts';
-import { trustedContext } from '../lib/outside/trusted-context.ts';
 
 export async function sendMail(
   target: MailTarget,
@@ -14,11 +14,10 @@ export async function sendMail(
 ): Promise<void> {
   const { host, port, tls, login, from, to } = target;
   // Nodemailer gets an open connection, because its own lookup would skip the address rules.
-  const connection = connect({ host, port, signal, lookup: await outsideLookup(host, port, rules) });
+  const connection = addAbortSignal(signal, await dial(host, port, rules, signal));
   // Without a listener, an error before Nodemailer takes over would crash the agent.
   const broken = new Promise<never>((_, reject) => connection.on('error', reject));
   try {
-    await Promise.race([broken, once(connection, 'connect')]);
     const transport = createTransport({
       host,
       port,

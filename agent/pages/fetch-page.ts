@@ -1,7 +1,8 @@
 import { gunzipSync } from 'node:zlib';
+import { getUrl } from '../../outside/get-url.ts';
+import { readAtMost } from '../../outside/send.ts';
+import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { withBase, type CustomPage } from '../../src/routing/custom-pages.ts';
-import { getUrl } from '../lib/outside/get-url.ts';
-import type { UrlRules } from '../lib/outside/resolve-outside.ts';
 
 const PAGE_BYTES_MAX = 512 * 1024;
 const FETCH_MS = 10_000;
@@ -22,7 +23,7 @@ export async function fetchPage(text: string, rules: UrlRules, closing: AbortSig
 }
 
 async function download(from: URL, rules: UrlRules, signal: AbortSignal): Promise<CustomPage> {
-  const { url, status, body } = await getUrl(from.href, rules, signal);
+  const { url, status, body } = await getUrl(from.href, { rules, signal });
   try {
     if (status !== 200) throw new Error(`The server responded with status ${status}`);
     const { 'content-type': declared = '', 'content-encoding': encoding = 'identity' } = body.headers;
@@ -35,14 +36,9 @@ async function download(from: URL, rules: UrlRules, signal: AbortSignal): Promis
 }
 
 async function readPage(body: AsyncIterable<Buffer>): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of body) {
-    bytes += chunk.length;
-    if (bytes > PAGE_BYTES_MAX) throw new Error(`The page is larger than ${PAGE_BYTES_MAX / 1024} KiB`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
+  const bytes = await readAtMost(body, PAGE_BYTES_MAX);
+  if (bytes === null) throw new Error(`The page is larger than ${PAGE_BYTES_MAX / 1024} KiB`);
+  return bytes;
 }
 
 /** Object stores send a file that was uploaded compressed as it is. */

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
+import { closedKind } from '../../src/outside/address-kind.ts';
 import type { Problem } from '../../src/examination.ts';
 import type { UntrustedProxy } from '../../src/interfaces/router.ts';
-import { closedKind } from '../lib/outside/address-kind.ts';
 
 const FORGOTTEN_MS = 3_600_000;
 

@@ -1,5 +1,5 @@
-import { request as httpRequest } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import { readAtMost, send } from '../../outside/send.ts';
+import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { PlatformError } from '../../src/errors.ts';
 import {
   gitHostApis,
@@ -15,11 +15,6 @@ import {
 } from '../../src/api/git-host.ts';
 import type { CommitStatus, GitHostApi, GitHostCall, PullRequest } from '../../src/api/git-host.ts';
 import { parseRepositoryUrl } from '../../src/names/repository-url.ts';
-import { portOf } from '../lib/outside/get-url.ts';
-import { outsideLookup } from '../lib/outside/resolve-outside.ts';
-import type { UrlRules } from '../lib/outside/resolve-outside.ts';
-import { trustedContext } from '../lib/outside/trusted-context.ts';
-import { VERSION } from '../lib/version.ts';
 
 const ANSWER_MS = 20_000;
 const PAGES_MAX = 10;
@@ -95,62 +90,31 @@ export class GitHostClient {
 
   async #send(call: GitHostCall, signal: AbortSignal): Promise<Answer> {
     try {
-      return await send(call, this.#rules(), signal);
+      return await sendCall(call, this.#rules(), signal);
     } catch (cause) {
       if (cause instanceof PlatformError || signal.aborted) throw cause;
-      throw new PlatformError('unavailable', `The git host did not respond: ${networkReason(cause)}`, {
+      throw new PlatformError('unavailable', `The git host did not respond: ${(cause as Error).message}`, {
         cause,
       });
     }
   }
 }
 
-/** If a hostname has several addresses, Node throws an AggregateError whose own message is empty. */
-function networkReason(error: unknown): string {
-  const first: unknown = error instanceof AggregateError ? error.errors[0] : error;
-  return first instanceof Error ? first.message : String(first);
-}
-
-async function send(
-  { method, url: text, headers, body = '' }: GitHostCall,
+async function sendCall(
+  { method, url, headers, body: sent = '' }: GitHostCall,
   rules: UrlRules,
   signal: AbortSignal,
 ): Promise<Answer> {
-  const url = new URL(text);
-  const lookup = await outsideLookup(url.hostname, portOf(url), rules);
   const within = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]);
-  const isTls = url.protocol === 'https:';
-  return await new Promise((resolve, reject) => {
-    const options = {
-      method,
-      // A pooled connection could lead to an address that was allowed only for another request.
-      agent: false,
-      lookup,
-      signal: within,
-      headers: { 'user-agent': `kith/${VERSION}`, 'content-length': Buffer.byteLength(body), ...headers },
-      ...(isTls ? { secureContext: trustedContext() } : {}),
-    };
-    const request = (isTls ? httpsRequest : httpRequest)(url, options, (response) => {
-      const chunks: Buffer[] = [];
-      let bytes = 0;
-      response.on('data', (chunk: Buffer) => {
-        bytes += chunk.length;
-        if (bytes > ANSWER_BYTES_MAX) response.destroy(new Error("The git host's response is too large"));
-        else chunks.push(chunk);
-      });
-      response.on('error', reject);
-      response.on('end', () =>
-        resolve({
-          status: response.statusCode ?? 0,
-          body: Buffer.concat(chunks).toString('utf8'),
-          location: response.headers.location ?? null,
-          hasNext: /\brel="?next\b/i.test(String(response.headers['link'] ?? '')),
-        }),
-      );
-    });
-    request.on('error', reject);
-    request.end(body);
-  });
+  const { status, body } = await send(new URL(url), { rules, method, headers, body: sent, signal: within });
+  const bytes = await readAtMost(body, ANSWER_BYTES_MAX);
+  if (bytes === null) throw new Error("The git host's response is too large");
+  return {
+    status,
+    body: bytes.toString('utf8'),
+    location: body.headers.location ?? null,
+    hasNext: /\brel="?next\b/i.test(String(body.headers['link'] ?? '')),
+  };
 }
 
 function refusalOf(status: number, body: string): string {

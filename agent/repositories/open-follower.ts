@@ -29,7 +29,7 @@ const REPLICATE_MS = 60_000;
 /** Creates the worker for repository duties. It follows both the branch and the pull requests. */
 export function openFollower(parts: OpenFollowerParts): (duty: Duty, signal: AbortSignal) => Promise<void> {
   const { localPeer, repositories, webUrl, blobs, others, log } = parts;
-  const client = new GitHostClient(() => ({ allowed: localPeer.view().allowedNetworks }));
+  const client = new GitHostClient(() => ({ allowed: localPeer.view().allowedNetworks, trustsProxy: true }));
   const statuses = new CommitStatuses({ client, webUrl });
   const reviews = new ReviewRequests({
     localPeer,

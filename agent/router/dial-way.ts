@@ -1,5 +1,6 @@
 import { connect as connectSocket } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
+import { answeringLookup } from '../../outside/dial.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { Failure } from './failures.ts';
 import type { Way } from './peer-link.ts';
@@ -20,7 +21,9 @@ export function dialWay(
   done: (result: TLSSocket | DialFailure) => void,
 ): () => void {
   const socket =
-    way === 'relay' ? relayed(tls, relayPath, peer) : connect({ ...tls.clientOptions(), ...way });
+    way === 'relay'
+      ? relayed(tls, relayPath, peer)
+      : connect({ ...tls.clientOptions(), ...way, lookup: answeringLookup(way.port) });
   let isSettled = false;
   const settle = (failure: DialFailure | null): void => {
     if (isSettled) return;

@@ -1,4 +1,4 @@
-import { closedKind } from '../lib/outside/address-kind.ts';
+import { closedKind } from '../../src/outside/address-kind.ts';
 
 const LOOK_EVERY_MS = 1_000;
 const TELL_EVERY_MS = 60_000;

@@ -15,7 +15,7 @@ import { tempDir } from '../helpers/temp-dir.ts';
 
 test('a checkout reuses its bundle, and never runs stale code', async () => {
   await using dir = await tempDir();
-  for (const path of ['cli', 'src', 'scripts', 'package.json'])
+  for (const path of ['cli', 'outside', 'src', 'scripts', 'package.json'])
     cpSync(path, join(dir.path, path), { recursive: true });
   symlinkSync(resolve('node_modules'), join(dir.path, 'node_modules'));
   const version = (): string => execFileSync(join(dir.path, 'cli/kith'), ['version'], { encoding: 'utf8' });

@@ -96,7 +96,9 @@ test('finds the source of a promoted slug in its pipeline', async () => {
 test('rejects a download with the wrong checksum', async () => {
   using heroku = await new FakeHeroku().start();
   const signed = { ...heroku.signed(Buffer.from('slug'))(), checksum: 'SHA256:00' };
-  await expect(text(downloadSigned(() => Promise.resolve(signed), 0))).rejects.toThrow('checksum');
+  await expect(text(downloadSigned(() => Promise.resolve(signed), { pollMs: 0, env: {} }))).rejects.toThrow(
+    'checksum',
+  );
 });
 
 test('follows a rollback to the deploy that runs', () => {

@@ -68,8 +68,7 @@ test('exits quietly when the output pipe is closed', async () => {
 test('kith agent passes through arguments, output, signals and exit status', async () => {
   // A checkout with a fake agent that only prints what it receives.
   await using dir = await tempDir();
-  await cp('cli', join(dir.path, 'cli'), { recursive: true });
-  await cp('src', join(dir.path, 'src'), { recursive: true });
+  for (const name of ['cli', 'outside', 'src']) await cp(name, join(dir.path, name), { recursive: true });
   await cp('package.json', join(dir.path, 'package.json'));
   await symlink(resolve('node_modules'), join(dir.path, 'node_modules'));
   await mkdir(join(dir.path, 'agent'));

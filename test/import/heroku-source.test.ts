@@ -70,7 +70,7 @@ test.each([
 test('downloads an archive whose URL has a login', async () => {
   using heroku = await new FakeHeroku().start();
   const url = heroku.signed(Buffer.from('source'))().url.replace('//', '//ada:a%40b@');
-  expect(await text(downloadSigned(() => Promise.resolve({ url }), 0))).toBe('source');
+  expect(await text(downloadSigned(() => Promise.resolve({ url }), { pollMs: 0, env: {} }))).toBe('source');
   expect(heroku.storageLogins).toEqual([`Basic ${btoa('ada:a@b')}`]);
 });
 

@@ -48,7 +48,7 @@ export function packAgent(dir: string, version: string, main: string): string {
 export function packCheckout(dir: string, version: string): string {
   const copy = join(dir, `checkout-${version}`);
   for (const name of ['agent', 'buildpacks']) cpSync(join(ROOT, name), join(copy, name), { recursive: true });
-  for (const name of ['src', 'node_modules']) symlinkSync(join(ROOT, name), join(copy, name));
+  for (const name of ['outside', 'src', 'node_modules']) symlinkSync(join(ROOT, name), join(copy, name));
   writeFileSync(join(copy, 'package.json'), JSON.stringify({ version, type: 'module' }));
   return packAgent(dir, version, `import ${JSON.stringify(join(copy, 'agent', 'main.ts'))};`);
 }

@@ -1,12 +1,13 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
+import { mayResolveByProxy } from '../../../outside/open-link.ts';
+import { resolveOutside } from '../../../outside/resolve-outside.ts';
+import { portOf } from '../../../src/outside/ip-address.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { acmeResource, LETS_ENCRYPT } from '../../../src/api/acme.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { acmeEndpoints } from '../../../src/api/endpoints/kith-acme.ts';
 import { DNS_HOOK_NAME } from '../../../src/ledger/https/cluster-domain.ts';
 import { ACME_KEY_NAME } from '../../lib/certificates/acme-key-name.ts';
-import { portOf } from '../../lib/outside/get-url.ts';
-import { resolveOutside } from '../../lib/outside/resolve-outside.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -54,6 +55,7 @@ async function mustBeAllowed(url: URL, allowed: readonly string[]): Promise<void
     await resolveOutside(url.hostname, portOf(url), { allowed });
   } catch (cause) {
     if (cause instanceof PlatformError) throw cause;
+    if (mayResolveByProxy(url, { rules: { allowed, trustsProxy: true } })) return;
     throw new PlatformError('invalid_params', `Cannot find the host "${url.hostname}"`, {
       hint: "Check the webhook's URL",
       cause,

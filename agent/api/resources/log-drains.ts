@@ -1,3 +1,5 @@
+import { resolveOutside } from '../../../outside/resolve-outside.ts';
+import { portOf } from '../../../src/outside/ip-address.ts';
 import { DRAIN_URL_KEY, hideSecrets, parseLogDrainUrl } from '../../../src/names/log-drain-url.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { LogDrainId } from '../../../src/ids.ts';
@@ -6,8 +8,6 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { logDrainEndpoints } from '../../../src/api/endpoints/log-drains.ts';
 import { logDrainResource, mustFindLogDrain } from '../../../src/api/log-drain.ts';
 import type { LogDrainResource, OpenLogDrain } from '../../../src/api/log-drain.ts';
-import { portOf } from '../../lib/outside/get-url.ts';
-import { resolveOutside } from '../../lib/outside/resolve-outside.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';

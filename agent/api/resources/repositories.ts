@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { resolveOutside } from '../../../outside/resolve-outside.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { RepositoryId } from '../../../src/ids.ts';
 import type { Repository } from '../../../src/ledger/repositories/repository-types.ts';
@@ -14,7 +15,6 @@ import {
 import type { RepositoryResource } from '../../../src/api/repository.ts';
 import { parseRepositoryUrl } from '../../../src/names/repository-url.ts';
 import { openUrl, sealUrl } from '../../../src/names/secret-url.ts';
-import { resolveOutside } from '../../lib/outside/resolve-outside.ts';
 import { makeSshKey } from '../../lib/outside/ssh-key.ts';
 import { accepted, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';

@@ -1,7 +1,11 @@
 import { isIPv6 } from 'node:net';
-import { getUrl, portOf } from './get-url.ts';
-import { resolveOutside } from './resolve-outside.ts';
-import type { UrlRules } from './resolve-outside.ts';
+import { connectLimit, dialAny } from '../../../outside/dial.ts';
+import { getUrl } from '../../../outside/get-url.ts';
+import { resolveOutside, networksOfThisHost } from '../../../outside/resolve-outside.ts';
+import { closedKind } from '../../../src/outside/address-kind.ts';
+import { portOf } from '../../../src/outside/ip-address.ts';
+import { proxyFor } from '../../../src/outside/proxy-for.ts';
+import { type UrlRules, isNear } from '../../../src/outside/url-rules.ts';
 
 /** Options that make git connect only to checked addresses, without exposing credentials. */
 export type GitAddress = {
@@ -14,6 +18,8 @@ export type GitAddress = {
   readonly env: Readonly<Record<string, string>>;
 };
 
+const PROBE_MS = 3_000;
+const DIRECT = { no_proxy: '*', NO_PROXY: '*' };
 const REFS = '/info/refs?service=git-upload-pack';
 
 /**
@@ -32,10 +38,10 @@ export async function addressOfRepository(
   const port = portOf(url);
   const found = await resolveOutside(url.hostname, port, rules).catch((error: unknown) => {
     // A proxy resolves the hostname itself, so the lookup is allowed to fail on this host.
-    if (isLookupFailure(error) && Object.keys(env).some((key) => /_proxy$/i.test(key))) return [];
+    if (isLookupFailure(error) && proxyFor(url, env) !== null) return [];
     throw error;
   });
-  const addresses = found.map(({ address }) => (isIPv6(address) ? `[${address}]` : address));
+  const addresses = found.map((address) => (isIPv6(address) ? `[${address}]` : address));
   const [first] = addresses;
   if (url.protocol === 'git:') {
     // The git protocol sends the hostname in its request, and servers use it to select the repository.
@@ -61,7 +67,7 @@ export async function addressOfRepository(
         ? []
         : [`http.curloptResolve=${url.hostname}:${port}:${addresses.join(',')}`]),
     ],
-    env: {},
+    env: await proxyEnv(url, found, env),
   };
 }
 
@@ -72,10 +78,33 @@ export function isRedirect(said: string): boolean {
 
 /** Follows a repository's redirects, checking each address, and returns its new URL. */
 export async function redirected(text: string, rules: UrlRules, signal: AbortSignal): Promise<string> {
-  const { url, body } = await getUrl(`${text.replace(/\/$/, '')}${REFS}`, rules, signal);
+  const { url, body } = await getUrl(`${text.replace(/\/$/, '')}${REFS}`, {
+    rules: { ...rules, trustsProxy: true },
+    signal,
+  });
   body.destroy();
   if (url.href.endsWith(REFS)) return url.href.slice(0, -REFS.length);
   throw new Error(`it redirects to a page at "${url.origin}" that is not a git repository`);
+}
+
+/** Git reads the proxy settings itself. These variables correct it where it would decide differently from `send`. */
+async function proxyEnv(
+  url: URL,
+  addresses: readonly string[],
+  env: Readonly<Record<string, string>>,
+): Promise<Readonly<Record<string, string>>> {
+  const proxy = proxyFor(url, env);
+  if (proxy === null) return proxyFor(url, { ...env, no_proxy: '', NO_PROXY: '' }) === null ? {} : DIRECT;
+  // Git ignores HTTP_PROXY, and would resolve the unchecked name itself.
+  const key = `${url.protocol.slice(0, -1)}_proxy`;
+  if (addresses.length === 0) return { [key]: env[key] || proxy.href };
+  const own = networksOfThisHost();
+  if (!addresses.some((address) => isNear(address, own))) return {};
+  // A repository in another private network may be reachable only through the proxy.
+  using limit = connectLimit(PROBE_MS);
+  const socket = await dialAny(addresses, portOf(url), limit.signal).catch(() => null);
+  socket?.destroy();
+  return socket !== null || addresses.some((address) => closedKind(address) === 'loopback') ? DIRECT : {};
 }
 
 function isLookupFailure(error: unknown): boolean {

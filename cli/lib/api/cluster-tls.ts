@@ -5,8 +5,9 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import type { TcpNetConnectOpts } from 'node:net';
+import type { Socket, TcpNetConnectOpts } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
+import { answeringLookup } from '../../../outside/dial.ts';
 
 /** A host without a clock battery can issue a certificate with any dates. */
 const CLOCK_ERRORS = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID']);
@@ -14,11 +15,14 @@ const CLOCK_ERRORS = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID']);
 const CLUSTER_CA = /^CN=Kith cluster CA [\da-f]+$/;
 const HANDSHAKE_MS_MAX = 10_000;
 
+/** An address to connect to, or an open connection. */
+type Below = TcpNetConnectOpts | { readonly socket: Socket };
+
 /** What a port answers to a TLS handshake. `other` is a certificate that does not come from a Kith cluster. */
 export type Offer = { readonly tag: 'cluster'; readonly ca: string } | { readonly tag: 'other' | 'none' };
 
 /** The socket fails with the code `OTHER_CA`, before it sends any data, unless `ca` signed the server's certificate. */
-export function connectToCluster(options: TcpNetConnectOpts, ca: string): TLSSocket {
+export function connectToCluster(options: Below, ca: string): TLSSocket {
   const socket = handshake(options, ca);
   // Node's own check runs at the same moment, but cannot overlook dates.
   socket.once('secureConnect', () => {
@@ -36,7 +40,7 @@ export function connectToCluster(options: TcpNetConnectOpts, ca: string): TLSSoc
  * @throws the connection's error if the port cannot be reached, or stays silent
  */
 export async function askOffer(place: { readonly host: string; readonly port: number }): Promise<Offer> {
-  const socket = handshake(place, []);
+  const socket = handshake({ ...place, lookup: answeringLookup(place.port) }, []);
   const late = setTimeout(() => socket.destroy(new Error('timeout')), HANDSHAKE_MS_MAX);
   try {
     await once(socket, 'connect');
@@ -59,7 +63,7 @@ export function fingerprintOf(pem: string): string {
   return new X509Certificate(pem).fingerprint256;
 }
 
-function handshake(options: TcpNetConnectOpts, ca: string | string[]): TLSSocket {
+function handshake(options: Below, ca: string | string[]): TLSSocket {
   return connect({
     ...options,
     ca,

@@ -27,7 +27,10 @@ async function requestTo(endpoint: Endpoint, options: Options): Promise<ClientRe
   }
   const { base, ca } = endpoint;
   const isHttps = base.startsWith('https:');
-  const target = { ...options, ...placeOf(base) };
+  const { host, port } = placeOf(base);
+  // An address needs no lookup, and the command starts sooner without loading one.
+  const names = /:|^[\d.]+$/.test(host) ? null : await import('../../../outside/dial.ts');
+  const target = { ...options, host, port, lookup: names?.answeringLookup(port) };
   if (ca === undefined) return (isHttps ? await import('node:https') : http()).request(target);
   // Links in responses go to git, browsers and git hosts, which do not know the CA.
   const headers = { ...options.headers, ...(isHttps ? {} : { [PLAIN_LINKS_HEADER]: '1' }) };

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { answeringLookup } from '../../../outside/dial.ts';
 import { connectToCluster } from '../api/cluster-tls.ts';
 import { CliError } from '../line/cli-error.ts';
 
@@ -72,7 +73,7 @@ export function forwardPort(target: { readonly host: string; readonly port: numb
 }
 
 function connectTo({ ca, ...target }: ForwardTarget): Socket {
-  const options = { ...target, allowHalfOpen: true, timeout: CONNECT_WITHIN_MS };
+  const options = { ...target, allowHalfOpen: true, timeout: CONNECT_WITHIN_MS, lookup: answeringLookup(target.port) };
   return ca === undefined ? connect(options) : connectToCluster(options, ca);
 }
 

@@ -3,6 +3,7 @@ import { readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
 import type { Client } from 'pg';
+import { AnsweringSocket } from '../../../outside/answering-socket.ts';
 import { countRows } from '../../../src/databases/data-counts.ts';
 import { afterLoad, ARCHIVE_HEAD_BYTES } from '../../../src/databases/postgres-after-load.ts';
 import { postgresEnvironment } from '../../../src/databases/postgres-environment.ts';
@@ -118,6 +119,7 @@ async function connected<T>(url: URL, work: (client: Client) => Promise<T>): Pro
     connectionString: address.href,
     connectionTimeoutMillis: CONNECT_MS,
     query_timeout: QUERY_MS,
+    stream: () => new AnsweringSocket(),
   });
   // The pending query rejects anyway.
   client.on('error', () => {});

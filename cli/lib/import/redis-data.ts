@@ -1,3 +1,4 @@
+import { answeringLookup } from '../../../outside/dial.ts';
 import { countKeys } from '../../../src/databases/data-counts.ts';
 import { dumpRedis, type SendRedis } from '../../../src/databases/redis-dump.ts';
 import { CliError } from '../line/cli-error.ts';
@@ -47,7 +48,12 @@ async function connect(url: URL): Promise<Disposable & { readonly send: SendRedi
   const address = new URL(url);
   // Older Heroku URLs have this placeholder, which is not a user.
   if (address.username === 'h') address.username = '';
-  const limits = { connectTimeout: CONNECT_MS, socketTimeout: SILENCE_MS, reconnectStrategy: false } as const;
+  const limits = {
+    connectTimeout: CONNECT_MS,
+    socketTimeout: SILENCE_MS,
+    reconnectStrategy: false,
+    lookup: answeringLookup(Number(url.port || 6379)),
+  } as const;
   const client = createClient({
     url: address.href,
     RESP: 2,

@@ -13,7 +13,7 @@ export type PackOptions = {
 };
 
 const SHARED = ['package.json', 'LICENSE', 'README.md', 'cli/kith'];
-const SOURCES = ['agent', 'buildpacks', 'cli', 'dashboard', 'services', 'src', 'scripts'];
+const SOURCES = ['agent', 'buildpacks', 'cli', 'dashboard', 'outside', 'services', 'src', 'scripts'];
 /** Nested packages are placed separately. Types and source maps are half of all files, and nothing reads them. */
 const UNUSED = /^\/node_modules$|\.d\.[cm]?ts$|\.[cm]?[jt]s\.map$|^\/prebuilds\/(?!linux)/;
 const UNUSED_OF_NODE = /^\/(?:include|share)$/;

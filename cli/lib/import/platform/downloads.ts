@@ -1,10 +1,16 @@
 import { createHash } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { unescape } from 'node:querystring';
+import { pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createGunzip } from 'node:zlib';
+import { getUrl, type Got } from '../../../../outside/get-url.ts';
+import { gitCaEnv } from '../../../../outside/git-cas.ts';
+import { openLink } from '../../../../outside/open-link.ts';
+import { proxyFor } from '../../../../src/outside/proxy-for.ts';
 import { CliError } from '../../line/cli-error.ts';
+import type { World } from '../../line/world.ts';
 import { programOutput } from '../program-output.ts';
 import type { SourceCode } from '../source.ts';
 import { openGitWay } from '../../deploy/git-way.ts';
@@ -21,31 +27,29 @@ const ATTEMPTS = 3;
 /** Downloads without the token. Signed URLs expire, so each attempt asks the API for a new one. */
 export async function* downloadSigned(
   locate: () => Promise<SignedUrl>,
-  pauseMs: number,
+  { pollMs, env }: Pick<World, 'pollMs' | 'env'>,
 ): AsyncGenerator<Uint8Array> {
   for (let attempt = 1; ; attempt += 1) {
     const { url, checksum } = await locate();
     const address = URL.parse(url ?? '');
     if (address === null || !/^https?:$/.test(address.protocol)) throw new CliError('The archive has no URL');
-    const response = await fetchWithLogin(address).catch(() => null);
-    if (response?.ok === true && response.body !== null)
-      return yield* verified(response.body, checksum ?? '');
-    await response?.body?.cancel();
+    const got = await getUrl(address.href, { rules: null, env }).catch((error: Error) => error);
+    if (!(got instanceof Error)) {
+      if (got.status < 300) return yield* verified(decoded(got), checksum ?? '');
+      got.body.destroy();
+    }
     const found =
-      response === null
-        ? 'cannot be reached'
-        : `responded with status ${response.status}. The URL may have expired`;
+      got instanceof Error
+        ? `cannot be reached: ${got.message}`
+        : `responded with status ${got.status}. The URL may have expired`;
     if (attempt === ATTEMPTS) throw new CliError(`"${address.host}" ${found}`);
-    await sleep(pauseMs * attempt);
+    await sleep(pollMs * attempt);
   }
 }
 
-/** `fetch` rejects a URL with a login, which builds from private repositories have. */
-function fetchWithLogin({ href, username, password }: URL): Promise<Response> {
-  if (username + password === '') return fetch(href);
-  const login = Buffer.from(unescape(`${username}:${password}`)).toString('base64');
-  const address = Object.assign(new URL(href), { username: '', password: '' });
-  return fetch(address, { headers: { authorization: `Basic ${login}` } });
+/** Object stores send a file that was uploaded compressed as it is. Errors reach the reader of the last stream. */
+function decoded({ body }: Got): AsyncIterable<Uint8Array> {
+  return body.headers['content-encoding'] === 'gzip' ? pipeline(body, createGunzip(), () => {}) : body;
 }
 
 async function* verified(bytes: AsyncIterable<Uint8Array>, checksum: string): AsyncGenerator<Uint8Array> {
@@ -85,7 +89,8 @@ async function* gitArchive(
     GIT_TERMINAL_PROMPT: '0',
     GIT_HTTP_LOW_SPEED_LIMIT: '1',
     GIT_HTTP_LOW_SPEED_TIME: '120',
-    GIT_SSL_CAINFO: ca === undefined ? undefined : caFile,
+    ...(ca === undefined ? await gitCaEnv(url, caFile, world.env) : { GIT_SSL_CAINFO: caFile }),
+    ...(await proxyEnv(new URL(url), ca, world.env)),
     LOGIN_HEADER: `Authorization: Basic ${Buffer.from(`git:${token}`).toString('base64')}`,
   };
   const settings = ['--config-env=http.extraHeader=LOGIN_HEADER', '-c', 'http.followRedirects=false'];
@@ -106,4 +111,13 @@ async function* gitArchive(
   await mkdir(join(repo, 'info'), { recursive: true });
   await writeFile(join(repo, 'info/attributes'), '* -export-ignore -export-subst\n');
   yield* git('archive', '--format=tar.gz', commit);
+}
+
+/** Git cannot fall back from a proxy, so it gets one only if `send` would go that way. */
+async function proxyEnv(url: URL, ca: string | undefined, env: World['env']): Promise<Readonly<Record<string, string>>> {
+  // With a pinned login, git connects to a local forwarder.
+  if (proxyFor(url, env) === null || (ca !== undefined && url.protocol === 'http:')) return {};
+  const link = await openLink(url, { rules: null, env, ca: ca ?? null }).catch(() => null);
+  link?.socket.destroy();
+  return link === null || link.route.via === 'direct' ? {} : { all_proxy: link.route.proxy.href };
 }

@@ -34,7 +34,7 @@ function formsOf(
   const signed =
     (locate: () => Promise<SignedUrl>): OpenBytes =>
     () =>
-      Promise.resolve(downloadSigned(locate, api.world.pollMs));
+      Promise.resolve(downloadSigned(locate, api.world));
   const { base } = api.access.endpoint;
   const gitUrl = `${base === HEROKU_API ? 'https://git.heroku.com' : base}/${(origin?.app ?? app).name}.git`;
   const code = [...gitCode(api, gitUrl, commit)];

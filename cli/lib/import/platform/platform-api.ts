@@ -2,10 +2,14 @@ import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
+import { portOf } from '../../../../src/outside/ip-address.ts';
+import { KeptLinks } from '../../../../outside/kept-links.ts';
+import { send } from '../../../../outside/send.ts';
 import { backOffMs } from '../../../../src/back-off.ts';
+import { PLAIN_LINKS_HEADER } from '../../../../src/api/plain-links.ts';
+import { connectToCluster } from '../../api/cluster-tls.ts';
 import type { Endpoint } from '../../api/endpoint.ts';
 import { followPages, type Page } from '../../api/follow-pages.ts';
-import { openRequest } from '../../api/open-request.ts';
 import { ApiError, CliError } from '../../line/cli-error.ts';
 import type { World } from '../../line/world.ts';
 import { messageOf } from '../move.ts';
@@ -41,6 +45,8 @@ const refusalBody = z.object({ id: z.string(), message: z.string(), hint: z.stri
 export class PlatformApi {
   readonly access: PlatformAccess;
   readonly world: World;
+  /** Idle connections close by themselves, and do not keep the process alive. */
+  readonly #kept = new KeptLinks();
 
   constructor(access: PlatformAccess, world: World) {
     this.access = access;
@@ -106,19 +112,29 @@ export class PlatformApi {
     variant = 'sdk',
   }: Call): Promise<IncomingMessage> {
     const { endpoint, label, loginHint, hints } = this.access;
+    const { base, ca } = endpoint;
+    const url = new URL(`${new URL(base).origin}${path}`);
+    // A pinned login has an address with `http:`, but must use TLS.
+    const isPinned = ca !== undefined && url.protocol === 'http:';
+    if (isPinned) Object.assign(url, { protocol: 'https:', port: String(portOf(url)) });
     const headers = {
       accept: `application/vnd.heroku+json; version=3.${variant}`,
       authorization: `Bearer ${endpoint.token}`,
       'user-agent': 'kith-cli',
       ...(body === undefined ? {} : { 'content-type': 'application/json' }),
       ...(range === undefined ? {} : { range }),
+      ...(isPinned ? { [PLAIN_LINKS_HEADER]: '1' } : {}),
     };
-    const request = await openRequest(endpoint, { method, path, headers, timeout: timeoutMs });
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request.on('timeout', () => request.destroy(new Error('timeout')));
-      request.on('response', resolve).on('error', reject).end(JSON.stringify(body));
+    const { status, body: response } = await send(url, {
+      rules: null,
+      env: this.world.env,
+      method,
+      headers,
+      body: JSON.stringify(body),
+      idleMs: timeoutMs,
+      kept: this.#kept,
+      ...(ca === undefined ? {} : { startTls: (socket) => connectToCluster({ socket }, ca) }),
     });
-    const status = response.statusCode ?? 0;
     if (status < 300) return response;
     const {
       id = 'unknown',

@@ -1,11 +1,12 @@
-import { createServer } from 'node:http';
-import type { RequestListener } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { BlockList, isIP } from 'node:net';
 import { text } from 'node:stream/consumers';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { closedKind, isInNetwork } from '../../agent/lib/outside/address-kind.ts';
-import { getUrl } from '../../agent/lib/outside/get-url.ts';
-import { resolveOutside } from '../../agent/lib/outside/resolve-outside.ts';
+import { getUrl } from '../../outside/get-url.ts';
+import { resolveOutside } from '../../outside/resolve-outside.ts';
+import { closedKind } from '../../src/outside/address-kind.ts';
+import { ipBytes, isInNetwork } from '../../src/outside/ip-address.ts';
+import { serve } from './servers.ts';
 
 test('distinguishes public from non-public addresses in any notation', () => {
   const closed = {
@@ -45,31 +46,39 @@ test('matches an address only against networks of the same family', () => {
   expect(isInNetwork('fd00::9', 'fd00::/64')).toBe(true);
 });
 
+test('agrees with Node on what an address is, and on the networks that hold it', () => {
+  const address = fc.oneof(fc.ipV4(), fc.ipV6());
+  const nearly = fc.oneof(
+    address,
+    fc.ipV4Extended(),
+    fc.string({ unit: fc.constantFrom(...'01f25.:'.split('')) }),
+  );
+  const same = fc.property(nearly, (text) => (ipBytes(text) !== null) === (isIP(text) !== 0));
+  fc.assert(same, { seed: 1, numRuns: 1_000 });
+  const inside = fc.property(fc.ipV4(), fc.ipV4(), fc.nat(32), (one, base, bits) => {
+    const list = new BlockList();
+    list.addSubnet(base, bits);
+    return isInNetwork(one, `${base}/${bits}`) === list.check(one) && isInNetwork(base, `${base}/${bits}`);
+  });
+  fc.assert(inside, { seed: 1, numRuns: 1_000 });
+});
+
 test('the error names the blocked address and the command that allows it', async () => {
   await expect(resolveOutside('localhost', 80, { allowed: [] })).rejects.toMatchObject({
     message: expect.stringMatching(/^Cannot connect to "localhost": its address \S+ belongs to this host$/),
     hint: expect.stringMatching(/^An admin can allow it: kith networks:allow (127\.0\.0\.1|::1)$/),
   });
   const found = await resolveOutside('127.0.0.1', 80, { allowed: ['127.0.0.0/8'] });
-  expect(found).toEqual([{ address: '127.0.0.1', family: 4 }]);
+  expect(found).toEqual(['127.0.0.1']);
 });
-
-async function serve(listener: RequestListener): Promise<AsyncDisposable & { readonly port: number }> {
-  const server = createServer(listener);
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  return {
-    port: (server.address() as AddressInfo).port,
-    [Symbol.asyncDispose]: () => new Promise((resolve) => server.close(() => resolve())),
-  };
-}
 
 test('checks every redirect and sends credentials only to the original host', async () => {
   const asked: string[] = [];
-  await using inner = await serve((request, response) => {
+  using inner = await serve((request, response) => {
     asked.push(`inner ${request.url} ${request.headers.authorization}`);
     response.end('inside');
   });
-  await using outer = await serve((request, response) => {
+  using outer = await serve((request, response) => {
     asked.push(`outer ${request.url} ${request.headers.authorization}`);
     const location = request.url === '/near' ? '/here' : `http://127.0.0.1:${inner.port}/`;
     if (request.url === '/here') response.end('found');
@@ -78,13 +87,16 @@ test('checks every redirect and sends credentials only to the original host', as
   const signal = AbortSignal.timeout(20_000);
   const rules = { allowed: [], isKnown: ({ port }: { port: number }) => port === outer.port };
   const login = `Basic ${Buffer.from('me:p w').toString('base64')}`;
-  const near = await getUrl(`http://me:p%20w@127.0.0.1:${outer.port}/near`, rules, signal);
+  const near = await getUrl(`http://me:p%20w@127.0.0.1:${outer.port}/near`, { rules, signal });
   expect([near.status, await text(near.body)]).toEqual([200, 'found']);
-  await expect(getUrl(`http://127.0.0.1:${outer.port}/far`, rules, signal)).rejects.toThrow(
+  await expect(getUrl(`http://127.0.0.1:${outer.port}/far`, { rules, signal })).rejects.toThrow(
     /belongs to this host/,
   );
   expect(asked).toEqual([`outer /near ${login}`, `outer /here ${login}`, 'outer /far undefined']);
-  const far = await getUrl(`http://me:x@127.0.0.1:${outer.port}/far`, { allowed: ['127.0.0.1'] }, signal);
+  const far = await getUrl(`http://me:x@127.0.0.1:${outer.port}/far`, {
+    rules: { allowed: ['127.0.0.1'] },
+    signal,
+  });
   expect(await text(far.body)).toBe('inside');
   expect(asked.at(-1)).toBe('inner / undefined');
 });
