@@ -53,6 +53,7 @@ test('HTTP requests that leave the cluster go through send()', () => {
   // These reach only dynos and peers. The linter forbids `fetch`.
   expect(found.toSorted()).toEqual([
     'agent/health/probe-http.ts',
+    'agent/router/http2/dyno-bridge.ts',
     'cli/lib/api/open-request.ts',
     'cli/lib/heroku/registry-preload.ts',
   ]);
