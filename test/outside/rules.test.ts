@@ -1,6 +1,6 @@
 import { BlockList, isIP } from 'node:net';
 import { text } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { getUrl } from '../../outside/get-url.ts';
 import { resolveOutside } from '../../outside/resolve-outside.ts';

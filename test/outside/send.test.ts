@@ -122,9 +122,9 @@ test('waits for a reader that pauses for longer than the idle limit', async () =
   const { body } = await send(new URL(`http://near.example:${server.port}`), {
     rules,
     env: {},
-    idleMs: 1_000,
   });
-  await once(body.socket, 'timeout');
+  await once(body, 'readable');
+  await once(body.socket.setTimeout(1), 'timeout');
   expect(await buffer(body)).toHaveLength(bytes.length);
 });
 

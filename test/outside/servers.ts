@@ -24,7 +24,10 @@ export async function serveProxy({
   const asked: string[] = [];
   const server = serverOf((from, response) => {
     const { method, url = '', headers } = from;
-    if (refusal !== undefined) return void response.writeHead(refusal).end();
+    if (refusal !== undefined) {
+      response.writeHead(refusal).end();
+      return;
+    }
     const { port, pathname: path } = new URL(url);
     const onward = request({ host: '127.0.0.1', port, method, path, headers, agent: false }, (answer) =>
       answer.pipe(response.writeHead(answer.statusCode ?? 502)),
@@ -32,7 +35,10 @@ export async function serveProxy({
     from.pipe(onward.on('error', () => response.destroy()));
   }, tls);
   server.on('connect', ({ url = '' }, near: Socket) => {
-    if (refusal !== undefined) return void near.end(`HTTP/1.1 ${refusal} No\r\n\r\n`);
+    if (refusal !== undefined) {
+      near.end(`HTTP/1.1 ${refusal} No\r\n\r\n`);
+      return;
+    }
     const far = connect(Number(url.split(':').at(-1)), '127.0.0.1').on('error', () => near.destroy());
     near.write('HTTP/1.1 200 OK\r\n\r\n');
     near
