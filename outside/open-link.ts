@@ -64,7 +64,8 @@ export async function secured(
 ): Promise<TLSSocket> {
   try {
     const name = isIP(host) === 0 ? { servername: host.replace(/\.$/, '') } : {};
-    const secure = startTls?.(socket) ?? connect({ socket, host, ...name, secureContext: trustedContext(ca) });
+    const secure =
+      startTls?.(socket) ?? connect({ socket, host, ...name, secureContext: trustedContext(ca) });
     return await opened(secure, 'secureConnect', signal);
   } catch (error) {
     socket.destroy();

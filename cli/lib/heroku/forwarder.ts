@@ -73,7 +73,12 @@ export function forwardPort(target: { readonly host: string; readonly port: numb
 }
 
 function connectTo({ ca, ...target }: ForwardTarget): Socket {
-  const options = { ...target, allowHalfOpen: true, timeout: CONNECT_WITHIN_MS, lookup: answeringLookup(target.port) };
+  const options = {
+    ...target,
+    allowHalfOpen: true,
+    timeout: CONNECT_WITHIN_MS,
+    lookup: answeringLookup(target.port),
+  };
   return ca === undefined ? connect(options) : connectToCluster(options, ca);
 }
 

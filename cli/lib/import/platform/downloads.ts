@@ -114,7 +114,11 @@ async function* gitArchive(
 }
 
 /** Git cannot fall back from a proxy, so it gets one only if `send` would go that way. */
-async function proxyEnv(url: URL, ca: string | undefined, env: World['env']): Promise<Readonly<Record<string, string>>> {
+async function proxyEnv(
+  url: URL,
+  ca: string | undefined,
+  env: World['env'],
+): Promise<Readonly<Record<string, string>>> {
   // With a pinned login, git connects to a local forwarder.
   if (proxyFor(url, env) === null || (ca !== undefined && url.protocol === 'http:')) return {};
   const link = await openLink(url, { rules: null, env, ca: ca ?? null }).catch(() => null);
