@@ -116,7 +116,7 @@ function peerProblems(peer: PeerResource): readonly Problem[] {
         id: 'runtime_down',
         severity: 'error',
         message: `The peer "${peer.name}" cannot start dynos: ${peer.runtime_down}`,
-        hint: 'Check the Docker Engine on that host. Dynos restart automatically when it recovers',
+        hint: `${peer.runtime === 'process' ? 'End or resume the keeper process' : 'Check the Docker Engine'} on that host. Dynos restart automatically when it recovers`,
       },
     ];
   }

@@ -80,7 +80,7 @@ export type RuntimeEvent =
       /** The kernel killed the dyno for using too much memory. */
       readonly outOfMemory: boolean;
     }
-  /** Whether dynos can be started. `on` is false while the Engine is down, and `reason` explains it to users. */
+  /** Whether dynos can be started. `on` is false while the Engine is down or the keeper is frozen, and `reason` explains it to users. */
   | { readonly tag: 'available'; readonly on: boolean; readonly reason: string }
   /** The new value of `Runtime.isolation`. */
   | { readonly tag: 'isolation'; readonly sentence: string }

@@ -51,6 +51,25 @@ describe.each(['auto', 'off'] as const)('the keeper, bubblewrap %s', (bubblewrap
     await dispose();
   });
 
+  if (bubblewrap === 'off') {
+    test('the runtime is unavailable while the keeper is frozen', async () => {
+      const { dir, dispose } = await setUp();
+      const { runtime, events } = await open(dir);
+      const keeper = keeperOf(dir);
+      process.kill(keeper, 'SIGSTOP');
+      await eventually(() => events.availability.length > 0, { withinMs: 60_000 }).finally(() =>
+        process.kill(keeper, 'SIGCONT'),
+      );
+      await eventually(() => events.availability.length > 1);
+      expect(events.availability).toMatchObject([
+        { on: false, reason: expect.stringContaining('keeper') },
+        { on: true },
+      ]);
+      await runtime.shutdown();
+      await dispose();
+    });
+  }
+
   test('dynos survive kill -9 of the agent, with no lines lost or duplicated', async () => {
     const { dir, slug, dispose } = await setUp();
     const dyno = dynoSpec(slug, 'for i in {1..400}; do echo $i; sleep 0.01; done; sleep 987');

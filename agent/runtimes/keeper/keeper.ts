@@ -105,6 +105,8 @@ export class Keeper {
 
   async #perform(link: AgentLink, request: Request): Promise<unknown> {
     switch (request.tag) {
+      case 'ping':
+        return null;
       case 'list':
         return [...this.#dynos.values()].map((dyno) => dyno.record());
       case 'follow':

@@ -85,6 +85,7 @@ export type DynoRecord = {
 export type Told = { readonly seq: number; readonly listening: boolean; readonly exited: boolean };
 
 export type Request =
+  | { readonly tag: 'ping' }
   | { readonly tag: 'list' }
   | { readonly tag: 'follow'; readonly told: Readonly<Record<string, Told>> }
   | { readonly tag: 'spawn'; readonly launch: Launch }

@@ -5,6 +5,7 @@ import type { Logger } from 'pino';
 import { backOffMs, type BackOff } from '../../../src/back-off.ts';
 import { ensureSideProcess } from '../../lib/processes/side-process.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
+import { every } from '../../lib/waiting/timers.ts';
 import type { DynoRecord, Request } from '../keeper/protocol.ts';
 import { attachToKeeper, KeeperClient, type KeeperEvent } from './keeper-client.ts';
 
@@ -12,6 +13,10 @@ import { attachToKeeper, KeeperClient, type KeeperEvent } from './keeper-client.
 const KEEPER_MAIN = join(import.meta.dirname, '..', 'keeper', `main${extname(import.meta.filename)}`);
 const RETRY: BackOff = { firstMs: 250, maxMs: 5_000 };
 const CONNECTED_MS_MAX = 30_000;
+const PING_EVERY_MS = 1_000;
+/** The keeper counts as frozen after this many intervals of silence. A count does not run out while the agent stalls. */
+const SILENCES_MAX = 5;
+const FROZEN = 'its keeper process does not respond';
 
 type Options = {
   readonly dir: string;
@@ -19,6 +24,8 @@ type Options = {
   readonly onEvent: (event: KeeperEvent) => void;
   /** Called after reconnecting to the old keeper or a new one, with that keeper's dynos. */
   readonly onRegained: (client: KeeperClient, kept: readonly DynoRecord[]) => void;
+  /** Called when the keeper stops responding, and when it responds again. */
+  readonly onAvailable: (on: boolean, reason: string) => void;
   readonly tasks: Tasks;
   readonly log: Logger;
 };
@@ -30,11 +37,14 @@ export class KeeperLink implements AsyncDisposable {
   readonly #closing = new AbortController();
   #client: Promise<KeeperClient>;
   #isRegaining = false;
+  #silences = 0;
+  #isPinging = false;
 
   constructor(options: Options) {
     this.#options = options;
     this.#socketPath = join(options.dir, 'keeper', 'keeper.sock');
     this.#client = this.#connect();
+    every(PING_EVERY_MS, this.#closing.signal, () => this.#watch());
   }
 
   /** Rejects with the keeper's reason as the error message, or after 30 s without a keeper. */
@@ -80,7 +90,35 @@ export class KeeperLink implements AsyncDisposable {
       join(dir, 'keeper.log'),
     );
     log.debug({ spawned }, 'connected to the keeper');
-    return new KeeperClient(socket, onEvent, (isSuperseded) => this.#onLost(isSuperseded));
+    const client = new KeeperClient(socket, onEvent, (isSuperseded) => this.#onLost(isSuperseded));
+    // Any byte counts, because a response may wait behind a flood of output.
+    socket.on('data', () => this.#onHeard());
+    return client;
+  }
+
+  #watch(): void {
+    this.#silences += 1;
+    if (this.#silences === SILENCES_MAX + 1) {
+      this.#options.log.error('the keeper does not respond');
+      this.#options.onAvailable(false, FROZEN);
+    }
+    if (!this.#isPinging) void this.#ping();
+  }
+
+  async #ping(): Promise<void> {
+    this.#isPinging = true;
+    try {
+      await (await this.#client).request({ tag: 'ping' });
+    } catch {
+      // Only silence matters. An older keeper rejects this request, which shows that it runs.
+    }
+    this.#isPinging = false;
+  }
+
+  #onHeard(): void {
+    const wasFrozen = this.#silences > SILENCES_MAX;
+    this.#silences = 0;
+    if (wasFrozen) this.#options.onAvailable(true, '');
   }
 
   #onLost(isSuperseded: boolean): void {

@@ -107,6 +107,7 @@ class ProcessRuntime implements Runtime {
         this.#emit(this.#dynos.eventsOf(event));
       },
       onRegained: (client, kept) => this.#onRegained(client, kept),
+      onAvailable: (on, reason) => this.#handler({ tag: 'available', on, reason }),
       tasks,
       log: parts.log,
     });
