@@ -39,7 +39,13 @@ export const jobsService: PeerService<JobsMessage> = {
   name: 'jobs',
   request: z.discriminatedUnion('t', [
     z.object({ ...head, t: z.literal('digests'), digests: z.record(jobId, text(64)) }),
-    z.object({ ...head, t: z.literal('record'), job: jobId, record: recordShape }),
+    z.object({
+      ...head,
+      t: z.literal('record'),
+      job: jobId,
+      record: recordShape,
+      reaches: z.array(peer).exactOptional(),
+    }),
   ]),
   reply: anyReply,
 };

@@ -14,7 +14,13 @@ export type JobsMessage = {
   readonly wantsReply: boolean;
 } & (
   | { readonly t: 'digests'; readonly digests: Readonly<Record<JobId, string>> }
-  | { readonly t: 'record'; readonly job: JobId; readonly record: JobRecord }
+  | {
+      readonly t: 'record';
+      readonly job: JobId;
+      readonly record: JobRecord;
+      /** The ballot's candidates that the sender can reach. Older agents omit this. */
+      readonly reaches?: readonly PeerId[];
+    }
 );
 
 /** A peer's memory of one job. Only the record survives a restart. */
@@ -25,8 +31,12 @@ export type JobMemory = JobRecord & {
   readonly seenAt: number;
   /** Counts the wakes since a tick became due. Unlike elapsed time, a count does not run out during a stall. */
   readonly waited: number;
-  /** Counts the wakes at which this peer asked for votes. */
+  /** Counts the wakes at which this peer asked for votes, since it last stood for a new tick. */
   readonly asked: number;
+  /** How many requests each peer has had since its last vote. */
+  readonly ignored: ReadonlyMap<PeerId, number>;
+  /** The value of `waited` when another peer last said that it reaches a candidate. */
+  readonly vouched: ReadonlyMap<PeerId, number>;
   /** Why the due tick has not run. */
   readonly problem: string | null;
 };
@@ -37,6 +47,8 @@ export type JobsState = {
   readonly clocks: ReadonlyMap<PeerId, number>;
   /** This and the following times are monotonic. */
   readonly awaySince: ReadonlyMap<PeerId, number>;
+  /** Since when this peer's runtime has not responded; null while it does. */
+  readonly runtimeAwaySince: number | null;
   readonly wokeAt: number;
   readonly syncAt: number;
   /** After a start or a stall, absent peers get until then to reconnect. */
@@ -87,6 +99,8 @@ export const NEW_MEMORY: JobMemory = {
   seenAt: Infinity,
   waited: 0,
   asked: 0,
+  ignored: new Map(),
+  vouched: new Map(),
   problem: null,
 };
 
@@ -95,6 +109,7 @@ export function restoreJobs(records: ReadonlyMap<JobId, Partial<JobRecord>>): Jo
     jobs: new Map([...records].map(([id, record]) => [id, { ...NEW_MEMORY, ...record }])),
     clocks: new Map(),
     awaySince: new Map(),
+    runtimeAwaySince: null,
     wokeAt: -Infinity,
     syncAt: 0,
     patientUntil: 0,

@@ -54,7 +54,13 @@ export function watchRuns(work: JobWork): void {
 }
 
 function watchOwn(work: JobWork, run: JobRun): void {
-  const { job, memory } = work;
+  const { job, memory, state, world, time } = work;
+  // The run's end would go unreported, and a job that forbids overlaps would skip every tick.
+  if (world.now.mono - (state.runtimeAwaySince ?? Infinity) > LOST_AFTER_MS) {
+    const reason = "its host's runtime stopped responding during the run";
+    if (run.state === 'running') report(work, revised(run, { state: 'lost', endedAt: time, reason }));
+    return;
+  }
   if (run.state === 'lost')
     return announce(work, revised(run, { state: 'running', endedAt: null, reason: null }));
   if (job.overlap !== 'replace' || run.dyno === null || run.reason !== null) return;

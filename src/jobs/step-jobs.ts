@@ -12,8 +12,8 @@ import type { PeerId } from '../ids.ts';
 import type { Job } from '../ledger/jobs/job-types.ts';
 import { isClockSet } from '../schedule/schedule.ts';
 import type { Step } from '../step.ts';
-import { mergeBallots, type Ballot } from './ballot.ts';
-import { pursueTick, runIfElected, vote } from './elect.ts';
+import { candidatesIn, type Ballot } from './ballot.ts';
+import { hearBallot, pursueTick, runIfElected, vote } from './elect.ts';
 import { AHEAD_MS_MAX } from './history.ts';
 import { clusterTime, votersIn } from './job-peers.ts';
 import { addRuns, type JobWork } from './job-work.ts';
@@ -94,7 +94,7 @@ function receive(work: JobWork, from: PeerId, message: JobsMessage): void {
     if (theirs !== undefined && theirs !== digestOf(memory.runs)) work.tell.set(from, false);
   } else if (message.job === job.id) {
     const { ballot, runs } = message.record;
-    memory.ballot = mergeBallots(memory.ballot, unlessAhead(ballot, time));
+    hearBallot(work, from, unlessAhead(ballot, time), message.reaches ?? []);
     if (digestOf(runs) !== digestOf(memory.runs)) addRuns(work, runs);
     if (message.wantsReply) work.tell.set(from, false);
   }
@@ -125,13 +125,16 @@ function persists({ job, world, memory }: JobWork, before: JobMemory): readonly 
   return Object.keys(changes).length === 0 ? [] : [{ tag: 'persist', job: job.id, changes }];
 }
 
-function sends({ job, world, memory, tell }: JobWork): readonly JobsEffect[] {
+function sends({ job, world, memory, tell, voters }: JobWork): readonly JobsEffect[] {
+  if (tell.size === 0) return [];
+  const reaches =
+    memory.ballot === null ? [] : candidatesIn(memory.ballot).filter((peer) => voters.includes(peer));
   const record = { ballot: memory.ballot, runs: memory.runs };
   return [...tell]
     .filter(([to]) => to !== world.self)
     .map(([to, wantsReply]) => ({
       tag: 'send',
       to,
-      message: { t: 'record', wall: world.now.wall, wantsReply, job: job.id, record },
+      message: { t: 'record', wall: world.now.wall, wantsReply, job: job.id, record, reaches },
     }));
 }

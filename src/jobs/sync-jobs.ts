@@ -21,6 +21,7 @@ export function syncJobs(before: JobsState, world: JobsWorld): Step<JobsState, J
   const hasJobs = world.jobs.length > 0;
   const isSyncDue = hasJobs && now.mono >= before.syncAt;
   const away = peers.filter(({ peer }) => !voters.includes(peer));
+  const isRuntimeAway = peers.some(({ peer, facts }) => peer === self && facts?.runtimeDown !== undefined);
   const state: JobsState = {
     ...before,
     clocks: new Map([...before.clocks].filter(([peer]) => !wasAbsent && voters.includes(peer))).set(
@@ -28,6 +29,7 @@ export function syncJobs(before: JobsState, world: JobsWorld): Step<JobsState, J
       offset,
     ),
     awaySince: new Map(away.map(({ peer }) => [peer, before.awaySince.get(peer) ?? now.mono])),
+    runtimeAwaySince: isRuntimeAway ? (before.runtimeAwaySince ?? now.mono) : null,
     wokeAt: now.mono,
     syncAt: isSyncDue ? now.mono + SYNC_EVERY_MS : before.syncAt,
     patientUntil: wasAbsent ? now.mono + PATIENCE_MS : before.patientUntil,

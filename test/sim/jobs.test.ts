@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest';
-import type { JobId } from '../../src/ids.ts';
+import { describe, expect, test } from 'vitest';
+import type { JobId, PeerId } from '../../src/ids.ts';
+import { rendezvousOrder } from '../../src/ledger/home.ts';
 import { jobIdOf } from '../../src/ledger/jobs/jobs-of.ts';
 import { toJobSpec } from '../../src/schedule/job-fields.ts';
 import { Faults, type FaultKind } from './faults.ts';
@@ -41,9 +42,9 @@ function staged(peers: number, seed = 1) {
   return { stage, app, jobs, startsInAMinute };
 }
 
-function addJob(stage: Stage, schedule = '*/5 * * * * *'): void {
+function addJob(stage: Stage, schedule = '*/5 * * * * *', overlap: 'forbid' | 'allow' = 'forbid'): void {
   const app = stage.create(stage.peer(0), 'blog');
-  const spec = toJobSpec({ schedule, command: 'true' }, 'forbid');
+  const spec = toJobSpec({ schedule, command: 'true' }, overlap);
   stage.do(stage.peer(0), { type: 'job.add', app, job: PLAIN, spec });
 }
 
@@ -117,6 +118,66 @@ test('each side of a split runs a job, but only the majority runs an at-most-onc
   stage.heal();
   stage.run(60_000);
   expect(states()).not.toContain('missed');
+});
+
+describe.each(SEEDS.filter((seed) => seed % 5 === 0 || seed % 4 === 3))(
+  'while the two best ranked peers have no link, each tick runs once (seed %i)',
+  (seed) => {
+    function runTicks(disturb: (stage: Stage, jobs: SimJobs, pair: [PeerId, PeerId]) => void): void {
+      const stage = new Stage(3 + (seed % 2), seed);
+      const jobs = new SimJobs(stage.sim, seed % 3 === 0 ? 1_000 : 20);
+      jobs.delayMsMax = 60;
+      addJob(stage, `*/${1 + (seed % 5)} * * * * *`, 'allow');
+      const ranked = rendezvousOrder(
+        PLAIN,
+        stage.peers.map(({ peer }) => peer),
+      );
+      stage.run(stage.sim.random.between(5_000, 9_000));
+      const before = jobs.starts.length;
+      disturb(stage, jobs, ranked.slice(0, 2) as [PeerId, PeerId]);
+      const ticks = jobs.starts.map(({ tick }) => tick);
+      expect(ticks).toEqual([...new Set(ticks)]);
+      expect(ticks.length - before).toBeGreaterThanOrEqual(3);
+    }
+
+    test('if each still finds the other alive', () =>
+      runTicks((stage, jobs, pair) => {
+        jobs.deaf = pair;
+        stage.run(60_000);
+      }));
+
+    test('if their relayed link keeps breaking, and disks are slow', () =>
+      runTicks((stage, jobs, [a, b]) => {
+        const { network } = stage.sim;
+        jobs.diskMs = 1_200;
+        network.cut(a, b);
+        network.cut(b, a);
+        for (let resets = 0; resets < 80; resets += 1) {
+          network.reset(a, b);
+          stage.run(500);
+        }
+      }));
+  },
+);
+
+test('a peer whose keeper is frozen wins no tick, and its unfinished run stops holding up the job', () => {
+  const stage = new Stage(3);
+  const jobs = new SimJobs(stage.sim);
+  addJob(stage);
+  stage.until('a run has started', () => jobs.starts.length > 0, 10_000);
+  const [{ peer: frozen, tick }] = jobs.starts as [SimJobs['starts'][number]];
+  const first = () => jobs.runsAt(stage.peer(0), PLAIN).find((run) => run.tick === tick)?.state;
+  frozen.runtime.goAway(false);
+  stage.run(40_000);
+  expect([jobs.starts.length, first()]).toEqual([1, 'running']);
+  stage.run(40_000);
+  expect(first()).toBe('lost');
+  expect(jobs.starts.slice(1).map(({ peer }) => peer.name)).not.toContain(frozen.name);
+  expect(jobs.starts.length).toBeGreaterThan(6);
+  frozen.runtime.comeBack();
+  stage.run(10_000);
+  expect(first()).toBe('succeeded');
+  expect(jobs.starts.at(-1)?.peer.name).toBe(frozen.name);
 });
 
 test.each(SEEDS)('no at-most-once tick runs twice under faults, and jobs recover (seed %i)', (seed) => {

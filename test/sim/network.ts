@@ -103,6 +103,11 @@ export class Network {
     return this.#cut.size > 0 && this.#cut.has(`${from}>${to}`);
   }
 
+  /** Whether a frame would get through now, directly or by a relay. */
+  carries(from: PeerId, to: PeerId): boolean {
+    return this.#isUp(from, to) && !this.#isBlocked(from, to);
+  }
+
   /** Blocks one direction. Affected connections stall, and some time out. */
   cut(from: PeerId, to: PeerId): void {
     this.#cut.add(`${from}>${to}`);
