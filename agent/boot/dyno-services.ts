@@ -7,6 +7,7 @@ import { OneOffs } from '../one-offs/one-offs.ts';
 import { dynoContainer, slotContainer } from '../peer/dyno-container.ts';
 import { DynoManager } from '../peer/dyno-manager.ts';
 import { dynoEnvironment, lifeEnvironment } from '../peer/environment.ts';
+import { mayRemove } from '../release-phase/may-remove.ts';
 import { ReleaseRunner } from '../release-phase/release-runner.ts';
 import type { UnprovenDynos } from '../health/unproven-dynos.ts';
 import { performDynoEffects } from './dyno-effects.ts';
@@ -77,6 +78,7 @@ function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {
       return app === undefined ? [] : volumesOf(view(), app, type);
     },
     mountOf: volumeMounts(view, (volume, copy) => folders.path(volume, copy)),
+    mayRemove: (fact) => mayRemove(agent, fact),
     onUnmounted: () => loop.changes.announce(),
     publish: (list, took) => loop.dispatch({ tag: 'oneOffs', list, took }),
   });

@@ -7,8 +7,8 @@
  *    (agent/builds/layer-store.ts).
  * 2. agent/builds/release-slug.ts copies the slug, layers and source to up to two other peers, then sends a
  *    `release.deploy` command to the state machine.
- * 3. src/peer/commands-part.ts routes the command to the app's home peer, which decides it
- *    (src/ledger/releases/decide-release.ts), then signs and stores the op. The command returns once this peer has the op.
+ * 3. src/peer/commands-part.ts gets the turn from the app's home peer, decides the command
+ *    (src/ledger/releases/decide-release.ts), then signs and stores the op.
  * 4. If the slug has a `release` command, this release and later ones stay pending until it finishes
  *    (src/peer/release-part.ts, agent/release-phase/release-runner.ts).
  * 5. Every peer folds the op and replaces its dynos of the app, starting new ones first and at most two slots at a time

@@ -66,6 +66,8 @@ export type OneOffsParts = {
   readonly mountOf: MountOf;
   /** Called when a dyno has released its volumes. */
   readonly onUnmounted: () => void;
+  /** Resolves once an exited dyno's status is no longer needed; with false if the next agent must find the dyno. */
+  readonly mayRemove: (fact: OneOffFact) => Promise<boolean>;
   readonly when: When;
   readonly publish: (list: readonly OneOffFact[], took: readonly TookOneOff[]) => void;
 };
@@ -227,6 +229,7 @@ export class OneOffs implements Disposable {
       this.#forget(event.dyno);
       this.#removing.add(event.dyno);
       this.#parts.tasks.run('remove one-off', async () => {
+        if (!(await this.#parts.mayRemove(fact))) return;
         await this.#parts.runtime.remove(event.dyno).finally(() => this.#removing.delete(event.dyno));
         this.#parts.positions.forget(event.dyno);
         if (this.#mounted.delete(event.dyno)) this.#parts.onUnmounted();

@@ -20,8 +20,7 @@ type Guard = (event: PeerEvent, handle: (event: PeerEvent) => void) => void;
 
 /** Whether an effect may overtake those that wait for the disk. It may if it promises nothing about the ledger. */
 const OVERTAKES: { readonly [Tag in EffectTag]: (effect: EffectOf<Tag>) => boolean } = {
-  send: ({ message }) =>
-    message.t === 'result' ? !message.result.ok : message.t === 'swim' || message.t === 'digest',
+  send: ({ message }) => message.t === 'swim' || message.t === 'digest' || message.t === 'release-answer',
   answer: ({ result }) => !result.ok,
   persist: () => false,
   sendOps: () => false,
@@ -167,10 +166,12 @@ export class PeerLoop {
   }
 
   /**
-   * A failing store blocks the queue, but other peers must learn of the failure. Facts promise no op, so they skip it.
+   * A failing store blocks the queue, but other peers must learn of the failure. Facts and refusals promise no op, so
+   * they skip it.
    */
   #isCryForHelp(effect: PeerEffect): boolean {
-    return this.#storeError !== null && 'message' in effect && effect.message.t.startsWith('facts');
+    if (this.#storeError === null || !('message' in effect)) return false;
+    return effect.message.t.startsWith('facts') || effect.message.t === 'result';
   }
 
   async #drain(): Promise<void> {

@@ -4,7 +4,8 @@
  *
  * 1. The app's home peer writes a `release.attempt` op that names the peer to run the command
  *    (src/peer/release-part.ts).
- * 2. That peer's `ReleaseRunner` runs it in a one-off dyno and records the result with `release.settle`.
+ * 2. That peer checks that no other has started it (src/peer/release-start-part.ts). Its `ReleaseRunner` then runs it
+ *    in a one-off dyno and records the result with `release.settle`.
  * 3. src/ledger/releases/fold-release.ts recomputes the release and later ones, so that none inherits the code of
  *    a failed deploy.
  *

@@ -123,19 +123,20 @@ async function* outputOf(
   id: ReleaseId,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  let shown: string | null = null;
+  // Two home peers may each name the same peer, which runs the command once.
+  let shown: PeerId | null = null;
   for (;;) {
     signal.throwIfAborted();
     const { release } = mustFind(parts, app, id);
     const attempt = release.attempts.at(-1);
     const notice = shown === null ? [] : [RETRY_NOTICE];
     if (release.status !== 'pending') {
-      if (shown === attempt?.id || !release.settled?.output) return;
+      if (shown === attempt?.peer || !release.settled?.output) return;
       yield* notice;
       yield* stored(parts, release.settled.output);
       return;
     }
-    if (attempt === undefined || attempt.id === shown) {
+    if (attempt === undefined || attempt.peer === shown) {
       await parts.localPeer.when(() => mustFind(parts, app, id).release !== release, {
         withinMs: Infinity,
         signal,
@@ -143,12 +144,12 @@ async function* outputOf(
       continue;
     }
     for await (const chunk of live(parts, attempt.peer, id, signal)) {
-      if (shown !== attempt.id) yield* notice;
-      shown = attempt.id;
+      if (shown !== attempt.peer) yield* notice;
+      shown = attempt.peer;
       yield chunk;
     }
     // Without a byte, that peer may not have started the command yet.
-    if (shown !== attempt.id) await sleep(REOPEN_MS, undefined, { signal });
+    if (shown !== attempt.peer) await sleep(REOPEN_MS, undefined, { signal });
   }
 }
 

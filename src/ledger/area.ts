@@ -49,8 +49,8 @@ export type Commands<Asked extends Command> = {
 };
 export type CommandEntry<Asked> = {
   /**
-   * The key that selects the command's home peer, usually the app id or the requested name. Sending related commands to
-   * one peer keeps release numbers consecutive and names unique. If null, the receiving peer writes the command itself.
+   * The key that selects the command's home peer, usually the app id or the requested name. Taking turns at one
+   * peer keeps release numbers consecutive and names unique. If null, the command needs no turn.
    */
   readonly home: (command: Asked, view: View) => string | null;
   /** Returns the ops to write (none if nothing changes), or throws to reject the command. */

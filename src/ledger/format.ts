@@ -29,3 +29,5 @@ export const FORMAT_WITH_SAFEGUARDS = 6;
 export const FORMAT_WITH_STEADY_RANKS = 5;
 /** The first version that reads a git history from several bundles. */
 export const FORMAT_WITH_BUNDLE_CHAINS = 5;
+/** The first version that takes turns to write, and asks before it starts a release command. */
+export const FORMAT_WITH_TURNS = 6;

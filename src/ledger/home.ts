@@ -1,11 +1,10 @@
 /*
- * Commands that could conflict are forwarded to one peer, their home, which writes them in sequence. The home
- * is the first live peer in rendezvous order for the command's key: usually the app id, or the requested name
- * or hostname. An admission's key is its invite, so that an invite admits one peer. Some commands, such as
- * token changes and peer removals, have no home.
+ * Commands that could conflict take turns at one peer, their home. The home is the first live peer in rendezvous order
+ * for the command's key: usually the app id, or the requested name or hostname. An admission's key is its invite, so
+ * that an invite admits one peer. Some commands, such as token changes and peer removals, have no home.
  *
- * The home makes conflicts rare, but it is not a leader. If it does not respond within 3 s, the sender tries
- * the next peer, and finally writes the command itself (`src/peer/commands-part.ts`).
+ * The home makes conflicts rare, but it is not a leader. If it does not respond within 3 s, the sender tries the next
+ * peer, and finally writes without a turn (`src/peer/commands-part.ts`).
  */
 
 import type { PeerId } from '../ids.ts';
@@ -27,7 +26,7 @@ export function rendezvousOrder(key: string, peers: readonly PeerId[]): PeerId[]
     .map(({ peer }) => peer);
 }
 
-/** The key that selects a command's home peer, or null if the receiving peer writes the command itself. */
+/** The key that selects a command's home peer, or null if the command needs no turn. */
 export function homeKey(view: View, command: Command): string | null {
   return (COMMANDS[command.type] as CommandEntry<Command>).home(command, view);
 }

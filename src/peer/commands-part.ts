@@ -1,60 +1,55 @@
 /*
- * Routes each write to its home peer: the first live peer in rendezvous order for the write's key
- * (`src/ledger/home.ts`). The key is usually the app's id, or the name or hostname being claimed. An admission uses its
- * invite, so that one invite admits one peer. Tokens and removals have no home.
+ * A write becomes ops on the peer that received it, and nowhere else. One request is therefore one write, however late
+ * any message or peer is.
  *
- * The home peer serialises concurrent writes, but is not an authority. If it becomes unreachable or does not respond
- * within 3 s, the requester works out the home again and retries. After two attempts, it makes the write itself.
+ * 1. A write that could conflict has a key, usually its app's id, and the key has a home peer (`src/ledger/home.ts`).
+ * 2. This peer asks the home for the turn (`turns-part.ts`), applies the home's ops, writes, and ends the turn.
+ * 3. The home is not an authority. If it becomes unreachable or grants no turn within 3 s, this peer works out the home
+ *    again and retries. After two attempts, it writes without a turn.
+ *
+ * A home with an older agent makes the write itself and answers with the result. Both copies carry the same request id,
+ * so the home recognises ours, and two releases with the same parents are one (`src/ledger/releases/fold-release.ts`).
  */
 
 import { PlatformError, type ErrorRecord } from '../errors.ts';
-import type { OpId, PeerId } from '../ids.ts';
-import { rangesMissing, vectorOf, type Vector } from '../ledger/author-logs.ts';
+import type { PeerId } from '../ids.ts';
+import { vectorOf, type Vector } from '../ledger/author-logs.ts';
+import { digest } from '../ledger/codec.ts';
 import type { Command, CommandContext, CommandResult } from '../ledger/command.ts';
 import { decide } from '../ledger/decide.ts';
 import { FORMAT } from '../ledger/format.ts';
-import { homeKey, rendezvousOrder } from '../ledger/home.ts';
-import { verdictOf } from '../membership/membership.ts';
+import { homeKey } from '../ledger/home.ts';
 import { copyText, REMOVED } from '../reports/removed.ts';
 import { mayBelong, STANDING_WAIT_MS } from './boot-part.ts';
-import { appendOwn, askForMissing } from './ledger-part.ts';
+import { homeOf, isReachable } from './homes.ts';
+import { appendOwn, askForMissing, lacks } from './ledger-part.ts';
 import { isRemoved } from './membership-part.ts';
+import type { PeerMessage } from './messages.ts';
 import { isOlderThan, singletonRefusal } from './older-agents.ts';
-import type { PendingCommand } from './state.ts';
-import { withEntry, withoutEntry, type Work } from './work.ts';
 import { isOutdatedError, whyOutdated } from './outdated-part.ts';
+import type { PendingCommand, Write } from './state.ts';
+import { TURN_MS } from './turns-part.ts';
+import { withEntry, withoutEntry, type Work } from './work.ts';
 
-/** How long to wait for the home peer's response before routing the write again. */
-const HOME_ANSWER_MS = 3_000;
-/** How long the home peer waits for ops that the requester has already seen. */
-const HELD_MS = 2_000;
-/** How long the requester waits for the ops of a write that the home peer has acknowledged. */
+/** How long to wait for the ops of a write that an older home peer has made. */
 const CATCH_UP_MS = 5_000;
 const ATTEMPTS_MAX = 2;
-/** All versions must agree on the home of these commands, so that an invite or a name is taken once. */
-const CLAIMS: ReadonlySet<Command['type']> = new Set([
-  'member.admit',
-  'app.create',
-  'app.update',
-  'domain.add',
-]);
-/** This peer rejects forwarded writes while this many writes are pending. */
-const PENDING_MAX = 1_000;
-const TOO_MANY: ErrorRecord = {
-  code: 'unavailable',
-  message: 'Cannot write: this peer has too many pending writes',
-  hint: 'Try again in a moment',
-};
 
-/** Handles a local write request. Runs it here if this peer is its home or it has none; otherwise forwards it. */
+type Pending<Tag> = Extract<PendingCommand, { tag: Tag }>;
+
+/** Handles a write request from this peer's API or workers. */
 export function onCommand(work: Work, id: string, command: Command, context: CommandContext): void {
-  const error = refusal(work) ?? singletonRefusal(work.state, command, context);
-  if (error !== null) answer(work, id, { ok: false, error });
-  else if (mayBelong(work)) route(work, id, command, context, 0);
-  else {
-    const deadline = work.state.bootedAt + STANDING_WAIT_MS;
-    setPending(work, { tag: 'early', id, command, context, deadline, attempt: 0 });
+  const { state } = work;
+  const error = refusal(work) ?? singletonRefusal(state, command, context);
+  if (error !== null) return answer(work, id, { ok: false, error });
+  if (!mayBelong(work)) {
+    const deadline = state.bootedAt + STANDING_WAIT_MS;
+    return setPending(work, { tag: 'early', id, command, context, deadline });
   }
+  const key = homeKey(state.fold.view, command);
+  if (key === null) return commit(work, { id, command, context });
+  const request = context.request ?? digest(`${state.self}/${state.identity.incarnation}/${id}`);
+  route(work, { id, command, context: { ...context, request }, key, attempt: 0 });
 }
 
 /** Why this peer currently rejects writes; null if it accepts them. */
@@ -64,44 +59,37 @@ function refusal({ state }: Work): ErrorRecord | null {
   return out === null ? whyOutdated(state) : { code: 'forbidden', ...out };
 }
 
-function route(work: Work, id: string, command: Command, context: CommandContext, attempt: number): void {
-  const home = attempt >= ATTEMPTS_MAX ? work.state.self : homeOf(work, command);
-  if (home === work.state.self) {
-    answer(work, id, write(work, command, context));
-    return;
+function route(work: Work, asked: Write): void {
+  const { state, now } = work;
+  const { id, command, context, key, attempt } = asked;
+  if (mustWait(work, key)) return setPending(work, { ...asked, tag: 'waiting', deadline: Infinity });
+  const home = attempt >= ATTEMPTS_MAX ? state.self : homeOf(work, command);
+  if (home === state.self) return commit(work, asked);
+  const vector = vectorOf(state.logs);
+  work.effects.push({ tag: 'send', to: home, message: { t: 'command', id, command, context, vector, key } });
+  setPending(work, { ...asked, tag: 'sent', home, deadline: now.mono + TURN_MS });
+}
+
+/** Whether ops for the key may be on their way here: after a stall, or while we have given another peer the turn. */
+export function mustWait({ state }: Work, key: string): boolean {
+  return state.resuming !== null || state.turns.has(key);
+}
+
+/** Writes and answers. A command that throws must fail alone, because it may run at the end of any event. */
+function commit(work: Work, { id, command, context }: Pick<Write, 'id' | 'command' | 'context'>): void {
+  const { effects } = work;
+  const [state, count] = [{ ...work.state }, effects.length];
+  const error = refusal(work);
+  try {
+    answer(work, id, error === null ? write(work, command, context) : { ok: false, error });
+  } catch (cause) {
+    Object.assign(work.state, state);
+    effects.length = count;
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    effects.push({ tag: 'alarm', text: 'command failed', fields: { command: command.type, reason } });
+    const message = `The write "${command.type}" failed. See the agent's log for the cause`;
+    answer(work, id, { ok: false, error: { code: 'internal', message } });
   }
-  const vector = vectorOf(work.state.logs);
-  work.effects.push({ tag: 'send', to: home, message: { t: 'command', id, command, context, vector } });
-  const deadline = work.now.mono + HOME_ANSWER_MS;
-  setPending(work, { tag: 'sent', id, command, context, home, deadline, attempt });
-}
-
-/** The command's home peer, which serialises concurrent writes: the first live peer in rendezvous order. */
-export function homeOf(work: Work, command: Command): PeerId {
-  const { state } = work;
-  const key = homeKey(state.fold.view, command);
-  if (key === null) return state.self;
-  return homeOfKey(work, key, CLAIMS.has(command.type) ? new Set() : olderPeers(work));
-}
-
-/** An older agent rejects new commands, and drops new fields from what it copies, such as the slug of a rollback. */
-function olderPeers({ state }: Work): ReadonlySet<PeerId> {
-  return new Set(state.facts.keys().filter((peer) => isOlderThan(state, peer, FORMAT)));
-}
-
-/** @param without peers to skip, unless there are no others */
-export function homeOfKey(work: Work, key: string, without: ReadonlySet<PeerId> = new Set()): PeerId {
-  const { state } = work;
-  const live = [...state.fold.view.members.values()]
-    .filter((member) => member.state === 'member')
-    .map((member) => member.peer)
-    .filter((peer) => peer === state.self || isReachable(work, peer));
-  const able = live.filter((peer) => !without.has(peer));
-  return rendezvousOrder(key, able.length > 0 ? able : live)[0] ?? state.self;
-}
-
-function isReachable(work: Work, peer: PeerId): boolean {
-  return work.state.connected.has(peer) && verdictOf(work.state.membership, peer) === 'alive';
 }
 
 /** Validates a command and appends its ops, if any. The result lists the ops that record the write. */
@@ -121,144 +109,94 @@ export function write(work: Work, command: Command, context: CommandContext): Co
   }
 }
 
-/** Handles a forwarded write. Any peer can act as its home, but first catches up on the ops the requester has seen. */
-export function onRemoteCommand(
-  work: Work,
-  from: PeerId,
-  message: { id: string; command: Command; context: CommandContext; vector: Vector },
-): void {
-  const { id, command, context, vector } = message;
-  const error = work.state.storage ?? (work.state.pending.size >= PENDING_MAX ? TOO_MANY : null);
-  if (error !== null) {
-    const result = { ok: false, error } as const;
-    work.effects.push({
-      tag: 'send',
-      to: from,
-      message: { t: 'result', id, result, vector: vectorOf(work.state.logs) },
-    });
+export function onTurn(work: Work, home: PeerId, { key, ids, vector }: PeerMessage & { t: 'turn' }): void {
+  for (const id of ids) {
+    const pending = work.state.pending.get(id);
+    if (pending?.tag === 'sent' && pending.home === home)
+      setPending(work, { ...pending, tag: 'granted', until: vector });
+  }
+  endTurnIfUnused(work, home, key);
+}
+
+function endTurnIfUnused(work: Work, home: PeerId, key: string): void {
+  const { pending, logs } = work.state;
+  if (pending.values().some((each) => each.tag === 'granted' && each.home === home && each.key === key))
     return;
-  }
-  if (lacks(work, vector)) {
-    const deadline = work.now.mono + HELD_MS;
-    setPending(work, { tag: 'held', id, command, context, asker: from, vector, deadline, attempt: 0 });
-    askForMissing(work, from);
-    return;
-  }
-  serve(work, from, id, command, context, vector);
+  work.effects.push({ tag: 'send', to: home, message: { t: 'turn-end', key, vector: vectorOf(logs) } });
 }
 
-function serve(
-  work: Work,
-  asker: PeerId,
-  id: string,
-  command: Command,
-  context: CommandContext,
-  seen: Vector,
-): void {
-  const result = writeFor(work, asker, command, context);
-  const vector = vectorOf(work.state.logs);
-  const ranges = rangesMissing(vector, seen);
-  if (ranges.length > 0) work.effects.push({ tag: 'sendOps', to: asker, ranges });
-  work.effects.push({ tag: 'send', to: asker, message: { t: 'result', id, result, vector } });
-}
-
-/** Runs another peer's command. If it throws, rolls back the state and effects and returns an error. */
-function writeFor(work: Work, asker: PeerId, command: Command, context: CommandContext): CommandResult {
-  const { effects } = work;
-  const [state, count] = [{ ...work.state }, effects.length];
-  try {
-    return write(work, command, context);
-  } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    Object.assign(work.state, state);
-    effects.length = count;
-    effects.push({ tag: 'alarm', text: 'command refused', fields: { from: asker, reason } });
-    const message = `This peer does not understand the write "${command.type}"`;
-    return { ok: false, error: { code: 'invalid_params', message } };
-  }
-}
-
+/** Handles a home peer's refusal, or the result from an older one. */
 export function onResult(work: Work, from: PeerId, id: string, result: CommandResult, vector: Vector): void {
   const pending = work.state.pending.get(id);
-  if (pending === undefined || pending.tag !== 'sent' || pending.home !== from) return;
-  const { command, context, home, attempt } = pending;
-  if (!result.ok) {
-    forget(work, pending);
-    // Write locally if the home peer's disk is full, its view is outdated, or its agent may be too old to know the command.
-    const { code } = result.error;
-    const isUnable = code === 'disk_full' || isOutdatedError(result.error);
-    if (isUnable || (code === 'invalid_params' && isOlderThan(work.state, home, FORMAT)))
-      route(work, id, command, context, ATTEMPTS_MAX);
-    else answer(work, id, result);
-    return;
+  if (pending?.tag !== 'sent' || pending.home !== from) return;
+  if (result.ok) {
+    const deadline = work.now.mono + CATCH_UP_MS;
+    return setPending(work, { ...pending, tag: 'catching-up', deadline, until: vector, ops: result.ops });
   }
-  const deadline = work.now.mono + CATCH_UP_MS;
-  setPending(work, {
-    tag: 'catching-up',
-    id,
-    command,
-    context,
-    home,
-    attempt,
-    deadline,
-    until: vector,
-    ops: result.ops,
-  });
+  forget(work, pending);
+  // Write locally if the home peer's disk is full, its view is outdated, or its agent may be too old to know the command.
+  const { code } = result.error;
+  const isUnable = code === 'disk_full' || isOutdatedError(result.error);
+  if (isUnable || (code === 'invalid_params' && isOlderThan(work.state, from, FORMAT)))
+    route(work, { ...pending, attempt: ATTEMPTS_MAX });
+  else answer(work, id, result);
 }
 
 /** Advances pending writes whose ops have arrived, whose home peer is unreachable, or whose deadline has passed. */
 export function settlePending(work: Work): void {
   for (const pending of work.state.pending.values()) {
-    const isLate = work.now.mono >= pending.deadline;
-    if (pending.tag === 'sent') {
-      if (isLate || !isReachable(work, pending.home)) retry(work, pending);
-    } else if (pending.tag === 'early') {
+    if (pending.tag === 'early') {
       if (!mayBelong(work) && refusal(work) === null) continue;
       forget(work, pending);
       onCommand(work, pending.id, pending.command, pending.context);
-    } else if (pending.tag === 'held') {
-      if (isLate || !lacks(work, pending.vector)) {
-        forget(work, pending);
-        serve(work, pending.asker, pending.id, pending.command, pending.context, pending.vector);
-      }
-    } else if (holdsAll(work, pending)) {
+    } else if (pending.tag === 'waiting') {
+      if (mustWait(work, pending.key)) continue;
       forget(work, pending);
-      answer(work, pending.id, { ok: true, ops: pending.ops as readonly OpId[] });
-    } else if (isLate) {
-      forget(work, pending);
-      answer(work, pending.id, lateResult(pending));
-    } else {
-      askForMissing(work, pending.home);
-    }
+      route(work, pending);
+    } else if (pending.tag === 'sent') {
+      if (isInVain(work, pending)) retry(work, pending);
+    } else if (pending.tag === 'granted') useTurn(work, pending);
+    else catchUp(work, pending);
   }
 }
 
-function retry(work: Work, pending: PendingCommand): void {
-  forget(work, pending);
-  route(work, pending.id, pending.command, pending.context, pending.attempt + 1);
+function isInVain(work: Work, { deadline, home }: Pending<'sent' | 'granted'>): boolean {
+  return work.now.mono >= deadline || !isReachable(work, home);
 }
 
-function lateResult(pending: PendingCommand): CommandResult {
-  const message = `The write "${pending.command.type}" succeeded, but has not reached this peer yet`;
+function useTurn(work: Work, pending: Pending<'granted'>): void {
+  if (isInVain(work, pending)) retry(work, pending);
+  else if (lacks(work, pending.until)) return askForMissing(work, pending.home);
+  else {
+    forget(work, pending);
+    commit(work, pending);
+  }
+  endTurnIfUnused(work, pending.home, pending.key);
+}
+
+function retry(work: Work, pending: Pending<'sent' | 'granted'>): void {
+  forget(work, pending);
+  route(work, { ...pending, attempt: pending.attempt + 1 });
+}
+
+/**
+ * Answers once we have all of the home peer's ops and the write itself. For a repeated request, the original op may
+ * follow a gap in the home peer's store, in which case its vector does not cover that op.
+ */
+function catchUp(work: Work, pending: Pending<'catching-up'>): void {
+  const { id, command, home, until, ops, deadline } = pending;
+  const isHere = !lacks(work, until) && ops.every((op) => work.state.fold.graph.known.has(op));
+  if (!isHere && work.now.mono < deadline) return askForMissing(work, home);
+  forget(work, pending);
+  answer(work, id, isHere ? { ok: true, ops } : lateResult(command));
+}
+
+function lateResult({ type }: Command): CommandResult {
+  const message = `The write "${type}" succeeded, but has not reached this peer yet`;
   return {
     ok: false,
     error: { code: 'timeout', message, hint: 'Check again in a moment, or retry the command' },
   };
-}
-
-export function lacks(work: Work, vector: Vector): boolean {
-  return rangesMissing(vector, vectorOf(work.state.logs)).length > 0;
-}
-
-type CatchingUp = Extract<PendingCommand, { tag: 'catching-up' }>;
-
-/**
- * Whether we have all of the home peer's ops and the write itself. For a repeated request, the original op may follow a
- * gap in the home peer's store, in which case its vector does not cover that op.
- */
-function holdsAll(work: Work, { until, ops }: CatchingUp): boolean {
-  const { known } = work.state.fold.graph;
-  return !lacks(work, until) && ops.every((op) => known.has(op as OpId));
 }
 
 function answer(work: Work, id: string, result: CommandResult): void {
@@ -266,14 +204,9 @@ function answer(work: Work, id: string, result: CommandResult): void {
 }
 
 function setPending(work: Work, pending: PendingCommand): void {
-  work.state.pending = withEntry(work.state.pending, keyOf(pending), pending);
+  work.state.pending = withEntry(work.state.pending, pending.id, pending);
 }
 
-function forget(work: Work, pending: PendingCommand): void {
-  work.state.pending = withoutEntry(work.state.pending, keyOf(pending));
-}
-
-/** Command ids are unique only per requester. */
-function keyOf(pending: PendingCommand): string {
-  return pending.tag === 'held' ? `${pending.asker} ${pending.id}` : pending.id;
+function forget(work: Work, { id }: PendingCommand): void {
+  work.state.pending = withoutEntry(work.state.pending, id);
 }

@@ -3,7 +3,7 @@ import { dutiesIn } from '../ledger/areas.ts';
 import { type Duty } from '../ledger/duty.ts';
 import type { PeerId } from '../ids.ts';
 import { FORMAT } from '../ledger/format.ts';
-import { homeOfKey } from './commands-part.ts';
+import { homeOfKey } from './homes.ts';
 import { isReplaying } from './replay-part.ts';
 import type { DutiesFrom, PeerState } from './state.ts';
 import { isMadeFrom, type Work } from './work.ts';

@@ -16,6 +16,7 @@ import {
   rangesMissing,
   restoreOps,
   vectorOf,
+  type Vector,
 } from '../ledger/author-logs.ts';
 import { decodeOp } from '../ledger/codec.ts';
 import { applyOps } from '../ledger/fold.ts';
@@ -153,6 +154,10 @@ export function sendVector(work: Work, to: PeerId, final: boolean): void {
     final,
   } as const;
   work.effects.push({ tag: 'send', to, message });
+}
+
+export function lacks(work: Work, vector: Vector): boolean {
+  return rangesMissing(vector, vectorOf(work.state.logs)).length > 0;
 }
 
 /** Requests missing ops and facts from a peer, at most once per `ASK_EVERY_MS`. */

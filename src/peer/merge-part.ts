@@ -1,4 +1,5 @@
-import { homeOfKey, write } from './commands-part.ts';
+import { mustWait, write } from './commands-part.ts';
+import { homeOfKey } from './homes.ts';
 import type { PeerState } from './state.ts';
 import type { Work } from './work.ts';
 import { fromValues } from '../collections/from-values.ts';
@@ -27,6 +28,8 @@ export function decideMerge(work: Work): void {
   state.mergeAt = now.mono + MERGE_DELAY_MS * 10;
   for (const app of forked) {
     if (homeOfKey(work, app) !== state.self) continue;
+    // The write that is on its way joins the heads too.
+    if (mustWait(work, app)) continue;
     const result = write(work, { type: 'release.merge', app }, { user: 'kith', request: null });
     if (!result.ok) {
       work.effects.push({

@@ -1,6 +1,6 @@
 import type { FactsMessage, FactsNews } from '../deltas/exchange.ts';
 import type { PeerFacts } from '../facts.ts';
-import type { PeerId } from '../ids.ts';
+import type { AppId, OpId, PeerId, ReleaseId } from '../ids.ts';
 import type { Vector } from '../ledger/author-logs.ts';
 import type { Command, CommandContext, CommandResult } from '../ledger/command.ts';
 import type { SwimMessage } from '../membership/types.ts';
@@ -30,7 +30,8 @@ export type PeerMessage =
   /** Whole records, from and for older agents. */
   | { readonly t: 'facts'; readonly records: readonly PeerFacts[] }
   /**
-   * A write forwarded to its home peer. `vector` lists the ops the requester has, so that the home can catch up first.
+   * Asks a write's home peer for the turn. `vector` lists the ops that the requester has. An older home makes the write
+   * instead, and an older requester sends no `key`.
    */
   | {
       readonly t: 'command';
@@ -38,9 +39,28 @@ export type PeerMessage =
       readonly command: Command;
       readonly context: CommandContext;
       readonly vector: Vector;
+      readonly key?: string;
     }
-  /** The requester responds to its client once it has all the ops in `vector`. */
-  | { readonly t: 'result'; readonly id: string; readonly result: CommandResult; readonly vector: Vector };
+  /** The requester may make these writes once it has all the ops in `vector`. */
+  | { readonly t: 'turn'; readonly key: string; readonly ids: readonly string[]; readonly vector: Vector }
+  /** The home may grant the next turn once it has all the ops in `vector`. */
+  | { readonly t: 'turn-end'; readonly key: string; readonly vector: Vector }
+  /** A refusal, or an older home's result. The requester responds to its client once it has all the ops in `vector`. */
+  | { readonly t: 'result'; readonly id: string; readonly result: CommandResult; readonly vector: Vector }
+  /** Asks for consent to start a release command. `attempts` lists those that the sender knows. */
+  | {
+      readonly t: 'release-ask';
+      readonly app: AppId;
+      readonly release: ReleaseId;
+      readonly attempts: readonly OpId[];
+      readonly n: number;
+    }
+  | {
+      readonly t: 'release-answer';
+      readonly release: ReleaseId;
+      readonly n: number;
+      readonly objects: boolean;
+    };
 
 /** A message broadcast to all peers. Anti-entropy repairs any losses. */
 export type GossipMessage =

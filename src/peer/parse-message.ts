@@ -11,6 +11,7 @@ const ENTRIES_MAX = 100_000;
 const DIGEST_LENGTH_MAX = 64;
 
 const id = z.string().max(200);
+const ids = z.array(id).max(1_000);
 const count = z.number().int().min(0).max(COUNT_MAX);
 const record = <T extends z.ZodType>(value: T) =>
   z
@@ -23,7 +24,7 @@ const vector = record(z.number().int().min(0).max(Number.MAX_SAFE_INTEGER));
 const command = z.looseObject({ type: z.string().max(64) });
 const context = z.object({ user: z.string().max(320), request: z.string().max(1_000).nullable() });
 const result = z.discriminatedUnion('ok', [
-  z.object({ ok: z.literal(true), ops: z.array(id).max(1_000) }),
+  z.object({ ok: z.literal(true), ops: ids }),
   z.object({
     ok: z.literal(false),
     error: z.looseObject({ code: z.string().max(64), message: z.string().max(10_000) }),
@@ -57,7 +58,17 @@ const MESSAGES: { readonly [T in PeerMessage['t']]: Reader<PeerMessage & { t: T 
   ops: readOps,
   // Records are parsed individually later, so that one bad record does not discard the rest.
   facts: shaped(z.object({ t: z.literal('facts'), records: z.array(z.unknown()).max(ENTRIES_MAX) })),
-  command: shaped(z.object({ t: z.literal('command'), id, command, context, vector })),
+  command: shaped(
+    z.object({ t: z.literal('command'), id, command, context, vector, key: z.string().exactOptional() }),
+  ),
+  turn: shaped(z.object({ t: z.literal('turn'), key: z.string(), ids, vector })),
+  'turn-end': shaped(z.object({ t: z.literal('turn-end'), key: z.string(), vector })),
+  'release-ask': shaped(
+    z.object({ t: z.literal('release-ask'), app: id, release: id, attempts: ids, n: count }),
+  ),
+  'release-answer': shaped(
+    z.object({ t: z.literal('release-answer'), release: id, n: count, objects: z.boolean() }),
+  ),
   result: shaped(z.object({ t: z.literal('result'), id, result, vector })),
 };
 

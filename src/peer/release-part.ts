@@ -9,7 +9,9 @@ import { verdictOf } from '../membership/membership.ts';
 import { slugFor } from '../ledger/releases/type-images.ts';
 import { volumeArgs, volumesOf } from '../placement/slot-volumes.ts';
 import { runsStack } from '../stacks.ts';
-import { homeOfKey, write } from './commands-part.ts';
+import { write } from './commands-part.ts';
+import { homeOfKey } from './homes.ts';
+import { forgetRuns, isLost, runIfOurs } from './release-start-part.ts';
 import { ownFacts } from './facts-part.ts';
 import type { DueRelease, PeerState } from './state.ts';
 import { withEntry, withoutEntry, type Work } from './work.ts';
@@ -25,7 +27,7 @@ const NO_PEER_MS_MAX = 5 * 60_000;
 
 /**
  * Advances release phases. The app's home peer records in the ledger which peer runs the release command, and picks
- * another if that peer dies. The chosen peer runs the command, even after a restart.
+ * another if that peer dies. The chosen peer runs the command, even after a restart (`release-start-part.ts`).
  */
 export function moveReleases(work: Work): void {
   const { state } = work;
@@ -62,17 +64,9 @@ function isUnderWay(work: Work, release: Release): boolean {
   return attempt !== undefined && !isLost(work, attempt.peer);
 }
 
-/** As with slots, a peer loses its work only if it is down, gone or removed. Verdicts are ignored while we boot. */
-function isLost({ state }: Work, peer: PeerId): boolean {
-  if (peer === state.self) return false;
-  if (state.fold.view.members.get(peer)?.state !== 'member') return true;
-  const verdict = verdictOf(state.membership, peer);
-  return state.placeFrom === null && (verdict === 'down' || verdict === 'gone');
-}
-
 function assignWhenDue(work: Work, unassigned: readonly DueRelease[]): void {
   const { state, now } = work;
-  if (unassigned.length === 0) {
+  if (unassigned.length === 0 || state.resuming !== null) {
     state.releaseAt = null;
     return;
   }
@@ -120,14 +114,6 @@ function tryWrite(work: Work, command: Parameters<typeof write>[1] & { readonly 
   work.effects.push({ tag: 'alarm', text: 'release phase refused', fields });
 }
 
-function runIfOurs(work: Work, { app, release }: DueRelease): void {
-  const { state } = work;
-  const attempt = release.attempts.at(-1);
-  if (attempt?.peer !== state.self || state.stopping || state.releasesRun.has(attempt.id)) return;
-  state.releasesRun = new Set([...state.releasesRun, attempt.id]);
-  work.effects.push({ tag: 'release', app, release: release.id, attempt: attempt.id });
-}
-
 /** Picks a peer that can run the release command. Prefers peers that have the slug, then the most free memory. */
 function roomiestFor(work: Work, app: App, slug: SlugRef): PeerId | null {
   const { state } = work;
@@ -165,9 +151,5 @@ function forgetSettled(work: Work): void {
     const isDue = state.releasesDue.due.some(({ release }) => release.id === id);
     if (!isDue) state.releasesStuck = withoutEntry(state.releasesStuck, id);
   }
-  const attempts = new Set(
-    state.releasesDue.due.flatMap(({ release }) => release.attempts.map(({ id }) => id)),
-  );
-  if ([...state.releasesRun].every((id) => attempts.has(id))) return;
-  state.releasesRun = new Set([...state.releasesRun].filter((id) => attempts.has(id)));
+  forgetRuns(work);
 }

@@ -38,28 +38,69 @@ export type PeerIdentity = {
 } & Reach &
   Pick<PeerFacts, 'name' | 'version' | 'arch' | 'runtime' | 'isolation' | 'stacks' | 'labels' | 'capacity'>;
 
-/** A write in progress, on either the requesting peer or the home peer. */
-export type PendingCommand = {
+/** A write that could conflict with others of its key. `attempt` counts the requests for a turn that failed. */
+export type Write = {
   readonly id: string;
   readonly command: Command;
   readonly context: CommandContext;
-  /** Mono ms. */
-  readonly deadline: number;
+  readonly key: string;
   readonly attempt: number;
-} & (
-  | { readonly tag: 'sent'; readonly home: PeerId }
-  /** This peer has just started and does not know yet whether it was removed. */
-  | { readonly tag: 'early' }
-  /** The home has written; its ops are still on their way here. */
-  | {
+};
+
+/** A write in progress. The deadline is in mono ms. */
+export type PendingCommand = { readonly deadline: number } & (
+  | (Pick<Write, 'id' | 'command' | 'context'> & {
+      /** This peer has just started and does not know yet whether it was removed. */
+      readonly tag: 'early';
+    })
+  /** This peer has just stalled, or has given the key's turn to another peer. */
+  | (Write & { readonly tag: 'waiting' })
+  | (Write & { readonly tag: 'sent'; readonly home: PeerId })
+  /** This peer has the turn, and writes once it has the home's ops. */
+  | (Write & { readonly tag: 'granted'; readonly home: PeerId; readonly until: Vector })
+  /** An older home has written; its ops are still on their way here. */
+  | (Write & {
       readonly tag: 'catching-up';
       readonly home: PeerId;
       readonly until: Vector;
-      readonly ops: readonly string[];
-    }
-  /** This peer is the home, and lacks ops that the requester has seen. */
-  | { readonly tag: 'held'; readonly asker: PeerId; readonly vector: Vector }
+      readonly ops: readonly OpId[];
+    })
 );
+
+/** Another peer's request for the turn to write. */
+export type TurnAsk = {
+  readonly peer: PeerId;
+  readonly id: string;
+  readonly key: string;
+  readonly vector: Vector;
+  /** The agent does not know turns. */
+  readonly isOlder: boolean;
+};
+
+/** A turn that this peer has granted. */
+export type Turn = {
+  readonly peer: PeerId;
+  /** Mono ms. */
+  readonly until: number;
+  /** The holder's ops, once it has ended the turn. */
+  readonly wrote: Vector | null;
+  /** For an older agent, how many of its ops we had. Its next op ends the turn. */
+  readonly opsBefore: number | null;
+};
+
+/** One round of asking the other peers whether this one may start a release command. */
+export type ReleaseRound = {
+  readonly attempt: OpId | undefined;
+  /** Matches answers to the round. */
+  readonly n: number;
+  /** How many rounds the attempt has had. */
+  readonly count: number;
+  /** Mono ms. */
+  readonly until: number;
+  readonly asked: readonly PeerId[];
+  readonly consents: ReadonlySet<PeerId>;
+  readonly isVoid: boolean;
+};
 
 /** A release that is waiting for its release command. */
 export type DueRelease = { readonly app: AppId; readonly release: Release };
@@ -158,6 +199,15 @@ export type PeerState = {
   /** The agent is shutting down: all local dynos stop, and no new ones start. */
   readonly stopping: boolean;
   readonly pending: ReadonlyMap<string, PendingCommand>;
+  /** As a home peer: the granted turns by key, and the requests that wait, oldest first. */
+  readonly turns: ReadonlyMap<string, Turn>;
+  readonly turnAsks: readonly TurnAsk[];
+  /** Set just after a stall, with the peers that were reachable before it; see `stall-part.ts`. Times are in mono ms. */
+  readonly resuming: {
+    readonly peers: readonly PeerId[];
+    readonly until: number;
+    readonly latest: number;
+  } | null;
   /** Our last published facts. `publishAt` is when the next version is due. */
   readonly own: PeerFacts;
   readonly publishAt: number | null;
@@ -193,8 +243,9 @@ export type PeerState = {
   readonly replayUntil: number;
   /** Many ops that another peer has and we lack. `until` ends the wait for them, in mono ms; null once it has ended. */
   readonly backlog: { readonly goal: Vector; readonly missing: number; readonly until: number | null } | null;
-  /** This peer's release attempts that were already passed to the shell. */
-  readonly releasesRun: ReadonlySet<OpId>;
+  /** The pending releases whose commands this agent has passed to the shell. */
+  readonly releasesRun: ReadonlyMap<ReleaseId, { readonly app: AppId; readonly slug: BlobId }>;
+  readonly releaseRounds: ReadonlyMap<ReleaseId, ReleaseRound>;
   /** When each release began waiting for a peer that can run its command, in mono ms. */
   readonly releasesStuck: ReadonlyMap<ReleaseId, number>;
   /** The cluster-wide tasks assigned to this peer. `dutyHomes` has the owner of every duty. */

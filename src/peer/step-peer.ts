@@ -17,7 +17,10 @@ import { nextDynoWake } from '../dynos/life.ts';
 import { nextMembershipWake } from '../membership/membership.ts';
 import { busyDynos } from './busy-dynos.ts';
 import { placeIfDue, planWake } from './plan-part.ts';
-import { onCommand, onRemoteCommand, onResult, settlePending } from './commands-part.ts';
+import { onCommand, onResult, onTurn, settlePending } from './commands-part.ts';
+import { onReleaseAnswer, onReleaseAsk } from './release-start-part.ts';
+import { noteStall, resumeIfDue } from './stall-part.ts';
+import { endTurns, grantTurns, onTurnAsked, onTurnEnded } from './turns-part.ts';
 import { onDyno, restartCrashed, stopAll, tickDynos } from './dynos-part.ts';
 import { cycleOld } from './cycling-part.ts';
 import { loseDynos, lossAt, onRuntime } from './runtime-part.ts';
@@ -48,6 +51,7 @@ import { followBacklog } from './outdated-part.ts';
 /** Applies one event. Returns the next state and the effects that the shell must perform, in order. */
 export function stepPeer(state: PeerState, event: PeerEvent, now: Now): Step<PeerState, PeerEffect> {
   const work = beginWork(state, now);
+  noteStall(work);
   take(work, event);
   settle(work);
   return { state: work.state, effects: work.effects };
@@ -197,7 +201,19 @@ function onMessage(work: Work, from: PeerId, message: PeerMessage): void {
       onFacts(work, message.records);
       break;
     case 'command':
-      onRemoteCommand(work, from, message);
+      onTurnAsked(work, from, message);
+      break;
+    case 'turn':
+      onTurn(work, from, message);
+      break;
+    case 'turn-end':
+      onTurnEnded(work, from, message.key, message.vector);
+      break;
+    case 'release-ask':
+      onReleaseAsk(work, from, message);
+      break;
+    case 'release-answer':
+      onReleaseAnswer(work, from, message);
       break;
     case 'result':
       onResult(work, from, message.id, message.result, message.vector);
@@ -213,6 +229,9 @@ function settle(work: Work): void {
   followMembers(work);
   if (now.mono >= nextMembershipWake(state.membership)) detect(work, { tag: 'tick' });
   followBacklog(work);
+  resumeIfDue(work);
+  // This peer's own writes go between two turns.
+  endTurns(work);
   settlePending(work);
   if (!isOut(state) && !isReplaying(work)) {
     decideMerge(work);
@@ -221,6 +240,7 @@ function settle(work: Work): void {
     state.mergeAt = null;
     state.releaseAt = null;
   }
+  grantTurns(work);
   // A pending write may have just changed the members.
   followMembers(work);
   if (isOut(state) && !state.stopping) stopAll(work);
@@ -257,6 +277,7 @@ export function nextWake(state: PeerState): number {
     planWake(state),
     state.syncAt,
     state.backlog?.until ?? Infinity,
+    state.resuming?.until ?? Infinity,
     state.publishAt ?? Infinity,
     mergeWake(state),
     releaseWake(state),
@@ -270,5 +291,6 @@ export function nextWake(state: PeerState): number {
   // A crashed dyno cannot restart until the runtime returns, so it needs no timer.
   if (state.runtimeDown === null) for (const life of busy.crashed) wake = Math.min(wake, nextDynoWake(life));
   for (const pending of state.pending.values()) wake = Math.min(wake, pending.deadline);
+  for (const turn of state.turns.values()) wake = Math.min(wake, turn.until);
   return wake;
 }

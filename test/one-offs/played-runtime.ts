@@ -71,6 +71,7 @@ export function openStage(): Stage {
   const positions = new Map<DynoId, number>();
   const stage = { runtime, positions, published, lines, volumes: [] as readonly SlotVolume[] };
   const oneOffs = new OneOffs({
+    mayRemove: async () => true,
     container: () => ({}),
     self: '12D3KooWa' as PeerId,
     runtime: runtime as unknown as Runtime,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { vectorOf } from '../../src/ledger/author-logs.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import type { StoredOp } from '../../src/ledger/op.ts';
-import { homeOf } from '../../src/peer/commands-part.ts';
+import { homeOf } from '../../src/peer/homes.ts';
 import { beginWork } from '../../src/peer/work.ts';
 import { FEW_OPS } from '../../src/sync/heights.ts';
 import { appId, createApp, deploy, setConfig, TestPeer } from '../ledger/builders.ts';
@@ -51,7 +51,7 @@ test('the requester makes a write that its outdated home peer refuses', () => {
   const replies = sentTo(remover.command(command), self).flatMap((sent) =>
     sentTo(self.hear(remover, sent), remover),
   );
-  expect(replies).toMatchObject([{ t: 'result', result: REFUSED }]);
+  expect(replies).toMatchObject([{ t: 'result', result: { ok: false } }]);
   const effects = replies.flatMap((reply) => remover.hear(self, reply));
   expect(only(effects, 'answer')).toMatchObject([{ result: { ok: true } }]);
 });

@@ -1,15 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import type { AppId, BlobId, DynoId, ReleaseId } from '../../src/ids.ts';
 import { vectorOf } from '../../src/ledger/author-logs.ts';
-import type { Command } from '../../src/ledger/command.ts';
+import type { Command, CommandOf } from '../../src/ledger/command.ts';
 import { homeKey, rendezvousOrder } from '../../src/ledger/home.ts';
+import type { PeerEffect } from '../../src/peer/effects.ts';
 import { nextWake } from '../../src/peer/step-peer.ts';
 import { Bench, benches, foundingOps, meet, only, sentTo } from './builders.ts';
 
 const APP = 'a0000000-0000-4000-8000-000000000001' as AppId;
 
 /** Two members that see each other, with an app; the first is the app's home. */
-function homeAndAsker(): { home: Bench; asker: Bench; patch: Command } {
+function homeAndAsker(): { home: Bench; asker: Bench; patch: CommandOf<'config.patch'> } {
   const [a, b] = two();
   const patch = { type: 'config.patch', app: APP, config: { KEY: Uint8Array.of(1) } } as const;
   a.command({ type: 'app.create', app: APP, name: 'blog', fallbackName: 'blog' });
@@ -17,6 +18,10 @@ function homeAndAsker(): { home: Bench; asker: Bench; patch: Command } {
   meet(a, b);
   const [home] = rendezvousOrder(homeKey(a.state.fold.view, patch) ?? '', [a.id, b.id]);
   return home === a.id ? { home: a, asker: b, patch } : { home: b, asker: a, patch };
+}
+
+function opsIn(effects: readonly PeerEffect[]): Uint8Array[] {
+  return only(effects, 'persist').flatMap(({ ops }) => ops.map(({ bytes }) => bytes));
 }
 
 function two(): [Bench, Bench] {
@@ -33,29 +38,52 @@ describe('a write', () => {
     expect(at.every((place, i) => place > (at[i - 1] ?? -1))).toBe(true);
   });
 
-  test('on another peer is forwarded to its home and answered once its ops arrive', () => {
+  test('on another peer is made there, once it has the turn and the ops of its home', () => {
     const { home, asker, patch } = homeAndAsker();
-    const asked = sentTo(asker.command(patch), home);
-    expect(asked.map(({ t }) => t)).toEqual(['command']);
-    const served = home.hear(asker, asked[0] as never);
-    const result = sentTo(served, asker).find(({ t }) => t === 'result');
-    expect(only(asker.hear(home, result as never), 'answer')).toEqual([]);
-    const ops = only(served, 'persist').flatMap((effect) => effect.ops.map(({ bytes }) => bytes));
-    expect(only(asker.hear(home, { t: 'ops', ops }), 'answer')).toMatchObject([{ result: { ok: true } }]);
-  });
-
-  test('still waits for ops that its home does not announce because of a gap in its store', () => {
-    const { home, asker, patch } = homeAndAsker();
+    const ops = opsIn(home.command({ ...patch, config: { OTHER: Uint8Array.of(2) } }));
     const [asked] = sentTo(asker.command(patch), home);
     const served = home.hear(asker, asked as never);
-    const result = sentTo(served, asker).find(({ t }) => t === 'result');
-    const untold = { ...result, vector: vectorOf(asker.state.logs) };
-    expect(only(asker.hear(home, untold as never), 'answer')).toEqual([]);
-    const ops = only(served, 'persist').flatMap((effect) => effect.ops.map(({ bytes }) => bytes));
-    expect(only(asker.hear(home, { t: 'ops', ops }), 'answer')).toMatchObject([{ result: { ok: true } }]);
+    expect(only(served, 'persist')).toEqual([]);
+    expect(only(served, 'sendOps')).toMatchObject([{ to: asker.id }]);
+    expect(only(asker.hear(home, sentTo(served, asker)[0] as never), 'answer')).toEqual([]);
+    const effects = asker.hear(home, { t: 'ops', ops });
+    expect(only(effects, 'answer')).toMatchObject([{ result: { ok: true } }]);
+    expect(sentTo(effects, home).map(({ t }) => t)).toEqual(['turn-end']);
+    expect(asker.state.fold.view.apps.get(APP)?.heads).toHaveLength(1);
   });
 
-  test('that is too large for an op is rejected both locally and by its home', () => {
+  test('on its home peer waits for the ops of the turn before it', () => {
+    const { home, asker, patch } = homeAndAsker();
+    const [asked] = sentTo(asker.command(patch), home);
+    const [turn] = sentTo(home.hear(asker, asked as never), asker);
+    const written = asker.hear(home, turn as never);
+    expect(only(home.command({ ...patch, config: { OTHER: Uint8Array.of(2) } }), 'answer')).toEqual([]);
+    expect(only(home.hear(asker, sentTo(written, home)[0] as never), 'answer')).toEqual([]);
+    expect(only(home.hear(asker, { t: 'ops', ops: opsIn(written) }), 'answer')).toHaveLength(1);
+    expect(home.state.fold.view.apps.get(APP)?.heads).toHaveLength(1);
+  });
+
+  test('that an older home has made is answered once its ops arrive, even if the home does not announce them', () => {
+    const { home, asker, patch } = homeAndAsker();
+    asker.command(patch);
+    const written = home.command(patch);
+    const [{ result } = { result: null }] = only(written, 'answer');
+    const untold = { t: 'result', id: patch.type, result, vector: vectorOf(asker.state.logs) };
+    expect(only(asker.hear(home, untold as never), 'answer')).toEqual([]);
+    expect(only(asker.hear(home, { t: 'ops', ops: opsIn(written) }), 'answer')).toMatchObject([{ result }]);
+  });
+
+  test('is one release if an older home makes it too, after the requester has given up', () => {
+    const { home, asker, patch } = homeAndAsker();
+    const [asked] = sentTo(asker.command(patch), home).filter((message) => message.t === 'command');
+    asker.step({ tag: 'disconnected', peer: home.id });
+    const late = home.step({ ...asked, tag: 'command' } as never);
+    asker.hear(home, { t: 'ops', ops: opsIn(late) });
+    const app = asker.state.fold.view.apps.get(APP);
+    expect([app?.releaseIds.size, app?.releases.size, app?.heads.length]).toEqual([4, 3, 1]);
+  });
+
+  test('that is too large for an op is rejected on any peer', () => {
     const { home, asker } = homeAndAsker();
     const commands = Array.from({ length: 10 }, (_, at) => [`p${at}`, 'x'.repeat(30_000)] as const);
     const about = { id: 'b'.repeat(64) as BlobId, bytes: 1, arch: 'x64', stack: 'any', commit: null };
@@ -64,7 +92,7 @@ describe('a write', () => {
     const refused = [{ result: { ok: false, error: { code: 'too_large' } } }];
     expect(only(home.command(large), 'answer')).toMatchObject(refused);
     const [asked] = sentTo(asker.command(large), home);
-    const [answer] = sentTo(home.hear(asker, asked as never), asker).filter(({ t }) => t === 'result');
+    const [answer] = sentTo(home.hear(asker, asked as never), asker).filter(({ t }) => t === 'turn');
     expect(only(asker.hear(home, answer as never), 'answer')).toMatchObject(refused);
   });
 
@@ -88,31 +116,21 @@ describe('a write', () => {
     expect(only(asker.effects, 'answer').filter(({ id }) => id === 'config.patch')).toHaveLength(1);
   });
 
-  test('is decided only after its home has requested the missing ops that the sender has seen', () => {
-    const { home, asker, patch } = homeAndAsker();
-    asker.command({ type: 'key.rotate', key: 'k2' });
-    const asked = sentTo(asker.command(patch), home).find(({ t }) => t === 'command');
-    const effects = home.hear(asker, asked as never);
-    expect(sentTo(effects, asker).map(({ t }) => t)).toEqual(['vector']);
-    const ops = asker.stored.slice(-1).map(({ bytes }) => bytes);
-    const later = home.hear(asker, { t: 'ops', ops });
-    expect(sentTo(later, asker).map(({ t }) => t)).toContain('result');
-  });
-
-  test('sent by two peers with the same id is answered for both', () => {
+  test('from older agents is handed back to them, one at a time', () => {
     const [a, b, c] = benches(3) as [Bench, Bench, Bench];
     meet(a, b);
     meet(a, c);
-    b.command({ type: 'key.rotate', key: 'k2' });
-    c.command({ type: 'key.rotate', key: 'k3' });
-    const command = { type: 'key.rotate', key: 'k4' } as const;
+    const command = { type: 'app.create', app: APP, name: 'blog', fallbackName: 'blog' } as const;
     const context = { user: 'ann@example.com', request: null };
-    for (const from of [b, c]) {
-      const vector = Object.fromEntries([...from.state.logs].map(([key, log]) => [key, log.height]));
-      a.hear(from, { t: 'command', id: 'same', command, context, vector });
-    }
-    const effects = a.run(2_500);
-    for (const to of [b, c]) expect(sentTo(effects, to).filter(({ t }) => t === 'result')).toHaveLength(1);
+    const asked = { t: 'command', id: 'same', command, context, vector: vectorOf(a.state.logs) } as const;
+    // Every version writes by itself after this error.
+    const handedBack = [{ t: 'result', id: 'same', result: { ok: false, error: { code: 'disk_full' } } }];
+    expect(sentTo(a.hear(b, asked), b)).toMatchObject(handedBack);
+    expect(sentTo(a.hear(c, asked), c)).toEqual([]);
+    expect(a.state.fold.view.apps.size).toBe(0);
+    const effects = a.hear(b, { t: 'ops', ops: opsIn(b.command(command)) });
+    expect(only(effects, 'sendOps')).toMatchObject([{ to: c.id, ranges: [{ author: b.id }] }]);
+    expect(sentTo(effects, c)).toMatchObject(handedBack);
   });
 });
 

@@ -77,6 +77,11 @@ const sound: object[] = [
   { t: 'facts-next', id: 1, n: 1 },
   { t: 'facts', records: [{ ...other.state.own, counter: 2 }] },
   ...commands.map((command) => ({ t: 'command', id: 'x', command, context, vector: {} })),
+  { t: 'command', id: 'x', command: commands[0], context, vector, key: app },
+  { t: 'turn', key: app, ids: ['x'], vector },
+  { t: 'turn-end', key: app, vector },
+  { t: 'release-ask', app, release: 'x', attempts: ['x'], n: 1 },
+  { t: 'release-answer', release: 'x', n: 1, objects: false },
   { t: 'result', id: 'x', result: { ok: true, ops: ['x'] }, vector },
   { t: 'result', id: 'x', result: { ok: false, error: { code: 'timeout', message: 'x' } }, vector },
 ];
@@ -205,9 +210,9 @@ test('drops unknown fields from a probe', () => {
   expect(parsed.tag === 'message' && parsed.message).toEqual({ t: 'swim', message: ping });
 });
 
-test('responds to an invalid command with an error', () => {
+test('hands an unknown command back to its sender', () => {
   const command = { type: 'future.write', app: 7 };
   const effects = self.hear(other, { t: 'command', id: 'c1', command, context, vector: {} } as never);
   const [result] = only(effects, 'send').flatMap(({ message }) => (message.t === 'result' ? [message] : []));
-  expect(result?.result).toMatchObject({ ok: false, error: { code: 'invalid_params' } });
+  expect(result?.result).toMatchObject({ ok: false, error: { code: 'disk_full' } });
 });

@@ -78,7 +78,8 @@ test('a host that connects late does not start dynos that already run elsewhere'
     stage.split([late]);
     if (isOffline) stage.sim.network.offline.add(late.peer);
     late.start();
-    stage.run(isOffline ? 18_000 : 8_000);
+    // The next dial comes up to 2.5 s after the heal, and the host waits for 20 s or 10 s.
+    stage.run(isOffline ? 17_000 : 7_000);
     stage.heal();
     stage.run(5_000);
     expect(stage.starts()).toBe(before);

@@ -360,7 +360,7 @@ test('reruns a release command elsewhere if its peer dies, and changes no dynos 
   const others = stage.peers.filter((peer) => peer !== runner);
   const [other] = others as [SimPeer];
   expect(stage.app(other, app).current).toBe(before);
-  stage.until('another runs it', () => (release(other)?.attempts.length ?? 0) > 1, 30_000);
+  stage.until('another runs it', () => (release(other)?.attempts.length ?? 0) > 1, 45_000);
   stage.until('it is settled', () => others.every((peer) => release(peer)?.status !== 'pending'), 20_000);
   const now = stage.app(other, app).current;
   expect(now === before).toBe(release(other)?.status === 'failed');

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { ClusterId, Epoch, PeerId } from '../../src/ids.ts';
+import type { BlobId, ClusterId, Epoch, PeerId, ReleaseId } from '../../src/ids.ts';
 import type { Reach } from '../../src/facts.ts';
 import type { CommandResult } from '../../src/ledger/command.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
@@ -102,6 +102,8 @@ export class SimPeer implements Endpoint {
   /** The peer has announced that it is leaving. A real agent exits at that point. */
   hasLeft = false;
   steps = 0;
+  /** The release commands that this host has started. */
+  readonly releaseRuns: { readonly release: ReleaseId; readonly slug: BlobId | undefined }[] = [];
   readonly #options: SimPeerOptions;
   #state: PeerState | null = null;
   /** Identifies the agent's run, so that callbacks scheduled by earlier runs are skipped. */
@@ -430,7 +432,7 @@ export class SimPeer implements Endpoint {
         effect.tag !== 'answer' &&
         effect.tag !== 'release' &&
         effect.tag !== 'duties' &&
-        (effect.tag !== 'send' || effect.message.t === 'swim' || effect.message.t === 'digest');
+        (effect.tag !== 'send' || ['swim', 'digest', 'release-answer'].includes(effect.message.t));
       const waits = persists || !overtakes;
       if (effect.tag === 'persist' || effect.tag === 'sendOps' || (waits && this.#isDraining)) {
         this.#ordered.push(effect);
@@ -484,6 +486,8 @@ export class SimPeer implements Endpoint {
     const fate = createHash('sha256').update(attempt).digest();
     const { view } = this.state.fold;
     const of = view.apps.get(app);
+    const startedWith = of?.releases.get(release)?.slug?.id;
+    this.releaseRuns.push({ release, slug: startedWith });
     const volumes = of === undefined ? [] : volumesOf(view, of, RELEASE_TYPE);
     // The real agent refuses to start the command if a volume is on another peer or is stopped.
     const isAstray = volumes.some(({ peer, stopped }) => peer !== this.peer || stopped !== null);
@@ -494,7 +498,7 @@ export class SimPeer implements Endpoint {
       this.#releasing.delete(attempt);
       const found = this.state.fold.view.apps.get(app)?.releases.get(release);
       const slug = found?.slug?.id;
-      if (found?.status !== 'pending' || slug === undefined || found.attempts.at(-1)?.id !== attempt) return;
+      if (found?.status !== 'pending' || slug === undefined || found.slug?.id !== startedWith) return;
       const command = {
         type: 'release.settle',
         app,

@@ -6,6 +6,7 @@ import { ClockQueue } from './clock-queue.ts';
 import { Faults, type FaultKind } from './faults.ts';
 import { apart, haunting, misread, misrouted, unsettled } from './invariants.ts';
 import { Network } from './network.ts';
+import { runTwice, writtenTwice } from './once.ts';
 import { Random } from './random.ts';
 import { SimProvider } from './sim-addons.ts';
 import { meshAt, SimPeer } from './sim-peer.ts';
@@ -179,7 +180,11 @@ export class Sim {
       if (this.clock.now - start > withinMs)
         throw new Error(`not settled after ${withinMs} ms: ${problems.slice(0, 6).join('; ')}`);
     }
-    const wrong = misread(this.members(), this.workload);
+    const wrong = [
+      ...misread(this.members(), this.workload),
+      ...writtenTwice(this.members()[0] as SimPeer, this.workload),
+      ...runTwice(this.peers, this.faults.kinds),
+    ];
     if (wrong.length > 0) throw new Error(wrong.join('; '));
     return this.clock.now - start;
   }

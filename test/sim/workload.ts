@@ -24,6 +24,7 @@ export type Asked = {
   result: CommandResult | null;
 };
 
+export const USER = 'ann@example.com';
 const APPS_MAX = 4;
 const DRAIN_EVERY = 9;
 const ADDON_EVERY = 5;
@@ -35,6 +36,8 @@ const PORT_NUMBERS = 3;
 /** Simulated users, who send random commands to random peers and repeat some with the same Request-Id. */
 export class Workload {
   readonly asked = new Map<string, Asked>();
+  /** The Request-Ids that were sent twice. */
+  readonly repeated = new Set<string>();
   readonly #clock: ClockQueue;
   readonly #random: Random;
   readonly #peers: readonly SimPeer[];
@@ -84,14 +87,17 @@ export class Workload {
   }
 
   #ask(peer: SimPeer, command: Command): void {
-    const request = `req-${this.#made}`;
+    const isRepeated = this.#random.chance(0.1);
+    // Pushes, workers and plain API calls bring no Request-Id.
+    const request = isRepeated || this.#made % 2 === 0 ? `req-${this.#made}` : null;
+    if (isRepeated) this.repeated.add(`req-${this.#made}`);
     const ask = (at: SimPeer): void => {
       const id = `${this.asked.size}`;
       this.asked.set(id, { id, command, at, run: at.run, result: null });
-      at.dispatch({ tag: 'command', id, command, context: { user: 'ann@example.com', request } });
+      at.dispatch({ tag: 'command', id, command, context: { user: USER, request } });
     };
     ask(peer);
-    if (!this.#random.chance(0.1)) return;
+    if (!isRepeated) return;
     this.#clock.after(this.#random.between(10, 500), () => {
       const other = this.#random.pick(this.#peers.filter((candidate) => candidate.isRunning()));
       if (other !== undefined) ask(other);

@@ -54,7 +54,8 @@ export function createApp(
     user,
     slug: null,
     config: {},
-    request: null,
+    // A fixed id yields the same releases if a client's retry creates the app on a second peer.
+    request: `create ${app}`,
   });
   return [
     { parents: [], body: { kind: 'app.create', app, name: appName, owner: user, request } },

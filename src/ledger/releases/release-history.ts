@@ -29,13 +29,8 @@ export function* newestReleases({
   }
 }
 
-/** The releases that these ops define, oldest first. */
+/** The releases that these ops wrote, oldest first. Another peer's op may have written the same release. */
 export function releasesOfOps({ releases, releaseIds }: App, ops: readonly OpId[]): readonly Release[] {
-  return ops
-    .flatMap((op) => {
-      const id = releaseIds.get(op);
-      const release = id === undefined ? undefined : releases.get(id);
-      return release?.op === op ? [release] : [];
-    })
-    .sort(compareReleases);
+  const ids = new Set(ops.flatMap((op) => releaseIds.get(op) ?? []));
+  return [...ids].flatMap((id) => releases.get(id) ?? []).sort(compareReleases);
 }

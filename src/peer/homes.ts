@@ -1,0 +1,43 @@
+import type { PeerId } from '../ids.ts';
+import type { Command } from '../ledger/command.ts';
+import { FORMAT } from '../ledger/format.ts';
+import { homeKey, rendezvousOrder } from '../ledger/home.ts';
+import { verdictOf } from '../membership/membership.ts';
+import { isOlderThan } from './older-agents.ts';
+import type { Work } from './work.ts';
+
+/** All versions must agree on the home of these commands, so that an invite or a name is taken once. */
+const CLAIMS: ReadonlySet<Command['type']> = new Set([
+  'member.admit',
+  'app.create',
+  'app.update',
+  'domain.add',
+]);
+
+/** The command's home peer, which serialises concurrent writes: the first live peer in rendezvous order. */
+export function homeOf(work: Work, command: Command): PeerId {
+  const { state } = work;
+  const key = homeKey(state.fold.view, command);
+  if (key === null) return state.self;
+  return homeOfKey(work, key, CLAIMS.has(command.type) ? new Set() : olderPeers(work));
+}
+
+/** An older agent rejects new commands, and drops new fields from what it copies, such as the slug of a rollback. */
+function olderPeers({ state }: Work): ReadonlySet<PeerId> {
+  return new Set(state.facts.keys().filter((peer) => isOlderThan(state, peer, FORMAT)));
+}
+
+/** @param without peers to skip, unless there are no others */
+export function homeOfKey(work: Work, key: string, without: ReadonlySet<PeerId> = new Set()): PeerId {
+  const { state } = work;
+  const live = [...state.fold.view.members.values()]
+    .filter((member) => member.state === 'member')
+    .map((member) => member.peer)
+    .filter((peer) => peer === state.self || isReachable(work, peer));
+  const able = live.filter((peer) => !without.has(peer));
+  return rendezvousOrder(key, able.length > 0 ? able : live)[0] ?? state.self;
+}
+
+export function isReachable({ state }: Work, peer: PeerId): boolean {
+  return state.connected.has(peer) && verdictOf(state.membership, peer) === 'alive';
+}
