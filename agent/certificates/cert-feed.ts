@@ -15,15 +15,23 @@ import { isMadeFrom } from '../../src/peer/work.ts';
 /** A new router holds all handshakes until its first table. Issuing for more apps than this is a noticeable wait on a slow host. */
 const AWAITED_APPS_MAX = 50;
 
+/** The domains that have a certificate assigned. */
+const assignedDomains = fromValues(
+  remembered(({ id: app, destroyed, certs, domains }: App) =>
+    destroyed || certs.size === 0
+      ? []
+      : [...domains.values()].flatMap(({ hostname, cert }) =>
+          cert === null ? [] : [{ app, hostname, cert }],
+        ),
+  ),
+);
+
 /** Fingerprints the parts of each live app that affect the table. */
 const marksOfApps = fromValues(
-  remembered(({ id, name, destroyed, certs, domains }: App) => {
+  remembered(({ id, name, destroyed, certs }: App) => {
     if (destroyed) return [];
     const pairs = [...certs.values()].map((cert) => [cert.id, digest(cert.chain), digest(cert.key)]);
-    const chosen = [...domains.values()]
-      .filter(({ cert }) => cert !== null)
-      .map(({ hostname, cert }) => [hostname, cert]);
-    return [digest(JSON.stringify([id, name, pairs, chosen]))];
+    return [digest(JSON.stringify([id, name, pairs]))];
   }),
 );
 
@@ -82,11 +90,11 @@ export class CertFeed {
   async #make(): Promise<boolean> {
     const wanted = this.#wanted;
     if (wanted === null) return false;
-    const made = ([wanted.view.domains] as unknown[]).concat(marksOfApps(wanted.view.apps));
+    const ofDomains = domainsWithCert(wanted.view);
+    const made = [JSON.stringify(ofDomains)].concat(marksOfApps(wanted.view.apps));
     const isNew = this.#made === null || !isMadeFrom(this.#made, made);
     if (isNew || this.#unopened > 0) {
       const apps = [...wanted.view.apps.values()].filter(({ destroyed }) => !destroyed);
-      const ofDomains = domainsWithCert(apps, wanted.view);
       const { certs, unopened } = this.#certsOf(apps);
       if (isNew || unopened !== this.#unopened) {
         if (this.#made === null && apps.length > AWAITED_APPS_MAX)
@@ -138,12 +146,9 @@ export class CertFeed {
 }
 
 /** Maps hostnames to certificates. If two apps added a domain during a partition, only its holder counts. */
-function domainsWithCert(apps: readonly App[], view: View): Record<string, CertId> {
+function domainsWithCert(view: View): Record<string, CertId> {
   const ofDomains: Record<string, CertId> = {};
-  for (const { id, domains } of apps) {
-    for (const { hostname, cert } of domains.values()) {
-      if (cert !== null && view.domains.get(hostname) === id) ofDomains[hostname] = cert;
-    }
-  }
+  for (const { app, hostname, cert } of assignedDomains(view.apps))
+    if (view.domains.get(hostname) === app) ofDomains[hostname] = cert;
   return ofDomains;
 }

@@ -2,6 +2,8 @@ import { coversName } from '../../src/names/covers-name.ts';
 import { HTTPS_KEY_NAME, pairInUse } from '../../src/ledger/https/cluster-domain.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { NamedPair, TlsPair } from '../../src/routing/choose-certificate.ts';
+import { bucketsOf } from '../../src/collections/bucket-map.ts';
+import { joined } from '../../src/collections/from-values.ts';
 
 const RENEW_AFTER_MS = 30 * 24 * 3_600_000;
 /** Keeps the handshake small. */
@@ -56,9 +58,19 @@ export class DomainCertificate {
 
 /** A wildcard covers one label, so deeper custom domains are listed too. */
 function namesUnder(domain: string, view: View): readonly string[] {
+  const deep = joined(bucketsOf(view.domains).map((bucket) => deepNames(domain, bucket)));
+  return [domain, `*.${domain}`, ...deep.toSorted().slice(0, DEEP_NAMES_MAX)];
+}
+
+const known = new WeakMap<object, { readonly domain: string; readonly names: readonly string[] }>();
+
+function deepNames(domain: string, bucket: View['domains']): readonly string[] {
+  const found = known.get(bucket);
+  if (found?.domain === domain) return found.names;
   const wildcard = `*.${domain}`;
-  const deep = [...view.domains.keys()].filter(
+  const names = [...bucket.keys()].filter(
     (name) => name.endsWith(`.${domain}`) && name !== wildcard && !coversName(wildcard, name),
   );
-  return [domain, wildcard, ...deep.toSorted().slice(0, DEEP_NAMES_MAX)];
+  known.set(bucket, { domain, names });
+  return names;
 }

@@ -5,6 +5,7 @@
  */
 import { applyDelta, deltaBetween, type TableDelta } from '../../src/routing/table-delta.ts';
 import { isState, type AgentMessage, type StateMessage } from './control.ts';
+import { plainHosts } from '../../src/routing/hosts.ts';
 
 /** Stands for the previous message of the kind `of`, with `changes` applied. */
 export type DeltaMessage = {
@@ -23,10 +24,12 @@ export class DeltaEncoder {
   }
 
   encode(message: AgentMessage): AgentMessage | DeltaMessage {
-    if (!this.#takesDeltas || !isState(message)) return message;
+    if (!this.#takesDeltas || !isState(message)) return whole(message);
     const last = this.#sent.get(message.t);
     this.#sent.set(message.t, message);
-    return last === undefined ? message : { t: 'delta', of: message.t, changes: deltaBetween(last, message) };
+    return last === undefined
+      ? whole(message)
+      : { t: 'delta', of: message.t, changes: deltaBetween(last, message) };
   }
 }
 
@@ -41,4 +44,9 @@ export class DeltaDecoder {
     if (isState(message)) this.#received.set(message.t, message);
     return message;
   }
+}
+
+function whole(message: AgentMessage): AgentMessage {
+  if (message.t !== 'table') return message;
+  return { ...message, table: { ...message.table, hosts: plainHosts(message.table.hosts) } };
 }

@@ -8,13 +8,14 @@ import type { AppFold, ClusterFold } from './area.ts';
 import { OP_FOLDS } from './areas.ts';
 import type { FoldOp } from './fold-op.ts';
 import type { ClusterState, FoldState } from './fold-state.ts';
-import { assignNames, assignOldest } from './names.ts';
+import { assignNames } from './names.ts';
 import type { Claim } from './names.ts';
 import type { OpBody } from './op.ts';
 import { assignPortNumbers } from './internal-ports/port-numbers.ts';
 import { markOf } from './request-stamp.ts';
 import { SnapshotDamage } from './snapshots/records.ts';
 import { ChunkedMap } from '../collections/chunked-map.ts';
+import { nextDomainHolders } from './domains/domain-holders.ts';
 
 /** The key that detects a retried request: the kind of write, its app, and the request id. */
 export function requestKey(request: string, what: 'app.create' | `${AppId}/${string}`): string {
@@ -73,8 +74,7 @@ export class FoldBatch {
     const apps = ChunkedMap.from(base.apps).withAll(edits.map(([id, edit]) => [id, edit.done()]));
     const hasNewNames = edits.some(([, edit]) => edit.hasNewName);
     const names = hasNewNames ? assignNames(nameClaims(apps)) : base.names;
-    const hasNewDomains = edits.some(([, edit]) => edit.hasNewDomains);
-    const domains = hasNewDomains ? assignOldest(domainClaims(apps)) : base.domains;
+    const domains = nextDomainHolders(base.domains, base.apps, apps, [...this.#edits.keys()]);
     const hasNewAddonNames = edits.some(([, edit]) => edit.hasNewAddonNames);
     const addonNames = hasNewAddonNames ? assignAddonNames(apps.values()) : base.addonNames;
     const hasNewPorts = edits.some(([, edit]) => edit.hasNewPorts);
@@ -168,14 +168,6 @@ function isSame<K, V>(a: ReadonlyMap<K, V> = new Map(), b: ReadonlyMap<K, V> = n
 function nameClaims(apps: ReadonlyMap<AppId, AppState>): readonly Claim<AppName>[] {
   return liveApps(apps).flatMap(({ id, name: [first] }) =>
     first === undefined ? [] : [{ id, wanted: first.value, hlc: first.hlc }],
-  );
-}
-
-function domainClaims(apps: ReadonlyMap<AppId, AppState>): readonly Claim<string>[] {
-  return liveApps(apps).flatMap(({ id, domains }) =>
-    [...domains].flatMap(([wanted, [first]]) =>
-      first === undefined || first.value === null ? [] : [{ id, wanted, hlc: first.hlc }],
-    ),
   );
 }
 

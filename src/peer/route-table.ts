@@ -12,8 +12,14 @@ import type { PeerState } from './state.ts';
 import { clusterDomain } from '../ledger/https/cluster-domain.ts';
 import { routePolicy } from './route-policy.ts';
 import { ChunkedMap } from '../collections/chunked-map.ts';
+import { toHosts } from '../routing/hosts.ts';
+import { valuesWhere } from '../collections/from-values.ts';
 
 const WEB = 'web' as ProcessType;
+
+const appsWithChallenges = valuesWhere(
+  ({ acm }: App) => acm.on && acm.domains.values().some(({ challenges }) => challenges.length > 0),
+);
 
 /** The route table's inputs from the peer's settings and runtime. */
 export type RouteSettings = {
@@ -54,7 +60,7 @@ export function nextRoutes(
   const table: RouteTable = {
     version,
     self: state.self,
-    hosts: last?.view.domains === view.domains ? last.table.hosts : Object.fromEntries(view.domains),
+    hosts: last?.view.domains === view.domains ? last.table.hosts : toHosts(view.domains),
     suffixes: suffixesOf(settings.domain, clusterDomain(view.https)),
     names: last?.view.names === view.names ? last.table.names : Object.fromEntries(view.names),
     ...appsAndPorts(last, state, index, settings.httpsPort ?? null),
@@ -145,12 +151,11 @@ function membersOf(state: PeerState): Pick<RouteTable, 'members' | 'unheard'> {
 /** Open ACME challenges by hostname. Only those of the app that currently owns the hostname count. */
 function challengesOf(view: View): Record<string, readonly AcmeChallenge[]> {
   const found: Record<string, readonly AcmeChallenge[]> = {};
-  for (const [hostname, id] of view.domains) {
-    const app = view.apps.get(id);
-    if (app === undefined || !app.acm.on || app.acm.domains.size === 0) continue;
-    const domain = app.domains.get(hostname)?.domain;
-    const open = domain === undefined ? [] : (app.acm.domains.get(domain)?.challenges ?? []);
-    if (open.length > 0) found[hostname] = open;
+  for (const app of appsWithChallenges(view.apps)) {
+    for (const { hostname, domain } of app.domains.values()) {
+      const open = app.acm.domains.get(domain)?.challenges ?? [];
+      if (open.length > 0 && view.domains.get(hostname) === app.id) found[hostname] = open;
+    }
   }
   return found;
 }

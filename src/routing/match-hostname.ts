@@ -1,5 +1,7 @@
 import type { AppId } from '../ids.ts';
 import type { RouteTable } from './table.ts';
+import { BucketMap } from '../collections/bucket-map.ts';
+import type { Hosts } from './hosts.ts';
 
 /**
  * Finds the app for a Host header. Tries `APP.<suffix>` first, so that a custom domain cannot hijack another app's
@@ -13,7 +15,7 @@ export function matchHostname(table: RouteTable, host: string): AppId | null {
 }
 
 /** Returns the entry for this exact name, or else for the closest wildcard. */
-export function matchDomain<T>(hosts: Readonly<Record<string, T>>, name: string): T | null {
+export function matchDomain<T>(hosts: Hosts<T>, name: string): T | null {
   return get(hosts, name) ?? byWildcard(hosts, name);
 }
 
@@ -33,7 +35,7 @@ function byAppName(table: RouteTable, name: string): AppId | null {
   return null;
 }
 
-function byWildcard<T>(hosts: Readonly<Record<string, T>>, name: string): T | null {
+function byWildcard<T>(hosts: Hosts<T>, name: string): T | null {
   for (let dot = name.indexOf('.'); dot !== -1; dot = name.indexOf('.', dot + 1)) {
     const found = get(hosts, `*${name.slice(dot)}`);
     if (found !== null) return found;
@@ -42,6 +44,7 @@ function byWildcard<T>(hosts: Readonly<Record<string, T>>, name: string): T | nu
 }
 
 /** Clients control the key, so inherited properties such as `constructor` must not match. */
-function get<T>(record: Readonly<Record<string, T>>, key: string): T | null {
+function get<T>(record: Hosts<T>, key: string): T | null {
+  if (record instanceof BucketMap) return record.get(key) ?? null;
   return Object.hasOwn(record, key) ? (record[key] ?? null) : null;
 }

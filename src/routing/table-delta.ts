@@ -3,6 +3,9 @@
  * both objects share are skipped unread, and `applyDelta` keeps sharing them, so a delta is cheap to pass on.
  */
 
+import { BucketMap, changedKeys, withEntries } from '../collections/bucket-map.ts';
+import { hostsAsMap, toHosts, type Hosts } from './hosts.ts';
+
 type Fields = Readonly<Record<string, unknown>>;
 
 /** A change with neither `value` nor `within` removes the key. */
@@ -16,7 +19,8 @@ export function deltaBetween(before: Fields, after: Fields): TableDelta {
     const value = after[key];
     if (old === value) continue;
     if (hasFields(old) && hasFields(value)) {
-      const within = deltaBetween(old, value);
+      const isLarge = old instanceof BucketMap || value instanceof BucketMap;
+      const within = isLarge ? hostChanges(old, value) : deltaBetween(old, value);
       if (within.length > 0) changes.push({ key, within });
     } else if (JSON.stringify(old) !== JSON.stringify(value)) changes.push({ key, value });
   }
@@ -24,16 +28,35 @@ export function deltaBetween(before: Fields, after: Fields): TableDelta {
   return changes;
 }
 
-export function applyDelta(before: Fields, delta: TableDelta): Fields {
+/** @param path the keys that lead from the message to `before` */
+export function applyDelta(before: Fields, delta: TableDelta, path = ''): Fields {
   const after = { ...before };
   for (const { key, value: given, within } of delta) {
     const old = before[key];
-    const value = within !== undefined && hasFields(old) ? applyDelta(old, within) : given;
+    const inner = `${path}/${key}`;
+    const apply = inner === '/table/hosts' ? withHostChanges : applyDelta;
+    const value = within !== undefined && hasFields(old) ? apply(old, within, inner) : given;
     if (value === undefined) Reflect.deleteProperty(after, key);
     // An assignment would treat the key `__proto__` specially.
     else Object.defineProperty(after, key, { value, enumerable: true, writable: true, configurable: true });
   }
   return after;
+}
+
+function hostChanges(before: Hosts<unknown>, after: Hosts<unknown>): TableDelta {
+  const next = hostsAsMap(after);
+  return changedKeys(hostsAsMap(before), next).map((key) =>
+    next.has(key) ? { key, value: next.get(key) } : { key },
+  );
+}
+
+function withHostChanges(before: Hosts<unknown>, delta: TableDelta): Hosts<unknown> {
+  return toHosts(
+    withEntries(
+      hostsAsMap(before),
+      delta.map(({ key, value }) => [key, value]),
+    ),
+  );
 }
 
 function hasFields(value: unknown): value is Fields {

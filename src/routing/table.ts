@@ -1,6 +1,7 @@
 import type { AppId, DynoId, PeerId } from '../ids.ts';
 import type { AcmeChallenge } from '../ledger/domains/acm-types.ts';
 import type { Place } from '../place.ts';
+import type { Hosts } from './hosts.ts';
 
 /**
  * Where to reach a dyno. `host` and `port` point to the dyno if it is local, and otherwise to its peer's proxy
@@ -75,7 +76,7 @@ export type RouteTable = {
   readonly version: number;
   readonly self: PeerId;
   /** Apps by lower-case custom domain. */
-  readonly hosts: Readonly<Record<string, AppId>>;
+  readonly hosts: Hosts<AppId>;
   /** `APP.<suffix>` serves the app named APP: `localhost` and the cluster's own domain. */
   readonly suffixes: readonly string[];
   readonly names: Readonly<Record<string, AppId>>;

@@ -13,7 +13,6 @@ type ValueOn<Field extends Shelf> = AppState[Field] extends ReadonlyMap<infer _,
 export class AppEdit {
   /** Whether the app's claim to a name may have changed. */
   hasNewName = false;
-  hasNewDomains = false;
   /** Whether an add-on may have claimed or released a name. */
   hasNewAddonNames = false;
   /** Whether an internal port may have been opened or closed. */

@@ -6,7 +6,7 @@ import type { AddonRegisters } from '../addons/fold-addon.ts';
 import { toContainers, type ContainerState } from '../containers/fold-container.ts';
 import { NO_ACM, toAcm } from '../domains/fold-acm.ts';
 import type { AcmState } from '../domains/fold-acm.ts';
-import { certOfDomain, noCerts, toCerts } from '../domains/fold-cert.ts';
+import { noCerts, toCerts } from '../domains/fold-cert.ts';
 import type { CertsState } from '../domains/fold-cert.ts';
 import { toLogDrains } from '../log-drains/fold-drain.ts';
 import type { LogDrainState } from '../log-drains/fold-drain.ts';
@@ -41,7 +41,7 @@ import type { CanaryOrder, Hsts, HttpsRedirect } from '../traffic/traffic-types.
 import type { App, Autosleep, Pin } from './app-types.ts';
 import { NOTHING_RECENT, type Recent } from '../releases/recent.ts';
 import { ConvertedMap } from '../map-view.ts';
-import type { Domain } from '../domains/domain-types.ts';
+import { noDomains, toDomains, type DomainsState } from '../domains/fold-domain.ts';
 import { NO_GROUP, toGroup, type GroupState } from '../groups/fold-group.ts';
 
 /** An app's registers. The view's `App` is derived from them, and new ops take their parents from them. */
@@ -71,8 +71,7 @@ export type AppState = {
   readonly pins: ReadonlyMap<ProcessType, Register<Pin | null>>;
   /** Restart requests by scope: `''`, `web`, `web.1`. */
   readonly restarts: ReadonlyMap<string, Register<null>>;
-  /** By hostname. Null marks a removed domain. */
-  readonly domains: ReadonlyMap<string, Register<Pick<Domain, 'domain' | 'addedBy'> | null>>;
+  readonly domains: DomainsState;
   readonly builds: LayeredMap<string, Register<OpOf<'build.record'>['body']>>;
   readonly releases: ReleaseGraph;
   readonly recent: Recent;
@@ -128,7 +127,7 @@ export function newApp(id: AppId): AppState {
     singletons: new Map(),
     pins: new Map(),
     restarts: new Map(),
-    domains: new Map(),
+    domains: noDomains(),
     builds: LayeredMap.empty(),
     releases: emptyReleases(),
     recent: NOTHING_RECENT,
@@ -201,11 +200,7 @@ export function toApp(
     restarts: latest(state.restarts, ({ id }) => id),
     buildpacks: state.buildpacks[0]?.value ?? [],
     stack: state.stack[0]?.value ?? null,
-    domains: latest(state.domains, ({ value, hlc }, hostname) =>
-      value === null
-        ? null
-        : { hostname, ...value, createdAt: hlc.ms, cert: certOfDomain(state.certs, value.domain) },
-    ),
+    domains: toDomains(state.domains, state.certs),
     certs: toCerts(state.certs),
     acm: toAcm(state.acm),
     group: toGroup(state.group),

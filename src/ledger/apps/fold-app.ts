@@ -12,7 +12,7 @@ export const appFolds: Folds<AppBody> = {
     const { created } = app.state;
     if (created === null || compareStamps(op, created) < 0) app.set({ created: { ...op, body } });
     rename(app, op, body.name);
-    app.hasNewDomains = app.hasNewPorts = true;
+    app.hasNewPorts = true;
   },
   'app.update': (app, op, { name, owner, maintenance, stack, features = {} }) => {
     const { state } = app;
@@ -26,7 +26,7 @@ export const appFolds: Folds<AppBody> = {
   },
   'app.destroy': (app, op) => {
     app.set({ destroyed: true, destroyedAt: earlier(app.state.destroyedAt, op.hlc) });
-    app.hasNewName = app.hasNewDomains = app.hasNewPorts = true;
+    app.hasNewName = app.hasNewPorts = true;
   },
   'formation.scale': (app, op, { type, quantity, size, sleeps }) => {
     app.change('formation', type, (before) =>

@@ -12,8 +12,14 @@ import { mustCert, removeCertDraft } from './decide-cert.ts';
 import type { Domain } from './domain-types.ts';
 import { actorOf } from '../access/permissions.ts';
 import { mustNotTakeDomain } from '../zones/must-not-be-reserved.ts';
+import { domainWrites } from './fold-domain.ts';
+import type { View } from '../view.ts';
 
 const HOSTNAME_LENGTH_MAX = 253;
+/** Heroku allows 1,000. */
+const DOMAINS_PER_APP_MAX = 10_000;
+/** Every router keeps all domains in memory, and gets them in one message when it starts. */
+const DOMAINS_MAX = 50_000;
 /**
  * At least two labels of letters, digits and inner dashes. The last label may not be a number, which excludes IP
  * addresses. A leading `*.` is a wildcard for all subdomains.
@@ -40,15 +46,30 @@ export function addDomain(
   if (app.domains.has(hostname)) {
     throw new PlatformError('invalid_params', `${hostname} is already added to this app.`);
   }
+  mustHaveRoom(fold.view, app, hostname);
   const actor = actorOf(fold.view, user);
   mustNotTakeDomain(fold.view, actor, hostname);
   const addedBy = { user, isAdmin: actor.role === 'admin' };
-  const parents = headsOf(state.domains.get(hostname));
+  const parents = headsOf(domainWrites(state.domains, hostname));
   const { domain, cert = null } = command;
   return [
     { parents, body: { kind: 'domain.add', app: app.id, hostname, domain, addedBy } },
     ...(cert === null ? [] : [certOfDomainDraft(state, app, { domain }, cert)]),
   ];
+}
+
+function mustHaveRoom({ domains }: View, app: App, hostname: string): void {
+  const refuse = (who: string, limit: number): never => {
+    throw new PlatformError(
+      'invalid_params',
+      `Cannot add "${hostname}": ${who} has reached the limit of ${limit} domains`,
+      {
+        hint: 'Remove some with `kith domains:remove`. One wildcard, such as *.example.com, covers all subdomains',
+      },
+    );
+  };
+  if (app.domains.size >= DOMAINS_PER_APP_MAX) refuse(`"${app.name}"`, DOMAINS_PER_APP_MAX);
+  if (domains.size >= DOMAINS_MAX) refuse('the cluster', DOMAINS_MAX);
 }
 
 export function removeDomain(fold: Fold, command: CommandOf<'domain.remove'>): readonly OpDraft[] {
@@ -57,7 +78,10 @@ export function removeDomain(fold: Fold, command: CommandOf<'domain.remove'>): r
   const domain = mustDomain(app, hostname);
   const ordered = orderedFor(app, domain);
   return [
-    { parents: headsOf(state.domains.get(hostname)), body: { kind: 'domain.remove', app: app.id, hostname } },
+    {
+      parents: headsOf(domainWrites(state.domains, hostname)),
+      body: { kind: 'domain.remove', app: app.id, hostname },
+    },
     ...(ordered === null ? [] : [removeCertDraft(state, app, ordered.id)]),
   ];
 }

@@ -1,6 +1,5 @@
 import type { AppFold, Area } from '../area.ts';
 import { anywhere, atApp } from '../area.ts';
-import { writtenBy } from '../register.ts';
 import { acmBodies } from './acm-bodies.ts';
 import type { AcmBody, AcmCommand } from './acm-types.ts';
 import { certBodies } from './cert-bodies.ts';
@@ -14,6 +13,7 @@ import type { DomainBody, DomainCommand } from './domain-types.ts';
 import { applyAcm, applyAcme } from './fold-acm.ts';
 import type { AcmAppBody } from './fold-acm.ts';
 import { applyCert } from './fold-cert.ts';
+import { applyDomain } from './fold-domain.ts';
 
 const foldCert: AppFold<Parameters<typeof applyCert>[2]> = (app, op, body) =>
   app.set({ certs: applyCert(app.state.certs, op, body) });
@@ -23,16 +23,16 @@ const foldAcm: AppFold<AcmAppBody> = (app, op, body) => app.set({ acm: applyAcm(
 export const domainArea: Area<AcmBody | CertBody | DomainBody, AcmCommand | CertCommand | DomainCommand> = {
   bodies: { ...acmBodies, ...certBodies, ...domainBodies },
   folds: {
-    'domain.add': (app, op, { hostname, domain, addedBy }) => {
-      app.change('domains', hostname, (before) =>
-        writtenBy(op, before, { domain, ...(addedBy && { addedBy }) }),
-      );
-      app.hasNewDomains = true;
-    },
-    'domain.remove': (app, op, { hostname }) => {
-      app.change('domains', hostname, (before) => writtenBy(op, before, null));
-      app.hasNewDomains = true;
-    },
+    'domain.add': (app, op, { hostname, domain, addedBy }) =>
+      app.set({
+        domains: applyDomain(app.state.domains, op, hostname, {
+          hostname,
+          domain,
+          ...(addedBy && { addedBy }),
+        }),
+      }),
+    'domain.remove': (app, op, { hostname }) =>
+      app.set({ domains: applyDomain(app.state.domains, op, hostname, null) }),
     'domain.update': foldCert,
     'cert.set': foldCert,
     'cert.remove': foldCert,

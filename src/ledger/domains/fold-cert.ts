@@ -5,6 +5,7 @@ import type { OpBodyOf } from '../op.ts';
 import { writeRegister } from '../register.ts';
 import type { Register } from '../register.ts';
 import type { Cert, CertBody, CertContent } from './cert-types.ts';
+import { withEntries } from '../../collections/bucket-map.ts';
 
 type CertWrite = CertContent & { readonly acm: string | null };
 
@@ -43,7 +44,7 @@ export function applyCert(
         { id, hlc, value: body.cert },
         parents,
       );
-      return { ...state, ofDomains: new Map(state.ofDomains).set(body.domain, register) };
+      return { ...state, ofDomains: withEntries(state.ofDomains, [[body.domain, register]]) };
     }
     default:
       return assertNever(body);

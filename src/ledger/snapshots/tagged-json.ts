@@ -1,5 +1,7 @@
 /* JSON for the fold's state. What JSON lacks is written as `{ $: tag, v: content }`. */
 
+import { BucketMap } from '../../collections/bucket-map.ts';
+
 export type Tagged = { readonly $: string; readonly v?: unknown };
 
 /** Encodes instances of other classes. `field` is the name of the property that holds one. */
@@ -23,7 +25,8 @@ function pack(value: unknown, field: string, tag: Tagger): unknown {
   if (Array.isArray(value)) return value.map((each) => pack(each, field, tag));
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype === Object.prototype || prototype === null) return packFields(value as Fields, tag);
-  if (value instanceof Map) return { $: 'map', v: pack([...value], field, tag) };
+  if (value instanceof Map || value instanceof BucketMap)
+    return { $: 'map', v: pack([...value], field, tag) };
   if (value instanceof Set) return { $: 'set', v: pack([...value], field, tag) };
   if (value instanceof Uint8Array) return { $: 'bytes', v: Buffer.from(value).toString('base64') };
   return tag(value, field);
