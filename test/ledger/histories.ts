@@ -47,6 +47,9 @@ export type Happening =
         | 'build'
         | 'open network'
         | 'close network'
+        | 'add zone'
+        | 'remove zone'
+        | 'switch safeguard'
         | AccessHappening
         | AcmHappening
         | AddonHappening
@@ -134,6 +137,9 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
           'build',
           'open network',
           'close network',
+          'add zone',
+          'remove zone',
+          'switch safeguard',
           'create',
         ] as const),
       ),
@@ -272,6 +278,13 @@ function happen(peers: readonly TestPeer[], peer: TestPeer, n: number, what: Hap
     case 'open network':
     case 'close network':
       peer.try({ type: 'network.allow', network: '10.0.0.0/8', isAllowed: what.do === 'open network' });
+      return;
+    case 'add zone':
+    case 'remove zone':
+      peer.try({ type: 'zone.set', zone: 'example.org', user: null, isSet: what.do === 'add zone' });
+      return;
+    case 'switch safeguard':
+      peer.try({ type: 'safeguard.set', changes: { 'end-links': !peer.view.safeguards.has('end-links') } });
       return;
     case 'unknown':
       peer.write({ kind: 'app.sing' });
