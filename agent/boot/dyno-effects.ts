@@ -4,6 +4,7 @@ import { Prober } from '../health/prober.ts';
 import { UnprovenDynos } from '../health/unproven-dynos.ts';
 import type { DynoManager } from '../peer/dyno-manager.ts';
 import { isHttp2Slot } from '../peer/http2-dynos.ts';
+import { lifeEnvironment } from '../peer/environment.ts';
 import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
 
@@ -11,7 +12,12 @@ import type { HostServices } from './host-services.ts';
 export function performDynoEffects(agent: AgentContext & HostServices, dynos: DynoManager): UnprovenDynos {
   const { dir, loop, view, keys, tasks, runtime, closing, log } = agent;
   const unproven = new UnprovenDynos(join(dir.path, 'unproven'), log);
-  const prober = new Prober({ runtime, closing, speaksHttp2: ({ slot }) => isHttp2Slot(slot, view(), keys) });
+  const prober = new Prober({
+    runtime,
+    closing,
+    speaksHttp2: ({ slot }) => isHttp2Slot(slot, view(), keys),
+    environment: (life) => lifeEnvironment(life, view(), keys),
+  });
   const probe = async (life: DynoLife, effect: DynoEffect & { tag: 'probe' }): Promise<void> => {
     const outcome = await prober.probe(life, effect);
     if (closing.aborted) return;

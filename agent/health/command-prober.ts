@@ -1,5 +1,6 @@
 import { finished } from 'node:stream/promises';
 import { join } from 'shlex';
+import { fillWords, hideArgs, type Args } from '../../src/settings/sealed-words.ts';
 import type { DynoId } from '../../src/ids.ts';
 import type { ExecSession, Runtime } from '../../src/interfaces/runtime.ts';
 import type { CommandProbe, Outcome } from '../../src/ledger/health-checks/check-types.ts';
@@ -25,12 +26,16 @@ export class CommandProber {
     this.#dyno = dyno;
   }
 
-  /** Rejects if the runtime fails. The time that it needs to accept the command does not count. */
-  async probe({ command }: CommandProbe, timeoutMs: number): Promise<Outcome> {
+  /**
+   * Rejects if the runtime fails. The time that it needs to accept the command does not count.
+   * @param args the values for a sealed command, which the outcome never shows
+   */
+  async probe({ command }: CommandProbe, timeoutMs: number, args: Args = {}): Promise<Outcome> {
     // An agent without root cannot kill a command in an image without a shell.
     if (await this.#isLastRunning()) return failed('the command timed out and is still running');
+    const words = typeof command === 'string' ? command : fillWords(command, args);
     const program =
-      typeof command === 'string' ? { command } : { command: join([...command]), argv: command };
+      typeof words === 'string' ? { command: words } : { command: join([...words]), argv: words };
     const session = await within(
       this.#runtime.exec(this.#dyno, { ...program, env: {}, tty: null }),
       BEGIN_MS_MAX,
@@ -39,7 +44,7 @@ export class CommandProber {
     );
     this.#session = session;
     try {
-      return await follow(session, timeoutMs);
+      return await follow(session, timeoutMs, args);
     } finally {
       this.stop();
       if ((await unlessLate(session.ended, ANSWER_MS_MAX)) !== 'late') this.#session = null;
@@ -56,23 +61,26 @@ export class CommandProber {
   }
 }
 
-async function follow(session: ExecSession, timeoutMs: number): Promise<Outcome> {
+async function follow(session: ExecSession, timeoutMs: number, args: Args): Promise<Outcome> {
   const { stdio, ended } = session;
-  let output = '';
+  // A value is hidden only once all of it has arrived.
+  const keptLength = Math.max(OUTPUT_LENGTH_MAX, ...Object.values(args).map(({ length }) => length));
+  let kept = '';
   // A command usually prints its error last.
   stdio
     .setEncoding('utf8')
-    .on('data', (text: string) => (output = (output + text).slice(-OUTPUT_LENGTH_MAX)));
+    .on('data', (text: string) => (kept = hideArgs(kept + text, args).slice(-keptLength)));
+  const output = (): string => kept.slice(-OUTPUT_LENGTH_MAX);
   const isRead = finished(stdio, { writable: false }).catch(() => {});
   stdio.end();
   if ((await unlessLate(ended, timeoutMs)) === 'late' && (await answerOf(session.isRunning())))
-    return failed(`the command timed out after ${timeoutMs / 1_000} s`, output);
+    return failed(`the command timed out after ${timeoutMs / 1_000} s`, output());
   const { status, signal } = await answerOf(ended);
   if (status === 0) return { tag: 'passed' };
   // Runtimes also report SIGKILL when they lose track of a command.
   if (status === null && (signal ?? 'SIGKILL') === 'SIGKILL') return unknown('the command was interrupted');
   await unlessLate(isRead, LAST_OUTPUT_MS);
-  return failed(`the command exited with ${status === null ? signal : `status ${status}`}`, output);
+  return failed(`the command exited with ${status === null ? signal : `status ${status}`}`, output());
 }
 
 async function answerOf<T>(request: Promise<T>): Promise<T> {

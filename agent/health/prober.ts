@@ -1,3 +1,4 @@
+import { argsOf, isSealed, type Args } from '../../src/settings/sealed-words.ts';
 import type { DynoEffect, DynoLife } from '../../src/dynos/types.ts';
 import type { Outcome } from '../../src/ledger/health-checks/check-types.ts';
 import type { DynoId } from '../../src/ids.ts';
@@ -10,6 +11,7 @@ export type ProberParts = {
   readonly runtime: Pick<Runtime, 'exec'>;
   readonly closing: AbortSignal;
   readonly speaksHttp2: (life: DynoLife) => boolean;
+  readonly environment: (life: DynoLife) => Args;
 };
 
 /** Runs the probes that `src/health/watch.ts` asks for. */
@@ -28,11 +30,14 @@ export class Prober {
   /** Always gives an outcome, because the check's next probe waits for it. */
   async probe(life: DynoLife, { index, check }: DynoEffect & { tag: 'probe' }): Promise<Outcome> {
     const { probe, timeoutMs } = check;
-    const { speaksHttp2, closing } = this.#parts;
+    const { speaksHttp2, closing, environment } = this.#parts;
     try {
       closing.throwIfAborted();
       if (probe.tag === 'uptime') return { tag: 'passed' };
-      if (probe.tag === 'command') return await this.#commandOf(life.dyno, index).probe(probe, timeoutMs);
+      if (probe.tag === 'command') {
+        const args = isSealed(probe.command) ? argsOf(environment(life)) : {};
+        return await this.#commandOf(life.dyno, index).probe(probe, timeoutMs, args);
+      }
       if (life.address === null) return unknown('the dyno has no port');
       // A derived signal, because Node warns about many listeners on one.
       return await probeHttp(

@@ -10,6 +10,7 @@ import type { App } from '../../src/ledger/apps/app-types.ts';
 import { activeBackupSchedules } from '../../src/ledger/backups/backup-duties.ts';
 import type { BackupRun } from '../../src/ledger/backups/backup-types.ts';
 import { runningImage } from '../../src/ledger/images/running-image.ts';
+import { sameUser } from '../../src/rights.ts';
 import type { Pulled, PullJob } from './pull-image.ts';
 
 export type PrepareParts = {
@@ -59,6 +60,10 @@ function containerFor(
   const mayBeRoot = root === 'auto' ? lacksRoot || undefined : root;
   if (lacksRoot && mayBeRoot === true)
     print(`       ${type} starts as root inside its container, as the image asks`);
+  if (lacksRoot && root === 'auto' && !sameUser(app.owner, request.user))
+    print(
+      ` !     The app belongs to ${app.owner}, whose later deploys may also run as root. To forbid that: kith containers:set ${type} root=false -a ${app.name}`,
+    );
   if (lacksRoot && mayBeRoot === undefined) {
     print(
       ` !     The image asks for root, but ${type} runs unprivileged. If it fails, an admin can deploy with --root`,

@@ -1,11 +1,16 @@
+import type { Args } from '../../src/settings/sealed-words.ts';
 import type { DynoLife } from '../../src/dynos/types.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
+import { settingReferences } from '../../src/ledger/containers/sealed-settings.ts';
+import { newestReleases } from '../../src/ledger/releases/release-history.ts';
 import type { Release } from '../../src/ledger/releases/release-types.ts';
 import { addonChanges } from '../../src/ledger/traffic/addon-changes.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { ReleaseVar } from '../../src/settings/platform-vars.ts';
 import type { DataKeys } from '../keys/data-keys.ts';
+
+const RELEASES_SEARCHED = 100;
 
 /** The environment of a formation dyno. Throws `not_found` if its release is not in this peer's ledger. */
 export function lifeEnvironment({ slot }: DynoLife, view: View, keys: DataKeys): Record<string, string> {
@@ -31,7 +36,24 @@ export function dynoEnvironment(
   for (const [key, { value }] of new Map([...release.config, ...addonChanges(app, release.id)])) {
     if (value !== null) env[key] = keys.open(app.id, key, value);
   }
-  return { ...env, ...platformVars(app, release), DYNO: name, PS: name };
+  return { ...laterArgs(app, env, keys), ...env, ...platformVars(app, release), DYNO: name, PS: name };
+}
+
+/** A rollback keeps entrypoints and health checks, so they may refer to config vars that only a later release has. */
+function laterArgs(app: App, env: Args, keys: DataKeys): Args {
+  const missing = new Set(settingReferences(app).filter((key) => !(key in env)));
+  const found: Record<string, string> = {};
+  if (missing.size === 0) return found;
+  for (const { config } of newestReleases(app).take(RELEASES_SEARCHED)) {
+    for (const key of missing) {
+      const value = config.get(key)?.value ?? null;
+      if (value === null) continue;
+      found[key] = keys.open(app.id, key, value);
+      missing.delete(key);
+    }
+    if (missing.size === 0) break;
+  }
+  return found;
 }
 
 /** Vars that the platform gives every dyno besides the app's config. */

@@ -3,6 +3,7 @@ import type { Client } from '../lib/api/client.ts';
 import { mustFindProjectApps } from '../lib/compose/apply/project-apps.ts';
 import { stopApp } from '../lib/compose/apply/wait.ts';
 import { PROJECT_FLAGS, projectName } from '../lib/compose/file/project.ts';
+import { foreignApps } from '../lib/foreign-apps.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
@@ -22,6 +23,22 @@ export default defineCommand({
     const { api, screen, flags, args, world } = context;
     const project = projectName(world, flags);
     const all = await mustFindProjectApps(api, project);
+    // Like -a, a name that the user has typed may address any user's apps. A folder's name may match by accident.
+    const isNamed = flags['project-name'] !== undefined;
+    const foreign = await foreignApps(
+      api,
+      all.map(({ app }) => app),
+    );
+    for (const { app, reason } of foreign.filter(({ isInvited }) => !isInvited)) {
+      if (!isNamed)
+        throw new CliError(
+          `Cannot stop the project "${project}": the app "${app}" ${reason}. Nothing was changed`,
+          {
+            hint: `If you mean that project, add -p ${project}`,
+          },
+        );
+      screen.warn(`The app "${app}" ${reason}`);
+    }
     const services = all.map(({ marker }) => marker.service);
     const unknown = args.services.find((name) => !services.includes(name));
     if (unknown !== undefined)

@@ -8,6 +8,7 @@ import { findProject, PROJECT_FLAGS } from '../lib/compose/file/project.ts';
 import { planFiles } from '../lib/compose/plan/plan-project.ts';
 import type { Plan } from '../lib/compose/plan/plan-types.ts';
 import { printChanges, printNotes, printStatus, projectStatus, runReport } from '../lib/compose/report.ts';
+import { OWNER_FLAGS } from '../lib/foreign-apps.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
@@ -18,6 +19,7 @@ export default defineCommand({
   args: { services: { is: 'rest', summary: 'only these services and their dependencies' } },
   flags: {
     ...PROJECT_FLAGS,
+    ...OWNER_FLAGS,
     profile: { kind: 'list', value: 'PROFILE', summary: 'also start the services of this profile' },
     'dry-run': { kind: 'boolean', summary: 'show the changes without making them' },
     pull: { kind: 'boolean', summary: 'deploy newer images of the same tags' },
@@ -41,6 +43,7 @@ export default defineCommand({
     printNotes(screen, plan.notes);
     const options: UpOptions = {
       peer: flags.peer,
+      owners: flags.owner,
       pulls: flags.pull,
       staysStopped: flags['no-start'],
       splitsVolumes: flags['split-volumes'],

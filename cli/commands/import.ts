@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { OWNER_FLAGS } from '../lib/foreign-apps.ts';
 import { chooseSource } from '../lib/import/choose-source.ts';
 import { ImportRun } from '../lib/import/import-apps.ts';
 import { orAbsent, type ImportOptions } from '../lib/import/move.ts';
@@ -18,6 +19,7 @@ export default defineCommand({
     all: { kind: 'boolean', summary: 'import every app that you can access' },
     team: { kind: 'string', value: 'TEAM', summary: "with --all, import only this team's apps" },
     as: { kind: 'string', value: 'NAME', summary: 'give the app another name here' },
+    ...OWNER_FLAGS,
     'dry-run': { kind: 'boolean', summary: 'print the plan and change nothing' },
     'with-data': { kind: 'boolean', summary: 'copy databases and volumes, replacing earlier copies' },
     code: {
@@ -51,6 +53,7 @@ export default defineCommand({
     const options = {
       run: randomUUID(),
       as,
+      owners: flags.owner,
       isAbort: flags.abort,
       isCutover,
       isStopped,

@@ -37,11 +37,9 @@ export default defineCommand({
     const app = new ServerApp(context, server, flags.app ?? server.provider);
     const path = `/kith/providers/${encodeURIComponent(server.provider)}`;
     const providers = await api.get<readonly ProviderResource[]>('/kith/providers');
-    mustBeFree(
-      providers.find(({ id }) => id === server.provider),
-      app.name,
-    );
-    await app.create();
+    const before = providers.find(({ id }) => id === server.provider);
+    mustBeFree(before, app.name);
+    await app.create(before?.app?.name === app.name);
     await app.volume(flags.peer);
     if (flags.stack !== undefined) await app.stack(flags.stack);
     await app.deploy();

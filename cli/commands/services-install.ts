@@ -33,7 +33,7 @@ export default defineCommand({
     const asked = { ...flags, project, keepsImages: true };
     // The app's URL is known only once the app exists.
     await applyEarlyChanges(context, (await compareEntry(context, entry, asked)).changes);
-    const { changes, app } = await compareEntry(context, entry, asked);
+    const { changes, app } = await compareEntry(context, entry, { ...asked, isRepeated: true });
     await applyChanges(context, changes);
     if (!flags['no-backup'])
       await scheduleBackups(

@@ -8,6 +8,7 @@ import { printChanges, runReport } from '../lib/compose/report.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
+import { shellQuote } from '../lib/print/quote.ts';
 import { newestReleases } from '../lib/releases.ts';
 
 export default defineCommand({
@@ -43,6 +44,7 @@ export default defineCommand({
           args.name,
           installed.entry,
           apps.map(({ app }) => app),
+          flags.owner,
         );
       await applyChanges(context, changes);
     }
@@ -58,6 +60,7 @@ async function prepareUndo(
   project: string,
   entry: string,
   apps: readonly string[],
+  owners: readonly string[],
 ): Promise<void> {
   const { api, screen } = context;
   const restores = await backUpNow(context, apps);
@@ -69,5 +72,6 @@ async function prepareUndo(
       screen.note(`    kith rollback ${label} -a ${app}`);
   }
   for (const command of restores) screen.note(`    ${command}`);
-  screen.note(`    kith services:install ${entry} --name ${project} --no-backup`);
+  const accepted = owners.map((owner) => ` --owner ${shellQuote(owner)}`).join('');
+  screen.note(`    kith services:install ${entry} --name ${project} --no-backup${accepted}`);
 }

@@ -5,10 +5,12 @@ import type { SlotKey } from '../ids.ts';
 import { parseSlotKey } from '../ids.ts';
 import { isNormalWait } from '../limits/lease-waits.ts';
 import { groupProblems } from './doctor-groups.ts';
+import { hasSealedWords } from '../ledger/containers/sealed-settings.ts';
 import {
   FORMAT_WITH_CONTAINERS,
   FORMAT_WITH_HEALTH_CHECKS,
   FORMAT_WITH_REGISTRY,
+  FORMAT_WITH_SEALED_WORDS,
   FORMAT_WITH_SHARES,
 } from '../ledger/format.ts';
 import { runningImage } from '../ledger/images/running-image.ts';
@@ -55,6 +57,14 @@ export function dynoProblems(
           statuses.filter(({ facts }) => facts?.runtime === 'docker'),
           'container settings, and runs pulled images wrongly',
           FORMAT_WITH_CONTAINERS,
+        )
+      : []),
+    ...(liveApps(view).some(hasSealedWords)
+      ? olderAgents(
+          view,
+          statuses.filter(({ facts }) => facts?.runtime === 'docker'),
+          'the sealed values in Compose commands, and cannot start those services',
+          FORMAT_WITH_SEALED_WORDS,
         )
       : []),
     ...(liveApps(view).some(({ shares }) => shares.size > 0)

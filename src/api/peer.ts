@@ -22,6 +22,8 @@ export type PeerResource = {
   /** Only a removed peer reports `removed`, about itself. It reports all others as `unknown`. */
   readonly state: Verdict | 'unknown' | 'removed';
   readonly version: string | null;
+  /** The version of its data and protocols: see docs/formats.md. Agents before format 6 omit it for all peers. */
+  readonly format?: number | null;
   readonly arch: string | null;
   readonly runtime: string | null;
   readonly isolation: string | null;
@@ -123,6 +125,7 @@ function peerResource(
     self: member.peer === self,
     state: stateOf(view, member, status, self),
     version: facts?.version ?? null,
+    format: facts === null ? null : (facts.format ?? 1),
     arch: facts?.arch ?? null,
     runtime: facts?.runtime ?? null,
     isolation: facts?.isolation ?? null,

@@ -1,4 +1,5 @@
 import { PlatformError } from '../errors.ts';
+import { fillWords, isSealed, markSealed, SEALED_MARK, type Args } from '../settings/sealed-words.ts';
 
 /** `[ -f x ] && run` starts like a JSON array, but does not go on with a list of strings. */
 const SHELL_TEST = /^\s*\[\[?\s(?!\s*"(?:[^"\\]|\\.)*"\s*(?:,|\]\s*$)|\s*\])/;
@@ -10,6 +11,15 @@ export function imageCommand(command: string): string[] {
   if (words !== null) return words;
   const message = `Cannot start "${command}": it starts with "[" but is not a JSON array of strings`;
   throw new PlatformError('invalid_params', message, { hint: 'Write it as ["program", "argument"]' });
+}
+
+/**
+ * Turns a sealed command into the JSON array of its filled words.
+ * @throws PlatformError `not_found` if a config var is missing
+ */
+export function fillCommand(command: string, args: Args): string {
+  const words = isSealed(command) ? listedWords(command.slice(SEALED_MARK.length)) : null;
+  return words === null ? command : JSON.stringify(fillWords(markSealed(words), args));
 }
 
 /** Null unless the command is a JSON array of strings. */

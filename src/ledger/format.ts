@@ -31,3 +31,5 @@ export const FORMAT_WITH_STEADY_RANKS = 5;
 export const FORMAT_WITH_BUNDLE_CHAINS = 5;
 /** The first version that takes turns to write, and asks before it starts a release command. */
 export const FORMAT_WITH_TURNS = 6;
+/** The first version that fills config vars into the words of a command. */
+export const FORMAT_WITH_SEALED_WORDS = 6;

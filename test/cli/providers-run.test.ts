@@ -17,6 +17,9 @@ async function running(version: string): Promise<StubApi> {
     .on(`GET /apps/${NAME}`, appOf({ name: NAME }))
     .on('GET /teams', [{ id: 'team-id', name: 'home' }])
     .on('GET /teams/home/members', [{ email: 'ada@example.com', role: 'admin' }])
+    .on(`GET /apps/${NAME}/collaborators`, [
+      { user: { email: 'ada@example.com' }, role: 'admin', permissions: [] },
+    ])
     .on(`GET /apps/${NAME}/config-vars`, { KITH_PROVIDER: NAME, ADMIN_PASSWORD: 'pw' })
     .on(`GET /kith/apps/${NAME}/volumes`, [{ name: 'data', peer: { id: 'a', name: 'pi-1' }, mount: MOUNT }])
     .on(`GET ${BUILDS}`, [buildOf({ source_blob: { url: null, version, checksum: null } })])

@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { RunReport, ServiceStatus } from '../../cli/lib/compose/report.ts';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
+import { run } from '../../scripts/lib/kith.ts';
+import type { ReleaseResource } from '../../src/api/release.ts';
 import { answers } from '../cluster/apps.ts';
 import { useCluster } from '../cluster/cluster.ts';
 import { writeFiles } from '../compose/folder.ts';
@@ -14,7 +16,7 @@ const COMPOSE = `
 services:
   site:
     build: { context: ./site, target: served, args: [GREETING=hello] }
-    command: [/busybox, sh, -c, 'echo $$GREETING | /busybox cat - /run/secrets/key > /tmp/index.html; /busybox wget -qO- http://store:5432 >> /tmp/index.html && /busybox cmp /rows/made /rows/index.html && ! /busybox touch /rows/x && exec /busybox httpd -f -p 80 -h /tmp']
+    command: [/busybox, sh, -c, 'echo $$GREETING | /busybox cat - /run/secrets/key > /tmp/index.html; /busybox wget -qO- http://store:\${PORT} >> /tmp/index.html && /busybox cmp /rows/made /rows/index.html && ! /busybox touch /rows/x && exec /busybox httpd -f -p 80 -h /tmp']
     ports: ['8080:80']
     secrets: [key]
     volumes: ['./rows:/rows:ro', './notes:/tmp/notes:ro']
@@ -22,7 +24,7 @@ services:
       migrate: { condition: service_completed_successfully }
   migrate:
     image: \${IMAGE}
-    command: sh -c "wget -qO /www/made http://db:5432 && exit $$STATUS"
+    command: sh -c "wget -qO /www/made http://db:\${PORT} && exit $$STATUS"
     environment: [STATUS]
     volumes_from: [db]
     depends_on:
@@ -36,6 +38,16 @@ services:
 secrets:
   key: { file: ./key.txt }
 `;
+const SEALED = `
+services:
+  vault:
+    image: \${IMAGE}
+    entrypoint: [sh, -c, 'printf "[%s]" "$$0" "$$@" >/tmp/index.html; exec httpd -f -p 80 -h /tmp', '\${PASSWORD}']
+    command: -p \${PASSWORD} last
+    ports: ['80']
+    stop_signal: SIGKILL
+`;
+const CHECK = `    healthcheck: { test: 'echo \${PROOF} | /bin/busybox grep -x "S3CRE.-proof"', interval: 1s }`;
 const DOCKERFILE =
   'FROM scratch AS served\nARG GREETING\nENV GREETING=$GREETING\nCOPY busybox /\nFROM served\nRUN false\n';
 
@@ -50,7 +62,7 @@ beforeAll(async () => {
   const image = webImage('of the image', 5432);
   writeFiles(cwd, {
     'compose.yaml': COMPOSE,
-    '.env': `IMAGE=${await registry.push('server', { ...image, config: { ...image.config, Volumes: { '/kept': {}, '/www': {} } } })}\nSTATUS=0`,
+    '.env': `IMAGE=${await registry.push('server', { ...image, config: { ...image.config, Volumes: { '/kept': {}, '/www': {} } } })}\nSTATUS=0\nPORT=5432`,
     'rows/index.html': 'rows',
     'key.txt': 'first key\n',
     'notes/note': 'first note',
@@ -138,6 +150,42 @@ test('down stops dependents first, and destroys data only when asked', async () 
   ]);
   await ash.kith(['compose:down', '--volumes', '--confirm', 'shop'], { cwd });
   expect(await ash.call('/apps')).toMatchObject([{ name: 'other-site' }]);
+});
+
+test('seals the variables in commands, and gives the container the same words', async () => {
+  const cwd = join(cluster.dir, 'vault');
+  const write = (password: string, check: string): void =>
+    writeFiles(cwd, {
+      'compose.yaml': SEALED + check,
+      '.env': `IMAGE=${image}\nPROOF=S3CRET-proof\nPASSWORD='${password}'`,
+    });
+  const up = async (): Promise<readonly string[]> =>
+    (await ash.json<RunReport>(['compose:up'], { cwd })).services.flatMap(({ changes }) => changes);
+  const image = await registry.push('vault', webImage('unused'));
+  write('S3CRET $& one', '');
+  await up();
+  await answers(ash, 'vault', /^\[S3CRET \$& one\]\[-p\]\[S3CRET\]\[\$\]$/);
+  const [before] = (await ash.call<ReleaseResource[]>('/apps/vault/releases')).toReversed();
+
+  write('S3CRET-two', CHECK);
+  expect((await up()).filter((change) => change.startsWith('deploy'))).toHaveLength(1);
+  await answers(ash, 'vault', /^\[S3CRET-two\]\[-p\]\[S3CRET-two\]\[last\]$/);
+  expect(await up()).toEqual([]);
+  write('S3CRET-three', CHECK);
+  expect(await up()).toEqual(['config: set KITH_COMPOSE_ARG_PASSWORD']);
+
+  // This release lacks the value that the check needs.
+  await ash.kith(['rollback', `v${before?.version}`, '-a', 'vault']);
+  await answers(ash, 'vault', /one/);
+  const shown = await Promise.all(
+    ['ps', 'checks', 'containers', 'logs', 'images'].map((command) =>
+      ash.kith([command, '--json', ...(command === 'images' ? [] : ['-a', 'vault'])]),
+    ),
+  );
+  expect(shown.join()).toContain('KITH_COMPOSE_ARG_PASSWORD');
+  expect(shown.join()).not.toContain('S3CRET');
+  expect(await run('grep', ['-rlsaF', '-D', 'skip', 'S3CRET', ash.dir])).toMatchObject({ stdout: '' });
+  await ash.kith(['compose:down', '--volumes', '--confirm', 'vault'], { cwd });
 });
 
 test('installs a catalogue entry with backups, and keeps its secrets and edits in an update', async () => {

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { KITH } from '../../scripts/lib/agent-process.ts';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { must, run } from '../../scripts/lib/kith.ts';
+import { commandOfWords, markSealed, referenceTo } from '../../src/settings/sealed-words.ts';
 import { answers } from '../cluster/apps.ts';
 import { useCluster, WAIT_MS } from '../cluster/cluster.ts';
 import { Repo } from '../cluster/repo.ts';
@@ -147,10 +148,15 @@ test('Compose runs an image with its container settings', { timeout: TEST_MS }, 
     shm_mib: 8,
     files,
   });
-  await ash.kith(['deploy', image, '-a', 'wiki']);
+  await change('PATCH', '/apps/wiki/config-vars', { KITH_COMPOSE_ARG_KEY: 'S3CRET $HOME' });
+  const command = commandOfWords(markSealed([...Cmd, referenceTo('KITH_COMPOSE_ARG_KEY')]));
+  await ash.kith(['deploy', image, '--type', `web=${command}`, '-a', 'wiki']);
   const before = await answers(ash, 'wiki', /999 hello/);
 
-  const web = await healthyWeb(await exportAndRun('wiki'));
+  const folder = await exportAndRun('wiki');
+  const web = await healthyWeb(folder);
+  expect(web.Config.Cmd).toEqual([...Cmd, 'S3CRET $HOME']);
+  expect(await readFile(join(folder, 'compose.yaml'), 'utf8')).not.toContain('S3CRET');
   expect(await get(web, '/')).toBe(`${before}999 hello`);
   expect(web.HostConfig.ShmSize).toBe(8 * 2 ** 20);
 });

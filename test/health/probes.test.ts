@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createServer as createHttp2Server } from 'node:http2';
 import type { AddressInfo } from 'node:net';
-import { PassThrough } from 'node:stream';
+import { Duplex, PassThrough, Readable } from 'node:stream';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CommandProber } from '../../agent/health/command-prober.ts';
 import { probeHttp } from '../../agent/health/probe-http.ts';
@@ -54,4 +54,20 @@ test.each([
     expect(await outcome).toBe(expected);
   }
   expect(exec).toHaveBeenCalledOnce();
+});
+
+test('a sealed command gets its values, and its output does not show them', async () => {
+  const stdio = Duplex.from({
+    readable: Readable.from(['denied: hun', 'ter2']),
+    writable: new PassThrough(),
+  });
+  const ended = Promise.resolve({ status: 1, signal: null });
+  const exec = vi.fn(async () => ({ stdio, ended, resize: () => never, isRunning: async () => false }));
+  const outcome = await new CommandProber({ exec }, 'dyno' as DynoId).probe(
+    { tag: 'command', command: ['[sealed]', 'ping', '-a${KITH_COMPOSE_ARG_PW}'] },
+    60_000,
+    { KITH_COMPOSE_ARG_PW: 'hunter2' },
+  );
+  expect(exec).toHaveBeenCalledWith('dyno', expect.objectContaining({ argv: ['ping', '-ahunter2'] }));
+  expect(outcome).toEqual({ tag: 'failed', why: 'the command exited with status 1: denied: ***' });
 });

@@ -17,6 +17,8 @@
  *    missed exits and removes stray containers.
  */
 import type { Duplex, Readable } from 'node:stream';
+import { argsOf, hideArgs } from '../../../src/settings/sealed-words.ts';
+import { PlatformError } from '../../../src/errors.ts';
 import type { DynoId } from '../../../src/ids.ts';
 import type {
   DynoRuntimeEvent,
@@ -36,6 +38,7 @@ import { NetworkHolders } from './network-holders.ts';
 import { copyOutOf } from './copy-out.ts';
 import type { DockerDyno } from './docker-dyno.ts';
 import { DynoMaker } from './dyno-maker.ts';
+import { filledSpec } from './filled-spec.ts';
 import { EngineWatch, type ContainerEvent } from './engine-watch.ts';
 import { execIn } from './exec.ts';
 import type { GroupNetwork } from '../../../src/interfaces/group-network.ts';
@@ -164,7 +167,7 @@ class DockerRuntime implements Runtime {
     this.#dynos.begin(dyno, name);
     let made: DockerDyno | null = null;
     try {
-      made = await this.#maker.make(spec);
+      made = await this.#maker.make(filledSpec(spec));
       this.#dynos.add(made);
       await within(START_MS_MAX, 'a request to start a dyno', made.parts.container.start());
       const { warnings = [] } = made.parts;
@@ -178,7 +181,10 @@ class DockerRuntime implements Runtime {
     } catch (cause) {
       this.#dynos.delete(dyno);
       if (made !== null) await this.#discard(made);
-      throw engineError(`Cannot start "${name}"`, cause);
+      const error = engineError(`Cannot start "${name}"`, cause);
+      // The Engine quotes a program that it cannot find.
+      const message = hideArgs(error.message, argsOf(spec.env));
+      throw message === error.message ? error : new PlatformError(error.code, message);
     } finally {
       this.#dynos.begun(dyno);
     }

@@ -6,6 +6,7 @@ import { comparePlan, type ServiceChanges } from '../compose/apply/compare.ts';
 import type { Installation } from '../compose/apply/marker.ts';
 import { projectApps, unlessAbsent } from '../compose/apply/project-apps.ts';
 import type { Plan } from '../compose/plan/plan-types.ts';
+import { OWNER_FLAGS } from '../foreign-apps.ts';
 import { UsageError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import type { FlagSpecs, FlagValues } from '../line/specs.ts';
@@ -14,6 +15,7 @@ import { MAIN_SERVICE, planEntry, type CatalogueEntry } from './entries.ts';
 export const INSTALLATION_FLAGS = {
   url: { kind: 'string', value: 'URL', summary: "address that users open (default: the app's URL)" },
   mirror: { kind: 'string', value: 'REGISTRY', summary: 'pull all images from this registry' },
+  ...OWNER_FLAGS,
 } as const satisfies FlagSpecs;
 
 export type Asked = FlagValues<typeof INSTALLATION_FLAGS> & UpOptions & { readonly project: string };
@@ -44,7 +46,7 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
     mirror: catalogue.mirror,
     url: catalogue.url ?? usualUrl ?? null,
   });
-  const changes = await comparePlan(context, plan, { ...asked, catalogue });
+  const changes = await comparePlan(context, plan, { ...asked, owners: asked.owner, catalogue });
   if (catalogue.url === null || usualUrl === undefined) return { plan, changes, app };
   const { hostname } = new URL(catalogue.url);
   const domains = await api.get<readonly DomainResource[]>(`/apps/${app}/domains`);

@@ -7,6 +7,7 @@ import type { MemberResource } from '../../../src/api/team.ts';
 import { lostVolumeText } from '../../../src/ledger/volumes/lost-volume.ts';
 import type { VolumeResource } from '../../../src/api/volume.ts';
 import { teamPath } from '../access.ts';
+import { foreignApps } from '../foreign-apps.ts';
 import { ApiError, CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { SERVER_TYPE, SERVER_VOLUME } from './managed-servers.ts';
@@ -43,13 +44,16 @@ export class ServerApp {
     this.#path = `/apps/${encodeURIComponent(name)}`;
   }
 
-  /** @throws CliError if an unrelated app already has this name */
-  async create(): Promise<void> {
+  /**
+   * @param isInUse the provider already uses this app as its server
+   * @throws CliError if an unrelated app already has this name
+   */
+  async create(isInUse: boolean): Promise<void> {
     await this.#step(
       'Creating',
       async () => {
         const app = await this.#find();
-        if (app !== null) await this.#mustBeOurs(app);
+        if (app !== null) await this.#mustBeOurs(app, isInUse);
         return app;
       },
       async () => {
@@ -239,8 +243,14 @@ export class ServerApp {
   }
 
   /** Also adopts an app without config vars or code, since an earlier run may have stopped right after creating it. */
-  async #mustBeOurs(app: AppResource): Promise<void> {
+  async #mustBeOurs(app: AppResource, isInUse: boolean): Promise<void> {
     await this.#mustBeOfAnAdmin(app);
+    const [foreign] = isInUse ? [] : await foreignApps(this.#api, [this.name]);
+    if (foreign !== undefined) {
+      throw new CliError(`The app "${this.name}" ${foreign.reason}`, {
+        hint: `Choose another name with --app, or leave only admins in \`kith access -a ${this.name}\``,
+      });
+    }
     const config = await this.#config();
     const { [PROVIDER_VAR]: provider, [PASSWORD_VAR]: password } = config;
     if (provider === this.#server.provider && password !== undefined) return;

@@ -1,4 +1,5 @@
 import type { ConfigVars } from '../../../src/api/config-vars.ts';
+import { isArg } from '../../../src/settings/sealed-words.ts';
 import { INTERNAL_HOST } from '../../../src/names/internal-host.ts';
 import { aliasOf, aliasUrl } from '../databases/url-alias.ts';
 import { composeText, literal } from './compose-text.ts';
@@ -61,8 +62,12 @@ export function configFile(project: Project): string {
     service,
     { environment: { [SERVERS[kind].passwordVar]: password } },
   ]);
+  const programs = project.processes.flatMap((process) => {
+    const { base, secret } = splitService(project.app, process);
+    return base === 'app' ? [] : [[base, { environment, ...secret }]];
+  });
   return composeText('Config vars and passwords. Write each $ as $$.', {
-    services: { app: { environment }, ...Object.fromEntries(servers) },
+    services: { app: { environment }, ...Object.fromEntries([...programs, ...servers]) },
   });
 }
 
@@ -94,7 +99,9 @@ export function configOf({ app, commit, databases, processes }: Project): Config
   ]);
   return {
     ...Object.fromEntries([
-      ...Object.entries(app.config).map(([key, value]) => [key, move(value)]),
+      ...Object.entries(app.config)
+        .filter(([key]) => !isArg(key))
+        .map(([key, value]) => [key, move(value)]),
       ...platform,
     ]),
     HEROKU_RELEASE_CREATED_AT: app.release.created_at,
@@ -113,15 +120,27 @@ function appService({ app, databases, files }: Project, process: Process): objec
       ),
   );
   const mounted = files.filter(({ type }) => type === process.type).map(({ file, path }) => bind(file, path));
+  const { base, open } = splitService(app, process);
   return {
-    extends: { file: 'config.yaml', service: 'app' },
-    ...processService(app, process),
+    extends: { file: 'config.yaml', service: base },
+    ...open,
     volumes: [...volumes, ...mounted],
     depends_on: {
       ...Object.fromEntries(databases.map(({ service }) => [service, { condition: 'service_healthy' }])),
       ...(volumes.length === 0 ? {} : { [RESTORE]: { condition: 'service_completed_successfully' } }),
     },
   };
+}
+
+/** If the app has sealed words, its commands are secrets too, and go into the service of config.yaml named `base`. */
+function splitService(
+  app: ExportedApp,
+  process: Process,
+): { readonly base: string; readonly open: object; readonly secret: object } {
+  const service = processService(app, process);
+  if (!Object.keys(app.config).some(isArg)) return { base: 'app', open: service, secret: {} };
+  const { command, entrypoint, healthcheck, ...open }: Record<string, unknown> = { ...service };
+  return { base: `app-${process.type}`, open, secret: { command, entrypoint, healthcheck } };
 }
 
 function databaseService({ kind, service, image, file }: SavedDatabase): object {

@@ -1,5 +1,5 @@
 import type { ContainerResource } from '../../../src/api/container.ts';
-import { imageCommand } from '../../../src/containers/image-command.ts';
+import { fillCommand, imageCommand } from '../../../src/containers/image-command.ts';
 import {
   bringsInit,
   exposedPort,
@@ -7,6 +7,7 @@ import {
   portVariable,
   type ImageDefaults,
 } from '../../../src/containers/image-defaults.ts';
+import { fillWords, type Args } from '../../../src/settings/sealed-words.ts';
 import { DYNO_UID, isRootUser } from '../../../src/containers/users.ts';
 import { MEMORY_VARIABLE, sizeOf } from '../../../src/dyno-sizes.ts';
 import { EXIT_TIMEOUT_MS } from '../../../src/dynos/timeouts.ts';
@@ -37,14 +38,19 @@ export function processService(app: ExportedApp, process: Process): object {
   const { type, defaults, fields } = process;
   const { quantity = 0, size = '', pin } = app.formation.find((each) => each.type === type) ?? {};
   const { memoryMiB } = sizeOf(size);
-  const checks = app.checks.find((each) => each.type === type)?.checks ?? [];
+  const stored = app.checks.find((each) => each.type === type)?.checks ?? [];
+  const checks = stored.map((check) =>
+    typeof check.command === 'object' ? { ...check, command: fillWords(check.command, app.config) } : check,
+  );
   const aliases = app.names.services.find((each) => each.type === type)?.names;
   const shell = defaults === null ? [...WITH_PROFILE, 'bash', '-c'] : ['/bin/sh', '-c'];
   const port = portOfProcess(app, process);
   const hostPorts = quantity > 1 ? `${WEB_PORT}-${WEB_PORT + quantity - 1}` : WEB_PORT;
   return {
     ...fields,
-    ...(defaults === null ? slugProgram(process) : imageProgram(process, defaults, settingsOf(app, process))),
+    ...(defaults === null
+      ? slugProgram(process)
+      : imageProgram(process, defaults, settingsOf(app, process), app.config)),
     environment: { DYNO: `${type}.1`, [MEMORY_VARIABLE]: String(memoryMiB), ...environmentOf(app, process) },
     ...(quantity === 0
       ? { profiles: ['manual'] }
@@ -106,9 +112,11 @@ function imageProgram(
   { command, isPulled }: Process,
   defaults: ImageDefaults,
   settings: Partial<ContainerResource>,
+  args: Args,
 ): object {
-  const { entrypoint, working_dir, shm_mib } = settings;
-  const words = imageCommand(command);
+  const { working_dir, shm_mib } = settings;
+  const entrypoint = settings.entrypoint && fillWords(settings.entrypoint, args);
+  const words = imageCommand(fillCommand(command, args));
   const [program = ''] = [...(entrypoint ?? defaults.Entrypoint ?? []), ...words];
   const isRootDenied = isRootUser(settings.user ?? defaults.User ?? '') && settings.root !== true;
   return {

@@ -3,6 +3,7 @@ import type { AppResource } from '../../../src/api/app.ts';
 import type { ImportResource } from '../../../src/api/import.ts';
 import { untilProvisioned } from '../addons.ts';
 import { poll } from '../api/poll.ts';
+import { foreignApps } from '../foreign-apps.ts';
 import { CliError } from '../line/cli-error.ts';
 import { ifChanged } from './app-steps.ts';
 import { fingerprint, orAbsent, type Move, type Step } from './move.ts';
@@ -83,7 +84,7 @@ async function attach(
   for (const { id, name } of wanted.toSorted(
     (a, b) => Number(found.has(a.name)) - Number(found.has(b.name)),
   )) {
-    const addon = state.addons[id] ?? ownersAddon(move, imports, id);
+    const addon = state.addons[id] ?? (await ownersAddon(move, imports, id));
     state.addons[id] = addon;
     const old = found.get(name);
     if (old?.addon.id === addon) continue;
@@ -104,10 +105,26 @@ async function attach(
   );
 }
 
-function ownersAddon({ app }: Move, imports: readonly ImportResource[], id: string): string {
+/** Any owner can write an import record, which alone must not attract this app's data to their database. */
+async function ownersAddon(
+  { app, context, options }: Move,
+  imports: readonly ImportResource[],
+  id: string,
+): Promise<string> {
   const owner = app.addons.find((addon) => addon.id === id)?.owner;
-  const addon = imports.find(({ source, addons }) => source.name === owner && id in addons)?.addons[id];
+  const copies = imports.filter(({ source, addons }) => source.name === owner && id in addons);
+  const unproven = copies.filter(({ author }) => author !== null).map((copy) => copy.app.name);
+  const foreign = (await foreignApps(context.api, unproven, options.owners)).filter(
+    ({ isInvited }) => !isInvited,
+  );
+  const addon = copies.find((copy) => !foreign.some((each) => each.app === copy.app.name))?.addons[id];
   if (addon !== undefined) return addon;
+  const [first] = foreign;
+  if (first !== undefined) {
+    throw new CliError(`A database of "${owner}" is here in the app "${first.app}", which ${first.reason}`, {
+      hint: `To use that database, add --owner ${first.user}`,
+    });
+  }
   throw new CliError(`A database of "${owner}" is not here`, { hint: 'Import that app first' });
 }
 

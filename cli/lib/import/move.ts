@@ -10,6 +10,8 @@ export type ImportOptions = {
   readonly run: string;
   /** The name here, if it differs from the source's. */
   readonly as: string | null;
+  /** Other users whose imported databases may be attached. */
+  readonly owners?: readonly string[];
   readonly withData: boolean;
   readonly isCutover: boolean;
   /** Only restart the source after an interrupted cutover. */

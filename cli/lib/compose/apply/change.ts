@@ -20,6 +20,8 @@ export type Change = {
 export type UpOptions = {
   /** The host for new volumes and devices. */
   readonly peer?: string | undefined;
+  /** Other users whose apps the run may take. */
+  readonly owners?: readonly string[];
   readonly pulls?: boolean;
   /** Never replaces a deployed image, for runs that make no backup first. */
   readonly keepsImages?: boolean;

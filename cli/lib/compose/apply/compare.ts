@@ -10,6 +10,8 @@ import { withImageVolumes } from './image-volumes.ts';
 import { readLiveApp, type LiveApp } from './live-app.ts';
 import { COMPLETED_VAR, newMarker, type Marker } from './marker.ts';
 import { createOwnApp, findOwnApp, projectApps } from './project-apps.ts';
+import { mustOwnProject } from './project-owner.ts';
+import { newArgChanges, oldArgChanges, withSealedWords } from './sealed-changes.ts';
 import { checkChanges, configChanges, containerChanges, nameChanges } from './setting-changes.ts';
 import { planStorage } from './storage.ts';
 import { volumeChanges } from './volume-changes.ts';
@@ -31,6 +33,7 @@ export async function comparePlan(
   options: UpOptions,
 ): Promise<readonly ServiceChanges[]> {
   const { api } = context;
+  await mustOwnProject(context, plan, options);
   const peers = await api.get<readonly PeerResource[]>('/kith/peers');
   const apps = await projectApps(api, plan.project);
   if (apps.some(({ marker }) => marker.catalogue?.entry !== options.catalogue?.entry)) {
@@ -80,7 +83,7 @@ export async function comparePlan(
     const needed = all.filter((other) =>
       service.needs.some((need) => need.service === other.service.service),
     );
-    all.push(await compareService(comparison, needed));
+    all.push(await compareService({ ...comparison, service: await withSealedWords(comparison) }, needed));
   }
   return all;
 }
@@ -111,10 +114,12 @@ async function compareService(
     ...(await formerTypeChanges(comparison)),
     ...unpinChanges(comparison),
     ...volumes,
+    ...newArgChanges(comparison),
     ...(await containerChanges(comparison)),
     ...(await checkChanges(comparison)),
     ...configChanges(comparison, { depth, sources }),
     ...(await deployChanges(comparison)),
+    ...oldArgChanges(comparison),
   ];
   if (!service.runsOnce)
     return { service, depth, early, late: [...late, ...formationChanges(comparison, mustStop)] };

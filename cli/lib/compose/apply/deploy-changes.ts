@@ -3,6 +3,7 @@ import { createGzip } from 'node:zlib';
 import type { BuildResource } from '../../../../src/api/build.ts';
 import type { ImageCheckResource, ImageResource } from '../../../../src/api/image.ts';
 import { parseDockerignore } from '../../../../src/builds/dockerignore.ts';
+import { commandOfWords, isSealed } from '../../../../src/settings/sealed-words.ts';
 import { deployImage } from '../../deploy/deploy-image.ts';
 import { deploySource } from '../../deploy/deploy-source.ts';
 import { uploadSource } from '../../deploy/upload-source.ts';
@@ -41,16 +42,17 @@ async function imageChanges(
   const isUsersChoice =
     options.catalogue !== undefined && live !== null && !marker.images.includes(live.image);
   const image = isUsersChoice ? live.image : planned;
+  const text = command && commandOfWords(command);
   const deploy = (): Promise<unknown> =>
     deployImage(context, path, {
       image,
-      process_types: { [type]: command && [...command] },
+      process_types: { [type]: command === null || isSealed(command) ? text : [...command] },
       quantity: 0,
       ...(!mayBeRoot && { root: false }),
       ...architectureOf(comparison),
     });
   const outdatesPlan = (): Promise<boolean> => hasNewVolumes(comparison);
-  if (live?.image !== image || live.process_types[type] !== (command && JSON.stringify(command)))
+  if (live?.image !== image || live.process_types[type] !== text)
     return [{ text: `deploy ${image}`, apply: deploy, outdatesPlan }];
   if (options.pulls !== true && !pullsAlways) return [];
   const latest = await readLive<ImageCheckResource>(comparison, '/image/latest');
@@ -119,7 +121,7 @@ function buildEntries({ type, command }: ServicePlan, source: BuildSource): read
   }).filter(({ header }) => header.name !== '.' && !ignores(header.name));
   const manifest = {
     build: { docker: { [type]: DOCKERFILE }, config: source.args },
-    ...(command !== null && { run: { [type]: JSON.stringify(command) } }),
+    ...(command !== null && { run: { [type]: commandOfWords(command) } }),
   };
   return [
     textEntry('heroku.yml', JSON.stringify(manifest)),

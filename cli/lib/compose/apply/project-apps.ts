@@ -3,6 +3,7 @@ import type { AppResource } from '../../../../src/api/app.ts';
 import type { ServiceNamesResource } from '../../../../src/api/service-names.ts';
 import type { Client } from '../../api/client.ts';
 import type { ConfigVars } from '../../config-vars.ts';
+import { foreignApps } from '../../foreign-apps.ts';
 import { ApiError, CliError } from '../../line/cli-error.ts';
 import { fingerprint } from '../plan/names.ts';
 import { MARKER_VAR, markerOf, type Marker } from './marker.ts';
@@ -11,14 +12,19 @@ export type ProjectApp = { readonly app: string; readonly config: ConfigVars; re
 
 /** The apps of a project in the order of starting. They are found by their group, so renaming one does no harm. */
 export async function projectApps(api: Client, project: string): Promise<readonly ProjectApp[]> {
-  const grouped = await api.get<readonly ServiceNamesResource[]>('/kith/service-names');
   const found: ProjectApp[] = [];
-  for (const { app } of grouped.filter(({ group }) => group === project)) {
-    const config = await api.get<ConfigVars>(`/apps/${app.name}/config-vars`);
+  for (const app of await groupApps(api, project)) {
+    const config = await api.get<ConfigVars>(`/apps/${app}/config-vars`);
     const marker = markerOf(config);
-    if (marker?.project === project) found.push({ app: app.name, config, marker });
+    if (marker?.project === project) found.push({ app, config, marker });
   }
   return found.sort((a, b) => a.marker.depth - b.marker.depth || a.app.localeCompare(b.app));
+}
+
+/** The names of all apps in the project's group, including those that are not services. */
+export async function groupApps(api: Client, project: string): Promise<readonly string[]> {
+  const grouped = await api.get<readonly ServiceNamesResource[]>('/kith/service-names');
+  return grouped.filter(({ group }) => group === project).map(({ app }) => app.name);
 }
 
 export async function mustFindProjectApps(api: Client, project: string): Promise<readonly ProjectApp[]> {
@@ -59,11 +65,12 @@ export async function createOwnApp(api: Client, app: string, marker: Marker): Pr
   const draft =
     (await unlessAbsent(api.get<AppResource>(`/apps/${name}`))) ??
     (await api.post<AppResource>('/apps', { name }));
-  if (draft.owner.email !== email)
-    throw new CliError(
-      `Cannot create "${app}": its temporary name "${name}" belongs to ${draft.owner.email}`,
-      { hint: 'Rename that app' },
-    );
+  const [foreign] = await foreignApps(api, [name]);
+  const reason = draft.owner.email === email ? foreign?.reason : `belongs to ${draft.owner.email}`;
+  if (reason !== undefined)
+    throw new CliError(`Cannot create "${app}": the app with its temporary name "${name}" ${reason}`, {
+      hint: 'Rename that app',
+    });
   await api.patch(`/apps/${name}/config-vars`, { [MARKER_VAR]: JSON.stringify(marker) });
   return api.patch<AppResource>(`/apps/${name}`, { name: app });
 }

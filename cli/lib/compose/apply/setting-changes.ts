@@ -94,11 +94,13 @@ export function configChanges(
   const { context, path, service, marker, config, options } = comparison;
   const isEdited = (key: string): boolean =>
     options.catalogue !== undefined && fingerprint(config[key]) !== (marker.config[key] ?? fingerprint(null));
-  const patch = Object.fromEntries(
-    Object.entries(patchOf(config, service.config, Object.keys(marker.config))).filter(
+  const args = Object.entries(service.sealed?.args ?? {}).filter(([key]) => key in config);
+  const patch = Object.fromEntries([
+    ...Object.entries(patchOf(config, service.config, Object.keys(marker.config))).filter(
       ([key]) => !isEdited(key),
     ),
-  );
+    ...args.filter(([key, value]) => config[key] !== value),
+  ]);
   const next = { ...nextMarker(comparison), ...found };
   const text = describePatch(patch);
   return changeIf(

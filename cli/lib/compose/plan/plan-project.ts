@@ -12,6 +12,7 @@ import { activeServices, dependenciesOf, selectServices, type Selection } from '
 import type { Note, Plan, Planning, ServicePlan } from './plan-types.ts';
 import { mentionedPorts, planPorts, withMentionedPorts } from './ports.ts';
 import { planCheck, planFormation, planProcess } from './runtime.ts';
+import { planSealed } from './sealing.ts';
 import { findBuilders, planSource } from './source.ts';
 import { planStores, withVolumesFrom } from './stores.ts';
 
@@ -89,7 +90,7 @@ function planService(
 ): ServicePlan {
   const { http, ports } = planPorts(field, planning);
   const runsOnce = field.get('x-kith').get('once').flag() === true || others.awaited.has(name);
-  const service: ServicePlan = {
+  const clear: Omit<ServicePlan, 'sealed'> = {
     service: name,
     app: appNameOf(planning.project.name, name, field),
     type: http === null || runsOnce ? 'worker' : 'web',
@@ -106,6 +107,7 @@ function planService(
     check: planCheck(field.get('healthcheck')),
     needs: dependenciesOf(field),
   };
+  const service = { ...clear, sealed: planSealed(clear, field, planning.project) };
   planning.project.budget.spendOn(field.at, [service.source, service.config, service.files]);
   noteSurprises(service, field, others, planning);
   noteNetworkMode(field, planning);

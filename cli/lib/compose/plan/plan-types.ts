@@ -70,6 +70,10 @@ export type ServicePlan = {
   readonly names: readonly string[];
   readonly ports: readonly number[];
   readonly check: (CheckFields & { readonly enabled?: false }) | null;
+  /** The fields whose words refer to the config vars in `args`. Null if no variable is filled into them. */
+  readonly sealed:
+    | (Pick<ServicePlan, 'command' | 'settings' | 'check'> & { readonly args: ConfigVars })
+    | null;
   /** Null if the file does not say, which leaves the choice to `ps:scale`. */
   readonly quantity: number | null;
   readonly size: string | null;
