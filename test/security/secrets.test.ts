@@ -103,7 +103,7 @@ test('secrets appear only in the key files, not in logs, other files or command 
     expect(statSync(join(ash.dir, file)).mode & 0o077, file).toBe(0);
 });
 
-test('a dyno cannot access the files, sockets or processes of the agent or another dyno', LONG, async () => {
+test('a dyno cannot access the files, sockets or processes of the agent or another dyno', { ...LONG, tags: ['bubblewrap'] }, async () => {
   const paths = [ash, birch].flatMap(({ dir }) =>
     ['token', 'key', 'keys.json', 'kith.sock', 'keeper/keeper.sock', 'router/router.sock'].map((file) =>
       join(dir, file),
@@ -113,7 +113,7 @@ test('a dyno cannot access the files, sockets or processes of the agent or anoth
   expect(said.trim().split('\n')).toEqual(['tried']);
 });
 
-test("a build cannot access the agent's files, sockets or processes", LONG, async () => {
+test("a build cannot access the agent's files, sockets or processes", { ...LONG, tags: ['bubblewrap'] }, async () => {
   const pack = join(cluster.dir, 'pack');
   const bin = join(pack, 'bin');
   execFileSync('mkdir', ['-p', bin]);
