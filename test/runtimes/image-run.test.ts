@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { chmod, chown, mkdir, readdir, stat, writeFile } from 'node:fs/promises';
+import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ImageFiles } from '../../agent/runtimes/docker/image-files.ts';
@@ -47,7 +48,7 @@ test('finishes seeding a volume after an interruption', async () => {
   await using dir = await tempDir();
   const source = join(dir.path, 'volume');
   for (const path of [`${source}/moved`, `${source}.seed/left`]) await mkdir(path, { recursive: true });
-  await new ImageVolumes().prepare({ source, path: '/data' }, {} as ImageFiles, { uid: 0, gid: 0 });
+  await new ImageVolumes().prepare({ source, path: '/data' }, {} as ImageFiles, userInfo());
   expect(await readdir(source)).toEqual(['left', 'moved']);
   expect(await readdir(dir.path)).toEqual(['volume']);
 });
