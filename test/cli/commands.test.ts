@@ -446,7 +446,7 @@ const CASES: readonly {
         id: 'c1',
         name: 'home',
         self: { id: 'a', name: 'pi-1' },
-        ca_cert: '',
+        ca_cert: null,
         members: [{ id: 'a', name: 'pi-1' }],
       },
     },

@@ -1,3 +1,4 @@
+// @module-tag bubblewrap
 // @module-tag python
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
