@@ -4,11 +4,16 @@ import { pipeline } from 'node:stream/promises';
 import type Docker from 'dockerode';
 import { extract } from 'tar-stream';
 import { PlatformError } from '../../src/errors.ts';
+import { Expansion } from '../../src/images/expansion.ts';
 import { JSON_BYTES_MAX, LAYERS_MAX } from '../../src/images/manifest.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import { readLayerRecord, storeLayer, writeLayerRecord, type Part } from '../lib/docker/image-layers.ts';
 
-export type ImageParts = { readonly config: Part; readonly layers: readonly Part[] };
+export type ImageParts = {
+  readonly config: Part;
+  readonly layers: readonly Part[];
+  readonly warnings: readonly string[];
+};
 
 /** The total compressed size of all layers. */
 const IMAGE_BYTES_MAX = 2 * 1024 ** 3;
@@ -35,15 +40,16 @@ export async function storeImage(
   const missing = new Map(
     archive.layers.filter(({ diff }) => !known.has(diff)).map(({ path, diff }) => [path, diff]),
   );
+  const expansion = new Expansion(archive.layers.map(({ diff }) => diff));
   let bytes = 0;
   if (missing.size > 0) {
     await eachEntry(image, signal, async (path, _link, entry) => {
       const diff = missing.get(path);
       if (diff === undefined || entry === null || known.has(diff)) return;
-      const part = await storeLayer(entry, diff, blobs);
+      const part = await storeLayer(entry, diff, blobs, expansion);
       known.set(diff, part);
     });
-    await writeLayerRecord(recordPath, known);
+    await writeLayerRecord(recordPath, new Map([...known].filter(([diff]) => !expansion.isInflated(diff))));
   }
   const layers = archive.layers.map(({ diff }) => mustHave(known.get(diff), diff));
   for (const layer of layers) bytes += layer.bytes;
@@ -54,7 +60,7 @@ export async function storeImage(
     });
   }
   const config = await blobs.write(Readable.from([archive.config]));
-  return { config, layers };
+  return { config, layers, warnings: expansion.warnings() };
 }
 
 /** Reads the manifest and configuration from `docker save`, discarding layer content. */

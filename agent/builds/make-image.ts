@@ -61,12 +61,13 @@ export async function makeImage(job: MakeImageJob): Promise<SlugRef> {
   for (const line of describeProcessTypes(types, NAME)) print(line);
   print('');
   print('-----> Storing the image...');
-  const { config, layers } = await storeImage(
+  const { config, layers, warnings } = await storeImage(
     engine.docker.getImage(name),
     job.blobs,
     job.recordPath,
     signal,
   );
+  for (const warning of warnings) print(` !     ${warning}`);
   const bytes = layers.reduce((sum, layer) => sum + layer.bytes, config.bytes);
   print(`       Done: ${(bytes / 1024 ** 2).toFixed(1)}M in ${layers.length} layers`);
   return {

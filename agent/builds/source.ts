@@ -5,6 +5,7 @@ import { PlatformError } from '../../src/errors.ts';
 import { SOURCE_BYTES_MAX, SOURCE_ENTRIES_MAX } from '../../src/builds/source-limits.ts';
 import { readTar, type TarEntry } from '../../src/builds/read-tar.ts';
 import { gunzipped } from '../lib/archives/gunzipped.ts';
+import { RoomKeeper } from '../lib/files/keep-room.ts';
 import { hasWindowsLines } from './unix-scripts.ts';
 
 export type Noticed = {
@@ -44,6 +45,7 @@ export async function unpackSource(
 /** The first line and size limit of a Git LFS pointer. https://github.com/git-lfs/git-lfs/blob/main/docs/spec.md */
 const POINTER = 'version https://git-lfs.github.com/spec/v1\n';
 const POINTER_BYTES_MAX = 1_023;
+const DISK_BLOCK_BYTES = 4_096;
 /** The app's path in dynos. Absolute links into it count as inside the app. */
 const APP_HOME = '/app';
 
@@ -52,7 +54,9 @@ class Unpacker {
   readonly windowsScripts: string[] = [];
   readonly #root: string;
   readonly #bytesMax: number;
-  readonly #files = new Set<string>();
+  readonly #room: RoomKeeper;
+  /** Sizes in bytes, by path. */
+  readonly #files = new Map<string, number>();
   readonly #links = new Map<string, string>();
   #file: FileHandle | null = null;
   /** The current file, until its first chunk arrives. */
@@ -65,11 +69,14 @@ class Unpacker {
   constructor(root: string, bytesMax: number) {
     this.#root = root;
     this.#bytesMax = bytesMax;
+    this.#room = new RoomKeeper(root);
   }
 
   async begin(entry: TarEntry): Promise<void> {
     await this.end();
-    this.#bytes += entry.bytes;
+    // A hard link becomes a copy.
+    const bytes = entry.type === 'hardlink' ? (this.#files.get(relativePath(entry.link)) ?? 0) : entry.bytes;
+    this.#bytes += bytes;
     this.#entries += 1;
     if (this.#bytes > this.#bytesMax || this.#entries > SOURCE_ENTRIES_MAX) {
       throw new PlatformError(
@@ -80,17 +87,18 @@ class Unpacker {
     }
     const path = relativePath(entry.path);
     if (path === '.') return;
+    await this.#room.take(bytes + DISK_BLOCK_BYTES);
     const target = join(this.#root, path);
     await mkdir(entry.type === 'folder' ? target : dirname(target), { recursive: true });
     if (entry.type === 'file') {
       // A later entry of the same name replaces the earlier one's content, as tar does.
       this.#file = await open(target, 'w', 0o644);
       if ((entry.mode & 0o111) !== 0) await this.#file.chmod(0o755);
-      this.#files.add(path);
+      this.#files.set(path, bytes);
       this.#fresh = path;
       this.#small = entry.bytes > POINTER_BYTES_MAX ? null : { path, text: '' };
     } else if (entry.type === 'symlink') this.#links.set(path, linkInside(path, entry.link));
-    else if (entry.type === 'hardlink') await this.#copy(entry, path);
+    else if (entry.type === 'hardlink') await this.#copy(entry, path, bytes);
     else if (entry.type === 'other') throw refused(entry.path, 'it is not a file, folder or link');
   }
 
@@ -123,12 +131,12 @@ class Unpacker {
     }
   }
 
-  async #copy(entry: TarEntry, path: string): Promise<void> {
+  async #copy(entry: TarEntry, path: string, bytes: number): Promise<void> {
     const from = relativePath(entry.link);
     if (!this.#files.has(from)) throw refused(entry.path, `it links to "${entry.link}"`);
     await copyFile(join(this.#root, from), join(this.#root, path));
     await chmod(join(this.#root, path), (entry.mode & 0o111) !== 0 ? 0o755 : 0o644);
-    this.#files.add(path);
+    this.#files.set(path, bytes);
   }
 }
 

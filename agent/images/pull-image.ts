@@ -62,7 +62,8 @@ export async function pullImage(store: ImageStore, job: PullJob): Promise<Pulled
     print(`       ${shortDigest(layer.digest)}: ${megabytes(layer.size)}`);
   }
   using _ = setInterval(() => print(`       ${megabytes(downloaded.bytes)} so far...`), PROGRESS_MS);
-  const stored = await storeImageSlug(store, app, { config: bytes, openLayer }, signal);
+  const warn = (text: string): void => print(` !     ${text}`);
+  const stored = await storeImageSlug(store, app, { config: bytes, openLayer, warn }, signal);
   print(
     `       Downloaded ${downloaded.layers} of ${layers.length} layers${downloaded.layers < layers.length ? '; the cluster had the rest' : ''}`,
   );
@@ -70,7 +71,7 @@ export async function pullImage(store: ImageStore, job: PullJob): Promise<Pulled
   print(`-----> Process types: ${Object.keys(commands).join(', ')}`);
   const types = dynoTypes(Object.keys(commands));
   for (const type of types)
-    for (const warning of imageWarnings(app, type, config, request.port)) print(` !     ${warning}`);
+    for (const warning of imageWarnings(app, type, config, request.port)) warn(warning);
   const formation = Object.fromEntries(types.map((type) => [type, { quantity, size }]));
   const volumes = unkeptVolumes(config.config, [])
     .filter(({ length }) => length <= PATH_CHARS_MAX)

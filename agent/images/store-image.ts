@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import { Readable } from 'node:stream';
+import { Expansion } from '../../src/images/expansion.ts';
 import { nodeArch, parseImageConfig } from '../../src/images/manifest.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { ImageSource } from '../../src/interfaces/images.ts';
@@ -36,6 +37,7 @@ export async function storeImageSlug(
   const { blobs, recordPath } = store;
   const { architecture, rootfs } = parseImageConfig(image.config.toString());
   const diffs = rootfs.diff_ids;
+  const expansion = new Expansion(diffs);
   const recorded = await readLayerRecord(recordPath, blobs);
   const claimed = await clusterLayers(store, app, hash('sha256', image.config), signal);
   const failed = new AbortController();
@@ -47,7 +49,7 @@ export async function storeImageSlug(
       shared !== undefined &&
       shared.id !== own?.id &&
       (await isFetched(store, shared.id, until)) &&
-      (await isLayer(blobs.path(shared.id), diff, until));
+      (await isLayer(blobs.path(shared.id), diff, expansion, until));
     const found = isShared ? shared : own;
     return found !== undefined && (await renewBlob(blobs, found.id)) ? found : undefined;
   };
@@ -55,9 +57,10 @@ export async function storeImageSlug(
   const writes = new Semaphore(1);
   const obtain = async (diff: string): Promise<void> => {
     const layer =
-      (await reuse(diff)) ?? (await storeLayer(image.openLayer(diffs.indexOf(diff), until), diff, blobs));
+      (await reuse(diff)) ??
+      (await storeLayer(image.openLayer(diffs.indexOf(diff), until), diff, blobs, expansion));
     layers.set(diff, layer);
-    if (layer.id === recorded.get(diff)?.id) return;
+    if (layer.id === recorded.get(diff)?.id || expansion.isInflated(diff)) return;
     // At once, so that the next attempt skips this layer even if the agent is killed.
     await writes.run(signal, async () =>
       writeLayerRecord(recordPath, (await readLayerRecord(recordPath, blobs)).set(diff, layer)),
@@ -70,6 +73,7 @@ export async function storeImageSlug(
     ),
   );
   until.throwIfAborted();
+  for (const warning of expansion.warnings()) image.warn(warning);
   return {
     ...(await blobs.write(Readable.from([image.config]))),
     arch: nodeArch(architecture),

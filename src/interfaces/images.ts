@@ -36,6 +36,8 @@ export type ImageSource = {
   readonly config: Buffer;
   /** Called only for layers that the cluster lacks. The bottom layer has index 0. */
   readonly openLayer: (index: number, signal: AbortSignal) => AsyncIterable<Buffer>;
+  /** Tells the user about a layer that unpacks to an unusual size. */
+  readonly warn: (text: string) => void;
 };
 
 export type TagCheck = { readonly status: TagStatus; readonly digest: string };

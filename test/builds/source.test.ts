@@ -78,6 +78,12 @@ test('rejects an oversized archive before it fills the disk', async () => {
   await expect(unpack(bomb, 1_000_000)).rejects.toMatchObject({ code: 'too_large' });
 });
 
+test('counts each hard link as a copy of its file', async () => {
+  const links = Array.from({ length: 20 }, (_, n) => ({ path: `${n + 1}`, type: '1', link: `${n}` }));
+  const archive = tarOf([{ path: '0', body: 'x'.repeat(100_000) }, ...links]);
+  await expect(unpack(archive, 1_000_000)).rejects.toMatchObject({ code: 'too_large' });
+});
+
 test('rejects invalid and truncated archives', async () => {
   await expect(unpack(Buffer.from('x'.repeat(2_000)))).rejects.toMatchObject({ code: 'bad_request' });
   const whole = tarOf([{ path: 'file', body: 'x'.repeat(3_000) }]);

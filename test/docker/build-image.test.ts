@@ -10,6 +10,7 @@ import { openBuildEngine, type BuildEngine } from '../../agent/builds/build-engi
 import { planByDockerfile, planByHerokuYaml } from '../../agent/builds/image-plan.ts';
 import { makeImage } from '../../agent/builds/make-image.ts';
 import { imageArchive } from '../../agent/runtimes/docker/image-archive.ts';
+import { measureLayer } from '../../agent/runtimes/docker/image-room.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId, BlobId } from '../../src/ids.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
@@ -117,7 +118,8 @@ test('a stored image loads back into the Engine unchanged', async () => {
     layers: (ref.layers ?? []).map(({ id }) => file(id)),
     format: 'image' as const,
   };
-  await buffer(await engine.docker.loadImage(imageArchive(slug, tag)));
+  const sizes = await Promise.all(slug.layers.map(({ path }) => measureLayer(path)));
+  await buffer(await engine.docker.loadImage(imageArchive(slug, sizes, tag)));
   const loaded = engine.docker.getImage(tag);
   const { RootFS } = await loaded.inspect();
   await loaded.remove();

@@ -1,12 +1,17 @@
 // @module-tag docker
 import { randomBytes } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connectEngine } from '../../agent/lib/docker/engine.ts';
 import { StackEngine } from '../../agent/lib/docker/stack-engine.ts';
+import type { BlobId } from '../../src/ids.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
+import { tarOf as rawTarOf } from '../builds/tar-of.ts';
 import { eventually } from '../helpers/eventually.ts';
+import { digestOf, OWN_ARCHITECTURE } from '../helpers/images.ts';
 import { dynoSpec } from '../runtimes/dyno-spec.ts';
 import type { Recorder } from '../runtimes/recorder.ts';
 import { keepBlob, makeLayer, makeSlug } from '../runtimes/slug.ts';
@@ -71,6 +76,18 @@ test('a slug that does not fit fails cleanly, and starts once there is space', a
   await runtime.remove(wanted.dyno);
   await runtime.collect(new Set());
   await engine.resizeDisk(SMALL_MIB);
+}, 300_000);
+
+test('an image with a sparse file larger than any disk is refused before the Engine gets it', async () => {
+  const tar = rawTarOf([{ path: 'pax', type: 'x', body: `40 GNU.sparse.realsize=${2 ** 50}\n` }, { path: 'holes' }]);
+  const rootfs = { type: 'layers', diff_ids: [digestOf(tar)] };
+  const path = join(dir, 'config.json');
+  await writeFile(path, JSON.stringify({ architecture: OWN_ARCHITECTURE, os: 'linux', rootfs }));
+  const layers = [await keepBlob(dir, tar)];
+  await expect(runtime.prepare({ id: 'a'.repeat(64) as BlobId, path, layers, format: 'image' })).rejects.toMatchObject({
+    code: 'disk_full',
+    message: expect.stringContaining(`it needs ${2 ** 30 + 129} MiB`),
+  });
 }, 300_000);
 
 test('when a dyno fills the disk, new dynos fail with a reason until it frees space', async () => {

@@ -85,7 +85,8 @@ async function repack(
   async function* openLayer(index: number, until: AbortSignal): AsyncGenerator<Buffer> {
     yield* createReadStream(await pathOf(manifest.layers[index] as Descriptor), { signal: until });
   }
-  const slug = await api.images.store(app, { config: bytes, openLayer }, signal);
+  const warn = (text: string): void => api.logs.append({ app: app.id, source: 'app', process: 'api', text });
+  const slug = await api.images.store(app, { config: bytes, openLayer, warn }, signal);
   const [check] = Object.values(imageChecks(config.config, [type]).imageChecks ?? {});
   return {
     image: imageOf({ ...slug, ...exposedBy(config.config) }),

@@ -2,6 +2,7 @@ import { execFile, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
+import { RoomKeeper } from '../files/keep-room.ts';
 import { mayChangeOwners } from '../processes/capabilities.ts';
 
 const UNPACK = ['--extract', '--numeric-owner', '--preserve-permissions', '--xattrs', '--acls', '--file=-'];
@@ -18,7 +19,10 @@ export async function unpackFolder(stages: readonly Readable[], dir: string): Pr
     stdio: ['pipe', 'ignore', 'pipe'],
     env: TAR_ENV,
   });
-  const [end, feed] = await Promise.allSettled([endOf(tar), pipeline([...stages, tar.stdin])]);
+  const [end, feed] = await Promise.allSettled([
+    endOf(tar),
+    pipeline([...stages, new RoomKeeper(dir).stream(), tar.stdin]),
+  ]);
   const fault = feed.status === 'rejected' && !isReaderGone(feed.reason) ? feed : end;
   if (fault.status === 'rejected') throw fault.reason;
   await disarm(dir);

@@ -3,6 +3,8 @@ import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import { createZstdDecompress } from 'node:zlib';
+import { PlatformError } from '../../../src/errors.ts';
+import { RoomKeeper } from '../files/keep-room.ts';
 import { killWhenStuck } from '../processes/kill-when-stuck.ts';
 
 /** Each chunk costs a trip to the thread pool, and the default is 16 KiB. */
@@ -24,9 +26,15 @@ export async function unpackTar(path: string, dir: string, uid: number | null): 
   let said = '';
   tar.stderr.on('data', (data: Buffer) => (said = (said + data.toString()).slice(-500)));
   const closed = once(tar, 'close') as Promise<[number | null]>;
-  const fed = pipeline(createReadStream(path), createZstdDecompress({ chunkSize: CHUNK_BYTES }), tar.stdin);
+  const fed = pipeline(
+    createReadStream(path),
+    createZstdDecompress({ chunkSize: CHUNK_BYTES }),
+    new RoomKeeper(dir).stream(),
+    tar.stdin,
+  );
   const [end, feed] = await Promise.allSettled([closed, fed]);
   if (end.status === 'rejected') throw end.reason;
+  if (feed.status === 'rejected' && feed.reason instanceof PlatformError) throw feed.reason;
   if (tar.killed) throw new Error('tar stopped making progress');
   if (end.value[0] !== 0) throw new Error(`tar: ${said.trim()}`);
   // tar stops reading at the end-of-archive marker, so writing the padding after it may fail harmlessly.

@@ -1,60 +1,94 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import type { BlobId } from '../../../src/ids.ts';
 import { shortDigest } from '../../../src/names/image-name.ts';
+import { Expansion } from '../../../src/images/expansion.ts';
 import { unusableImage } from '../../../src/images/manifest.ts';
+import { TarMeter } from '../../../src/images/tar-meter.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import { splitAtFrames, ZSTD_MAGIC } from '../archives/zstd-frames.ts';
 
 export type Part = { readonly id: BlobId; readonly bytes: number };
 
-const UNPACKED_GIB_MAX = 64;
 const MAGIC_BYTES = 4;
 const GZIP_MAGIC = 0x1f8b;
 /** Each chunk costs a trip to the thread pool, and the default is 16 KiB. */
 const CHUNKS = { chunkSize: 256 * 1024 };
 
-/** Stores a plain, gzip or zstd layer as zstd. Stores nothing unless its tar has the digest `diff`. */
+/**
+ * Stores a plain, gzip or zstd layer as zstd. Stores nothing unless its tar has the digest `diff`.
+ * @param expansion of the layer's image
+ */
 export async function storeLayer(
   layer: AsyncIterable<Buffer>,
   diff: string,
   blobs: Pick<Blobs, 'write'>,
+  expansion = new Expansion([diff]),
 ): Promise<Part> {
   const packed = createZstdCompress(CHUNKS);
+  const meter = new TarMeter();
+  let packedBytes = 0;
+  const note = (): void => expansion.note(diff, { packedBytes, diskBytes: meter.diskBytes });
+  async function* counted(): AsyncGenerator<Buffer> {
+    for await (const chunk of packed as AsyncIterable<Buffer>) {
+      packedBytes += chunk.length;
+      yield chunk;
+    }
+    note();
+  }
   // The write throws the same error, or its own.
-  pipeline(verified(unpacked(layer), diff), packed).catch(() => undefined);
+  pipeline(verified(unpacked(layer), diff, meter, note), packed).catch(() => undefined);
   try {
-    return await blobs.write(packed);
+    return await blobs.write(Readable.from(counted(), { objectMode: false }));
   } catch (error) {
     const isDamaged = /^(?:Z_|ZSTD_)/.test(String((error as NodeJS.ErrnoException).code));
     throw isDamaged ? unusableImage(`its layer ${shortDigest(diff)} is damaged`) : error;
+  } finally {
+    // Ends the download if the write gave up before it read anything.
+    packed.destroy();
   }
 }
 
-/** Whether a stored blob is a layer whose tar has the digest `diff`. */
-export async function isLayer(path: string, diff: string, signal: AbortSignal): Promise<boolean> {
+/** Whether a stored blob is a layer whose tar has the digest `diff`, within the limits of `expansion`. */
+export async function isLayer(
+  path: string,
+  diff: string,
+  expansion: Expansion,
+  signal: AbortSignal,
+): Promise<boolean> {
   try {
+    const file = createReadStream(path);
+    const meter = new TarMeter();
+    const note = (): void =>
+      expansion.note(diff, { packedBytes: file.bytesRead, diskBytes: meter.diskBytes });
     const read = async (tar: AsyncIterable<Buffer>): Promise<void> => {
-      for await (const _ of verified(tar, diff));
+      for await (const _ of verified(tar, diff, meter, note));
     };
-    await pipeline(createReadStream(path), createZstdDecompress(CHUNKS), read, { signal });
+    await pipeline(file, createZstdDecompress(CHUNKS), read, { signal });
     return true;
   } catch {
     signal.throwIfAborted();
+    // Forget the size of the wrong blob.
+    expansion.note(diff, { packedBytes: 0, diskBytes: 0 });
     return false;
   }
 }
 
-async function* verified(tar: AsyncIterable<Buffer>, diff: string): AsyncGenerator<Buffer> {
+/** @param onMeasured called after each chunk; it may throw to stop */
+async function* verified(
+  tar: AsyncIterable<Buffer>,
+  diff: string,
+  meter: TarMeter,
+  onMeasured: () => void,
+): AsyncGenerator<Buffer> {
   const hash = createHash('sha256');
-  let bytes = 0;
   for await (const chunk of tar) {
-    bytes += chunk.length;
-    if (bytes > UNPACKED_GIB_MAX * 1024 ** 3)
-      throw unusableImage(`an unpacked layer exceeds ${UNPACKED_GIB_MAX} GiB`);
+    meter.add(chunk);
+    onMeasured();
     hash.update(chunk);
     yield chunk;
   }

@@ -8,6 +8,7 @@ type EngineFacts = {
   readonly ServerVersion: string;
   readonly OperatingSystem?: string;
   readonly DockerRootDir?: string;
+  readonly DriverStatus?: readonly (readonly string[])[] | null;
   readonly SecurityOptions?: readonly string[] | null;
 };
 

@@ -1,29 +1,35 @@
 import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { PassThrough, Readable, Writable } from 'node:stream';
+import { PassThrough, Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createZstdDecompress } from 'node:zlib';
 import { pack } from 'tar-stream';
 import type { SlugFiles } from '../../../src/interfaces/slug-files.ts';
+import type { LayerSize } from './image-room.ts';
 
 /** Each chunk costs a trip to the thread pool, and the default is 16 KiB. */
 const CHUNK_BYTES = 512 * 1024;
 
 /**
- * Builds a `docker load` archive from an image's configuration and layers. A tar needs each entry's size up front, so
- * every layer is decompressed twice, first to measure it. The Engine verifies the layers against the hashes in the
- * configuration.
+ * Builds a `docker load` archive from an image's configuration and layers. The Engine verifies the layers against the
+ * hashes in the configuration.
+ * @param sizes from `measureLayer`, because a tar needs each entry's size up front
  * @param tag name for the loaded image
  */
-export function imageArchive(slug: SlugFiles, tag: string): Readable {
+export function imageArchive(slug: SlugFiles, sizes: readonly LayerSize[], tag: string): Readable {
   const output = new PassThrough();
-  void write(slug, tag, output).catch((error: unknown) => {
+  void write(slug, sizes, tag, output).catch((error: unknown) => {
     output.destroy(error instanceof Error ? error : new Error(String(error)));
   });
   return output;
 }
 
-async function write({ id, path, layers }: SlugFiles, tag: string, output: Writable): Promise<void> {
+async function write(
+  { id, path, layers }: SlugFiles,
+  sizes: readonly LayerSize[],
+  tag: string,
+  output: Writable,
+): Promise<void> {
   const archive = pack();
   const written = pipeline(Readable.from(archive, { objectMode: false }), output);
   // A reader that gives up fails this before it is awaited, which would otherwise crash the agent.
@@ -36,23 +42,11 @@ async function write({ id, path, layers }: SlugFiles, tag: string, output: Writa
     JSON.stringify([{ Config: config, RepoTags: [tag], Layers: names }]),
   );
   for (const [index, layer] of layers.entries()) {
-    const entry = archive.entry({ name: names[index] ?? '', size: await unpackedBytes(layer.path) });
+    const entry = archive.entry({ name: names[index] ?? '', size: sizes[index]?.tarBytes ?? 0 });
     await unpack(layer.path, entry);
   }
   archive.finalize();
   await written;
-}
-
-async function unpackedBytes(path: string): Promise<number> {
-  let bytes = 0;
-  const count = new Writable({
-    write(chunk: Buffer, _encoding, done) {
-      bytes += chunk.length;
-      done();
-    },
-  });
-  await unpack(path, count);
-  return bytes;
 }
 
 function unpack(path: string, to: NodeJS.WritableStream): Promise<void> {

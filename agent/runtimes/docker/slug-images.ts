@@ -1,11 +1,12 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { access } from 'node:fs/promises';
+import { access, readFile } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { createZstdDecompress } from 'node:zlib';
 import type { ImageInspectInfo } from 'dockerode';
 import { PlatformError } from '../../../src/errors.ts';
+import { parseImageConfig } from '../../../src/images/manifest.ts';
 import type { SlugFile, SlugFiles } from '../../../src/interfaces/slug-files.ts';
 import { STACKS } from '../../../src/stacks.ts';
 import { followAnswer } from '../../lib/docker/docker.ts';
@@ -13,6 +14,7 @@ import { STACK_LABEL } from '../../lib/docker/stack-engine.ts';
 import { appTar, folderTar } from '../../../src/containers/app-tar.ts';
 import { engineError, statusOf, unlessGone, within, type Engine } from '../../lib/docker/engine.ts';
 import { imageArchive } from './image-archive.ts';
+import { measureLayer, mustFitEngine, type LayerSize } from './image-room.ts';
 import { LABEL, ownedBy } from './labels.ts';
 import { sendArchive, STALL_MS } from './send-archive.ts';
 
@@ -184,7 +186,10 @@ export class SlugImages {
     const found = await this.#idOf(tag);
     if (found !== null) return found;
     await Promise.all([slug, ...slug.layers].map(({ path }) => access(path)));
-    const said = await sendArchive(imageArchive(slug, tag), async (body) =>
+    const sizes: LayerSize[] = [];
+    for (const { path } of slug.layers) sizes.push(await measureLayer(path));
+    await mustFitEngine(this.#engine, await diffsOf(slug), sizes);
+    const said = await sendArchive(imageArchive(slug, sizes, tag), async (body) =>
       text(await this.#engine.loadImage(body)),
     );
     const loaded = await this.#idOf(tag);
@@ -222,6 +227,13 @@ export class SlugImages {
 /** Blob ids of a slug's root file system and layers, lowest first. */
 function layersOf({ root, layers }: SlugFiles): readonly string[] {
   return [...(root === undefined ? [] : [root]), ...layers].map(({ id }) => id);
+}
+
+/** The digests of an image's layers. The Engine reports an invalid configuration. */
+async function diffsOf({ path }: SlugFiles): Promise<readonly string[]> {
+  return await readFile(path, 'utf8')
+    .then((config) => parseImageConfig(config).rootfs.diff_ids)
+    .catch(() => []);
 }
 
 function failureIn(answer: string): string {

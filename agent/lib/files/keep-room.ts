@@ -1,0 +1,47 @@
+import { statfs } from 'node:fs/promises';
+import { Transform } from 'node:stream';
+import { PlatformError } from '../../../src/errors.ts';
+
+const MIB = 1024 ** 2;
+/** What unpacking leaves to the ledger and to running dynos. It is below `FLOOR_MIB`, so that a stored slug can still start. */
+export const UNPACK_RESERVE_MIB = 128;
+/** Enough to make the checks cheap, but far less than the reserve. */
+const CHECK_BYTES = 16 * MIB;
+
+export async function freeBytesOf(dir: string): Promise<number> {
+  const { bavail, bsize } = await statfs(dir);
+  return bavail * bsize;
+}
+
+/** Stops an archive from filling a disk. An archive's own size does not tell how much it unpacks to. */
+export class RoomKeeper {
+  readonly #dir: string;
+  readonly #reserveMiB: number;
+  #uncheckedBytes = 0;
+
+  constructor(dir: string, reserveMiB = UNPACK_RESERVE_MIB) {
+    this.#dir = dir;
+    this.#reserveMiB = reserveMiB;
+  }
+
+  /** Call this before writing. Throws `disk_full` if the bytes would use up the reserve. */
+  async take(bytes: number): Promise<void> {
+    this.#uncheckedBytes += bytes;
+    if (this.#uncheckedBytes < CHECK_BYTES) return;
+    this.#uncheckedBytes = 0;
+    if ((await freeBytesOf(this.#dir)) - bytes >= this.#reserveMiB * MIB) return;
+    throw new PlatformError(
+      'disk_full',
+      `Cannot unpack into "${this.#dir}": no space left, because ${this.#reserveMiB} MiB must stay free`,
+      { hint: 'Free some space on this host, or use another peer' },
+    );
+  }
+
+  /** Passes on the bytes of a tar while there is room for them. */
+  stream(): Transform {
+    return new Transform({
+      transform: (chunk: Buffer, _encoding, done) =>
+        void this.take(chunk.length).then(() => done(null, chunk), done),
+    });
+  }
+}

@@ -1,0 +1,85 @@
+import { execFileSync } from 'node:child_process';
+import { closeSync, ftruncateSync, openSync, writeFileSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { gzipSync } from 'node:zlib';
+import { expect, test } from 'vitest';
+import { storeLayer } from '../../agent/lib/docker/image-layers.ts';
+import { RoomKeeper } from '../../agent/lib/files/keep-room.ts';
+import { Expansion } from '../../src/images/expansion.ts';
+import { TarMeter } from '../../src/images/tar-meter.ts';
+import { digestOf } from '../helpers/images.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
+import { FileBlobs } from '../api/file-blobs.ts';
+
+const MIB = 1024 ** 2;
+const GIB = 1024 ** 3;
+const [A, B] = [digestOf(Buffer.from('a')), digestOf(Buffer.from('b'))];
+
+/** A tar with a small file of a long name, then the same sparse file under two names. */
+async function sparseTar(bytes: number, ...flags: string[]): Promise<Buffer> {
+  await using dir = await tempDir();
+  const small = 'n'.repeat(150);
+  writeFileSync(join(dir.path, small), 'x');
+  for (const name of ['one', 'two']) {
+    const fd = openSync(join(dir.path, name), 'w');
+    // More pieces than the header of GNU's old format can list.
+    for (let piece = 0; piece < 30; piece += 1) writeSync(fd, 'x', piece * MIB);
+    ftruncateSync(fd, bytes);
+    closeSync(fd);
+  }
+  return execFileSync('tar', ['-cS', ...flags, '-C', dir.path, small, 'one', 'two'], { maxBuffer: 64 * MIB });
+}
+
+test.for([
+  '--format=gnu',
+  '--format=pax --sparse-version=0.0',
+  '--format=pax --sparse-version=0.1',
+  '--format=pax',
+])('counts the holes of sparse files from tar %s, however the stream is split', async (flags) => {
+  const tar = await sparseTar(10 * GIB, ...flags.split(' '));
+  for (const step of [tar.length, 512, 77]) {
+    const meter = new TarMeter();
+    for (let at = 0; at < tar.length; at += step) meter.add(tar.subarray(at, at + step));
+    expect(meter.tarBytes).toBe(tar.length);
+    expect(Math.round(meter.diskBytes / MIB)).toBe(20 * 1024);
+  }
+});
+
+test('stores a small layer that unpacks to 1 GiB with a warning, and nothing of one past the limit', async () => {
+  await using dir = await tempDir();
+  const blobs = new FileBlobs(dir.path);
+  const huge = await sparseTar(5 * GIB);
+  await expect(storeLayer(Readable.from([gzipSync(huge)]), digestOf(huge), blobs)).rejects.toThrow(
+    /plus 8 GiB/,
+  );
+  expect(blobs.list()).toEqual([]);
+  const large = await sparseTar(GIB / 2);
+  const expansion = new Expansion([digestOf(large)]);
+  await storeLayer(Readable.from([gzipSync(large)]), digestOf(large), blobs, expansion);
+  expect(expansion.warnings()).toEqual([expect.stringContaining('from 1 KiB to 1024 MiB')]);
+});
+
+test('accepts large layers of an ordinary ratio without a warning, up to 64 GiB', () => {
+  const expansion = new Expansion([A, B]);
+  for (const diff of [A, B]) expansion.note(diff, { packedBytes: 12 * GIB, diskBytes: 40 * GIB });
+  expect(expansion.warnings()).toEqual([]);
+  expect(() => expansion.note(A, { packedBytes: 20 * GIB, diskBytes: 65 * GIB })).toThrow('limit of 64 GiB');
+});
+
+test('adds up the layers of an image, and counts a repeated layer again', () => {
+  const size = { packedBytes: MIB, diskBytes: 5 * GIB };
+  const expansion = new Expansion([A, B]);
+  expansion.note(A, size);
+  expect(() => expansion.note(B, size)).toThrow('plus 8 GiB');
+  expect(() => new Expansion([A, A]).note(A, size)).toThrow('plus 8 GiB');
+});
+
+test('unpacking stops before it uses up the reserve of the disk', async () => {
+  await using dir = await tempDir();
+  const chunks = Array.from({ length: 20 }, () => Buffer.alloc(MIB));
+  const pass = (reserveMiB: number): Promise<unknown[]> =>
+    Readable.from(chunks).pipe(new RoomKeeper(dir.path, reserveMiB).stream()).toArray();
+  await expect(pass(1)).resolves.not.toEqual([]);
+  await expect(pass(2 ** 40)).rejects.toMatchObject({ code: 'disk_full' });
+});
