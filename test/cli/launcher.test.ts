@@ -50,6 +50,11 @@ test("the launcher passes on the command's exit status and output", () => {
   expect(unknown.stderr).toContain('frobnicate is not a kith command');
 });
 
+test('the launcher keeps Node from reading the file of --env-file', () => {
+  const ran = spawnSync(kith, ['compose:up', '--env-file', '/nowhere'], { env, encoding: 'utf8' });
+  expect(ran.stderr).toContain('Cannot use the file "/nowhere"');
+});
+
 test('exits quietly when the output pipe is closed', async () => {
   await using stub = await StubApi.start();
   stub.on(
