@@ -1,5 +1,6 @@
 import { statfs } from 'node:fs/promises';
 import { Transform } from 'node:stream';
+import { callbackify } from 'node:util';
 import { PlatformError } from '../../../src/errors.ts';
 
 const MIB = 1024 ** 2;
@@ -39,9 +40,10 @@ export class RoomKeeper {
 
   /** Passes on the bytes of a tar while there is room for them. */
   stream(): Transform {
-    return new Transform({
-      transform: (chunk: Buffer, _encoding, done) =>
-        void this.take(chunk.length).then(() => done(null, chunk), done),
-    });
+    const pass = async (chunk: Buffer): Promise<Buffer> => {
+      await this.take(chunk.length);
+      return chunk;
+    };
+    return new Transform({ transform: (chunk: Buffer, _encoding, done) => callbackify(pass)(chunk, done) });
   }
 }
