@@ -79,12 +79,17 @@ test('a slug that does not fit fails cleanly, and starts once there is space', a
 }, 300_000);
 
 test('an image with a sparse file larger than any disk is refused before the Engine gets it', async () => {
-  const tar = rawTarOf([{ path: 'pax', type: 'x', body: `40 GNU.sparse.realsize=${2 ** 50}\n` }, { path: 'holes' }]);
+  const tar = rawTarOf([
+    { path: 'pax', type: 'x', body: `40 GNU.sparse.realsize=${2 ** 50}\n` },
+    { path: 'holes' },
+  ]);
   const rootfs = { type: 'layers', diff_ids: [digestOf(tar)] };
   const path = join(dir, 'config.json');
   await writeFile(path, JSON.stringify({ architecture: OWN_ARCHITECTURE, os: 'linux', rootfs }));
   const layers = [await keepBlob(dir, tar)];
-  await expect(runtime.prepare({ id: 'a'.repeat(64) as BlobId, path, layers, format: 'image' })).rejects.toMatchObject({
+  await expect(
+    runtime.prepare({ id: 'a'.repeat(64) as BlobId, path, layers, format: 'image' }),
+  ).rejects.toMatchObject({
     code: 'disk_full',
     message: expect.stringContaining(`it needs ${2 ** 30 + 129} MiB`),
   });

@@ -34,22 +34,30 @@ export function planStorage(
   const users = plan.services.map((service) => ({ service, all: found.mountsOf(service) }));
   const homes = [...new Map(users.flatMap(({ all }) => all.map(({ home }) => [idOf(home), home]))).values()];
   for (const home of homes) mustNotRunAsOrphan(home, plan, apps);
-  const tenderOf = (home: Home): User | undefined =>
-    users.find(({ service }) => service.app === home.app) ?? users.find((user) => uses(user, home));
+  const usersOf = Map.groupBy(
+    users.flatMap((user) => user.all.map(({ home }) => ({ user, id: idOf(home) }))),
+    ({ id }) => id,
+  );
+  const sharers = (home: Home): readonly User[] => usersOf.get(idOf(home))?.map(({ user }) => user) ?? [];
+  const byApp = new Map(users.map((user) => [user.service.app, user]));
+  const tended = Map.groupBy(homes, (home) => byApp.get(home.app) ?? sharers(home)[0]);
+  const hosts = new Map<User, Pick<Storage, 'stored' | 'pinned'>>();
+  const hostsFor = (user: User): Pick<Storage, 'stored' | 'pinned'> => {
+    const circle = circleOf(user, users, sharers);
+    const shared = hostsOf(circle, apps);
+    for (const member of circle) hosts.set(member, shared);
+    return shared;
+  };
   return users.map((user) => ({
     service: user.service,
     ...kindsOf(user),
-    tended: homes.filter((home) => tenderOf(home) === user),
-    ...hostsOf(circleOf(user, users), apps),
+    tended: tended.get(user) ?? [],
+    ...(hosts.get(user) ?? hostsFor(user)),
   }));
 }
 
 function idOf({ app, name }: Home): string {
   return `${app}/${name}`;
-}
-
-function uses({ all }: User, home: Home): boolean {
-  return all.some((mount) => idOf(mount.home) === idOf(home));
 }
 
 function kindsOf({ service, all }: User): Pick<Storage, 'mounts' | 'shares'> {
@@ -63,10 +71,18 @@ function kindsOf({ service, all }: User): Pick<Storage, 'mounts' | 'shares'> {
 }
 
 /** The services that shared volumes connect with this one, itself included. */
-function circleOf(first: User, users: readonly User[]): readonly User[] {
+function circleOf(
+  first: User,
+  users: readonly User[],
+  sharers: (home: Home) => readonly User[],
+): readonly User[] {
   const circle = new Set([first]);
+  const seen = new Set<string>();
   for (const { all } of circle) {
-    for (const other of users) if (all.some(({ home }) => uses(other, home))) circle.add(other);
+    for (const { home } of all) {
+      if (!seen.has(idOf(home))) for (const other of sharers(home)) circle.add(other);
+      seen.add(idOf(home));
+    }
   }
   return users.filter((user) => circle.has(user));
 }

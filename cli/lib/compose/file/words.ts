@@ -3,6 +3,8 @@ import type { Field } from './field.ts';
 /** A quoted text, a `$(…)` or backquoted text, an escape, or an ordinary character. */
 const PART = /'[^']*'|"(?:\\[^]|[^"\\])*"|\$\([^)]*\)|`[^`]*`|\\[^]|[^ \t\r\n'"`\\;&|<>]/g;
 const WORD = new RegExp(`^(?:${PART.source})+`);
+/** Twice what the API accepts. Splitting takes quadratic time if many `$(` stay open. */
+const CHARS_MAX = 65_536;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t' };
 
 /**
@@ -14,6 +16,8 @@ export function splitWords(field: Field): {
   readonly words: readonly string[];
   readonly operator: string | null;
 } {
+  if ((field.text()?.length ?? 0) > CHARS_MAX)
+    throw field.invalid(`it is longer than the limit of ${CHARS_MAX} characters`, 'Put it into a script');
   const words: string[] = [];
   for (let rest = field.text()?.trimStart() ?? ''; rest !== ''; rest = rest.replace(/^[ \t\r\n]+/, '')) {
     const [operator] = /^(?:\d*>|[;&|<])[&|>]*/.exec(rest) ?? [];

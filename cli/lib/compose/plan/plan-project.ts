@@ -26,6 +26,9 @@ type Survey = {
   readonly hasServers: boolean;
 };
 
+/** Far more than one group of service names can hold. They bound the time to compare a plan with the cluster. */
+const [SERVICES_MAX, MOUNTS_MAX] = [1_000, 5_000];
+
 /** Loads and plans a project. An error names the unset variables, which are its usual cause. */
 export function planFiles(found: ProjectFiles, { services = [], profiles = [] }: PlanOptions): Plan {
   const usual = found.variables.get('COMPOSE_PROFILES')?.split(/\s*,\s*/) ?? [];
@@ -56,12 +59,14 @@ export function planProject(
   const wanted = selectServices(all, { services: named, profiles });
   // A service must get the same plan whether it is named alone or started with the others.
   const active = new Map([...wanted, ...activeServices(all, profiles)]);
+  mustNotExceed(wanted.size, SERVICES_MAX, 'services');
   const hostnames = planHostnames(all, planning);
   const others = surveyServices(all);
   const services = withVolumesFrom(
     [...active].map(([name, field]) => planService(name, field, hostnames.get(name) ?? [], others, planning)),
     planning,
   );
+  mustNotExceed(services.flatMap(({ volumes }) => volumes).length, MOUNTS_MAX, 'mounts');
   mustHaveDistinctApps(services);
   for (const [name, field] of all) if (!active.has(name)) field.settle();
   for (const key of ['name', 'version', 'volumes', 'configs', 'secrets']) root.get(key);
@@ -170,6 +175,14 @@ function mustSuitApi({ settings, files, check }: ServicePlan, field: Field): voi
     checkFields.safeParse(check ?? {}).error;
   const [issue] = error?.issues ?? [];
   if (issue !== undefined) throw field.invalid(`${issue.path.join(' ')}: ${issue.message}`);
+}
+
+function mustNotExceed(count: number, max: number, what: string): void {
+  if (count > max)
+    throw new UsageError(
+      `The project has ${count} ${what}, and the limit is ${max}`,
+      'Split it into several projects',
+    );
 }
 
 function mustHaveDistinctApps(services: readonly ServicePlan[]): void {
