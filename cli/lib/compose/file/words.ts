@@ -3,7 +3,7 @@ import type { Field } from './field.ts';
 /** A quoted text, a `$(…)` or backquoted text, an escape, or an ordinary character. */
 const PART = /'[^']*'|"(?:\\[^]|[^"\\])*"|\$\([^)]*\)|`[^`]*`|\\[^]|[^ \t\r\n'"`\\;&|<>]/g;
 const WORD = new RegExp(`^(?:${PART.source})+`);
-/** Twice what the API accepts. Splitting takes quadratic time if many `$(` stay open. */
+/** More than the API accepts. Splitting takes quadratic time if many `$(` stay open. */
 const CHARS_MAX = 65_536;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t' };
 
