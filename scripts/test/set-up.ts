@@ -39,7 +39,7 @@ export async function installPackages(): Promise<void> {
   // One unknown name fails the whole installation, and other releases than Debian 12 may lack a package.
   const { stdout } = await run('apt-cache', ['show', '--no-all-versions', ...missing]);
   const known = missing.filter((name) => stdout.includes(`Package: ${name}\n`));
-  const flags = ['-y', '-qq', '--no-install-recommends', '--no-remove'];
+  const flags = ['-y', '-qq', '--no-install-recommends', '--no-remove', '-o', 'DPkg::Lock::Timeout=300'];
   await step('install the packages', 'apt-get', ['install', ...flags, ...known]);
 }
 
@@ -68,7 +68,10 @@ export async function buildStack(scratch: string): Promise<boolean> {
   if (!isMet(NEEDS.docker) || (await findStackEngine()) === null) return true;
   say(`Building the image "${STACK_IMAGE}" for the Docker tests`);
   const args = ['--level', '1', '--out', join(scratch, 'stack.tar.zst')];
-  return step('build the stack image', join(ROOT, 'scripts', 'stack'), args);
+  const began = performance.now();
+  const isBuilt = await step('build the stack image', join(ROOT, 'scripts', 'stack'), args);
+  if (isBuilt) say(`Built the stack image in ${Math.round((performance.now() - began) / 1_000)} s`);
+  return isBuilt;
 }
 
 async function isReady(engine: ChildProcess): Promise<boolean> {

@@ -103,36 +103,44 @@ test('secrets appear only in the key files, not in logs, other files or command 
     expect(statSync(join(ash.dir, file)).mode & 0o077, file).toBe(0);
 });
 
-test('a dyno cannot access the files, sockets or processes of the agent or another dyno', { ...LONG, tags: ['bubblewrap'] }, async () => {
-  const paths = [ash, birch].flatMap(({ dir }) =>
-    ['token', 'key', 'keys.json', 'kith.sock', 'keeper/keeper.sock', 'router/router.sock'].map((file) =>
-      join(dir, file),
-    ),
-  );
-  const said = await ash.kith(['run', '-a', 'vault', `python3 attack.py ${paths.join(' ')} /etc/shadow`]);
-  expect(said.trim().split('\n')).toEqual(['tried']);
-});
+test(
+  'a dyno cannot access the files, sockets or processes of the agent or another dyno',
+  { ...LONG, tags: ['bubblewrap'] },
+  async () => {
+    const paths = [ash, birch].flatMap(({ dir }) =>
+      ['token', 'key', 'keys.json', 'kith.sock', 'keeper/keeper.sock', 'router/router.sock'].map((file) =>
+        join(dir, file),
+      ),
+    );
+    const said = await ash.kith(['run', '-a', 'vault', `python3 attack.py ${paths.join(' ')} /etc/shadow`]);
+    expect(said.trim().split('\n')).toEqual(['tried']);
+  },
+);
 
-test("a build cannot access the agent's files, sockets or processes", { ...LONG, tags: ['bubblewrap'] }, async () => {
-  const pack = join(cluster.dir, 'pack');
-  const bin = join(pack, 'bin');
-  execFileSync('mkdir', ['-p', bin]);
-  const files = ['token', 'key', 'keys.json', 'kith.sock', 'keeper/keeper.sock'].map((file) =>
-    join(ash.dir, file),
-  );
-  writeFileSync(join(bin, 'detect'), '#!/bin/sh\necho Attack\n');
-  writeFileSync(
-    join(bin, 'compile'),
-    `#!/bin/sh\npython3 "$1/attack.py" ${files.join(' ')} /etc/shadow\nenv\n`,
-  );
-  for (const name of ['detect', 'compile']) chmodSync(join(bin, name), 0o755);
-  await ash.kith(['buildpacks:set', pack, '-a', 'vault']);
-  const said = await ash.kith(['builds:create', '--source', join(cluster.dir, 'app'), '-a', 'vault']);
-  expect(said).toContain('tried');
-  expect(said).not.toContain('REACHED');
-  expect(said).not.toContain(VALUE);
-  expect(said).not.toContain('KITH_');
-});
+test(
+  "a build cannot access the agent's files, sockets or processes",
+  { ...LONG, tags: ['bubblewrap'] },
+  async () => {
+    const pack = join(cluster.dir, 'pack');
+    const bin = join(pack, 'bin');
+    execFileSync('mkdir', ['-p', bin]);
+    const files = ['token', 'key', 'keys.json', 'kith.sock', 'keeper/keeper.sock'].map((file) =>
+      join(ash.dir, file),
+    );
+    writeFileSync(join(bin, 'detect'), '#!/bin/sh\necho Attack\n');
+    writeFileSync(
+      join(bin, 'compile'),
+      `#!/bin/sh\npython3 "$1/attack.py" ${files.join(' ')} /etc/shadow\nenv\n`,
+    );
+    for (const name of ['detect', 'compile']) chmodSync(join(bin, name), 0o755);
+    await ash.kith(['buildpacks:set', pack, '-a', 'vault']);
+    const said = await ash.kith(['builds:create', '--source', join(cluster.dir, 'app'), '-a', 'vault']);
+    expect(said).toContain('tried');
+    expect(said).not.toContain('REACHED');
+    expect(said).not.toContain(VALUE);
+    expect(said).not.toContain('KITH_');
+  },
+);
 
 test('a failed source download does not reveal the credentials in its URL', LONG, async () => {
   const server = createServer((_, response) => response.writeHead(500).end()).listen(0, '127.0.0.1');
