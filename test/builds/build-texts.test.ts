@@ -71,5 +71,15 @@ test('reads default process types from bin/release and ignores unknown sections'
   ).toEqual({
     web: 'java -jar x.jar',
   });
-  expect(() => parseReleaseDefaults('default_process_types:\n  web: a: b\n')).toThrow('Cannot read line 2');
+  expect(() => parseReleaseDefaults('default_process_types: {web: a\n')).toThrow('Cannot read line');
+});
+
+test('reads the process types of a bin/release that prints invalid YAML', () => {
+  const types = 'default_process_types:\n  web: [ -f a ] && echo a: b\n  worker: "run \\"w\\""\n';
+  expect(parseReleaseDefaults(`-----> Releasing\n---\n${types}Done\n  other: x\n`).defaults).toEqual({
+    web: '[ -f a ] && echo a: b',
+    worker: 'run "w"',
+  });
+  expect(parseReleaseDefaults(types).defaults['web']).toBe('[ -f a ] && echo a: b');
+  expect(parseReleaseDefaults('Releasing\naddons: []\n').defaults).toEqual({});
 });

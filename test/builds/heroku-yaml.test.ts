@@ -118,7 +118,7 @@ test('reports the line or key of an error', () => {
   const bomb = ['a0: &a0 x', ...levels].join('\n');
   const refusals: readonly (readonly [string, string])[] = [
     ['run:\n  web: x\n  web: y\n', 'Cannot read line 3 of heroku.yml: Map keys must be unique'],
-    ['run:\n  web: echo a: b\n', 'Cannot read line 2 of heroku.yml: Nested mappings'],
+    ['run:\n  web: x\n    worker: y\n', 'Cannot read line 2 of heroku.yml: Nested mappings'],
     ['build:\n    docker:\n  config:\n', 'Cannot read line 2 of heroku.yml'],
     ["run:\n  web: 'x\n", "Missing closing 'quote"],
     ['just text\n', 'Cannot use heroku.yml: it must contain "key: value" lines'],
@@ -196,4 +196,9 @@ run: { web: serve, worker: null }
 `;
   const { args, release, run } = parseHerokuYaml(text);
   expect({ args, release, run }).toEqual({ args: { C: 'null' }, release: null, run: { web: 'serve' } });
+});
+
+test('accepts a command that has a colon but no quotes', () => {
+  const text = 'run:\r\n  web: echo "a: b" c: d # why\r\n  worker: |\r\n    x: y: z\r\n';
+  expect(parseHerokuYaml(text).run).toEqual({ web: 'echo "a: b" c: d', worker: 'x: y: z' });
 });
