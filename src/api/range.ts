@@ -61,7 +61,7 @@ export function pageOf<T extends Rangeable>(
   range: Range,
   fields: readonly string[],
 ): Page<T> {
-  const keyed = items.map((item) => ({ item, value: valueOf(item, range.field), id: item.id ?? '' }));
+  const keyed = items.map((item) => ({ item, ...keyOf(valueOf(item, range.field), item.id ?? '') }));
   const { start, end } = range;
   const within = keyed.filter(
     (key) => (start === null || isBeyond(key, start, 1)) && (end === null || isBeyond(key, end, -1)),
@@ -87,20 +87,24 @@ export function pageOf<T extends Rangeable>(
   return { items: page.map(({ item }) => item), status: 206, headers };
 }
 
-type Key = { readonly value: string; readonly id: string };
+/** `parts` alternates text and digits. Splitting at each comparison would take most of the time. */
+type Key = { readonly value: string; readonly parts: readonly string[]; readonly id: string };
+
+function keyOf(value: string, id: string): Key {
+  return { value, parts: value.split(/(\d+)/), id };
+}
 
 function isBeyond(key: Key, { value, id, exclusive }: Bound, sign: 1 | -1): boolean {
-  const order = sign * compareKeys(key, { value, id: id ?? key.id });
+  const order = sign * compareKeys(key, keyOf(value, id ?? key.id));
   return exclusive ? order > 0 : order >= 0;
 }
 
 function compareKeys(a: Key, b: Key): number {
-  return compareValues(a.value, b.value) || (a.id < b.id ? -1 : Number(a.id > b.id));
+  return compareValues(a.parts, b.parts) || (a.id < b.id ? -1 : Number(a.id > b.id));
 }
 
 /** Natural sort order: `web.2` comes before `web.10`, and version 9 before 10. */
-function compareValues(a: string, b: string): number {
-  const [as, bs] = [a.split(/(\d+)/), b.split(/(\d+)/)];
+function compareValues(as: readonly string[], bs: readonly string[]): number {
   for (let i = 0; i < Math.min(as.length, bs.length); i += 1) {
     const [left = '', right = ''] = [as[i], bs[i]];
     if (left === right) continue;

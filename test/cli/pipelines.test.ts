@@ -185,3 +185,17 @@ test("review-apps:create uploads the folder, streams the build and prints the ap
   expect(failed.stderr).toContain('The setup failed: invalid app.json');
   expect(failed.stderr).toContain('app.json: "env.A": no');
 });
+
+test("a pipeline's owner removes an app that she may not view", async () => {
+  await using stub = await stubOf();
+  const coupling = couplingOf('theirs', 'staging');
+  const refusal = { id: 'forbidden', message: 'You do not have access to the app.' };
+  stub
+    .refuse('GET /apps/theirs/pipeline-couplings', 403, refusal)
+    .refuse('GET /apps/other/pipeline-couplings', 403, refusal)
+    .on('GET /pipeline-couplings', [coupling])
+    .on(`DELETE /pipeline-couplings/${coupling.id}`, coupling);
+  expect((await kith(stub, 'pipelines:remove -a theirs')).status).toBe(0);
+  expect(stub.asked.at(-1)).toBe(`DELETE /pipeline-couplings/${coupling.id}`);
+  expect((await kith(stub, 'pipelines:remove -a other')).stderr).toContain(refusal.message);
+});
