@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseLayers } from '../../cli/lib/compose/file/tree.ts';
+import { parseLayers } from '../../cli/lib/compose/file/layers.ts';
 import type { Files } from './folder.ts';
 import { plan } from './plan.ts';
 

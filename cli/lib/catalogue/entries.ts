@@ -5,7 +5,7 @@ import { parseImageName } from '../../../src/names/image-name.ts';
 import { Field } from '../compose/file/field.ts';
 import { loadProject } from '../compose/file/project.ts';
 import { readLocalText } from '../compose/file/read-local.ts';
-import { parseLayers } from '../compose/file/tree.ts';
+import { parseLayers } from '../compose/file/layers.ts';
 import { planProject } from '../compose/plan/plan-project.ts';
 import type { Plan, ServicePlan } from '../compose/plan/plan-types.ts';
 import type { ConfigVars } from '../config-vars.ts';

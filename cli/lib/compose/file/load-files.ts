@@ -8,7 +8,8 @@ import { interpolateTree, type Scope } from './interpolate.ts';
 import { localPath, longService, type Origin } from './long-syntax.ts';
 import { mergeLayer, type Spend } from './merge.ts';
 import { readLocalText } from './read-local.ts';
-import { isMap, mapValues, parseLayers, type Layer, type TreeMap } from './tree.ts';
+import { parseLayers, type Layer } from './layers.ts';
+import { isMap, mapValues, type TreeMap } from './tree.ts';
 
 export type Loading = Origin &
   Scope & {

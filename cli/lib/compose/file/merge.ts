@@ -1,4 +1,5 @@
-import { isList, isMap, mapValues, type Layer, type Tree, type TreeMap } from './tree.ts';
+import type { Layer } from './layers.ts';
+import { isList, isMap, mapValues, type Tree, type TreeMap } from './tree.ts';
 
 const REPLACED = ['command', 'entrypoint', 'test'];
 /** Maps in which a key without a value has a meaning. */

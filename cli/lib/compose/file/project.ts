@@ -9,7 +9,8 @@ import { Field } from './field.ts';
 import { interpolate, type Scope } from './interpolate.ts';
 import { loadFiles, withEnvFiles } from './load-files.ts';
 import { readLocalText } from './read-local.ts';
-import { parseLayers, type TreeMap } from './tree.ts';
+import { parseLayers } from './layers.ts';
+import type { TreeMap } from './tree.ts';
 
 export const PROJECT_FLAGS = {
   file: { kind: 'list', short: 'f', value: 'FILE', summary: 'Compose file; repeat to merge several' },

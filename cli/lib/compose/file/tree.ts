@@ -1,14 +1,6 @@
-import { UsageError } from '../../line/cli-error.ts';
-import { Budget } from './budget.ts';
-import { parseYaml } from './parse-yaml.ts';
-import { resolveAliases, TAGS } from './resolve-aliases.ts';
-
 /** Every scalar but null is a string, so `1.10` and `22:22` stay as written. */
 export type Tree = string | null | readonly Tree[] | TreeMap;
 export type TreeMap = { readonly [key: string]: Tree };
-
-/** One YAML document. `cleared` lists the keys that `!reset` and `!override` remove from earlier documents. */
-export type Layer = { readonly tree: TreeMap; readonly cleared: readonly (readonly string[])[] };
 
 export function isList(tree: Tree | undefined): tree is readonly Tree[] {
   return Array.isArray(tree);
@@ -20,31 +12,4 @@ export function isMap(tree: Tree | undefined): tree is TreeMap {
 
 export function mapValues(map: TreeMap, change: (value: Tree, key: string) => Tree): TreeMap {
   return Object.fromEntries(Object.entries(map).map(([key, value]) => [key, change(value, key)]));
-}
-
-export function parseLayers(text: string, file: string, budget = new Budget()): readonly Layer[] {
-  return parseYaml(text, file).map((document) => layerOf(resolveAliases(document, file, budget), file));
-}
-
-function layerOf(tagged: Tree, file: string): Layer {
-  const cleared: string[][] = [];
-  const tree = untagged(tagged, [], cleared) ?? {};
-  if (isMap(tree)) return { tree, cleared };
-  throw new UsageError(`Cannot read ${file}: expected "key: value" lines, such as "services:"`);
-}
-
-/** Undefined for a value that is reset. Adds the paths of tagged values to `cleared`. */
-function untagged(tree: Tree, path: string[], cleared: string[][]): Tree | undefined {
-  if (isList(tree)) return tree.map((item) => untagged(item, path, [])).filter((item) => item !== undefined);
-  if (!isMap(tree)) return tree;
-  if (TAGS.some((tag) => tag in tree)) {
-    cleared.push(path);
-    return '!reset' in tree ? undefined : untagged(tree['!override'] ?? null, path, cleared);
-  }
-  return Object.fromEntries(
-    Object.entries(tree).flatMap(([key, value]) => {
-      const plain = untagged(value, [...path, key], cleared);
-      return plain === undefined ? [] : [[key, plain]];
-    }),
-  );
 }
