@@ -123,11 +123,14 @@ test('each side of a split runs a job, but only the majority runs an at-most-onc
 describe.each(SEEDS.filter((seed) => seed % 5 === 0 || seed % 4 === 3))(
   'while the two best ranked peers have no link, each tick runs once (seed %i)',
   (seed) => {
-    function runTicks(disturb: (stage: Stage, jobs: SimJobs, pair: [PeerId, PeerId]) => void): void {
+    function runTicks(
+      secondsMin: number,
+      disturb: (stage: Stage, jobs: SimJobs, pair: [PeerId, PeerId]) => void,
+    ): void {
       const stage = new Stage(3 + (seed % 2), seed);
       const jobs = new SimJobs(stage.sim, seed % 3 === 0 ? 1_000 : 20);
       jobs.delayMsMax = 60;
-      addJob(stage, `*/${1 + (seed % 5)} * * * * *`, 'allow');
+      addJob(stage, `*/${secondsMin + (seed % 5)} * * * * *`, 'allow');
       const ranked = rendezvousOrder(
         PLAIN,
         stage.peers.map(({ peer }) => peer),
@@ -141,14 +144,15 @@ describe.each(SEEDS.filter((seed) => seed % 5 === 0 || seed % 4 === 3))(
     }
 
     test('if each still finds the other alive', () =>
-      runTicks((stage, jobs, pair) => {
+      runTicks(1, (stage, jobs, pair) => {
         jobs.deaf = pair;
         stage.run(60_000);
       }));
 
     test('if their relayed link keeps breaking, and disks are slow', () =>
-      runTicks((stage, jobs, [a, b]) => {
+      runTicks(2, (stage, jobs, [a, b]) => {
         const { network } = stage.sim;
+        // Longer than a wake, but shorter than the time between two ticks, within which an election must end.
         jobs.diskMs = 1_200;
         network.cut(a, b);
         network.cut(b, a);
