@@ -32,7 +32,12 @@ const ENGINE = ['test/docker/**/*.test.ts'];
 const BROWSER = ['test/cluster/dashboard.test.ts'];
 
 /** Tests that call `vi.mock`, which requires Vite's module runner. */
-const MOCKING = ['test/runtimes/sandbox-probe.test.ts', 'test/snapshots/snapshot-records.test.ts'];
+const MOCKING = [
+  'test/outside/dial.test.ts',
+  'test/outside/send.test.ts',
+  'test/runtimes/sandbox-probe.test.ts',
+  'test/snapshots/snapshot-records.test.ts',
+];
 
 const COMMON = {
   // Some tests need 30 s of CPU on an idle host, and the host may be busy.
