@@ -94,7 +94,11 @@ async function exchange({ agent, socket, route }: Line, url: URL, options: SendO
         else (received ?? asked).destroy(timedOut());
       };
       asked.once('socket', (used: Socket) => used.setTimeout(idleMs).on('timeout', onSilence));
-      asked.once('close', () => socket.off('timeout', onSilence));
+      asked.once('close', () => {
+        socket.off('timeout', onSilence);
+        // After status 101, Node closes the request without an error, and ignores the signal.
+        if (received === null) reject(new Error('the connection closed without an HTTP response'));
+      });
       asked.once('response', (found) => resolve((received = found)));
       asked.on('error', reject).end(body);
     });

@@ -134,6 +134,13 @@ test("rejects with the signal's reason", async () => {
   await expect(post(`http://near.example:${server.port}`, { signal: stop.signal })).rejects.toThrow('enough');
 });
 
+test('fails if the server switches to another protocol', async () => {
+  using server = await serve(({ socket }) => {
+    socket.write('HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n');
+  });
+  await expect(post(`http://near.example:${server.port}`, {})).rejects.toThrow('without an HTTP response');
+});
+
 test.for(['identity', 'gzip'])(
   'an import reads the whole of a download in %s whose connection closes first',
   async (encoding) => {
