@@ -2,7 +2,7 @@ import type { AccountResource } from '../../src/api/account.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { Client } from '../lib/api/client.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { choosePin } from '../lib/api/choose-pin.ts';
+import { choosePin, findPinned } from '../lib/api/choose-pin.ts';
 import { parseBase, type Endpoint } from '../lib/api/endpoint.ts';
 import { loginsPath, readLogins, writeLogins, type Login } from '../lib/api/logins.ts';
 import { learnCluster } from '../lib/api/learn-cluster.ts';
@@ -24,11 +24,11 @@ export default defineCommand({
     const { screen, args, flags, world } = context;
     const typed = args.host ?? context.namedHost;
     const asked = args.host === undefined ? baseOf(context.endpoint) : parseBase(args.host);
-    const earlier = readLogins(world.env).hosts[asked];
+    const pinned = findPinned(asked, readLogins(world.env));
     const wish = {
       base: asked,
       isBare: asked.startsWith('http:') && typed?.includes('://') !== true,
-      pinned: earlier?.pin,
+      pinned,
       fingerprint: flags.fingerprint,
     };
     const { base, ca } = await choosePin(wish, screen);
@@ -39,7 +39,7 @@ export default defineCommand({
         'Create one by running `kith tokens:create USER` on a host in the cluster',
       );
     // A new cluster has new tokens, so the saved token is only for the saved CA.
-    const pin = token === earlier?.token && flags.fingerprint === undefined ? (earlier.pin ?? ca) : ca;
+    const pin = token === pinned?.token && flags.fingerprint === undefined ? pinned.ca : ca;
     const api = new Client({ kind: 'http', base, token, ...(pin === undefined ? {} : { ca: pin }) }, world);
     const account = await api.get<AccountResource>('/account');
     const cluster = await learnCluster(api, base, world.now());

@@ -107,6 +107,22 @@ test('a pinned login never goes back to HTTP until the user logs out', async () 
   expect((await peer.kith(`login ${peer.host}`)).status).toBe(0);
 });
 
+test("the pin also guards a login at another address of the cluster's peers", async () => {
+  await using second = await stage();
+  await using first = await stage([peerOf({ addresses: { mesh: [], api: second.host, http: null } })]);
+  await first.kith(`login ${first.host}`);
+  expect((await first.kith(`login ${second.host}`)).status).toBe(1);
+  second.state.pair = null;
+  expect(await first.kith(`login ${second.host}`)).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining(`kith logout ${first.host}`),
+  });
+  expect(second.seen()).toEqual([]);
+  second.state.pair = await pairOf(first.ca);
+  expect((await first.kith(`login http://${second.host}`)).status).toBe(0);
+  expect(second.seen()).toEqual(['tls secret']);
+});
+
 test('another CA never gets the saved token, and a new token only after a warning', async () => {
   await using peer = await stage();
   await peer.kith(`login ${peer.host}`);

@@ -3,19 +3,32 @@ import type { Screen } from '../print/screen.ts';
 import { askOffer, fingerprintOf, type Offer } from './cluster-tls.ts';
 import { connectionError } from './connection-error.ts';
 import { placeOf } from './endpoint.ts';
+import type { Logins } from './logins.ts';
+
+/** A saved login with TLS, and its address. */
+export type Pinned = { readonly base: string; readonly token: string; readonly ca: string };
 
 type Wish = {
   readonly base: string;
   /** The user named no protocol. */
   readonly isBare: boolean;
-  /** The CA that an earlier login at this address pinned. */
-  readonly pinned: string | undefined;
+  readonly pinned: Pinned | undefined;
   /** The fingerprint that the user expects. */
   readonly fingerprint: string | undefined;
 };
 
 /** Where `kith login` sends the token. Without `ca`, the protocol of `base` decides. */
 export type Choice = { readonly base: string; readonly ca?: string };
+
+/** The pinned login at this address, or else one whose cluster has a peer there. */
+export function findPinned(base: string, { hosts }: Logins): Pinned | undefined {
+  const { host } = new URL(base);
+  const found = Object.entries(hosts).flatMap(([at, { token, pin, cluster }]) => {
+    const isPeer = Object.values(cluster?.apis ?? {}).some((apis) => apis.includes(host));
+    return pin !== undefined && (at === base || isPeer) ? [{ base: at, token, ca: pin }] : [];
+  });
+  return found.find((each) => each.base === base) ?? found[0];
+}
 
 /** Decides whether a login uses TLS, and with which CA. It sends no token, and says what it chose. */
 export async function choosePin(wish: Wish, screen: Screen): Promise<Choice> {
@@ -28,7 +41,7 @@ export async function choosePin(wish: Wish, screen: Screen): Promise<Choice> {
   if (fingerprint !== undefined) mustMatch(offer, fingerprint, label);
   if (offer.tag === 'cluster') {
     const found = fingerprintOf(offer.ca);
-    if (pinned !== undefined && fingerprint === undefined && fingerprintOf(pinned) !== found) {
+    if (pinned !== undefined && fingerprint === undefined && fingerprintOf(pinned.ca) !== found) {
       screen.warn(
         `${label} has another CA than at your last login. Go on only if you expect a new cluster there`,
       );
@@ -39,7 +52,7 @@ export async function choosePin(wish: Wish, screen: Screen): Promise<Choice> {
   }
   if (pinned !== undefined) {
     throw new CliError(`${label} no longer offers its cluster's certificate, so the token was not sent`, {
-      hint: `If its agent has just started, try again. To log in without that certificate, first run \`kith logout ${label}\``,
+      hint: `If its agent has just started, try again. To log in without that certificate, first run \`kith logout ${new URL(pinned.base).host}\``,
     });
   }
   if (offer.tag === 'other') return { base: `https://${label}` };
