@@ -1,13 +1,13 @@
 const BLOCK_BYTES = 512;
 const DISK_BLOCK_BYTES = 4_096;
-/** Docker rejects longer pax records. */
+/** Docker rejects longer pax records and names. */
 const PAX_BYTES_MAX = 1024 ** 2;
 /** Links, devices, folders and pipes. No content follows them, whatever size they state. */
 const HEADER_ONLY = '123456';
-/** Long names and global pax records, which describe other entries. */
-const RECORDS = 'LKg';
+/** Long targets of links, and global pax records. */
+const RECORDS = 'Kg';
 
-type Wanted = { readonly tag: 'header' | 'pax' | 'sparse-map'; readonly bytes: number };
+type Wanted = { readonly tag: 'header' | 'pax' | 'name' | 'sparse-map'; readonly bytes: number };
 const HEADER: Wanted = { tag: 'header', bytes: BLOCK_BYTES };
 
 /**
@@ -26,6 +26,7 @@ export class TarMeter {
   /** Content to pass before the next header. */
   #skipBytes = 0;
   #pax: ReadonlyMap<string, string> = new Map();
+  #longName = '';
 
   get diskBytes(): number {
     return this.tarBytes + this.#extraBytes;
@@ -53,7 +54,8 @@ export class TarMeter {
   #read({ tag }: Wanted, bytes: Buffer): Wanted | null {
     if (tag === 'header') return this.#readHeader(bytes);
     if (tag === 'sparse-map') return bytes[504] === 0 ? HEADER : { tag, bytes: BLOCK_BYTES };
-    this.#pax = parsePax(bytes.toString('latin1'));
+    if (tag === 'name') this.#longName = textOf(bytes);
+    else this.#pax = parsePax(bytes.toString('latin1'));
     return HEADER;
   }
 
@@ -61,30 +63,44 @@ export class TarMeter {
     if (!hasChecksum(block)) return null;
     const type = block.toString('latin1', 156, 157);
     const stated = numberAt(block, 124, 12);
-    if (type === 'x') {
+    if (type === 'x' || type === 'L') {
       this.#skipBytes = roundUp(stated, BLOCK_BYTES) - stated;
-      return stated > PAX_BYTES_MAX ? null : { tag: 'pax', bytes: stated };
+      return stated > PAX_BYTES_MAX ? null : { tag: type === 'x' ? 'pax' : 'name', bytes: stated };
     }
     if (RECORDS.includes(type)) {
+      // Docker reads a global record as an entry, which uses up the records before it.
+      if (type === 'g') this.#forgetRecords();
       this.#skipBytes = roundUp(stated, BLOCK_BYTES);
       return HEADER;
     }
     const ofPax = (key: string): number | null => {
       const text = this.#pax.get(key) ?? '';
-      return /^\+?\d+$/.test(text) ? Number(text) : null;
+      return /^(?:\+?\d+|-0+)$/.test(text) ? Number(text) : null;
     };
-    const stored = HEADER_ONLY.includes(type) ? 0 : (ofPax('size') ?? stated);
+    // In the oldest format, only a final slash marks a folder.
+    const name = this.#longName || this.#pax.get('path') || textOf(block.subarray(0, 100));
+    const isFolder = type === '5' || (type === '\0' && (name === '' || name.endsWith('/')));
+    const stored = isFolder || HEADER_ONLY.includes(type) ? 0 : (ofPax('size') ?? stated);
     const withHoles = [
       ofPax('GNU.sparse.size'),
       ofPax('GNU.sparse.realsize'),
       type === 'S' ? numberAt(block, 483, 12) : 0,
     ];
-    const size = Math.max(type === '5' ? 1 : stored, ...withHoles.map((each) => each ?? 0));
-    this.#pax = new Map();
+    const size = Math.max(isFolder ? 1 : stored, ...withHoles.map((each) => each ?? 0));
+    this.#forgetRecords();
     this.#skipBytes = roundUp(stored, BLOCK_BYTES);
     this.#extraBytes += roundUp(size, DISK_BLOCK_BYTES) - this.#skipBytes;
     return type === 'S' && block[482] !== 0 ? { tag: 'sparse-map', bytes: BLOCK_BYTES } : HEADER;
   }
+
+  #forgetRecords(): void {
+    this.#pax = new Map();
+    this.#longName = '';
+  }
+}
+
+function textOf(field: Buffer): string {
+  return field.toString('latin1').split('\0', 1)[0] ?? '';
 }
 
 /** Records have the form `LENGTH KEY=VALUE\n`. */

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { closeSync, ftruncateSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { gzipSync } from 'node:zlib';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { storeLayer } from '../../agent/lib/docker/image-layers.ts';
 import { RoomKeeper } from '../../agent/lib/files/keep-room.ts';
@@ -44,6 +44,49 @@ test.for([
     expect(meter.tarBytes).toBe(tar.length);
     expect(Math.round(meter.diskBytes / MIB)).toBe(20 * 1024);
   }
+});
+
+function header(type: string, bytes: number, name = 'x'): Buffer {
+  const block = Buffer.alloc(512);
+  block.write(name);
+  block.write(bytes.toString(8), 124);
+  block.write(`        ${type}`, 148);
+  const sum = block.reduce((all, byte) => all + byte, 0);
+  block.write(sum.toString(8), 148);
+  return block;
+}
+
+function record(type: string, text: string): Buffer {
+  return Buffer.concat([header(type, text.length), Buffer.from(text.padEnd(512, '\0'))]);
+}
+
+test.for<[string, readonly Buffer[]]>([
+  [
+    'a pax size that a global record cancels',
+    [record('x', '16 size=1000000\n'), header('g', 0), header('0', 0)],
+  ],
+  ['a pax size of -0', [record('x', '11 size=-0\n'), header('0', MIB)]],
+  ['an old folder with a size', [header('\0', MIB, 'a/')]],
+  ['an old folder with a pax name', [record('x', '11 path=a/\n'), header('\0', MIB)]],
+  ['an old folder with a long name', [record('L', 'a/\0'), header('\0', MIB)]],
+  ['an old file', [record('\0', 'text')]],
+])('still counts the files after %s', async ([, start]) => {
+  const meter = new TarMeter();
+  meter.add(Buffer.concat([...start, await sparseTar(GIB)]));
+  expect(Math.round(meter.diskBytes / GIB)).toBe(2);
+});
+
+test('refuses a layer that Docker would decompress once more', async () => {
+  await using dir = await tempDir();
+  const blobs = new FileBlobs(dir.path);
+  const tar = await sparseTar(5 * GIB);
+  const others = ['425a6839', 'fd377a585a00', '5f2a4d1800000000'].map((hex) => Buffer.from(hex, 'hex'));
+  for (const inner of [gzipSync(tar), zstdCompressSync(tar), ...others]) {
+    await expect(storeLayer(Readable.from([gzipSync(inner)]), digestOf(inner), blobs)).rejects.toThrow(
+      'is compressed twice',
+    );
+  }
+  expect(blobs.list()).toEqual([]);
 });
 
 test('stores a small layer that unpacks to 1 GiB with a warning, and nothing of one past the limit', async () => {

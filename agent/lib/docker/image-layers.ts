@@ -16,6 +16,9 @@ export type Part = { readonly id: BlobId; readonly bytes: number };
 
 const MAGIC_BYTES = 4;
 const GZIP_MAGIC = 0x1f8b;
+/** The starts, in hexadecimal, by which Docker detects gzip, bzip2, xz, zstd and zstd's skippable frames. */
+const COMPRESSED = /^(?:1f8b08|425a68|fd377a585a00|28b52ffd|5.2a4d18)/;
+const COMPRESSED_BYTES_MAX = 6;
 /** Each chunk costs a trip to the thread pool, and the default is 16 KiB. */
 const CHUNKS = { chunkSize: 256 * 1024 };
 
@@ -86,7 +89,12 @@ async function* verified(
   onMeasured: () => void,
 ): AsyncGenerator<Buffer> {
   const hash = createHash('sha256');
+  let start = '';
   for await (const chunk of tar) {
+    if (meter.tarBytes < COMPRESSED_BYTES_MAX) start += chunk.toString('hex', 0, COMPRESSED_BYTES_MAX);
+    // Docker would unpack all of it, past every limit, and only then reject its digest.
+    if (COMPRESSED.test(start))
+      throw unusableImage(`its layer ${shortDigest(diff)} is compressed twice, or in an unsupported format`);
     meter.add(chunk);
     onMeasured();
     hash.update(chunk);
