@@ -109,15 +109,16 @@ test('says which trailing flags Kith took', () => {
   });
 });
 
-test("takes a final --app even after Kith's flags, and says so if the app was already named", () => {
+test("takes a final --app even after Kith's flags, unless the app was already named", () => {
   expect(parseRun('--no-tty rake --size basic -a blog')).toMatchObject({
     flags: { app: 'blog', size: undefined },
     command: 'rake --size basic',
     notes: [expect.stringMatching(/^--size went to the command/)],
   });
   expect(parseRun('-a blog ls -a log')).toMatchObject({
-    flags: { app: 'log' },
-    notes: [expect.stringMatching(/^-a went to Kith/)],
+    flags: { app: 'blog' },
+    command: 'ls -a log',
+    notes: [expect.stringMatching(/^-a went to the command/)],
   });
 });
 

@@ -1,7 +1,7 @@
 /*
  * Flags after a remote command can be meant for Kith (`kith run rake --size basic`) or for the command (`kith run -a blog
  * git diff --exit-code`). A user who puts Kith's flags first does not put more of them last, so Kith takes trailing flags
- * only if it had none before. The app is the exception: `kith run --no-tty bash -a blog` is too common to reject.
+ * only if it had none before. An app that was not named before is the exception: `kith run --no-tty bash -a blog` is common.
  */
 import type { FlagSpec, FlagSpecs } from './specs.ts';
 
@@ -26,12 +26,13 @@ export function splitTrailing(
   earlier: ReadonlySet<string>,
 ): Trailing {
   const found = words.includes('--') ? [] : flagsAtEnd(words, specs);
-  const takenFrom = earlier.size === 0 ? 0 : found.length - Number(found.at(-1)?.flag === 'app');
+  const hasApp = earlier.has('app') || earlier.has('remote');
+  const takenFrom = earlier.size === 0 ? 0 : found.length - Number(!hasApp && found.at(-1)?.flag === 'app');
   const [passed, taken] = [found.slice(0, takenFrom), found.slice(takenFrom)];
   const ours = taken.flatMap((each) => each.words);
   const namesApp = ({ flag }: Found): boolean => flag === 'app' || flag === 'remote';
   // The line's only name of an app is clearly meant for Kith.
-  const isClear = !earlier.has('app') && !earlier.has('remote') && taken.filter(namesApp).length === 1;
+  const isClear = taken.filter(namesApp).length === 1;
   const doubtful = taken.filter(({ flag }) => flag !== 'app' || !isClear);
   const notes = [
     ...noteOn(
