@@ -1,3 +1,4 @@
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { NEED_NAMES } from './test/helpers/needs.ts';
@@ -32,12 +33,9 @@ const ENGINE = ['test/docker/**/*.test.ts'];
 const BROWSER = ['test/cluster/dashboard.test.ts'];
 
 /** Tests that call `vi.mock`, which requires Vite's module runner. */
-const MOCKING = [
-  'test/outside/dial.test.ts',
-  'test/outside/send.test.ts',
-  'test/runtimes/sandbox-probe.test.ts',
-  'test/snapshots/snapshot-records.test.ts',
-];
+const MOCKING = globSync('test/**/*.test.ts', { cwd: import.meta.dirname }).filter((file) =>
+  readFileSync(join(import.meta.dirname, file), 'utf8').includes('vi.mock('),
+);
 
 const COMMON = {
   // Some tests need 30 s of CPU on an idle host, and the host may be busy.
@@ -67,6 +65,7 @@ const PROJECTS = [
     ...COMMON,
     name: 'together',
     include: TOGETHER,
+    exclude: MOCKING,
     isolate: false,
     maxWorkers: 2,
     sequence: { groupOrder: 1 },

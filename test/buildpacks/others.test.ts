@@ -108,7 +108,7 @@ test(
 
 test(
   'a failed collectstatic fails the push only if pages need its manifest',
-  { timeout: PACK_MS, tags: ['python'] },
+  { timeout: PACK_MS, tags: ['pip'] },
   async () => {
     await using peer = await openBuildPeer();
     const app = peer.localPeer.createApp('snake');
