@@ -49,7 +49,7 @@ async function findToken(base: string, data: string | null, { env, stderr }: Wor
   const login = readLogins(env).hosts[base];
   if (login?.pin !== undefined && base.startsWith('http:'))
     stderr.write(
-      'This remote sends your token unencrypted. To use TLS, run `kith git:remote` in this repository\n',
+      'This remote sends your token unencrypted. To use TLS, run `kith git:remote` in this repository. Add `--remote NAME` if the remote is not named kith\n',
     );
   return login?.token ?? (env['KITH_TOKEN'] || null);
 }

@@ -1,5 +1,5 @@
 import type { AccountResource } from '../../src/api/account.ts';
-import { UsageError } from '../lib/line/cli-error.ts';
+import { ApiError, UsageError } from '../lib/line/cli-error.ts';
 import { Client } from '../lib/api/client.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { choosePin, findPinned } from '../lib/api/choose-pin.ts';
@@ -7,6 +7,8 @@ import { parseBase, type Endpoint } from '../lib/api/endpoint.ts';
 import { loginsPath, readLogins, writeLogins, type Login } from '../lib/api/logins.ts';
 import { learnCluster } from '../lib/api/learn-cluster.ts';
 import { readSecret } from '../lib/line/prompt.ts';
+
+const TOKEN_HINT = 'To get a token, run `kith tokens:create USER` on a host in the cluster';
 
 export default defineCommand({
   args: { host: { is: 'optional', summary: 'API address of a peer, such as 10.0.0.2:5001' } },
@@ -33,15 +35,11 @@ export default defineCommand({
     };
     const { base, ca } = await choosePin(wish, screen);
     const token = await readSecret(world, `Token for ${new URL(base).host}: `);
-    if (token === '')
-      throw new UsageError(
-        'No token was given',
-        'Create one by running `kith tokens:create USER` on a host in the cluster',
-      );
+    if (token === '') throw new UsageError('No token was given', TOKEN_HINT);
     // A new cluster has new tokens, so the saved token is only for the saved CA.
     const pin = token === pinned?.token && flags.fingerprint === undefined ? pinned.ca : ca;
     const api = new Client({ kind: 'http', base, token, ...(pin === undefined ? {} : { ca: pin }) }, world);
-    const account = await api.get<AccountResource>('/account');
+    const account = await readAccount(api);
     const cluster = await learnCluster(api, base, world.now());
     const login: Login = {
       token,
@@ -57,6 +55,17 @@ export default defineCommand({
     screen.note(`Token saved in ${loginsPath(world.env)}`);
   },
 });
+
+async function readAccount(api: Client): Promise<AccountResource> {
+  try {
+    return await api.get<AccountResource>('/account');
+  } catch (error) {
+    // The usual hint is to log in.
+    if (error instanceof ApiError && error.status === 401)
+      throw new ApiError(error.status, error.id, error.message, TOKEN_HINT);
+    throw error;
+  }
+}
 
 function baseOf(endpoint: Endpoint): string {
   if (endpoint.kind === 'http') return endpoint.base;

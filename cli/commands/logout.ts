@@ -24,6 +24,6 @@ export default defineCommand({
       hosts,
     });
     if (screen.isJson) return screen.json({ host: base });
-    screen.line(`Logged out of ${base}`);
+    screen.line(`Logged out of ${saved.hosts[base]?.pin === undefined ? base : new URL(base).host}`);
   },
 });

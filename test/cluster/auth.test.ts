@@ -95,6 +95,7 @@ test("a user's token works on every peer until revoked, and changes are attribut
 test('login verifies a token and saves it for the peer; logout removes it', async () => {
   const wrong = await remotely(['login', ash.api], {}, 'kith-wrong\n');
   expect(wrong.status).not.toBe(0);
+  expect(wrong.stderr).toContain('kith tokens:create');
   must(await remotely(['login', ash.api], {}, `${ash.token}\n`));
   expect(must(await remotely(['peers'], { KITH_HOST: ash.api })).stdout).toContain('ash *');
   const saved = join(cluster.dir, 'home', '.config', 'kith', 'hosts.json');
@@ -130,4 +131,5 @@ test('after a login, commands and git send nothing unencrypted, and links still 
   expect(await ash.kith(['releases', '-a', 'pinned'])).toContain('Deploy');
   const TLS_HANDSHAKE = 0x16;
   expect([...firstBytes]).toEqual([TLS_HANDSHAKE]);
+  expect(must(await remotely(['logout', host], {})).stdout).toBe(`Logged out of ${host}\n`);
 });

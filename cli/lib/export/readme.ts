@@ -35,7 +35,7 @@ export function leftBehind(project: Project): readonly string[] {
       kind === 'custom' ? [hostname] : [],
     ),
   };
-  const isStopped = formation.every(({ quantity }) => quantity === 0);
+  const isStopped = formation.length > 0 && formation.every(({ quantity }) => quantity === 0);
   return [
     ...Object.entries(lists).flatMap(([text, list]) =>
       list.length === 0 ? [] : [`${text}: ${list.join(', ')}`],
