@@ -80,6 +80,9 @@ test.each([
     expect((await bob('POST', '/app-setups', setup)).status).toBe(403);
   }
   expect(await add('kith.home.lan', 'store.home.lan')).toEqual([403, 201]);
+  expect((await bob('POST', '/apps/shop/domains', { hostname: '*.home.lan' })).body).toMatchObject({
+    hint: 'Ask an admin to add the domain',
+  });
   expect((await bob('PATCH', '/apps/shop', { name: 'store' })).status).toBe(200);
   expect((await api.call('POST', '/apps', { name: 'kith' })).status).toBe(201);
 });

@@ -15,10 +15,14 @@ export function mustNotTakeDomain(
   hostDomain: string | null = null,
 ): void {
   if (!view.safeguards.has('reserve-names')) return;
-  const found = new ReservedNames(view, hostDomain).againstDomain(actor, hostname);
+  const reserved = new ReservedNames(view, hostDomain);
+  const found = reserved.againstDomain(actor, hostname);
   if (found === null) return;
+  // Delegating these would give away the dashboard's name, or close the cluster's domain to all other users.
+  const isClusters = ['dashboard', 'domain'].includes(reserved.sourceOf(found.zone) ?? '');
+  const delegation = isClusters ? '' : `, or to run: kith zones:add ${found.zone} --user ${actor.user}`;
   throw new PlatformError('forbidden', `Cannot add "${hostname}": ${found.reason}`, {
-    hint: `Ask an admin to add the domain, or to run: kith zones:add ${found.zone} --user ${actor.user}`,
+    hint: `Ask an admin to add the domain${delegation}`,
   });
 }
 
