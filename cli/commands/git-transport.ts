@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { connectionError } from '../lib/api/connection-error.ts';
 import { parseHost } from '../lib/api/endpoint.ts';
 import { PeerFinder } from '../lib/api/peer-finder.ts';
 import { credentialSettings } from '../lib/deploy/git-setup.ts';
@@ -26,12 +27,14 @@ async function transport(words: readonly string[], world: World): Promise<number
   const found = await new PeerFinder(parseHost(origin, world.env), world).current();
   if (found.kind === 'unix' || found.ca === undefined)
     return runGit([`remote-${protocol.slice(0, -1)}`, remote, url], {});
-  await using way = await openGitWay(found);
+  let failure: Error | undefined;
+  await using way = await openGitWay(found, (error) => (failure = error));
   const settings = [...way.settings, ...credentialSettings({ endpoint: found }, way.origin)];
-  // The `await` is required: the forwarder closes when this function returns.
-  return await runGit([...settings, 'remote-http', remote, `${way.origin}${pathname}`], {
+  const status = await runGit([...settings, 'remote-http', remote, `${way.origin}${pathname}`], {
     KITH_TOKEN: found.token ?? '',
   });
+  if (status !== 0 && failure !== undefined) throw connectionError(failure, found);
+  return status;
 }
 
 /** Git talks to its helper over the standard streams, so the child inherits them. */

@@ -1,5 +1,6 @@
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { findPinned } from '../lib/api/choose-pin.ts';
 import { parseBase } from '../lib/api/endpoint.ts';
 import { readLogins, writeLogins } from '../lib/api/logins.ts';
 
@@ -12,7 +13,10 @@ export default defineCommand({
     const { screen, args, world, endpoint } = context;
     const saved = readLogins(world.env);
     const named = args.host ?? (endpoint.kind === 'http' ? endpoint.base : saved.default);
-    const base = named === null ? null : parseBase(named);
+    const asked = named === null ? null : parseBase(named);
+    // A pinned login also covers the other peers of its cluster.
+    const base =
+      asked === null || Object.hasOwn(saved.hosts, asked) ? asked : (findPinned(asked, saved)?.base ?? asked);
     if (base === null || !Object.hasOwn(saved.hosts, base)) {
       throw new CliError(
         base === null ? 'You are not logged in anywhere' : `You are not logged in to ${base}`,

@@ -1,9 +1,11 @@
+import { execFile } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { pino } from 'pino';
 import { expect, test, vi } from 'vitest';
 import { createClusterCa, createDomainCa, issueLeaf, type PemPair } from '../../agent/api/ca.ts';
@@ -42,6 +44,7 @@ async function stage(peers: readonly unknown[] = []) {
   const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   return {
     host,
+    home: home.path,
     ca,
     state,
     fingerprint: new X509Certificate(ca.certPem).fingerprint256,
@@ -121,6 +124,33 @@ test("the pin also guards a login at another address of the cluster's peers", as
   second.state.pair = await pairOf(first.ca);
   expect((await first.kith(`login http://${second.host}`)).status).toBe(0);
   expect(second.seen()).toEqual(['tls secret']);
+});
+
+test("logging out at another peer's address ends the pinned login", async () => {
+  await using second = await stage();
+  await using first = await stage([peerOf({ addresses: { mesh: [], api: second.host, http: null } })]);
+  await first.kith(`login ${first.host}`);
+  expect((await first.kith(`apps --host ${second.host}`)).stderr).toContain(`kith logout ${second.host}`);
+  expect((await first.kith(`logout ${second.host}`)).stdout).toBe(`Logged out of http://${first.host}\n`);
+  expect(await first.saved()).toBeUndefined();
+});
+
+test('git says why it cannot reach a pinned peer', async () => {
+  await using peer = await stage();
+  await peer.kith(`login ${peer.host}`);
+  peer.seen();
+  peer.state.pair = await pairOf(await createClusterCa());
+  const helper = `alias.remote-kith=!${join(import.meta.dirname, '../../cli/kith')} git:transport`;
+  const listing = promisify(execFile)(
+    'git',
+    ['-c', helper, 'ls-remote', `kith::http://${peer.host}/blog.git`],
+    {
+      cwd: peer.home,
+      env: { PATH: process.env['PATH'], HOME: peer.home },
+    },
+  );
+  await expect(listing).rejects.toThrow("not from your cluster's CA");
+  expect(peer.seen()).toEqual([]);
 });
 
 test('another CA never gets the saved token, and a new token only after a warning', async () => {

@@ -32,12 +32,18 @@ export class Forwarder implements AsyncDisposable {
 
   /**
    * @param port the local port, or 0 for any free port
+   * @param onError called when a connection to the target fails
    * @throws CliError if the port is in use
    */
-  static async open(target: ForwardTarget, port: number): Promise<Forwarder> {
+  static async open(
+    target: ForwardTarget,
+    port: number,
+    onError: (error: Error) => void = () => {},
+  ): Promise<Forwarder> {
     const open = new Set<Socket>();
     const server = createServer({ allowHalfOpen: true }, (near) => {
       const far = connectTo(target);
+      far.once('error', onError);
       far.once('timeout', () => far.destroy());
       far.once('connect', () => far.setTimeout(0));
       join(near, far);
