@@ -1,8 +1,9 @@
-import type { PeerId } from '../ids.ts';
+import type { AppId, PeerId } from '../ids.ts';
 import type { Command } from '../ledger/command.ts';
 import { FORMAT } from '../ledger/format.ts';
 import { homeKey, rendezvousOrder } from '../ledger/home.ts';
 import { verdictOf } from '../membership/membership.ts';
+import { ownFacts } from './facts-part.ts';
 import { isOlderThan } from './older-agents.ts';
 import type { Work } from './work.ts';
 
@@ -25,6 +26,14 @@ export function homeOf(work: Work, command: Command): PeerId {
 /** An older agent rejects new commands, and drops new fields from what it copies, such as the slug of a rollback. */
 function olderPeers({ state }: Work): ReadonlySet<PeerId> {
   return new Set(state.facts.keys().filter((peer) => isOlderThan(state, peer, FORMAT)));
+}
+
+/** Whether this peer writes the app's release attempts and merges. A home whose disk takes no data could store none. */
+export function tendsReleases(work: Work, app: AppId): boolean {
+  const troubled = [ownFacts(work), ...work.state.facts.values()].filter(
+    ({ disk }) => disk?.trouble !== undefined,
+  );
+  return homeOfKey(work, app, new Set(troubled.map(({ peer }) => peer))) === work.state.self;
 }
 
 /** @param without peers to skip, unless there are no others */

@@ -1,5 +1,5 @@
 import { mustWait, write } from './commands-part.ts';
-import { homeOfKey } from './homes.ts';
+import { tendsReleases } from './homes.ts';
 import type { PeerState } from './state.ts';
 import type { Work } from './work.ts';
 import { fromValues } from '../collections/from-values.ts';
@@ -27,7 +27,7 @@ export function decideMerge(work: Work): void {
   // Check again later: our merge may be rejected, or an app's home peer may fail before it merges.
   state.mergeAt = now.mono + MERGE_DELAY_MS * 10;
   for (const app of forked) {
-    if (homeOfKey(work, app) !== state.self) continue;
+    if (!tendsReleases(work, app)) continue;
     // The write that is on its way joins the heads too.
     if (mustWait(work, app)) continue;
     const result = write(work, { type: 'release.merge', app }, { user: 'kith', request: null });

@@ -10,7 +10,7 @@ import { slugFor } from '../ledger/releases/type-images.ts';
 import { volumeArgs, volumesOf } from '../placement/slot-volumes.ts';
 import { runsStack } from '../stacks.ts';
 import { write } from './commands-part.ts';
-import { homeOfKey } from './homes.ts';
+import { tendsReleases } from './homes.ts';
 import { forgetRuns, isLost, runIfOurs } from './release-start-part.ts';
 import { ownFacts } from './facts-part.ts';
 import type { DueRelease, PeerState } from './state.ts';
@@ -74,7 +74,7 @@ function assignWhenDue(work: Work, unassigned: readonly DueRelease[]): void {
   if (now.mono < state.releaseAt) return;
   // Check again later, in case another peer is the app's home or no peer can run the command yet.
   state.releaseAt = now.mono + LOOK_AGAIN_MS;
-  for (const due of unassigned) if (homeOfKey(work, due.app) === state.self) assign(work, due);
+  for (const due of unassigned) if (tendsReleases(work, due.app)) assign(work, due);
 }
 
 function assign(work: Work, { app, release }: DueRelease): void {
@@ -114,7 +114,7 @@ function tryWrite(work: Work, command: Parameters<typeof write>[1] & { readonly 
   work.effects.push({ tag: 'alarm', text: 'release phase refused', fields });
 }
 
-/** Picks a peer that can run the release command. Prefers peers that have the slug, then the most free memory. */
+/** Picks a peer that can run the release command. Prefers a working disk, then having the slug, then free memory. */
 function roomiestFor(work: Work, app: App, slug: SlugRef): PeerId | null {
   const { state } = work;
   const { memoryMiB } = sizeOf(app.formation.get(RELEASE_TYPE as ProcessType)?.size ?? DEFAULT_SIZE.name);
@@ -127,9 +127,20 @@ function roomiestFor(work: Work, app: App, slug: SlugRef): PeerId | null {
     .filter((facts) => volumes.every(({ peer, stopped }) => peer === facts.peer && stopped === null))
     .filter(({ runtime }) => (slug.format !== 'image' && app.group === null) || runtime === 'docker')
     .filter((facts) => runsStack(facts, slug.stack))
-    .map((facts) => ({ peer: facts.peer, spare: spareOf(facts), holds: facts.blobs.includes(slug.id) }))
+    .map((facts) => ({
+      peer: facts.peer,
+      spare: spareOf(facts),
+      holds: facts.blobs.includes(slug.id),
+      stores: facts.disk?.trouble === undefined,
+    }))
     .filter(({ spare }) => spare >= memoryMiB)
-    .sort((a, b) => Number(b.holds) - Number(a.holds) || b.spare - a.spare || (a.peer < b.peer ? -1 : 1));
+    .sort(
+      (a, b) =>
+        Number(b.stores) - Number(a.stores) ||
+        Number(b.holds) - Number(a.holds) ||
+        b.spare - a.spare ||
+        (a.peer < b.peer ? -1 : 1),
+    );
   return able[0]?.peer ?? null;
 }
 

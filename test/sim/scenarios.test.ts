@@ -367,6 +367,25 @@ test('reruns a release command elsewhere if its peer dies, and changes no dynos 
   stage.until('all dynos are up', () => stage.up(app).length === 3, 60_000);
 });
 
+test.each([0, 1, 2])('a full disk on peer %i keeps it from assigning and running a release command', (at) => {
+  const stage = new Stage(3);
+  const app = stage.deployed('blog', 0);
+  const [full, other] = [stage.peer(at), stage.peer((at + 1) % 3)];
+  full.dispatch({ tag: 'storage', error: { code: 'disk_full', message: 'Full' } });
+  full.dispatch({
+    tag: 'resources',
+    disk: { freeMiB: 0, totalMiB: 9_000, trouble: 'full' },
+    memoryUsedMiB: 0,
+  });
+  stage.run(5_000);
+  stage.deploy(other, app, 'two', null, { release: 'migrate' });
+  const attempts = () => [...stage.app(other, app).releases.values()].flatMap((release) => release.attempts);
+  stage.run(5_000);
+  const involved = attempts().flatMap(({ id, peer }) => [peer, other.disk.get(id)?.op.author.split('/')[0]]);
+  expect(involved).toEqual([expect.any(String), expect.any(String)]);
+  expect(involved).not.toContain(full.peer);
+});
+
 test('runs a release command on its volume’s peer, and waits while the volume is unreachable or being copied', () => {
   const stage = new Stage(4);
   const app = stage.deployed('blog', 2);
