@@ -33,6 +33,8 @@ export type Answer = { readonly status: number; readonly body: IncomingMessage }
 const IDLE_MS = 300_000;
 /** What proxies answer when they will not or cannot reach a server. */
 const PROXY_REFUSALS = new Set([403, 405, 407, 502, 503, 504]);
+/** After these, the server may have acted on the request. */
+const UNSURE = new Set([502, 504]);
 const { version } = JSON.parse(readFileSync(join(import.meta.dirname, '..', 'package.json'), 'utf8')) as {
   readonly version: string;
 };
@@ -46,6 +48,7 @@ export async function send(url: URL, options: SendOptions): Promise<Answer> {
   const line = options.kept?.idle(url.origin) ?? (await openLine(url, options));
   const answer = await exchange(line, url, options);
   if (line.route.via !== 'forward' || !PROXY_REFUSALS.has(answer.status)) return answer;
+  if (options.method === 'POST' && UNSURE.has(answer.status)) return answer;
   // The status may be the proxy's or the server's. It stands unless the server can be asked directly.
   answer.body.on('error', () => {});
   const direct = await openLine(url, { ...options, env: {} }).catch(() => null);

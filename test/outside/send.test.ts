@@ -86,6 +86,19 @@ test('connects directly if the proxy refuses or is down', async () => {
   expect(proxy.asked).toHaveLength(2);
 });
 
+test('does not repeat a POST that may have reached the server through the proxy', async () => {
+  let posts = 0;
+  using server = await serve((_, response) => {
+    posts += 1;
+    response.writeHead(504).end();
+  });
+  using proxy = await serveProxy();
+  expect(await post(`http://public.example:${server.port}`, { env: via(proxy.port), rules: null })).toBe(
+    '504 ',
+  );
+  expect([proxy.asked.length, posts]).toEqual([1, 1]);
+});
+
 test("reports the proxy's refusal, without its password, if there is no other way", async () => {
   using proxy = await serveProxy({ refusal: 407 });
   const options = { env: via(proxy.port, 'me:secret@'), rules: null };
