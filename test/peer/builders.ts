@@ -21,6 +21,7 @@ export class Bench {
   state: PeerState;
   effects: PeerEffect[] = [];
   readonly stored: StoredOp[] = [];
+  readonly #commands = new Map<string, number>();
 
   constructor(n: number, boot: Partial<PeerBoot> = {}, incarnation = 1, run = `run of ${n}`) {
     const addrs = { mesh: [`/ip4/127.0.0.${n}/tcp/1`], api: `a${n}:1`, http: 'h:1', proxy: `127.0.0.${n}:9` };
@@ -74,7 +75,11 @@ export class Bench {
     return this.step({ tag: 'message', from: from.id, message });
   }
 
-  command(command: Command, id = command.type): PeerEffect[] {
+  /** A repeated id would be a repeated request, so only the first command of a type is named after it. */
+  command(command: Command, given?: string): PeerEffect[] {
+    const count = this.#commands.get(command.type) ?? 0;
+    this.#commands.set(command.type, count + 1);
+    const id = given ?? (count === 0 ? command.type : `${command.type} ${count}`);
     return this.step({ tag: 'command', id, command, context: { user: 'ann@example.com', request: null } });
   }
 
