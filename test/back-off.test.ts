@@ -24,7 +24,7 @@ test('jitter changes a wait by at most a fifth, and never exceeds the limit', ()
 
 test('no other file doubles a wait by itself', () => {
   const root = join(import.meta.dirname, '..');
-  const doubling = /(?:_MS\w*|Ms) \* 2 \*\*|Math\.min\([\w.#]+Ms \* 2,/;
+  const doubling = /(?:_MS\w*|Ms) \* 2 \*\*|Math\.min\((?:[\w.#]*ms \* [\d.]+|2 \* [\w.#]*ms),/i;
   const found = globSync('{src,outside,agent,cli,dashboard}/**/*.ts', { cwd: root }).filter((file) =>
     doubling.test(readFileSync(join(root, file), 'utf8')),
   );

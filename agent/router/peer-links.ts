@@ -1,3 +1,4 @@
+import { backOffMs, NO_JITTER } from '../../src/back-off.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { Place } from '../../src/place.ts';
 import type { RouteTable, RouteTarget } from '../../src/routing/table.ts';
@@ -147,7 +148,7 @@ export class PeerLinks {
   avoid(target: RouteTarget): void {
     const { peer } = target;
     const { peerProbeMs, connectMs } = this.#parts.settings;
-    let withinMs = peerProbeMs;
+    let looks = 0;
     this.#avoided.set(peer, target);
     const look = (done: (isWell: boolean) => void): (() => void) => {
       const place = this.#places.get(peer) ?? target;
@@ -156,10 +157,10 @@ export class PeerLinks {
         if (typeof result !== 'string') this.giveBack(result);
         done(typeof result !== 'string');
       };
-      const stop = this.#dial(place, this.#waysTo(place), found, withinMs);
       // Allow more time for each probe, so that a slow path such as a distant relay can succeed.
-      withinMs = Math.min(2 * withinMs, connectMs);
-      return stop;
+      looks += 1;
+      const withinMs = backOffMs({ firstMs: peerProbeMs, maxMs: connectMs }, looks, NO_JITTER);
+      return this.#dial(place, this.#waysTo(place), found, withinMs);
     };
     this.#returns.start(peer, look, () => this.trust(peer));
   }

@@ -1,7 +1,9 @@
+import { backOffMs } from '../../src/back-off.ts';
+
 /** Starts one check and calls `done` once with the result. Returns a cancel function. */
 type Look = (done: (isWell: boolean) => void) => () => void;
 
-type Probe = { retryMs: number; timer: NodeJS.Timeout | undefined; stop: () => void };
+type Probe = { looks: number; timer: NodeJS.Timeout | undefined; stop: () => void };
 
 /** Repeats background checks with exponential backoff until they succeed. */
 export class Probes<Key> {
@@ -26,10 +28,10 @@ export class Probes<Key> {
   /** Probes until a check succeeds or `stop` is called. Does nothing if the key is already being probed. */
   start(key: Key, look: Look, onWell: () => void): void {
     if (this.#probes.has(key)) return;
-    const probe: Probe = { retryMs: this.#firstMs, timer: undefined, stop: () => {} };
+    const probe: Probe = { looks: 0, timer: undefined, stop: () => {} };
     this.#probes.set(key, probe);
     const wait = (): void => {
-      // Add jitter so that routers that lost a peer together do not all probe it at once.
+      probe.looks += 1;
       probe.timer = setTimeout(
         () => {
           probe.stop = look((isWell) => {
@@ -39,9 +41,8 @@ export class Probes<Key> {
             onWell();
           });
         },
-        probe.retryMs * (0.5 + Math.random()),
+        backOffMs({ firstMs: this.#firstMs, maxMs: this.#maxMs }, probe.looks, Math.random()),
       );
-      probe.retryMs = Math.min(2 * probe.retryMs, this.#maxMs);
     };
     wait();
   }

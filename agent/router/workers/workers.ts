@@ -10,6 +10,7 @@
  * - Workers share no memory, so each process enforces its part of the limits (process-settings.ts).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backOffMs, type BackOff } from '../../../src/back-off.ts';
 import type { DynoId } from '../../../src/ids.ts';
 import { sumOf } from '../../../src/metrics/request-counts.ts';
 import type { AgentMessage } from '../control.ts';
@@ -17,7 +18,7 @@ import { LoadMeter } from './load-meter.ts';
 import { Worker, type WorkerOwner } from './worker.ts';
 
 const START_MS = 10_000;
-const RESTART_MS = { first: 100, max: 10_000 } as const;
+const RESTART: BackOff = { firstMs: 100, maxMs: 10_000 };
 
 export class Workers {
   readonly #running = new Set<Worker>();
@@ -29,7 +30,7 @@ export class Workers {
 
   /** Waits briefly for the workers, so that the first connections spread over all processes. */
   async start(count: number, owner: WorkerOwner): Promise<void> {
-    const started = Array.from({ length: count }, () => this.#start(owner, RESTART_MS.first));
+    const started = Array.from({ length: count }, () => this.#start(owner, 0));
     await Promise.race([Promise.all(started), sleep(START_MS)]);
     if (count > 0) void this.#compareLoads(owner);
   }
@@ -60,14 +61,14 @@ export class Workers {
     }
   }
 
-  async #start(owner: WorkerOwner, delayMs: number): Promise<void> {
+  async #start(owner: WorkerOwner, failed: number): Promise<void> {
     if (this.#isEnding) return;
     const began = performance.now();
     const restart = (cause: unknown): void => {
       if (this.#isEnding) return;
       console.error(`Replacing a router worker that ended with ${String(cause)}`);
-      const ms = performance.now() - began > RESTART_MS.max ? RESTART_MS.first : delayMs;
-      setTimeout(() => void this.#start(owner, Math.min(2 * ms, RESTART_MS.max)), ms * (0.5 + Math.random()));
+      const failures = performance.now() - began > RESTART.maxMs ? 1 : failed + 1;
+      setTimeout(() => void this.#start(owner, failures), backOffMs(RESTART, failures, Math.random()));
     };
     try {
       const worker: Worker = new Worker(owner, (cause) => {

@@ -2,13 +2,13 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
+import { backOffMs, type BackOff } from '../../../src/back-off.ts';
 import { agreeOnApi, reasonOf, within, type Engine } from '../../lib/docker/engine.ts';
 import { LABEL } from './labels.ts';
 
 /** Shorter outages, such as an upgrade or a slow response, are not reported. */
 const AWAY_MS = 3_000;
-const RETRY_MS = 200;
-const RETRY_MS_MAX = 2_000;
+const RETRY: BackOff = { firstMs: 200, maxMs: 2_000 };
 const PING_EVERY_MS = 5_000;
 const PING_MS_MAX = 10_000;
 
@@ -62,18 +62,18 @@ export class EngineWatch {
 
   async #run(): Promise<void> {
     const { signal } = this.#closing;
-    let retryMs = RETRY_MS;
+    let failures = 0;
     while (!signal.aborted) {
       let reason = 'its event stream closed';
       try {
-        await this.#listen(() => (retryMs = RETRY_MS));
+        await this.#listen(() => (failures = 0));
       } catch (error) {
         reason = reasonOf(error);
       }
       if (signal.aborted) return;
       this.#lost(reason);
-      await sleep(retryMs, undefined, { signal }).catch(() => {});
-      retryMs = Math.min(retryMs * 1.5, RETRY_MS_MAX);
+      failures += 1;
+      await sleep(backOffMs(RETRY, failures, Math.random()), undefined, { signal }).catch(() => {});
     }
   }
 

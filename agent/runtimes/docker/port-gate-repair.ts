@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { backOffMs } from '../../../src/back-off.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import type { PortGate } from './port-gate.ts';
@@ -37,10 +38,11 @@ export class PortGateRepair {
 
   async #tryAgain(): Promise<void> {
     const { signal } = this.#closing;
-    let { retryMs = RETRY_MS } = this.#parts;
+    const rule = { firstMs: this.#parts.retryMs ?? RETRY_MS, maxMs: RETRY_MS_MAX };
+    let failures = 0;
     do {
-      await pause(retryMs * (0.5 + Math.random()), signal);
-      retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
+      failures += 1;
+      await pause(backOffMs(rule, failures, Math.random()), signal);
     } while (!signal.aborted && !(await this.#try()));
     this.#isAtIt = false;
   }

@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createGunzip } from 'node:zlib';
+import { backOffMs } from '../../../../src/back-off.ts';
 import { getUrl, type Got } from '../../../../outside/get-url.ts';
 import { gitCaEnv } from '../../../../outside/git-cas.ts';
 import { openLink } from '../../../../outside/open-link.ts';
@@ -43,7 +44,7 @@ export async function* downloadSigned(
         ? `cannot be reached: ${got.message}`
         : `responded with status ${got.status}. The URL may have expired`;
     if (attempt === ATTEMPTS) throw new CliError(`"${address.host}" ${found}`);
-    await sleep(pollMs * attempt);
+    await sleep(backOffMs({ firstMs: pollMs, maxMs: ATTEMPTS * pollMs }, attempt, Math.random()));
   }
 }
 
