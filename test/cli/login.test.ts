@@ -131,7 +131,7 @@ test("logging out at another peer's address ends the pinned login", async () => 
   await using first = await stage([peerOf({ addresses: { mesh: [], api: second.host, http: null } })]);
   await first.kith(`login ${first.host}`);
   expect((await first.kith(`apps --host ${second.host}`)).stderr).toContain(`kith logout ${second.host}`);
-  expect((await first.kith(`logout ${second.host}`)).stdout).toBe(`Logged out of http://${first.host}\n`);
+  expect((await first.kith(`logout ${second.host}`)).stdout).toBe(`Logged out of ${first.host}\n`);
   expect(await first.saved()).toBeUndefined();
 });
 
