@@ -44,7 +44,7 @@ test.for([
   });
 });
 
-test('finishes seeding a volume after an interruption', async () => {
+test('finishes seeding a volume after an interruption', { tags: ['root'] }, async () => {
   await using dir = await tempDir();
   const source = join(dir.path, 'volume');
   for (const path of [`${source}/moved`, `${source}.seed/left`]) await mkdir(path, { recursive: true });
