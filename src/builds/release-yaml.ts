@@ -30,7 +30,7 @@ function readDocument(text: string): ReleaseDefaults {
         typeof value === 'string' && value.trim() !== '' ? [[name, value.trim()]] : [],
       ),
     );
-  // A stray line before `---` makes a document of its own, which hides the real one.
+  // A stray line before `---` starts a separate document, which hides the real one.
   const defaults = sections.has('default_process_types') ? textsOf('default_process_types') : readLines(text);
   return { defaults, configVars: textsOf('config_vars') };
 }

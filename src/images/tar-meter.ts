@@ -2,7 +2,7 @@ const BLOCK_BYTES = 512;
 const DISK_BLOCK_BYTES = 4_096;
 /** Docker rejects longer pax records and names. */
 const PAX_BYTES_MAX = 1024 ** 2;
-/** Links, devices, folders and pipes. No content follows them, whatever size they state. */
+/** Links, devices, folders and pipes. No content follows them, even if they state a size. */
 const HEADER_ONLY = '123456';
 /** Long targets of links, and global pax records. */
 const RECORDS = 'Kg';

@@ -7,7 +7,7 @@ import { certificateFor } from '../helpers/certificates.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { serve, serveProxy } from './servers.ts';
 
-/** A process of its own, because CAs are read once. It prints what `send` and git make of a server. */
+/** A separate process, because CAs are read once. It prints what `send` and git make of a server. */
 const CLIENT = `
   import { spawnSync } from 'node:child_process';
   import { gitCaEnv } from './outside/git-cas.ts';
