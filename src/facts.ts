@@ -1,6 +1,7 @@
 import type { AppId, BlobId, DynoId, PeerId, ProcessType, ReleaseId, SlotKey } from './ids.ts';
 import type { Hlc } from './ledger/hlc.ts';
 import type { NapFact } from './reports/nap.ts';
+import type { ReplicaFact } from './reports/replica.ts';
 
 /** What a dyno is doing, as peers, routers and `ps` see it. Only `up` is routed. */
 export type DynoPhase = 'fetching' | 'starting' | 'up' | 'draining' | 'stopping' | 'crashed';
@@ -31,6 +32,7 @@ export type DynoFact = {
   readonly crashes: number;
   /** The dyno has been up for a day and is being replaced by a new one of the same generation. */
   readonly cycling?: true;
+  readonly replica?: ReplicaFact;
 };
 
 /** A one-off dyno (`run.1234`): shown by `ps`, never placed or moved. */

@@ -1,5 +1,5 @@
 /** The version of the data that this agent writes: see `docs/formats.md`. */
-export const FORMAT = 7;
+export const FORMAT = 8;
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;
 /** The first version that deploys apps from connected repositories. */
@@ -35,3 +35,5 @@ export const FORMAT_WITH_TURNS = 6;
 export const FORMAT_WITH_SEALED_WORDS = 6;
 /** The first version that holds floating addresses, answers to local names, publishes ports and enforces routing rules. */
 export const FORMAT_WITH_WAYS_IN = 7;
+/** The first version that sets up database servers, gives them followers and keeps their history. */
+export const FORMAT_WITH_FOLLOWERS = 8;

@@ -1,6 +1,7 @@
 import type { AppId, BackupId, BlobId, OpId, PeerId, ProcessType, VolumeId } from '../../ids.ts';
 import type { Hlc } from '../hlc.ts';
 import type { Recovery, RecoveryPlan, RecoveryProgress } from './recovery-types.ts';
+import type { Replication, Roles } from './roles-types.ts';
 
 /** The location of a volume's files. Every copy of them gets a unique name. */
 export type VolumePlace = { readonly peer: PeerId; readonly copy: string };
@@ -183,6 +184,10 @@ export type Volume = {
   readonly heldBy: OpId | null;
   /** Present until all databases of a recovered server are open. */
   readonly recovery?: Recovery;
+  /** `base` names the latest move. A restore or a move of the files ends the roles, which then begin anew. */
+  readonly replication?: Replication & { readonly base: string };
+  /** Present once a follower was chosen. `place` is then the primary's. */
+  readonly roles?: Roles;
 };
 
 /** An archive of a volume's files, in the blob store of the peer chosen to keep it. */

@@ -1,0 +1,40 @@
+import type { PeerId } from '../ids.ts';
+import type { CommandContext } from '../ledger/command.ts';
+import type { Replication } from '../ledger/volumes/roles-types.ts';
+import type { Observation, Order } from '../roles/replica-types.ts';
+import type { DynoAddress, ExecSession, ExecSpec } from './runtime.ts';
+import type { VolumeRef } from './volumes.ts';
+
+/** A running local dyno that serves one copy of a replicated volume. */
+export type ReplicaDyno = {
+  /** Where the agent reaches the dyno's $PORT. */
+  readonly address: () => DynoAddress | null;
+  /** Where the dyno reaches the server that leads, also while that is closed to clients. Connections wait if none does. */
+  readonly upstream: DynoAddress;
+  /** The dyno's config vars. Those of the other copy may be older or newer. */
+  readonly env: Readonly<Record<string, string>>;
+  /** The same for both copies. Consists of hex digits. */
+  readonly secret: string;
+  readonly exec: (spec: ExecSpec) => Promise<ExecSession>;
+};
+
+/** Drives the server in one dyno. Disposing of it leaves the server as it is, and the next agent makes a new driver. */
+export interface ReplicaDriver extends AsyncDisposable {
+  /**
+   * Moves the server towards the order, and reports its state. Called up to 20 times a second, never concurrently.
+   * Long work goes on in the dyno, so a step ends within about 3 s. An earlier order never takes effect after a later one.
+   * @param order null only observes
+   * @throws if the server does not answer, which counts as `unknown`
+   */
+  step(order: Order | null): Promise<Observation>;
+}
+
+/** Followers and their promotion. Works on any peer. */
+export interface Replicas {
+  /** Records the wish. The follower is built once there is a suitable host. */
+  replicate(ref: VolumeRef, wish: Omit<Replication, 'secret'>, context: CommandContext): Promise<void>;
+  /** Makes `to` the primary without loss, after building the follower there if necessary. Resolves once it is open. */
+  switchTo(ref: VolumeRef, to: PeerId): Promise<void>;
+  /** Makes the copy on `peer` the primary without a vote, which may lose writes. Resolves once it is open. */
+  force(ref: VolumeRef, peer: PeerId): Promise<void>;
+}

@@ -1,0 +1,41 @@
+import type { PeerId } from '../../ids.ts';
+import type { Sealed } from '../values.ts';
+
+/** One of the two copies of a replicated volume. Its dyno keeps the number `slot` when the roles change. */
+export type Seat = { readonly peer: PeerId; readonly copy: string; readonly slot: 1 | 2 };
+
+/**
+ * Who writes to a volume, and which follower has every acknowledged write. Voters choose each version
+ * (`src/roles/ballot.ts`). The ledger only spreads what they chose.
+ */
+export type Roles = {
+  /** Counts forced promotions. A higher term beats any version of a lower one. */
+  readonly term: number;
+  /** The copy that began the term. It decides between two promotions that were forced during a split. */
+  readonly founder: string;
+  readonly version: number;
+  /** Rises with each new primary. */
+  readonly epoch: number;
+  /** How the epoch began. After a `switch`, the previous primary had stopped first. */
+  readonly cause: 'start' | 'switch' | 'failover' | 'forced';
+  readonly primary: Seat;
+  readonly follower: Seat | null;
+  /** The primary acknowledges no write that the follower lacks. */
+  readonly isInSync: boolean;
+  /** The third voter, which needs no data. Null unless `isInSync`. */
+  readonly witness: PeerId | null;
+  /** Copies that a forced promotion left out. They may hold writes that the primary lacks, so they are never deleted. */
+  readonly overruled: readonly string[];
+};
+
+export type Engine = 'postgresql' | 'redis';
+
+/** A user's wish for a follower. */
+export type Replication = {
+  readonly engine: Engine;
+  readonly isOn: boolean;
+  /** A host that should have one of the two copies. Null lets Kith choose. */
+  readonly peer: PeerId | null;
+  /** The password with which one copy logs in to the other. */
+  readonly secret: Sealed;
+};

@@ -1,0 +1,16 @@
+/** What a peer reports about a dyno that serves one copy of a replicated volume. */
+export type ReplicaFact = {
+  readonly role: 'primary' | 'follower';
+  readonly epoch: number;
+  /** The tag of an `Observation`, or `streaming` for a follower that is connected. */
+  readonly state: 'unknown' | 'empty' | 'idle' | 'following' | 'streaming' | 'leading';
+  /** Routers may send clients to it. */
+  readonly isOpen: boolean;
+  /** Present only while it stands still, so that writes cause no news. */
+  readonly position?: number;
+  /** On a primary whose follower streams. Renewed every few seconds. */
+  readonly lagBytes?: number;
+  /** On an outdated primary whose follower cannot take over: placement may replace the dyno. */
+  readonly mayRestart?: true;
+  readonly problem?: string;
+};

@@ -1,0 +1,52 @@
+/** What the server of one copy must do. It starts idle, and keeps obeying its last order while the agent is away. */
+export type Order =
+  /**
+   * Accept no writes. A server that leads closes its clients' connections without acknowledging their waiting writes,
+   * and first sends all that it has to a follower that still listens.
+   */
+  | { readonly tag: 'idle' }
+  /** Accept writes. A follower first stops confirming, then applies all that it has received. Never leads without data. */
+  | {
+      readonly tag: 'lead';
+      /** The name under which the follower connects. It is new in each epoch. Null if there is no follower. */
+      readonly follower: string | null;
+      /** Acknowledge only the writes that this follower has confirmed. */
+      readonly waits: boolean;
+      /** `idle` comes next, so do its slow part now. */
+      readonly flushes: boolean;
+      /** The previous primary may still be running. */
+      readonly isTakeover: boolean;
+    }
+  /** Receive the primary's writes. A server that leads first stops, as for `idle`. */
+  | {
+      readonly tag: 'follow';
+      readonly name: string;
+      /** Allows rewinding or replacing data that cannot follow. */
+      readonly mayRebuild: boolean;
+    };
+
+/** The follower, as its primary sees it. */
+export type FollowerLink = {
+  readonly lagBytes: number;
+  /** How long it has sent no sign of life, or has confirmed nothing while it was behind. Below 1,500 when healthy. */
+  readonly silentMs: number;
+  /** The server waits for this follower, which has confirmed a position taken after the waiting began. */
+  readonly isCaughtUp: boolean;
+};
+
+/**
+ * What a server does now. `position` grows with the data, and is comparable between a primary and its follower in sync.
+ * `problem` is a sentence for users.
+ */
+export type Observation = { readonly problem?: string } &
+  /** It is starting, stopping, recovering or not answering. */
+  (
+    | { readonly tag: 'unknown' }
+    /** It has no complete data that it can open, or is rewinding or copying. */
+    | { readonly tag: 'empty' }
+    /** It has complete data and accepts no writes. */
+    | { readonly tag: 'idle'; readonly position: number }
+    | { readonly tag: 'following'; readonly position: number; readonly isStreaming: boolean }
+    /** `link` is null unless the order's follower streams. */
+    | { readonly tag: 'leading'; readonly link: FollowerLink | null; readonly isFlushed: boolean }
+  );
