@@ -5,7 +5,7 @@
  *    `src/ledger/addons/addon-names.ts` resolves the conflict.
  * 2. An add-on with pending work is a duty (`src/ledger/addons/addon-work.ts`): one live peer handles it, and another
  *    takes over if that peer dies. This worker gets each step from `nextAddonStep`, calls the provider
- *    (`agent/addons/http-provider.ts` or `agent/addons/built-ins.ts`) and records the result
+ *    (`agent/addons/http-provider.ts` or `agent/databases/database-providers.ts`) and records the result
  *    (`agent/addons/addon-writes.ts`).
  * 3. Concurrent `addon.settle` results are all kept (`src/ledger/addons/fold-addon.ts`). An add-on counts as
  *    deprovisioned only if the peer that reported this had seen every provisioning under its id. A peer writes `asking`

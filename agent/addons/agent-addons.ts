@@ -14,13 +14,13 @@ import type {
   AddonProvider,
   AddonService,
   BuiltInProvider,
+  ProviderSettings,
 } from '../../src/interfaces/addon-provider.ts';
 import type { Addons, ProviderCaller, ProviderTokens as Tokens } from '../../src/interfaces/addons.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import { addressHere } from './address-here.ts';
-import { openBuiltIns } from './built-ins.ts';
 import { FailedLogins } from './failed-logins.ts';
 import { HttpProvider } from './http-provider.ts';
+import { drain } from './log-drain.ts';
 import { ACCESS_SECONDS, ProviderTokens } from './provider-tokens.ts';
 
 /** Gives access to all add-on providers, whether registered in the ledger or built into the agent. */
@@ -30,11 +30,10 @@ export class AgentAddons implements Addons {
   readonly #builtIns: ReadonlyMap<string, BuiltInProvider>;
   readonly #failedLogins = new FailedLogins();
 
-  /** @param internalHost the address where this peer's router listens for internal ports */
-  constructor(localPeer: LocalPeer, internalHost: string) {
+  constructor(localPeer: LocalPeer, databases: (settings: ProviderSettings) => readonly BuiltInProvider[]) {
     this.#localPeer = localPeer;
     this.tokens = new ProviderTokens(localPeer);
-    const all = openBuiltIns(localPeer, (service) => this.#settings(service), addressHere(internalHost));
+    const all = [...databases((service) => this.#settings(service)), drain()];
     this.#builtIns = new Map(all.map((each) => [each.service.id, each]));
   }
 

@@ -10,6 +10,7 @@ import type { Repositories } from '../../src/interfaces/repositories.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { localNameOf } from '../../src/names/local-name.ts';
 import { AgentAddons } from '../addons/agent-addons.ts';
+import { databaseProviders } from '../databases/database-providers.ts';
 import { openApi } from '../api/server.ts';
 import { openBuilds } from '../builds/builder.ts';
 import { openClusterBuilds } from '../builds/cluster-builds.ts';
@@ -70,7 +71,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     }),
   );
   const clusterBuilds = openClusterBuilds({ ...agent, local: builds, log: buildLog });
-  const addons = new AgentAddons(localPeer, runtime.internalHost);
+  const addons = new AgentAddons(localPeer, databaseProviders(localPeer, runtime.internalHost));
   const backups = new AgentBackups({
     ...agent,
     addons,

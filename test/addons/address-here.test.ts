@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { addressHere } from '../../agent/addons/address-here.ts';
+import { addressHere } from '../../agent/databases/address-here.ts';
 
 const here = addressHere('127.64.1.2');
 

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pino } from 'pino';
 import { AddonWorker } from '../../agent/addons/addon-worker.ts';
 import { AgentAddons } from '../../agent/addons/agent-addons.ts';
+import { databaseProviders } from '../../agent/databases/database-providers.ts';
 import { LastDumps } from '../../agent/addons/last-dumps.ts';
 import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { Duties } from '../../agent/peer/duties.ts';
@@ -34,7 +35,7 @@ export async function startPlatform(): Promise<Platform> {
     } as unknown as PeerFacts,
   });
   const { localPeer } = api;
-  const addons = new AgentAddons(localPeer, '127.0.0.1');
+  const addons = new AgentAddons(localPeer, databaseProviders(localPeer, '127.0.0.1'));
   const dumps = new LastDumps({ blobs: api.blobs, holders: () => [], others: () => [], log });
   const worker = new AddonWorker({ localPeer, addons, dumps, log });
   // These tests have only add-on duties.

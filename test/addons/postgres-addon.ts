@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { addressHere } from '../../agent/addons/address-here.ts';
-import { Postgresql } from '../../agent/addons/postgresql.ts';
+import { addressHere } from '../../agent/databases/address-here.ts';
+import { Postgresql } from '../../agent/databases/postgres/postgresql.ts';
 import type { AddonId } from '../../src/ids.ts';
 import { query } from './postgres-process.ts';
 

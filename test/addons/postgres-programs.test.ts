@@ -2,8 +2,8 @@
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { dumpDatabase, restoreDatabase } from '../../agent/addons/postgres-programs.ts';
-import { isWorking } from '../../agent/addons/postgres-server.ts';
+import { dumpDatabase, restoreDatabase } from '../../agent/databases/postgres/postgres-programs.ts';
+import { isWorking } from '../../agent/databases/postgres/postgres-server.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { PostgresProcess, query } from './postgres-process.ts';
 

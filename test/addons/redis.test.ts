@@ -2,8 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { createClient } from '@redis/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { addressHere } from '../../agent/addons/address-here.ts';
-import { mustBeNewEnough, Redis } from '../../agent/addons/redis.ts';
+import { addressHere } from '../../agent/databases/address-here.ts';
+import { mustBeNewEnough, Redis } from '../../agent/databases/redis/redis.ts';
 import type { AddonId } from '../../src/ids.ts';
 import { freePort } from '../helpers/free-port.ts';
 import { RedisProcess, send } from './redis-process.ts';

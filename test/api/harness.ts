@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers';
 import { pino } from 'pino';
 import type { Backups } from '../../src/interfaces/backups.ts';
 import { AgentAddons } from '../../agent/addons/agent-addons.ts';
+import { databaseProviders } from '../../agent/databases/database-providers.ts';
 import { openApi } from '../../agent/api/server.ts';
 import type { ApiOptions } from '../../agent/api/server.ts';
 import type { AppId } from '../../src/ids.ts';
@@ -107,7 +108,7 @@ export async function startApi(
     images: { pull: noImages, store: noImages, check: noImages, probe: noImages },
     backups: NO_BACKUPS,
     volumes: new NoVolumes(),
-    addons: new AgentAddons(localPeer, '127.0.0.1'),
+    addons: new AgentAddons(localPeer, databaseProviders(localPeer, '127.0.0.1')),
     git: {
       async handle(message, response, { app, user }) {
         response.end(`git ${message.method} of ${app.name} for ${user}`);

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../src/errors.ts';
+import { PlatformError } from '../../../src/errors.ts';
 import type { RedisAdmin } from './redis-server.ts';
 
 /**

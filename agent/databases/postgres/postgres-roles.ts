@@ -1,7 +1,7 @@
 import type { Client } from 'pg';
-import { PlatformError } from '../../src/errors.ts';
-import type { AddonId } from '../../src/ids.ts';
-import type { AddonConfig } from '../../src/interfaces/addon-provider.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { AddonId } from '../../../src/ids.ts';
+import type { AddonConfig } from '../../../src/interfaces/addon-provider.ts';
 import { makeOnce } from './postgres-server.ts';
 import type { PostgresServer } from './postgres-server.ts';
 

@@ -1,4 +1,4 @@
-import { DUMP_END, DUMP_START } from '../../src/databases/redis-dump.ts';
+import { DUMP_END, DUMP_START } from '../../../src/databases/redis-dump.ts';
 import { broken, Reader } from './redis-dump.ts';
 import type { RedisAdmin } from './redis-server.ts';
 

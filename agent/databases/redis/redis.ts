@@ -1,6 +1,6 @@
-import { countKeys, type Counts } from '../../src/databases/data-counts.ts';
-import { PlatformError } from '../../src/errors.ts';
-import type { AddonId } from '../../src/ids.ts';
+import { countKeys, type Counts } from '../../../src/databases/data-counts.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { AddonId } from '../../../src/ids.ts';
 import type {
   AddonConfig,
   AddonProvider,
@@ -8,14 +8,14 @@ import type {
   BuiltInProvider,
   ProviderSettings,
   Rotation,
-} from '../../src/interfaces/addon-provider.ts';
-import { dumpRedis } from '../../src/databases/redis-dump.ts';
-import type { AddressHere } from './address-here.ts';
+} from '../../../src/interfaces/addon-provider.ts';
+import { dumpRedis } from '../../../src/databases/redis-dump.ts';
+import type { AddressHere } from '../address-here.ts';
 import { claim, databaseOf, release } from './redis-databases.ts';
 import { dumpKeys, restoreKeys } from './redis-dump.ts';
 import { replayDump } from './redis-replay.ts';
 import { RedisServer, type RedisAdmin } from './redis-server.ts';
-import { FIRST_GENERATION, type SecretMaker } from './secret-maker.ts';
+import { FIRST_GENERATION, type SecretMaker } from '../secret-maker.ts';
 
 const ID = 'kith-redis';
 

@@ -1,5 +1,5 @@
-import { PlatformError } from '../../src/errors.ts';
-import type { AddonId } from '../../src/ids.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { AddonId } from '../../../src/ids.ts';
 import type { RedisAdmin } from './redis-server.ts';
 
 /**

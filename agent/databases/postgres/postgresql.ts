@@ -1,7 +1,7 @@
-import { countRows, type Counts } from '../../src/databases/data-counts.ts';
-import { withResetHint } from '../../src/databases/postgres-reset-hint.ts';
-import { PlatformError } from '../../src/errors.ts';
-import type { AddonId } from '../../src/ids.ts';
+import { countRows, type Counts } from '../../../src/databases/data-counts.ts';
+import { withResetHint } from '../../../src/databases/postgres-reset-hint.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { AddonId } from '../../../src/ids.ts';
 import type {
   AddonConfig,
   AddonProvider,
@@ -9,8 +9,8 @@ import type {
   BuiltInProvider,
   ProviderSettings,
   Rotation,
-} from '../../src/interfaces/addon-provider.ts';
-import type { AddressHere } from './address-here.ts';
+} from '../../../src/interfaces/addon-provider.ts';
+import type { AddressHere } from '../address-here.ts';
 import { dumpDatabase, type PostgresPlace } from './postgres-programs.ts';
 import { restoreAddon } from './postgres-restore.ts';
 import {
@@ -25,8 +25,8 @@ import {
   usernameOf,
 } from './postgres-roles.ts';
 import { PostgresServer, makeOnce } from './postgres-server.ts';
-import { FIRST_GENERATION, type SecretMaker } from './secret-maker.ts';
-import type { ServerDynoAt } from './server-dyno.ts';
+import { FIRST_GENERATION, type SecretMaker } from '../secret-maker.ts';
+import type { ServerDynoAt } from '../server-dyno.ts';
 import { lockOutLogins } from './postgres-lock-out.ts';
 
 const ID = 'kith-postgresql';

@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto';
-import { joined, peek } from '../../src/collections/peek.ts';
-import { afterLoad, ARCHIVE_HEAD_BYTES } from '../../src/databases/postgres-after-load.ts';
-import { SCRIPT_START } from '../../src/databases/postgres-contents.ts';
-import { postgresEnvironment } from '../../src/databases/postgres-environment.ts';
-import { RESTORE_TOO_OLD } from '../../src/databases/postgres-reset-support.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { joined, peek } from '../../../src/collections/peek.ts';
+import { afterLoad, ARCHIVE_HEAD_BYTES } from '../../../src/databases/postgres-after-load.ts';
+import { SCRIPT_START } from '../../../src/databases/postgres-contents.ts';
+import { postgresEnvironment } from '../../../src/databases/postgres-environment.ts';
+import { RESTORE_TOO_OLD } from '../../../src/databases/postgres-reset-support.ts';
+import { PlatformError } from '../../../src/errors.ts';
 import { readerOf, toolsFor, type PostgresTools } from './postgres-tools.ts';
 import { isWorking, majorAt, mustSeeAllRows } from './postgres-server.ts';
-import { Program, startHere, type IsBusy } from './program.ts';
-import type { ServerDyno } from './server-dyno.ts';
+import { Program, startHere, type IsBusy } from '../program.ts';
+import type { ServerDyno } from '../server-dyno.ts';
 
 const DUMP = ['--format=custom', '--no-owner', '--no-privileges', '--no-password', '--lock-wait-timeout=60s'];
 const RESTORE = [

@@ -1,6 +1,6 @@
-import { answeringLookup } from '../../outside/dial.ts';
-import { PlatformError } from '../../src/errors.ts';
-import type { AddressHere } from './address-here.ts';
+import { answeringLookup } from '../../../outside/dial.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { AddressHere } from '../address-here.ts';
 
 const CONNECT_MS = 5_000;
 const COMMAND_MS = 20_000;

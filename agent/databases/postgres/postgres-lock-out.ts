@@ -1,9 +1,9 @@
 import { Readable } from 'node:stream';
-import { postgresEnvironment } from '../../src/databases/postgres-environment.ts';
-import type { AddonId } from '../../src/ids.ts';
+import { postgresEnvironment } from '../../../src/databases/postgres-environment.ts';
+import type { AddonId } from '../../../src/ids.ts';
 import { rolesOf } from './postgres-roles.ts';
-import { Program } from './program.ts';
-import type { ServerDyno } from './server-dyno.ts';
+import { Program } from '../program.ts';
+import type { ServerDyno } from '../server-dyno.ts';
 
 const PSQL = ['--no-psqlrc', '--no-password', '--quiet', '--set=ON_ERROR_STOP=1', '--file=-'];
 

@@ -7,9 +7,9 @@ import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Client } from 'pg';
-import { joined } from '../../src/collections/peek.ts';
-import { openDump } from '../../src/databases/postgres-contents.ts';
-import { planExtensions, type ServerExtension } from '../../src/databases/postgres-extensions.ts';
+import { joined } from '../../../src/collections/peek.ts';
+import { openDump } from '../../../src/databases/postgres-contents.ts';
+import { planExtensions, type ServerExtension } from '../../../src/databases/postgres-extensions.ts';
 import { restoreDatabase, type PostgresPlace } from './postgres-programs.ts';
 import { PostgresServer } from './postgres-server.ts';
 

@@ -1,8 +1,8 @@
 import type { Client } from 'pg';
-import { AnsweringSocket } from '../../outside/answering-socket.ts';
-import { PlatformError } from '../../src/errors.ts';
-import type { AddonId } from '../../src/ids.ts';
-import type { AddressHere } from './address-here.ts';
+import { AnsweringSocket } from '../../../outside/answering-socket.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { AddonId } from '../../../src/ids.ts';
+import type { AddressHere } from '../address-here.ts';
 
 const CONNECT_MS = 5_000;
 const STATEMENT_MS = 20_000;
