@@ -21,7 +21,7 @@ export type Restore = {
   readonly isOwnDump: boolean;
 };
 
-const SCRIPTS = join(import.meta.dirname, '..', '..', 'services', 'postgresql');
+const SCRIPTS = join(import.meta.dirname, '..', '..', '..', 'services', 'postgresql');
 const CLEAN_UP_MS = 10_000;
 const EXTENSIONS = `SELECT name, superuser AND NOT trusted AS "needsSuperuser",
   CASE pg_has_role(extowner, 'USAGE') WHEN true THEN 'app' WHEN false THEN 'other' END AS owner,
