@@ -5,6 +5,7 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { AgentAddons } from '../../agent/addons/agent-addons.ts';
+import { databaseProviders } from '../../agent/databases/database-providers.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId, VolumeId } from '../../src/ids.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
@@ -47,7 +48,7 @@ class Data extends AgentAddons {
 /** Creates an app with a volume, an add-on and a slug, and gives Eve access to it. */
 async function stage() {
   const localPeer = new LedgerPeer();
-  const addons = new Data(localPeer, '127.0.0.1');
+  const addons = new Data(localPeer, databaseProviders(localPeer, '127.0.0.1'));
   const volumes = {
     restored: 0,
     dropped: 0,
