@@ -2,7 +2,7 @@ import { randomUUID, timingSafeEqual } from 'node:crypto';
 import type { Counts } from '../../src/databases/data-counts.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AddonId, AppId } from '../../src/ids.ts';
-import { INTERNAL_HOST } from '../../src/names/internal-host.ts';
+import { serverAt } from '../../src/databases/servers.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
 import { findAddonById, varsOf } from '../../src/ledger/addons/attachments.ts';
 import { PROVIDER_PASSWORD_KEY, PROVIDER_SALT_KEY } from '../../src/ledger/addons/provider-types.ts';
@@ -51,10 +51,7 @@ export class AgentAddons implements Addons {
 
   serverApp(service: string): AppId | null {
     const { server = '' } = this.#settings(service);
-    const url = URL.canParse(server) ? new URL(server) : null;
-    if (url?.hostname !== INTERNAL_HOST) return null;
-    const holder = this.#localPeer.view().ports.get(Number(url.port));
-    return holder?.app ?? null;
+    return serverAt(this.#localPeer.view(), URL.parse(server));
   }
 
   /** @throws PlatformError `unavailable` if the service's provider is no longer registered */

@@ -1,7 +1,6 @@
 import { PassThrough, Writable, type Duplex } from 'node:stream';
 import { PlatformError, type ErrorRecord } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
-import { INTERNAL_HOST } from '../../src/names/internal-host.ts';
 import {
   encodeFrame,
   FRAME,
@@ -10,11 +9,11 @@ import {
   parseExit,
   parseRecord,
 } from '../../src/api/attach-frames.ts';
-import { runningDynos } from '../../src/api/dyno.ts';
+import { primaryDyno, serverAt } from '../../src/databases/servers.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Running } from './program.ts';
 
-/** The dyno of a database server that Kith runs. */
+/** The primary dyno of a database server that Kith runs. */
 export type ServerDyno = {
   /** Runs one of the server's client programs inside the dyno. */
   start(program: string, args: readonly string[], env: Readonly<Record<string, string>>): Promise<Running>;
@@ -42,9 +41,8 @@ exit $status`;
 
 export function serverDynoAt(localPeer: LocalPeer): ServerDynoAt {
   return (url) => {
-    if (url.hostname !== INTERNAL_HOST) return null;
-    const holder = localPeer.view().ports.get(Number(url.port));
-    return holder === undefined ? null : { start: (...program) => start(localPeer, holder.app, program) };
+    const app = serverAt(localPeer.view(), url);
+    return app === null ? null : { start: (...program) => start(localPeer, app, program) };
   };
 }
 
@@ -54,15 +52,14 @@ async function start(
   [program, args, env]: Parameters<ServerDyno['start']>,
 ): Promise<Running> {
   const app = localPeer.view().apps.get(id);
-  const dynos = app === undefined ? [] : runningDynos(app, localPeer.peers());
-  const dyno = dynos.findLast(({ index, state }) => index !== null && state === 'up');
-  if (dyno === undefined) {
+  const dyno = app === undefined ? null : primaryDyno(app, localPeer.peers());
+  if (dyno?.phase !== 'up') {
     const name = app?.name ?? id;
     throw new PlatformError('unavailable', `Cannot run ${program}: the server "${name}" is not up`, {
       hint: `See \`kith ps -a ${name}\``,
     });
   }
-  const place = { app: id, dyno: dyno.dyno, name: dyno.name, peer: dyno.peer };
+  const place = { app: id, dyno: dyno.dyno, name: `${dyno.type}.${dyno.index}`, peer: dyno.peer };
   // Inside the dyno, the server listens on $PORT, not on the internal port that clients use.
   const here = { PGHOST: '127.0.0.1', LC_ALL: 'C.UTF-8' };
   const words = [program, ...args].map(quoted).join(' ');

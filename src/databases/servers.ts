@@ -1,0 +1,72 @@
+import type { DynoFact } from '../facts.ts';
+import type { AppId, PeerId, ProcessType } from '../ids.ts';
+import type { PeerStatus } from '../interfaces/local-peer.ts';
+import type { App } from '../ledger/apps/app-types.ts';
+import type { SlugRef } from '../ledger/releases/release-types.ts';
+import type { View } from '../ledger/view.ts';
+import type { Engine } from '../ledger/volumes/roles-types.ts';
+import type { Volume } from '../ledger/volumes/volume-types.ts';
+import { INTERNAL_HOST } from '../names/internal-host.ts';
+import { dynosByApp } from '../reports/dynos-by-app.ts';
+import { SERVER_COMMAND } from './takes-orders.ts';
+
+/** A built-in provider whose server Kith can run as an app. Its source is in `services/ENGINE`. */
+export type ServerKind = { readonly provider: string; readonly engine: Engine };
+
+export const SERVER_KINDS: readonly ServerKind[] = [
+  { provider: 'kith-postgresql', engine: 'postgresql' },
+  { provider: 'kith-redis', engine: 'redis' },
+];
+
+/** Every server app has this process type and volume, and these config vars. */
+export const SERVER_TYPE = 'server' as ProcessType;
+export const SERVER_VOLUME = { name: 'data', path: '/app/data' } as const;
+export const PROVIDER_VAR = 'KITH_PROVIDER';
+export const PASSWORD_VAR = 'ADMIN_PASSWORD';
+
+export function serverKind(provider: string | null): ServerKind | null {
+  return SERVER_KINDS.find((kind) => kind.provider === provider) ?? null;
+}
+
+/** The value of the provider's `server` setting, which grants full access. */
+export function serverUrl(engine: Engine, password: string, port: number): string {
+  const login = `kith:${encodeURIComponent(password)}@${INTERNAL_HOST}:${port}`;
+  return engine === 'postgresql' ? `postgres://${login}/postgres` : `redis://${login}`;
+}
+
+/** The app behind the URL of a provider or of an add-on. Null if Kith does not run that server. */
+export function serverAt({ ports }: Pick<View, 'ports'>, url: URL | null): AppId | null {
+  return url?.hostname === INTERNAL_HOST ? (ports.get(Number(url.port))?.app ?? null) : null;
+}
+
+export function serverVolume({ volumes }: Pick<App, 'volumes'>): Volume | null {
+  return volumes.values().find(({ name }) => name === SERVER_VOLUME.name) ?? null;
+}
+
+export function serverSlug({ current, releases }: App): SlugRef | null {
+  return current === null ? null : (releases.get(current)?.slug ?? null);
+}
+
+export function takesOrders(slug: SlugRef | null): boolean {
+  return slug?.processTypes[SERVER_TYPE] === SERVER_COMMAND;
+}
+
+export type PrimaryDyno = DynoFact & { readonly peer: PeerId };
+
+/** The newest dyno on the volume's peer, in any phase. The follower always runs on another peer. */
+export function primaryDyno(app: App, peers: readonly PeerStatus[]): PrimaryDyno | null {
+  const volume = serverVolume(app);
+  // An admin may point a provider at their own app, whose volume and type can have any name.
+  const isHolder = (peer: PeerId): boolean => volume === null || peer === volume.place.peer;
+  const dynos = peers.flatMap(({ peer, verdict, facts }) =>
+    facts === null || verdict === 'down' || verdict === 'gone' || !isHolder(peer)
+      ? []
+      : (dynosByApp(facts).get(app.id) ?? []).map((dyno) => ({ ...dyno, peer })),
+  );
+  const served = dynos.filter(({ type }) => app.ports.has(type)).sort((a, b) => a.since - b.since);
+  return served.findLast(({ phase }) => phase === 'up') ?? served.at(-1) ?? null;
+}
+
+export function isOpen({ phase, replica }: DynoFact): boolean {
+  return phase === 'up' && replica?.isOpen !== false;
+}
