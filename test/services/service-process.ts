@@ -57,7 +57,7 @@ export class ServiceProcess implements AsyncDisposable {
     rmSync(this.volume, { recursive: true });
   }
 
-  start(): ChildProcess {
+  start(env: Readonly<Record<string, string>> = {}): ChildProcess {
     this.said = '';
     const child = spawn('./start', [], {
       cwd: this.home,
@@ -73,6 +73,7 @@ export class ServiceProcess implements AsyncDisposable {
         ADMIN_PASSWORD: this.password,
         KITH_MEMORY_MIB: '512',
         KITH_INTERNAL_HOST: '127.64.0.1',
+        ...env,
       },
       ...owner,
     });
