@@ -6,7 +6,7 @@ import type { RedisAdmin } from './redis-server.ts';
  * Database 1 holds the hash that maps add-ons to databases, because no add-on user may select it. Database 0 is never
  * assigned, because every connection starts there.
  */
-const BOOKS_DATABASE = '1';
+export const BOOKS_DATABASE = '1';
 const BOOKS = 'kith:databases';
 const FIRST_DATABASE = 2;
 const NO_ROOM = -1;

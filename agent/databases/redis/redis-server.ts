@@ -13,6 +13,8 @@ export type RedisAdmin = {
   sendBytes(...words: readonly Word[]): Promise<unknown>;
 };
 
+export type RedisConnection = { readonly admin: RedisAdmin; close(): void };
+
 /** Administrator access to the configured Redis server. */
 export class RedisServer {
   readonly url: URL;
@@ -41,7 +43,7 @@ export class RedisServer {
 
   /** Runs `work` on a new connection, which starts in database 0. */
   async with<T>(signal: AbortSignal, work: (admin: RedisAdmin) => Promise<T>): Promise<T> {
-    const connection = await this.#connect(signal);
+    const connection = await this.connect(signal);
     try {
       return await work(connection.admin);
     } catch (error) {
@@ -56,7 +58,7 @@ export class RedisServer {
     signal: AbortSignal,
     work: (admin: RedisAdmin) => AsyncIterable<T>,
   ): AsyncGenerator<T, void, undefined> {
-    const connection = await this.#connect(signal);
+    const connection = await this.connect(signal);
     try {
       yield* work(connection.admin);
     } catch (error) {
@@ -66,7 +68,8 @@ export class RedisServer {
     }
   }
 
-  async #connect(signal: AbortSignal): Promise<{ readonly admin: RedisAdmin; close(): void }> {
+  /** Opens a connection that lasts until it is closed or `signal` aborts. */
+  async connect(signal: AbortSignal): Promise<RedisConnection> {
     signal.throwIfAborted();
     const url = this.#here(this.url);
     url.pathname = '';
@@ -85,7 +88,7 @@ export class RedisServer {
     });
     // Without a listener, a lost connection would crash the agent. The pending command rejects anyway.
     client.on('error', () => {});
-    const onAbort = (): void => client.destroy();
+    const onAbort = (): void => close();
     signal.addEventListener('abort', onAbort, { once: true });
     const close = (): void => {
       signal.removeEventListener('abort', onAbort);

@@ -14,6 +14,7 @@ import type { AddressHere } from '../address-here.ts';
 import { claim, databaseOf, release } from './redis-databases.ts';
 import { dumpKeys, restoreKeys } from './redis-dump.ts';
 import { replayDump } from './redis-replay.ts';
+import { sendUsersToFollower } from './replica/users.ts';
 import { RedisServer, type RedisAdmin } from './redis-server.ts';
 import { FIRST_GENERATION, type SecretMaker } from '../secret-maker.ts';
 
@@ -244,7 +245,9 @@ async function keepUsers(admin: RedisAdmin): Promise<boolean> {
       () => true,
       () => false,
     );
-    if (isDone) return true;
+    if (!isDone) continue;
+    await sendUsersToFollower(admin);
+    return true;
   }
   return false;
 }

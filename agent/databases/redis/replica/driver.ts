@@ -1,0 +1,59 @@
+/*
+ * Drives Redis's own replication over one kept connection.
+ *
+ * - An idle server is a replica of nothing. It rejects writes and followers, so an empty one cannot wipe the other copy.
+ * - Redis acknowledges a write before it replicates it. A primary that waits only rejects writes once its follower is
+ *   late, so a takeover first lets that time pass (`src/databases/redis/replication-info.ts`).
+ * - Each follower name is a login, so a follower of an earlier epoch never counts. Users travel in a key (`users.ts`).
+ * - `services/redis/start` marks data that is missing or was being replaced. Only a full sync removes the mark, and a
+ *   follower counts only once that sync is on its disk (`confirmation.ts`).
+ */
+
+import { isIPv6 } from 'node:net';
+import type { ReplicaDriver, ReplicaDyno } from '../../../../src/interfaces/replicas.ts';
+import type { Observation, Order } from '../../../../src/roles/replica-types.ts';
+import { BOOKS_DATABASE } from '../redis-databases.ts';
+import { RedisServer } from '../redis-server.ts';
+import { isReply } from './server-state.ts';
+import { Session } from './session.ts';
+
+const STEP_MS = 3_000;
+
+export function redisReplica(dyno: ReplicaDyno): ReplicaDriver {
+  let session: Session | null = null;
+  let connection = new AbortController();
+  // Orders stay in sequence: Redis reads the rest of a closed connection before a new one has logged in.
+  const hangUp = (): void => {
+    connection.abort();
+    connection = new AbortController();
+    session = null;
+  };
+  return {
+    async step(order: Order | null): Promise<Observation> {
+      const timer = setTimeout(hangUp, STEP_MS);
+      try {
+        session ??= await openSession(dyno, connection.signal);
+        return session === null ? { tag: 'unknown' } : await session.step(order);
+      } catch (error) {
+        // The port opens after the data on disk is loaded, so this is a full sync.
+        if (isReply(error, 'LOADING')) return { tag: 'empty' };
+        hangUp();
+        throw error;
+      } finally {
+        clearTimeout(timer);
+      }
+    },
+    [Symbol.asyncDispose]: async (): Promise<void> => hangUp(),
+  };
+}
+
+async function openSession(dyno: ReplicaDyno, signal: AbortSignal): Promise<Session | null> {
+  const address = dyno.address();
+  if (address === null) return null;
+  const host = isIPv6(address.host) ? `[${address.host}]` : address.host;
+  const password = encodeURIComponent(dyno.env['ADMIN_PASSWORD'] ?? '');
+  const server = new RedisServer(`redis://kith:${password}@${host}:${address.port}`, (url) => new URL(url));
+  const { admin } = await server.connect(signal);
+  await admin.send('SELECT', BOOKS_DATABASE);
+  return new Session(admin, dyno);
+}

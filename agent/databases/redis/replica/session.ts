@@ -1,0 +1,95 @@
+import { isOldPrimaryFenced, NOWHERE } from '../../../../src/databases/redis/replication-info.ts';
+import type { ReplicaDyno } from '../../../../src/interfaces/replicas.ts';
+import type { Observation, Order } from '../../../../src/roles/replica-types.ts';
+import type { RedisAdmin } from '../redis-server.ts';
+import { Following } from './following.ts';
+import { Leading, type LeadOrder } from './leading.ts';
+import { readState, type ServerState } from './server-state.ts';
+import { applyUsers } from './users.ts';
+
+/** More followers than a server ever has, so that it rejects every write. */
+const TOO_MANY = '1000';
+const HAND_OVER = { waitMs: 500, attemptsMax: 20, lagSecondsMax: 2 };
+
+/** Carries out orders over one connection. All that it remembers can be found again on the next connection. */
+export class Session {
+  readonly #admin: RedisAdmin;
+  readonly #dyno: ReplicaDyno;
+  #leading: Leading | null = null;
+  #following: Following | null = null;
+  #handOvers = 0;
+
+  /** @param admin has selected the database of Kith's records */
+  constructor(admin: RedisAdmin, dyno: ReplicaDyno) {
+    this.#admin = admin;
+    this.#dyno = dyno;
+  }
+
+  async step(order: Order | null): Promise<Observation> {
+    const state = await readState(this.#admin);
+    if (order === null) return observe(state);
+    if (order.tag === 'lead') return this.#lead(order, state);
+    this.#leading = null;
+    if (state.role === 'primary' && !(await this.#handOver(state))) return { tag: 'unknown' };
+    // Redis cannot refuse a full sync, so a copy that is sure to need one does not connect.
+    if (order.tag === 'idle' || (!order.mayRebuild && !state.canResume))
+      return observe(await this.#idle(state));
+    return this.#follow(order.name, state.role === 'primary' ? await this.#idle(state) : state);
+  }
+
+  async #lead(order: LeadOrder, found: ServerState): Promise<Observation> {
+    let state = found;
+    this.#handOvers = 0;
+    if (state.role !== 'primary') {
+      state = await this.#idle(state);
+      if (!state.isComplete || (order.isTakeover && !isOldPrimaryFenced(state))) return observe(state);
+      await applyUsers(this.#admin);
+    }
+    if (this.#leading?.follower !== order.follower) {
+      this.#leading = new Leading(this.#admin, this.#dyno.secret, order.follower);
+    }
+    if (await this.#leading.configure(order, state)) state = await readState(this.#admin);
+    return { tag: 'leading', link: await this.#leading.watch(order, state), isFlushed: order.flushes };
+  }
+
+  async #follow(name: string, state: ServerState): Promise<Observation> {
+    const following =
+      this.#following?.name === name ? this.#following : new Following(this.#admin, this.#dyno, name);
+    const isNew = following !== this.#following;
+    this.#following = following;
+    await following.step(state);
+    const seen = observe(isNew ? await readState(this.#admin) : state);
+    return following.problem === null ? seen : { ...seen, problem: following.problem };
+  }
+
+  async #idle(state: ServerState): Promise<ServerState> {
+    this.#following = null;
+    if (state.role === 'idle') return state;
+    await this.#admin.send('REPLICAOF', ...NOWHERE);
+    return readState(this.#admin);
+  }
+
+  /** Stops writes. Returns false while a follower that still listens lacks some of them. */
+  async #handOver({ follower }: ServerState): Promise<boolean> {
+    const admin = this.#admin;
+    await Promise.all([
+      admin.send('CONFIG', 'SET', 'min-replicas-to-write', TOO_MANY),
+      admin.send('CLIENT', 'KILL', 'TYPE', 'normal'),
+      admin.send('CLIENT', 'KILL', 'TYPE', 'pubsub'),
+    ]);
+    this.#handOvers += 1;
+    if (follower === null || follower.lagSeconds > HAND_OVER.lagSecondsMax) return true;
+    // WAIT covers only what this connection added to the stream, and a message is still allowed.
+    await admin.send('PUBLISH', 'kith:idle', '');
+    const confirmed = await admin.send('WAIT', '1', String(HAND_OVER.waitMs));
+    return confirmed !== 0 || this.#handOvers >= HAND_OVER.attemptsMax;
+  }
+}
+
+function observe({ role, isComplete, isStreaming, offset }: ServerState): Observation {
+  if (role === 'primary') return { tag: 'leading', link: null, isFlushed: false };
+  if (!isComplete) return { tag: 'empty' };
+  return role === 'idle'
+    ? { tag: 'idle', position: offset }
+    : { tag: 'following', position: offset, isStreaming };
+}

@@ -1,0 +1,60 @@
+/** Nothing can listen on port 0, so a replica of this address is idle. `services/redis/start` uses it too. */
+export const NOWHERE = ['127.0.0.1', '0'] as const;
+
+/**
+ * A primary counts a follower until its last confirmation is 3 s old, and checks once a second. One more second covers
+ * the rounding of `quietSeconds`.
+ */
+const FENCED_AFTER_SECONDS = 5;
+
+/** What `INFO` says about replication. Valkey uses the same field names. */
+export type ReplicationInfo = {
+  readonly role: 'primary' | 'follower' | 'idle';
+  /** Bytes of the replication stream. Redis forgets them at a restart, so a copy that kept running compares higher. */
+  readonly offset: number;
+  /** The server can continue a stream without a full sync. */
+  readonly canResume: boolean;
+  /** A full sync has dropped the old data from memory, and has not loaded all of the new data. */
+  readonly isPartial: boolean;
+  /** False during any rewrite, because `INFO` does not single out the one that ends a full sync. */
+  readonly isOnDisk: boolean;
+  readonly isStreaming: boolean;
+  /** How long a streaming follower has heard nothing from its primary. */
+  readonly unheardSeconds: number;
+  /** How long this server has not been connected to a primary. */
+  readonly quietSeconds: number;
+  /** Changes with each full sync that this server sends. */
+  readonly lastSync: string;
+  readonly follower: { readonly offset: number; readonly lagSeconds: number } | null;
+};
+
+export function parseReplicationInfo(text: string): ReplicationInfo {
+  const field = (name: string): string => new RegExp(`^${name}:(.*)`, 'm').exec(text)?.[1] ?? '';
+  const isSet = (name: string): boolean => field(name) === '1';
+  const follower = /^slave\d+:.*state=online,offset=(\d+),lag=(-?\d+)/m.exec(text);
+  const replicaRole = field('master_port') === NOWHERE[1] ? 'idle' : 'follower';
+  const role = field('role') === 'master' ? 'primary' : replicaRole;
+  const canResume = isSet('repl_backlog_active');
+  const downSeconds = Number(field('master_link_down_since_seconds'));
+  return {
+    role,
+    offset: canResume ? Number(field('master_repl_offset')) : 0,
+    canResume,
+    isPartial: isSet('loading') || (role !== 'primary' && !isSet('aof_enabled')),
+    isOnDisk:
+      !isSet('aof_rewrite_in_progress') &&
+      !isSet('aof_rewrite_scheduled') &&
+      field('aof_last_write_status') === 'ok',
+    isStreaming: field('master_link_status') === 'up',
+    unheardSeconds: Number(field('master_last_io_seconds_ago')),
+    // -1 means never, but the previous process may have been connected.
+    quietSeconds: downSeconds === -1 ? Number(field('uptime_in_seconds')) : downSeconds,
+    lastSync: `${field('run_id')}-${field('sync_full')}`,
+    follower: follower === null ? null : { offset: Number(follower[1]), lagSeconds: Number(follower[2]) },
+  };
+}
+
+/** Whether a primary that waits for this server has stopped acknowledging writes. */
+export function isOldPrimaryFenced({ role, quietSeconds }: ReplicationInfo): boolean {
+  return role === 'idle' && quietSeconds >= FENCED_AFTER_SECONDS;
+}

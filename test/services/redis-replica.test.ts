@@ -1,0 +1,201 @@
+// @module-tag redis
+import { randomUUID } from 'node:crypto';
+import { createClient } from '@redis/client';
+import { expect, test, type TestContext } from 'vitest';
+import { addressHere } from '../../agent/databases/address-here.ts';
+import { Redis } from '../../agent/databases/redis/redis.ts';
+import type { AddonId } from '../../src/ids.ts';
+import type { Order } from '../../src/roles/replica-types.ts';
+import { send } from '../addons/redis-process.ts';
+import { eventually } from '../helpers/eventually.ts';
+import { RedisCopy } from './redis-copy.ts';
+
+const { signal } = new AbortController();
+const IDLE = { tag: 'idle' } as const;
+const EMPTY = { tag: 'empty' };
+const LEADING = { tag: 'leading' };
+const STREAMING = { tag: 'following', isStreaming: true };
+const CAUGHT_UP = { link: { isCaughtUp: true } };
+
+const lead = (follower: string | null, more = {}): Order => ({
+  tag: 'lead',
+  follower,
+  waits: false,
+  flushes: false,
+  isTakeover: false,
+  ...more,
+});
+const follow = (name: string, mayRebuild = true): Order => ({ tag: 'follow', name, mayRebuild });
+const providerOn = ({ url }: RedisCopy): Redis =>
+  new Redis(
+    () => ({ server: url }),
+    (addon, generation) => addon + generation,
+    addressHere('127.0.0.1'),
+  );
+
+/** A server with one key that runs alone, and an empty one. */
+async function twoCopies({ onTestFinished }: TestContext): Promise<readonly [RedisCopy, RedisCopy]> {
+  const [a, b] = await Promise.all([RedisCopy.start('no'), RedisCopy.start('yes')]);
+  for (const copy of [a, b]) onTestFinished(() => copy[Symbol.asyncDispose]());
+  [a.other, b.other] = [b, a];
+  await a.send('SET', 'ant', '1');
+  return [a, b];
+}
+
+async function sync(primary: RedisCopy, name: string): Promise<void> {
+  await primary.obey(lead(name, { waits: true }), LEADING);
+  await primary.other.obey(follow(name), STREAMING);
+  await primary.obey(primary.order, CAUGHT_UP);
+}
+
+test.concurrent('switches under writes without loss or a full sync, and then rests', async (context) => {
+  const [a, b] = await twoCopies(context);
+  await sync(a, 'e1');
+  const writer = createClient({ url: a.url, socket: { reconnectStrategy: false } }).on('error', () => {});
+  await writer.connect();
+  let acknowledged = 0;
+  const writing = (async () => {
+    for (;;) acknowledged = await writer.incr('count');
+  })().catch(() => {});
+  await eventually(() => acknowledged > 100);
+  await a.obey(IDLE, IDLE);
+  await writing;
+  await b.obey(lead('e2'), LEADING);
+  expect(Number(await b.send('GET', 'count'))).toBeGreaterThanOrEqual(acknowledged);
+  await expect(a.send('SET', 'bee', '2')).rejects.toThrow(/READONLY/);
+  await sync(b, 'e2');
+
+  const work = async () => [a.execs, b.execs, /aof_current_size:\d+/.exec(String(await b.send('INFO')))?.[0]];
+  const before = await work();
+  for (const copy of [a, b]) await copy.stopAgent().then(() => copy.startAgent());
+  await b.obey(b.order, CAUGHT_UP);
+  await a.steps(5);
+  expect(await work()).toEqual(before);
+  expect(await b.send('INFO', 'stats')).toContain('sync_full:0');
+});
+
+test.concurrent('takes over only once a cut-off primary without an agent rejects writes', async (context) => {
+  const [a, b] = await twoCopies(context);
+  await sync(a, 'e1');
+  await a.stopAgent();
+  b.isDeaf = true;
+  await a.send('SET', 'lost', '1');
+  await b.obey(lead('e2', { isTakeover: true }), LEADING);
+  await expect(a.send('SET', 'bee', '2')).rejects.toThrow(/NOREPLICAS/);
+  await b.send('SET', 'cat', '3');
+  a.startAgent();
+  await sync(b, 'e2');
+  expect(await a.send('MGET', 'ant', 'lost', 'cat')).toEqual(['1', null, '3']);
+});
+
+test.concurrent('rejects writes while the follower answers but receives nothing, until told to go on alone', async (context) => {
+  const [a, b] = await twoCopies(context);
+  await sync(a, 'e1');
+  await b.stopAgent();
+  b.isDeaf = true;
+  await a.obey(a.order, { link: null });
+  await expect(a.send('SET', 'bee', '2')).rejects.toThrow(/NOREPLICAS/);
+  await a.obey(lead('e1'), LEADING);
+  await a.send('SET', 'bee', '2');
+});
+
+test.concurrent('keeps users that were created, rotated or deleted just before a failover', async (context) => {
+  const [a, b] = await twoCopies(context);
+  const provider = providerOn(a);
+  const add = async (uuid = randomUUID() as AddonId) => ({
+    uuid,
+    ...(await provider.provision({ uuid }, signal)),
+  });
+  const onB = (url = '') => send(url.replace(`:${a.service.port}/`, `:${b.service.port}/`), 'PING');
+  const [rotated, deleted] = [await add(), await add()];
+  await sync(a, 'e1');
+  await onB(deleted.config.REDIS_URL);
+
+  await Promise.all([a.stopAgent(), b.stopAgent()]);
+  const created = await add();
+  const config = await provider.rotate({ ...rotated, generation: 'second' }, signal);
+  await provider.endOthers({ ...rotated, config }, signal);
+  await provider.deprovision(deleted, signal);
+  await a.stop('SIGKILL');
+  await b.stop('SIGTERM');
+  await b.boot('yes');
+  await b.obey(lead(null), LEADING);
+  for (const { REDIS_URL } of [created.config, config]) await onB(REDIS_URL);
+  for (const old of [rotated, deleted]) await expect(onB(old.config.REDIS_URL)).rejects.toThrow(/WRONGPASS/);
+});
+
+test.concurrent('a primary that returns without its data stays empty and leaves its follower intact', async (context) => {
+  const [a, b] = await twoCopies(context);
+  await sync(a, 'e1');
+  await a.stop('SIGKILL');
+  a.service.unmount();
+  a.service.mount();
+  await a.boot('yes');
+  await a.stop('SIGKILL');
+  await a.boot('yes');
+  await a.obey(lead('e1'), EMPTY);
+  await eventually(() => b.service.said.includes('WRONGPASS'));
+  expect(await b.send('GET', 'ant')).toBe('1');
+});
+
+test.concurrent('a full sync counts only once it is on disk, and a kill before that leaves the copy empty', async (context) => {
+  const [a, b] = await twoCopies(context);
+  await sync(a, 'e1');
+  await b.stop('SIGKILL');
+  await b.boot('yes');
+  await b.obey(follow('e1', false), { tag: 'idle', position: 0 });
+  await b.send('CONFIG', 'SET', 'rdb-key-save-delay', '100000000');
+  await b.obey(follow('e1'), STREAMING);
+  await eventually(async () => (await send(`${b.url}/1`, 'EXISTS', 'kith:unconfirmed')) === 1);
+  await b.steps(25);
+  expect(a.seen).toMatchObject({ link: null });
+  await b.stop('SIGKILL');
+  await b.boot('yes');
+  await b.obey(lead(null), EMPTY);
+  await sync(a, 'e1');
+  await b.stop('SIGKILL');
+  await b.boot('yes');
+  await b.obey(null, IDLE);
+  expect(await b.send('GET', 'ant')).toBe('1');
+});
+
+test.concurrent('a full server gains a follower with another admin password, and counts only the named one', async (context) => {
+  const [a, b] = await twoCopies(context);
+  await b.stop('SIGTERM');
+  b.service.password = 'new';
+  await b.boot('yes');
+  await a.send('CONFIG', 'SET', 'maxmemory', '1');
+  await sync(a, 'e1');
+  expect(await b.send('GET', 'ant')).toBe('1');
+  await a.obey(lead('e2', { waits: true }), { link: null });
+  await eventually(() => b.service.said.includes('WRONGPASS'));
+  await expect(a.send('DEL', 'ant')).rejects.toThrow(/NOREPLICAS/);
+});
+
+test.concurrent('refuses to start a copy under an older agent until it has run alone', async (context) => {
+  const [a, b] = await twoCopies(context);
+  await sync(a, 'e1');
+  for (const copy of [b, a]) {
+    await copy.stop('SIGTERM');
+    expect(await copy.service.failure()).toContain('one of two copies');
+    await copy.boot('no');
+    expect(await copy.send('ACL', 'USERS')).toEqual(['default', 'kith']);
+    expect(await send(`${copy.url}/1`, 'DBSIZE')).toBe(0);
+    expect(await copy.send('INCR', 'ant')).toBe(2);
+  }
+});
+
+test('disconnects a follower whose unsent writes exceed an eighth of the memory', async (context) => {
+  const [a, b] = await twoCopies(context);
+  await sync(a, 'e1');
+  await a.obey(lead('e1'), LEADING);
+  await b.stopAgent();
+  b.isDeaf = true;
+  await a.send('CONFIG', 'SET', 'appendonly', 'no');
+  await a.send(
+    'EVAL',
+    `local big = string.rep('x', 2^20) for n = 1, 70 do redis.call('SET', 'big', big) end`,
+    '0',
+  );
+  await eventually(() => a.service.said.includes('output buffer limits'));
+});
