@@ -59,6 +59,7 @@ function createFollowers(agent: AllServices): readonly (() => void)[] {
     forgetDestroyed(agent.localPeer, agent),
     followStack({ ...agent, choice: config.runtime, startOver: () => agent.startOver('stay') }),
     () => agent.volumes.keeper.follow(),
+    () => agent.replicas.follow(),
     logExclusion(agent),
   ];
 }

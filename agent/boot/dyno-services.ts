@@ -18,6 +18,8 @@ import type { HostServices } from './host-services.ts';
 import { openJobs } from './jobs.ts';
 import { createLocalPeer, type LocalPeerServices } from './local-peer.ts';
 import { LeaseFiles } from '../peer/lease-files.ts';
+import type { AgentReplicas } from '../replicas/replicas.ts';
+import { openReplicas } from './replicas.ts';
 
 /** The parts that run dynos on this host. */
 export type DynoServices = LocalPeerServices & {
@@ -27,6 +29,7 @@ export type DynoServices = LocalPeerServices & {
   readonly jobs: AgentJobs;
   readonly releaseRunner: ReleaseRunner;
   readonly volumes: AgentVolumes;
+  readonly replicas: AgentReplicas;
 };
 
 type Earlier = AgentContext & HostServices;
@@ -54,8 +57,10 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
 
   const isClaimed = (volume: VolumeId): boolean =>
     loop.state.dynos.values().some(({ slot }) => slot.volumes.some((each) => each.volume === volume));
+  const replicas = openReplicas(agent, localPeer);
   const volumes = new AgentVolumes({
     ...agent,
+    replicas,
     localPeer,
     folders,
     // A copy right after `kith run` waits for the dyno's removal instead of failing.
@@ -63,7 +68,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     isUsed: (volume) => dynos.isMounted(volume) || oneOffs.withVolume(volume) !== null || isClaimed(volume),
     log: log.child({ component: 'volumes' }),
   });
-  return { ...local, dynos, unproven, jobs, oneOffs, releaseRunner, volumes };
+  return { ...local, dynos, unproven, jobs, oneOffs, releaseRunner, volumes, replicas };
 }
 
 function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {
@@ -94,6 +99,7 @@ function createDynoManager(
     ...agent,
     mountOf: volumeMounts(view, (volume, copy) => folders.path(volume, copy)),
     onUnmounted: () => loop.changes.announce(),
+    makeCopy: (volume, copy) => folders.take(volume, copy, true),
     container: (slot) => slotContainer(slot, view(), keys),
     leaseFiles: new LeaseFiles(agent.dir.leases),
     report: (dyno, event) => loop.dispatch({ tag: 'dyno', dyno, event }),

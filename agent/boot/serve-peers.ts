@@ -26,6 +26,7 @@ export async function servePeers(parts: AsyncDisposableStack, agent: AllServices
     collect: () => agent.collector.collect(),
   });
   agent.volumes.serve();
+  agent.replicas.serve();
   agent.backups.serve();
   parts.use(
     await openRelaySocket({

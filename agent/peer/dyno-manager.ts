@@ -53,6 +53,8 @@ export type DynoManagerParts = {
   /** Live peers that hold a blob. */
   readonly holders: (blob: BlobId) => readonly PeerId[];
   readonly mountOf: MountOf;
+  /** Creates the empty folder of a new follower. */
+  readonly makeCopy: (volume: VolumeId, copy: string) => Promise<void>;
   /** Called when a dyno has released its volumes. */
   readonly onUnmounted: () => void;
   readonly when: When;
@@ -169,8 +171,10 @@ export class DynoManager {
     try {
       await queue.prepare(this.#preparation(slugOf(life.slot)), signal);
       signal.throwIfAborted();
-      // A singleton may wait long for its lease, and must not hold up other dynos.
-      if (life.slot.singleton !== true) await queue.boot(life.dyno, signal);
+      const { singleton, isSeat, volumes } = life.slot;
+      for (const { volume, copy } of isSeat ? volumes : []) await this.#parts.makeCopy(volume, copy);
+      // These may wait long for a lease or an order, and must not hold up other dynos.
+      if (singleton !== true && isSeat !== true) await queue.boot(life.dyno, signal);
       report(life.dyno, { tag: 'slug', ok: true });
     } catch (err) {
       if (signal.aborted) return;

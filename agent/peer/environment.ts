@@ -9,6 +9,8 @@ import { addonChanges } from '../../src/ledger/traffic/addon-changes.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { ReleaseVar } from '../../src/settings/platform-vars.ts';
 import type { DataKeys } from '../keys/data-keys.ts';
+import { REPLICATED_VAR, SERVER_COMMAND } from '../../src/databases/takes-orders.ts';
+import { replicatedFor } from '../../src/ledger/volumes/roles.ts';
 
 const RELEASES_SEARCHED = 100;
 
@@ -22,7 +24,16 @@ export function lifeEnvironment({ slot }: DynoLife, view: View, keys: DataKeys):
       `Release "${slot.release}" of app "${slot.app}" was not found on this peer`,
     );
   }
-  return dynoEnvironment(app, release, `${slot.type}.${slot.index}`, keys);
+  const env = dynoEnvironment(app, release, `${slot.type}.${slot.index}`, keys);
+  if (slot.command !== SERVER_COMMAND) return env;
+  // The slot may be out of date. Only the current copy of a volume without roles may start by itself.
+  const isCurrent = slot.volumes.every(
+    ({ volume, copy }) => (app.volumes.get(volume)?.place.copy ?? copy) === copy,
+  );
+  return {
+    ...env,
+    [REPLICATED_VAR]: isCurrent && replicatedFor(app, slot.type) === undefined ? 'no' : 'yes',
+  };
 }
 
 /** Decrypted config vars plus the platform's variables, which take precedence. */

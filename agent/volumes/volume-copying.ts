@@ -12,6 +12,9 @@ import { mustBeMovable } from '../../src/volumes/move-rules.ts';
 import { packVolume, unpackVolume } from './volume-archive.ts';
 import type { VolumeFolders } from './volume-folders.ts';
 import { VolumeWork, type VolumeWorkParts } from './volume-work.ts';
+import type { Replicas } from '../../src/interfaces/replicas.ts';
+import { whyNotOn } from '../../src/databases/follower-hosts.ts';
+import { hasLeader } from '../../src/databases/has-leader.ts';
 
 /** How long the target peer has to confirm a move. It only needs to rename a folder. */
 const TAKEN_MS = 60_000;
@@ -26,6 +29,7 @@ const SELF = { user: 'kith', request: null } as const;
 export type VolumeCopyingParts = VolumeWorkParts & {
   readonly folders: VolumeFolders;
   readonly blobs: Blobs;
+  readonly replicas: Pick<Replicas, 'switchTo'>;
   /** Asks another peer to fetch an archive from this peer and unpack it. */
   readonly send: (to: PeerId, ref: VolumeRef, copy: string, archive: BlobId) => Promise<void>;
   /** Asks another peer to fetch an archive from this peer and store it. */
@@ -54,6 +58,14 @@ export class VolumeCopying {
       if (before.volume.place.peer === to) return;
       mustBeMovable(localPeer.view(), before.app, before.volume);
       await this.#work.reached(to, `Cannot move volume "${this.#work.must(ref).volume.name}"`);
+      const peers = localPeer.peers();
+      if (
+        hasLeader(before.app, before.volume, peers) &&
+        whyNotOn(localPeer.view(), peers, before, to) === null
+      ) {
+        this.#work.say(ref.volume, 'switching to a follower');
+        return this.#parts.replicas.switchTo(ref, to);
+      }
       const copy = newCopy();
       await this.#work.held(ref, 'move', async (volume, hold) => {
         const archive = await this.#pack(volume);

@@ -79,6 +79,13 @@ export class VolumeFolders {
     this.#held.delete(nameOf(volume, copy));
   }
 
+  /** Moves a live copy to `.kept`, which only the user empties. */
+  async setAside(volume: VolumeId, copy: string): Promise<void> {
+    await mkdir(join(this.#dir, '.kept'), { recursive: true, mode: 0o700 });
+    await rename(this.path(volume, copy), join(this.#dir, '.kept', `${Date.now()}-${nameOf(volume, copy)}`));
+    this.#held.delete(nameOf(volume, copy));
+  }
+
   /** Moves expired `arrived` copies to the trash and deletes expired trash. */
   async sweep(now: number): Promise<void> {
     for (const { volume, copy, state } of this.held()) {

@@ -102,7 +102,8 @@ export class VolumeKeeper {
         break;
       }
       case 'discard':
-        await folders.discard(step.volume, step.copy);
+        if (step.isOverruled === true) await folders.setAside(step.volume, step.copy);
+        else await folders.discard(step.volume, step.copy);
         break;
     }
   }

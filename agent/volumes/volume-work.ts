@@ -102,7 +102,9 @@ export class VolumeWork {
     try {
       this.say(ref.volume, 'stopping its dynos');
       const { volume } = this.must(ref);
-      await this.until(STOPPED_MS, () => !isUsed(volume.id), {
+      // A follower in sync could take over during a split, and write after the files were copied.
+      const isStill = (): boolean => !isUsed(volume.id) && this.must(ref).volume.roles?.isInSync !== true;
+      await this.until(STOPPED_MS, isStill, {
         what: `Cannot copy volume "${volume.name}": its dynos did not stop`,
         hint: 'See `kith ps` and `kith logs`',
       });

@@ -10,6 +10,8 @@ function recovers({ type, listens, volumes }: DynoLife['slot']): boolean {
 }
 
 export function bootMs(slot: DynoLife['slot']): number {
+  // It may copy a whole database, or wait for hosts that are off.
+  if (slot.isSeat === true) return Infinity;
   if (slot.container?.bootSeconds !== undefined) return slot.container.bootSeconds * 1_000;
   return Math.max(recovers(slot) ? RECOVERY_TIMEOUT_MS : BOOT_TIMEOUT_MS, startLimitMs(slot.checks));
 }

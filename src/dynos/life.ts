@@ -27,6 +27,7 @@ import { enter, log, signal, stay } from './life-step.ts';
 import { DRAIN_MS_MIN, DRAIN_TIMEOUT_MS, FETCH_TIMEOUT_MS, KILL_AGAIN_MS } from './timeouts.ts';
 import { backOff, crash, terminate, toUp } from './transitions.ts';
 import type { DynoEffect, DynoEvent, DynoLife, DynoState } from './types.ts';
+import { withReplica } from './replica-role.ts';
 
 /** Log lines for a dyno that the kernel killed for using twice its memory quota. */
 const MEMORY_KILLED: readonly DynoEffect[] = [log(R15), log('Stopping process with SIGKILL')];
@@ -116,6 +117,8 @@ export function stepDyno(life: DynoLife, event: DynoEvent, now: Now): LifeStep {
       return onFailed(life, event.reason, now);
     case 'stop':
       return onStop(life, now);
+    case 'replica':
+      return withReplica(life, event.fact);
     case 'cycle':
       return onCycle(life);
     case 'drained':

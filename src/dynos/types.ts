@@ -4,6 +4,7 @@ import type { DynoAddress } from '../interfaces/runtime.ts';
 import type { HealthCheck, Outcome } from '../ledger/health-checks/check-types.ts';
 import type { Now } from '../step.ts';
 import type { WantedSlot } from '../placement/types.ts';
+import type { ReplicaFact } from '../reports/replica.ts';
 
 /** The lifecycle state of one dyno on this peer, from claim to `gone`. Times are in mono ms. */
 export type DynoLife = {
@@ -26,6 +27,7 @@ export type DynoLife = {
   readonly address: DynoAddress | null;
   /** A singleton's fencing token, once it has a lease. */
   readonly token?: number;
+  readonly replica?: ReplicaFact;
   readonly state: DynoState;
 };
 
@@ -72,6 +74,7 @@ export type DynoEvent =
   | { readonly tag: 'checkProblem'; readonly problem: string | null }
   | { readonly tag: 'healthy' }
   | { readonly tag: 'unhealthy'; readonly why: string }
+  | { readonly tag: 'replica'; readonly fact: ReplicaFact | null }
   | { readonly tag: 'stop' }
   /** The dyno is due for its daily replacement. */
   | { readonly tag: 'cycle' }

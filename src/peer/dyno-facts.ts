@@ -72,5 +72,6 @@ function dynoFact(life: DynoLife): DynoFact {
     port: life.address?.port ?? null,
     crashes: life.crashes,
     ...(life.isCycling ? { cycling: true as const } : {}),
+    ...(life.replica && { replica: life.replica }),
   };
 }

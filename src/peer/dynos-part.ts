@@ -71,7 +71,7 @@ export function restartCrashed(work: Work): void {
     if (!wantsRestart(life, work.now)) continue;
     work.state.dynos = ChunkedMap.from(work.state.dynos).without(life.dyno);
     work.effects.push({ tag: 'removeDyno', dyno: life.dyno });
-    const { token: _token, checkProblem: _problem, ...start } = life;
+    const { token: _token, checkProblem: _problem, replica: _replica, ...start } = life;
     begin(work, start);
   }
 }

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { PeerFacts } from '../facts.ts';
 import { COUNT_MAX, Flaw } from './read-fields.ts';
+import { PROBLEM_LENGTH_MAX } from '../reports/replica.ts';
 
 /** The longest crash reason in `ends`. A longer one makes peers reject the whole record. */
 export const END_LENGTH_MAX = 300;
@@ -9,6 +10,16 @@ const DYNOS_MAX = 100_000;
 const BLOBS_MAX = 1_000_000;
 
 const hostPort = z.string().max(300);
+const replica = z.object({
+  role: z.enum(['primary', 'follower']),
+  epoch: z.number(),
+  state: z.enum(['unknown', 'empty', 'idle', 'following', 'streaming', 'leading']).catch('unknown'),
+  isOpen: z.boolean(),
+  position: z.number().exactOptional(),
+  lagBytes: z.number().exactOptional(),
+  mayRestart: z.literal(true).exactOptional(),
+  problem: z.string().max(PROBLEM_LENGTH_MAX).exactOptional(),
+});
 const dyno = z.object({
   slot: z.string().max(300),
   dyno: z.string().max(64),
@@ -25,6 +36,7 @@ const dyno = z.object({
   port: z.number().int().min(1).max(65_535).nullable(),
   crashes: z.number().int().min(0),
   cycling: z.literal(true).exactOptional(),
+  replica: replica.exactOptional(),
 });
 const oneOff = z.object({
   dyno: z.string().max(64),

@@ -18,6 +18,7 @@ import { toHosts } from '../routing/hosts.ts';
 import { valuesWhere } from '../collections/from-values.ts';
 import { gateFields } from './route-gate.ts';
 import { hasOutdatedLogins } from '../ledger/volumes/recovery.ts';
+import { writerRoute } from './writer-route.ts';
 
 const WEB = 'web' as ProcessType;
 
@@ -217,6 +218,8 @@ export function routePort(
   const candidates = dynos.filter((dyno) => dyno.type === type && !dyno.target.canary);
   const wanted = quantityOf(state, app, type);
   if (hasOutdatedLogins(app)) return { app: app.id, type, wanted, starting: true, up: [] };
+  const ofWriter = writerRoute(app, type, dynos);
+  if (ofWriter !== null) return ofWriter;
   return {
     app: app.id,
     type,

@@ -12,6 +12,7 @@ export type RouteCandidate = {
   readonly phase: DynoPhase;
   /** Whether the dyno has a port. If it started before its type got an internal port, it has none until replaced. */
   readonly listens: boolean;
+  readonly replica?: DynoFact['replica'];
   readonly target: RouteTarget;
 };
 
@@ -47,6 +48,7 @@ export function localCandidate(peer: PeerId, life: DynoLife): RouteCandidate {
     type: slot.type,
     phase: phaseOf(life),
     listens: address !== null,
+    replica: life.replica,
     target: { dyno, ...labelOf(slot.type, slot.index), peer, local: true, ...(address ?? NOWHERE) },
   };
 }
@@ -54,13 +56,14 @@ export function localCandidate(peer: PeerId, life: DynoLife): RouteCandidate {
 export function remoteCandidate(
   peer: PeerId,
   [place, ...others]: readonly [Place, ...Place[]],
-  { dyno, type, index, phase, port }: DynoFact,
+  { dyno, type, index, phase, port, replica }: DynoFact,
 ): RouteCandidate {
   const at = others.length === 0 ? place : { ...place, alsoAt: others };
   return {
     type,
     phase,
     listens: port !== null,
+    replica,
     target: { dyno, ...labelOf(type, index), peer, local: false, ...at },
   };
 }

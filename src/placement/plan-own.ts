@@ -9,6 +9,7 @@ import { ROLLING_MAX, isRolling, renewSlot, renewStopFirst } from './renew.ts';
 import type { PlacementAction, WantedSlot } from './types.ts';
 import { vacancyOf } from './vacancy.ts';
 import { stopsFirst } from './wanted.ts';
+import { awaitsSwitch } from './seat-slots.ts';
 
 /** Plans this peer's dynos: stops those that are unwanted or have lost their slot, and updates the rest. */
 export function planOwn({ snapshot, wanted }: Context): readonly PlacementAction[] {
@@ -26,7 +27,10 @@ export function planOwn({ snapshot, wanted }: Context): readonly PlacementAction
   for (const slot of wanted) {
     const facts = own.get(slot.slot)?.filter(isClaim) ?? [];
     if (facts.length === 0) continue;
-    if (stoppedVolume(slot) !== undefined) {
+    if (
+      stoppedVolume(slot) !== undefined ||
+      (slot.isSeat === true && slot.volumes.every(({ peer }) => peer !== snapshot.me))
+    ) {
       actions.push(...facts.map(({ dyno }) => stop(dyno, slot.slot, 'unwanted')));
       continue;
     }
@@ -40,7 +44,11 @@ export function planOwn({ snapshot, wanted }: Context): readonly PlacementAction
     // If the replacement cannot start here, keep the current dyno until one can start, here or elsewhere.
     const canStart = me !== undefined && me.facts.runtimeDown === undefined && misfitOf(me, slot) === null;
     if (stopsFirst(slot)) {
-      const stops = renewStopFirst(slot, facts, canStart && count < ROLLING_MAX);
+      const stops = renewStopFirst(
+        slot,
+        facts,
+        canStart && count < ROLLING_MAX && !awaitsSwitch(slot, facts),
+      );
       if (stops.length > 0) rolling.set(slot.app, count + 1);
       actions.push(...stops);
       continue;

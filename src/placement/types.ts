@@ -35,6 +35,8 @@ export type WantedSlot = {
   readonly container?: ContainerRules;
   /** The volumes to mount. The slot runs only on the peer that has them all, and only while none is `stopped`. */
   readonly volumes: readonly SlotVolume[];
+  /** The dyno serves one copy of a volume that has roles; see `seat-slots.ts`. */
+  readonly isSeat?: true;
   /** The dyno runs only under a lease; see `src/leases/lease.ts`. */
   readonly singleton?: true;
   readonly pin?: SlotPin;

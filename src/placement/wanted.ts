@@ -16,6 +16,8 @@ import type { WantedSlot } from './types.ts';
 import { isSingleton, quantityOf } from '../ledger/apps/placement-rules.ts';
 import { canaryIndexes, canaryRelease } from '../ledger/traffic/canary-dynos.ts';
 import { fromChunks, fromValues, joined } from '../collections/from-values.ts';
+import { replicatedFor } from '../ledger/volumes/roles.ts';
+import { seatSlots } from './seat-slots.ts';
 
 type Made = { readonly members: View['members']; readonly slots: readonly WantedSlot[] };
 type Chunk = { readonly apps: readonly App[]; readonly ids: ReadonlySet<AppId>; made?: Made };
@@ -51,7 +53,8 @@ export function wantedSlots(view: View): readonly WantedSlot[] {
   return slots;
 }
 
-function knownSlots(view: View, app: App): readonly WantedSlot[] {
+/** The wanted slots of one app. */
+export function knownSlots(view: View, app: App): readonly WantedSlot[] {
   let made = ofApp.get(app);
   const sharing = sharingOf(view, app);
   if (made?.members !== view.members || !isSameList(made.sharing, sharing)) {
@@ -81,6 +84,13 @@ function slotsOfApp(view: View, app: App): readonly WantedSlot[] {
   const slots: WantedSlot[] = [];
   for (const entry of app.formation.values()) {
     const indexes = Array.from({ length: quantityOf(app, entry.type) }, (_, at) => at + 1);
+    const replicated = replicatedFor(app, entry.type);
+    if (replicated !== undefined) {
+      slots.push(
+        ...seatSlots(app, replicated, (at) => slotsOf(view, at, release, entry, indexes.slice(0, 1))),
+      );
+      continue;
+    }
     slots.push(...slotsOf(view, app, release, entry, indexes));
     if (canary !== undefined)
       slots.push(...slotsOf(view, app, canary, entry, canaryIndexes(app, entry.type)));

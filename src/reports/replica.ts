@@ -1,3 +1,6 @@
+/** A longer `problem` makes peers reject the whole record. */
+export const PROBLEM_LENGTH_MAX = 500;
+
 /** What a peer reports about a dyno that serves one copy of a replicated volume. */
 export type ReplicaFact = {
   readonly role: 'primary' | 'follower';

@@ -64,6 +64,8 @@ export type InternalPortRoute = {
   readonly wanted: number;
   /** A dyno of this type is starting on some peer, so connections are held. */
   readonly starting: boolean;
+  /** The peer of a replicated server's primary. Connections to any other are cut. */
+  readonly writer?: PeerId;
   readonly up: readonly RouteTarget[];
 };
 

@@ -27,8 +27,13 @@ export type VolumeStep =
   | { readonly tag: 'return'; readonly app: AppId; readonly volume: VolumeId }
   /** Release a hold that no running operation uses. */
   | { readonly tag: 'release'; readonly app: AppId; readonly volume: VolumeId }
-  /** Discard a copy that the ledger no longer needs. */
-  | { readonly tag: 'discard'; readonly volume: VolumeId; readonly copy: string };
+  /** Discard a copy that the ledger no longer needs. An overruled one is set aside for the user. */
+  | {
+      readonly tag: 'discard';
+      readonly volume: VolumeId;
+      readonly copy: string;
+      readonly isOverruled?: true;
+    };
 
 const appsWithVolumes = valuesWhere((app: App) => app.volumes.size > 0 || app.destroyedVolumes.size > 0);
 
@@ -45,6 +50,7 @@ export function planVolumes(
 ): readonly VolumeStep[] {
   const steps: VolumeStep[] = [];
   const kept = new Set<string>();
+  const overruled = new Set<string>();
   // Keep copies of unknown volumes, because their ops may not have arrived yet.
   const known = new Set<VolumeId>();
   for (const { id: app, volumes, destroyedVolumes, destroyed } of appsWithVolumes(view.apps)) {
@@ -52,6 +58,7 @@ export function planVolumes(
     if (destroyed) continue;
     for (const volume of volumes.values()) {
       for (const copy of copiesToKeep(volume, self)) kept.add(keyOf(volume.id, copy));
+      for (const copy of volume.overruled ?? []) overruled.add(copy);
       if (!busy.has(volume.id)) steps.push(...stepsFor(view, app, volume, self, held));
     }
   }
@@ -59,7 +66,7 @@ export function planVolumes(
     // Received copies are ahead of the ledger, so they expire by age instead.
     if (state === 'arrived' || !known.has(volume) || kept.has(keyOf(volume, copy)) || busy.has(volume))
       continue;
-    steps.push({ tag: 'discard', volume, copy });
+    steps.push({ tag: 'discard', volume, copy, ...(overruled.has(copy) && { isOverruled: true }) });
   }
   return steps;
 }
@@ -82,9 +89,9 @@ function stepsFor(
   return [{ tag: 'return', app, volume: id }];
 }
 
-/** The current copy and, until that is ready, the previous one, in case the move is undone. */
-function copiesToKeep({ place, from, ready }: Volume, self: PeerId): readonly string[] {
-  const places = ready || from === null ? [place] : [place, from];
+/** The current copy and its follower's. Until it is ready, also the previous one, in case the move is undone. */
+function copiesToKeep({ place, from, ready, roles }: Volume, self: PeerId): readonly string[] {
+  const places = [place, ready ? roles?.follower : from].flatMap((each) => each ?? []);
   return places.filter(({ peer }) => peer === self).map(({ copy }) => copy);
 }
 

@@ -10,10 +10,12 @@ import { learn } from '../requests/learn.ts';
 import type { Connection, RouterCore } from '../router-core.ts';
 import { cut, splice } from '../io/splice.ts';
 import type { Wire } from '../io/wire.ts';
+import type { PeerId } from '../../../src/ids.ts';
 
 /** TCP keepalive delay. An idle connection stays open as long as both ends are alive. */
 export const PROBE_AFTER_MS = 30_000;
 const SERVICE_RETRY_MS = 500;
+const WRITER_RETRY_MS = 100;
 
 /** Receives the events of a `PortConnection`. */
 export interface PortOwner {
@@ -131,7 +133,10 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
     this.#stopWaiting();
     attempt.end();
     if (this.#key.tag !== 'internal' && (failure === 'refused' || failure === 'timeout'))
-      return this.#awaitService(target);
+      return this.#awaitService(target, SERVICE_RETRY_MS);
+    // During a switch, tables disagree for a moment, and a server restarts inside its dyno.
+    if (this.#writer !== undefined && (failure === 'refused' || failure === 'no-such-dyno'))
+      return this.#awaitService(target, WRITER_RETRY_MS);
     // These failures concern only this port. The dyno may still serve HTTP.
     if (failure === 'no-such-dyno' || failure === 'malformed') this.#avoid(target);
     else learn(this.#core, target, failure, isReused);
@@ -140,10 +145,20 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
   }
 
   /** A dyno can be up before it listens on this port, and must keep serving its other ports. */
-  #awaitService({ dyno }: RouteTarget): void {
-    this.#core.ports.avoid({ key: this.#key, dyno }, SERVICE_RETRY_MS);
+  #awaitService({ dyno }: RouteTarget, retryMs: number): void {
+    this.#core.ports.avoid({ key: this.#key, dyno }, retryMs);
     if (this.#isOverdue) this.#fail('Connection refused by dynos');
     else this.next();
+  }
+
+  get #writer(): PeerId | undefined {
+    return this.#core.ports.get(this.#key)?.writer;
+  }
+
+  /** A client of a replaced primary would wait for its commit for ever, or read old data. */
+  #cutIfReplaced(): void {
+    const writer = this.#writer;
+    if (writer !== undefined && writer !== this.#attempt?.target.peer) this.destroy();
   }
 
   #avoid({ dyno }: RouteTarget): void {
@@ -155,7 +170,7 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
     this.#dyno = dyno;
     this.#attempt?.hear();
     this.#core.deadlines.delete(this);
-    this.#stopWaiting = () => {};
+    this.#stopWaiting = this.#core.routes.watch(() => this.#cutIfReplaced());
     // `splice` now handles closing, so buffered data is still delivered after one side closes.
     this.#client.off('close', this.#onGone);
     for (const socket of [this.#client, dyno]) socket.setKeepAlive(true, PROBE_AFTER_MS);

@@ -211,7 +211,7 @@ export function destroyVolume(
 }
 
 /** The parents for an op about the volume's location: its creation and its latest moves. */
-function pastOf({ created, moved }: VolumeState): readonly OpId[] {
+export function pastOf({ created, moved }: VolumeState): readonly OpId[] {
   return [...headsOf(created), ...headsOf(moved)];
 }
 

@@ -1,4 +1,4 @@
-import type { BackupId, VolumeId } from '../../ids.ts';
+import type { BackupId, OpId, VolumeId } from '../../ids.ts';
 import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
@@ -6,6 +6,8 @@ import { writeRegister } from '../register.ts';
 import type { Register } from '../register.ts';
 import type { Backup, KeptBackup, Volume, VolumeBody, VolumeHold, VolumePlace } from './volume-types.ts';
 import type { Recovery, RecoveryProgress } from './recovery-types.ts';
+import type { Replication, Roles } from './roles-types.ts';
+import { isNewer } from './roles.ts';
 
 export type VolumeMove = Pick<OpBodyOf<'volume.move'>, 'to' | 'from' | 'recovery'>;
 
@@ -24,6 +26,11 @@ export type VolumeState = {
   readonly mount: Register<OpBodyOf<'volume.mount'>['mount']>;
   readonly hold: Register<VolumeHold | null>;
   readonly backups: ReadonlyMap<BackupId, Register<KeptBackup | null>>;
+  readonly replication: Register<Replication>;
+  /** The newest roles, by base. */
+  readonly roles: ReadonlyMap<string, { readonly roles: Roles; readonly by: OpId }>;
+  /** Sorted. */
+  readonly overruled: readonly string[];
   readonly destroyed: boolean;
 };
 
@@ -35,6 +42,9 @@ const NEW: VolumeState = {
   mount: [],
   hold: [],
   backups: new Map(),
+  replication: [],
+  roles: new Map(),
+  overruled: [],
   destroyed: false,
 };
 
@@ -72,11 +82,42 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
       const register = writeRegister(state.backups.get(backup), { id, hlc, value: kept }, parents);
       return { ...state, backups: new Map(state.backups).set(backup, register) };
     }
+    case 'volume.replicate':
+      return {
+        ...state,
+        replication: writeRegister(state.replication, { id, hlc, value: body.wish }, parents),
+      };
+    case 'volume.roles':
+      return withRoles(state, id, body);
     case 'volume.destroy':
       return { ...state, destroyed: true };
     default:
       return assertNever(body);
   }
+}
+
+function withRoles(state: VolumeState, by: OpId, { base, roles }: OpBodyOf<'volume.roles'>): VolumeState {
+  const known = state.roles.get(base);
+  const overruled = [...new Set([...state.overruled, ...roles.overruled])].sort();
+  const wins =
+    known === undefined || isNewer(roles, known.roles) || (!isNewer(known.roles, roles) && by > known.by);
+  return { ...state, overruled, roles: wins ? new Map(state.roles).set(base, { roles, by }) : state.roles };
+}
+
+function rolesView({
+  replication: [wish],
+  moved: [moved],
+  roles: all,
+  overruled,
+}: VolumeState): Partial<Volume> {
+  if (wish === undefined) return {};
+  const base = moved?.id ?? 'created';
+  const roles = all.get(base)?.roles;
+  return {
+    replication: { ...wish.value, base },
+    ...(roles && { roles, place: { peer: roles.primary.peer, copy: roles.primary.copy }, ready: true }),
+    ...(overruled.length > 0 && { overruled }),
+  };
 }
 
 /** Builds the view of the volumes, without destroyed ones. */
@@ -101,6 +142,7 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
       hold: hold?.value ?? null,
       heldBy: hold === undefined || hold.value === null ? null : hold.id,
       ...(recovery && { recovery }),
+      ...rolesView(state),
     });
   }
   return shown;

@@ -2,8 +2,8 @@ import type { View } from '../view.ts';
 import type { Volume } from './volume-types.ts';
 
 /** The name of the removed host that had a volume's files, or null if a member has them or is receiving them. */
-export function lostWith(view: Pick<View, 'members'>, { place, from, ready }: Volume): string | null {
-  const places = ready || from === null ? [place] : [place, from];
+export function lostWith(view: Pick<View, 'members'>, { place, from, ready, roles }: Volume): string | null {
+  const places = [place, ready ? roles?.follower : from].flatMap((each) => each ?? []);
   const holders = places.map(({ peer }) => view.members.get(peer));
   if (!holders.every((member) => member?.state === 'removed')) return null;
   return holders[0]?.name ?? place.peer;

@@ -18,6 +18,7 @@ import { applyVolume, type OwnVolumeBody } from './fold-volume.ts';
 import { shareKey } from './shares.ts';
 import { volumeBodies } from './volume-bodies.ts';
 import type { VolumeBody, VolumeCommand } from './volume-types.ts';
+import { endRoles, publishRoles, replicateVolume } from './decide-roles.ts';
 
 const foldVolume: AppFold<OwnVolumeBody> = (app, op, body) =>
   app.change('volumes', body.volume, (volume) => applyVolume(volume, op, body));
@@ -35,12 +36,15 @@ export const volumeArea: Area<VolumeBody, VolumeCommand> = {
     'volume.move': foldVolume,
     'volume.ready': foldVolume,
     'volume.backup': foldVolume,
+    'volume.replicate': foldVolume,
+    'volume.roles': foldVolume,
     'volume.destroy': foldVolume,
   },
   commands: {
     'volume.create': { home: atApp, decide: createVolume },
     'volume.mount': { home: atApp, decide: mountVolume },
     'volume.share': { home: atApp, decide: shareVolume },
+    'volume.replicate': { home: atApp, decide: replicateVolume },
     // Only the volume's peer writes these, and it must see its own writes immediately, so they have no home peer.
     'volume.hold': { home: anywhere, decide: holdVolume },
     'volume.move': { home: anywhere, decide: moveVolume },
@@ -48,6 +52,8 @@ export const volumeArea: Area<VolumeBody, VolumeCommand> = {
     'volume.recover': { home: anywhere, decide: recoverVolume },
     'volume.progress': { home: anywhere, decide: recordProgress },
     'volume.return': { home: anywhere, decide: returnVolume },
+    'volume.roles': { home: anywhere, decide: publishRoles },
+    'volume.endRoles': { home: anywhere, decide: endRoles },
     // Each backup has a unique id, so backups cannot conflict.
     'volume.backup': { home: anywhere, decide: backupVolume },
     'volume.destroy': { home: atApp, decide: destroyVolume },

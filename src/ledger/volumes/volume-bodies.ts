@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import type { AddonId, BackupId, VolumeId } from '../../ids.ts';
-import { UUID, app, blob, count, matching, name, peer, processType, text } from '../body-fields.ts';
+import { UUID, app, blob, bytes, count, matching, name, peer, processType, text } from '../body-fields.ts';
 import type { BodySchemas } from '../body-fields.ts';
 import type { VolumeBody } from './volume-types.ts';
+import type { Roles } from './roles-types.ts';
 
 const volume = matching<VolumeId>(UUID);
 /** Restricted because it is used in directory names. */
@@ -17,6 +18,20 @@ const database = z.object({
 });
 const recovery = z.object({ files: used, databases: z.array(database) }).optional();
 const progress = z.union([z.literal('locked'), database]).optional();
+const seat = z.object({ peer, copy, slot: z.literal([1, 2]) });
+
+export const rolesShape: z.ZodType<Roles> = z.object({
+  term: count,
+  founder: copy,
+  version: count,
+  epoch: count,
+  cause: z.enum(['start', 'switch', 'failover', 'forced']),
+  primary: seat,
+  follower: seat.nullable(),
+  isInSync: z.boolean(),
+  witness: peer.nullable(),
+  overruled: z.array(copy).max(100),
+});
 
 export const volumeBodies: BodySchemas<VolumeBody> = {
   'volume.create': z.object({ app, volume, name, place }),
@@ -40,5 +55,16 @@ export const volumeBodies: BodySchemas<VolumeBody> = {
     backup,
     kept: z.object({ peer, archive: blob, bytes: count }).nullable(),
   }),
+  'volume.replicate': z.object({
+    app,
+    volume,
+    wish: z.object({
+      engine: z.enum(['postgresql', 'redis']),
+      isOn: z.boolean(),
+      peer: peer.nullable(),
+      secret: bytes,
+    }),
+  }),
+  'volume.roles': z.object({ app, volume, base: text(100), roles: rolesShape }),
   'volume.destroy': z.object({ app, volume }),
 };

@@ -81,6 +81,20 @@ export type VolumeBody =
       readonly backup: BackupId;
       readonly kept: KeptBackup | null;
     }
+  | {
+      readonly kind: 'volume.replicate';
+      readonly app: AppId;
+      readonly volume: VolumeId;
+      readonly wish: Replication;
+    }
+  /** Spreads roles that their voters have chosen. They count only while `base` is the volume's. */
+  | {
+      readonly kind: 'volume.roles';
+      readonly app: AppId;
+      readonly volume: VolumeId;
+      readonly base: string;
+      readonly roles: Roles;
+    }
   | { readonly kind: 'volume.destroy'; readonly app: AppId; readonly volume: VolumeId };
 
 export type VolumeCommand =
@@ -164,6 +178,20 @@ export type VolumeCommand =
       readonly backup: BackupId;
       readonly kept: KeptBackup | null;
     }
+  | {
+      readonly type: 'volume.replicate';
+      readonly app: AppId;
+      readonly volume: VolumeId;
+      readonly wish: Replication;
+    }
+  | {
+      readonly type: 'volume.roles';
+      readonly app: AppId;
+      readonly volume: VolumeId;
+      readonly base: string;
+      readonly roles: Roles;
+    }
+  | { readonly type: 'volume.endRoles'; readonly app: AppId; readonly volume: VolumeId; readonly by: PeerId }
   | { readonly type: 'volume.destroy'; readonly app: AppId; readonly volume: VolumeId };
 
 /** Files that outlive dynos. A volume is on one peer, and the dynos that mount it run only there. */
@@ -188,6 +216,8 @@ export type Volume = {
   readonly replication?: Replication & { readonly base: string };
   /** Present once a follower was chosen. `place` is then the primary's. */
   readonly roles?: Roles;
+  /** Every copy that a forced promotion has ever left out. */
+  readonly overruled?: readonly string[];
 };
 
 /** An archive of a volume's files, in the blob store of the peer chosen to keep it. */

@@ -1,0 +1,50 @@
+import { REPLICATION_TYPE } from '../../src/databases/takes-orders.ts';
+import type { DynoId, ProcessType } from '../../src/ids.ts';
+import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
+import type { ReplicaDriver, ReplicaDyno } from '../../src/interfaces/replicas.ts';
+import type { Engine } from '../../src/ledger/volumes/roles-types.ts';
+import type { Replicated } from '../../src/peer/roles-world.ts';
+import { lifeEnvironment } from '../peer/environment.ts';
+import { AgentReplicas, SECRET_KEY } from '../replicas/replicas.ts';
+import type { AgentContext } from './context.ts';
+import type { HostServices } from './host-services.ts';
+
+const DRIVERS: Readonly<Partial<Record<Engine, (dyno: ReplicaDyno) => ReplicaDriver>>> = {};
+
+/** Connects the roles of volumes to the peer's state and to the servers in its dynos. */
+export function openReplicas(agent: AgentContext & HostServices, localPeer: LocalPeer): AgentReplicas {
+  const { loop, log } = agent;
+  return new AgentReplicas({
+    ...agent,
+    localPeer,
+    state: () => loop.state,
+    report: (dyno, fact) => loop.dispatch({ tag: 'dyno', dyno, event: { tag: 'replica', fact } }),
+    openDriver: (found, dyno) => openDriver(agent, found, dyno),
+    log: log.child({ component: 'replicas' }),
+  });
+}
+
+function openDriver(
+  { loop, runtime, keys, view }: AgentContext & HostServices,
+  { app, volume: { replication } }: Replicated,
+  dyno: DynoId,
+): ReplicaDriver | null {
+  const life = loop.state.dynos.get(dyno);
+  if (life?.address == null || replication === undefined) return null;
+  return (
+    DRIVERS[replication.engine]?.({
+      address: () => loop.state.dynos.get(dyno)?.address ?? null,
+      // The port opens after the first roles, and a split can renumber it.
+      get upstream() {
+        const port = view()
+          .apps.get(app.id)
+          ?.ports.get(REPLICATION_TYPE as ProcessType);
+        if (port === undefined) throw new Error('The internal port for replication is not open yet');
+        return { host: runtime.internalHost, port: port.number };
+      },
+      env: lifeEnvironment(life, view(), keys),
+      secret: keys.open(app.id, SECRET_KEY, replication.secret),
+      exec: (spec) => runtime.exec(dyno, spec),
+    }) ?? null
+  );
+}

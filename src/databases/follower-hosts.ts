@@ -1,0 +1,120 @@
+import { sizeOf } from '../dyno-sizes.ts';
+import type { PeerFacts } from '../facts.ts';
+import type { PeerId } from '../ids.ts';
+import type { PeerStatus } from '../interfaces/local-peer.ts';
+import type { App } from '../ledger/apps/app-types.ts';
+import { isSingleton } from '../ledger/apps/placement-rules.ts';
+import { FORMAT_WITH_FOLLOWERS } from '../ledger/format.ts';
+import type { Release } from '../ledger/releases/release-types.ts';
+import type { View } from '../ledger/view.ts';
+import { mountedBy, sharesFrom } from '../ledger/volumes/shares.ts';
+import type { Volume } from '../ledger/volumes/volume-types.ts';
+import { diskTrouble } from '../limits/disk-need.ts';
+import { runsStack } from '../stacks.ts';
+import { SERVER_COMMAND } from './takes-orders.ts';
+
+/** The follower's own scripts check that the data fits. */
+const DISK_MIB_MIN = 512;
+
+/** Why the server cannot have a follower on any host. Completes "It has no follower because …". */
+export function whyUnfit(view: View, app: App, { id, mount, recovery }: Volume): string | null {
+  if (mount === null) return 'its volume is not mounted';
+  if (slugOf(app)?.processTypes[mount.type] !== SERVER_COMMAND)
+    return 'its scripts are older or were changed';
+  if (recovery !== undefined) return 'its recovery is not finished';
+  if (app.pins.has(mount.type)) return `"${mount.type}" is pinned to a host`;
+  if (isSingleton(app, mount.type)) return `"${mount.type}" is a singleton`;
+  if (mountedBy(view, app, mount.type).length > 1) return 'it mounts a second volume';
+  return sharesFrom(view, app.id, id).length > 0 ? 'its volume is shared' : null;
+}
+
+/** Why no new follower can be built now, in the form of `whyUnfit`. */
+export function whyNoFollower(
+  view: View,
+  peers: readonly PeerStatus[],
+  app: App,
+  volume: Volume,
+): string | null {
+  const unfit = whyUnfit(view, app, volume);
+  if (unfit !== null) return unfit;
+  const others = peers.filter(({ peer }) => peer !== volume.place.peer);
+  const reasons = others.map(({ peer }) => whyNotOn(view, peers, { app, volume }, peer));
+  if (reasons.includes(null)) return null;
+  return others.length === 0 ? 'the cluster has only one host' : [...new Set(reasons)].slice(0, 5).join(', ');
+}
+
+/** The hosts that suit a follower, those with the most free memory first. */
+export function followerHosts(
+  view: View,
+  peers: readonly PeerStatus[],
+  app: App,
+  volume: Volume,
+): readonly PeerId[] {
+  return peers
+    .flatMap(({ peer, facts }) => (peer === volume.place.peer ? [] : (facts ?? [])))
+    .filter(({ peer }) => whyNotOn(view, peers, { app, volume }, peer) === null)
+    .sort((a, b) => spareMiB(b, app) - spareMiB(a, app) || (a.peer < b.peer ? -1 : 1))
+    .map(({ peer }) => peer);
+}
+
+/** Why one host cannot take the follower, such as `"pi" is arm64, not x64`. */
+export function whyNotOn(
+  view: View,
+  peers: readonly PeerStatus[],
+  { app, volume }: { readonly app: App; readonly volume: Volume },
+  peer: PeerId,
+): string | null {
+  // An older agent takes any dyno of a server for its primary.
+  const older = peers.find(
+    (each) =>
+      each.facts !== null &&
+      !knowsFollowers(each.facts) &&
+      (volume.roles === undefined || each.peer === peer),
+  );
+  if (older !== undefined) return `"${older.facts?.name}" runs an older version of Kith`;
+  const { verdict, facts = null } = peers.find((each) => each.peer === peer) ?? {};
+  const primary = peers.find((each) => each.peer === volume.place.peer)?.facts ?? null;
+  if (primary === null) return "the primary's host is not reachable";
+  const found =
+    verdict === 'alive' && facts !== null ? obstacle(facts, primary, app, volume) : 'is not reachable';
+  return found && `"${view.members.get(peer)?.name ?? peer}" ${found}`;
+}
+
+/** The live hosts that can store a vote, draining ones last. */
+export function witnessHosts(peers: readonly PeerStatus[]): readonly PeerId[] {
+  return peers
+    .flatMap(({ verdict, facts }) => (verdict === 'alive' ? (facts ?? []) : []))
+    .filter((facts) => knowsFollowers(facts) && diskTrouble(facts.disk) === null)
+    .sort((a, b) => Number(a.draining) - Number(b.draining) || (a.peer < b.peer ? -1 : 1))
+    .map(({ peer }) => peer);
+}
+
+function obstacle(host: PeerFacts, primary: PeerFacts, app: App, { mount }: Volume): string | null {
+  const stack = slugOf(app)?.stack;
+  const size = mount === null ? undefined : app.formation.get(mount.type)?.size;
+  const needMiB = size === undefined ? 0 : sizeOf(size).memoryMiB;
+  if (host.arch !== primary.arch) return `is ${host.arch}, not ${primary.arch}`;
+  if (host.runtime !== primary.runtime) return `uses the ${host.runtime} runtime, not ${primary.runtime}`;
+  if (!runsStack(host, stack)) return `cannot run the stack ${stack}`;
+  if (host.draining) return 'is draining';
+  if (host.runtimeDown !== undefined) return 'cannot start dynos';
+  if (diskTrouble(host.disk) !== null || (host.disk?.freeMiB ?? Infinity) < DISK_MIB_MIN)
+    return 'lacks disk space';
+  return spareMiB(host, app) < needMiB ? `has less than ${needMiB} MiB of free memory` : null;
+}
+
+/** Leaves out the server's own dynos, so that a follower's host counts as suitable. */
+function spareMiB({ capacity, dynos }: PeerFacts, { id }: App): number {
+  return dynos.reduce(
+    (left, { app, size }) => (app === id ? left : left - sizeOf(size).memoryMiB),
+    capacity.memoryMiB,
+  );
+}
+
+function knowsFollowers({ format = 1 }: PeerFacts): boolean {
+  return format >= FORMAT_WITH_FOLLOWERS;
+}
+
+function slugOf(app: App): Release['slug'] | undefined {
+  return app.current === null ? undefined : app.releases.get(app.current)?.slug;
+}

@@ -1,0 +1,48 @@
+import type { CommandOf } from '../command.ts';
+import type { Fold } from '../fold-state.ts';
+import type { OpDraft } from '../op.ts';
+import { headsOf } from '../register.ts';
+import { mustMember, mustVolume, pastOf } from './decide-volume.ts';
+import { isNewer } from './roles.ts';
+
+export function replicateVolume(
+  fold: Fold,
+  { app, volume: id, wish }: CommandOf<'volume.replicate'>,
+): readonly OpDraft[] {
+  const { state, volume } = mustVolume(fold, app, id);
+  const known = volume.replication;
+  if (wish.peer !== null) mustMember(fold, wish.peer, `Cannot give volume "${volume.name}" a follower`);
+  if (known?.isOn === wish.isOn && known.peer === wish.peer) return [];
+  // Running servers know the secret.
+  const kept = { ...wish, secret: known?.secret ?? wish.secret };
+  return [
+    { parents: headsOf(state.replication), body: { kind: 'volume.replicate', app, volume: id, wish: kept } },
+  ];
+}
+
+/** Any peer that knows chosen roles may write them. */
+export function publishRoles(
+  fold: Fold,
+  { app, volume: id, base, roles }: CommandOf<'volume.roles'>,
+): readonly OpDraft[] {
+  const { state, volume } = mustVolume(fold, app, id);
+  if (volume.replication?.base !== base) return [];
+  if (volume.roles !== undefined && !isNewer(roles, volume.roles)) return [];
+  const parents = [...pastOf(state), ...headsOf(state.replication)];
+  return [{ parents, body: { kind: 'volume.roles', app, volume: id, base, roles } }];
+}
+
+/** Makes the volume an ordinary one again, by a move to where it is. Older agents understand that. */
+export function endRoles(
+  fold: Fold,
+  { app, volume: id, by }: CommandOf<'volume.endRoles'>,
+): readonly OpDraft[] {
+  const { state, volume } = mustVolume(fold, app, id);
+  const { roles, place } = volume;
+  if (roles?.follower !== null || place.peer !== by) return [];
+  const parents = pastOf(state);
+  return [
+    { parents, body: { kind: 'volume.ready', app, volume: id, copy: place.copy } },
+    { parents, body: { kind: 'volume.move', app, volume: id, to: place, from: place } },
+  ];
+}

@@ -1,0 +1,43 @@
+import type { PeerId } from '../../ids.ts';
+import type { App } from '../apps/app-types.ts';
+import type { Roles, Seat } from './roles-types.ts';
+import type { Volume, VolumePlace } from './volume-types.ts';
+
+/** The roles before any follower. Every peer derives the same from the ledger. */
+export function firstRoles({ peer, copy }: VolumePlace): Roles {
+  return {
+    term: 0,
+    founder: copy,
+    version: 0,
+    epoch: 1,
+    cause: 'start',
+    primary: { peer, copy, slot: 1 },
+    follower: null,
+    isInSync: false,
+    witness: null,
+    overruled: [],
+  };
+}
+
+export function isNewer(a: Roles, b: Roles): boolean {
+  if (a.term !== b.term) return a.term > b.term;
+  return a.founder === b.founder ? a.version > b.version : a.founder > b.founder;
+}
+
+export function seatsOf({ primary, follower }: Roles): readonly Seat[] {
+  return follower === null ? [primary] : [primary, follower];
+}
+
+export function seatAt(roles: Roles, peer: PeerId): Seat | undefined {
+  return seatsOf(roles).find((seat) => seat.peer === peer);
+}
+
+/** The volume with roles that a process type mounts. */
+export function replicatedFor(app: App, type: string): (Volume & { readonly roles: Roles }) | undefined {
+  return app.volumes
+    .values()
+    .find(
+      (volume): volume is Volume & { roles: Roles } =>
+        volume.roles !== undefined && volume.mount?.type === type,
+    );
+}

@@ -1,0 +1,93 @@
+import { fromValues } from '../collections/from-values.ts';
+import { followerHosts, whyUnfit, witnessHosts } from '../databases/follower-hosts.ts';
+import type { DynoFact } from '../facts.ts';
+import { slotKey, type PeerId } from '../ids.ts';
+import type { App } from '../ledger/apps/app-types.ts';
+import { quantityOf } from '../ledger/apps/placement-rules.ts';
+import type { Seat } from '../ledger/volumes/roles-types.ts';
+import { firstRoles } from '../ledger/volumes/roles.ts';
+import type { Volume } from '../ledger/volumes/volume-types.ts';
+import { verdictOf } from '../membership/membership.ts';
+import { isClaim, runsAsWanted } from '../placement/cluster-snapshot.ts';
+import { knownSlots } from '../placement/wanted.ts';
+import { dynosByApp } from '../reports/dynos-by-app.ts';
+import { isRunning, type RolesWorld, type SeatDyno } from '../roles/roles-state.ts';
+import { dynoFacts } from './dyno-facts.ts';
+import { peerStatusesIn } from './peer-statuses.ts';
+import type { PeerState } from './state.ts';
+
+export type Replicated = { readonly app: App; readonly volume: Volume; readonly base: string };
+
+/** The volumes that have roles or may get them. */
+export const replicatedIn = fromValues((app: App): Replicated[] =>
+  [...app.volumes.values()].flatMap((volume) => {
+    const { replication, roles, ready } = volume;
+    if (app.destroyed || replication === undefined || !ready) return [];
+    return replication.isOn || roles !== undefined ? { app, volume, base: replication.base } : [];
+  }),
+);
+
+export function rolesWorldOf(
+  state: PeerState,
+  found: Replicated,
+  shell: Pick<RolesWorld, 'now' | 'canPersist' | 'newCopy'>,
+): RolesWorld {
+  const { view } = state.fold;
+  const { app, volume } = found;
+  const { roles, place, hold, mount, replication } = volume;
+  return {
+    ...shell,
+    self: state.self,
+    published: roles ?? firstRoles(place),
+    isStopped: hold !== null || mount === null || quantityOf(app, mount.type) === 0,
+    wantsFollower: replication?.isOn === true && whyUnfit(view, app, volume) === null,
+    preferred: replication?.peer ?? null,
+    hosts: () => followerHosts(view, peerStatusesIn(state), app, volume),
+    witnesses: () => witnessHosts(peerStatusesIn(state)),
+    verdictOf: (peer) =>
+      view.members.get(peer)?.state === 'removed' ? 'removed' : verdictOf(state.membership, peer),
+    isDraining: (peer) => isDraining(state, peer),
+    dynoOf: (seat) => dynoOf(state, found, seat),
+  };
+}
+
+/** Whether this peer is a primary that can expect its follower to take over. */
+export function hasSwitchAhead(state: PeerState): boolean {
+  return replicatedIn(state.fold.view.apps).some((found) => {
+    const { primary, follower = null } = found.volume.roles ?? {};
+    if (primary?.peer !== state.self || follower === null || isDraining(state, follower.peer)) return false;
+    const dyno =
+      verdictOf(state.membership, follower.peer) === 'alive' ? dynoOf(state, found, follower) : null;
+    return (
+      isRunning(dynoOf(state, found, primary)) && isRunning(dyno) && dyno?.replica?.problem === undefined
+    );
+  });
+}
+
+function isDraining(state: PeerState, peer: PeerId): boolean {
+  return peer === state.self ? state.draining || state.stopping : state.facts.get(peer)?.draining === true;
+}
+
+function dynoOf(state: PeerState, { app, volume }: Replicated, seat: Seat): SeatDyno | null {
+  if (volume.mount === null) return null;
+  const key = slotKey(app.id, volume.mount.type, seat.slot);
+  const inSlot = dynosAt(state, app, seat).filter(({ slot }) => slot === key);
+  const fact = inSlot.find(isClaim) ?? inSlot[0];
+  if (fact === undefined) return null;
+  const wanted = knownSlots(state.fold.view, app).find(({ slot }) => slot === key);
+  if (wanted === undefined || runsAsWanted(fact, wanted)) return { ...fact, outdated: 'no' };
+  const [before, after] = [fact, wanted].map(({ release }) => app.releases.get(release)?.slug?.stack);
+  return { ...fact, outdated: before === after ? 'yes' : 'stack' };
+}
+
+function dynosAt(state: PeerState, app: App, { peer, copy }: Seat): readonly DynoFact[] {
+  if (peer !== state.self) {
+    const facts = state.facts.get(peer);
+    return (facts && dynosByApp(facts).get(app.id)) ?? [];
+  }
+  // A dyno on an earlier copy may still be stopping, and must get no orders.
+  return dynoFacts(state.dynos).dynos.filter(
+    (fact) =>
+      fact.app === app.id && state.dynos.get(fact.dyno)?.slot.volumes.some((each) => each.copy === copy),
+  );
+}

@@ -1,0 +1,171 @@
+import type { Roles } from '../ledger/volumes/roles-types.ts';
+import { followerName, inSync, outOfSync, swapped, withFollower } from './changes.ts';
+import { chooseFollower, chooseWitness } from './choose-hosts.ts';
+import type { FollowerLink, Order } from './replica-types.ts';
+import { hasData, isRunning, leads, type SeatDyno, type Server, type Turn } from './roles-state.ts';
+import * as timing from './timing.ts';
+
+/** Writes wait while a joining follower catches up, so it must be close first. */
+const JOIN_LAG_BYTES = 1024 ** 2;
+/** Under heavy writes it may never get that close, so the limit rises with time. */
+const JOIN_LAG_BYTES_PER_MS = 256;
+const JOIN_LAG_BYTES_MAX = 64 * 1024 ** 2;
+
+/** Advances the server's stage, and returns the roles that the primary wants next. */
+export function primaryWish(turn: Turn): Roles | null {
+  const { state, world } = turn;
+  const { roles } = state.votes;
+  const own = world.dynoOf(roles.primary);
+  if (roles.isInSync) return wishInSync(turn, own);
+  if (state.server.stage !== 'joining') enter(turn, leads(state.server) ? 'leading' : 'passive');
+  // A new follower replaces the only other copy, so this one must be known to work.
+  const works =
+    roles.version === 0
+      ? own?.phase === 'up' && own.outdated === 'no'
+      : leads(state.server) && hasData(state.server);
+  const change = works && !world.isStopped ? newFollower(turn) : null;
+  return change ?? wishToJoin(turn);
+}
+
+export function primaryOrder({ state, span }: Turn): Order | null {
+  const { server, votes, isConfirmed } = state;
+  const { follower, epoch, isInSync, cause } = votes.roles;
+  if (server.stage === 'fenced' || server.stage === 'yielding') return { tag: 'idle' };
+  const mayStart = isConfirmed || follower === null || span('unconfirmed', true) >= timing.HEAR_MS;
+  // A restart would reveal commits that the follower lacks, so the roles must change first.
+  if (server.stage === 'passive' && (isInSync || !mayStart)) return null;
+  return {
+    tag: 'lead',
+    follower: follower && followerName(follower, epoch),
+    waits: isInSync || server.stage === 'joining',
+    flushes: server.stage === 'flushing',
+    isTakeover: cause === 'failover' || cause === 'forced',
+  };
+}
+
+/** The link to the follower, unless that is silent. */
+export function soundLink({ seen }: Server): FollowerLink | null {
+  return seen.tag === 'leading' && seen.link !== null && seen.link.silentMs < timing.SILENT_MS
+    ? seen.link
+    : null;
+}
+
+/** Whether the dyno is outdated and must be replaced without a switch. */
+export function restartsInPlace({ state, world, span }: Turn): boolean {
+  const { primary, follower } = state.votes.roles;
+  const outdated = world.dynoOf(primary)?.outdated ?? 'no';
+  if (outdated === 'no') return false;
+  if (outdated === 'stack' || follower === null || world.isDraining(follower.peer)) return true;
+  const waitMs = world.verdictOf(follower.peer) === 'alive' ? timing.RENEW_MS : timing.HEAR_MS;
+  return span('outdated', true) >= waitMs;
+}
+
+function wishToJoin(turn: Turn): Roles | null {
+  const { state, world, span } = turn;
+  const { server } = state;
+  if (!leads(server)) return null;
+  const link = server.isAnswering ? soundLink(server) : null;
+  const linkedMs = span('linked', link !== null);
+  const limit = Math.min(JOIN_LAG_BYTES + linkedMs * JOIN_LAG_BYTES_PER_MS, JOIN_LAG_BYTES_MAX);
+  const isClose = link !== null && (server.stage === 'joining' || link.lagBytes <= limit);
+  const joins = isClose && readyFollower(turn) !== null && !world.isStopped && !restartsInPlace(turn);
+  enter(turn, joins ? 'joining' : 'leading');
+  const isProven =
+    server.stage === 'joining' && server.seenUnder === server.order && link?.isCaughtUp === true;
+  return joins && isProven ? inSync(state.votes.roles, chooseWitness(turn)) : null;
+}
+
+function wishInSync(turn: Turn, own: SeatDyno | null): Roles | null {
+  const { state, world, span } = turn;
+  const { server, votes } = state;
+  const { roles } = votes;
+  // A sole voter cannot rule out that the other copy was promoted while this host was off.
+  if (roles.witness === null && !state.isConfirmed) return null;
+  if (world.isStopped) return outOfSync(roles);
+  const follower = readyFollower(turn);
+  if (
+    server.stage === 'yielding' ||
+    (votes.accepted?.next.cause === 'switch' && votes.accepted.next.epoch > roles.epoch)
+  ) {
+    enter(turn, 'yielding');
+    if (!isRunning(liveFollower(turn))) return outOfSync(roles);
+    if (server.seen.tag === 'idle') return swapped(roles, 'switch');
+    return span('yielding', true) >= timing.YIELD_MS ? swapped(roles, 'failover') : null;
+  }
+  if (!hasData(server) || !isRunning(own)) {
+    const isOver =
+      server.seen.tag === 'empty' || (own !== null && own.phase !== 'fetching' && !isRunning(own));
+    const waitMs = follower?.replica?.state === 'streaming' ? timing.HUNG_MS : timing.DOWN_MS;
+    if (span('down', follower !== null) >= (isOver ? 0 : waitMs)) return swapped(roles, 'failover');
+    // The follower may now have the only good copy, so it stays in sync.
+    return null;
+  }
+  return leads(server) ? wishWhileLeading(turn, own) : wishAfterRestart(turn);
+}
+
+/** The copy with more data leads. A primary can be behind after its disk lost writes or was restored. */
+function wishAfterRestart(turn: Turn): Roles | null {
+  const { state, world, span } = turn;
+  const { roles } = state.votes;
+  const { seen } = state.server;
+  const theirs = readyFollower(turn)?.replica?.position;
+  if (theirs !== undefined && 'position' in seen)
+    return theirs > seen.position ? swapped(roles, 'failover') : outOfSync(roles);
+  const isComing = roles.follower !== null && world.verdictOf(roles.follower.peer) === 'alive';
+  return span('comparing', true) >= (isComing ? timing.COMPARE_MS : timing.HEAR_MS) ? outOfSync(roles) : null;
+}
+
+function wishWhileLeading(turn: Turn, own: SeatDyno | null): Roles | null {
+  const { state, span } = turn;
+  const { server, votes } = state;
+  const { roles } = votes;
+  const silentMs = span('silent', soundLink(server) === null);
+  const follower = liveFollower(turn);
+  if (silentMs >= timing.DROP_MS || (follower !== null && !isRunning(follower))) {
+    enter(turn, silentMs >= timing.FENCE_MS ? 'fenced' : 'leading');
+    return outOfSync(roles);
+  }
+  if (silentMs < 0 && wantsSwitch(turn, own)) {
+    const isFlushed =
+      server.seenUnder === server.order && server.seen.tag === 'leading' && server.seen.isFlushed;
+    const isDue = server.stage === 'flushing' && (isFlushed || span('flushing', true) >= timing.FLUSH_MS);
+    enter(turn, isDue ? 'yielding' : 'flushing');
+    return null;
+  }
+  enter(turn, 'leading');
+  if (restartsInPlace(turn)) return outOfSync(roles);
+  const witness = chooseWitness(turn);
+  return newFollower(turn) ?? (witness === roles.witness ? null : inSync(roles, witness));
+}
+
+function wantsSwitch(turn: Turn, own: SeatDyno | null): boolean {
+  const { state, world } = turn;
+  const peer = state.votes.roles.follower?.peer;
+  if (peer === undefined || readyFollower(turn)?.outdated !== 'no' || own?.outdated === 'stack') return false;
+  if (world.isDraining(peer) || !world.wantsFollower) return false;
+  return state.target === peer || world.isDraining(world.self) || own?.outdated === 'yes';
+}
+
+function newFollower(turn: Turn): Roles | null {
+  const { roles } = turn.state.votes;
+  const peer = chooseFollower(turn);
+  if (peer === (roles.follower?.peer ?? null)) return null;
+  if (turn.state.server.stage === 'joining') enter(turn, 'leading');
+  return withFollower(roles, peer && { peer, copy: turn.world.newCopy() });
+}
+
+function liveFollower({ state, world }: Turn): SeatDyno | null {
+  const { follower } = state.votes.roles;
+  return follower !== null && world.verdictOf(follower.peer) === 'alive' ? world.dynoOf(follower) : null;
+}
+
+/** The follower's dyno, if it could be promoted now. */
+function readyFollower(turn: Turn): SeatDyno | null {
+  const dyno = liveFollower(turn);
+  if (!isRunning(dyno) || dyno?.replica?.epoch !== turn.state.votes.roles.epoch) return null;
+  return ['idle', 'following', 'streaming'].includes(dyno.replica.state) ? dyno : null;
+}
+
+function enter({ state }: Turn, stage: Server['stage']): void {
+  if (state.server.stage !== stage) state.server = { ...state.server, stage };
+}

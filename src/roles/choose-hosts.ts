@@ -1,0 +1,44 @@
+import type { PeerId } from '../ids.ts';
+import type { Seat } from '../ledger/volumes/roles-types.ts';
+import { seatAt } from '../ledger/volumes/roles.ts';
+import { isRunning, type Turn } from './roles-state.ts';
+import { AVOID_MS, HEAR_MS, NEW_FOLLOWER_MS, NEW_WITNESS_MS } from './timing.ts';
+
+/** Where the follower should be. A failing one stays until another host can replace it. */
+export function chooseFollower(turn: Turn): PeerId | null {
+  const { state, world, span } = turn;
+  const { follower } = state.votes.roles;
+  if (!world.wantsFollower) return null;
+  const isWelcome = (peer: PeerId | null): boolean =>
+    peer !== null &&
+    peer !== world.self &&
+    peer !== follower?.peer &&
+    (state.avoided.get(peer) ?? 0) <= world.now;
+  const asked = state.target ?? world.preferred;
+  if (asked !== null && isWelcome(asked) && world.hosts().includes(asked)) return asked;
+  if (follower === null || world.verdictOf(follower.peer) === 'removed')
+    return world.hosts().find(isWelcome) ?? null;
+  const isAway = world.verdictOf(follower.peer) !== 'alive' || world.isDraining(follower.peer);
+  if (span('follower away', isAway) >= NEW_FOLLOWER_MS) return world.hosts().find(isWelcome) ?? follower.peer;
+  if (span('follower fails', !isAway && fails(turn, follower)) < NEW_FOLLOWER_MS) return follower.peer;
+  state.avoided = new Map(state.avoided).set(follower.peer, world.now + AVOID_MS);
+  return world.hosts().find(isWelcome) ?? follower.peer;
+}
+
+function fails({ world }: Turn, follower: Seat): boolean {
+  const dyno = world.dynoOf(follower);
+  if (dyno === null) return true;
+  const state = dyno.replica?.state ?? 'unknown';
+  if (isRunning(dyno) && state === 'streaming') return false;
+  return dyno.replica?.problem !== undefined || (dyno.crashes > 0 && state === 'unknown');
+}
+
+/** A lost witness goes even without a replacement. Otherwise losing the follower next would stop the primary. */
+export function chooseWitness({ state, world, span }: Turn): PeerId | null {
+  const { roles } = state.votes;
+  const able = world.witnesses().filter((peer) => seatAt(roles, peer) === undefined);
+  if (roles.witness === null) return able[0] ?? null;
+  const verdict = world.verdictOf(roles.witness);
+  const waitMs = verdict === 'gone' || verdict === 'removed' ? HEAR_MS : NEW_WITNESS_MS;
+  return span('witness lost', !able.includes(roles.witness)) >= waitMs ? (able[0] ?? null) : roles.witness;
+}

@@ -1,0 +1,36 @@
+import type { ReplicaFact } from '../reports/replica.ts';
+import { PROBLEM_LENGTH_MAX } from '../reports/replica.ts';
+import { restartsInPlace, soundLink } from './as-primary.ts';
+import { leads, type Server, type Turn } from './roles-state.ts';
+import { LAG_NEWS_MS } from './timing.ts';
+
+/** The lag is rounded down to this, so that a busy server in sync sends no news. */
+const LAG_STEP_BYTES = 64 * 1024;
+
+/** What the other peers and the routers learn about this peer's server. */
+export function replicaFact(turn: Turn): ReplicaFact {
+  const { server, votes, fact: last } = turn.state;
+  const { primary, epoch, isInSync } = votes.roles;
+  const { seen, problem } = server;
+  const isPrimary = primary.peer === turn.world.self;
+  const state = stateOf(server);
+  const link = leads(server) && seen.tag === 'leading' ? seen.link : null;
+  const kept = turn.every('lag', LAG_NEWS_MS, link !== null) ? undefined : last?.lagBytes;
+  const mayRestart = isPrimary && restartsInPlace(turn) && !isInSync;
+  return {
+    role: isPrimary ? 'primary' : 'follower',
+    epoch,
+    state,
+    // A request to cancel is a new connection, and would make a waiting commit report success.
+    isOpen: leads(server) && (!isInSync || soundLink(server) !== null),
+    ...('position' in seen && (state === 'idle' || state === 'following') && { position: seen.position }),
+    ...(link !== null && { lagBytes: kept ?? Math.max(0, link.lagBytes - (link.lagBytes % LAG_STEP_BYTES)) }),
+    ...(mayRestart && { mayRestart }),
+    ...(problem !== undefined && { problem: problem.slice(0, PROBLEM_LENGTH_MAX) }),
+  };
+}
+
+function stateOf({ seen, isAnswering }: Server): ReplicaFact['state'] {
+  if (!isAnswering) return 'unknown';
+  return seen.tag === 'following' && seen.isStreaming ? 'streaming' : seen.tag;
+}

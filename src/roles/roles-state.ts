@@ -1,0 +1,139 @@
+import type { DynoPhase, Verdict } from '../facts.ts';
+import type { DynoId, PeerId } from '../ids.ts';
+import type { Roles, Seat } from '../ledger/volumes/roles-types.ts';
+import type { ReplicaFact } from '../reports/replica.ts';
+import type { VoteMessage, Votes } from './ballot.ts';
+import type { Observation, Order } from './replica-types.ts';
+
+/** The dyno of a seat. For another peer's seat, this may be out of date. */
+export type SeatDyno = {
+  readonly dyno: DynoId;
+  readonly phase: DynoPhase;
+  readonly crashes: number;
+  /** `stack`: its replacement may convert the data, which a follower cannot do. */
+  readonly outdated: 'no' | 'yes' | 'stack';
+  readonly replica?: ReplicaFact | undefined;
+};
+
+/** What this peer knows about one volume and the cluster. */
+export type RolesWorld = {
+  readonly self: PeerId;
+  /** Mono ms. */
+  readonly now: number;
+  /** False if storing has just failed. The peer then learns, but does not vote. */
+  readonly canPersist: boolean;
+  /** The roles in the ledger. */
+  readonly published: Roles;
+  /** The volume is held, or its type is scaled to 0. */
+  readonly isStopped: boolean;
+  readonly wantsFollower: boolean;
+  readonly preferred: PeerId | null;
+  /** A name for a new copy. */
+  readonly newCopy: () => string;
+  /** Live peers that could take a new follower, the best first. */
+  readonly hosts: () => readonly PeerId[];
+  /** Live peers that could vote, the best first. */
+  readonly witnesses: () => readonly PeerId[];
+  readonly verdictOf: (peer: PeerId) => Verdict | 'removed';
+  readonly isDraining: (peer: PeerId) => boolean;
+  readonly dynoOf: (seat: Seat) => SeatDyno | null;
+};
+
+/** The server in this peer's dyno. */
+export type Server = {
+  readonly dyno: DynoId | null;
+  /** Keeps its identity until it changes. */
+  readonly order: Order | null;
+  /** The last observation that was not `unknown`. */
+  readonly seen: Observation;
+  /** The order under which `seen` was made. */
+  readonly seenUnder: Order | null;
+  readonly isAnswering: boolean;
+  readonly problem: string | undefined;
+  /** `joining`: it waits for a follower that is not in sync yet. The last two lead to a switch. */
+  readonly stage: 'passive' | 'leading' | 'joining' | 'fenced' | 'flushing' | 'yielding';
+};
+
+/** One peer's part in one volume's roles. Only `votes` is stored. */
+export type RolesState = {
+  readonly votes: Votes;
+  readonly server: Server;
+  /** Since this agent started, it has seen that the other copy was not promoted by force. */
+  readonly isConfirmed: boolean;
+  /** The peer that a user wants as the primary. */
+  readonly target: PeerId | null;
+  /** Until when each host on which a follower failed is passed over. */
+  readonly avoided: ReadonlyMap<PeerId, number>;
+  /** For how many ms each named condition has held. */
+  readonly spans: ReadonlyMap<string, number>;
+  readonly fact: ReplicaFact | null;
+  readonly steppedAt: number;
+};
+
+export type RolesEvent =
+  | { readonly tag: 'tick' }
+  | { readonly tag: 'message'; readonly from: PeerId; readonly message: VoteMessage }
+  | {
+      readonly tag: 'observed';
+      readonly dyno: DynoId;
+      readonly order: Order | null;
+      readonly observation: Observation;
+    }
+  | { readonly tag: 'target'; readonly peer: PeerId | null }
+  | { readonly tag: 'force' };
+
+/** If a step changes `votes`, store them before you perform its effects, give its order or report its fact. */
+export type RolesEffect =
+  | { readonly tag: 'send'; readonly to: PeerId; readonly message: VoteMessage }
+  | { readonly tag: 'publish'; readonly roles: Roles }
+  /** The follower is gone and none is wanted, so the volume needs no roles. */
+  | { readonly tag: 'end' };
+
+/** One step in progress. */
+export type Turn = {
+  readonly state: { -readonly [Key in keyof RolesState]: RolesState[Key] };
+  readonly world: RolesWorld;
+  readonly effects: RolesEffect[];
+  /** For how many ms the condition has held, or -1. A step that does not ask starts the count again. */
+  readonly span: (name: string, holds: boolean) => number;
+  /** True when the condition begins to hold, and then at this interval. */
+  readonly every: (name: string, ms: number, holds: boolean) => boolean;
+};
+
+export function newServer(dyno: DynoId | null): Server {
+  const seen = { tag: 'unknown' } as const;
+  return {
+    dyno,
+    order: null,
+    seen,
+    seenUnder: null,
+    isAnswering: false,
+    problem: undefined,
+    stage: 'passive',
+  };
+}
+
+export function restoreRoles(votes: Votes, now: number): RolesState {
+  return {
+    votes,
+    server: newServer(null),
+    isConfirmed: false,
+    target: null,
+    avoided: new Map(),
+    spans: new Map(),
+    fact: null,
+    steppedAt: now,
+  };
+}
+
+export function isRunning(dyno: SeatDyno | null): boolean {
+  return dyno?.phase === 'starting' || dyno?.phase === 'up';
+}
+
+export function hasData({ seen, isAnswering }: Server): boolean {
+  return isAnswering && seen.tag !== 'empty';
+}
+
+export function leads({ stage }: Server): boolean {
+  return stage === 'leading' || stage === 'joining' || stage === 'flushing';
+}

@@ -1,0 +1,187 @@
+/*
+ * Decides which of a volume's two copies accepts writes. The servers replicate by themselves; a driver gives them the
+ * orders made here. No acknowledged write is lost, whatever the clocks say, because of four rules:
+ *
+ * 1. The primary stops waiting for its follower only after the roles say that it is out of sync.
+ * 2. The roles call a follower in sync only after the primary waits for it and it has caught up.
+ * 3. Only a follower in sync is promoted. This and rule 1 change the same version of the roles, so one of them loses
+ *    (ballot.ts).
+ * 4. A promoted follower confirms nothing more, so the old primary can acknowledge nothing more.
+ *
+ * A user's `force` breaks rule 3, and keeps the other copy. The ledger spreads the roles to placement
+ * (src/placement/seat-slots.ts) and routers (src/peer/writer-route.ts), which may lag without harm.
+ */
+import { dequal } from 'dequal';
+import type { PeerId } from '../ids.ts';
+import type { Roles } from '../ledger/volumes/roles-types.ts';
+import { isNewer, seatAt, seatsOf } from '../ledger/volumes/roles.ts';
+import type { Step } from '../step.ts';
+import { followerOrder, followerWish } from './as-follower.ts';
+import { primaryOrder, primaryWish } from './as-primary.ts';
+import {
+  beginBallot,
+  freshVotes,
+  learn,
+  requestOf,
+  vote,
+  votersOf,
+  type VoteMessage,
+  type Votes,
+} from './ballot.ts';
+import { forced } from './changes.ts';
+import { replicaFact } from './replica-fact.ts';
+import { hasData, leads, newServer } from './roles-state.ts';
+import type { RolesEffect, RolesEvent, RolesState, RolesWorld, Turn } from './roles-state.ts';
+import { GAP_MS_MAX, RESEND_MS, TICK_MS } from './timing.ts';
+
+export function stepRoles(
+  before: RolesState,
+  event: RolesEvent,
+  world: RolesWorld,
+): Step<RolesState, RolesEffect> {
+  const turn = beginTurn(before, world);
+  const { state } = turn;
+  adopt(turn, learn(state.votes, world.published));
+  if (event.tag === 'message') adopt(turn, learn(state.votes, event.message.votes.roles));
+  followDyno(turn);
+  note(turn, event);
+  const { roles } = state.votes;
+  const wish = wishOf(turn);
+  if (event.tag === 'message') answer(turn, event.from, event.message, wish);
+  if (state.votes.roles === roles && world.canPersist) propose(turn, wish);
+  if (state.votes.roles !== roles) send(turn, [...peersOf(roles), ...peersOf(state.votes.roles)], 'tell');
+  direct(turn);
+  spread(turn);
+  return { state, effects: turn.effects };
+}
+
+function beginTurn(before: RolesState, world: RolesWorld): Turn {
+  const gapMs = Math.min(world.now - before.steppedAt, GAP_MS_MAX);
+  const spans = new Map<string, number>();
+  const span: Turn['span'] = (name, holds) => {
+    if (!holds) return -1;
+    const ms = (before.spans.get(name) ?? -gapMs) + gapMs;
+    spans.set(name, ms);
+    return ms;
+  };
+  const every: Turn['every'] = (name, ms, holds) =>
+    holds && Math.floor(span(name, true) / ms) > Math.floor((before.spans.get(name) ?? -1) / ms);
+  return { state: { ...before, spans, steppedAt: world.now }, world, effects: [], span, every };
+}
+
+function adopt({ state }: Turn, votes: Votes): void {
+  const [before, after] = [state.votes.roles, votes.roles];
+  state.votes = votes;
+  if (before.epoch === after.epoch && before.primary.copy === after.primary.copy) return;
+  state.server = { ...state.server, stage: 'passive' };
+  state.target = null;
+}
+
+function followDyno({ state, world }: Turn): void {
+  const seat = seatAt(state.votes.roles, world.self);
+  const dyno = seat === undefined ? null : (world.dynoOf(seat)?.dyno ?? null);
+  // A server that has lost its seat keeps its driver, so that it can be stopped at once.
+  if (seat !== undefined && dyno !== state.server.dyno) state.server = newServer(dyno);
+}
+
+function note(turn: Turn, event: RolesEvent): void {
+  const { state, world } = turn;
+  const partner = seatsOf(state.votes.roles).find(({ peer }) => peer !== world.self)?.peer;
+  if (event.tag === 'observed' && event.dyno === state.server.dyno) observe(turn, event);
+  if (event.tag === 'force') force(turn);
+  if (event.tag === 'target') [state.target, state.avoided] = [event.peer, new Map()];
+  const isHeard = event.tag === 'message' && event.from === partner;
+  if (isHeard || partner === undefined || leads(state.server) || world.verdictOf(partner) === 'removed')
+    state.isConfirmed = true;
+}
+
+function observe(
+  { state, world }: Turn,
+  { order, observation: seen }: RolesEvent & { tag: 'observed' },
+): void {
+  const server = { ...state.server, isAnswering: seen.tag !== 'unknown', problem: seen.problem };
+  const isPrimary = state.votes.roles.primary.peer === world.self;
+  // Without an order, this is a server that the previous agent left leading.
+  const isMeant = isPrimary && order === server.order && (order === null || order.tag === 'lead');
+  let { stage } = server;
+  if (seen.tag === 'leading' && stage === 'passive' && isMeant) stage = 'leading';
+  if (seen.tag !== 'leading' && stage !== 'yielding') stage = 'passive';
+  state.server = seen.tag === 'unknown' ? server : { ...server, seen, seenUnder: order, stage };
+}
+
+function force(turn: Turn): void {
+  const { state, world } = turn;
+  const { roles } = state.votes;
+  const seat = seatAt(roles, world.self);
+  if (seat === undefined || !hasData(state.server) || !world.canPersist) return;
+  state.isConfirmed = true;
+  // A sole voter needs no new term, and then yields to a copy that was promoted meanwhile.
+  if (seat !== roles.primary || votersOf(roles).length > 1) adopt(turn, freshVotes(forced(roles, seat)));
+}
+
+function wishOf(turn: Turn): Roles | null {
+  const { primary, follower } = turn.state.votes.roles;
+  if (primary.peer === turn.world.self) return primaryWish(turn);
+  return follower?.peer === turn.world.self ? followerWish(turn, follower) : null;
+}
+
+function answer(turn: Turn, from: PeerId, message: VoteMessage, wish: Roles | null): void {
+  const { state, world } = turn;
+  const { roles } = state.votes;
+  const areVoters = [from, world.self].every((peer) => votersOf(roles).includes(peer));
+  if (areVoters && world.canPersist && !isNewer(roles, message.votes.roles))
+    adopt(turn, vote(state.votes, world.self, message, wish));
+  if (message.kind !== 'tell' && state.votes.roles === roles) send(turn, [from], 'tell');
+}
+
+function propose(turn: Turn, wish: Roles | null): void {
+  const { state, world, span, every } = turn;
+  const { roles, promised, accepted } = state.votes;
+  const voters = votersOf(roles);
+  if (!voters.includes(world.self) || (wish === null && accepted === null)) return;
+  if (voters.length === 1 && wish !== null) return adopt(turn, freshVotes(wish));
+  if (requestOf(state.votes, world.self) === null) {
+    // Gives the other proposer time to finish. It grows, so that a duel ends on a slow link too.
+    const waitMs = RESEND_MS * Math.min(promised?.round ?? 0, 10);
+    if (span('overtaken', true) < waitMs) return;
+    state.votes = beginBallot(state.votes, world.self);
+  }
+  const request = requestOf(state.votes, world.self);
+  if (request !== null && every(`${request} ${roles.version}`, RESEND_MS, true)) send(turn, voters, request);
+}
+
+function direct(turn: Turn): void {
+  const { state, world } = turn;
+  const { roles } = state.votes;
+  if (roles.version === 0) return;
+  const seat = seatAt(roles, world.self);
+  const ofSeat = seat === roles.primary ? primaryOrder(turn) : seat && followerOrder(turn, seat);
+  const order = ofSeat === undefined ? ({ tag: 'idle' } as const) : ofSeat;
+  if (!dequal(order, state.server.order)) state.server = { ...state.server, order };
+  const fact = replicaFact(turn);
+  if (!dequal(fact, state.fact)) state.fact = fact;
+}
+
+function spread(turn: Turn): void {
+  const { state, world, effects, span, every } = turn;
+  const { server, votes } = state;
+  const { roles } = votes;
+  if (seatAt(roles, world.self) === undefined) return;
+  const isAhead = isNewer(roles, world.published);
+  // The follower writes only if the primary does not.
+  const aheadMs = span('ahead', isAhead);
+  const isDue = aheadMs >= (roles.primary.peer === world.self ? 0 : 2 * TICK_MS);
+  if (every(`publish ${roles.version}`, RESEND_MS, isDue)) effects.push({ tag: 'publish', roles });
+  if (every('ask', RESEND_MS, !state.isConfirmed || aheadMs >= RESEND_MS)) send(turn, peersOf(roles), 'ask');
+  const isAlone = roles.follower === null && leads(server) && server.seenUnder === server.order;
+  if (every('end', RESEND_MS, isAlone && !isAhead && !world.wantsFollower)) effects.push({ tag: 'end' });
+}
+
+function peersOf(roles: Roles): readonly PeerId[] {
+  return [...seatsOf(roles).map(({ peer }) => peer), ...votersOf(roles)];
+}
+
+function send({ state, world, effects }: Turn, peers: readonly PeerId[], kind: VoteMessage['kind']): void {
+  for (const to of new Set(peers))
+    if (to !== world.self) effects.push({ tag: 'send', to, message: { kind, votes: state.votes } });
+}

@@ -1,0 +1,35 @@
+// No rule of safety depends on these times. They decide only when a peer asks for a change.
+
+/** The longest time between two steps. */
+export const TICK_MS = 250;
+/** A longer gap between steps means that this peer was stalled, which says nothing about the others. */
+export const GAP_MS_MAX = 1_000;
+export const RESEND_MS = 700;
+
+/** A follower that is silent for this long closes the primary to new clients. */
+export const SILENT_MS = 2_000;
+/** How much longer the primary waits before it goes on alone. */
+export const DROP_MS = 1_500;
+/** Counts from the primary's loss. Longer than the two above, so the primary wins if only their link is broken. */
+export const CLAIM_MS = 4_000;
+/** A primary that can reach no other voter stops after this time, which ends stale reads. */
+export const FENCE_MS = 8_000;
+/** How long a server may not answer its agent while its follower still streams. */
+export const HUNG_MS = 10_000;
+/** The same, once the stream has ended. */
+export const DOWN_MS = 3_000;
+/** How long a follower waits for a live primary that neither leads nor hands over. */
+export const STUCK_MS = 15_000;
+/** After its start, an agent needs up to this long to hear from the others. */
+export const HEAR_MS = 6_000;
+/** How long a restarted primary waits for the position of a follower that is starting too. */
+export const COMPARE_MS = 20_000;
+export const FLUSH_MS = 20_000;
+export const YIELD_MS = 8_000;
+/** How long an outdated primary waits for a follower to switch to. */
+export const RENEW_MS = 60_000;
+export const NEW_WITNESS_MS = 30_000;
+/** Long enough for a quick reboot, since a new follower copies all data. */
+export const NEW_FOLLOWER_MS = 60_000;
+export const AVOID_MS = 3_600_000;
+export const LAG_NEWS_MS = 5_000;
