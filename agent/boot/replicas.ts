@@ -8,8 +8,11 @@ import { lifeEnvironment } from '../peer/environment.ts';
 import { AgentReplicas, SECRET_KEY } from '../replicas/replicas.ts';
 import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
+import { redisReplica } from '../databases/redis/replica/driver.ts';
 
-const DRIVERS: Readonly<Partial<Record<Engine, (dyno: ReplicaDyno) => ReplicaDriver>>> = {};
+const DRIVERS: Readonly<Partial<Record<Engine, (dyno: ReplicaDyno) => ReplicaDriver>>> = {
+  redis: redisReplica,
+};
 
 /** Connects the roles of volumes to the peer's state and to the servers in its dynos. */
 export function openReplicas(agent: AgentContext & HostServices, localPeer: LocalPeer): AgentReplicas {
