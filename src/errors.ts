@@ -20,6 +20,7 @@ export const ERROR_CODES = {
   no_capacity: { status: 503, id: 'no_capacity' },
   disk_full: { status: 507, id: 'disk_full' },
   build_failed: { status: 422, id: 'build_failed' },
+  setup_failed: { status: 422, id: 'setup_failed' },
   bad_op: { status: 400, id: 'bad_op' },
   bad_invite: { status: 403, id: 'bad_invite' },
   unavailable: { status: 503, id: 'unavailable' },

@@ -37,6 +37,7 @@ import type { Duty } from '../../src/ledger/duty.ts';
 import { closedBy } from '../../src/ledger/volumes/recovery.ts';
 import { assertNever } from '../../src/step.ts';
 import type { AddonConfig, AddonProvider, ProvisionRequest } from '../../src/interfaces/addon-provider.ts';
+import type { Servers } from '../../src/interfaces/servers.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { logInputUrl } from '../lib/log-input.ts';
 import { AddonWrites, drainToken } from './addon-writes.ts';
@@ -57,6 +58,7 @@ const options = z.record(z.string(), z.string());
 export type AddonWorkerParts = {
   readonly localPeer: LocalPeer;
   readonly addons: AgentAddons;
+  readonly servers: Pick<Servers, 'startsFor' | 'startFor'>;
   readonly dumps: LastDumps;
   readonly log: Logger;
 };
@@ -144,12 +146,25 @@ export class AddonWorker {
 
   async #provision(addon: Addon, signal: AbortSignal): Promise<void> {
     if (isOverdue(addon)) return this.#giveUp(addon);
+    if (this.#parts.servers.startsFor(addon)) return this.#startServer(addon, signal);
     if (!addon.accepted) await this.#writes.asking(addon);
     const request = this.#provisionRequest(addon);
     const reply = await orRefusal(this.#providerOf(addon).provision(request, within(CALL_MS, signal)));
     const refused = 'refused' in reply ? reply.refused : await this.#refill(addon, reply.config, signal);
     if (refused !== null) await this.#writes.refused(addon, refused);
     else if (!('refused' in reply)) await this.#writes.provisioned(addon, reply);
+  }
+
+  async #startServer(addon: Addon, signal: AbortSignal): Promise<void> {
+    const { servers } = this.#parts;
+    try {
+      await servers.startFor(addon, signal);
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!(error instanceof PlatformError) || error.code !== 'setup_failed') throw error;
+      // An admin may have set another server meanwhile.
+      if (servers.startsFor(addon)) await this.#writes.refused(addon, textOf(error));
+    }
   }
 
   /**

@@ -28,6 +28,7 @@ import type { Jobs } from '../../src/interfaces/jobs.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Releases } from '../../src/interfaces/releases.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
+import type { Servers } from '../../src/interfaces/servers.ts';
 import type { LocalStack } from '../../src/interfaces/stack.ts';
 import type { Volumes } from '../../src/interfaces/volumes.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
@@ -51,6 +52,7 @@ export type Api = {
   readonly backups: Backups;
   readonly blobs: Blobs;
   readonly addons: Addons;
+  readonly servers: Servers;
   readonly builds: Builds;
   readonly clusterBuilds: ClusterBuilds;
   readonly jobs: Jobs;

@@ -6,10 +6,16 @@ import { stackObstacle } from '../lib/docker/stack-obstacle.ts';
 import type { ApiRequest } from './api.ts';
 
 /**
+ * @param app only a name, if the app does not exist yet
  * @param upgradesDatabase whether the caller has prepared a database server's data for the newest stack
  * @throws PlatformError with a hint on what to do first, if the app cannot be built on this stack
  */
-export function mustFitStack({ api }: ApiRequest, app: App, name: string, upgradesDatabase: boolean): void {
+export function mustFitStack(
+  { api }: ApiRequest,
+  app: App | { readonly name: string },
+  name: string,
+  upgradesDatabase: boolean,
+): void {
   const refusal = (reason: string, hint: string): PlatformError =>
     new PlatformError('invalid_params', `Cannot build "${app.name}" on the stack "${name}": ${reason}`, {
       hint,
@@ -17,8 +23,8 @@ export function mustFitStack({ api }: ApiRequest, app: App, name: string, upgrad
   const chosen = findStack(name);
   if (chosen === undefined && name !== CONTAINER_STACK)
     throw refusal('unknown stack', `Available stacks: ${STACK_NAMES}, ${CONTAINER_STACK}`);
-  const service = api.addons.services().find(({ id }) => api.addons.serverApp(id) === app.id);
-  if (service !== undefined && name !== runningStack(app)) {
+  const service = api.addons.services().find(({ id }) => 'id' in app && api.addons.serverApp(id) === app.id);
+  if (service !== undefined && 'id' in app && name !== runningStack(app)) {
     const canUpgrade = service.id === 'kith-postgresql' && chosen === NEWEST_STACK;
     if (!canUpgrade || !upgradesDatabase) {
       throw refusal(

@@ -22,6 +22,7 @@ import type { Jobs } from '../../src/interfaces/jobs.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Releases } from '../../src/interfaces/releases.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
+import type { Servers } from '../../src/interfaces/servers.ts';
 import type { LocalStack } from '../../src/interfaces/stack.ts';
 import type { Volumes } from '../../src/interfaces/volumes.ts';
 import { DISTRIBUTION_ROUTES } from './registry/distribution.ts';
@@ -56,6 +57,7 @@ export type ApiOptions = {
   readonly backups: Backups;
   readonly blobs: Blobs;
   readonly addons: Addons;
+  readonly servers: Servers;
   readonly builds: Builds;
   readonly clusterBuilds: ClusterBuilds;
   readonly jobs: Jobs;
@@ -112,6 +114,7 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     notifications: options.notifications,
     blobs,
     addons: options.addons,
+    servers: options.servers,
     builds,
     clusterBuilds: options.clusterBuilds,
     jobs: options.jobs,

@@ -11,6 +11,8 @@ import type { App } from '../../src/ledger/apps/app-types.ts';
 import { localNameOf } from '../../src/names/local-name.ts';
 import { AgentAddons } from '../addons/agent-addons.ts';
 import { databaseProviders } from '../databases/database-providers.ts';
+import { AgentServers } from '../databases/setup/agent-servers.ts';
+import { openHostSurvey } from '../databases/setup/survey-hosts.ts';
 import { openApi } from '../api/server.ts';
 import { openBuilds } from '../builds/builder.ts';
 import { openClusterBuilds } from '../builds/cluster-builds.ts';
@@ -30,6 +32,7 @@ import { plainUrl, webUrl } from './web-url.ts';
 export type UserServices = Monitoring & {
   readonly apiPort: number;
   readonly addons: AgentAddons;
+  readonly servers: AgentServers;
   readonly images: AgentImages;
   readonly backups: AgentBackups;
   readonly builds: Builds;
@@ -85,6 +88,12 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     ...createMonitoring(agent),
     addons,
     backups,
+    servers: new AgentServers({
+      ...agent,
+      addons,
+      builds,
+      survey: openHostSurvey(agent.mesh, localPeer),
+    }),
     images: new AgentImages({ ...agent, backups, recordPath: join(dir.path, 'pulled-layers.json') }),
     builds,
     clusterBuilds,

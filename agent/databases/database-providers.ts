@@ -2,8 +2,8 @@
  * The built-in database providers use servers that an admin configures. Names and passwords derive from the add-on's id
  * (`agent/databases/secret-maker.ts`), so a repeated request gives the same result.
  *
- * A server started by `kith providers:run` is an ordinary app that the CLI creates through the API
- * (`cli/lib/databases/server-app.ts`). Its source is in `services/`, its data is on a volume, and its address is an
+ * A server started by `kith providers:run` is an ordinary app that the agent sets up
+ * (`agent/databases/setup/agent-servers.ts`). Its source is in `services/`, its data is on a volume, and its address is an
  * internal port on `kith.internal` (`agent/databases/address-here.ts`). `services/postgresql/start` locks the volume while
  * any server process is alive, because pid files are meaningless across containers.
  *

@@ -1,5 +1,6 @@
 import type { AddonResource } from '../../src/api/addon.ts';
 import { formatPrice, parseOptions, untilProvisioned } from '../lib/addons.ts';
+import { missingServer } from '../lib/databases/missing-server.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -27,8 +28,10 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags, world } = context;
     const path = await context.appPath('/addons');
+    const server = await missingServer(api, args.plan);
+    const first = server === null ? 'Creating' : `Starting the server ${screen.app(server)}, and creating`;
     const made = await screen.progress(
-      `Creating ${screen.paintErr.cyan(args.plan)} on ${screen.app(await context.app())}`,
+      `${first} ${screen.paintErr.cyan(args.plan)} on ${screen.app(await context.app())}`,
       async () => {
         const addon = await api.post<AddonResource>(path, {
           plan: { name: args.plan },
@@ -37,10 +40,13 @@ export default defineCommand({
           ...(flags.name === undefined ? {} : { name: flags.name }),
           ...(flags.confirm === undefined ? {} : { confirm: flags.confirm }),
         });
-        return flags.wait && addon.state === 'provisioning' ? untilProvisioned(api, world, addon) : addon;
+        const waits = flags.wait || server !== null;
+        return waits && addon.state === 'provisioning' ? untilProvisioned(api, world, addon) : addon;
       },
       (addon) => formatPrice(addon.plan.price.cents),
     );
+    if (server !== null && made.state !== 'provisioned')
+      throw new CliError(made.provision_message ?? `${made.name} could not be created`, { exit: 2 });
     if (screen.isJson) return screen.json(made);
     if (made.provision_message !== null) screen.line(made.provision_message);
     if (made.state === 'provisioning') {

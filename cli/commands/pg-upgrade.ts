@@ -1,6 +1,5 @@
-import type { ProviderResource } from '../../src/api/provider.ts';
 import { NEWEST_STACK } from '../../src/stacks.ts';
-import { mustServer } from '../lib/databases/managed-servers.ts';
+import { findProvider, mustServerKind, ServerApp } from '../lib/databases/server-app.ts';
 import { PostgresUpgrade } from '../lib/databases/postgres-upgrade.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -14,15 +13,16 @@ export default defineCommand({
   examples: ['kith pg:upgrade', 'kith pg:upgrade --confirm kith-postgresql'],
   async run(context) {
     const { api, screen, flags, world } = context;
-    const server = mustServer('kith-postgresql');
-    const providers = await api.get<readonly ProviderResource[]>('/kith/providers');
-    const app = providers.find(({ id }) => id === server.provider)?.app?.name;
+    const kind = mustServerKind('kith-postgresql');
+    const provider = await findProvider(api, kind);
+    const app = provider?.app?.name;
     if (app === undefined) {
       throw new CliError('Kith does not run a PostgreSQL server in this cluster', {
-        hint: `To start one: kith providers:run ${server.provider} --stack ${NEWEST_STACK.name}`,
+        hint: `To start one: kith providers:run ${kind.provider} --stack ${NEWEST_STACK.name}`,
       });
     }
-    const upgrade = new PostgresUpgrade(context, server, app, NEWEST_STACK);
+    const server = new ServerApp(context, kind, provider, { app });
+    const upgrade = new PostgresUpgrade(context, server, NEWEST_STACK);
     let major = await upgrade.upgradedMajor();
     if (major === null) {
       await upgrade.mustBePossible();

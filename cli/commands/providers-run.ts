@@ -1,8 +1,7 @@
-import type { ProviderResource } from '../../src/api/provider.ts';
-import { CliError } from '../lib/line/cli-error.ts';
+import { SERVER_TYPE, SERVER_VOLUME } from '../../src/databases/servers.ts';
+import { INTERNAL_HOST } from '../../src/names/internal-host.ts';
+import { findProvider, mustServerKind, ServerApp } from '../lib/databases/server-app.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { mustServer } from '../lib/databases/managed-servers.ts';
-import { ServerApp } from '../lib/databases/server-app.ts';
 
 export default defineCommand({
   args: { provider: { is: 'required', summary: 'kith-postgresql or kith-redis' } },
@@ -24,43 +23,32 @@ export default defineCommand({
       value: 'STACK',
       summary: 'stack for a new server, which determines its version (default: heroku-24)',
     },
+    'no-follower': { kind: 'boolean', summary: 'do not give a new server a follower on a second host' },
   },
   details:
-    'Runs the database server as an app with a volume, one dyno and an internal port that all dynos can reach. The provider then creates its add-ons as databases on that server. Run the command again to resume an interrupted setup, or to update the server after upgrading Kith.',
+    'Runs the database server as an app with a volume and an internal port that all dynos can reach. A new server gets a follower once there is a second suitable host. The provider then creates its add-ons as databases on that server. Run the command again to resume an interrupted setup, or to update the server after upgrading Kith.',
   examples: [
     'kith providers:run kith-postgresql --peer attic --size Standard-2X',
     'kith providers:run kith-redis',
   ],
   async run(context) {
     const { api, screen, args, flags } = context;
-    const server = mustServer(args.provider);
-    const app = new ServerApp(context, server, flags.app ?? server.provider);
-    const path = `/kith/providers/${encodeURIComponent(server.provider)}`;
-    const providers = await api.get<readonly ProviderResource[]>('/kith/providers');
-    const before = providers.find(({ id }) => id === server.provider);
-    mustBeFree(before, app.name);
-    await app.create(before?.app?.name === app.name);
-    await app.volume(flags.peer);
-    if (flags.stack !== undefined) await app.stack(flags.stack);
-    await app.deploy();
-    const port = await app.open();
-    await app.scale(flags.size);
+    const kind = mustServerKind(args.provider);
+    const { app: name = kind.provider, peer, size, stack } = flags;
+    const wish = { app: name, peer, size, stack, follower: !flags['no-follower'] };
+    const app = new ServerApp(context, kind, await findProvider(api, kind), wish);
+    await app.show('Creating', ['create', 'claim']);
+    await app.show(`Creating the volume ${SERVER_VOLUME.name} on`, ['volume'], (made) => `on ${made.peer}`);
+    await app.show(`Mounting it at ${SERVER_TYPE}:${SERVER_VOLUME.path} on`, ['mount']);
+    if (stack !== undefined) await app.show(`Setting the stack to ${stack} on`, ['stack']);
+    await app.show('Deploying', ['deploy']);
+    await app.show('Opening an internal port on', ['port'], ({ port }) => `at ${INTERNAL_HOST}:${port}`);
+    await app.show('Starting', ['follower', 'scale']);
     await app.up();
-    const address = await app.address(port);
-    const provider = await screen.progress(`Setting server of ${screen.paintErr.cyan(server.provider)}`, () =>
-      api.patch<ProviderResource>(path, { settings: { server: address } }),
+    await screen.progress(`Setting server of ${screen.paintErr.cyan(kind.provider)}`, () =>
+      app.take(['setting']),
     );
-    if (screen.isJson) return screen.json(provider);
-    screen.line(`The server is ready. To create a database: kith addons:create ${server.provider} -a APP`);
+    if (screen.isJson) return screen.json(await findProvider(api, kind));
+    screen.line(`The server is ready. To create a database: kith addons:create ${kind.provider} -a APP`);
   },
 });
-
-/** Refuses to replace another server, because the provider would then look for its existing add-ons on the new one. */
-function mustBeFree(provider: ProviderResource | undefined, app: string): void {
-  const isSet = provider?.settings.some(({ name, set }) => name === 'server' && set) === true;
-  if (provider === undefined || !isSet || provider.app?.name === app) return;
-  const other = provider.app === null ? 'another server' : `the server in the app "${provider.app.name}"`;
-  throw new CliError(`${provider.id} already uses ${other}`, {
-    hint: `Its existing add-ons are on that server. To switch to a new one, first run: kith providers:set ${provider.id} server --unset`,
-  });
-}

@@ -15,6 +15,8 @@ export type ProviderResource = {
   readonly config_vars: readonly string[];
   /** The app that runs the provider's server. Null if the server is external or unset, and hidden from non-admins. */
   readonly app: { readonly id: string; readonly name: string } | null;
+  /** Present if this agent can set up the provider's server for the caller. */
+  readonly can_set_up?: true;
   /** The number of its add-ons in this cluster. */
   readonly addons: number;
   /** The available settings, and whether each is set. Only built-in providers have any. */

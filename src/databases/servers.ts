@@ -23,9 +23,14 @@ export const SERVER_TYPE = 'server' as ProcessType;
 export const SERVER_VOLUME = { name: 'data', path: '/app/data' } as const;
 export const PROVIDER_VAR = 'KITH_PROVIDER';
 export const PASSWORD_VAR = 'ADMIN_PASSWORD';
+export const PASSWORD_BYTES = 32;
 
 export function serverKind(provider: string | null): ServerKind | null {
   return SERVER_KINDS.find((kind) => kind.provider === provider) ?? null;
+}
+
+export function followCommand(engine: Engine): string {
+  return `kith ${engine === 'postgresql' ? 'pg' : 'redis'}:follow`;
 }
 
 /** The value of the provider's `server` setting, which grants full access. */

@@ -37,7 +37,8 @@ export async function startPlatform(): Promise<Platform> {
   const { localPeer } = api;
   const addons = new AgentAddons(localPeer, databaseProviders(localPeer, '127.0.0.1'));
   const dumps = new LastDumps({ blobs: api.blobs, holders: () => [], others: () => [], log });
-  const worker = new AddonWorker({ localPeer, addons, dumps, log });
+  const servers = { startsFor: () => false, startFor: async () => {} };
+  const worker = new AddonWorker({ localPeer, addons, servers, dumps, log });
   // These tests have only add-on duties.
   const workers = {
     addon: (...given: Parameters<DutyWorkers['addon']>) => worker.work(...given),

@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers';
 import { pino } from 'pino';
 import type { Backups } from '../../src/interfaces/backups.ts';
 import { AgentAddons } from '../../agent/addons/agent-addons.ts';
+import { AgentServers } from '../../agent/databases/setup/agent-servers.ts';
 import { databaseProviders } from '../../agent/databases/database-providers.ts';
 import { openApi } from '../../agent/api/server.ts';
 import type { ApiOptions } from '../../agent/api/server.ts';
@@ -90,6 +91,7 @@ export async function startApi(
   const builds = new FakeBuilds(localPeer, blobs);
   const logged: string[] = [];
   const socketPath = join(dir.path, 'kith.sock');
+  const addons = new AgentAddons(localPeer, databaseProviders(localPeer, '127.0.0.1'));
   const server = await openApi({
     localPeer,
     logs,
@@ -108,7 +110,14 @@ export async function startApi(
     images: { pull: noImages, store: noImages, check: noImages, probe: noImages },
     backups: NO_BACKUPS,
     volumes: new NoVolumes(),
-    addons: new AgentAddons(localPeer, databaseProviders(localPeer, '127.0.0.1')),
+    addons,
+    servers: new AgentServers({
+      localPeer,
+      addons,
+      builds,
+      replicas: { replicate: async () => {} },
+      survey: async () => [],
+    }),
     git: {
       async handle(message, response, { app, user }) {
         response.end(`git ${message.method} of ${app.name} for ${user}`);

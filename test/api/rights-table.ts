@@ -258,6 +258,7 @@ admin          global          POST   /kith/providers
 user           read            GET    /kith/providers
 admin          global          DELETE /kith/providers/:provider
 admin          global          PATCH  /kith/providers/:provider
+admin          global          POST   /kith/providers/:provider/actions/set-up
 user           read            POST   /kith/sign-ins
 nothing        -               POST   /kith/sign-ins/:secret
 user           read            GET    /kith/stacks

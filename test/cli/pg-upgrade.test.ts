@@ -1,12 +1,13 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { encodeFrame, FRAME } from '../../src/api/attach-frames.ts';
 import { stackRef } from '../../src/api/stack.ts';
-import { appOf, buildOf, dynoOf, peerOf, releaseOf } from './resources.ts';
+import { appOf, dynoOf, peerOf } from './resources.ts';
 import { runKith, type Ran } from './run-kith.ts';
 import { StubApi } from './stub-api.ts';
 
 const APP = '/apps/db';
 const EXEC = `POST ${APP}/dynos/server.1`;
+const SET_UP = 'POST /kith/providers/kith-postgresql/actions/set-up';
 const HOLDER = peerOf({ id: 'a', name: 'attic', self: true, runtime: 'docker', arch: 'x64' });
 
 /** A cluster whose server runs on `stack` until it is built. Commands in its dyno end with `results`, in order. */
@@ -16,24 +17,18 @@ async function serverOn(
 ): Promise<StubApi> {
   const api = await StubApi.start();
   onTestFinished(() => api[Symbol.asyncDispose]());
-  const url = `http://${api.host}/sources/s1`;
   return api
-    .on('GET /kith/providers', [{ id: 'kith-postgresql', app: { name: 'db' } }])
+    .on('GET /kith/providers', [{ id: 'kith-postgresql', app: { name: 'db' }, can_set_up: true }])
     .on('GET /kith/peers', [HOLDER])
     .on('GET /kith/stacks', { stacks: [{ name: 'kith/stack:trixie', arch: 'x64' }] })
     .on(`GET /kith${APP}/volumes`, [{ name: 'data', peer: HOLDER }])
     .on(`GET ${APP}`, appOf({ stack: stackRef(stack) }))
     .on(`PATCH ${APP}`, {})
-    .on(`GET ${APP}/releases`, [releaseOf(7)])
-    .on(`GET ${APP}/dynos`, [dynoOf({ name: 'server.1', type: 'server' })])
-    .on(`GET ${APP}/buildpack-installations`, [{ buildpack: { name: 'procfile' } }])
     .on(`GET ${APP}/builds`, [])
-    .on(`GET ${APP}/builds/build-1`, buildOf())
-    .on('POST /sources', { source_blob: { get_url: url, put_url: url } })
-    .on('PUT /sources/s1', {})
-    .on(`POST ${APP}/builds`, (_request, response) => {
-      api.on(`GET ${APP}`, appOf({ stack: stackRef('debian-13') }));
-      response.writeHead(201, { 'content-type': 'application/json' }).end(JSON.stringify(buildOf()));
+    .on(SET_UP, ({ body }, response) => {
+      if (isRebuild(body)) api.on(`GET ${APP}`, appOf({ stack: stackRef('debian-13') }));
+      const progress = { taken: [], waiting: null, peer: HOLDER.name, port: 61_001 };
+      response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(progress));
     })
     .on(EXEC, dynoOf({ attach_url: 'rendezvous://peer:1/SECRET' }))
     .onUpgrade((_message, socket) => {
@@ -51,12 +46,16 @@ function upgrade(api: StubApi): Promise<Ran> {
   });
 }
 
-const writes = (api: StubApi) => api.asked.filter((route) => !route.startsWith('GET') && route.includes(APP));
+const isRebuild = (body: unknown) => (body as { rebuild?: boolean } | null)?.rebuild === true;
+const writes = (api: StubApi) =>
+  api.requests
+    .filter(({ method, path, body }) => method !== 'GET' && (path.includes(APP) || isRebuild(body)))
+    .map(({ method, path }) => `${method} ${path}`);
 
 test('prepares the server before it changes the stack', async () => {
   const api = await serverOn('heroku-24', [0, ''], [0, '17']);
   expect(JSON.parse((await upgrade(api)).stdout)).toEqual({ app: 'db', stack: 'debian-13', version: '17' });
-  expect(writes(api)).toEqual([EXEC, `PATCH ${APP}`, `POST ${APP}/builds`, EXEC]);
+  expect(writes(api)).toEqual([EXEC, `PATCH ${APP}`, SET_UP, EXEC]);
 });
 
 test('does not restart an upgraded server', async () => {
@@ -71,7 +70,7 @@ test('retries an unfinished upgrade, and shows the log if it fails', async () =>
     status: 1,
     stderr: expect.stringContaining('public.odd.handler'),
   });
-  expect(writes(api)).toContain(`POST ${APP}/builds`);
+  expect(writes(api)).toContain(SET_UP);
 });
 
 test('keeps the stack if the preparation fails', async () => {

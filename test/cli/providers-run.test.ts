@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { mustServer, versionOf } from '../../cli/lib/databases/managed-servers.ts';
+import { scriptsVersion } from '../../outside/server-scripts.ts';
 import { appOf, buildOf, dynoOf, formationOf, releaseOf } from './resources.ts';
 import { runKith, type Ran } from './run-kith.ts';
 import { StubApi } from './stub-api.ts';
@@ -8,7 +8,7 @@ const NAME = 'kith-redis';
 const BUILDS = `/apps/${NAME}/builds`;
 const MOUNT = { type: 'server', path: '/app/data' };
 
-/** A cluster that runs Kith's Redis server, built from `version`. */
+/** A cluster of older agents that runs Kith's Redis server, built from `version`. */
 async function running(version: string): Promise<StubApi> {
   const api = await StubApi.start();
   onTestFinished(() => api[Symbol.asyncDispose]());
@@ -37,13 +37,12 @@ function run(api: StubApi): Promise<Ran> {
 const asked = (api: StubApi, route: string): number => api.asked.filter((each) => each === route).length;
 
 test('does not redeploy an up-to-date server', async () => {
-  const api = await running(await versionOf(mustServer(NAME)));
+  const api = await running(await scriptsVersion('redis'));
   const ran = await run(api);
   expect(ran).toMatchObject({
     status: 0,
     stderr: expect.stringContaining('Deploying ⬢ kith-redis... already\n'),
   });
-  expect(asked(api, `GET ${BUILDS}`)).toBe(1);
   expect(api.asked.filter((route) => route.startsWith('POST'))).toEqual([]);
   const address = 'redis://kith:pw@kith.internal:61001';
   expect(api.sent(`PATCH /kith/providers/${NAME}`).body).toEqual({ settings: { server: address } });
@@ -63,7 +62,7 @@ test('redeploys an outdated server exactly once, regardless of concurrent builds
     status: 0,
     stderr: expect.stringContaining('Deploying ⬢ kith-redis... done\n'),
   });
-  expect(asked(api, `GET ${BUILDS}`)).toBe(1);
-  const version = await versionOf(mustServer(NAME));
+  expect(asked(api, `POST ${BUILDS}`)).toBe(1);
+  const version = await scriptsVersion('redis');
   expect(api.sent(`POST ${BUILDS}`).body).toEqual({ source_blob: { url, version } });
 });

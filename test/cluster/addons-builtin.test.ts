@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { AddonResource } from '../../src/api/addon.ts';
+import type { TokenResource } from '../../src/api/token.ts';
 import { PostgresProcess, query } from '../addons/postgres-process.ts';
 import { RedisProcess, send } from '../addons/redis-process.ts';
 import { eventually } from '../helpers/eventually.ts';
@@ -32,12 +33,17 @@ async function databaseUrl(): Promise<string> {
   return (await cluster.peer('cedar').kith(['config:get', 'DATABASE_URL', '-a', APP])).trim();
 }
 
-test('rejects an add-on when no server is configured, and explains what an admin must do', async () => {
+test("rejects a member's add-on when no server is configured, and explains what an admin must do", async () => {
   const ash = cluster.peer('ash');
   await ash.kith(['apps:create', APP, '--no-remote']);
-  const refused = await ash.tryKith(['addons:create', 'kith-postgresql', '-a', APP]);
-  expect(refused.status).not.toBe(0);
-  expect(refused.stderr).toContain('kith-postgresql has no server configured');
+  const { token } = await ash.json<TokenResource>(['tokens:create', 'eve@example.com', '--role', 'member']);
+  const headers = { authorization: `Bearer ${token ?? ''}`, 'content-type': 'application/json' };
+  const post = (path: string, body: object) =>
+    fetch(`${ash.api}${path}`, { method: 'POST', headers, body: JSON.stringify(body) });
+  await post('/apps', { name: 'eves' });
+  const refused = await post('/apps/eves/addons', { plan: 'kith-postgresql' });
+  expect(refused.status).toBe(422);
+  expect(await refused.text()).toContain('kith-postgresql has no server configured');
 });
 
 test('dynos on all peers can use a database created through one peer', async () => {

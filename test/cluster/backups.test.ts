@@ -64,7 +64,7 @@ async function refusal(peer: Peer, words: readonly string[], options = SEALED): 
 }
 
 test('backs up a database to a directory, keeps the newest, and restores it', SLOW, async () => {
-  await ash.kith(['providers:run', SERVER, '--peer', 'birch']);
+  await ash.kith(['providers:run', SERVER, '--peer', 'birch', '--no-follower']);
   await ash.kith(['apps:create', APP, '--no-remote']);
   await ash.kith(['buildpacks:set', 'procfile', '-a', APP]);
   await ash.kith(['addons:create', SERVER, '-a', APP]);

@@ -28,7 +28,7 @@ function redis(peer: typeof ash, ...words: readonly string[]): Promise<string> {
 }
 
 test('providers:run starts a server and is idempotent', { timeout: TEST_MS }, async () => {
-  await ash.json(['providers:run', POSTGRESQL, '--peer', 'cedar']);
+  await ash.json(['providers:run', POSTGRESQL, '--peer', 'cedar', '--no-follower']);
   const [server] = await formationMet(birch, POSTGRESQL, 1);
   expect(server).toMatchObject({ name: 'server.1', peer: { name: 'cedar' } });
   const again = await birch.tryKith(['providers:run', POSTGRESQL]);
@@ -122,7 +122,7 @@ test('the server survives a crash and restart of its agent', { timeout: TEST_MS 
 });
 
 test("committed data survives a crash of the server's host", { timeout: TEST_MS }, async () => {
-  await birch.kith(['providers:run', REDIS, '--peer', 'cedar']);
+  await birch.kith(['providers:run', REDIS, '--peer', 'cedar', '--no-follower']);
   await ash.kith(['addons:create', 'heroku-redis:premium-0', '-a', APP]);
   expect(await ash.json(['addons:info', 'heroku-redis', '-a', APP])).toMatchObject({
     plan: { name: `${REDIS}:mini` },

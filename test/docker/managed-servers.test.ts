@@ -33,7 +33,7 @@ test(
     await ash.kith(['apps:create', APP, '--no-remote']);
     await ash.kith(['buildpacks:set', 'procfile', '-a', APP]);
     for (const server of SERVERS) {
-      await ash.kith(['providers:run', server, '--peer', 'birch']);
+      await ash.kith(['providers:run', server, '--peer', 'birch', '--no-follower']);
       await birch.kith(['addons:create', server, '-a', APP]);
     }
     await deploy(ash, APP, writeVisitsApp(join(cluster.dir, APP)));

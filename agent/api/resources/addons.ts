@@ -42,7 +42,7 @@ export const addonRoutes = [
     ),
   ),
   route(addonEndpoints.create, create),
-  route(addonEndpoints.info, (request) => ok(shown(request, addonOfApp(request)))),
+  route(addonEndpoints.info, (request) => ok(shown(request, refusedAddon(request) ?? addonOfApp(request)))),
   route(addonEndpoints.update, update),
   route(addonEndpoints.destroy, destroy),
   route(addonEndpoints.show, show),
@@ -193,6 +193,12 @@ function resolve(request: ApiRequest, body: BodyOf<typeof addonEndpoints.resolve
   return ok(found.map((addon) => shown(request, addon)));
 }
 
+/** A client that polls by id learns why the add-on was refused after the first response. */
+function refusedAddon(request: ApiRequest): Addon | null {
+  const addon = request.app().addons.get(request.param('addon') as AddonId);
+  return addon?.refused === true ? addon : null;
+}
+
 /** Finds an add-on that is owned by or attached to the app. */
 function addonOfApp(request: ApiRequest): Addon {
   const app = request.app();
@@ -238,7 +244,9 @@ export function mustAddon(request: ApiRequest, id: AddonId): Addon {
 }
 
 export function shown(request: ApiRequest, addon: Addon): AddonResource {
-  return addonResource(request.view(), request.api.addons.services(), addon, webUrl(request, addon));
+  const { addons, servers } = request.api;
+  const message = servers.startsFor(addon) ? `Starting the server "${addon.service}" first` : addon.message;
+  return addonResource(request.view(), addons.services(), { ...addon, message }, webUrl(request, addon));
 }
 
 /** The single sign-on URL admits anyone who has it, so it requires `operate` and a scope that covers config vars. */

@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream';
 import { mustBeOpenToAll } from '../../../src/builds/buildpack-choice.ts';
+import { engineOfOlderScripts } from '../../../src/databases/setup/older-scripts.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -52,8 +53,12 @@ async function create(
   const seal = (secret: string): Uint8Array => api.localPeer.seal(app.id, BUILDPACK_SECRET_KEY, secret);
   const named = buildpacks ? sealUrls(buildpacks.map(buildpackNamed), app.buildpacks, seal) : null;
   if (named !== null && request.caller.role !== 'admin') mustBeOpenToAll(named, app.buildpacks);
-  const source = await api.sources.readUrl(source_blob.url, source_blob.checksum ?? null);
   const version = source_blob.version ?? null;
+  // An older CLI's scripts would ignore a follower and ICU. The version stays, so that CLI does not deploy again.
+  const engine = engineOfOlderScripts(version);
+  const source = await (engine === null
+    ? api.sources.readUrl(source_blob.url, source_blob.checksum ?? null)
+    : api.servers.source(engine));
   const { user } = context;
   return startBuild(request, {
     app: app.id,

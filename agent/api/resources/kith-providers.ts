@@ -1,4 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import { findApp } from '../../../src/api/app.ts';
+import { serverKind } from '../../../src/databases/servers.ts';
+import { SETUP_STEPS } from '../../../src/databases/setup/setup-types.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AddonService } from '../../../src/interfaces/addon-provider.ts';
 import { mustFindService } from '../../../src/api/addon-service.ts';
@@ -6,8 +9,9 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { providerEndpoints } from '../../../src/api/endpoints/kith-providers.ts';
 import { manifestOf, providerResource } from '../../../src/api/provider.ts';
 import type { ProviderResource } from '../../../src/api/provider.ts';
-import { created, ok } from '../api.ts';
+import { accepted, created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
+import { mustFitStack } from '../choose-stack.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 
@@ -17,6 +21,7 @@ export const providerRoutes = [
   ),
   route(providerEndpoints.add, add),
   route(providerEndpoints.set, set),
+  route(providerEndpoints.setUp, setUp),
   route(providerEndpoints.remove, remove),
 ];
 
@@ -62,6 +67,28 @@ async function set(request: ApiRequest, { settings }: BodyOf<typeof providerEndp
   return ok(shown(request, mustFindService(addons.services(), id)));
 }
 
+/** Responds with 202 while the server starts. The client then repeats the request. */
+async function setUp(request: ApiRequest, body: BodyOf<typeof providerEndpoints.setUp>): Promise<Reply> {
+  const kind = serverKind(request.param('provider'));
+  if (kind === null) {
+    throw new PlatformError('not_found', `Kith cannot run a server for "${request.param('provider')}".`, {
+      resource: 'addon_service',
+      hint: 'See `kith providers`',
+    });
+  }
+  const { steps = SETUP_STEPS, app: name = kind.provider, ...wish } = body;
+  const app = findApp(request.view(), name);
+  if (wish.stack !== undefined && wish.stack !== app?.stack)
+    mustFitStack(request, app ?? { name }, wish.stack, false);
+  const progress = await request.api.servers.advance(
+    kind,
+    { ...wish, app: name },
+    steps,
+    request.context.user,
+  );
+  return progress.waiting === null ? ok(progress) : accepted(progress);
+}
+
 async function remove(request: ApiRequest): Promise<Reply> {
   const id = request.param('provider');
   const service = request.api.addons.services().find((each) => each.id === id);
@@ -77,5 +104,6 @@ function shown(request: ApiRequest, service: AddonService): ProviderResource {
   const served = api.addons.serverApp(service.id);
   const app = served === null ? null : (view.apps.get(served) ?? null);
   const resource = providerResource(view, service, api.addons.settingsOf(service.id) ?? {}, app);
-  return caller.role === 'admin' ? resource : { ...resource, base_url: null, app: null };
+  if (caller.role !== 'admin') return { ...resource, base_url: null, app: null };
+  return serverKind(service.id) === null ? resource : { ...resource, can_set_up: true };
 }

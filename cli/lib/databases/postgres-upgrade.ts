@@ -1,20 +1,20 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { scriptsFolder } from '../../../outside/server-scripts.ts';
 import type { AppResource } from '../../../src/api/app.ts';
 import type { DynoResource } from '../../../src/api/dyno.ts';
 import type { StacksResource } from '../../../src/api/kith-stack.ts';
 import type { PeerResource } from '../../../src/api/peer.ts';
 import type { VolumeResource } from '../../../src/api/volume.ts';
+import { SERVER_TYPE, SERVER_VOLUME } from '../../../src/databases/servers.ts';
 import { RECOVERY_TIMEOUT_MS } from '../../../src/dynos/timeouts.ts';
 import type { StackSpec } from '../../../src/stacks.ts';
-import { uploadSource } from '../deploy/upload-source.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { shellQuote } from '../print/quote.ts';
 import { captureOutput, type Captured } from '../run/run-attached.ts';
 import { volumesPath } from '../volumes.ts';
-import { SERVER_TYPE, SERVER_VOLUME, type ManagedServer } from './managed-servers.ts';
-import { ServerApp } from './server-app.ts';
+import type { ServerApp } from './server-app.ts';
 import { ServerBuild } from './server-build.ts';
 
 /** Prints the data's major version. Fails if the stack has a different one. */
@@ -28,24 +28,23 @@ const LOG = 'tail -n 25 ~/data/upgrade/log';
  */
 export class PostgresUpgrade {
   readonly #context: Context;
-  readonly #server: ManagedServer;
+  readonly #server: ServerApp;
   readonly #app: string;
   readonly #path: string;
   readonly #stack: StackSpec;
 
-  constructor(context: Context, server: ManagedServer, app: string, stack: StackSpec) {
+  constructor(context: Context, server: ServerApp, stack: StackSpec) {
     this.#context = context;
     this.#server = server;
-    this.#app = app;
-    this.#path = `/apps/${encodeURIComponent(app)}`;
+    this.#app = server.name;
+    this.#path = `/apps/${encodeURIComponent(server.name)}`;
     this.#stack = stack;
   }
 
   /** Waits for an upgrade in progress. Returns the server's major version, or null if it still needs the upgrade. */
   async upgradedMajor(): Promise<string | null> {
-    const build = await ServerBuild.of(this.#context, this.#app, this.#server);
-    await build.untilIdle();
-    await new ServerApp(this.#context, this.#server, this.#app).up(RECOVERY_TIMEOUT_MS);
+    await new ServerBuild(this.#context, this.#app, 'postgresql').untilIdle();
+    await this.#server.up(RECOVERY_TIMEOUT_MS);
     const { stack } = await this.#context.api.get<AppResource>(this.#path);
     if (stack.name !== this.#stack.name) return null;
     const { status, output } = await this.#exec(MAJOR);
@@ -84,12 +83,11 @@ export class PostgresUpgrade {
   async run(): Promise<string> {
     const { api, screen } = this.#context;
     const app = screen.app(this.#app);
+    const { peer } = await this.#server.take(['up']);
     await screen.progress(`Preparing ${app}`, () => this.#prepare());
-    const source = await uploadSource(this.#context, this.#server.source);
-    const build = await ServerBuild.of(this.#context, this.#app, this.#server);
     await screen.progress(`Deploying ${app} on ${this.#stack.name}`, async () => {
       await api.patch(this.#path, { build_stack: this.#stack.name, upgrade_database: true });
-      await build.run(source);
+      await this.#server.take(['deploy'], { rebuild: true, peer: peer ?? undefined });
     });
     const major = await this.upgradedMajor();
     if (major !== null) return major;
@@ -104,7 +102,7 @@ export class PostgresUpgrade {
 
   async #prepare(): Promise<void> {
     const { status, output } = await this.#exec(
-      await readFile(join(this.#server.source, 'prepare-upgrade'), 'utf8'),
+      await readFile(join(scriptsFolder('postgresql'), 'prepare-upgrade'), 'utf8'),
     );
     if (status !== 0) throw new CliError(`Cannot prepare "${this.#app}" for the upgrade. ${output}`);
   }

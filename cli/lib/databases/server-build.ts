@@ -1,28 +1,24 @@
+import { scriptsFolder, scriptsVersion, SERVER_BUILDPACK } from '../../../outside/server-scripts.ts';
+import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
 import type { BuildResource } from '../../../src/api/build.ts';
 import type { BuildpackInstallationResource } from '../../../src/api/buildpack-installation.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
-import { versionOf } from './managed-servers.ts';
-import type { ManagedServer } from './managed-servers.ts';
+import { uploadSource } from '../deploy/upload-source.ts';
 import { poll } from '../api/poll.ts';
 
-const BUILDPACK = 'procfile';
-const BUILD_MS = 10 * 60_000;
+export const BUILD_MS = 10 * 60_000;
 
 /** Builds a server app from the source files that ship with this version of Kith. */
 export class ServerBuild {
   readonly #context: Context;
   readonly #app: string;
-  readonly #version: string;
+  readonly #engine: Engine;
 
-  private constructor(context: Context, app: string, version: string) {
+  constructor(context: Context, app: string, engine: Engine) {
     this.#context = context;
     this.#app = app;
-    this.#version = version;
-  }
-
-  static async of(context: Context, app: string, server: ManagedServer): Promise<ServerBuild> {
-    return new ServerBuild(context, app, await versionOf(server));
+    this.#engine = engine;
   }
 
   get #path(): string {
@@ -33,7 +29,7 @@ export class ServerBuild {
   async isLatest(): Promise<boolean> {
     const builds = await this.#context.api.get<readonly BuildResource[]>(`${this.#path}/builds`);
     const latest = builds.findLast(({ status }) => status === 'succeeded');
-    return latest?.source_blob.version === this.#version;
+    return latest?.source_blob.version === (await scriptsVersion(this.#engine));
   }
 
   /** Waits for builds that an interrupted command left running. */
@@ -44,14 +40,14 @@ export class ServerBuild {
     });
   }
 
-  /**
-   * Builds and releases the server.
-   * @param url location of the uploaded source archive
-   */
-  async run(url: string): Promise<void> {
+  /** Uploads, builds and releases this CLI's scripts. */
+  async run(): Promise<void> {
     const { api } = this.#context;
     await this.#setBuildpack();
-    const source_blob = { url, version: this.#version };
+    // The caller's progress line is still open.
+    const screen: Pick<Context['screen'], 'progress'> = { progress: (_label, work) => work(() => {}) };
+    const url = await uploadSource({ api, world: this.#context.world, screen }, scriptsFolder(this.#engine));
+    const source_blob = { url, version: await scriptsVersion(this.#engine) };
     const { id } = await api.post<BuildResource>(`${this.#path}/builds`, { source_blob });
     const ended = await this.#poll(async () => {
       const build = await api.get<BuildResource>(`${this.#path}/builds/${id}`);
@@ -76,7 +72,7 @@ export class ServerBuild {
     const { api } = this.#context;
     const path = `${this.#path}/buildpack-installations`;
     const found = await api.get<readonly BuildpackInstallationResource[]>(path);
-    if (found.length === 1 && found[0]?.buildpack.name === BUILDPACK) return;
-    await api.put(path, { updates: [{ buildpack: BUILDPACK }] });
+    if (found.length === 1 && found[0]?.buildpack.name === SERVER_BUILDPACK) return;
+    await api.put(path, { updates: [{ buildpack: SERVER_BUILDPACK }] });
   }
 }

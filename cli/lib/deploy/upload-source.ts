@@ -7,13 +7,14 @@ import type { RequestExtras } from '../api/client.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 
+type Uploader = Pick<Context, 'api' | 'world'> & { readonly screen: Pick<Context['screen'], 'progress'> };
 type Source = { readonly source_blob: { readonly get_url: string; readonly put_url: string } };
 
 /**
  * Uploads an archive, or packs and uploads a folder.
  * @returns the source URL for a build
  */
-export async function uploadSource(context: Context, source: string): Promise<string> {
+export async function uploadSource(context: Uploader, source: string): Promise<string> {
   const path = resolve(context.world.cwd, source);
   const scratch = await mkdtemp(join(tmpdir(), 'kith-build-'));
   try {
@@ -23,7 +24,7 @@ export async function uploadSource(context: Context, source: string): Promise<st
   }
 }
 
-async function archiveOf({ screen, world }: Context, source: string, target: string): Promise<string> {
+async function archiveOf({ screen, world }: Uploader, source: string, target: string): Promise<string> {
   const isFile = await stat(source).then(
     (found) => found.isFile(),
     () => false,
@@ -33,7 +34,7 @@ async function archiveOf({ screen, world }: Context, source: string, target: str
   return target;
 }
 
-async function send(context: Context, archive: string): Promise<string> {
+async function send(context: Uploader, archive: string): Promise<string> {
   const { size } = await stat(archive);
   if (size === 0) throw new CliError(`"${archive}" is empty`);
   return sendSource(context, { source: () => createReadStream(archive), bytes: size });
@@ -41,7 +42,7 @@ async function send(context: Context, archive: string): Promise<string> {
 
 /** @returns the source URL for a build */
 export async function sendSource(
-  { api, screen }: Context,
+  { api, screen }: Uploader,
   upload: NonNullable<RequestExtras['upload']>,
 ): Promise<string> {
   const { source_blob } = await api.post<Source>('/sources');

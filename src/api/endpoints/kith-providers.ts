@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { SETUP_STEPS } from '../../databases/setup/setup-types.ts';
 import { del, get, patch, post } from '../endpoint.ts';
 import { configKey, envValue, label } from '../fields.ts';
 
@@ -68,6 +69,19 @@ export const providerEndpoints = {
     needs: 'admin',
     body: z.object({ settings }),
     isProtected: true,
+  }),
+  setUp: post('/kith/providers/:provider/actions/set-up', {
+    title: "Set up or update a built-in provider's server",
+    needs: 'admin',
+    body: z.object({
+      app: label(100).optional(),
+      peer: label(200).optional(),
+      size: label(100).optional(),
+      stack: label(100).optional(),
+      follower: z.boolean().optional(),
+      rebuild: z.boolean().optional(),
+      steps: z.array(z.enum(SETUP_STEPS)).min(1).max(SETUP_STEPS.length).optional(),
+    }),
   }),
   remove: del('/kith/providers/:provider', { title: 'Remove an add-on provider', needs: 'admin' }),
 };

@@ -1,3 +1,4 @@
+import { mustSuitData } from '../../databases/setup/must-suit-data.ts';
 import { PlatformError } from '../../errors.ts';
 import type { AppId, PipelineId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
@@ -137,6 +138,7 @@ export function promote(fold: Fold, command: CommandOf<'release.promote'>): read
   const request = promotionRequest(promotion.promotion, command.app);
   if (fold.view.requests.has(request)) return [];
   const { slug, description, user } = promotion;
+  mustSuitData(fold.view, on.app, slug);
   const by = { user, request };
   const release = releaseDraft(on.state, by, { cause: 'promote', description, slug, config: {} });
   return [{ ...release, parents: [...release.parents, promotion.op] }, ...formationNow(on, slug, by)];

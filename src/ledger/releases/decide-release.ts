@@ -1,3 +1,4 @@
+import { mustSuitData } from '../../databases/setup/must-suit-data.ts';
 import { PlatformError } from '../../errors.ts';
 import { CONFIG_KEY_PATTERN } from '../../ids.ts';
 import type { OpId } from '../../ids.ts';
@@ -59,6 +60,7 @@ export function deploy(
 ): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
   const { slug } = command;
+  mustSuitData(fold.view, app, slug);
   const description = deployDescription(command.description, slug.commit ?? slug.id);
   return [
     releaseDraft(state, by, { cause: 'deploy', description, slug, config: {} }),
@@ -76,6 +78,7 @@ export function rollback(
   const target = mustRelease(app, command.to);
   const slug = mustBeInReach(app, target);
   mustHaveSameAddons(app, target);
+  mustSuitData(fold.view, app, slug);
   // Vars set by add-ons keep their current values, because the old ones may no longer work.
   const kept = attachmentVars(fold.view, app);
   const keys = [...app.config, ...target.config]

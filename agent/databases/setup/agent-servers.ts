@@ -1,0 +1,116 @@
+import type { Readable } from 'node:stream';
+import { scriptsVersion } from '../../../outside/server-scripts.ts';
+import { findApp, mustFindApp } from '../../../src/api/app.ts';
+import {
+  primaryDyno,
+  SERVER_KINDS,
+  serverKind,
+  serverVolume,
+  type ServerKind,
+} from '../../../src/databases/servers.ts';
+import { primaryState } from '../../../src/databases/setup/app-state.ts';
+import { chooseHost } from '../../../src/databases/setup/choose-host.ts';
+import {
+  SETUP_STEPS,
+  type ServerWish,
+  type SetupProgress,
+  type SetupStep,
+} from '../../../src/databases/setup/setup-types.ts';
+import { startHint, takeSteps, UP_MS } from '../../../src/databases/setup/take-steps.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { AppId, PeerId } from '../../../src/ids.ts';
+import type { Servers } from '../../../src/interfaces/servers.ts';
+import { actorOf } from '../../../src/ledger/access/permissions.ts';
+import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
+import { liveAddons } from '../../../src/ledger/addons/attachments.ts';
+import type { App } from '../../../src/ledger/apps/app-types.ts';
+import type { UserEmail } from '../../../src/ledger/values.ts';
+import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
+import { LedgerSite, type SiteParts } from './ledger-site.ts';
+import { packScripts } from './pack-scripts.ts';
+import type { HostSurvey } from './survey-hosts.ts';
+
+export type ServersParts = SiteParts & { readonly survey: HostSurvey };
+
+/** Keeps no state: the ledger shows how far a setup has come (`src/databases/setup/plan-setup.ts`). */
+export class AgentServers implements Servers {
+  readonly #parts: ServersParts;
+
+  constructor(parts: ServersParts) {
+    this.#parts = parts;
+  }
+
+  async advance(
+    kind: ServerKind,
+    wish: ServerWish,
+    steps: readonly SetupStep[],
+    user: UserEmail,
+    host: PeerId = this.#parts.localPeer.self,
+  ): Promise<SetupProgress> {
+    const version = await scriptsVersion(kind.engine);
+    return takeSteps(new LedgerSite(this.#parts, { kind, wish, user, version, host }), kind, wish, steps);
+  }
+
+  async update(app: AppId, user: UserEmail, signal: AbortSignal): Promise<void> {
+    const { localPeer, addons } = this.#parts;
+    const { name } = mustFindApp(localPeer.view(), app);
+    const kind = SERVER_KINDS.find(({ provider }) => addons.serverApp(provider) === app);
+    if (kind === undefined) {
+      throw new PlatformError('setup_failed', `"${name}" is not the server of a provider`, {
+        hint: 'See `kith providers`',
+      });
+    }
+    // `claim` rejects an admin's own server, whose code must stay.
+    await this.advance(kind, { app: name }, ['claim', 'deploy'], user);
+    await this.#untilUp(name, signal);
+  }
+
+  startsFor({ service, user, state }: Addon): boolean {
+    const view = this.#parts.localPeer.view();
+    return (
+      state === 'provisioning' &&
+      serverKind(service) !== null &&
+      view.providers.get(service)?.settings['server'] === undefined &&
+      actorOf(view, user).role === 'admin' &&
+      !liveAddons(view).some((other) => other.service === service && other.accepted)
+    );
+  }
+
+  async startFor({ service, user }: Addon, signal: AbortSignal): Promise<void> {
+    const { localPeer, survey } = this.#parts;
+    const kind = serverKind(service);
+    if (kind === null) return;
+    const wish = { app: kind.provider };
+    const hosts = await survey(kind.engine);
+    const app = findApp(localPeer.view(), wish.app);
+    const host = (app && serverVolume(app))?.place.peer ?? chooseHost(kind, hosts);
+    await this.advance(kind, wish, SETUP_STEPS, user, host);
+    await this.#untilUp(wish.app, signal);
+    await this.advance(kind, wish, ['setting'], user);
+  }
+
+  source(engine: Engine): Promise<Readable> {
+    return packScripts(engine);
+  }
+
+  async #untilUp(name: string, signal: AbortSignal): Promise<void> {
+    const { localPeer } = this.#parts;
+    const app = (): App => {
+      const found = findApp(localPeer.view(), name);
+      if (found !== null) return found;
+      throw new PlatformError(
+        'setup_failed',
+        `The server "${name}" was destroyed or renamed while it started`,
+      );
+    };
+    const state = (): string => primaryState(app(), localPeer.peers());
+    const crashes = (): number => primaryDyno(app(), localPeer.peers())?.crashes ?? 0;
+    // One crash may be chance, and the cause of earlier ones may be fixed.
+    const crashesMax = Math.max(1, crashes());
+    await localPeer.when(() => state() === 'up' || crashes() > crashesMax, { withinMs: UP_MS, signal });
+    if (state() === 'up') return;
+    throw new PlatformError('setup_failed', `The server "${name}" did not start. Its state: ${state()}`, {
+      hint: startHint(name),
+    });
+  }
+}

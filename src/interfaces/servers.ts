@@ -1,0 +1,26 @@
+import type { Readable } from 'node:stream';
+import type { ServerKind } from '../databases/servers.ts';
+import type { ServerWish, SetupProgress, SetupStep } from '../databases/setup/setup-types.ts';
+import type { AppId } from '../ids.ts';
+import type { Addon } from '../ledger/addons/addon-types.ts';
+import type { UserEmail } from '../ledger/values.ts';
+import type { Engine } from '../ledger/volumes/roles-types.ts';
+
+/** Sets up the database servers that Kith runs. Any call may be repeated, or made on two peers at once. */
+export interface Servers {
+  /** Takes those of `steps` that remain. Does not wait for the server to start. */
+  advance(
+    kind: ServerKind,
+    wish: ServerWish,
+    steps: readonly SetupStep[],
+    user: UserEmail,
+  ): Promise<SetupProgress>;
+  /** Deploys this agent's scripts unless they are current. Resolves once the primary runs them and is open. */
+  update(app: AppId, user: UserEmail, signal: AbortSignal): Promise<void>;
+  /** Whether this is an admin's new add-on, whose provider has neither a server nor other data. */
+  startsFor(addon: Addon): boolean;
+  /** Sets up the server for such an add-on. @throws PlatformError `setup_failed` if retrying would not help */
+  startFor(addon: Addon, signal: AbortSignal): Promise<void>;
+  /** This agent's scripts, as a tar archive. */
+  source(engine: Engine): Promise<Readable>;
+}
