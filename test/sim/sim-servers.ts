@@ -1,0 +1,201 @@
+import { REPLICATION_TYPE } from '../../src/databases/takes-orders.ts';
+import type { DynoLife } from '../../src/dynos/types.ts';
+import type { DynoId } from '../../src/ids.ts';
+import { replicatedFor } from '../../src/ledger/volumes/roles.ts';
+import { routeTable } from '../../src/peer/route-table.ts';
+import type { PeerState } from '../../src/peer/state.ts';
+import type { Observation, Order } from '../../src/roles/replica-types.ts';
+import type { RouteTable } from '../../src/routing/table.ts';
+import { planVolumes } from '../../src/volumes/plan-volumes.ts';
+import type { SimPeer } from './sim-peer.ts';
+import type { Sim } from './sim.ts';
+
+const EVERY_MS = 100;
+const LINK_TIMEOUT_MS = 10_000;
+const ALONE: Order = { tag: 'lead', follower: null, waits: false, flushes: false, isTakeover: false };
+
+/** `log` holds unique commit ids, and is null while the copy has no complete data. */
+type Copy = {
+  readonly host: SimPeer;
+  readonly life: DynoLife;
+  log: number[] | null;
+  fate: 'live' | 'kept' | 'trash';
+};
+type Server = {
+  readonly host: SimPeer;
+  readonly dyno: DynoId;
+  readonly copy: Copy;
+  order: Order;
+  /** The latest order takes effect at this time, with or without an agent. */
+  next: { readonly order: Order; readonly at: number } | null;
+  /** The length of the log when the server began to wait for its follower. */
+  waitsFrom: number;
+  link: { readonly name: string; readonly confirmed: number; readonly at: number } | null;
+  source: Server | null;
+  heardAt: number;
+  rebuiltAt: number | null;
+};
+
+/**
+ * Database servers with synchronous replication. Every server that leads gets commits all the time, as from clients
+ * that connected long ago. Throws if a server acknowledges a commit while it lacks one that was acknowledged earlier.
+ * That covers both a lost commit and a second writer.
+ */
+export class SimServers {
+  readonly copies = new Map<string, Copy>();
+  readonly acknowledged: number[] = [];
+  /** When a server that routers lead to last acknowledged a commit. */
+  servedAt = 0;
+  pauseMsMax = 0;
+  /** Until when each host's servers are frozen. */
+  readonly frozen = new Map<SimPeer, number>();
+  /** Breaks a rule on purpose. */
+  flaw: 'never waits' | 'claims to have caught up' | null = null;
+  /** Set before a forced promotion. */
+  isLossExpected = false;
+  orderMsMax = 200;
+  readonly #sim: Sim;
+  readonly #servers = new Map<DynoId, Server>();
+  readonly #tables = new WeakMap<PeerState, RouteTable>();
+  #commits = 0;
+
+  constructor(sim: Sim) {
+    this.#sim = sim;
+    for (const host of sim.peers) host.runtime.onStart = (life) => this.#start(host, life);
+    this.#run();
+  }
+
+  /** Mirrors `ReplicaDriver.step`. */
+  step(dyno: DynoId, order: Order | null): Observation {
+    const { clock, random } = this.#sim;
+    const server = this.#servers.get(dyno);
+    if (server === undefined || !this.#isAwake(server)) return { tag: 'unknown' };
+    if (order !== null && order !== (server.next?.order ?? server.order))
+      server.next = { order, at: clock.now + random.between(0, this.orderMsMax) };
+    const { copy, link, order: obeyed } = server;
+    if (copy.log === null) return { tag: 'empty' };
+    const position = copy.log.length;
+    if (obeyed.tag === 'idle') return { tag: 'idle', position };
+    if (obeyed.tag === 'follow') return { tag: 'following', position, isStreaming: server.source !== null };
+    if (link?.name !== obeyed.follower) return { tag: 'leading', link: null, isFlushed: obeyed.flushes };
+    const isCaughtUp =
+      this.flaw === 'claims to have caught up' ||
+      (server.next === null && obeyed.waits && link.confirmed >= server.waitsFrom);
+    const seen = { lagBytes: position - link.confirmed, silentMs: clock.now - link.at, isCaughtUp };
+    return { tag: 'leading', link: seen, isFlushed: obeyed.flushes };
+  }
+
+  leaders(): readonly SimPeer[] {
+    return [...this.#servers.values()].flatMap(({ order, host }) => (order.tag === 'lead' ? host : []));
+  }
+
+  /** The dyno to which a host's router sends new connections. */
+  routed({ routesOf }: SimPeer, type: string): DynoId | undefined {
+    if (routesOf === null) return undefined;
+    const table = this.#tables.get(routesOf) ?? routeTable(routesOf, 0, { domain: null, internalHost: null });
+    this.#tables.set(routesOf, table);
+    return Object.values(table.ports).find((port) => port.type === type)?.up[0]?.dyno;
+  }
+
+  #start(host: SimPeer, life: DynoLife): void {
+    const [mounted] = life.slot.volumes;
+    const app = host.state.fold.view.apps.get(life.slot.app);
+    if (mounted === undefined || app === undefined) return;
+    const isAlone =
+      !replicatedFor(app, 'server') && app.volumes.get(mounted.volume)?.place.copy === mounted.copy;
+    const copy = this.copies.get(mounted.copy) ?? { host, life, log: isAlone ? [] : null, fate: 'live' };
+    this.copies.set(mounted.copy, copy);
+    const order = isAlone ? ALONE : ({ tag: 'idle' } as const);
+    const rest = { next: null, waitsFrom: 0, link: null, source: null, heardAt: 0, rebuiltAt: null };
+    this.#servers.set(life.dyno, { host, dyno: life.dyno, copy, order, ...rest });
+  }
+
+  #run(): void {
+    const { clock } = this.#sim;
+    for (const server of this.#servers.values()) {
+      if (!server.host.runtime.processes.has(server.dyno)) this.#servers.delete(server.dyno);
+      if (!this.#isAwake(server)) continue;
+      if (server.next !== null && server.next.at <= clock.now) this.#obey(server, server.next.order);
+      if (server.order.tag === 'follow') this.#follow(server, server.order);
+      if (server.order.tag === 'lead') this.#commit(server, server.order);
+    }
+    this.#discard();
+    this.pauseMsMax = Math.max(this.pauseMsMax, clock.now - this.servedAt);
+    clock.after(EVERY_MS, () => this.#run());
+  }
+
+  /** The first dyno on a copy holds its lock. */
+  #isAwake(server: Server): boolean {
+    const { host, dyno, copy } = server;
+    const process = host.runtime.processes.get(dyno);
+    if (process?.isUp !== true || process.isEnding || this.#sim.clock.now < (this.frozen.get(host) ?? 0))
+      return false;
+    return this.#servers.values().find((each) => each.copy === copy) === server;
+  }
+
+  #obey(server: Server, order: Order): void {
+    const { order: before, copy } = server;
+    if (order.tag === 'lead' && copy.log === null) return;
+    if (before.tag !== 'lead' || !before.waits) server.waitsFrom = copy.log?.length ?? 0;
+    if (before.tag !== order.tag) Object.assign(server, { link: null, source: null, rebuiltAt: null });
+    Object.assign(server, { order, next: null });
+  }
+
+  #follow(server: Server, { name, mayRebuild }: Order & { tag: 'follow' }): void {
+    const { clock, network, random } = this.#sim;
+    const { host, copy } = server;
+    const source = server.source ?? this.#servers.get(this.routed(host, REPLICATION_TYPE) as DynoId);
+    if (source === undefined || source === server) return;
+    if (source.order.tag !== 'lead' || clock.now - server.heardAt > LINK_TIMEOUT_MS) server.source = null;
+    if (!this.#servers.has(source.dyno) && source.host.hostState !== 'power-off') server.source = null;
+    const reaches = (a: SimPeer, b: SimPeer): boolean =>
+      !network.isCut(a.peer, b.peer) || network.carries(a.peer, b.peer);
+    const theirs = source.order.tag === 'lead' && this.#isAwake(source) ? source.copy.log : null;
+    if (theirs === null || !reaches(source.host, host)) return;
+    if (copy.log === null || copy.log.at(-1) !== theirs[copy.log.length - 1]) {
+      if (!mayRebuild) return;
+      server.rebuiltAt ??= clock.now + random.between(200, 4_000);
+      copy.log = clock.now < server.rebuiltAt ? null : theirs.slice(0, -random.int(1, 60));
+      return;
+    }
+    copy.log.push(...theirs.slice(copy.log.length, copy.log.length + random.int(0, 10)));
+    Object.assign(server, { source, heardAt: clock.now, rebuiltAt: null });
+    if (reaches(host, source.host)) source.link = { name, confirmed: copy.log.length, at: clock.now };
+  }
+
+  #commit(server: Server, { waits, follower }: Order & { tag: 'lead' }): void {
+    const { host, dyno, link } = server;
+    const log = server.copy.log ?? [];
+    const confirmed = link?.name === follower ? link.confirmed : 0;
+    const mustWait = waits && this.flaw !== 'never waits';
+    // Ten clients, each with one commit at a time.
+    if (!mustWait || log.length - confirmed < 10) log.push((this.#commits += 1));
+    const length = mustWait ? confirmed : log.length;
+    const known = this.acknowledged;
+    if (length <= known.length && log[length - 1] === known[length - 1]) return;
+    if (log[known.length - 1] !== known.at(-1)) {
+      if (!this.isLossExpected)
+        throw new Error(
+          `${host.name} acknowledged a commit, but lacks the acknowledged commit ${known.at(-1)}`,
+        );
+      known.length = 0;
+    }
+    known.push(...log.slice(known.length, length));
+    if (this.routed(host, 'server') === dyno) this.servedAt = this.#sim.clock.now;
+  }
+
+  /** Mirrors `agent/volumes/volume-keeper.ts`. */
+  #discard(): void {
+    for (const [name, copy] of this.copies) {
+      const { host, life, fate } = copy;
+      if (fate !== 'live' || !host.isRunning()) continue;
+      const held = life.slot.volumes.map(({ volume }) => ({ volume, copy: name, state: 'live' as const }));
+      const step = planVolumes(host.state.fold.view, host.peer, held, new Set()).find(
+        ({ tag }) => tag === 'discard',
+      );
+      if (step?.tag !== 'discard') continue;
+      copy.fate = step.isOverruled ? 'kept' : 'trash';
+      if (copy.fate === 'trash') this.copies.delete(name);
+    }
+  }
+}
