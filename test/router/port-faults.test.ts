@@ -83,6 +83,22 @@ test('closes connections when the far router is killed, and routes the next one 
   }
 });
 
+test('keeps connections to a primary that closes, and cuts them once another peer writes', async () => {
+  await using dyno = await echo();
+  await using router = await startRouter();
+  const host = ownHost();
+  const primary = target({ port: dyno.port });
+  await listenAt(router, portTable(host, routePort([primary], { writer: primary.peer })));
+  const { socket } = await greeted(host);
+  await router.handle.setTable(portTable(host, routePort([], { writer: primary.peer })));
+  socket.write('still here');
+  expect(String(await once(socket, 'data'))).toBe('still here');
+  const end = endOf(socket);
+  await router.handle.setTable(portTable(host, routePort([], { writer: 'another' as PeerId })));
+  await end;
+  await eventually(() => dyno.sockets.size === 0);
+});
+
 test('skips dynos that refuse connections, are missing or run on a non-member', async () => {
   await using dyno = await echo('this');
   await using near = await startRouter();

@@ -13,6 +13,9 @@ import {
   WEB,
   type TestPeer,
 } from '../ledger/builders.ts';
+import type { Roles } from '../../src/ledger/volumes/roles-types.ts';
+import { firstRoles } from '../../src/ledger/volumes/roles.ts';
+import { forced, withFollower } from '../../src/roles/changes.ts';
 
 const APP = appId(1);
 const id = (n: number): VolumeId => `00000000-0000-4000-8000-00000000000${n}` as VolumeId;
@@ -200,4 +203,45 @@ test('a volume is lost when its host is removed, and a new one with the same nam
   ]);
   b.run(ready(b.id, 2));
   expect(wantedSlots(b.view)[0]?.volumes).toMatchObject([{ peer: b.id, stopped: null }]);
+});
+
+/** Two peers that know the second as the follower. */
+function withRoles() {
+  const [a, b] = withVolume();
+  const ref = { app: APP, volume: id(1) };
+  const seat = { peer: b.id, copy: '00000000000000c2', slot: 2 } as const;
+  const roles = withFollower(firstRoles({ peer: a.id, copy: COPY }), seat);
+  const publish = (chosen: Roles): Command => ({
+    type: 'volume.roles',
+    ...ref,
+    base: 'created',
+    roles: chosen,
+  });
+  a.run({
+    type: 'volume.replicate',
+    ...ref,
+    wish: { engine: 'redis', isOn: true, peer: null, secret: Uint8Array.of(1) },
+  });
+  a.run(publish(roles));
+  sync(a, b);
+  return { a, b, ref, seat, roles, publish };
+}
+
+test('the newest roles decide where a volume is, in either order of arrival', () => {
+  const { a, b, seat, roles, publish } = withRoles();
+  b.run(publish(forced(roles, seat)));
+  a.run(publish({ ...roles, version: 9 }));
+  sync(a, b);
+  expect(a.app().volumes).toEqual(b.app().volumes);
+  expect(a.app().volumes.get(id(1))).toMatchObject({ place: { peer: b.id }, ready: true, overruled: [COPY] });
+});
+
+test('roles from before a recovery no longer count, even if they arrive later', () => {
+  const { a, b, ref, roles, publish } = withRoles();
+  const to = { peer: b.id, copy: '00000000000000c3' };
+  b.run({ type: 'volume.recover', ...ref, from: roles.primary, to });
+  a.run(publish({ ...roles, version: 9 }));
+  sync(a, b);
+  expect(a.app().volumes.get(id(1))).toMatchObject({ place: to, replication: { isOn: true } });
+  expect(a.app().volumes.get(id(1))?.roles).toBeUndefined();
 });
