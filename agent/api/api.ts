@@ -41,6 +41,7 @@ import type { Reply } from './reply.ts';
 import type { SlugUploads } from './slug-uploads.ts';
 import type { OpenStreams } from './open-streams.ts';
 import type { Sources } from './sources.ts';
+import type { Replicas } from '../../src/interfaces/replicas.ts';
 
 /** The dependencies of all handlers: the local peer, and the short-lived sessions that this server issues URLs for. */
 export type Api = {
@@ -59,6 +60,7 @@ export type Api = {
   readonly releases: Releases;
   readonly stack: LocalStack;
   readonly volumes: Volumes;
+  readonly replicas: Replicas;
   readonly log: Logger;
   readonly tasks: Tasks;
   readonly webUrl: (app: App) => string;

@@ -45,6 +45,7 @@ import type { PeerSourcesParts } from './peer-sources.ts';
 import { SlugUploads } from './slug-uploads.ts';
 import { Sources } from './sources.ts';
 import { TrackedServer } from './tracked-server.ts';
+import type { Replicas } from '../../src/interfaces/replicas.ts';
 
 export type ApiOptions = {
   readonly localPeer: LocalPeer;
@@ -65,6 +66,7 @@ export type ApiOptions = {
   readonly git: GitServer;
   readonly stack: LocalStack;
   readonly volumes: Volumes;
+  readonly replicas: Replicas;
   /** For finding source archives uploaded to other peers. Omit it if there are no other peers. */
   readonly peerSources?: PeerSourcesParts;
   readonly log: Logger;
@@ -122,6 +124,7 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     images: options.images,
     backups: options.backups,
     volumes: options.volumes,
+    replicas: options.replicas,
     log,
     tasks,
     webUrl: options.webUrl,

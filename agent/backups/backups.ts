@@ -32,6 +32,7 @@ import { type BackupParts, type Chunks, isPeerAlive } from './parts.ts';
 import { restoreDatabaseBackup } from './recover-databases.ts';
 import { recoverFromBackup, volumeArchiveIn } from './recover-volume.ts';
 import { restoreCluster } from './restore-cluster.ts';
+import { promoteFollower } from './promote-follower.ts';
 
 /** Timers ignore suspends and clock changes, so the time is checked instead of awaited. */
 const LOOK_MS = 30_000;
@@ -128,6 +129,13 @@ export class AgentBackups implements Backups {
   }
 
   async recover(recovery: VolumeRecovery): Promise<readonly string[]> {
+    const promoted = await promoteFollower(this.#parts, recovery);
+    const volume = this.#parts.localPeer.view().apps.get(recovery.app)?.volumes.get(recovery.volume);
+    if (promoted !== null && volume?.recovery === undefined) return promoted;
+    return [...(promoted ?? []), ...(await this.#recoverFromBackup(recovery))];
+  }
+
+  async #recoverFromBackup(recovery: VolumeRecovery): Promise<readonly string[]> {
     const peer = recoveringPeer(this.#parts.localPeer.view(), recovery, (id) => isPeerAlive(this.#parts, id));
     const { peer: _chosen, replaces: _replaces, ...asked } = recovery;
     if (peer === this.#parts.localPeer.self) return this.#recoverHere(asked);

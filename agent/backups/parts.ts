@@ -10,6 +10,7 @@ import type { Volumes } from '../../src/interfaces/volumes.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
 import type { Ledger } from '../../src/ledger/ledger.ts';
 import type { StoredOp } from '../../src/ledger/op.ts';
+import type { Replicas } from '../../src/interfaces/replicas.ts';
 
 export type Chunks = AsyncIterable<Uint8Array>;
 
@@ -44,6 +45,7 @@ export type BackupParts = {
     stage(volume: VolumeId, archive: BlobId): Promise<string>;
     unstage(volume: VolumeId, copy: string): Promise<void>;
   };
+  readonly replicas: Pick<Replicas, 'force'>;
   readonly holders: (blob: BlobId) => readonly PeerId[];
   /** This host's name and private key. */
   readonly name: string;

@@ -16,6 +16,7 @@ import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
 import { rejoinWith } from './join.ts';
 import { webPortProblems } from './web-ports.ts';
+import { keptCopies } from '../peer/kept-copies.ts';
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
 export type LocalPeerServices = {
@@ -57,6 +58,7 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
       ...ports,
       ...(await examinePorts(portHost)),
       ...agent.localNames.problems(),
+      ...(await keptCopies(dir.path, name, fold.view)),
       ...slow,
       ...unsent,
       proxy,

@@ -7,6 +7,7 @@ import { Notifier } from '../notifications/notifier.ts';
 import type { AgentContext } from './context.ts';
 import type { DynoServices } from './dyno-services.ts';
 import type { HostServices } from './host-services.ts';
+import type { Addons } from '../../src/interfaces/addons.ts';
 
 export type Monitoring = {
   readonly recorder: Recorder;
@@ -27,7 +28,7 @@ export function createMonitoring(agent: AgentContext & HostServices & DynoServic
 /** Call this after the loop has started. The notifier then closes first, and can still record its last message. */
 export function startMonitoring(
   parts: AsyncDisposableStack,
-  agent: AgentContext & DynoServices & Monitoring,
+  agent: AgentContext & DynoServices & Monitoring & { readonly addons: Addons },
 ): void {
   agent.tasks.run('record metrics', () => agent.recorder.run(agent.closing));
   parts.use(
@@ -35,6 +36,7 @@ export function startMonitoring(
       agent.localPeer,
       agent.notifications,
       agent.jobs.runsOf,
+      agent.addons,
       agent.log.child({ component: 'notifications' }),
     ),
   );

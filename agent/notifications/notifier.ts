@@ -13,21 +13,24 @@ import type { NotifierEffect, NotifierState, Send } from '../../src/notification
 import type { Step } from '../../src/step.ts';
 import { Tasks } from '../lib/waiting/tasks.ts';
 import type { Courier } from './courier.ts';
+import { watchedServers, type ServerApps } from '../../src/api/servers/watched-servers.ts';
 
 /** Performs what `stepNotifier` decides. Disposing waits for deliveries and their records, so a restart repeats nothing. */
 export class Notifier implements AsyncDisposable {
   readonly #localPeer: LocalPeer;
   readonly #courier: Courier;
   readonly #runsOf: RunsOf;
+  readonly #addons: ServerApps;
   readonly #log: Logger;
   readonly #tasks: Tasks;
   readonly #timer: NodeJS.Timeout;
   #state = NEW_NOTIFIER;
 
-  constructor(localPeer: LocalPeer, courier: Courier, runsOf: RunsOf, log: Logger) {
+  constructor(localPeer: LocalPeer, courier: Courier, runsOf: RunsOf, addons: ServerApps, log: Logger) {
     this.#localPeer = localPeer;
     this.#courier = courier;
     this.#runsOf = runsOf;
+    this.#addons = addons;
     this.#log = log;
     this.#tasks = new Tasks(log);
     this.#timer = setInterval(
@@ -48,7 +51,7 @@ export class Notifier implements AsyncDisposable {
     const view = localPeer.view();
     const { channels } = view;
     const statuses = localPeer.peers();
-    const findings = channels.size === 0 ? [] : findingsIn(view, statuses, this.#runsOf, Date.now());
+    const findings = channels.size === 0 ? [] : findingsIn(view, statuses, this.#runsOf, Date.now(), watchedServers(view, statuses, this.#addons));
     this.#perform(
       stepNotifier(this.#state, { self: localPeer.self, statuses, channels, findings }, performance.now()),
     );

@@ -2,10 +2,11 @@ import { randomUUID } from 'node:crypto';
 import { OWNER_FLAGS } from '../lib/foreign-apps.ts';
 import { chooseSource } from '../lib/import/choose-source.ts';
 import { ImportRun } from '../lib/import/import-apps.ts';
-import { orAbsent, type ImportOptions } from '../lib/import/move.ts';
+import { type ImportOptions } from '../lib/import/move.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
+import { orAbsent } from '../lib/api/or-absent.ts';
 
 export default defineCommand({
   args: { apps: { is: 'rest', summary: 'names of the apps at the source' } },

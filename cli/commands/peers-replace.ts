@@ -4,6 +4,8 @@ import { CliError, ApiError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { peerPath } from '../lib/peers.ts';
+import { serversOf } from '../lib/databases/followers/read-status.ts';
+import { warnOfPromotion } from '../lib/databases/followers/show-status.ts';
 
 export default defineCommand({
   args: { peer: { is: 'required', summary: 'name or id of the dead peer' } },
@@ -16,7 +18,7 @@ export default defineCommand({
     confirm: { kind: 'string', short: 'c', value: 'NAME', summary: 'name of the dead peer, to confirm' },
   },
   details:
-    "Recovers the peer's volumes and databases from their newest backups, then removes the peer. If one cannot be recovered, the peer stays a member, and you can repeat the command.",
+    "Recovers the peer's volumes and databases from their newest backups, then removes the peer. A database server with a follower goes on with that instead. If a volume cannot be recovered, the peer stays a member, and you can repeat the command.",
   examples: ['kith peers:replace pi --with attic'],
   async run(context) {
     const { api, screen, args, flags, world } = context;
@@ -26,11 +28,13 @@ export default defineCommand({
         hint: 'Use `kith volumes:move` and `kith peers:remove`, which lose no data',
       });
     }
+    for (const app of new Set(volumes.map((volume) => volume.app)))
+ warnOfPromotion(screen, app, await serversOf(api, app));
     await confirm(
       world,
       name,
       flags.confirm,
-      `This permanently removes ${name}, and returns its data to the newest backups`,
+      `This permanently removes ${name}, and returns its data to the newest backups, unless a follower has it`,
     );
     const notes: string[] = [];
     const failures: ApiError[] = [];

@@ -9,6 +9,8 @@ import { formatMoment } from '../lib/print/time.ts';
 import { formatUsage, usageOf } from '../lib/line/usage.ts';
 import { describeRules } from '../lib/placement-rules.ts';
 import { describeCanary } from '../../src/api/describe-canary.ts';
+import { serversOf } from '../lib/databases/followers/read-status.ts';
+import { warnOfOutages } from '../lib/databases/followers/show-status.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -21,15 +23,17 @@ export default defineCommand({
     const app = await context.app();
     const wanted = (type: string): boolean => args.types.length === 0 || args.types.includes(type);
     const path = encodeURIComponent(app);
-    const [dynos, formation, unplaced, usage] = await Promise.all([
+    const [dynos, formation, unplaced, usage, servers] = await Promise.all([
       api.get<readonly DynoResource[]>(`/apps/${path}/dynos`),
       api.get<readonly FormationResource[]>(`/apps/${path}/formation`),
       api.get<Unplaced>(`/kith/apps/${path}/unplaced`),
       usageOf(api, app),
+      screen.isJson ? [] : serversOf(api, app),
     ]);
     const shown = dynos.filter(({ type }) => wanted(type));
     if (screen.isJson)
       return screen.json(shown.map((dyno) => ({ ...dyno, usage: usage.get(dyno.id) ?? null })));
+    warnOfOutages(screen, app, servers);
     const missing = unplaced.filter(({ dyno }) => wanted(typeOf(dyno)));
     const types = [
       ...new Set([...shown.map(({ type }) => type), ...missing.map(({ dyno }) => typeOf(dyno))]),
@@ -97,8 +101,9 @@ function rowOf(
   const moment = formatMoment(dyno.updated_at, now);
   const command = dyno.type === 'run' ? `: ${dyno.command}` : '';
   const end = dyno.state === 'crashed' && dyno.last_end ? `, ${dyno.last_end}` : '';
+  const role = dyno.role === undefined ? '' : `, ${dyno.role}`;
   return [
-    `${dyno.name}: ${colour(dyno.state)} ${moment}${end}${command}${dyno.canary ? `, canary v${dyno.release.version}` : ''}`,
+    `${dyno.name}: ${colour(dyno.state)} ${moment}${role}${end}${command}${dyno.canary ? `, canary v${dyno.release.version}` : ''}`,
     formatUsage(usage),
     paint.cyan(dyno.peer.name),
   ];

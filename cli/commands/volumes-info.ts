@@ -18,6 +18,7 @@ export default defineCommand({
       Id: volume.id,
       State: `${paintVolumeState(volume, screen.paint)}${doing}`,
       Peer: volume.peer.name,
+      Follower: volume.follower?.name,
       'Mounted at': formatMount(volume) || undefined,
       Size: volume.bytes === null ? undefined : formatBytes(volume.bytes),
       Created: formatMoment(volume.created_at, world.now()),

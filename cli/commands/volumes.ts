@@ -18,7 +18,7 @@ export default defineCommand({
         volumes.map((volume) => [
           volume.name,
           paintVolumeState(volume, screen.paint),
-          volume.peer.name,
+          `${volume.peer.name}${volume.follower ? `, follower on ${volume.follower.name}` : ''}`,
           formatMount(volume),
         ]),
       );

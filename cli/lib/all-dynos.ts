@@ -3,6 +3,8 @@ import type { DynoResource } from '../../src/api/dyno.ts';
 import type { Context } from './line/context.ts';
 import type { Paint } from './print/paint.ts';
 import { formatMoment } from './print/time.ts';
+import { serversOf } from './databases/followers/read-status.ts';
+import { warnOfOutages } from './databases/followers/show-status.ts';
 
 /** Dynos that could not be placed on any peer, with the reason. */
 export type Unplaced = readonly { readonly dyno: string; readonly reason: string }[];
@@ -34,10 +36,12 @@ export async function listAll({
   for (let at = 0; at < apps.length; at += APPS_AT_ONCE) {
     const some = apps.slice(at, at + APPS_AT_ONCE).map(async ({ name }) => {
       const path = encodeURIComponent(name);
-      const [dynos, unplaced] = await Promise.all([
+      const [dynos, unplaced, servers] = await Promise.all([
         api.get<readonly DynoResource[]>(`/apps/${path}/dynos`),
         api.get<Unplaced>(`/kith/apps/${path}/unplaced`),
+ screen.isJson ? [] : serversOf(api, name),
       ]);
+ warnOfOutages(screen, name, servers);
       return { app: name, dynos, unplaced };
     });
     all.push(...(await Promise.all(some)));

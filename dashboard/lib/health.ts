@@ -3,10 +3,10 @@ import type { PeerResource } from '../../src/api/peer.ts';
 
 export type Health = { readonly state: string; readonly up: number; readonly wanted: number };
 
-/** Counts a slot once while two dynos overlap in it. Ignores one-offs, and dynos on unreachable hosts. */
+/** Counts a slot once while two dynos overlap in it. Ignores one-offs, followers, and dynos on unreachable hosts. */
 export function healthOf(app: AppOverview, peers: readonly PeerResource[]): Health {
   const silent = new Set(peers.filter(({ state }) => state === 'unreachable').map(({ id }) => id));
-  const serving = app.dynos.filter(({ state, peer }) => state === 'up' && !silent.has(peer.id));
+  const serving = app.dynos.filter(({ state, peer, role }) => state === 'up' && role !== 'follower' && !silent.has(peer.id));
   let [up, wanted] = [0, 0];
   for (const { type, quantity } of app.formation) {
     const slots = new Set(serving.filter((dyno) => dyno.type === type).map(({ name }) => name));
@@ -20,6 +20,7 @@ function stateOf(app: AppOverview, up: number, wanted: number): string {
   if (app.maintenance) return 'maintenance';
   if (app.formation.length === 0) return 'not deployed';
   if (wanted === 0) return 'stopped';
+  if (app.database_down === true) return 'database down';
   if (app.idle === true) return 'idle';
   if (up === wanted) return 'up';
   if (app.dynos.some(({ state }) => state === 'starting')) return 'starting';

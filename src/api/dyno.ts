@@ -12,6 +12,7 @@ import { releaseUuid } from './ids.ts';
 import { isoTime } from './time.ts';
 import { peerRef } from './peer-names.ts';
 import { isCanaryIndex } from '../ledger/traffic/canary-dynos.ts';
+import type { ReplicaFact } from '../reports/replica.ts';
 
 export type DynoResource = {
   readonly id: string;
@@ -32,6 +33,9 @@ export type DynoResource = {
   readonly check_problem?: string;
   /** Kith extension, present only on a canary's dynos. */
   readonly canary?: true;
+  /** Kith extensions, present on a database server with a follower. `closed` marks a primary that admits no clients. */
+  readonly role?: ReplicaFact['role'];
+  readonly closed?: true;
   readonly created_at: string;
   readonly updated_at: string;
 };
@@ -52,6 +56,7 @@ export type RunningDyno = {
   readonly crashes: number;
   readonly lastEnd: string | null;
   readonly checkProblem?: string | undefined;
+  readonly replica?: ReplicaFact | undefined;
 };
 
 // Heroku's clients know `starting`, `up`, `crashed`, `idle` and `down`. They print other states verbatim.
@@ -73,6 +78,7 @@ export function runningDynos(app: App, peers: readonly PeerStatus[]): readonly R
       found.push({
         ...fromDyno(peer, fact, facts.ends?.[fact.slot]),
         checkProblem: facts.checkProblems?.[fact.dyno],
+        replica: fact.replica,
       });
     for (const fact of facts.oneOffs) if (fact.app === app.id) found.push(fromOneOff(peer, fact));
   }
@@ -107,6 +113,8 @@ export function dynoResource(
     last_end: dyno.lastEnd,
     ...(dyno.checkProblem === undefined ? {} : { check_problem: dyno.checkProblem }),
     ...(isCanaryIndex(dyno.index ?? 0) ? { canary: true } : {}),
+    ...(dyno.replica === undefined ? {} : { role: dyno.replica.role }),
+    ...(dyno.replica?.role === 'primary' && !dyno.replica.isOpen ? { closed: true } : {}),
     created_at: isoTime(dyno.since),
     updated_at: isoTime(dyno.since),
   };

@@ -12,6 +12,8 @@ export type AppOverview = {
   readonly maintenance: boolean;
   /** Present while the app sleeps, even if its dynos are still stopping. */
   readonly idle?: true;
+  /** Present while a database server that the app uses or runs accepts no writes. */
+  readonly database_down?: true;
   /** The current release's label, e.g. `v5`. */
   readonly release: string | null;
   readonly formation: readonly FormationResource[];

@@ -18,6 +18,8 @@ export type VolumeResource = {
   readonly state: VolumeState;
   /** The peer that stores the files. */
   readonly peer: { readonly id: string; readonly name: string };
+  /** The peer with the second copy of a database server's data, if any. */
+  readonly follower?: VolumeResource['peer'];
   /** The process type that mounts the volume, and the mount path. */
   readonly mount: { readonly type: string; readonly path: string } | null;
   readonly created_at: string;
@@ -42,6 +44,7 @@ export function volumeResource(view: View, app: App, volume: Volume): VolumeReso
     app: appRef(app),
     state: lostWith(view, volume) === null ? held : 'lost',
     peer: peerRef(view, place.peer),
+    ...(volume.roles?.follower && { follower: peerRef(view, volume.roles.follower.peer) }),
     mount: mount && { type: mount.type, path: mount.path },
     created_at: isoTime(createdAt),
   };

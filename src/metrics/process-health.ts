@@ -11,7 +11,7 @@ export type ProcessHealth = {
   /** Zero while the app sleeps. Its dynos then count as `idle`. */
   readonly wanted: number;
   readonly idle: number;
-  /** Slots with a dyno that is up. A deploy does not count a slot twice, and canaries do not count. */
+  /** Slots with a dyno that is up. A deploy does not count a slot twice, and canaries and followers do not count. */
   readonly up: number;
   readonly dynos: readonly DynoFact[];
 };
@@ -28,7 +28,7 @@ export function processHealth(app: App, statuses: readonly PeerStatus[]): readon
   return [...app.formation.values()]
     .filter(({ type }) => slug?.processTypes[type] !== undefined)
     .map(({ type, quantity }) => {
-      const dynos = running.filter((dyno) => dyno.type === type);
+      const dynos = running.filter((dyno) => dyno.type === type && dyno.replica?.role !== 'follower');
       const up = new Set(
         dynos.filter(({ phase, index }) => phase === 'up' && !isCanaryIndex(index)).map(({ slot }) => slot),
       ).size;

@@ -6,6 +6,8 @@ import { family, type Labels, type Point } from './exposition.ts';
 import { processHealth } from './process-health.ts';
 import type { Reading } from './reading.ts';
 import { BOUNDS_MS, BUCKETS_AT, STATUS_CLASSES, SUM_AT, sumOf, type Row } from './request-counts.ts';
+import type { UsedServer } from '../api/servers/status-types.ts';
+import { serverFamilies } from './server-families.ts';
 
 export type Scrape = {
   readonly view: Pick<View, 'members'>;
@@ -14,6 +16,7 @@ export type Scrape = {
   /** The apps that the caller may view. */
   readonly apps: readonly App[];
   readonly showsHosts: boolean;
+  readonly servers: readonly UsedServer[];
 };
 
 type Host = PeerStatus & { readonly name: string; readonly reading: Reading | undefined };
@@ -38,7 +41,7 @@ const PER_HOST: readonly (readonly [
 ];
 
 /** The whole cluster's metrics. Counters stay apart by peer, because a sum would drop when a peer is lost. */
-export function prometheusText({ view, statuses, readings, apps, showsHosts }: Scrape): string {
+export function prometheusText({ view, statuses, readings, apps, showsHosts, servers }: Scrape): string {
   const nameOf = ({ peer }: PeerStatus): string => view.members.get(peer)?.name ?? peer;
   const hosts = statuses.map((status): Host => {
     // Prometheus rejects equal labels, and two hosts may both be called "raspberrypi".
@@ -49,6 +52,7 @@ export function prometheusText({ view, statuses, readings, apps, showsHosts }: S
   return [
     ...dynoFamilies(apps, hosts),
     ...appFamilies(apps, hosts),
+    ...serverFamilies(servers, apps, new Map(hosts.map(({ peer, name }) => [peer, name]))),
     ...(showsHosts ? hostFamilies(hosts) : []),
   ].join('');
 }

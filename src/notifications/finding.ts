@@ -16,6 +16,11 @@ export type Finding = { readonly subject: string } & (
   | { readonly state: 'unclear' }
 );
 
+/** Longer than an agent's restart, and than a takeover of dynos. */
+export const DOWN_MS = 60_000;
+/** For dynos that are expected to come up: a first start on a slow host, or a volume that is being copied. */
+export const EXPECTED_MS = 15 * 60_000;
+
 /** @param holdMs how long the trouble must last before it is reported */
 export function bad(subject: string, holdMs: number, notice: Notice): Finding {
   return { subject, state: 'bad', holdMs, notice };

@@ -13,13 +13,11 @@ import { digest } from '../ledger/codec.ts';
 import type { View } from '../ledger/view.ts';
 import { mountedBy } from '../ledger/volumes/shares.ts';
 import { processHealth, type ProcessHealth } from '../metrics/process-health.ts';
-import { bad, good, unclear, type Finding } from '../notifications/finding.ts';
+import { bad, DOWN_MS, EXPECTED_MS, good, unclear, type Finding } from '../notifications/finding.ts';
 import { backupFindings, jobFindings } from './schedule-findings.ts';
+import { promotionFindings, serverFindings } from './server-findings.ts';
+import type { WatchedServer } from '../api/servers/watched-servers.ts';
 
-/** Longer than an agent's restart, and than a takeover of dynos. */
-const DOWN_MS = 60_000;
-/** For dynos that are expected to come up: a first start on a slow host, or a volume that is being copied. */
-const EXPECTED_MS = 15 * 60_000;
 /** Longer than the alarm for a queue that was full once. */
 const UNSENT_MS = 120_000;
 
@@ -29,6 +27,7 @@ export function findingsIn(
   statuses: readonly PeerStatus[],
   runsOf: RunsOf,
   wallMs: number,
+  servers: readonly WatchedServer[] = [],
 ): readonly Finding[] {
   return [
     ...statuses.flatMap((status) => [
@@ -39,11 +38,13 @@ export function findingsIn(
     ...certFindings(httpsExpiry(view, wallMs)),
     ...backupFindings(view),
     ...jobFindings(view, runsOf),
+    ...servers.flatMap(serverFindings),
     ...liveApps(view).flatMap((app) => [
       ...processHealth(app, statuses)
         .filter(({ wanted, idle }) => wanted + idle > 0)
         .map((health) => processFinding(view, app, health)),
       ...buildFindings(app),
+      ...promotionFindings(view, app),
       ...certFindings(certProblems(app, wallMs)),
     ]),
   ];
@@ -52,7 +53,7 @@ export function findingsIn(
 /** Events that a channel added now must not be told about. */
 export function pastSubjects(view: View): readonly string[] {
   return liveApps(view)
-    .flatMap(buildFindings)
+    .flatMap((app) => [...buildFindings(app), ...promotionFindings(view, app)])
     .map(({ subject }) => subject);
 }
 

@@ -118,6 +118,7 @@ export async function startApi(
       replicas: { replicate: async () => {} },
       survey: async () => [],
     }),
+    replicas: { replicate: refuse, switchTo: refuse, force: refuse },
     git: {
       async handle(message, response, { app, user }) {
         response.end(`git ${message.method} of ${app.name} for ${user}`);

@@ -153,6 +153,7 @@ deploy         write-protected PATCH  /kith/apps/:app/containers/:type
 deploy         read-protected  GET    /kith/apps/:app/containers/:type/files
 user           write-protected PUT    /kith/addons/:addon/data
 user           read-protected  GET    /kith/addons/:addon/counts
+user           read            GET    /kith/addons/:addon/server
 user           read            GET    /kith/imports
 view           read            GET    /kith/apps/:app/import
 manage         write-protected PUT    /kith/apps/:app/import
@@ -195,6 +196,7 @@ deploy         write           PUT    /kith/apps/:app/repository
 view           read            GET    /kith/apps/:app/repository
 deploy         write           POST   /kith/apps/:app/repository/deploys
 view           read            GET    /kith/apps/:app/unplaced
+view           read            GET    /kith/apps/:app/servers
 view           read            GET    /kith/apps/:app/usage
 view           read            GET    /kith/apps/:app/verify
 view           read            GET    /kith/apps/:app/volume-backups
@@ -259,6 +261,9 @@ user           read            GET    /kith/providers
 admin          global          DELETE /kith/providers/:provider
 admin          global          PATCH  /kith/providers/:provider
 admin          global          POST   /kith/providers/:provider/actions/set-up
+admin          global          POST   /kith/providers/:provider/actions/switch
+admin          global          PUT    /kith/providers/:provider/follower
+admin          read            GET    /kith/providers/:provider/status
 user           read            POST   /kith/sign-ins
 nothing        -               POST   /kith/sign-ins/:secret
 user           read            GET    /kith/stacks

@@ -23,6 +23,7 @@ import { containerRoutes } from './containers.ts';
 import { domainRoutes } from './domains.ts';
 import { dynoRoutes } from './dynos.ts';
 import { featureRoutes } from './features.ts';
+import { followerRoutes } from './followers.ts';
 import { formationRoutes } from './formation.ts';
 import { kithAppRoutes } from './kith-apps.ts';
 import { insideRoutes } from './inside.ts';
@@ -82,6 +83,7 @@ const RESOURCES: readonly Route[] = [
   ...imageRoutes,
   ...registryAccessRoutes,
   ...featureRoutes,
+  ...followerRoutes,
   ...formationRoutes,
   ...healthCheckRoutes,
   ...dynoRoutes,

@@ -17,6 +17,8 @@ import { differingWebPorts } from '../../../src/api/doctor-web-ports.ts';
 import { mustBeFreeOfKith } from '../../../src/local-names/web-port-problems.ts';
 import { mustHaveNewAgents } from './formation.ts';
 import { routingProblems } from '../../../src/api/routing/doctor-routing.ts';
+import { serverProblems } from '../../../src/api/servers/doctor-servers.ts';
+import { watchedServers } from '../../../src/api/servers/watched-servers.ts';
 
 export const clusterRoutes = [
   route(clusterEndpoints.info, show),
@@ -76,8 +78,9 @@ async function join(request: ApiRequest, { token }: BodyOf<typeof clusterEndpoin
   return show(request);
 }
 
-async function doctor({ api: { localPeer, jobs, hostDomain } }: ApiRequest): Promise<Reply> {
+async function doctor({ api: { localPeer, addons, jobs, hostDomain } }: ApiRequest): Promise<Reply> {
   const examinations = await localPeer.examine();
+  const servers = watchedServers(localPeer.view(), localPeer.peers(), addons);
   const found = doctorResource(
     localPeer.view(),
     localPeer.peers(),
@@ -87,6 +90,7 @@ async function doctor({ api: { localPeer, jobs, hostDomain } }: ApiRequest): Pro
     Date.now(),
     [
       ...liveApps(localPeer.view()).flatMap((app) => jobProblems(app, jobs.runsOf)),
+      ...serverProblems(localPeer.view(), localPeer.peers(), servers),
       ...differingWebPorts(localPeer.view(), localPeer.peers()),
       ...reservedNameProblems(localPeer.view(), localPeer.peers(), hostDomain),
       ...routingProblems(localPeer.view(), localPeer.peers(), hostDomain),

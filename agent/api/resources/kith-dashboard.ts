@@ -17,6 +17,8 @@ import { route } from '../router.ts';
 import { visiblePeers } from './kith-peers.ts';
 import { listedDynos } from '../../../src/api/autosleep.ts';
 import { reportedSleep } from '../../../src/reports/reported-sleep.ts';
+import { serversOf } from './followers.ts';
+import { concerns } from '../../../src/api/servers/watched-servers.ts';
 
 export const dashboardRoutes = [
   route(dashboardEndpoints.overview, (request) => ok(overview(request))),
@@ -32,12 +34,15 @@ function overview(request: ApiRequest): OverviewResource {
   const { caller } = request;
   const view = request.view();
   const peers = request.api.localPeer.peers();
+  const down = serversOf(request).filter(({ status }) => !status.accepts_writes);
   return {
     cluster: view.clusterName,
     user: caller.user,
     sees_cluster: seesAllApps(caller),
     peers: visiblePeers(request),
-    apps: visibleApps(view, caller).map((app) => appOverview(request, app, peers)),
+    apps: visibleApps(view, caller).map((app) => ({
+...appOverview(request, app, peers),
+...(down.some((server) => concerns(server, app.id)) && { database_down: true })})),
   };
 }
 

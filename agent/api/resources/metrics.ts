@@ -19,6 +19,7 @@ import { appSeries, hostSeries } from '../../../src/metrics/series.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { serversOf } from './followers.ts';
 
 /** Keeps a peer's reply for a day of busy apps below its limit of 1 MiB. */
 const APPS_AT_ONCE = 25;
@@ -35,7 +36,7 @@ async function scrape(request: ApiRequest): Promise<null> {
   const { api, caller, response } = request;
   const readings = await api.metrics.readings();
   const view = request.view();
-  const shown = { apps: visibleApps(view, caller), showsHosts: seesAllApps(caller) };
+  const shown = { apps: visibleApps(view, caller), showsHosts: seesAllApps(caller), servers: serversOf(request) };
   const text = prometheusText({ view, readings, statuses: api.localPeer.peers(), ...shown });
   response.writeHead(200, { 'Content-Type': EXPOSITION_TYPE, 'Cache-Control': 'no-store' }).end(text);
   return null;

@@ -3,7 +3,7 @@ import type { InternalPort } from '../../../src/ledger/internal-ports/port-types
 import { visibleApps } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { internalPortEndpoints } from '../../../src/api/endpoints/ports.ts';
-import { mustFindInternalPort, internalPortResource, portsOf } from '../../../src/api/internal-port.ts';
+import { mustFindInternalPort, internalPortResource, mustNotServeFollower, portsOf } from '../../../src/api/internal-port.ts';
 import type { InternalPortResource } from '../../../src/api/internal-port.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
@@ -24,6 +24,8 @@ async function open(
   { type, number }: BodyOf<typeof internalPortEndpoints.open>,
 ): Promise<Reply> {
   const { id: app } = request.app();
+  const before = portsOf(request.app()).find((port) => port.type === type)?.number;
+  if (before !== undefined && before !== (number ?? before)) mustNotServeFollower(request.app(), type);
   await request.command({ type: 'port.open', app, process: type, number: number ?? null });
   return created(shown(request, request.app(), mustFindInternalPort(request.app(), type)));
 }
@@ -31,6 +33,7 @@ async function open(
 async function close(request: ApiRequest): Promise<Reply> {
   const app = request.app();
   const port = mustFindInternalPort(app, request.param('type'));
+  mustNotServeFollower(app, port.type);
   const resource = shown(request, app, port);
   await request.command({ type: 'port.close', app: app.id, process: port.type });
   return ok(resource);

@@ -1,6 +1,11 @@
 import type { AddonResource } from '../../../src/api/addon.ts';
 import { defineCommand, type Command } from '../line/command.ts';
 import { addressOf, findDatabase, type POSTGRESQL } from './databases.ts';
+import { ENGINE_NAMES } from '../../../src/api/servers/engines.ts';
+import type { ServerStatus } from '../../../src/api/servers/status-types.ts';
+import { orAbsent } from '../api/or-absent.ts';
+import { serversOf } from './followers/read-status.ts';
+import { showStatus, statusFacts } from './followers/show-status.ts';
 
 const ARGS = { addon: { is: 'optional', summary: 'add-on name or attachment name' } } as const;
 
@@ -9,15 +14,23 @@ export function infoCommand(kind: typeof POSTGRESQL): Command {
   return defineCommand({
     ofApp: true,
     args: ARGS,
+    details: `For a server that Kith runs, also shows its hosts and whether it can fail over. With \`-a ${kind.service}\`, shows only the server.`,
     async run(context) {
       const { api, screen, args } = context;
+      const app = await context.app();
+      const own = (args.addon === undefined ? await serversOf(api, app) : []).find(
+        (server) => server.app.name === app && ENGINE_NAMES[server.engine].provider === kind.service,
+      );
+      if (own !== undefined) return showStatus(screen, own);
       const addon = await findDatabase(api, kind, args.addon, () => context.app());
-      if (screen.isJson) return screen.json(addon);
+      const server = await orAbsent(api.get<ServerStatus>(`/kith/addons/${addon.id}/server`));
+      if (screen.isJson) return screen.json({ ...addon, server });
       const url = await addressOf(api, addon, kind);
       screen.heading(addon.name);
       screen.facts({
         Plan: addon.plan.name,
         State: addon.state,
+        ...(server && statusFacts(server)),
         App: addon.app.name,
         Server: url.host,
         Database: decodeURIComponent(url.pathname.slice(1)),

@@ -50,9 +50,10 @@ export async function waitForDynos(
             (dyno) =>
               (dyno.state === 'up' || dyno.state === 'idle') && dyno.release.id === wantedRelease(dyno),
           );
+          const serving = ready.filter(({ role, closed }) => role !== 'follower' && closed !== true);
           const failing = mine.find((dyno) => dyno.check_problem !== undefined);
           update(
-            `${ready.length} of ${wanted}${failing ? `, ${failing.name}: ${failing.check_problem}` : ''}`,
+            `${serving.length} of ${wanted}${failing ? `, ${failing.name}: ${failing.check_problem}` : ''}`,
           );
           const [hopeless] = (canary ? [canary.release, canary.stable] : [newest]).flatMap((release) =>
             hopelessDynos(mine, release?.id ?? ''),
@@ -62,7 +63,7 @@ export async function waitForDynos(
             throw new CliError(describeCrash(hopeless), { hint });
           }
           // The rollout is not complete while old dynos are still stopping.
-          return ready.length >= wanted && mine.length === ready.length ? mine : null;
+          return serving.length >= wanted && mine.length === ready.length ? mine : null;
         },
         {
           everyMs: world.pollMs,

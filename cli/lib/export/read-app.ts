@@ -16,7 +16,7 @@ import { POSTGRESQL, REDIS } from '../databases/databases.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
 import { readShares, volumesPath } from '../volumes.ts';
 import type { RoutingResource } from '../../../src/api/routing/routing.ts';
-import { orAbsent } from '../import/move.ts';
+import { orAbsent } from '../api/or-absent.ts';
 
 export type AppDatabase = {
   readonly kind: 'postgresql' | 'redis';

@@ -7,8 +7,9 @@ import { poll } from '../api/poll.ts';
 import { foreignApps } from '../foreign-apps.ts';
 import { CliError } from '../line/cli-error.ts';
 import { ifChanged } from './app-steps.ts';
-import { fingerprint, orAbsent, type Move, type Step } from './move.ts';
+import { fingerprint, type Move, type Step } from './move.ts';
 import type { SourceAddon, SourceApp, SourceData } from './source.ts';
+import { orAbsent } from '../api/or-absent.ts';
 
 export type Database = SourceAddon & { readonly data: SourceData };
 

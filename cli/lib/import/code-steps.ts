@@ -9,9 +9,10 @@ import { newestReleases } from '../releases.ts';
 import { COPY_MS } from '../volumes.ts';
 import { databasesOf } from './addon-steps.ts';
 import { ifChanged } from './app-steps.ts';
-import { fingerprint, orAbsent, warn, type Move, type Step } from './move.ts';
+import { fingerprint, warn, type Move, type Step } from './move.ts';
 import type { SourceCode } from './source.ts';
 import { spool } from './spool.ts';
+import { orAbsent } from '../api/or-absent.ts';
 
 export function codeForms({ app, options }: Move): readonly SourceCode[] {
   if (options.code === 'none') return [];

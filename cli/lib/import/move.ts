@@ -65,14 +65,6 @@ export function changesOf<T>(
   };
 }
 
-/** Turns "not found" into null. */
-export function orAbsent<T>(request: Promise<T>): Promise<T | null> {
-  return request.catch((error: unknown) => {
-    if (error instanceof ApiError && error.status === 404) return null;
-    throw error;
-  });
-}
-
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

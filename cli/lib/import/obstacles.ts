@@ -6,8 +6,9 @@ import { isCutOver } from '../../../src/ledger/imports/decide-import.ts';
 import { CliError } from '../line/cli-error.ts';
 import { databasesOf, ownDatabases } from './addon-steps.ts';
 import { codeForms } from './code-steps.ts';
-import { orAbsent, type Move } from './move.ts';
+import { type Move } from './move.ts';
 import { importOf, volumePartners } from './volume-steps.ts';
+import { orAbsent } from '../api/or-absent.ts';
 
 /**
  * Finds the reasons for a failure that are known before anything changes.

@@ -2,8 +2,9 @@ import type { CollaboratorResource } from '../../../src/api/collaborator.ts';
 import { FEATURES } from '../../../src/api/feature.ts';
 import type { JobResource } from '../../../src/api/job.ts';
 import type { LogDrainResource } from '../../../src/api/log-drain.ts';
-import { changesOf, fingerprint, orAbsent, type Move, type Step } from './move.ts';
+import { changesOf, fingerprint, type Move, type Step } from './move.ts';
 import type { SourceJob } from './source.ts';
+import { orAbsent } from '../api/or-absent.ts';
 
 /** Things of one kind, by name. */
 type Collection<T> = {

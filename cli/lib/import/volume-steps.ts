@@ -4,8 +4,9 @@ import type { VolumeResource } from '../../../src/api/volume.ts';
 import { CliError } from '../line/cli-error.ts';
 import { readShares, sharesPath, volumesPath } from '../volumes.ts';
 import { ifChanged } from './app-steps.ts';
-import { changesOf, fingerprint, orAbsent, type Move, type Step } from './move.ts';
+import { changesOf, fingerprint, type Move, type Step } from './move.ts';
 import type { SourceApp, SourceShare } from './source.ts';
+import { orAbsent } from '../api/or-absent.ts';
 
 /** The other apps that mount this app's volumes, or whose volumes it mounts. */
 export function volumePartners({ id, shares = [] }: SourceApp): readonly SourceShare['app'][] {

@@ -1,8 +1,8 @@
 import { z } from 'zod';
-import { orAbsent } from '../move.ts';
 import type { SourceApp, SourceSetting } from '../source.ts';
 import type { PlatformApi } from './platform-api.ts';
 import { formation } from './resources.ts';
+import { orAbsent } from '../../api/or-absent.ts';
 
 /** A setting to copy, or a sentence about one that stays behind. */
 type Found = AsyncGenerator<SourceSetting | string>;

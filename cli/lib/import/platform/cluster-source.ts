@@ -8,7 +8,6 @@ import { CliError, UsageError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { COPY_MS, sharesPath, volumesPath } from '../../volumes.ts';
 import { mapConfig } from '../map-config.ts';
-import { orAbsent } from '../move.ts';
 import type { Source, SourceApp, SourceCode, SourceData } from '../source.ts';
 import { spool } from '../spool.ts';
 import { clusterAccess } from './cluster-login.ts';
@@ -19,6 +18,7 @@ import { isFrozen } from './is-frozen.ts';
 import { PlatformApi } from './platform-api.ts';
 import { listApps, readPlatformApp } from './read-app.ts';
 import { identified, named } from './resources.ts';
+import { orAbsent } from '../../api/or-absent.ts';
 
 /** The states of dynos that cannot write. */
 const ENDED = ['crashed', 'idle'];

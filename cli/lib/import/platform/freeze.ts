@@ -1,8 +1,8 @@
 import { poll } from '../../api/poll.ts';
-import { orAbsent } from '../move.ts';
 import type { SourceApp } from '../source.ts';
 import type { PlatformApi } from './platform-api.ts';
 import * as shape from './resources.ts';
+import { orAbsent } from '../../api/or-absent.ts';
 
 const STOP_MS = 5 * 60_000;
 

@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { ApiError } from '../../line/cli-error.ts';
-import { orAbsent } from '../move.ts';
 import type { SourceAddon, SourceApp, SourceData } from '../source.ts';
 import type { PlatformApi } from './platform-api.ts';
 import * as shape from './resources.ts';
+import { orAbsent } from '../../api/or-absent.ts';
 
 /** Returns null for a service that Kith lacks. */
 export type DataOf = (addon: {

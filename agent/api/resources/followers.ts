@@ -1,0 +1,85 @@
+import type { BodyOf } from '../../../src/api/endpoint.ts';
+import { followerEndpoints } from '../../../src/api/endpoints/followers.ts';
+import { peerRef } from '../../../src/api/peer-names.ts';
+import { ENGINE_NAMES } from '../../../src/api/servers/engines.ts';
+import { planSwitch } from '../../../src/api/servers/plan-switch.ts';
+import { concerns, watchedServers, type WatchedServer } from '../../../src/api/servers/watched-servers.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { PeerId } from '../../../src/ids.ts';
+import { settledStatus } from '../../lib/settled-status.ts';
+import { ok, type ApiRequest } from '../api.ts';
+import type { Reply } from '../reply.ts';
+import { route } from '../router.ts';
+import { seenAddon } from './addons.ts';
+import { peerNamed } from './backup-schedules.ts';
+
+export const followerRoutes = [
+  route(followerEndpoints.status, (request) => ok(mustServer(request).status)),
+  route(followerEndpoints.ofAddon, (request) => ok(mustServer(request, seenAddon(request).service).status)),
+  route(followerEndpoints.ofApp, ofApp),
+  route(followerEndpoints.follow, follow),
+  route(followerEndpoints.switch, switchPrimary),
+];
+
+export function serversOf({ api: { localPeer, addons } }: ApiRequest): readonly WatchedServer[] {
+  return watchedServers(localPeer.view(), localPeer.peers(), addons);
+}
+
+function ofApp(request: ApiRequest): Reply {
+  const { id } = request.app();
+  return ok(serversOf(request).flatMap((server) => (concerns(server, id) ? server.status : [])));
+}
+
+async function follow(request: ApiRequest, body: BodyOf<typeof followerEndpoints.follow>): Promise<Reply> {
+  const { api, context } = request;
+  const { app, volume, engine, status } = mustServer(request);
+  const peer = body.peer == null ? null : peerNamed(request, body.peer);
+  // The follower of a server that is down may be the only copy left.
+  if (!status.accepts_writes && (body.enabled || status.follower !== null)) {
+    throw new PlatformError('conflict', `Cannot change the follower while "${app.name}" is down. ${status.why_down}`, {
+      hint: 'See `kith doctor`',
+    });
+  }
+  if (peer === status.primary.peer.id) {
+    throw new PlatformError('invalid_params', `"${status.primary.peer.name}" has the primary of "${app.name}"`, {
+      hint: `Choose another host, or swap the roles with \`kith ${ENGINE_NAMES[engine].topic}:switch\``,
+    });
+  }
+  if (body.enabled && status.needs_update) await api.servers.update(app.id, context.user, api.closing);
+  const wish = { engine, isOn: body.enabled, peer };
+  await api.replicas.replicate({ app: app.id, volume: volume.id }, wish, context);
+  return ok(mustServer(request).status);
+}
+
+async function switchPrimary(
+  request: ApiRequest,
+  { peer, force = false }: BodyOf<typeof followerEndpoints.switch>,
+): Promise<Reply> {
+  const { api } = request;
+  const { app, volume, status } = mustServer(request);
+  // The host is chosen before the wait, so that a failover in the meantime is not reversed.
+  const first = planSwitch(status, peer == null ? null : peerRef(request.view(), peerNamed(request, peer)));
+  const plan =
+    first.tag === 'force'
+      ? planSwitch(await settledStatus(api, () => mustServer(request).status), first.to)
+      : first;
+  if (plan.tag === 'refuse') throw new PlatformError('conflict', plan.message, { hint: plan.hint });
+  if (plan.tag === 'force' && !force) {
+    throw new PlatformError('conflict', `"${app.name}" is down, so a switch may lose writes. ${plan.warning}`, {
+      hint: `To accept that, run \`kith ${ENGINE_NAMES[status.engine].topic}:switch --peer ${plan.to.name} --confirm ${app.name}\``,
+    });
+  }
+  const ref = { app: app.id, volume: volume.id };
+  if (plan.tag === 'force') await api.replicas.force(ref, plan.to.id as PeerId);
+  if (plan.tag === 'switch') await api.replicas.switchTo(ref, plan.to.id as PeerId);
+  return ok(mustServer(request).status);
+}
+
+function mustServer(request: ApiRequest, provider: string = request.param('provider')): WatchedServer {
+  const server = serversOf(request).find(({ engine }) => ENGINE_NAMES[engine].provider === provider);
+  if (server !== undefined) return server;
+  throw new PlatformError('not_found', `Kith does not run a server for "${provider}".`, {
+    resource: 'server',
+    hint: 'See `kith providers`',
+  });
+}

@@ -1,0 +1,3 @@
+import { followCommand } from '../lib/databases/followers/follow-command.ts';
+
+export default followCommand('postgresql');

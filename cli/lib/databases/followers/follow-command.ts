@@ -1,0 +1,66 @@
+import type { PeerResource } from '../../../../src/api/peer.ts';
+import { ENGINE_NAMES } from '../../../../src/api/servers/engines.ts';
+import type { ServerStatus } from '../../../../src/api/servers/status-types.ts';
+import type { Engine } from '../../../../src/ledger/volumes/roles-types.ts';
+import { parseDuration } from '../../../../src/text/duration.ts';
+import { poll } from '../../api/poll.ts';
+import { CliError, UsageError } from '../../line/cli-error.ts';
+import { defineCommand, type Command } from '../../line/command.ts';
+import { peerPath } from '../../peers.ts';
+import { mustStatus, providerPath } from './read-status.ts';
+import { describeFollower, showStatus } from './show-status.ts';
+
+/** The agent may first build and deploy the server's scripts. */
+const UPDATE_MS = 15 * 60_000;
+
+/** Defines `pg:follow` and `redis:follow`. */
+export function followCommand(engine: Engine): Command {
+  const { topic } = ENGINE_NAMES[engine];
+  return defineCommand({
+    flags: {
+      peer: { kind: 'string', value: 'NAME', summary: 'host for the follower (default: Kith chooses)' },
+      off: { kind: 'boolean', summary: 'remove the follower' },
+      timeout: { kind: 'string', value: 'TIME', summary: 'stop waiting after this long (default: 1h)' },
+    },
+    details:
+      'Copies the running server to a second host, and waits until that copy is in sync. A server that an older version of Kith started restarts once. Requires an admin.',
+    examples: [`kith ${topic}:follow`, `kith ${topic}:follow --peer attic`, `kith ${topic}:follow --off`],
+    async run({ api, screen, flags, world }) {
+      const { off, timeout = '1h' } = flags;
+      if (off && flags.peer !== undefined) throw new UsageError('Use either --peer or --off');
+      const seconds = parseDuration(timeout);
+      if (seconds === null) throw new UsageError(`Invalid duration "${timeout}"`, 'Examples: 90s or 10m');
+      const { app, needs_update: needsUpdate } = await mustStatus(api, engine);
+      const peer = flags.peer === undefined ? null : (await api.get<PeerResource>(peerPath(flags.peer))).id;
+      if (needsUpdate && !off) screen.note(`${app.name} needs newer scripts for a follower, so it restarts once`);
+      const label = `${off ? 'Removing the follower of' : 'Building a follower for'} ${screen.app(app.name)}`;
+      const done = await screen.progress(label, async (update) => {
+        await api.put(providerPath(engine, 'follower'), { enabled: !off, peer }, { timeoutMs: UPDATE_MS });
+        return poll(
+          async () => {
+            const status = await mustStatus(api, engine);
+            if (status.follower !== null) update(describeFollower(status.follower));
+            return (off ? status.follower === null : isFollowed(status, peer)) ? status : null;
+          },
+          {
+            everyMs: world.pollMs,
+            withinMs: seconds * 1_000,
+            lateMessage: `The follower is not ${off ? 'removed' : 'in sync'} after ${timeout}. Kith continues in the background`,
+            hint: `See \`kith ${topic}:info -a ${app.name}\``,
+          },
+        );
+      });
+      showStatus(screen, done);
+    },
+  });
+}
+
+/** @throws CliError if waiting cannot help */
+function isFollowed({ app, primary, follower, survives, obstacle }: ServerStatus, peer: string | null): boolean {
+  if (obstacle !== null) {
+    throw new CliError(`Cannot build a follower for "${app.name}" now. ${obstacle}`, {
+      hint: 'Kith builds it as soon as a host suits. See `kith peers`',
+    });
+  }
+  return survives !== 'no' && (peer === null || peer === follower?.peer.id || peer === primary.peer.id);
+}

@@ -1,0 +1,43 @@
+import type { PeerResource } from '../../../../src/api/peer.ts';
+import { ENGINE_NAMES } from '../../../../src/api/servers/engines.ts';
+import { planSwitch } from '../../../../src/api/servers/plan-switch.ts';
+import type { ServerStatus } from '../../../../src/api/servers/status-types.ts';
+import type { Engine } from '../../../../src/ledger/volumes/roles-types.ts';
+import { CliError } from '../../line/cli-error.ts';
+import { defineCommand, type Command } from '../../line/command.ts';
+import { confirm } from '../../line/confirm.ts';
+import { peerPath } from '../../peers.ts';
+import { COPY_MS } from '../../volumes.ts';
+import { mustStatus, providerPath } from './read-status.ts';
+import { showStatus } from './show-status.ts';
+
+/** Defines `pg:switch` and `redis:switch`. */
+export function switchCommand(engine: Engine): Command {
+  const { topic, provider } = ENGINE_NAMES[engine];
+  return defineCommand({
+    flags: {
+      peer: { kind: 'string', value: 'NAME', summary: "host of the new primary (default: the follower's)" },
+      confirm: { kind: 'string', value: 'APP', summary: 'name of the server app, to accept a loss of writes' },
+    },
+    details:
+      'While the server is up, primary and follower swap roles, and nothing is lost. While it is down, the remaining copy becomes the primary: the command first says what may be lost, and asks you to confirm. Add-ons keep their URLs. Requires an admin.',
+    examples: [`kith ${topic}:switch`, `kith ${topic}:switch --peer attic --confirm ${provider}`],
+    async run({ api, screen, flags, world }) {
+      const asked = flags.peer === undefined ? null : await api.get<PeerResource>(peerPath(flags.peer));
+      const status = await mustStatus(api, engine);
+      const { name } = status.app;
+      const plan = planSwitch(status, asked);
+      if (plan.tag === 'refuse') throw new CliError(plan.message, { hint: plan.hint });
+      if (plan.tag === 'force') {
+        screen.warn(`${name} is down. ${status.why_down}\n${plan.warning}`);
+        await confirm(world, name, flags.confirm, `This goes on with the copy on ${plan.to.name}`);
+      }
+      // With the host named, a repeated request does not switch back.
+      const body = { peer: plan.to.id, force: plan.tag === 'force' };
+      const after = await screen.progress(`Making ${plan.to.name} the primary of ${screen.app(name)}`, () =>
+        api.post<ServerStatus>(providerPath(engine, 'actions/switch'), body, { timeoutMs: COPY_MS }),
+      );
+      showStatus(screen, after);
+    },
+  });
+}

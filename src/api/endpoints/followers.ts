@@ -1,0 +1,24 @@
+import { z } from 'zod';
+import { get, post, put } from '../endpoint.ts';
+import { label } from '../fields.ts';
+
+const peer = label(200).nullish();
+
+/** The roles of the database servers that Kith runs. All respond with `ServerStatus`. */
+export const followerEndpoints = {
+  status: get('/kith/providers/:provider/status', { title: "Show the status of a provider's server", needs: 'admin' }),
+  ofAddon: get('/kith/addons/:addon/server', { title: "Show the status of an add-on's server", needs: 'user' }),
+  ofApp: get('/kith/apps/:app/servers', { title: 'List the database servers that an app uses or runs', needs: 'view' }),
+  follow: put('/kith/providers/:provider/follower', {
+    title: "Add or remove the follower of a provider's server",
+    needs: 'admin',
+    body: z.object({ enabled: z.boolean(), peer }),
+  }),
+  /** `force` has an effect only while the server is down. */
+  switch: post('/kith/providers/:provider/actions/switch', {
+    title: "Change the primary of a provider's server",
+    needs: 'admin',
+    body: z.object({ peer, force: z.boolean().optional() }),
+    status: 200,
+  }),
+};

@@ -1,0 +1,61 @@
+import type { PeerRef } from '../peer-names.ts';
+import { ENGINE_NAMES } from './engines.ts';
+import type { CopyStatus, FollowerStatus, ServerStatus } from './status-types.ts';
+
+export type SwitchPlan =
+  | { readonly tag: 'done' | 'switch'; readonly to: PeerRef }
+  /** `warning` says what may be lost. */
+  | { readonly tag: 'force'; readonly to: PeerRef; readonly warning: string }
+  | { readonly tag: 'refuse'; readonly message: string; readonly hint: string };
+
+const WITH_DATA: readonly CopyStatus['state'][] = ['idle', 'following', 'streaming', 'leading'];
+
+/**
+ * How a host becomes the primary. Only a server that is down is ever forced.
+ * @param asked null means the follower, or the primary if only its copy is left
+ */
+export function planSwitch(status: ServerStatus, asked: PeerRef | null): SwitchPlan {
+  const { app, primary, follower } = status;
+  const { topic } = ENGINE_NAMES[status.engine];
+  const info = `See \`kith ${topic}:info -a ${app.name}\` and \`kith logs -a ${app.name}\``;
+  const refuse = (found: string, hint: string = info): SwitchPlan => ({
+    tag: 'refuse',
+    message: `Cannot switch "${app.name}". ${found}`,
+    hint,
+  });
+  if (status.accepts_writes) {
+    if (asked?.id === primary.peer.id) return { tag: 'done', to: asked };
+    if (follower === null) return refuse('It has no follower', `Add one with \`kith ${topic}:follow\``);
+    const to = asked ?? follower.peer;
+    const isAway = to.id === follower.peer.id && follower.state === 'unreachable';
+    return isAway ? refuse(`The follower on "${to.name}" is not reachable`) : { tag: 'switch', to };
+  }
+  if (follower === null) return refuse(status.why_down ?? '', 'See `kith doctor`');
+  const left = follower.state === 'unreachable' ? primary : follower;
+  const copy = asked === null ? left : [primary, follower].find(({ peer }) => peer.id === asked.id);
+  if (copy === undefined) return refuse(`It is down, and "${asked?.name}" has no copy of its data`);
+  if (!WITH_DATA.includes(copy.state)) {
+    const state = copy.state === 'unreachable' ? 'not reachable' : copy.state === 'empty' ? 'incomplete' : 'not running';
+    return refuse(`It is down, and the copy on "${copy.peer.name}" is ${state}`);
+  }
+  return { tag: 'force', to: copy.peer, warning: lossWarning(status, follower, copy) };
+}
+
+/** Whether enough voters are reachable for a server that is down to return without a command. */
+export function mayReturnUnaided({ primary, follower, witness }: ServerStatus): boolean {
+  const copies = [primary, follower].filter((copy) => copy !== null && copy.state !== 'unreachable');
+  return copies.length + Number(witness?.alive === true) >= 2;
+}
+
+function lossWarning({ engine, primary }: ServerStatus, follower: FollowerStatus, copy: CopyStatus): string {
+  const chosen = `"${copy.peer.name}"`;
+  const other = `"${(copy === primary ? follower : primary).peer.name}"`;
+  const lag = engine === 'redis' ? ', apart from up to 3 seconds of writes' : '';
+  const loss =
+    copy === primary
+      ? `${chosen} cannot know whether ${other} has taken over. If it has, the writes made there will be missing`
+      : follower.in_sync
+        ? `${chosen} was in sync when it last heard from ${other}${lag}. It cannot know whether ${other} went on alone. If it did, those writes will be missing`
+        : `${chosen} was not in sync. All writes that it had not received from ${other} will be missing, and a backup may be newer`;
+  return `${loss}. If ${other} still serves apps, switch that host off first. Its data is kept, but never merged`;
+}

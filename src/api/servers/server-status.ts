@@ -1,0 +1,126 @@
+import { whyNoFollower } from '../../databases/follower-hosts.ts';
+import type { DynoFact } from '../../facts.ts';
+import type { PeerId } from '../../ids.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import type { View } from '../../ledger/view.ts';
+import type { Engine } from '../../ledger/volumes/roles-types.ts';
+import type { Volume } from '../../ledger/volumes/volume-types.ts';
+import { dynosByApp } from '../../reports/dynos-by-app.ts';
+import { peerRef } from '../peer-names.ts';
+import type { CopyStatus, ServerStatus } from './status-types.ts';
+import { serverSlug, takesOrders } from '../../databases/servers.ts';
+
+export type Server = { readonly engine: Engine; readonly app: App; readonly volume: Volume };
+
+type Hosts = Pick<ServerStatus, 'primary' | 'follower' | 'witness'>;
+type Survival = Pick<ServerStatus, 'survives' | 'reason'>;
+
+const HELD = { move: 'moved', backup: 'backed up', restore: 'restored' } as const;
+
+/** Combines the recorded roles with what their hosts report. Commands, `doctor`, metrics and notifications all use it. */
+export function serverStatus(view: View, peers: readonly PeerStatus[], server: Server): ServerStatus {
+  const { app, engine, volume } = server;
+  const { roles, replication, place } = volume;
+  const dyno = dynoAt(reachable(peers, place.peer), server);
+  const hosts: Hosts = {
+    primary: copyAt(view, peers, server, place.peer),
+    follower: roles?.follower
+      ? {
+          ...copyAt(view, peers, server, roles.follower.peer),
+          in_sync: roles.isInSync,
+          lag_bytes: dyno?.replica?.lagBytes ?? null,
+        }
+      : null,
+    witness: roles?.witness
+      ? { peer: peerRef(view, roles.witness), alive: reachable(peers, roles.witness)?.verdict === 'alive' }
+      : null,
+  };
+  const isOpen = dyno?.replica?.isOpen ?? hosts.primary.state === 'leading';
+  const follows = replication?.isOn === true;
+  const obstacle = hosts.follower === null && follows ? whyNoFollower(view, peers, app, volume) : null;
+  return {
+    app: { id: app.id, name: app.name },
+    engine,
+    accepts_writes: isOpen,
+    why_down: isOpen ? null : whyDown(server, hosts),
+    follows,
+    needs_update: !takesOrders(serverSlug(app)),
+    epoch: roles?.epoch ?? null,
+    cause: roles?.cause ?? null,
+    ...hosts,
+    ...(isOpen ? survival(hosts, obstacle) : unprotected('The server is down')),
+    obstacle,
+  };
+}
+
+export function isScaledToZero({ app, volume: { mount } }: Server): boolean {
+  return mount === null || (app.formation.get(mount.type)?.quantity ?? 0) === 0;
+}
+
+/** Dynos keep serving while their agent restarts. */
+function reachable(peers: readonly PeerStatus[], id: PeerId): PeerStatus | undefined {
+  return peers.find(({ peer, verdict }) => peer === id && (verdict === 'alive' || verdict === 'restarting'));
+}
+
+function dynoAt(host: PeerStatus | undefined, { app, volume }: Server): DynoFact | undefined {
+  if (host?.facts == null || host.facts.dynosLost === true) return undefined;
+  const dynos = dynosByApp(host.facts).get(app.id)?.filter(({ type }) => type === volume.mount?.type);
+  return dynos?.find(({ phase }) => phase === 'up') ?? dynos?.at(-1);
+}
+
+function copyAt(view: View, peers: readonly PeerStatus[], server: Server, id: PeerId): CopyStatus {
+  const peer = peerRef(view, id);
+  const host = reachable(peers, id);
+  if (host === undefined) return { peer, state: 'unreachable', problem: null };
+  const dyno = dynoAt(host, server);
+  if (dyno === undefined) return { peer, state: 'stopped', problem: host.facts?.runtimeDown ?? null };
+  if (dyno.phase === 'crashed')
+    return { peer, state: 'stopped', problem: `Its dyno ${host.facts?.ends?.[dyno.slot] ?? 'crashed'}` };
+  const isAlone = dyno.phase === 'up' && server.volume.roles === undefined;
+  const state = dyno.replica?.state ?? (isAlone ? 'leading' : 'unknown');
+  return { peer, state, problem: dyno.replica?.problem ?? null };
+}
+
+function whyDown(server: Server, { primary, follower, witness }: Hosts): string {
+  const { hold } = server.volume;
+  const host = `"${primary.peer.name}"`;
+  if (isScaledToZero(server)) return 'It is scaled to 0';
+  if (primary.state === 'unreachable') {
+    const lost = `Its host ${host} is not reachable`;
+    if (follower === null) return `${lost}, and it has no follower`;
+    const other = `the follower on "${follower.peer.name}"`;
+    if (follower.state === 'unreachable') return `${lost}, and neither is ${other}`;
+    if (!follower.in_sync) return `${lost}, and ${other} was not in sync`;
+    if (witness === null) return `${lost}, and ${other} cannot take over without a witness`;
+    if (!witness.alive) return `${lost}, and neither is the witness "${witness.peer.name}"`;
+    return `${lost}, and ${other} has not taken over yet`;
+  }
+  if (hold !== null) return `Its volume is being ${HELD[hold]}`;
+  if (primary.state === 'stopped') return withProblem(`It is not running on ${host}`, primary);
+  if (follower?.state === 'unreachable' && follower.in_sync && witness?.alive !== true) {
+    const voters = `"${follower.peer.name}"${witness === null ? '' : ` or "${witness.peer.name}"`}`;
+    return `The primary on ${host} waits for ${voters} to confirm that the follower has not taken over`;
+  }
+  return withProblem(`It is not ready on ${host}`, primary);
+}
+
+function survival({ follower, witness }: Hosts, obstacle: string | null): Survival {
+  if (follower === null) return unprotected(withProblem('It has no follower', { problem: obstacle }));
+  const subject = `The follower on "${follower.peer.name}"`;
+  if (follower.state === 'unreachable') return unprotected(`${subject} is not reachable`);
+  if (!follower.in_sync || follower.state !== 'streaming')
+    return unprotected(withProblem(`${subject} is not in sync`, follower));
+  if (witness === null) return { survives: 'manual', reason: 'No third host is there to act as witness' };
+  if (!witness.alive)
+    return { survives: 'manual', reason: `The witness "${witness.peer.name}" is not reachable` };
+  return { survives: 'automatic', reason: null };
+}
+
+function unprotected(reason: string): Survival {
+  return { survives: 'no', reason };
+}
+
+function withProblem(sentence: string, { problem }: Pick<CopyStatus, 'problem'>): string {
+  return problem === null ? sentence : `${sentence}. ${problem}`;
+}

@@ -1,0 +1,43 @@
+import type { Engine, Roles } from '../../ledger/volumes/roles-types.ts';
+import type { ReplicaFact } from '../../reports/replica.ts';
+import type { PeerRef } from '../peer-names.ts';
+
+export type CopyStatus = {
+  readonly peer: PeerRef;
+  /** `stopped` describes its dyno, and `unreachable` its host. */
+  readonly state: ReplicaFact['state'] | 'stopped' | 'unreachable';
+  readonly problem: string | null;
+};
+
+export type FollowerStatus = CopyStatus & {
+  /** According to the latest record that has reached this peer. */
+  readonly in_sync: boolean;
+  readonly lag_bytes: number | null;
+};
+
+/** A database server that Kith runs, as the responding peer sees it. */
+export type ServerStatus = {
+  readonly app: { readonly id: string; readonly name: string };
+  readonly engine: Engine;
+  readonly accepts_writes: boolean;
+  readonly why_down: string | null;
+  /** Whether it should have a follower. */
+  readonly follows: boolean;
+  /** Its scripts are too old for a follower. Adding one restarts it once. */
+  readonly needs_update: boolean;
+  /** Rises with each new primary. Null, like `cause`, until it has had a follower. */
+  readonly epoch: number | null;
+  readonly cause: Roles['cause'] | null;
+  readonly primary: CopyStatus;
+  readonly follower: FollowerStatus | null;
+  readonly witness: { readonly peer: PeerRef; readonly alive: boolean } | null;
+  /** Whether it would survive the loss of any one host now: by itself, after a command, or not at all. */
+  readonly survives: 'automatic' | 'manual' | 'no';
+  /** Why `survives` is not `automatic`. */
+  readonly reason: string | null;
+  /** Why no host can take the follower that it lacks. */
+  readonly obstacle: string | null;
+};
+
+/** A server, and the apps that its add-ons are attached to. */
+export type UsedServer = { readonly status: ServerStatus; readonly users: readonly ServerStatus['app'][] };

@@ -1,0 +1,51 @@
+import type { Addons } from '../../interfaces/addons.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import { liveAddons } from '../../ledger/addons/attachments.ts';
+import type { View } from '../../ledger/view.ts';
+import { liveApps } from '../app.ts';
+import { serverStatus, type Server } from './server-status.ts';
+import type { UsedServer } from './status-types.ts';
+import { SERVER_KINDS, serverVolume } from '../../databases/servers.ts';
+import { PlatformError } from '../../errors.ts';
+import type { AppId } from '../../ids.ts';
+
+export type WatchedServer = Server & UsedServer;
+
+/** A provider's address is sealed, so the view alone does not say which app serves it. */
+export type ServerApps = Pick<Addons, 'serverApp'>;
+
+/** The database servers that Kith runs. */
+export function watchedServers(
+  view: View,
+  peers: readonly PeerStatus[],
+  addons: ServerApps,
+): readonly WatchedServer[] {
+  return SERVER_KINDS.flatMap(({ engine, provider }) => {
+    const id = serverAppOf(addons, provider);
+    const app = id === null ? undefined : view.apps.get(id);
+    const volume = app && serverVolume(app);
+    if (app === undefined || volume == null) return [];
+    const server = { engine, app, volume };
+    return { ...server, status: serverStatus(view, peers, server), users: usersOf(view, provider) };
+  });
+}
+
+/** Whether the app is the server, or has one of its databases. */
+export function concerns({ status, users }: UsedServer, app: string): boolean {
+  return status.app.id === app || users.some(({ id }) => id === app);
+}
+
+/** `doctor` and notifications must work on a peer that still waits for the key. */
+function serverAppOf(addons: ServerApps, provider: string): AppId | null {
+  try {
+    return addons.serverApp(provider);
+  } catch (error) {
+    if (error instanceof PlatformError && error.code === 'unavailable') return null;
+    throw error;
+  }
+}
+
+function usersOf(view: View, provider: string): UsedServer['users'] {
+  const addons = new Set(liveAddons(view).flatMap(({ id, service }) => (service === provider ? id : [])));
+  return liveApps(view).filter(({ attachments }) => attachments.values().some(({ addon }) => addons.has(addon)));
+}
