@@ -14,9 +14,15 @@ import { isPeerAlive, type BackupParts } from './parts.ts';
  * @returns notes for the user, or null if no follower has the data
  * @throws PlatformError `unavailable` if a follower may have the data, but cannot take over now
  */
-export async function promoteFollower(parts: BackupParts, asked: VolumeRecovery): Promise<readonly string[] | null> {
+export async function promoteFollower(
+  parts: BackupParts,
+  asked: VolumeRecovery,
+): Promise<readonly string[] | null> {
   const { localPeer, replicas } = parts;
-  const { name, place, roles, replication } = mustFindVolume(mustFindApp(localPeer.view(), asked.app), asked.volume);
+  const { name, place, roles, replication } = mustFindVolume(
+    mustFindApp(localPeer.view(), asked.app),
+    asked.volume,
+  );
   if (asked.backup !== null || replication === undefined || roles?.follower == null) return null;
   // With `replaces`, the follower may have taken over since the client listed the dead host's volumes.
   if (isPeerAlive(parts, place.peer) && asked.replaces !== roles.follower.peer) return null;
@@ -26,7 +32,8 @@ export async function promoteFollower(parts: BackupParts, asked: VolumeRecovery)
     return serverStatus(localPeer.view(), localPeer.peers(), server);
   });
   const { app, primary, follower } = status;
-  if (primary.state !== 'unreachable') return [`"${app.name}" runs on "${primary.peer.name}", so it needs no backup`];
+  if (primary.state !== 'unreachable')
+    return [`"${app.name}" runs on "${primary.peer.name}", so it needs no backup`];
   if (follower === null || follower.state === 'empty') return null;
   const peer = follower.peer.id as PeerId;
   if (localPeer.view().members.get(peer)?.state !== 'member') return null;

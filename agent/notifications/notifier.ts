@@ -51,7 +51,10 @@ export class Notifier implements AsyncDisposable {
     const view = localPeer.view();
     const { channels } = view;
     const statuses = localPeer.peers();
-    const findings = channels.size === 0 ? [] : findingsIn(view, statuses, this.#runsOf, Date.now(), watchedServers(view, statuses, this.#addons));
+    const findings =
+      channels.size === 0
+        ? []
+        : findingsIn(view, statuses, this.#runsOf, Date.now(), watchedServers(view, statuses, this.#addons));
     this.#perform(
       stepNotifier(this.#state, { self: localPeer.self, statuses, channels, findings }, performance.now()),
     );

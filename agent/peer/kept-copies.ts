@@ -7,7 +7,11 @@ import type { View } from '../../src/ledger/view.ts';
 const COPIES_MAX = 10;
 
 /** Reports the copies that forced promotions left on this host, until the user deletes them. */
-export async function keptCopies(dataDir: string, host: string, view: Pick<View, 'apps'>): Promise<readonly Problem[]> {
+export async function keptCopies(
+  dataDir: string,
+  host: string,
+  view: Pick<View, 'apps'>,
+): Promise<readonly Problem[]> {
   const dir = join(dataDir, 'volumes', '.kept');
   const names = await readdir(dir).catch((): string[] => []);
   return names.slice(0, COPIES_MAX).map((name) => {

@@ -29,7 +29,7 @@ export default defineCommand({
       });
     }
     for (const app of new Set(volumes.map((volume) => volume.app)))
- warnOfPromotion(screen, app, await serversOf(api, app));
+      warnOfPromotion(screen, app, await serversOf(api, app));
     await confirm(
       world,
       name,

@@ -39,9 +39,9 @@ export async function listAll({
       const [dynos, unplaced, servers] = await Promise.all([
         api.get<readonly DynoResource[]>(`/apps/${path}/dynos`),
         api.get<Unplaced>(`/kith/apps/${path}/unplaced`),
- screen.isJson ? [] : serversOf(api, name),
+        screen.isJson ? [] : serversOf(api, name),
       ]);
- warnOfOutages(screen, name, servers);
+      warnOfOutages(screen, name, servers);
       return { app: name, dynos, unplaced };
     });
     all.push(...(await Promise.all(some)));

@@ -6,7 +6,9 @@ export type Health = { readonly state: string; readonly up: number; readonly wan
 /** Counts a slot once while two dynos overlap in it. Ignores one-offs, followers, and dynos on unreachable hosts. */
 export function healthOf(app: AppOverview, peers: readonly PeerResource[]): Health {
   const silent = new Set(peers.filter(({ state }) => state === 'unreachable').map(({ id }) => id));
-  const serving = app.dynos.filter(({ state, peer, role }) => state === 'up' && role !== 'follower' && !silent.has(peer.id));
+  const serving = app.dynos.filter(
+    ({ state, peer, role }) => state === 'up' && role !== 'follower' && !silent.has(peer.id),
+  );
   let [up, wanted] = [0, 0];
   for (const { type, quantity } of app.formation) {
     const slots = new Set(serving.filter((dyno) => dyno.type === type).map(({ name }) => name));

@@ -57,9 +57,13 @@ export function mustFindInternalPort(app: App, type: string): InternalPort {
 export function mustNotServeFollower(app: App, type: string): void {
   const { replication, roles } = replicatedBy(app, type) ?? {};
   if (replication === undefined || (!replication.isOn && roles?.follower == null)) return;
-  throw new PlatformError('conflict', `Cannot change the port "${type}" of "${app.name}": its follower needs it`, {
-    hint: `To remove the follower, run \`kith ${ENGINE_NAMES[replication.engine].topic}:follow --off\``,
-  });
+  throw new PlatformError(
+    'conflict',
+    `Cannot change the port "${type}" of "${app.name}": its follower needs it`,
+    {
+      hint: `To remove the follower, run \`kith ${ENGINE_NAMES[replication.engine].topic}:follow --off\``,
+    },
+  );
 }
 
 /** The volume whose follower reaches its primary through this port. */

@@ -4,9 +4,17 @@ import { family, type Point } from './exposition.ts';
 
 const SURVIVAL = { no: 0, manual: 1, automatic: 2 } as const;
 
-const PER_SERVER: readonly (readonly [name: string, help: string, read: (status: ServerStatus) => number | null])[] = [
+const PER_SERVER: readonly (readonly [
+  name: string,
+  help: string,
+  read: (status: ServerStatus) => number | null,
+])[] = [
   ['up', 'Whether the server accepts writes.', (status) => Number(status.accepts_writes)],
-  ['survival', 'Would survive the loss of a host: 0 no, 1 by command, 2 by itself.', ({ survives }) => SURVIVAL[survives]],
+  [
+    'survival',
+    'Would survive the loss of a host: 0 no, 1 by command, 2 by itself.',
+    ({ survives }) => SURVIVAL[survives],
+  ],
   ['lag_bytes', 'Data that the follower has not confirmed.', ({ follower }) => follower?.lag_bytes ?? null],
   ['epoch', 'Rises with each new primary.', ({ epoch }) => epoch],
 ];
@@ -39,7 +47,11 @@ export function serverFamilies(
     family('kith_app_database_up', "Whether the server of the app's database accepts writes.", used),
     family('kith_database_role', 'The hosts of the primary, the follower and the witness.', roles),
     ...PER_SERVER.map(([name, help, read]) =>
-      family(`kith_database_${name}`, help, shown.map((status) => ({ labels: { app: status.app.name }, value: read(status) }))),
+      family(
+        `kith_database_${name}`,
+        help,
+        shown.map((status) => ({ labels: { app: status.app.name }, value: read(status) })),
+      ),
     ),
   ];
 }

@@ -36,14 +36,22 @@ async function follow(request: ApiRequest, body: BodyOf<typeof followerEndpoints
   const peer = body.peer == null ? null : peerNamed(request, body.peer);
   // The follower of a server that is down may be the only copy left.
   if (!status.accepts_writes && (body.enabled || status.follower !== null)) {
-    throw new PlatformError('conflict', `Cannot change the follower while "${app.name}" is down. ${status.why_down}`, {
-      hint: 'See `kith doctor`',
-    });
+    throw new PlatformError(
+      'conflict',
+      `Cannot change the follower while "${app.name}" is down. ${status.why_down}`,
+      {
+        hint: 'See `kith doctor`',
+      },
+    );
   }
   if (peer === status.primary.peer.id) {
-    throw new PlatformError('invalid_params', `"${status.primary.peer.name}" has the primary of "${app.name}"`, {
-      hint: `Choose another host, or swap the roles with \`kith ${ENGINE_NAMES[engine].topic}:switch\``,
-    });
+    throw new PlatformError(
+      'invalid_params',
+      `"${status.primary.peer.name}" has the primary of "${app.name}"`,
+      {
+        hint: `Choose another host, or swap the roles with \`kith ${ENGINE_NAMES[engine].topic}:switch\``,
+      },
+    );
   }
   if (body.enabled && status.needs_update) await api.servers.update(app.id, context.user, api.closing);
   const wish = { engine, isOn: body.enabled, peer };
@@ -65,9 +73,13 @@ async function switchPrimary(
       : first;
   if (plan.tag === 'refuse') throw new PlatformError('conflict', plan.message, { hint: plan.hint });
   if (plan.tag === 'force' && !force) {
-    throw new PlatformError('conflict', `"${app.name}" is down, so a switch may lose writes. ${plan.warning}`, {
-      hint: `To accept that, run \`kith ${ENGINE_NAMES[status.engine].topic}:switch --peer ${plan.to.name} --confirm ${app.name}\``,
-    });
+    throw new PlatformError(
+      'conflict',
+      `"${app.name}" is down, so a switch may lose writes. ${plan.warning}`,
+      {
+        hint: `To accept that, run \`kith ${ENGINE_NAMES[status.engine].topic}:switch --peer ${plan.to.name} --confirm ${app.name}\``,
+      },
+    );
   }
   const ref = { app: app.id, volume: volume.id };
   if (plan.tag === 'force') await api.replicas.force(ref, plan.to.id as PeerId);

@@ -41,8 +41,9 @@ function overview(request: ApiRequest): OverviewResource {
     sees_cluster: seesAllApps(caller),
     peers: visiblePeers(request),
     apps: visibleApps(view, caller).map((app) => ({
-...appOverview(request, app, peers),
-...(down.some((server) => concerns(server, app.id)) && { database_down: true })})),
+      ...appOverview(request, app, peers),
+      ...(down.some((server) => concerns(server, app.id)) && { database_down: true }),
+    })),
   };
 }
 

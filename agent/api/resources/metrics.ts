@@ -36,7 +36,11 @@ async function scrape(request: ApiRequest): Promise<null> {
   const { api, caller, response } = request;
   const readings = await api.metrics.readings();
   const view = request.view();
-  const shown = { apps: visibleApps(view, caller), showsHosts: seesAllApps(caller), servers: serversOf(request) };
+  const shown = {
+    apps: visibleApps(view, caller),
+    showsHosts: seesAllApps(caller),
+    servers: serversOf(request),
+  };
   const text = prometheusText({ view, readings, statuses: api.localPeer.peers(), ...shown });
   response.writeHead(200, { 'Content-Type': EXPOSITION_TYPE, 'Cache-Control': 'no-store' }).end(text);
   return null;

@@ -3,7 +3,12 @@ import type { InternalPort } from '../../../src/ledger/internal-ports/port-types
 import { visibleApps } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { internalPortEndpoints } from '../../../src/api/endpoints/ports.ts';
-import { mustFindInternalPort, internalPortResource, mustNotServeFollower, portsOf } from '../../../src/api/internal-port.ts';
+import {
+  mustFindInternalPort,
+  internalPortResource,
+  mustNotServeFollower,
+  portsOf,
+} from '../../../src/api/internal-port.ts';
 import type { InternalPortResource } from '../../../src/api/internal-port.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';

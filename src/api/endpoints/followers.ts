@@ -6,9 +6,18 @@ const peer = label(200).nullish();
 
 /** The roles of the database servers that Kith runs. All respond with `ServerStatus`. */
 export const followerEndpoints = {
-  status: get('/kith/providers/:provider/status', { title: "Show the status of a provider's server", needs: 'admin' }),
-  ofAddon: get('/kith/addons/:addon/server', { title: "Show the status of an add-on's server", needs: 'user' }),
-  ofApp: get('/kith/apps/:app/servers', { title: 'List the database servers that an app uses or runs', needs: 'view' }),
+  status: get('/kith/providers/:provider/status', {
+    title: "Show the status of a provider's server",
+    needs: 'admin',
+  }),
+  ofAddon: get('/kith/addons/:addon/server', {
+    title: "Show the status of an add-on's server",
+    needs: 'user',
+  }),
+  ofApp: get('/kith/apps/:app/servers', {
+    title: 'List the database servers that an app uses or runs',
+    needs: 'view',
+  }),
   follow: put('/kith/providers/:provider/follower', {
     title: "Add or remove the follower of a provider's server",
     needs: 'admin',

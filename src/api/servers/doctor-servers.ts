@@ -56,7 +56,8 @@ function outageProblems(server: WatchedServer, peers: readonly PeerStatus[]): re
   const isStopped = isScaledToZero(server);
   if (isStopped && users.length === 0) return [];
   const verdict = peers.find(({ peer }) => peer === status.primary.peer.id)?.verdict ?? 'gone';
-  const isStuck = status.follower === null ? verdict === 'down' || verdict === 'gone' : !mayReturnUnaided(status);
+  const isStuck =
+    status.follower === null ? verdict === 'down' || verdict === 'gone' : !mayReturnUnaided(status);
   return [
     {
       id: 'database_down',

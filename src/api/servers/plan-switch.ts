@@ -35,7 +35,8 @@ export function planSwitch(status: ServerStatus, asked: PeerRef | null): SwitchP
   const copy = asked === null ? left : [primary, follower].find(({ peer }) => peer.id === asked.id);
   if (copy === undefined) return refuse(`It is down, and "${asked?.name}" has no copy of its data`);
   if (!WITH_DATA.includes(copy.state)) {
-    const state = copy.state === 'unreachable' ? 'not reachable' : copy.state === 'empty' ? 'incomplete' : 'not running';
+    const state =
+      copy.state === 'unreachable' ? 'not reachable' : copy.state === 'empty' ? 'incomplete' : 'not running';
     return refuse(`It is down, and the copy on "${copy.peer.name}" is ${state}`);
   }
   return { tag: 'force', to: copy.peer, warning: lossWarning(status, follower, copy) };

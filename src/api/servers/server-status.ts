@@ -65,7 +65,9 @@ function reachable(peers: readonly PeerStatus[], id: PeerId): PeerStatus | undef
 
 function dynoAt(host: PeerStatus | undefined, { app, volume }: Server): DynoFact | undefined {
   if (host?.facts == null || host.facts.dynosLost === true) return undefined;
-  const dynos = dynosByApp(host.facts).get(app.id)?.filter(({ type }) => type === volume.mount?.type);
+  const dynos = dynosByApp(host.facts)
+    .get(app.id)
+    ?.filter(({ type }) => type === volume.mount?.type);
   return dynos?.find(({ phase }) => phase === 'up') ?? dynos?.at(-1);
 }
 

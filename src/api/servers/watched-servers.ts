@@ -47,5 +47,7 @@ function serverAppOf(addons: ServerApps, provider: string): AppId | null {
 
 function usersOf(view: View, provider: string): UsedServer['users'] {
   const addons = new Set(liveAddons(view).flatMap(({ id, service }) => (service === provider ? id : [])));
-  return liveApps(view).filter(({ attachments }) => attachments.values().some(({ addon }) => addons.has(addon)));
+  return liveApps(view).filter(({ attachments }) =>
+    attachments.values().some(({ addon }) => addons.has(addon)),
+  );
 }

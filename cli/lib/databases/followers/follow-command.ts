@@ -32,7 +32,8 @@ export function followCommand(engine: Engine): Command {
       if (seconds === null) throw new UsageError(`Invalid duration "${timeout}"`, 'Examples: 90s or 10m');
       const { app, needs_update: needsUpdate } = await mustStatus(api, engine);
       const peer = flags.peer === undefined ? null : (await api.get<PeerResource>(peerPath(flags.peer))).id;
-      if (needsUpdate && !off) screen.note(`${app.name} needs newer scripts for a follower, so it restarts once`);
+      if (needsUpdate && !off)
+        screen.note(`${app.name} needs newer scripts for a follower, so it restarts once`);
       const label = `${off ? 'Removing the follower of' : 'Building a follower for'} ${screen.app(app.name)}`;
       const done = await screen.progress(label, async (update) => {
         await api.put(providerPath(engine, 'follower'), { enabled: !off, peer }, { timeoutMs: UPDATE_MS });
@@ -56,7 +57,10 @@ export function followCommand(engine: Engine): Command {
 }
 
 /** @throws CliError if waiting cannot help */
-function isFollowed({ app, primary, follower, survives, obstacle }: ServerStatus, peer: string | null): boolean {
+function isFollowed(
+  { app, primary, follower, survives, obstacle }: ServerStatus,
+  peer: string | null,
+): boolean {
   if (obstacle !== null) {
     throw new CliError(`Cannot build a follower for "${app.name}" now. ${obstacle}`, {
       hint: 'Kith builds it as soon as a host suits. See `kith peers`',

@@ -17,7 +17,8 @@ const STATES: Readonly<Record<CopyStatus['state'], string>> = {
 
 export function warnOfOutages(screen: Screen, app: string, servers: readonly ServerStatus[]): void {
   for (const { engine, why_down: why } of servers)
-    if (why !== null) screen.warn(`The ${ENGINE_NAMES[engine].title} server is down, which affects ${app}. ${why}`);
+    if (why !== null)
+      screen.warn(`The ${ENGINE_NAMES[engine].title} server is down, which affects ${app}. ${why}`);
 }
 
 export function showStatus(screen: Screen, status: ServerStatus): void {

@@ -17,7 +17,11 @@ export function switchCommand(engine: Engine): Command {
   return defineCommand({
     flags: {
       peer: { kind: 'string', value: 'NAME', summary: "host of the new primary (default: the follower's)" },
-      confirm: { kind: 'string', value: 'APP', summary: 'name of the server app, to accept a loss of writes' },
+      confirm: {
+        kind: 'string',
+        value: 'APP',
+        summary: 'name of the server app, to accept a loss of writes',
+      },
     },
     details:
       'While the server is up, primary and follower swap roles, and nothing is lost. While it is down, the remaining copy becomes the primary: the command first says what may be lost, and asks you to confirm. Add-ons keep their URLs. Requires an admin.',

@@ -1,0 +1,144 @@
+import { expect, test } from 'vitest';
+import { serverProblems } from '../../src/api/servers/doctor-servers.ts';
+import { planSwitch } from '../../src/api/servers/plan-switch.ts';
+import { serverStatus } from '../../src/api/servers/server-status.ts';
+import type { WatchedServer } from '../../src/api/servers/watched-servers.ts';
+import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
+import { emptyFold } from '../../src/ledger/fold.ts';
+import type { View } from '../../src/ledger/view.ts';
+import type { Roles } from '../../src/ledger/volumes/roles-types.ts';
+import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
+import { pastSubjects } from '../../src/peer/findings.ts';
+import { promotionFindings, serverFindings } from '../../src/peer/server-findings.ts';
+import type { ReplicaFact } from '../../src/reports/replica.ts';
+import { bareApp } from '../helpers/bare-app.ts';
+
+/** Differences from a healthy server: primary on ash, follower on birch, witness on pi. */
+type Scene = {
+  readonly roles?: Partial<Roles> | null;
+  readonly off?: readonly string[];
+  readonly ash?: Partial<ReplicaFact>;
+  readonly birch?: Partial<ReplicaFact>;
+  readonly quantity?: number;
+  readonly format?: number;
+};
+
+const HOSTS = ['ash', 'birch', 'pi'];
+const ROLES = {
+  term: 0,
+  founder: 'a',
+  epoch: 1,
+  cause: 'start',
+  primary: { peer: 'ash' },
+  follower: { peer: 'birch' },
+  isInSync: true,
+  witness: 'pi',
+};
+const TWO = { witness: null };
+const BEHIND = { isInSync: false, witness: null };
+const WAITING = { state: 'idle', isOpen: false } as const;
+
+function build({ roles, off = [], ash, birch, quantity = 1, format = 8 }: Scene): {
+  view: View;
+  peers: PeerStatus[];
+  server: WatchedServer;
+} {
+  const volume = {
+    name: 'data',
+    place: { peer: 'ash' },
+    mount: { type: 'server' },
+    hold: null,
+    ready: true,
+    ...(roles !== null && { roles: { ...ROLES, ...roles }, replication: { engine: 'redis', isOn: true } }),
+  } as Volume;
+  const app = bareApp({
+    name: 'kith-redis',
+    formation: new Map([['server', { quantity }]]),
+    volumes: new Map([['v', volume]]),
+  } as never);
+  const replicas = [
+    { state: 'leading', isOpen: true, ...ash },
+    { state: 'streaming', ...birch },
+  ];
+  const peers = HOSTS.map((peer, at): PeerStatus => {
+    const dyno = {
+      app: app.id,
+      type: 'server',
+      phase: 'up',
+      ...(roles !== null && { replica: replicas[at] }),
+    };
+    const dynos = at < 2 && quantity > 0 ? [dyno] : [];
+    return {
+      peer,
+      verdict: off.includes(peer) ? 'down' : 'alive',
+      facts: { format: peer === 'pi' ? format : 8, dynos },
+    } as never;
+  });
+  const members = new Map(HOSTS.map((name) => [name, { peer: name, name, state: 'member' }])) as never;
+  const view = { ...emptyFold().view, members, apps: new Map([[app.id, app]]) };
+  const server = { app, volume, engine: 'redis', users: [{ id: 'shop', name: 'shop' }] } as const;
+  return { view, peers, server: { ...server, status: serverStatus(view, peers, server) } };
+}
+
+test.each<[string, Scene, string, RegExp]>([
+  ['is healthy', {}, 'automatic', /^$/],
+  ['has two hosts', { roles: TWO }, 'manual', /^info .*With a third/],
+  ['lost its witness', { off: ['pi'] }, 'manual', /^warning .*"pi" is not reachable/],
+  ['never had a follower', { roles: null }, 'no', /^info .*kith redis:follow/],
+  ['just lost its follower', { off: ['birch'] }, 'no', /^warning .*"birch" is not reachable/],
+  ['has a failing follower', { roles: BEHIND, birch: { problem: 'No room' } }, 'no', /^warning .*No room/],
+  ['is switching', { ash: WAITING }, 'no', /^warning .*not ready/],
+  ['is scaled to zero', { roles: null, quantity: 0 }, 'no', /^warning .*"shop".*ps:scale/],
+  ['lost its only host', { roles: null, off: ['ash'] }, 'no', /^error .*"shop".*volumes:recover/],
+  [
+    'waits for its voters',
+    { ash: WAITING, off: ['birch', 'pi'] },
+    'no',
+    /^error .*"birch" or "pi".*redis:switch/,
+  ],
+  ['shares a cluster with an old agent', { format: 7 }, 'automatic', /^error "pi" runs an older agent/],
+])('doctor describes a server that %s', (_, scene, survives, text) => {
+  const { view, peers, server } = build(scene);
+  expect(server.status.survives).toBe(survives);
+  const problems = serverProblems(view, peers, [server]);
+  expect(problems.map(({ severity, message, hint }) => `${severity} ${message} ${hint}`).join()).toMatch(
+    text,
+  );
+});
+
+test.each<[Scene, string | null, RegExp]>([
+  [{}, null, /switch.*birch/],
+  [{}, 'pi', /switch.*pi/],
+  [{}, 'ash', /done/],
+  [{ roles: null }, null, /refuse.*redis:follow/],
+  [{ off: ['birch'] }, null, /refuse.*not reachable/],
+  [{ roles: TWO, off: ['ash'] }, null, /force.*3 seconds.*went on alone/],
+  [{ roles: BEHIND, off: ['ash'] }, null, /force.*a backup may be newer/],
+  [{ roles: TWO, ash: WAITING, off: ['birch'] }, null, /force.*has taken over/],
+  [{ off: ['ash'], birch: { state: 'empty' } }, null, /refuse.*incomplete/],
+  [{ off: ['ash'] }, 'pi', /refuse.*no copy/],
+  [{ off: ['ash', 'birch'] }, null, /refuse.*not reachable/],
+])('plans the switch of %j to %s', (scene, name, plan) => {
+  const asked = name === null ? null : { id: name, name };
+  expect(JSON.stringify(planSwitch(build(scene).server.status, asked))).toMatch(plan);
+});
+
+test.each<[Scene, string]>([
+  [{ roles: { cause: 'switch' } }, 'up protected'],
+  [{ roles: TWO }, 'up protected'],
+  [{ roles: { ...BEHIND, cause: 'failover' } }, 'up unprotected failover'],
+  [{ roles: { cause: 'forced' } }, 'up protected forced'],
+  [{ off: ['ash'] }, 'down'],
+  [{ roles: null }, 'up'],
+  [{ quantity: 0 }, ''],
+])('notifications see %j as "%s"', (scene, events) => {
+  const { view, server } = build(scene);
+  const found = [...serverFindings(server), ...promotionFindings(view, server.app)];
+  const names = found.flatMap((each) => (each.state === 'unclear' ? [] : each.notice.event));
+  expect(names.join(' ').replaceAll('database.', '')).toBe(events);
+});
+
+test('a new channel is not told about an earlier failover', () => {
+  const { view, server } = build({ roles: { cause: 'failover' } });
+  expect(pastSubjects(view)).toEqual([promotionFindings(view, server.app)[0]?.subject]);
+});

@@ -1,0 +1,161 @@
+// @module-tag postgresql
+import { readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import type { DoctorResource } from '../../src/api/doctor.ts';
+import type { OverviewResource } from '../../src/api/overview.ts';
+import type { ServerStatus } from '../../src/api/servers/status-types.ts';
+import type { TokenResource } from '../../src/api/token.ts';
+import type { Problem } from '../../src/examination.ts';
+import { inviteOf, SOON, useCluster } from './cluster.ts';
+import type { Peer } from './peer.ts';
+
+vi.setConfig({ testTimeout: 300_000 });
+
+const SERVER = 'kith-postgresql';
+const POLL = { ...SOON, interval: 250 };
+
+const cluster = useCluster(2);
+const [ash, birch] = [cluster.peer('ash'), cluster.peer('birch')];
+
+let rows = 0;
+
+/** Adds a row, and checks that all earlier rows are there. */
+async function write(peer: Peer): Promise<void> {
+  const sql = `CREATE TABLE IF NOT EXISTS t (); INSERT INTO t DEFAULT VALUES; SELECT count(*) || ' in all' FROM t`;
+  rows += 1;
+  expect(await peer.kith(['pg:psql', '-a', 'blog', '-c', sql])).toContain(` ${rows} in all`);
+}
+
+async function until(peer: Peer, wanted: object): Promise<void> {
+  await expect.poll(() => peer.call(`/kith/providers/${SERVER}/status`), POLL).toMatchObject(wanted);
+}
+
+function on({ name }: Peer): object {
+  return { peer: { name } };
+}
+
+async function finding(peer: Peer, id: string): Promise<Problem | undefined> {
+  return (await peer.call<DoctorResource>('/kith/doctor')).problems.find((each) => each.id === id);
+}
+
+async function read({ api }: Peer, path: string, token: string): Promise<string> {
+  return (await fetch(`${api}${path}`, { headers: { authorization: `Bearer ${token}` } })).text();
+}
+
+test('pg:follow removes and adds the follower of a running server', async () => {
+  expect((await ash.tryKith(['pg:follow'])).stderr).toContain('Kith does not run a PostgreSQL server');
+  await ash.kith(['providers:run', SERVER, '--peer', 'ash']);
+  await ash.kith(['apps:create', 'blog', '--no-remote']);
+  await ash.kith(['addons:create', SERVER, '-a', 'blog', '--wait']);
+  expect(await ash.json(['pg:follow', '--off'])).toMatchObject({ follower: null, survives: 'no' });
+  await write(ash);
+  await ash.kith(['volumes:backup', 'data', '--peer', 'birch', '-a', SERVER]);
+  await until(ash, { accepts_writes: true });
+  expect((await ash.tryKith(['pg:follow', '--peer', 'ash'])).stderr).toContain('"ash" has the primary');
+  expect(await ash.kith(['pg:follow'])).toMatch(/Follower: +birch \(in sync/);
+  await write(birch);
+});
+
+test('commands and metrics show the follower', async () => {
+  expect(await ash.kith(['pg:info', '-a', 'blog'])).toMatch(/Failover: +by `kith pg:switch`/);
+  expect(await ash.kith(['ps', '-a', SERVER])).toMatch(
+    /server\.1: up .*primary.*ash\nserver\.2: up .*follower.*birch/,
+  );
+  expect(await ash.kith(['volumes', '-a', SERVER])).toContain('ash, follower on birch');
+  const one = { dynos: { up: 1, wanted: 1 } };
+  expect(await ash.json(['ports', '-a', SERVER])).toMatchObject([one, one]);
+  expect((await ash.tryKith(['ports:close', 'replication', '-a', SERVER])).stderr).toContain(
+    'follower needs it',
+  );
+  expect(await finding(ash, 'database_no_witness')).toMatchObject({ severity: 'info' });
+  expect(await read(ash, '/metrics', ash.token)).toContain(
+    `{app="${SERVER}",peer="birch",role="follower"} 1`,
+  );
+});
+
+test('a member sees the server only through an app that uses it', async () => {
+  const { token } = await ash.json<TokenResource>(['tokens:create', 'eve@example.com', '--role', 'member']);
+  const { id } = await ash.json<{ id: string }>(['pg:info', '-a', 'blog']);
+  expect(await read(ash, `/kith/addons/${id}/server`, token ?? '')).toContain('not_found');
+  expect(await read(ash, '/metrics', token ?? '')).not.toContain('database');
+  await ash.kith(['access:add', 'eve@example.com', '-a', 'blog']);
+  expect(await read(ash, `/kith/addons/${id}/server`, token ?? '')).toContain('"survives"');
+});
+
+test('pg:switch swaps the roles, and ps:restart then finds the follower as server.2', async () => {
+  expect(await ash.json<ServerStatus>(['pg:switch'])).toMatchObject({ primary: on(birch), cause: 'switch' });
+  await write(ash);
+  await until(ash, { survives: 'manual' });
+  const [primary, follower] = await ash.dynos(SERVER);
+  await ash.kith(['ps:restart', 'server.2', '-a', SERVER]);
+  await expect
+    .poll(() => ash.dynos(SERVER), POLL)
+    .toMatchObject([
+      { id: primary?.id },
+      { state: 'up', id: expect.not.stringContaining(follower?.id ?? '') },
+    ]);
+  await until(ash, { survives: 'manual', primary: on(birch) });
+});
+
+test('with two hosts, a lost primary affects its apps until a confirmed switch', async () => {
+  birch.kill();
+  await until(ash, { accepts_writes: false, primary: { state: 'unreachable' } });
+  expect(await finding(ash, 'database_down')).toMatchObject({
+    severity: 'error',
+    message: expect.stringContaining('affects "blog"'),
+    hint: expect.stringContaining('kith pg:switch'),
+  });
+  expect((await ash.tryKith(['ps', '-a', 'blog'])).stderr).toContain('PostgreSQL server is down');
+  const { apps } = await ash.call<OverviewResource>('/kith/overview');
+  expect(apps.find(({ name }) => name === 'blog')?.database_down).toBe(true);
+  expect(await read(ash, '/metrics', ash.token)).toContain('database_up{app="blog",engine="postgresql"} 0');
+  expect((await ash.tryKith(['pg:follow', '--off'])).stderr).toContain('Cannot change the follower');
+  expect(await ash.tryKith(['pg:switch'])).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining('cannot know whether "birch" went on alone'),
+  });
+  await expect(ash.call(`/kith/providers/${SERVER}/actions/switch`, { method: 'POST' })).rejects.toThrow(
+    'may lose writes',
+  );
+  expect(await ash.json(['pg:switch', '--confirm', SERVER])).toMatchObject({
+    primary: on(ash),
+    cause: 'forced',
+  });
+  await write(ash);
+});
+
+test('the overruled host follows again, and doctor shows its old data until that is deleted', async () => {
+  await birch.start();
+  await until(ash, { survives: 'manual', follower: on(birch) });
+  const kept = join(birch.dir, 'volumes', '.kept');
+  await expect.poll(async () => (await finding(ash, 'database_copy_kept'))?.hint, POLL).toContain(kept);
+  for (const name of await readdir(kept)) await rm(join(kept, name), { recursive: true });
+  expect(await finding(ash, 'database_copy_kept')).toBeUndefined();
+});
+
+test('peers:replace promotes the follower instead of restoring an older backup', async () => {
+  await until(birch, { survives: 'manual' });
+  ash.kill();
+  await until(birch, { primary: { state: 'unreachable' } });
+  expect(await birch.kith(['peers:replace', 'ash', '--confirm', 'ash'])).toContain('used no backup');
+  await write(birch);
+  expect((await birch.tryKith(['pg:follow'])).stderr).toContain('Cannot build a follower');
+});
+
+test('with three hosts, a drain moves the primary, and a failover needs no command', async () => {
+  const [cedar, elm] = [cluster.stranger('cedar'), cluster.stranger('elm')];
+  for (const peer of [cedar, elm]) {
+    await peer.start({ args: ['--join', await inviteOf(birch)] });
+    await until(birch, { follower: on(cedar) });
+  }
+  await until(birch, { survives: 'automatic', witness: on(elm) });
+  await birch.kith(['peers:drain', 'birch']);
+  await until(birch, { primary: on(cedar) });
+  await birch.kith(['peers:drain', 'birch', '--off']);
+  await until(birch, { survives: 'automatic' });
+  await write(birch);
+  cedar.kill();
+  await until(birch, { accepts_writes: true, cause: 'failover' });
+  await write(birch);
+});
