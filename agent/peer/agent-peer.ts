@@ -53,6 +53,7 @@ import type { UsageWatch } from './usage-watch.ts';
 import type { WantedSlot } from '../../src/placement/types.ts';
 import { isCanaryIndex } from '../../src/ledger/traffic/canary-dynos.ts';
 import { hasSwitchAhead } from '../../src/peer/roles-world.ts';
+import { isFollowerIndex } from '../../src/ledger/volumes/roles.ts';
 
 const STOP_MS = 5_000;
 /** Facts usually arrive within 0.1 s. The dyno runs even if they are lost. */
@@ -245,7 +246,9 @@ export class AgentPeer implements LocalPeer {
     const app = this.view().apps.get(appId);
     const entry = [...(app?.formation.values() ?? [])].find(({ type }) => type === match?.[1]);
     const index = Number(match?.[2]);
-    if (entry === undefined || index < 1 || (index > entry.quantity && !isCanaryIndex(index))) {
+    const isExtra =
+      isCanaryIndex(index) || (app !== undefined && isFollowerIndex(app, match?.[1] ?? '', index));
+    if (entry === undefined || index < 1 || (index > entry.quantity && !isExtra)) {
       throw new PlatformError('not_found', `Couldn't find dyno "${name}".`, {
         resource: 'dyno',
         hint: 'See `kith ps`',

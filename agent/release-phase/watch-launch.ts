@@ -1,9 +1,9 @@
 import type { AppId, ReleaseId } from '../../src/ids.ts';
-import { parseSlotKey } from '../../src/ids.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { dynoResource, runningDynos } from '../../src/api/dyno.ts';
 import { lookAtLaunch } from '../../src/api/launch.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
+import { slotDyno } from '../../src/api/slot-dyno.ts';
 
 /** The report also depends on elapsed time, so recheck even without a change of state. */
 const RECHECK_MS = 1_000;
@@ -41,7 +41,7 @@ export async function watchLaunch(
 
 function unplacedOf(localPeer: WatchedPeer, app: App): readonly string[] {
   return localPeer.unplaced().flatMap(({ slot, reason }) => {
-    const { app: id, type, index } = parseSlotKey(slot);
+    const { app: id, type, index } = slotDyno(localPeer.view(), slot);
     return id === app.id ? [`${type}.${index} is not running. ${reason}`] : [];
   });
 }

@@ -12,7 +12,7 @@ export default defineCommand({
     timeout: { kind: 'string', value: 'TIME', summary: 'stop waiting after this long (default: 10m)' },
   },
   details:
-    'Each dyno starts on another peer before it stops on this one, so no request fails. Singletons stop first. Dynos that mount a volume or are pinned stay. The peer remains drained until you use `--off`, even if the agent or host restarts.',
+    'Each dyno starts on another peer before it stops on this one, so no request fails. Singletons stop first. A database server switches to its follower. Other dynos that mount a volume or are pinned stay. The peer remains drained until you use `--off`, even if the agent or host restarts.',
   examples: ['kith peers:drain attic', 'kith peers:drain attic --off'],
   async run({ api, screen, args, flags, world }) {
     const path = peerPath(args.peer ?? '~');
@@ -53,9 +53,11 @@ export default defineCommand({
       for (const { app, dyno } of drained.pinned ?? []) {
         screen.note(`${dyno} of ${app} stays: it is pinned to ${drained.name}. See kith help ps:unpin`);
       }
-      for (const { app, dyno, volume, owner = app } of drained.staying) {
+      for (const { app, dyno, volume, owner = app, follower } of drained.staying) {
         screen.note(
-          `${dyno} of ${app} stays: its volume ${volume} is on ${drained.name}. To move it: kith volumes:move ${volume} PEER -a ${owner}`,
+          follower
+            ? `${dyno} of ${app} is a follower, so you can switch ${drained.name} off. It moves after a minute if another host suits`
+            : `${dyno} of ${app} stays: its volume ${volume} is on ${drained.name}. To move it: kith volumes:move ${volume} PEER -a ${owner}`,
         );
       }
     }

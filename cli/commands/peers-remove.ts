@@ -10,10 +10,15 @@ export default defineCommand({
     force: { kind: 'boolean', summary: 'remove the peer even if its volumes will be lost' },
   },
   details:
-    'All peers disconnect from the removed peer immediately, and the key that encrypts new config vars is rotated. Removing a peer that has volumes requires --force and loses them, so move them first, or use `kith peers:replace` if the host is dead. To take a host out of service temporarily, use `kith peers:drain`.',
+    'All peers disconnect from the removed peer immediately, and the key that encrypts new config vars is rotated. Removing a peer that has volumes requires --force and loses them, so move them first, or use `kith peers:replace` if the host is dead. A follower is built again elsewhere. To take a host out of service temporarily, use `kith peers:drain`.',
   async run({ api, screen, args, flags, world }) {
     const peer = await api.get<PeerResource>(peerPath(args.peer));
-    const lost = flags.force ? peer.volumes.map(({ app, name }) => `${name} of ${app}`) : [];
+    const lost = flags.force
+      ? peer.volumes.map(
+          ({ app, name, follower }) =>
+            `${name} of ${app}${follower ? ` (its follower on ${follower} stays)` : ''}`,
+        )
+      : [];
     const what = `This permanently removes the peer ${peer.name}${lost.length === 0 ? '' : ` and its volumes ${lost.join(', ')}`}`;
     await confirm(world, peer.name, flags.confirm, what);
     const removed = await screen.progress(`Removing ${peer.name}`, () =>

@@ -21,6 +21,7 @@ import type { PeerStatus } from '../interfaces/local-peer.ts';
 import { liveApps } from './app.ts';
 import { peerRef } from './peer-names.ts';
 import { fragileSingletons, hasPlacementRules, olderAgents } from './placement-rules.ts';
+import { slotDyno } from './slot-dyno.ts';
 
 const SLOW_START_MS = 60_000;
 /** A peer may report 100 problems in all. */
@@ -155,10 +156,16 @@ function startsSoon(statuses: readonly PeerStatus[], { slot, reason }: Unplaced,
 
 function unplacedProblem(view: View, { slot, reason }: Unplaced, isNormal: boolean): Problem {
   const { dyno, app } = nameOf(view, slot);
+  const found = { id: 'dyno_unplaced', message: `${dyno} of "${app}" is not running. ${reason}` };
+  if (slotDyno(view, slot).isFollower)
+    return {
+      ...found,
+      severity: 'warning',
+      hint: 'It is the follower. Kith replaces it if another host suits',
+    };
   return {
-    id: 'dyno_unplaced',
+    ...found,
     severity: isNormal ? 'info' : 'error',
-    message: `${dyno} of "${app}" is not running. ${reason}`,
     hint: isNormal ? 'It starts when the wait is over' : unplacedHint(reason, app, parseSlotKey(slot).type),
   };
 }
@@ -173,7 +180,7 @@ function unplacedHint(reason: string, app: string, type: string): string {
 }
 
 function nameOf(view: View, slot: SlotKey): { readonly dyno: string; readonly app: string } {
-  const { app, type, index } = parseSlotKey(slot);
+  const { app, type, index } = slotDyno(view, slot);
   return { dyno: `${type}.${index}`, app: view.apps.get(app)?.name ?? app };
 }
 

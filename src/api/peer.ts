@@ -11,6 +11,7 @@ import { leavingAddresses } from './addresses/address.ts';
 import { isBareName, type PeerRef, peerRef } from './peer-names.ts';
 import { isoTime } from './time.ts';
 import { unfinishedRecoveries } from '../ledger/volumes/recovery.ts';
+import { stayingDynos, type StayingDyno } from './staying-dynos.ts';
 
 /**
  * A member as `kith peers` shows it. Self-reported fields are null until the peer has been heard from. Live
@@ -58,17 +59,11 @@ export type PeerResource = {
   /** The names of those dynos, sorted by app. */
   readonly running: readonly { readonly app: string; readonly dyno: string }[];
   /** Dynos that no other peer can take over, because their volume is on this peer. */
-  readonly staying: readonly {
-    readonly app: string;
-    readonly dyno: string;
-    readonly volume: string;
-    /** The volume's app, if it is another one. */
-    readonly owner?: string;
-  }[];
+  readonly staying: readonly StayingDyno[];
   /** Other dynos that stay, because they are pinned to this peer. Absent if there are none. */
   readonly pinned?: PeerResource['running'];
-  /** Volumes that would be lost with this peer. */
-  readonly volumes: readonly { readonly app: string; readonly name: string }[];
+  /** Volumes that would be lost with this peer, unless `follower` names the host of a second copy. */
+  readonly volumes: readonly { readonly app: string; readonly name: string; readonly follower?: string }[];
   /** Volumes that were taken from this peer, and whose recovery is not finished. Absent if there are none. */
   readonly recovering?: PeerResource['volumes'];
   readonly draining: boolean;
@@ -91,7 +86,7 @@ export function peerResources(
   return [...view.members.values()]
     .filter((member) => member.state === 'member' || member.peer === self)
     .map((member): PeerResource => {
-      const resource = peerResource(view, member, byPeer.get(member.peer), self);
+      const resource = peerResource(view, statuses, member, byPeer.get(member.peer), self);
       const leaving = leavingAddresses(view, statuses, member.peer);
       return leaving.length === 0 ? resource : { ...resource, leaving_addresses: leaving };
     })
@@ -123,6 +118,7 @@ export function mustFindPeer(peers: readonly PeerResource[], name: string): Peer
 
 function peerResource(
   view: View,
+  statuses: readonly PeerStatus[],
   member: Member,
   status: PeerStatus | undefined,
   self: PeerId,
@@ -159,23 +155,13 @@ function peerResource(
     disk: diskOf(current?.disk),
     dynos: current === null ? 0 : current.dynos.length + current.oneOffs.length,
     running: current === null ? [] : runningAt(view, current),
-    staying: (current?.dynos ?? []).flatMap(({ app: id, type, index }) => {
-      const app = view.apps.get(id);
-      const mounted = app === undefined ? [] : mountedBy(view, app, type);
-      const pin = volumes.find(({ volume }) => mounted.some((each) => each.volume === volume));
-      return app === undefined || pin === undefined
-        ? []
-        : [
-            {
-              app: app.name,
-              dyno: `${type}.${index}`,
-              volume: pin.volume.name,
-              ...(pin.app.id !== id && { owner: pin.app.name }),
-            },
-          ];
-    }),
+    staying: current === null ? [] : stayingDynos(view, statuses, current, volumes),
     ...pinnedAt(view, current),
-    volumes: volumes.map(({ app, volume }) => ({ app: app.name, name: volume.name })),
+    volumes: volumes.map(({ app, volume: { name, roles } }) => ({
+      app: app.name,
+      name,
+      ...(roles?.follower && { follower: peerRef(view, roles.follower.peer).name }),
+    })),
     ...(recovering.length === 0 ? {} : { recovering }),
     draining: facts?.draining ?? false,
     relayed: relayedLinks(view, status),

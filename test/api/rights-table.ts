@@ -263,7 +263,7 @@ admin          global          PATCH  /kith/providers/:provider
 admin          global          POST   /kith/providers/:provider/actions/set-up
 admin          global          POST   /kith/providers/:provider/actions/switch
 admin          global          PUT    /kith/providers/:provider/follower
-admin          read            GET    /kith/providers/:provider/status
+admin          global          GET    /kith/providers/:provider/status
 user           read            POST   /kith/sign-ins
 nothing        -               POST   /kith/sign-ins/:secret
 user           read            GET    /kith/stacks

@@ -83,24 +83,24 @@ test('a member sees the server only through an app that uses it', async () => {
   expect(await read(ash, `/kith/addons/${id}/server`, token ?? '')).toContain('"survives"');
 });
 
-test('pg:switch swaps the roles, and ps:restart then finds the follower as server.2', async () => {
+test('pg:switch swaps the roles, and stopping server.2 restarts both dynos', async () => {
   expect(await ash.json<ServerStatus>(['pg:switch'])).toMatchObject({ primary: on(birch), cause: 'switch' });
   await write(ash);
   await until(ash, { survives: 'manual' });
-  const [primary, follower] = await ash.dynos(SERVER);
-  await ash.kith(['ps:restart', 'server.2', '-a', SERVER]);
+  const before = (await ash.dynos(SERVER)).map(({ id }) => id);
+  await ash.kith(['ps:stop', 'server.2', '-a', SERVER]);
   await expect
-    .poll(() => ash.dynos(SERVER), POLL)
-    .toMatchObject([
-      { id: primary?.id },
-      { state: 'up', id: expect.not.stringContaining(follower?.id ?? '') },
-    ]);
+    .poll(async () => (await ash.dynos(SERVER)).filter(({ id }) => !before.includes(id)), POLL)
+    .toHaveLength(2);
+  await ash.kith(['ps:wait', '-a', SERVER]);
+  await ash.kith(['pg:switch', '--peer', 'birch']);
   await until(ash, { survives: 'manual', primary: on(birch) });
 });
 
 test('with two hosts, a lost primary affects its apps until a confirmed switch', async () => {
   birch.kill();
   await until(ash, { accepts_writes: false, primary: { state: 'unreachable' } });
+  await expect.poll(() => ash.kith(['ps', '-a', SERVER]), POLL).toContain('server.1: unplaced');
   expect(await finding(ash, 'database_down')).toMatchObject({
     severity: 'error',
     message: expect.stringContaining('affects "blog"'),

@@ -10,6 +10,7 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { listedDynos } from '../../../src/api/autosleep.ts';
 import { canaryIndexes } from '../../../src/ledger/traffic/canary-dynos.ts';
+import { isFollowerIndex } from '../../../src/ledger/volumes/roles.ts';
 
 export const dynoRoutes = [
   route(dynoEndpoints.list, list),
@@ -102,7 +103,9 @@ function slotOf(
   const entry = [...app.formation.values()].find((each) => each.type === type);
   const index = Number(digits);
   return entry === undefined ||
-    (index > entry.quantity && !canaryIndexes(app, type).includes(index)) ||
+    (index > entry.quantity &&
+      !canaryIndexes(app, type).includes(index) &&
+      !isFollowerIndex(app, type, index)) ||
     running?.index === null
     ? null
     : { type: entry.type, index };

@@ -12,6 +12,7 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { seenAddon } from './addons.ts';
 import { peerNamed } from './backup-schedules.ts';
+import { whyNotOn } from '../../../src/databases/follower-hosts.ts';
 
 export const followerRoutes = [
   route(followerEndpoints.status, (request) => ok(mustServer(request).status)),
@@ -32,7 +33,8 @@ function ofApp(request: ApiRequest): Reply {
 
 async function follow(request: ApiRequest, body: BodyOf<typeof followerEndpoints.follow>): Promise<Reply> {
   const { api, context } = request;
-  const { app, volume, engine, status } = mustServer(request);
+  const server = mustServer(request);
+  const { app, volume, engine, status } = server;
   const peer = body.peer == null ? null : peerNamed(request, body.peer);
   // The follower of a server that is down may be the only copy left.
   if (!status.accepts_writes && (body.enabled || status.follower !== null)) {
@@ -53,6 +55,7 @@ async function follow(request: ApiRequest, body: BodyOf<typeof followerEndpoints
       },
     );
   }
+  if (body.enabled && (peer !== null || status.needs_update)) mustSuit(request, server, peer);
   if (body.enabled && status.needs_update) await api.servers.update(app.id, context.user, api.closing);
   const wish = { engine, isOn: body.enabled, peer };
   await api.replicas.replicate({ app: app.id, volume: volume.id }, wish, context);
@@ -81,10 +84,30 @@ async function switchPrimary(
       },
     );
   }
+  const to = plan.to.id as PeerId;
   const ref = { app: app.id, volume: volume.id };
-  if (plan.tag === 'force') await api.replicas.force(ref, plan.to.id as PeerId);
-  if (plan.tag === 'switch') await api.replicas.switchTo(ref, plan.to.id as PeerId);
+  if (plan.tag === 'force') await api.replicas.force(ref, to);
+  if (plan.tag === 'switch') {
+    mustSuit(request, mustServer(request), to);
+    await api.replicas.switchTo(ref, to);
+  }
   return ok(mustServer(request).status);
+}
+
+/**
+ * Fails before anything is restarted or copied.
+ * @param asked null accepts any host
+ */
+function mustSuit({ api: { localPeer } }: ApiRequest, server: WatchedServer, asked: PeerId | null): void {
+  const peers = localPeer.peers();
+  const reasons = peers
+    .filter(({ peer }) => peer !== server.volume.place.peer && peer === (asked ?? peer))
+    .map(({ peer }) => whyNotOn(localPeer.view(), peers, server, peer));
+  if (reasons.includes(null)) return;
+  const why = [...new Set(reasons)].join(', ') || 'the cluster has only one host';
+  throw new PlatformError('conflict', `Cannot run "${server.app.name}" on another host, because ${why}`, {
+    hint: 'Nothing was changed. See `kith peers`',
+  });
 }
 
 function mustServer(request: ApiRequest, provider: string = request.param('provider')): WatchedServer {

@@ -1,4 +1,3 @@
-import { parseSlotKey } from '../../../src/ids.ts';
 import { usageResource } from '../../../src/api/dyno-usage.ts';
 import { dynoEndpoints } from '../../../src/api/endpoints/dynos.ts';
 import { clusterEndpoints } from '../../../src/api/endpoints/kith-cluster.ts';
@@ -6,6 +5,7 @@ import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { slotDyno } from '../../../src/api/slot-dyno.ts';
 
 export const kithAppRoutes = [
   route(clusterEndpoints.verify, verify),
@@ -27,7 +27,7 @@ function unplaced(request: ApiRequest): Reply {
   const app = request.app();
   const found = request.api.localPeer
     .unplaced()
-    .map(({ slot, reason }) => ({ ...parseSlotKey(slot), reason }));
+    .map(({ slot, reason }) => ({ ...slotDyno(request.view(), slot), reason }));
   return ok(
     found
       .filter((slot) => slot.app === app.id)

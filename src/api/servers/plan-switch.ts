@@ -44,6 +44,8 @@ export function planSwitch(status: ServerStatus, asked: PeerRef | null): SwitchP
 
 /** Whether enough voters are reachable for a server that is down to return without a command. */
 export function mayReturnUnaided({ primary, follower, witness }: ServerStatus): boolean {
+  const isSoleVoter = witness === null && primary.state !== 'unreachable';
+  if (isSoleVoter && (primary.state === 'leading' || follower?.in_sync !== true)) return true;
   const copies = [primary, follower].filter((copy) => copy !== null && copy.state !== 'unreachable');
   return copies.length + Number(witness?.alive === true) >= 2;
 }
@@ -54,9 +56,9 @@ function lossWarning({ engine, primary }: ServerStatus, follower: FollowerStatus
   const lag = engine === 'redis' ? ', apart from up to 3 seconds of writes' : '';
   const loss =
     copy === primary
-      ? `${chosen} cannot know whether ${other} has taken over. If it has, the writes made there will be missing`
+      ? `${chosen} cannot know whether ${other} has taken over. If it has, the writes on one of the two will be missing`
       : follower.in_sync
         ? `${chosen} was in sync when it last heard from ${other}${lag}. It cannot know whether ${other} went on alone. If it did, those writes will be missing`
         : `${chosen} was not in sync. All writes that it had not received from ${other} will be missing, and a backup may be newer`;
-  return `${loss}. If ${other} still serves apps, switch that host off first. Its data is kept, but never merged`;
+  return `${loss}. If ${other} still serves apps, switch that host off first. An overruled copy is kept, but never merged`;
 }

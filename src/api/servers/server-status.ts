@@ -36,7 +36,7 @@ export function serverStatus(view: View, peers: readonly PeerStatus[], server: S
       ? { peer: peerRef(view, roles.witness), alive: reachable(peers, roles.witness)?.verdict === 'alive' }
       : null,
   };
-  const isOpen = dyno?.replica?.isOpen ?? hosts.primary.state === 'leading';
+  const isOpen = dyno?.phase === 'up' && (dyno.replica?.isOpen ?? roles === undefined);
   const follows = replication?.isOn === true;
   const obstacle = hosts.follower === null && follows ? whyNoFollower(view, peers, app, volume) : null;
   return {
@@ -100,6 +100,8 @@ function whyDown(server: Server, { primary, follower, witness }: Hosts): string 
   }
   if (hold !== null) return `Its volume is being ${HELD[hold]}`;
   if (primary.state === 'stopped') return withProblem(`It is not running on ${host}`, primary);
+  if (primary.state === 'leading')
+    return withProblem(`The primary on ${host} waits for its follower`, primary);
   if (follower?.state === 'unreachable' && follower.in_sync && witness?.alive !== true) {
     const voters = `"${follower.peer.name}"${witness === null ? '' : ` or "${witness.peer.name}"`}`;
     return `The primary on ${host} waits for ${voters} to confirm that the follower has not taken over`;
@@ -108,7 +110,8 @@ function whyDown(server: Server, { primary, follower, witness }: Hosts): string 
 }
 
 function survival({ follower, witness }: Hosts, obstacle: string | null): Survival {
-  if (follower === null) return unprotected(withProblem('It has no follower', { problem: obstacle }));
+  if (follower === null)
+    return unprotected(`It has no follower${obstacle === null ? '' : `, because ${obstacle}`}`);
   const subject = `The follower on "${follower.peer.name}"`;
   if (follower.state === 'unreachable') return unprotected(`${subject} is not reachable`);
   if (!follower.in_sync || follower.state !== 'streaming')

@@ -35,7 +35,7 @@ export type ServerStatus = {
   readonly survives: 'automatic' | 'manual' | 'no';
   /** Why `survives` is not `automatic`. */
   readonly reason: string | null;
-  /** Why no host can take the follower that it lacks. */
+  /** Why no host can take the follower that it lacks. It completes "because …". */
   readonly obstacle: string | null;
 };
 

@@ -5,7 +5,7 @@ import type { View } from '../../ledger/view.ts';
 import { liveApps } from '../app.ts';
 import { serverStatus, type Server } from './server-status.ts';
 import type { UsedServer } from './status-types.ts';
-import { SERVER_KINDS, serverVolume } from '../../databases/servers.ts';
+import { SERVER_KINDS, SERVER_TYPE, serverVolume } from '../../databases/servers.ts';
 import { PlatformError } from '../../errors.ts';
 import type { AppId } from '../../ids.ts';
 
@@ -24,7 +24,7 @@ export function watchedServers(
     const id = serverAppOf(addons, provider);
     const app = id === null ? undefined : view.apps.get(id);
     const volume = app && serverVolume(app);
-    if (app === undefined || volume == null) return [];
+    if (app === undefined || volume?.mount?.type !== SERVER_TYPE) return [];
     const server = { engine, app, volume };
     return { ...server, status: serverStatus(view, peers, server), users: usersOf(view, provider) };
   });

@@ -15,6 +15,7 @@ import { mustApp } from './decide-app.ts';
 import { SLEEPING_SIZE } from './autosleep.ts';
 import { isSingleton, QUANTITY_MAX } from './placement-rules.ts';
 import { canaryIndexes } from '../traffic/canary-dynos.ts';
+import { isFollowerIndex } from '../volumes/roles.ts';
 
 /** Writes one op for each process type that changes. */
 export function scaleFormation(
@@ -109,7 +110,8 @@ export function restartFormation(
   if (
     index !== null &&
     (index < 1 || index > (entry?.quantity ?? 0)) &&
-    !canaryIndexes(app, type ?? '').includes(index)
+    !canaryIndexes(app, type ?? '').includes(index) &&
+    !isFollowerIndex(app, type ?? '', index)
   ) {
     throw new PlatformError('not_found', "Couldn't find that dyno.", { resource: 'dyno' });
   }

@@ -62,6 +62,16 @@ export function removeMember(
   }
   const volumes = volumesAt(view, peer);
   if (volumes.length > 0 && !force) {
+    const [first] = volumes;
+    if (first !== undefined && volumes.every(({ volume }) => volume.roles?.follower != null)) {
+      throw new PlatformError(
+        'conflict',
+        `Cannot remove "${known.name}": it has the primary of "${first.app.name}"`,
+        {
+          hint: `Let the follower take over with \`kith peers:drain ${known.name}\`. If the host is dead, run \`kith peers:replace ${known.name}\``,
+        },
+      );
+    }
     const names = volumes.map(({ app, volume }) => `"${volume.name}" of "${app.name}"`);
     const what = names.length === 1 ? `volume ${names[0]} is` : `volumes ${names.join(', ')} are`;
     throw new PlatformError(

@@ -41,3 +41,8 @@ export function replicatedFor(app: App, type: string): (Volume & { readonly role
         volume.roles !== undefined && volume.mount?.type === type,
     );
 }
+
+/** A follower is dyno number 2, although the formation has only one. */
+export function isFollowerIndex(app: App, type: string, index: number): boolean {
+  return index === 2 && replicatedFor(app, type)?.roles.follower != null;
+}

@@ -23,7 +23,7 @@ export function followCommand(engine: Engine): Command {
       timeout: { kind: 'string', value: 'TIME', summary: 'stop waiting after this long (default: 1h)' },
     },
     details:
-      'Copies the running server to a second host, and waits until that copy is in sync. A server that an older version of Kith started restarts once. Requires an admin.',
+      'Copies the running server to a second host, and waits until that copy is in sync. A server that an older version of Kith started restarts once, and so may one whose follower you remove. Requires an admin.',
     examples: [`kith ${topic}:follow`, `kith ${topic}:follow --peer attic`, `kith ${topic}:follow --off`],
     async run({ api, screen, flags, world }) {
       const { off, timeout = '1h' } = flags;
@@ -62,8 +62,8 @@ function isFollowed(
   peer: string | null,
 ): boolean {
   if (obstacle !== null) {
-    throw new CliError(`Cannot build a follower for "${app.name}" now. ${obstacle}`, {
-      hint: 'Kith builds it as soon as a host suits. See `kith peers`',
+    throw new CliError(`Cannot build a follower for "${app.name}" now, because ${obstacle}`, {
+      hint: 'Kith builds it as soon as that changes',
     });
   }
   return survives !== 'no' && (peer === null || peer === follower?.peer.id || peer === primary.peer.id);

@@ -46,7 +46,7 @@ export function statusFacts(status: ServerStatus): Readonly<Record<string, strin
 export function describeFollower(follower: FollowerStatus): string {
   const { state, in_sync: isInSync, lag_bytes: lag } = follower;
   const doing = isInSync && state === 'streaming' ? 'in sync' : STATES[state];
-  return describeCopy(follower, lag === null ? doing : `${doing}, ${formatBytes(lag)} behind`);
+  return describeCopy(follower, lag === null || lag === 0 ? doing : `${doing}, ${formatBytes(lag)} behind`);
 }
 
 function describeCopy({ peer, problem }: CopyStatus, doing: string): string {
