@@ -19,7 +19,9 @@ import { benchScaleFacts } from './bench/scale/facts.ts';
 import { benchScaleRoutes } from './bench/scale/routes.ts';
 import { benchScaleSim } from './bench/scale/sim.ts';
 import { benchSteady } from './bench/steady.ts';
-import { benchSurvive } from './bench/survive.ts';
+import { benchSurviveAddress } from './bench/survive/address.ts';
+import { benchSurviveCommits } from './bench/survive/commits.ts';
+import { benchSurviveDatabase } from './bench/survive/database.ts';
 import { machineLine, renderFinding, writeFinding, type Finding } from './bench/report.ts';
 import { benchWake } from './bench/wake.ts';
 import { benchScaleLedger } from './bench/scale/ledger.ts';
@@ -34,7 +36,9 @@ const BENCHES: Readonly<Record<string, (options: { readonly quick: boolean }) =>
   steady: benchSteady,
   failover: benchFailover,
   'failover-silent': benchFailoverSilent,
-  survive: benchSurvive,
+  'survive-address': benchSurviveAddress,
+  'survive-database': benchSurviveDatabase,
+  'survive-commits': benchSurviveCommits,
   converge: benchConverge,
   deploy: benchDeploy,
   dashboard: benchDashboard,
@@ -57,9 +61,11 @@ const { values, positionals } = parseArgs({
   options: { quick: { type: 'boolean', default: false } },
   allowPositionals: true,
 });
-/** `scale` stands for all benchmarks named `scale-…`. */
+/** `scale` stands for all benchmarks named `scale-…`, and `survive` likewise. */
 const names = positionals.flatMap((name) =>
-  name === 'scale' ? Object.keys(BENCHES).filter((each) => each.startsWith('scale-')) : name,
+  ['scale', 'survive'].includes(name)
+    ? Object.keys(BENCHES).filter((each) => each.startsWith(`${name}-`))
+    : name,
 );
 const unknown = names.filter((name) => !Object.hasOwn(BENCHES, name));
 if (unknown.length > 0) {

@@ -2,6 +2,7 @@ import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import { allAlive, doctorSays, lostDeploys, settle, verifyReleases } from './netlab/check.ts';
 import type { Answer } from './netlab/askers.ts';
+import { DATABASE_ROUNDS, findDatabaseRounds, playDatabases } from './netlab/databases/play.ts';
 import { Lab } from './netlab/lab.ts';
 import { ADDRESS_ROUNDS } from './netlab/rounds/addresses.ts';
 import { DISK_ROUNDS } from './netlab/rounds/disks.ts';
@@ -21,6 +22,9 @@ import type { Round, Rounds } from './netlab/rounds/round.ts';
  * Runs real agents in network namespaces and injects one fault per round. `npm run netlab -- --rounds N --seed S` picks
  * rounds at random, and `npm run netlab -- NAME...` runs the named ones. Requires root, iproute2, nftables and
  * util-linux.
+ *
+ * Database rounds run only by name, or by the start of their names: `npm run netlab -- pg redis-two --labs 3`. They
+ * also require PostgreSQL or Redis.
  */
 const ROUNDS: Rounds = {
   ...LINK_ROUNDS,
@@ -46,25 +50,43 @@ const { values, positionals } = parseArgs({
     rounds: { type: 'string', default: '10' },
     seed: { type: 'string', default: `${Date.now() % 100_000}` },
     hosts: { type: 'string', default: '3' },
+    labs: { type: 'string', default: '1' },
     logs: { type: 'string' },
     list: { type: 'boolean', default: false },
   },
 });
 
-const unknown = positionals.filter((name) => !Object.hasOwn(ROUNDS, name));
+const named = positionals.filter((name) => Object.hasOwn(ROUNDS, name));
+const unknown = positionals.filter((name) => !named.includes(name) && findDatabaseRounds(name).length === 0);
 if (values.list) {
   for (const [name, { about }] of Object.entries(ROUNDS))
-    process.stdout.write(`${name.padEnd(16)} ${about}\n`);
+    process.stdout.write(`${name.padEnd(24)} ${about}\n`);
+  for (const { name, hosts, round } of DATABASE_ROUNDS)
+    process.stdout.write(`${name.padEnd(24)} ${round.about} (${hosts} hosts)\n`);
 } else if (unknown.length > 0) {
   process.stderr.write(
-    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}\n`,
+    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis. See --list\n`,
   );
+  process.exitCode = 2;
+} else if (!/^[1-9]\d*$/.test(values.labs)) {
+  process.stderr.write(`Expected a positive number for --labs, got "${values.labs}"\n`);
   process.exitCode = 2;
 } else if (process.getuid?.() !== 0) {
   process.stderr.write('The lab requires root to create network namespaces\n');
   process.exitCode = 2;
 } else {
-  process.exitCode = await play();
+  const status = positionals.length === 0 || named.length > 0 ? await play() : 0;
+  process.exitCode = Math.max(status, await playNamedDatabases());
+}
+
+async function playNamedDatabases(): Promise<number> {
+  const entries = positionals.flatMap(findDatabaseRounds);
+  if (entries.length === 0) return 0;
+  const { seed, labs, logs } = values;
+  process.stdout.write(`Seed ${seed}, ${entries.length} database rounds\n`);
+  const failed = await playDatabases(entries, { seed: Number(seed), labs: Number(labs), logs });
+  process.stdout.write(`${entries.length - failed} passed, ${failed} failed\n`);
+  return failed === 0 ? 0 : 1;
 }
 
 async function play(): Promise<number> {
@@ -72,9 +94,7 @@ async function play(): Promise<number> {
   const mayHaveDisk = positionals.length === 0 || positionals.some((name) => ROUNDS[name]?.needsDisk);
   process.stdout.write(`Seed ${seed}, ${values.hosts} hosts\n`);
   await using lab = await Lab.open({ hosts: Number(values.hosts), seed, hasDisk: mayHaveDisk });
-  for (const signal of ['SIGINT', 'SIGTERM'] as const)
-    process.once(signal, () => void lab[Symbol.asyncDispose]().then(() => process.exit(1)));
-  const names = positionals.length > 0 ? positionals : drawNames(lab, Number(values.rounds));
+  const names = named.length > 0 ? named : drawNames(lab, Number(values.rounds));
   let failed = 0;
   for (const name of names) if (!(await playRound(lab, name, ROUNDS[name] as Round))) failed += 1;
   if (values.logs !== undefined) lab.saveLogs(values.logs);

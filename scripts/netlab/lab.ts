@@ -4,23 +4,32 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nextRandom } from '../../src/prng.ts';
 import { Askers } from './askers.ts';
-import { settle } from './check.ts';
+import { allAlive, settle } from './check.ts';
 import { LabHost } from './host.ts';
+import { disposeOnInterrupt } from './interrupt.ts';
 import { LabNetwork } from './network.ts';
 import { SmallDisk } from './small-disk.ts';
 import { APP_SOURCE, LEDGER_APP, WEB_APP, Writers } from './writers.ts';
 
 const FIRST_SETTLE_MS = 120_000;
 
-export type LabOptions = { readonly hosts: number; readonly seed: number; readonly hasDisk: boolean };
+export type LabOptions = {
+  readonly hosts: number;
+  readonly seed: number;
+  readonly hasDisk: boolean;
+  /** Only the agents run, without apps, requests or writes. */
+  readonly isBare?: true;
+};
 
 /** A cluster of real agents, one per network namespace, under constant requests and writes. */
 export class Lab implements AsyncDisposable {
+  static #count = 0;
   readonly dir = mkdtempSync(join(tmpdir(), 'kith-netlab-'));
   readonly hosts: readonly LabHost[];
   readonly network: LabNetwork;
   readonly askers = new Askers();
   readonly writers: Writers;
+  readonly #onInterrupt = disposeOnInterrupt(this);
   #disk: SmallDisk | null = null;
   #random: number;
 
@@ -35,10 +44,15 @@ export class Lab implements AsyncDisposable {
   }
 
   static async open(options: LabOptions): Promise<Lab> {
-    const lab = new Lab(await LabNetwork.open(`kith-lab-${process.pid}`, options.hosts), options);
+    Lab.#count += 1;
+    const lab = new Lab(
+      await LabNetwork.open(`kith-lab-${process.pid}-${Lab.#count}`, options.hosts),
+      options,
+    );
     try {
       if (options.hasDisk) await lab.#mountDisk();
       await lab.#foundCluster();
+      await (options.isBare ? allAlive(lab.hosts) : lab.#startApps());
       return lab;
     } catch (error) {
       await lab[Symbol.asyncDispose]();
@@ -119,6 +133,7 @@ export class Lab implements AsyncDisposable {
     await this.#disk?.[Symbol.asyncDispose]();
     await this.network[Symbol.asyncDispose]();
     rmSync(this.dir, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 });
+    this.#onInterrupt[Symbol.dispose]();
   }
 
   async #mountDisk(): Promise<void> {
@@ -133,6 +148,10 @@ export class Lab implements AsyncDisposable {
     const tokens: string[] = [];
     for (let count = 1; count < this.hosts.length; count += 1) tokens.push(await this.invite(first));
     await Promise.all(this.others(first).map((host, at) => host.start(['--join', tokens[at] ?? ''])));
+  }
+
+  async #startApps(): Promise<void> {
+    const { first } = this;
     await first.kith('apps:create', LEDGER_APP, '--no-remote');
     await this.#createApp(WEB_APP, APP_SOURCE);
     await first.kith('ps:scale', 'web=3', 'worker=1', '-a', WEB_APP);

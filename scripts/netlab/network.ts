@@ -147,6 +147,13 @@ export class LabNetwork implements AsyncDisposable {
     }
   }
 
+  /** Limits what a host sends to this many kbit/s. Null lifts the limit. */
+  async limitRate(host: number, kbits: number | null): Promise<void> {
+    const queue =
+      kbits === null ? ['pfifo'] : ['tbf', 'rate', `${kbits}kbit`, 'burst', '4k', 'latency', '300ms'];
+    must(await run('tc', ['-n', this.namespace(host), 'qdisc', 'replace', 'dev', LINK, 'root', ...queue]));
+  }
+
   /** Connects all hosts through a VPN, which works even when their direct links are cut. */
   async joinVpn(): Promise<void> {
     for (const host of this.#addresses.keys()) {

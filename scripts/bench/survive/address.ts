@@ -2,17 +2,17 @@ import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { inNetwork } from '../lib/agent-process.ts';
-import { settle } from '../netlab/check.ts';
-import type { LabHost } from '../netlab/host.ts';
-import { Lab } from '../netlab/lab.ts';
-import { addAddress, APP_ERRAND, holders, soleHolder } from '../netlab/laptop/floating.ts';
-import { Laptop } from '../netlab/laptop/laptop.ts';
-import { monotonicMs } from '../netlab/laptop/plan.ts';
-import { FLOATING } from '../netlab/network.ts';
-import { until } from '../netlab/until.ts';
-import type { Finding } from './report.ts';
-import { summarize } from './stats.ts';
+import { inNetwork } from '../../lib/agent-process.ts';
+import { settle } from '../../netlab/check.ts';
+import type { LabHost } from '../../netlab/host.ts';
+import { Lab } from '../../netlab/lab.ts';
+import { addAddress, APP_ERRAND, holders, soleHolder } from '../../netlab/laptop/floating.ts';
+import { Laptop } from '../../netlab/laptop/laptop.ts';
+import { monotonicMs } from '../../netlab/laptop/plan.ts';
+import { FLOATING } from '../../netlab/network.ts';
+import { until } from '../../netlab/until.ts';
+import type { Finding } from '../report.ts';
+import { summarize } from '../stats.ts';
 
 const HOSTS = 3;
 const CUTS = 10;
@@ -33,7 +33,7 @@ type Keeper = AsyncDisposable & {
 };
 
 /** Cuts the power of the host that holds a floating address, and measures how long a laptop goes without answers. */
-export async function benchSurvive({ quick }: { readonly quick: boolean }): Promise<Finding> {
+export async function benchSurviveAddress({ quick }: { readonly quick: boolean }): Promise<Finding> {
   if (spawnSync('keepalived', ['--version']).error !== undefined)
     throw new Error('This benchmark requires the package keepalived');
   await using lab = await Lab.open({ hosts: HOSTS, seed: Date.now() % 2 ** 31, hasDisk: false });

@@ -1,0 +1,56 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
+import { monotonicMs } from '../laptop/plan.ts';
+import { isRefusal, SESSIONS, type Session } from './sessions.ts';
+import type { Attempt } from './verdict.ts';
+
+/** A connection that writes one row after another. Without a timeout, it waits until it is answered or closed. */
+export type Writer = { readonly name: string; readonly url: string; readonly timeoutMs: number | null };
+
+export type Job =
+  | { readonly tag: 'prepare' | 'read'; readonly engine: Engine; readonly url: string }
+  | { readonly tag: 'write'; readonly engine: Engine; readonly writers: readonly Writer[] };
+
+const PAUSE_MS = 100;
+
+/** A database client that runs in a lab host's network namespace and prints JSON lines. It writes until stdin closes. */
+const job = JSON.parse(process.argv[2] ?? '') as Job;
+if (job.tag === 'write') {
+  process.stdin.on('end', () => process.exit(0)).resume();
+  process.stdout.on('error', () => process.exit(0));
+  await Promise.all(job.writers.map(keepWriting));
+} else {
+  const session = await SESSIONS[job.engine](job.url);
+  await session.connect();
+  if (job.tag === 'prepare') await session.prepare();
+  else process.stdout.write(`${JSON.stringify(await session.read())}\n`);
+  session.destroy();
+}
+
+async function keepWriting({ name, url, timeoutMs }: Writer): Promise<never> {
+  let open: Session | null = null;
+  for (;;) {
+    const session: Session = open ?? (await SESSIONS[job.engine](url));
+    const timer = timeoutMs === null ? undefined : setTimeout(session.destroy, timeoutMs);
+    try {
+      if (open === null) await session.connect();
+      open = session;
+      const sentAt = monotonicMs();
+      const id = `${name}@${Math.round(sentAt)}`;
+      const server = await session.write(id);
+      print({ writer: name, id, server, sentAt, endedAt: monotonicMs() });
+    } catch (error) {
+      print({ writer: name, error: String(error), endedAt: monotonicMs() });
+      if (!isRefusal(error)) {
+        session.destroy();
+        open = null;
+      }
+    }
+    clearTimeout(timer);
+    await sleep(PAUSE_MS);
+  }
+}
+
+function print(attempt: Attempt): void {
+  process.stdout.write(`${JSON.stringify(attempt)}\n`);
+}
