@@ -1,5 +1,5 @@
 // @module-tag postgresql
-import { readdir, rm } from 'node:fs/promises';
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import type { DoctorResource } from '../../src/api/doctor.ts';
@@ -7,6 +7,7 @@ import type { OverviewResource } from '../../src/api/overview.ts';
 import type { ServerStatus } from '../../src/api/servers/status-types.ts';
 import type { TokenResource } from '../../src/api/token.ts';
 import type { Problem } from '../../src/examination.ts';
+import { deploy } from './apps.ts';
 import { inviteOf, SOON, useCluster } from './cluster.ts';
 import type { Peer } from './peer.ts';
 
@@ -47,7 +48,14 @@ test('pg:follow removes and adds the follower of a running server', async () => 
   expect((await ash.tryKith(['pg:follow'])).stderr).toContain('Kith does not run a PostgreSQL server');
   await ash.kith(['providers:run', SERVER, '--peer', 'ash']);
   await ash.kith(['apps:create', 'blog', '--no-remote']);
+  // The client runs in a one-off dyno, which needs a slug.
+  const source = join(cluster.dir, 'blog');
+  await mkdir(source);
+  await writeFile(join(source, 'Procfile'), 'worker: true\n');
+  await ash.kith(['buildpacks:set', 'procfile', '-a', 'blog']);
+  await deploy(ash, 'blog', source);
   await ash.kith(['addons:create', SERVER, '-a', 'blog', '--wait']);
+  await until(ash, { survives: 'manual' });
   expect(await ash.json(['pg:follow', '--off'])).toMatchObject({ follower: null, survives: 'no' });
   await write(ash);
   await ash.kith(['volumes:backup', 'data', '--peer', 'birch', '-a', SERVER]);
@@ -74,8 +82,8 @@ test('commands and metrics show the follower', async () => {
   );
 });
 
-test('a member sees the server only through an app that uses it', async () => {
-  const { token } = await ash.json<TokenResource>(['tokens:create', 'eve@example.com', '--role', 'member']);
+test('a collaborator sees the server only through an app that uses it', async () => {
+  const { token } = await ash.json<TokenResource>(['tokens:create', 'eve@example.com', '--role', 'collaborator']);
   const { id } = await ash.json<{ id: string }>(['pg:info', '-a', 'blog']);
   expect(await read(ash, `/kith/addons/${id}/server`, token ?? '')).toContain('not_found');
   expect(await read(ash, '/metrics', token ?? '')).not.toContain('database');
