@@ -1,0 +1,80 @@
+import type { Order } from '../roles/replica-types.ts';
+
+export type LeadOrder = Extract<Order, { readonly tag: 'lead' }>;
+
+/** A follower's slot. `flushed` and `repliedAt` are null unless the follower itself streams from it. */
+export type Slot = {
+  readonly follower: string;
+  readonly isLost: boolean;
+  readonly isSync: boolean;
+  readonly flushed: number | null;
+  /** By the follower's clock, so only a change means something. */
+  readonly repliedAt: string | null;
+};
+
+export type PrimaryRow = {
+  readonly position: number;
+  readonly awaited: string;
+  readonly hasSafeSettings: boolean;
+  readonly slots: readonly Slot[];
+};
+
+export type StandbyRow = {
+  readonly position: number;
+  readonly hasReceiver: boolean;
+  readonly streamsAs: string | null;
+  readonly needsRepair: boolean;
+};
+
+/** When the follower last answered, and last confirmed something or had nothing to confirm. Times are in ms. */
+export type Signs = {
+  readonly slot: Slot;
+  readonly isBehind: boolean;
+  readonly heardAt: number;
+  readonly confirmedAt: number;
+};
+
+/** Returns no row on a standby. */
+export const PRIMARY_QUERY = `
+SELECT (pg_current_wal_flush_lsn() - '0/0')::float8 AS position, current_setting('synchronous_standby_names') AS awaited,
+  current_setting('synchronous_commit') = 'on' AND current_setting('restart_after_crash') = 'off'
+    AND current_setting('fsync') = 'on' AND current_setting('full_page_writes') = 'on'
+    AND pg_size_bytes(current_setting('max_slot_wal_keep_size')) = pg_size_bytes(current_setting('kith.slot_cap')) AS "hasSafeSettings",
+  (SELECT coalesce(json_agg(slot), '[]') FROM (
+    SELECT follower, wal_status IS NOT DISTINCT FROM 'lost' AS "isLost", sync_state IS NOT DISTINCT FROM 'sync' AS "isSync",
+      flush_lsn - '0/0' AS flushed, reply_time AS "repliedAt"
+    FROM pg_replication_slots CROSS JOIN substring(slot_name FROM '^kith_follower_(.*)') follower
+    LEFT JOIN pg_stat_replication ON pid = active_pid AND application_name = follower
+    WHERE follower IS NOT NULL) slot) AS slots
+WHERE NOT pg_is_in_recovery()`;
+
+/** Returns no row on a primary. */
+export const STANDBY_QUERY = `
+SELECT (greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0')::float8 AS position,
+  EXISTS (SELECT FROM pg_stat_wal_receiver) AS "hasReceiver",
+  (SELECT substring(slot_name FROM '^kith_follower_(.*)') FROM pg_stat_wal_receiver WHERE status = 'streaming') AS "streamsAs",
+  pg_is_wal_replay_paused() OR current_setting('restore_command') <> '' OR current_setting('fsync') = 'off' AS "needsRepair"
+WHERE pg_is_in_recovery()`;
+
+/** ALTER SYSTEM can override the script's settings at any time. */
+export function hasSettingsOf(order: LeadOrder, row: PrimaryRow): boolean {
+  const awaited = order.waits && order.follower !== null ? `"${order.follower}"` : '';
+  return row.hasSafeSettings && row.awaited === awaited;
+}
+
+export function hasSlotsOf({ follower }: LeadOrder, { slots }: PrimaryRow): boolean {
+  const count = follower === null ? 0 : 1;
+  return slots.length === count && slots.every((slot) => slot.follower === follower && !slot.isLost);
+}
+
+export function noteSigns(before: Signs | null, slot: Slot, position: number, now: number): Signs {
+  const isBehind = (slot.flushed ?? 0) < position;
+  if (before === null) return { slot, isBehind, heardAt: now, confirmedAt: now };
+  const isStuck = before.isBehind && slot.flushed === before.slot.flushed;
+  return {
+    slot,
+    isBehind,
+    heardAt: slot.repliedAt === before.slot.repliedAt ? before.heardAt : now,
+    confirmedAt: isStuck ? before.confirmedAt : now,
+  };
+}
