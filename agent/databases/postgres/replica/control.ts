@@ -29,11 +29,24 @@ export class Control implements Disposable {
     this.#dyno = dyno;
   }
 
-  /** @param words from `orderWords`, or null to only ask */
-  async exchange(words: string | null): Promise<ScriptState> {
+  state(): Promise<ScriptState> {
+    return this.#exchange('');
+  }
+
+  /** @param words from `orderWords` */
+  give(words: string): Promise<ScriptState> {
+    return this.#exchange(`${randomUUID()} ${words}`);
+  }
+
+  /** Makes the script carry out its order again. */
+  remind(): Promise<ScriptState> {
+    return this.#exchange('again');
+  }
+
+  async #exchange(line: string): Promise<ScriptState> {
     try {
       const stdio = this.#stdio?.readable === true ? this.#stdio : await this.#open();
-      return await ask(stdio, words === null ? '' : `${randomUUID()} ${words}`);
+      return await ask(stdio, line);
     } catch (error) {
       this.#close();
       throw error;

@@ -4,7 +4,12 @@
  * It never commits, so it never waits for the follower. While all is well, a step is one query.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hasSettingsOf, hasSlotsOf, PRIMARY_QUERY, STANDBY_QUERY } from '../../../../src/databases/postgres-replica.ts';
+import {
+  hasSettingsOf,
+  hasSlotsOf,
+  PRIMARY_QUERY,
+  STANDBY_QUERY,
+} from '../../../../src/databases/postgres-replica.ts';
 import type { PrimaryRow, StandbyRow } from '../../../../src/databases/postgres-replica.ts';
 import type { ReplicaDriver, ReplicaDyno } from '../../../../src/interfaces/replicas.ts';
 import type { Observation, Order } from '../../../../src/roles/replica-types.ts';
@@ -47,7 +52,7 @@ class PostgresReplica implements ReplicaDriver {
     this.#steady = null;
     const words = order === null ? null : orderWords(order, this.#dyno);
     const isNew = words !== null && words !== this.#given;
-    const state = isNew ? await this.#give(words) : (steady ?? (await this.#control.exchange(null)));
+    const state = isNew ? await this.#give(words) : (steady ?? (await this.#control.state()));
     const seen = await this.#observe(order, state);
     return state.problem === '' ? seen : { ...seen, problem: state.problem };
   }
@@ -60,13 +65,13 @@ class PostgresReplica implements ReplicaDriver {
   async #give(words: string): Promise<ScriptState> {
     this.#given = null;
     this.#primary.reset();
-    let state = await this.#control.exchange(words);
+    let state = await this.#control.give(words);
     this.#given = words;
     this.#repairAt = performance.now() + (words.startsWith('lead') ? 0 : REPAIR_EVERY_MS);
     const deadline = performance.now() + EFFECT_MS;
     while ((!state.isCurrent || state.phase === 'busy') && performance.now() < deadline) {
       await sleep(EFFECT_EVERY_MS);
-      state = await this.#control.exchange(null);
+      state = await this.#control.state();
     }
     return state;
   }
@@ -74,7 +79,7 @@ class PostgresReplica implements ReplicaDriver {
   async #repair(state: ScriptState): Promise<void> {
     if (!state.isCurrent || performance.now() < this.#repairAt) return;
     this.#repairAt = performance.now() + REPAIR_EVERY_MS;
-    await this.#control.exchange('again');
+    await this.#control.remind();
   }
 
   async #observe(order: Order | null, state: ScriptState): Promise<Observation> {
@@ -87,7 +92,9 @@ class PostgresReplica implements ReplicaDriver {
     if (order?.tag === 'follow') await this.#repair(state);
     if (phase === 'empty') return { tag: 'empty' };
     // Some standbys answer no query until they hear from a primary, but can still be promoted.
-    return order?.tag === 'follow' ? { tag: 'following', position, isStreaming: false } : { tag: 'idle', position };
+    return order?.tag === 'follow'
+      ? { tag: 'following', position, isStreaming: false }
+      : { tag: 'idle', position };
   }
 
   async #observePrimary(order: Order | null, state: ScriptState): Promise<Observation> {
@@ -105,7 +112,9 @@ class PostgresReplica implements ReplicaDriver {
     // After a restart, the server knows only the WAL that it has replayed so far.
     const position = Math.max(row.position, state.position);
     if (order?.tag !== 'follow') {
-      return row.hasReceiver ? { tag: 'following', position, isStreaming: row.streamsAs !== null } : { tag: 'idle', position };
+      return row.hasReceiver
+        ? { tag: 'following', position, isStreaming: row.streamsAs !== null }
+        : { tag: 'idle', position };
     }
     const isStreaming = row.streamsAs === order.name;
     if (isStreaming && !row.needsRepair) this.#settle(state);
