@@ -8,9 +8,11 @@ import { lifeEnvironment } from '../peer/environment.ts';
 import { AgentReplicas, SECRET_KEY } from '../replicas/replicas.ts';
 import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
+import { postgresReplica } from '../databases/postgres/replica/driver.ts';
 import { redisReplica } from '../databases/redis/replica/driver.ts';
 
-const DRIVERS: Readonly<Partial<Record<Engine, (dyno: ReplicaDyno) => ReplicaDriver>>> = {
+const DRIVERS: Readonly<Record<Engine, (dyno: ReplicaDyno) => ReplicaDriver>> = {
+  postgresql: postgresReplica,
   redis: redisReplica,
 };
 
@@ -34,20 +36,18 @@ function openDriver(
 ): ReplicaDriver | null {
   const life = loop.state.dynos.get(dyno);
   if (life?.address == null || replication === undefined) return null;
-  return (
-    DRIVERS[replication.engine]?.({
-      address: () => loop.state.dynos.get(dyno)?.address ?? null,
-      // The port opens after the first roles, and a split can renumber it.
-      get upstream() {
-        const port = view()
-          .apps.get(app.id)
-          ?.ports.get(REPLICATION_TYPE as ProcessType);
-        if (port === undefined) throw new Error('The internal port for replication is not open yet');
-        return { host: runtime.internalHost, port: port.number };
-      },
-      env: lifeEnvironment(life, view(), keys),
-      secret: keys.open(app.id, SECRET_KEY, replication.secret),
-      exec: (spec) => runtime.exec(dyno, spec),
-    }) ?? null
-  );
+  return DRIVERS[replication.engine]({
+    address: () => loop.state.dynos.get(dyno)?.address ?? null,
+    // The port opens after the first roles, and a split can renumber it.
+    get upstream() {
+      const port = view()
+        .apps.get(app.id)
+        ?.ports.get(REPLICATION_TYPE as ProcessType);
+      if (port === undefined) throw new Error('The internal port for replication is not open yet');
+      return { host: runtime.internalHost, port: port.number };
+    },
+    env: lifeEnvironment(life, view(), keys),
+    secret: keys.open(app.id, SECRET_KEY, replication.secret),
+    exec: (spec) => runtime.exec(dyno, spec),
+  });
 }

@@ -76,12 +76,12 @@ export class Control implements Disposable {
 }
 
 /** An order as the script reads it. */
-export function orderWords(order: Order, { secret, upstream }: ReplicaDyno): string {
+export function orderWords(order: Order, dyno: ReplicaDyno): string {
   if (order.tag === 'idle') return 'idle';
   const word = (flag: boolean): string => (flag ? 'yes' : 'no');
   return order.tag === 'lead'
-    ? `lead ${secret} ${order.follower ?? '-'} ${word(order.waits)} ${word(order.isTakeover)}`
-    : `follow ${secret} ${order.name} ${word(order.mayRebuild)} ${upstream.host} ${upstream.port}`;
+    ? `lead ${dyno.secret} ${order.follower ?? '-'} ${word(order.waits)} ${word(order.isTakeover)}`
+    : `follow ${dyno.secret} ${order.name} ${word(order.mayRebuild)} ${dyno.upstream.host} ${dyno.upstream.port}`;
 }
 
 async function ask(stdio: Duplex, line: string): Promise<ScriptState> {
