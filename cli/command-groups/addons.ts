@@ -43,11 +43,11 @@ export const addons: CommandGroup = {
       () => import('../commands/pg-upgrade.ts'),
     ),
     'pg:follow': entry(
-      'give the PostgreSQL server a follower on another host',
+      'give the PostgreSQL server a follower',
       () => import('../commands/pg-follow.ts'),
     ),
     'pg:switch': entry(
-      'make the follower of the PostgreSQL server its primary',
+      'make the PostgreSQL follower the primary',
       () => import('../commands/pg-switch.ts'),
     ),
     'pg:credentials:rotate': entry(
@@ -65,11 +65,11 @@ export const addons: CommandGroup = {
     'redis:info': entry('show a Redis add-on', () => import('../commands/redis-info.ts')),
     'redis:cli': entry('open `redis-cli` on a Redis add-on', () => import('../commands/redis-cli.ts')),
     'redis:follow': entry(
-      'give the Redis server a follower on another host',
+      'give the Redis server a follower',
       () => import('../commands/redis-follow.ts'),
     ),
     'redis:switch': entry(
-      'make the follower of the Redis server its primary',
+      'make the Redis follower the primary',
       () => import('../commands/redis-switch.ts'),
     ),
     'redis:credentials:rotate': entry(

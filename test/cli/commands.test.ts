@@ -514,8 +514,10 @@ const CASES: readonly {
       'GET /apps': [appOf({ name: 'blog' }), appOf({ name: 'shop' })],
       'GET /apps/blog/dynos': [dynoOf()],
       'GET /kith/apps/blog/unplaced': [],
+      'GET /kith/apps/blog/servers': [],
       'GET /apps/shop/dynos': [],
       'GET /kith/apps/shop/unplaced': [{ dyno: 'web.1', reason: 'No peer can run it: 1 is draining' }],
+      'GET /kith/apps/shop/servers': [],
     },
     shows:
       /^APP +DYNO +STATE +SINCE +PEER\n─[^\n]*\nblog +web\.1 +up +[^\n]*\nshop +web\.1 +unplaced +No peer can run it: 1 is draining\n$/,
