@@ -1,5 +1,6 @@
 import { joined, peek } from '../collections/peek.ts';
 import { parseArchive, type DumpContents, type DumpEntry } from './postgres-archive.ts';
+import { SOURCE_COMMENT } from './postgres-locale.ts';
 
 export type OpenDump = {
   /** Null if the dump is damaged or unknown, which PostgreSQL's tools report better. */
@@ -29,11 +30,13 @@ export async function openDump(
   return openDump(joined(head, tail), 2 * bytes);
 }
 
-/** Finds only schemas and extensions. */
+/** Finds only the database, schemas and extensions. */
 function parseScript(head: Buffer): DumpContents {
   const [start = ''] = head.toString('latin1').split(LATER_ENTRY, 1);
+  const [, create = ''] = new RegExp(`^${SCRIPT_START}${SOURCE_COMMENT}(.*)`).exec(start) ?? [];
+  const database = { type: 'DATABASE', name: '', schema: '', create, drop: '' };
   return {
-    entries: [...start.matchAll(SCRIPT_ENTRY)].map(scriptEntry),
+    entries: [database, ...start.matchAll(SCRIPT_ENTRY).map(scriptEntry)],
     edited(edit) {
       const text = start.replace(
         SCRIPT_ENTRY,

@@ -9,6 +9,11 @@ import { query } from './postgres-process.ts';
 /** Never aborts: the test timeouts are enough. */
 const { signal } = new AbortController();
 
+const ORDER = "SELECT string_agg(n, ',' ORDER BY n) AS names FROM unnest('{Zoe,Åsa,de Luca,Dean}'::text[]) n";
+export const ENGLISH = 'Åsa,Dean,de Luca,Zoe';
+export const SWEDISH = 'Dean,de Luca,Zoe,Åsa';
+export const BY_BYTES = 'Dean,Zoe,de Luca,Åsa';
+
 /** Provisions an add-on with the administrator's URL. */
 export async function postgresAddon(server: string) {
   const provider = new Postgresql(
@@ -17,11 +22,13 @@ export async function postgresAddon(server: string) {
     addressHere('127.0.0.1'),
   );
   const uuid = randomUUID() as AddonId;
-  const { config } = await provider.provision({ uuid, plan: 'mini' }, signal);
+  const { config, message } = await provider.provision({ uuid, plan: 'mini' }, signal);
   const url = config.DATABASE_URL;
   return {
     uuid,
     url,
+    message,
+    order: async () => (await query(url, ORDER))[0]?.['names'],
     sql: (sql: string) => query(url, sql),
     asAdmin: (sql: string) => query(new URL(new URL(url).pathname, server).href, sql),
     dump: async () => buffer(await provider.dump(config, signal)),

@@ -7,9 +7,11 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { lockOutLogins } from '../../agent/databases/postgres/postgres-lock-out.ts';
 import { startHere } from '../../agent/databases/program.ts';
 import type { ServerDyno } from '../../agent/databases/server-dyno.ts';
+import { dumpDatabase } from '../../agent/databases/postgres/postgres-programs.ts';
 import { scriptOf } from '../../cli/lib/import/postgres-data.ts';
 import { openDump } from '../../src/databases/postgres-contents.ts';
-import { postgresAddon } from './postgres-addon.ts';
+import { INTERNAL_HOST } from '../../src/names/internal-host.ts';
+import { BY_BYTES, ENGLISH, postgresAddon, SWEDISH } from './postgres-addon.ts';
 import { PostgresProcess, query } from './postgres-process.ts';
 
 const EXTENSIONS = "SELECT extname FROM pg_extension WHERE extname <> 'plpgsql'";
@@ -124,4 +126,33 @@ test("moves the app's extension to the dump's schema beside an unrelated extensi
   await addon.asAdmin('CREATE EXTENSION bloom');
   await addon.restore(archive);
   expect(await addon.sql('TABLE cats')).toEqual([{ name: 'Tom' }]);
+});
+
+test("gives an empty database the dump's order, and lets a used one keep its own", async () => {
+  const old = await buffer(await dumpDatabase({ url: new URL(server.url) }, new AbortController().signal));
+  const [empty, used] = [await postgresAddon(server.urlOf('maker', 'x')), await postgresAddon(server.url)];
+  expect([await empty.order(), empty.message]).toEqual([ENGLISH, null]);
+  await new Client(empty.url).on('error', () => {}).connect();
+  await empty.refill(old);
+  await used.sql('CREATE TABLE cats ()');
+  await used.restore(old, true);
+  expect([await empty.order(), await used.order()]).toEqual([BY_BYTES, ENGLISH]);
+  await expect(query(new URL(new URL(empty.url).pathname, used.url).href, '')).rejects.toThrow(
+    'permission denied',
+  );
+  await empty.destroy();
+});
+
+test("imports the source's language, even if the host lacks its locale", async () => {
+  const create = "CREATE DATABASE d WITH TEMPLATE = template0 ENCODING = 'UTF8' LOCALE = 'sv_SE.UTF-8';\n";
+  const { contents } = await openDump(Readable.from([await (await postgresAddon(server.url)).dump()]));
+  const swedish = contents?.edited((entry) => (entry.type === 'DATABASE' ? { ...entry, create } : entry));
+  const addon = await postgresAddon(server.url);
+  await addon.restore(await asImport(swedish ?? Buffer.of()), true);
+  expect(await addon.order()).toBe(SWEDISH);
+});
+
+test('says that a server of an older Kith must be updated to sort by language', async () => {
+  const { message } = await postgresAddon(server.url.replace('127.0.0.1', INTERNAL_HOST));
+  expect(message).toContain('kith providers:run');
 });

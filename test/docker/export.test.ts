@@ -19,12 +19,12 @@ const TEST_MS = 480_000;
 const STACK = `kith-test/small-stack:${process.pid}`;
 const folders: string[] = [];
 
-/** Counts each request in PostgreSQL, in Redis and on the volume. */
+/** Counts each request in PostgreSQL, in Redis and on the volume. A database that sorts by bytes counts 0. */
 const VISIT = `#!/bin/bash
 printf 'Content-Type: text/plain\\r\\n\\r\\n'
 echo visit >>/app/data/visits
 rows=$(/usr/lib/postgresql/*/bin/psql -qtA "$DATABASE_URL" -c 'CREATE TABLE IF NOT EXISTS visits (id serial)' \\
-  -c 'INSERT INTO visits DEFAULT VALUES' -c 'SELECT count(*) FROM visits')
+  -c 'INSERT INTO visits DEFAULT VALUES' -c "SELECT count(*) FROM visits WHERE 'anna' < 'Bob'")
 echo $FROM_PROFILE $rows $(redis-cli -u "$REDIS_URL" INCR visits) $(wc -l </app/data/visits)
 `;
 

@@ -23,9 +23,11 @@ beforeAll(async () => {
   service.start();
   await service.opened();
   await asAdmin(`CREATE ROLE blog LOGIN PASSWORD 'secret'`);
-  await asAdmin('CREATE DATABASE blog OWNER blog');
+  await asAdmin(`CREATE DATABASE blog OWNER blog TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en'`);
   await asAdmin(`ALTER SYSTEM SET work_mem = '7MB'`);
-  await asApp('CREATE TABLE posts (id serial PRIMARY KEY, title text COLLATE "en-x-icu" UNIQUE)');
+  await asApp(
+    'CREATE TABLE posts (id serial PRIMARY KEY, title text COLLATE "en-x-icu" UNIQUE, slug text UNIQUE)',
+  );
 });
 afterAll(() => service[Symbol.asyncDispose]());
 
@@ -86,9 +88,9 @@ test('finishes with all rows, roles and settings after a kill that follows the c
 
 test('rebuilds only indexes that depend on a collation', async () => {
   const rebuilt = await asApp(
-    `SELECT relname FROM pg_class WHERE relname LIKE 'posts%key' AND relfilenode <> oid`,
+    `SELECT relname FROM pg_class WHERE relname LIKE 'posts%key' AND relfilenode <> oid ORDER BY 1`,
   );
-  expect(rebuilt).toEqual([{ relname: 'posts_title_key' }]);
+  expect(rebuilt).toEqual([{ relname: 'posts_slug_key' }, { relname: 'posts_title_key' }]);
 });
 
 test('keeps the old data usable', async () => {

@@ -10,6 +10,9 @@ import type { Client } from 'pg';
 import { joined } from '../../../src/collections/peek.ts';
 import { openDump } from '../../../src/databases/postgres-contents.ts';
 import { planExtensions, type ServerExtension } from '../../../src/databases/postgres-extensions.ts';
+import { localeOfDump } from '../../../src/databases/postgres-locale.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import { adoptLocale } from './postgres-databases.ts';
 import { restoreDatabase, type PostgresPlace } from './postgres-programs.ts';
 import { PostgresServer } from './postgres-server.ts';
 
@@ -40,12 +43,20 @@ export async function restoreAddon(
   cleanUp.defer(async () => void (await tail[Symbol.asyncIterator]().return?.()));
   if (contents === null) return await restoreDatabase(place, joined(head, tail), signal, resets);
   const database = place.url.pathname.slice(1);
+  // Most restores work even if the administrator's password is outdated.
+  const isSuper = await admin?.with(signal, isSuperuser).catch((error: unknown) => {
+    if (error instanceof PlatformError && error.code === 'invalid_params') return undefined;
+    throw error;
+  });
+  const locale = localeOfDump(contents.entries);
+  // Before the extensions: once the administrator has created a rejected one, the database is no longer empty.
+  if (admin !== null && isSuper !== undefined && locale !== null)
+    await adoptLocale(admin, database, locale, signal);
   const asApp = new PostgresServer(place.url.href, (same) => same);
   const { rows } = await asApp.with(signal, (client) => client.query<ServerExtension>(EXTENSIONS));
   // The app cannot change pg_catalog, and dumps leave it out.
   const creator = `pg_catalog.kith_create_extension_${randomBytes(8).toString('hex')}`;
-  // Most restores work even if the administrator's password is outdated.
-  const canDelegate = admin !== null && (await admin.with(signal, isSuperuser).catch(() => false));
+  const canDelegate = admin !== null && isSuper === true;
   const { delegated, edit } = planExtensions(contents.entries, rows, {
     creator: canDelegate ? creator : null,
     isOwnDump,

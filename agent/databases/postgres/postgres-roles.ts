@@ -16,6 +16,12 @@ export function rolesOf(uuid: AddonId): Roles {
   return { owner, logins: [`${owner}_a`, `${owner}_b`] };
 }
 
+/** The inverse of `rolesOf`. */
+export function addonOf(owner: string): AddonId | null {
+  const parts = /^kith_(\w{8})(\w{4})(\w{4})(\w{4})(\w{12})$/.exec(owner);
+  return parts === null ? null : (parts.slice(1).join('-') as AddonId);
+}
+
 export function usernameOf({ DATABASE_URL = '' }: AddonConfig): string {
   return URL.canParse(DATABASE_URL) ? new URL(DATABASE_URL).username : '';
 }

@@ -195,7 +195,7 @@ export async function makeOnce(client: Client, statement: string): Promise<void>
 }
 
 /** The SQLSTATE code of a server error, or '' for any other error. */
-function sqlStateOf(error: unknown): string {
+export function sqlStateOf(error: unknown): string {
   if (!(error instanceof Error) || !('code' in error) || typeof error.code !== 'string') return '';
   return SQL_STATE.test(error.code) ? error.code : '';
 }

@@ -11,6 +11,7 @@ import type {
   Rotation,
 } from '../../../src/interfaces/addon-provider.ts';
 import type { AddressHere } from '../address-here.ts';
+import { makeDatabase, spareOf } from './postgres-databases.ts';
 import { dumpDatabase, type PostgresPlace } from './postgres-programs.ts';
 import { restoreAddon } from './postgres-restore.ts';
 import {
@@ -24,13 +25,14 @@ import {
   rolesOf,
   usernameOf,
 } from './postgres-roles.ts';
-import { PostgresServer, makeOnce } from './postgres-server.ts';
+import { PostgresServer } from './postgres-server.ts';
 import { FIRST_GENERATION, type SecretMaker } from '../secret-maker.ts';
 import type { ServerDynoAt } from '../server-dyno.ts';
 import { lockOutLogins } from './postgres-lock-out.ts';
 
 const ID = 'kith-postgresql';
 const COUNT_MS = 3_600_000;
+const OTHER_ORDER = `This database does not sort text as en_US.UTF-8 does. For later ones, an admin can update the server: kith providers:run ${ID}. Your own server needs that locale, or PostgreSQL 15`;
 const PLANS = [
   { name: 'mini', connections: 20 },
   { name: 'basic', connections: 100 },
@@ -95,33 +97,36 @@ export class Postgresql implements AddonProvider {
     const server = this.#server();
     const { owner, logins } = rolesOf(uuid);
     const password = this.#secretFor(uuid, FIRST_GENERATION);
-    await this.#create({ uuid, plan }, { username: logins[0], password }, signal);
+    const sortsAsUsual = await this.#create({ uuid, plan }, { username: logins[0], password }, signal);
     const config = { DATABASE_URL: server.addressOf(logins[0], password, owner) };
-    return { state: 'provisioned', id: uuid, config, message: null, logDrainUrl: null } as const;
+    const message = sortsAsUsual ? null : OTHER_ORDER;
+    return { state: 'provisioned', id: uuid, config, message, logDrainUrl: null } as const;
   }
 
-  revive(request: { uuid: AddonId; plan: string; config: AddonConfig }, signal: AbortSignal): Promise<void> {
+  async revive(
+    request: { uuid: AddonId; plan: string; config: AddonConfig },
+    signal: AbortSignal,
+  ): Promise<void> {
     const { logins } = rolesOf(request.uuid);
     const username = logins[1] === usernameOf(request.config) ? logins[1] : logins[0];
     const password = decodeURIComponent(mustUrl(request.config['DATABASE_URL']).password);
-    return this.#create(request, { username, password }, signal);
+    await this.#create(request, { username, password }, signal);
   }
 
-  /** Creates the database and its roles unless they exist, and enables the login. */
+  /** Creates the database and its roles unless they exist, and enables the login. Returns what `makeDatabase` does. */
   async #create(
     { uuid, plan }: { uuid: AddonId; plan: string },
     { username, password }: { username: string; password: string },
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const server = this.#server();
     const { owner, logins } = rolesOf(uuid);
-    await server.alone(uuid, signal, async (client) => {
+    return server.alone(uuid, signal, async (client) => {
       await mustBeAble(client, server);
       await makeRole(client, owner);
       await makeLogin(client, owner, username, password);
       await limitConnections(client, logins, connectionsOf(plan));
-      await makeOnce(client, `CREATE DATABASE ${owner} OWNER ${owner}`);
-      await client.query(`REVOKE ALL ON DATABASE ${owner} FROM PUBLIC`);
+      return makeDatabase(client, server, owner);
     });
   }
 
@@ -147,7 +152,8 @@ export class Postgresql implements AddonProvider {
     const roles = await server.alone(uuid, signal, async (client) => {
       const found = await existing(client, [...logins, owner]);
       for (const role of found) await client.query(`ALTER ROLE ${role} NOLOGIN`);
-      await client.query(`DROP DATABASE IF EXISTS ${owner} WITH (FORCE)`);
+      for (const database of [owner, spareOf(owner)])
+        await client.query(`DROP DATABASE IF EXISTS ${database} WITH (FORCE)`);
       return found;
     });
     if (roles.length === 0) return;

@@ -6,8 +6,10 @@ import type { Client } from 'pg';
 import { AnsweringSocket } from '../../../outside/answering-socket.ts';
 import { countRows } from '../../../src/databases/data-counts.ts';
 import { afterLoad, ARCHIVE_HEAD_BYTES } from '../../../src/databases/postgres-after-load.ts';
+import { openDump, SCRIPT_START } from '../../../src/databases/postgres-contents.ts';
 import { postgresEnvironment } from '../../../src/databases/postgres-environment.ts';
 import { ALLOWED_EXTENSIONS } from '../../../src/databases/postgres-extensions.ts';
+import { databaseStatement, SOURCE_COMMENT } from '../../../src/databases/postgres-locale.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { World } from '../line/world.ts';
 import { messageOf } from './move.ts';
@@ -92,11 +94,19 @@ export async function* scriptOf(
   const entries = (await text(run('pg_restore', '--list', archive))).split('\n');
   await writeFile(list, entries.filter(isPortableEntry).join('\n'));
   const flags = ['--no-owner', '--no-privileges', '--no-tablespaces', '--single-transaction', '--file=-'];
+  yield Buffer.from(await sourceComment(archive));
   yield* portableScript(run('pg_restore', ...flags, `--use-list=${list}`, archive));
   yield Buffer.from(afterLoad(await buffer(createReadStream(archive, { end: ARCHIVE_HEAD_BYTES }))));
   // Apps find the extensions in `heroku_ext` through the search path.
   yield Buffer.from(`SELECT pg_catalog.set_config('search_path', ${path}, false);
 DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET search_path FROM CURRENT', current_database()); END $$;\n`);
+}
+
+/** Tells the peer how the source sorts text. */
+async function sourceComment(archive: string): Promise<string> {
+  const { contents, tail } = await openDump(createReadStream(archive));
+  await tail[Symbol.asyncIterator]().return?.();
+  return `${SCRIPT_START}${SOURCE_COMMENT}${databaseStatement(contents?.entries ?? [])}\n`;
 }
 
 /** @returns an empty string for the PATH */

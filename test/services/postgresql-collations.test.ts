@@ -1,0 +1,60 @@
+// @module-tag postgresql
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ENGLISH, postgresAddon, SWEDISH } from '../addons/postgres-addon.ts';
+import { ServiceProcess } from './service-process.ts';
+
+let service: ServiceProcess;
+let addon: Awaited<ReturnType<typeof postgresAddon>>;
+
+beforeAll(async () => {
+  service = await ServiceProcess.make('postgresql');
+  service.start();
+  await service.opened();
+  addon = await postgresAddon(
+    `postgres://kith:${encodeURIComponent(service.password)}@127.0.0.1:${service.port}/postgres`,
+  );
+});
+afterAll(() => service[Symbol.asyncDispose]());
+
+async function restart(editRecord: (text: string) => string): Promise<void> {
+  await service.stop();
+  const record = join(service.volume, 'postgresql', 'kith-collations');
+  writeFileSync(record, editRecord(readFileSync(record, 'utf8')));
+  service.start();
+  await service.opened();
+}
+
+test('sorts a new database as en_US.UTF-8 does', async () => {
+  expect(await addon.order()).toBe(ENGLISH);
+  expect(service.said).not.toContain('Rebuilding');
+});
+
+test('rebuilds indexes for another library, and disables one that fails', async () => {
+  await addon.sql(`CREATE TABLE names (name text UNIQUE); INSERT INTO names VALUES ('Åsa'), ('Zoe');
+    CREATE FUNCTION f(text) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 1'; CREATE INDEX broken ON names (f(name));
+    CREATE OR REPLACE FUNCTION f(text) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1::int'`);
+  // Another language stands in for a library that sorts differently.
+  const [database = {}] = await addon.sql('TABLE pg_database');
+  await addon.asAdmin(`UPDATE pg_database SET ${'datlocale' in database ? 'datlocale' : 'daticulocale'} = 'sv-u-ka-shifted',
+    datcollversion = '1' WHERE datname = current_database()`);
+  const name = new URL(addon.url).pathname.slice(1);
+  await addon.sql(`ALTER DATABASE ${name} SET enable_sort = off; ALTER DATABASE ${name} SET role = ${name}`);
+  expect(await addon.order()).toBe(SWEDISH);
+  const first = 'SELECT name FROM names ORDER BY name LIMIT 1';
+  expect(await addon.sql(first)).toEqual([{ name: 'Åsa' }]);
+  await restart((text) => `older ${text}`);
+  expect(await addon.sql(first)).toEqual([{ name: 'Zoe' }]);
+  expect(service.said).toContain('REINDEX INDEX public.broken');
+  expect(await addon.sql("SELECT FROM pg_database WHERE datcollversion = '1'")).toEqual([]);
+});
+
+test('resumes an interrupted rebuild', async () => {
+  const index = `SELECT d.oid || '/' || c.oid AS id, relfilenode FROM pg_class c, pg_database d
+    WHERE relname = 'names_name_key' AND datname = current_database()`;
+  const before = await addon.sql(index);
+  await restart((text) => text.replace('complete', String(before[0]?.['id'])));
+  expect(service.said).toContain('Rebuilding');
+  expect(await addon.sql(index)).toEqual(before);
+});
