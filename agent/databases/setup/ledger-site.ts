@@ -46,6 +46,9 @@ export type SetupJob = {
   readonly host: PeerId;
 };
 
+/** How long a new volume's peer may take to confirm it. */
+const READY_MS = 30_000;
+
 /**
  * Takes the steps of a setup as ledger commands. If two runs take the same step, the ledger rejects the second app or
  * volume by its name, and drops the second release by its request id.
@@ -67,10 +70,7 @@ export class LedgerSite implements SetupSite {
       const ref = { app: this.#app.id, volume: randomUUID() as VolumeId };
       return this.#command({ type: 'volume.create', ...ref, name: SERVER_VOLUME.name, place });
     },
-    mount: () => {
-      const mount = { process: SERVER_TYPE, path: SERVER_VOLUME.path };
-      return this.#command({ type: 'volume.mount', ...this.#volume, mount });
-    },
+    mount: () => this.#mount(),
     stack: () => {
       const { stack } = this.#job.wish;
       return this.#command({ type: 'app.update', app: this.#app.id, ...(stack !== undefined && { stack }) });
@@ -137,6 +137,15 @@ export class LedgerSite implements SetupSite {
       [PASSWORD_VAR]: localPeer.seal(app, PASSWORD_VAR, randomBytes(PASSWORD_BYTES).toString('base64url')),
     };
     return this.#command({ type: 'config.patch', app, config }, this.#releaseRequest);
+  }
+
+  async #mount(): Promise<void> {
+    const { localPeer } = this.#parts;
+    const { app, volume } = this.#volume;
+    const isReady = (): boolean => localPeer.view().apps.get(app)?.volumes.get(volume)?.ready !== false;
+    await localPeer.when(isReady, { withinMs: READY_MS });
+    const mount = { process: SERVER_TYPE, path: SERVER_VOLUME.path };
+    await this.#command({ type: 'volume.mount', app, volume, mount });
   }
 
   async #deploy(): Promise<void> {
