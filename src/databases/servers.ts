@@ -48,6 +48,12 @@ export function serverVolume({ volumes }: Pick<App, 'volumes'>): Volume | null {
   return volumes.values().find(({ name }) => name === SERVER_VOLUME.name) ?? null;
 }
 
+/** The provider's name is sealed, so this also holds for PostgreSQL without a wish for a follower. */
+export function mayServeRedis(app: App, type: ProcessType): boolean {
+  if (type !== SERVER_TYPE || !app.config.has(PROVIDER_VAR)) return false;
+  return serverVolume(app)?.replication?.engine !== 'postgresql';
+}
+
 export function serverSlug({ current, releases }: App): SlugRef | null {
   return current === null ? null : (releases.get(current)?.slug ?? null);
 }

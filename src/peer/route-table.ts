@@ -4,6 +4,7 @@ import type { App } from '../ledger/apps/app-types.ts';
 import type { AcmeChallenge } from '../ledger/domains/acm-types.ts';
 import type { View } from '../ledger/view.ts';
 import { verdictOf } from '../membership/membership.ts';
+import { mayServeRedis } from '../databases/servers.ts';
 import type { RouteApp, InternalPortRoute, RouteTable } from '../routing/table.ts';
 import { isOut } from './membership-part.ts';
 import { candidatesOf, changedApps, EMPTY_INDEX, nextIndex, type RouteIndex } from './route-index.ts';
@@ -106,7 +107,8 @@ function appsAndPorts(
   for (const [number, { app: id, type }] of view.ports) {
     const app = stale.has(id) ? view.apps.get(id) : undefined;
     const route = app ? routePort(state, app, type, candidates.get(id) ?? []) : last?.table.ports[number];
-    if (route !== undefined) ports[number] = route;
+    if (route === undefined) continue;
+    ports[number] = app && mayServeRedis(app, type) ? { ...route, completesLogins: true } : route;
   }
   return { apps: withRoutes(last?.table.apps ?? {}, changes), ports };
 }

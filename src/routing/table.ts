@@ -60,6 +60,8 @@ export type RouteApp = {
 export type InternalPortRoute = {
   readonly app: AppId;
   readonly type: string;
+  /** The port may belong to a Redis server that Kith runs: `src/databases/redis/login.ts`. */
+  readonly completesLogins?: true;
   /** Desired number of dynos of this type. With 0, connections fail without waiting. */
   readonly wanted: number;
   /** A dyno of this type is starting on some peer, so connections are held. */

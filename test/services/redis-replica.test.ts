@@ -144,7 +144,8 @@ test.concurrent('a full sync counts only once it is on disk, and a kill before t
   await b.stop('SIGKILL');
   await b.boot('yes');
   await b.obey(follow('e1', false), { tag: 'idle', position: 0 });
-  await b.send('CONFIG', 'SET', 'rdb-key-save-delay', '100000000');
+  // With a preamble, Valkey 9 adopts the received file and needs no rewrite.
+  await b.send('CONFIG', 'SET', 'rdb-key-save-delay', '100000000', 'aof-use-rdb-preamble', 'no');
   await b.obey(follow('e1'), STREAMING);
   await eventually(async () => (await send(`${b.url}/1`, 'EXISTS', 'kith:unconfirmed')) === 1);
   await b.steps(25);

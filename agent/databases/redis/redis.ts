@@ -10,6 +10,12 @@ import type {
   Rotation,
 } from '../../../src/interfaces/addon-provider.ts';
 import { dumpRedis } from '../../../src/databases/redis-dump.ts';
+import {
+  labelPassword,
+  parsePasswordLabel,
+  type PasswordLabel,
+} from '../../../src/databases/redis/password.ts';
+import { INTERNAL_HOST } from '../../../src/names/internal-host.ts';
 import type { AddressHere } from '../address-here.ts';
 import { claim, databaseOf, release } from './redis-databases.ts';
 import { dumpKeys, restoreKeys } from './redis-dump.ts';
@@ -84,14 +90,12 @@ export class Redis implements AddonProvider {
   async provision({ uuid }: { uuid: AddonId }, signal: AbortSignal) {
     const server = this.#server();
     const user = usersOf(uuid)[0];
-    const password = this.#secretFor(uuid, FIRST_GENERATION);
-    const { database, isKept } = await server.with(signal, async (admin) => {
+    const secret = this.#secretFor(uuid, FIRST_GENERATION);
+    const { config, isKept } = await server.with(signal, async (admin) => {
       mustBeNewEnough(String(await admin.send('INFO', 'server')), server.url);
-      const found = await claim(admin, uuid);
-      await setUser(admin, user, password, found);
-      return { database: found, isKept: await keepUsers(admin) };
+      const label = { user, database: await claim(admin, uuid), wasPlain: false };
+      return { config: await setUser(server, admin, label, secret), isKept: await keepUsers(admin) };
     });
-    const config = { REDIS_URL: server.addressOf(user, password, database) };
     const message = isKept
       ? null
       : 'This server keeps users in memory only. Give it an `aclfile` or a writable config file';
@@ -118,14 +122,14 @@ export class Redis implements AddonProvider {
     const server = this.#server();
     const [first, second] = usersOf(uuid);
     const next = usernameOf(config) === first ? second : first;
-    const password = this.#secretFor(uuid, generation);
-    const database = await server.with(signal, async (admin) => {
-      const found = await claim(admin, uuid);
-      await setUser(admin, next, password, found);
+    const wasPlain =
+      parsePasswordLabel(URL.parse(config['REDIS_URL'] ?? '')?.password ?? '')?.wasPlain ?? true;
+    return server.with(signal, async (admin) => {
+      const label = { user: next, database: await claim(admin, uuid), wasPlain };
+      const rotated = await setUser(server, admin, label, this.#secretFor(uuid, generation));
       await keepUsers(admin);
-      return found;
+      return rotated;
     });
-    return { REDIS_URL: server.addressOf(next, password, database) };
   }
 
   /** Deletes the user that the config no longer uses. */
@@ -231,8 +235,17 @@ export function mustBeNewEnough(info: string, { host }: URL): void {
   );
 }
 
-async function setUser(admin: RedisAdmin, user: string, password: string, database: number): Promise<void> {
+async function setUser(
+  server: RedisServer,
+  admin: RedisAdmin,
+  label: PasswordLabel,
+  secret: string,
+): Promise<{ readonly REDIS_URL: string }> {
+  const { user, database } = label;
+  // Only Kith's routers read the label.
+  const password = server.url.hostname === INTERNAL_HOST ? labelPassword(label, secret) : secret;
   await admin.send('ACL', 'SETUSER', user, 'reset', 'on', `>${password}`, ...RIGHTS, `+select|${database}`);
+  return { REDIS_URL: server.addressOf(user, password, database) };
 }
 
 /** Saves the users to the server's ACL file or config file. Returns whether they will survive a restart. */

@@ -2,7 +2,11 @@ import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 
+/** Returns the bytes to forward in place of a chunk, or null for none. */
+export type Rewrite = (chunk: Buffer, from: Duplex) => Buffer | null;
+
 type Options = {
+  readonly rewrite?: Rewrite | undefined;
   /** Called for each forwarded chunk. */
   readonly onBytes?: (bytes: number, from: Duplex) => void;
   /** Called once, after both sockets have closed. */
@@ -13,12 +17,14 @@ type Options = {
  * Pipes two sockets into each other with backpressure. A half-close is forwarded and leaves the other direction open.
  * If one socket fails, the other is aborted.
  */
-export function splice(left: Duplex, right: Duplex, { onBytes, onEnd }: Options): void {
+export function splice(left: Duplex, right: Duplex, { rewrite, onBytes, onEnd }: Options): void {
   let open = 2;
   const pass = (from: Duplex, to: Duplex): void => {
     // Override the socket's own setting: a side that has finished sending may still be reading.
     from.allowHalfOpen = true;
-    from.on('data', (chunk: Buffer) => {
+    from.on('data', (read: Buffer) => {
+      const chunk = rewrite === undefined ? read : rewrite(read, from);
+      if (chunk === null) return;
       onBytes?.(chunk.length, from);
       if (!to.write(chunk)) from.pause();
     });

@@ -3,6 +3,7 @@ import { decideInternalPort } from '../../../src/routing/decide-internal-port.ts
 import { writePortKey, type PortKey } from '../../../src/routing/port-key.ts';
 import type { RouteTarget } from '../../../src/routing/table.ts';
 import { askForPort } from './ask-for-port.ts';
+import { redisLogin } from './redis-login.ts';
 import { Attempt, type AttemptOwner } from '../requests/attempt.ts';
 import type { Timed } from '../io/deadlines.ts';
 import type { Failure } from '../requests/failures.ts';
@@ -175,7 +176,8 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
     this.#client.off('close', this.#onGone);
     for (const socket of [this.#client, dyno]) socket.setKeepAlive(true, PROBE_AFTER_MS);
     if (this.#owner.preface !== undefined) dyno.write(this.#owner.preface);
-    splice(this.#client, dyno, { onEnd: () => this.#end() });
+    const rewrite = this.#core.ports.get(this.#key)?.completesLogins ? redisLogin(this.#client) : undefined;
+    splice(this.#client, dyno, { rewrite, onEnd: () => this.#end() });
   }
 
   readonly #onGone = (): void => this.#end();

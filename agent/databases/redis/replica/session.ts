@@ -5,7 +5,7 @@ import type { RedisAdmin } from '../redis-server.ts';
 import { Following } from './following.ts';
 import { Leading, type LeadOrder } from './leading.ts';
 import { readState, type ServerState } from './server-state.ts';
-import { applyUsers } from './users.ts';
+import { applyUsers, hasFollowedLast } from './users.ts';
 
 /** More followers than a server ever has, so that it rejects every write. */
 const TOO_MANY = '1000';
@@ -42,8 +42,12 @@ export class Session {
     this.#handOvers = 0;
     if (state.role !== 'primary') {
       state = await this.#idle(state);
-      if (!state.isComplete || (order.isTakeover && !isOldPrimaryFenced(state))) return observe(state);
-      await applyUsers(this.#admin);
+      if (!state.isComplete) return observe(state);
+      // No primary counts on a copy that led last, and its users are at least as new as its data.
+      if (await hasFollowedLast(this.#admin)) {
+        if (order.isTakeover && !isOldPrimaryFenced(state)) return observe(state);
+        await applyUsers(this.#admin);
+      }
     }
     if (this.#leading?.follower !== order.follower) {
       this.#leading = new Leading(this.#admin, this.#dyno.secret, order.follower);

@@ -55,6 +55,10 @@ export async function markAsFollower(admin: RedisAdmin): Promise<void> {
   await admin.send('ACL', 'SAVE');
 }
 
+export async function hasFollowedLast(admin: RedisAdmin): Promise<boolean> {
+  return (await userNames(admin)).includes(FOLLOWED);
+}
+
 /** Resolves once a change of users would survive a failover. Does nothing on a server that never had a follower. */
 export async function sendUsersToFollower(admin: RedisAdmin): Promise<void> {
   const users = await userNames(admin);
@@ -83,10 +87,10 @@ export async function recordUsers(admin: RedisAdmin, when: 'always' | 'if-change
   throw new Error('its users keep changing');
 }
 
-/** Makes the users match the record. A copy that led last keeps its users, which are at least as new. */
+/** Makes the users match the record. */
 export async function applyUsers(admin: RedisAdmin): Promise<void> {
   const recorded = await admin.send('HGET', RECORDS, 'users');
-  if (typeof recorded !== 'string' || !(await userNames(admin)).includes(FOLLOWED)) return;
+  if (typeof recorded !== 'string') return;
   const wanted = recorded.split('\n').filter((rule) => rule !== '');
   const names = new Set(wanted.map(nameIn));
   const present = await sharedRules(admin);
