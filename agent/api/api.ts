@@ -4,6 +4,7 @@ import type { Logger } from 'pino';
 import type { z } from 'zod';
 import type { Images } from '../../src/interfaces/images.ts';
 import type { Backups } from '../../src/interfaces/backups.ts';
+import type { Histories } from '../../src/interfaces/history.ts';
 import type { OpId } from '../../src/ids.ts';
 import type { Metrics } from '../../src/interfaces/metrics.ts';
 import type { Notifications } from '../../src/interfaces/notifications.ts';
@@ -51,6 +52,7 @@ export type Api = {
   readonly notifications: Notifications;
   readonly images: Images;
   readonly backups: Backups;
+  readonly histories: Histories;
   readonly blobs: Blobs;
   readonly addons: Addons;
   readonly servers: Servers;

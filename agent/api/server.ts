@@ -11,6 +11,7 @@ import { hostname } from 'node:os';
 import type { Logger } from 'pino';
 import type { Images } from '../../src/interfaces/images.ts';
 import type { Backups } from '../../src/interfaces/backups.ts';
+import type { Histories } from '../../src/interfaces/history.ts';
 import type { Metrics } from '../../src/interfaces/metrics.ts';
 import type { Notifications } from '../../src/interfaces/notifications.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
@@ -56,6 +57,7 @@ export type ApiOptions = {
   readonly notifications: Notifications;
   readonly images: Images;
   readonly backups: Backups;
+  readonly histories: Histories;
   readonly blobs: Blobs;
   readonly addons: Addons;
   readonly servers: Servers;
@@ -123,6 +125,7 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     stack: options.stack,
     images: options.images,
     backups: options.backups,
+    histories: options.histories,
     volumes: options.volumes,
     replicas: options.replicas,
     log,

@@ -16,7 +16,11 @@ const FILE_KEY_BYTES = 16;
 const NONCE = Buffer.alloc(12);
 const MAGIC = 'age-encryption.org/v1\n';
 
-export async function* sealStream(plain: Chunks, passphrase: string): Chunks {
+export async function* sealStream(
+  plain: Chunks,
+  passphrase: string,
+  workFactor: number = WORK_FACTOR,
+): Chunks {
   const age = await import('age-encryption');
   const encrypter = new age.Encrypter();
   encrypter.addRecipient({
@@ -24,12 +28,12 @@ export async function* sealStream(plain: Chunks, passphrase: string): Chunks {
       const salt = randomBytes(16);
       const cipher = createCipheriv(
         'chacha20-poly1305',
-        await deriveKey(passphrase, salt, WORK_FACTOR),
+        await deriveKey(passphrase, salt, workFactor),
         NONCE,
       );
       const body = Buffer.concat([cipher.update(fileKey), cipher.final(), cipher.getAuthTag()]);
       return [
-        new age.Stanza(['scrypt', salt.toString('base64').replaceAll('=', ''), String(WORK_FACTOR)], body),
+        new age.Stanza(['scrypt', salt.toString('base64').replaceAll('=', ''), String(workFactor)], body),
       ];
     },
   });
@@ -96,7 +100,7 @@ async function unwrap(
 
 function deriveKey(passphrase: string, salt: Buffer, workFactor: number): Promise<Buffer> {
   const labelled = Buffer.concat([Buffer.from('age-encryption.org/v1/scrypt'), salt]);
-  const options = { N: 2 ** workFactor, r: 8, p: 1, maxmem: 2 ** (workFactor + 11) };
+  const options = { N: 2 ** workFactor, r: 8, p: 1, maxmem: 2 ** (WORK_FACTOR_MAX + 11) };
   return new Promise((resolve, reject) => {
     scrypt(passphrase, labelled, 32, options, (error, key) =>
       error === null ? resolve(key) : reject(error),

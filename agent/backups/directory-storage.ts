@@ -40,6 +40,8 @@ export class DirectoryStorage implements BackupStorage {
     await this.check();
     await this.#removeAbandoned();
     const path = join(this.#path, name);
+    // A power cut may have interrupted a write of the same name.
+    await rm(path + UNFINISHED, { force: true });
     try {
       await writeFile(path + UNFINISHED, chunks, { flag: 'wx', mode: 0o600, flush: true });
       await rename(path + UNFINISHED, path);

@@ -24,6 +24,7 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
     certificate: (duty, signal) => certificates.work(duty, signal),
     wildcard: (duty, signal) => keepWildcard(loggingAs('certificates'), duty, signal),
     drain: (duty, signal) => logDrains.work(duty, signal),
+    history: (duty, signal) => agent.histories.work(duty, signal),
     image: tagFollower(agent),
     repository: openFollower(loggingAs('repositories')),
   };

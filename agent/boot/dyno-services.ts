@@ -20,6 +20,7 @@ import { createLocalPeer, type LocalPeerServices } from './local-peer.ts';
 import { LeaseFiles } from '../peer/lease-files.ts';
 import type { AgentReplicas } from '../replicas/replicas.ts';
 import { openReplicas } from './replicas.ts';
+import { onlineBackup } from '../databases/online-backup.ts';
 
 /** The parts that run dynos on this host. */
 export type DynoServices = LocalPeerServices & {
@@ -63,6 +64,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     replicas,
     localPeer,
     folders,
+    onlineBackup: (ref, signal) => onlineBackup(localPeer, ref, signal),
     // A copy right after `kith run` waits for the dyno's removal instead of failing.
     oneOffWith: (volume) => oneOffs.withVolume(volume, false),
     isUsed: (volume) => dynos.isMounted(volume) || oneOffs.withVolume(volume) !== null || isClaimed(volume),

@@ -28,6 +28,7 @@ export async function servePeers(parts: AsyncDisposableStack, agent: AllServices
   agent.volumes.serve();
   agent.replicas.serve();
   agent.backups.serve();
+  agent.histories.serve();
   parts.use(
     await openRelaySocket({
       path: join(dir.path, 'router', 'relay.sock'),

@@ -1,6 +1,9 @@
 import { join } from 'node:path';
 import { FORMAT_WITH_BUNDLE_CHAINS } from '../../src/ledger/format.ts';
 import { AgentBackups } from '../backups/backups.ts';
+import { AgentHistories } from '../backups/history/histories.ts';
+import type { BackupParts } from '../backups/parts.ts';
+import { historyEngine } from '../databases/postgres/history/history-engine.ts';
 import { loadSeed } from './data-dir.ts';
 import { adoptCluster } from './join.ts';
 import { stageLedger } from './staged-ledger.ts';
@@ -35,6 +38,7 @@ export type UserServices = Monitoring & {
   readonly servers: AgentServers;
   readonly images: AgentImages;
   readonly backups: AgentBackups;
+  readonly histories: AgentHistories;
   readonly builds: Builds;
   readonly clusterBuilds: ClusterBuilds;
   readonly releases: Releases;
@@ -75,7 +79,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
   );
   const clusterBuilds = openClusterBuilds({ ...agent, local: builds, log: buildLog });
   const addons = new AgentAddons(localPeer, databaseProviders(localPeer, runtime.internalHost));
-  const backups = new AgentBackups({
+  const backupParts: BackupParts = {
     ...agent,
     addons,
     name: config.name,
@@ -83,7 +87,8 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     stageLedger: () => stageLedger(agent),
     adopt: (grant, staged) => adoptCluster(grant, staged, agent),
     log: log.child({ component: 'backups' }),
-  });
+  };
+  const backups = new AgentBackups(backupParts);
   const shared = {
     ...createMonitoring(agent),
     addons,
@@ -93,6 +98,11 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       addons,
       builds,
       survey: openHostSurvey(agent.mesh, localPeer),
+    }),
+    histories: new AgentHistories({
+      ...backupParts,
+      engine: historyEngine(localPeer, runtime.internalHost),
+      folder: join(dir.path, 'history'),
     }),
     images: new AgentImages({ ...agent, backups, recordPath: join(dir.path, 'pulled-layers.json') }),
     builds,

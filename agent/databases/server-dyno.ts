@@ -10,7 +10,7 @@ import {
   parseRecord,
 } from '../../src/api/attach-frames.ts';
 import { primaryDyno, serverAt } from '../../src/databases/servers.ts';
-import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
+import type { LocalPeer, OneOffRequest } from '../../src/interfaces/local-peer.ts';
 import type { Running } from './program.ts';
 
 /** The primary dyno of a database server that Kith runs. */
@@ -42,11 +42,11 @@ exit $status`;
 export function serverDynoAt(localPeer: LocalPeer): ServerDynoAt {
   return (url) => {
     const app = serverAt(localPeer.view(), url);
-    return app === null ? null : { start: (...program) => start(localPeer, app, program) };
+    return app === null ? null : { start: (...program) => startInServer(localPeer, app, program) };
   };
 }
 
-async function start(
+export async function startInServer(
   localPeer: LocalPeer,
   id: AppId,
   [program, args, env]: Parameters<ServerDyno['start']>,
@@ -67,6 +67,20 @@ async function start(
   const { PGPORT: _port, ...others } = env;
   const spec = { command, env: { ...others, ...here }, tty: null };
   return follow(await localPeer.execIn(place, spec, { user: 'kith', request: null }));
+}
+
+/** Runs a script in a one-off dyno of a server's app. */
+export async function startBesideServer(
+  localPeer: LocalPeer,
+  request: Pick<OneOffRequest, 'app' | 'type' | 'env' | 'release'>,
+  script: string,
+): Promise<Running> {
+  // The command itself appears in the log and in `kith ps`.
+  const env = { ...request.env, LC_ALL: 'C.UTF-8', KITH_SCRIPT: `set -- bash -c ${quoted(script)}${RUN}` };
+  const oneOff = { ...request, env, command: 'bash -c "$KITH_SCRIPT"', size: null, attach: { tty: null } };
+  const { attach } = await localPeer.runOneOff(oneOff, { user: 'kith', request: null });
+  if (attach === null) throw new Error('An attached one-off dyno has no stream');
+  return follow(attach);
 }
 
 /** Adapts a command's attach stream to `Running`. */

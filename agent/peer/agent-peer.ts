@@ -179,7 +179,10 @@ export class AgentPeer implements LocalPeer {
 
   async runOneOff(request: OneOffRequest, context: CommandContext): Promise<OneOff> {
     const app = this.view().apps.get(request.app);
-    const release = app === undefined || app.current === null ? undefined : app.releases.get(app.current);
+    const release =
+      app === undefined || app.current === null
+        ? undefined
+        : app.releases.get(request.release ?? app.current);
     if (app === undefined || release === undefined) throw noApp();
     const made = madeBefore(this.peers(), request);
     if (made !== null) return made;

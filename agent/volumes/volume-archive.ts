@@ -46,6 +46,17 @@ export async function packVolume(
   }
 }
 
+/** Like `packVolume`, for a tar archive that a running server makes of its own volume. */
+export async function storeTar(
+  tar: AsyncIterable<Uint8Array>,
+  blobs: Pick<Blobs, 'write'>,
+  onBytes: (bytes: number) => void,
+): Promise<{ readonly id: BlobId; readonly bytes: number }> {
+  await using packed = createZstdCompress();
+  const [blob] = await Promise.all([blobs.write(packed), pipeline(tar, new Counter(onBytes), packed)]);
+  return blob;
+}
+
 /**
  * Unpacks an archive from `packVolume` into an empty folder and syncs it to disk. Throws `invalid_params` if unpacking
  * fails.

@@ -9,7 +9,7 @@ import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { VolumeBackup, VolumeRef, VolumeStatus } from '../../src/interfaces/volumes.ts';
 import { mustBeMovable } from '../../src/volumes/move-rules.ts';
-import { packVolume, unpackVolume } from './volume-archive.ts';
+import { packVolume, storeTar, unpackVolume } from './volume-archive.ts';
 import type { VolumeFolders } from './volume-folders.ts';
 import { VolumeWork, type VolumeWorkParts } from './volume-work.ts';
 import type { Replicas } from '../../src/interfaces/replicas.ts';
@@ -29,6 +29,8 @@ const SELF = { user: 'kith', request: null } as const;
 export type VolumeCopyingParts = VolumeWorkParts & {
   readonly folders: VolumeFolders;
   readonly blobs: Blobs;
+  /** A consistent tar archive that needs no hold. Null if the volume's dynos cannot make one. */
+  readonly onlineBackup: (ref: VolumeRef, signal: AbortSignal) => Promise<AsyncIterable<Uint8Array> | null>;
   readonly replicas: Pick<Replicas, 'switchTo'>;
   /** Asks another peer to fetch an archive from this peer and unpack it. */
   readonly send: (to: PeerId, ref: VolumeRef, copy: string, archive: BlobId) => Promise<void>;
@@ -86,9 +88,7 @@ export class VolumeCopying {
   }
 
   backup(ref: VolumeRef): Promise<VolumeBackup> {
-    return this.#work.alone(ref, 'backup', () =>
-      this.#work.held(ref, 'backup', (volume) => this.#pack(volume)),
-    );
+    return this.#work.alone(ref, 'backup', () => this.#backUp(ref));
   }
 
   /** Creates a backup and stores it on the peer `to`. The hold on the dynos is released before the transfer. */
@@ -96,7 +96,7 @@ export class VolumeCopying {
     return this.#work.alone(ref, `store ${to}`, async () => {
       const { localPeer, give } = this.#parts;
       await this.#work.reached(to, `Cannot back up volume "${this.#work.must(ref).volume.name}"`);
-      const { archive, bytes } = await this.#work.held(ref, 'backup', (volume) => this.#pack(volume));
+      const { archive, bytes } = await this.#backUp(ref);
       if (to !== localPeer.self) {
         try {
           this.#work.say(ref.volume, 'sending');
@@ -195,6 +195,15 @@ export class VolumeCopying {
   async drop(archive: BlobId): Promise<void> {
     const { localPeer, blobs } = this.#parts;
     if (!blobsInReach(localPeer.view()).has(archive)) await blobs.remove(archive);
+  }
+
+  async #backUp(ref: VolumeRef): Promise<VolumeBackup> {
+    const { onlineBackup, blobs, closing } = this.#parts;
+    const tar = await onlineBackup(ref, AbortSignal.any([closing, AbortSignal.timeout(COPY_MS)]));
+    if (tar === null) return this.#work.held(ref, 'backup', (volume) => this.#pack(volume));
+    const onBytes = (bytes: number): void => this.#work.say(ref.volume, `packing, ${megabytes(bytes)}`);
+    const { id: archive, bytes } = await storeTar(tar, blobs, onBytes);
+    return { archive, bytes };
   }
 
   async #pack({ id, place }: Volume): Promise<VolumeBackup> {

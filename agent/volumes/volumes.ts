@@ -16,7 +16,8 @@
  * disk: activate a received copy, return a volume whose copy is missing, or release an abandoned hold.
  * volume-keeper.ts runs them.
  *
- * A restore unpacks a copy, then moves the volume to that copy on the same peer. A backup only holds and packs. A
+ * A restore unpacks a copy, then moves the volume to that copy on the same peer. A backup only holds and packs, and
+ * a running database server needs no hold (agent/databases/online-backup.ts). A
  * stored backup is a blob recorded by a `volume.backup` op; src/ledger/reach.ts decides which ones are kept.
  * One-off dynos and release commands mount the volumes of their process type, and block copying while they run.
  *

@@ -13,6 +13,22 @@ export const backups: CommandGroup = {
       () => import('../commands/backups-download.ts'),
     ),
     'backups:destroy': entry('delete a backup', () => import('../commands/backups-destroy.ts')),
+    'pg:rollback': entry(
+      'restore a database as it was at any time',
+      () => import('../commands/pg-rollback.ts'),
+    ),
+    'pg:history': entry(
+      'show how far databases can be rolled back',
+      () => import('../commands/pg-history.ts'),
+    ),
+    'pg:history:set': entry(
+      'keep a history for rollbacks, or change its limits',
+      () => import('../commands/pg-history-set.ts'),
+    ),
+    'pg:history:destroy': entry(
+      'delete the history and stop keeping it',
+      () => import('../commands/pg-history-destroy.ts'),
+    ),
     backup: entry('back up the cluster to one sealed file', () => import('../commands/backup.ts')),
     restore: entry('restore a cluster on a new host', () => import('../commands/restore.ts')),
     export: entry('save an app as a folder for Docker Compose', () => import('../commands/export.ts')),

@@ -4,7 +4,7 @@ import { defineCommand } from '../lib/line/command.ts';
 export default defineCommand({
   args: { file: { is: 'optional', summary: 'file to write (default: kith-cluster-DATE.tar.age)' } },
   flags: { partial: { kind: 'boolean', summary: 'leave out data that is not reachable' } },
-  details: `The file has all apps with their config, releases, domains and volumes, including the database servers that Kith runs. Dynos that mount a volume stop while it is packed. ${PASSPHRASE_HELP} Without it, nobody can open the file.`,
+  details: `The file has all apps with their config, releases, domains and volumes, including the database servers that Kith runs, which keep serving. Other dynos that mount a volume stop while it is packed. ${PASSPHRASE_HELP} Without it, nobody can open the file.`,
   examples: ['kith backup', 'kith backup home.tar.age'],
   async run(context) {
     const { args, flags, world } = context;

@@ -1,14 +1,11 @@
 import { localZone } from '../lib/local-zone.ts';
 import type { BackupScheduleResource } from '../../src/api/backup.ts';
-import { PASSPHRASE_HELP, readNewPassphrase } from '../lib/backups.ts';
+import { type Fields, parseTarget, PASSPHRASE_HELP, readNewPassphrase } from '../lib/backups.ts';
 import { findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
-import type { World } from '../lib/line/world.ts';
-
-type Fields = { readonly type: string } & Readonly<Record<string, string | undefined>>;
 
 export default defineCommand({
   ofApp: true,
@@ -22,7 +19,7 @@ export default defineCommand({
     'time-zone': { kind: 'string', value: 'ZONE', summary: "time zone (default: this computer's)" },
     keep: { kind: 'string', value: 'COUNT', summary: 'good backups to keep (default: 7)' },
   },
-  details: `The first backup starts immediately. Dynos that mount a volume stop while it is packed. Repeat the command with the same target to replace the schedule. A bucket needs AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and possibly AWS_REGION. Backups of the cluster, and all backups in a directory or bucket, are sealed. ${PASSPHRASE_HELP}`,
+  details: `The first backup starts immediately. Dynos that mount a volume stop while it is packed, except for Kith's database servers. Repeat the command with the same target to replace the schedule. A bucket needs AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and possibly AWS_REGION. Backups of the cluster, and all backups in a directory or bucket, are sealed. ${PASSPHRASE_HELP}`,
   examples: [
     'kith backups:schedule cluster --to attic:/mnt/nas/kith',
     'kith backups:schedule database -a blog --to attic --at "0 * * * *"',
@@ -30,7 +27,7 @@ export default defineCommand({
   ],
   async run(context) {
     const { api, screen, args, flags, world } = context;
-    const target = parseTarget(flags.to, world);
+    const target = parseTarget(flags.to, world, '--to ');
     const keep = parseCount('keep', flags.keep, 7);
     const subject = await subjectOf(context, args.what, args.name);
     const passphrase =
@@ -71,23 +68,4 @@ async function subjectOf(
     );
   const addon = await findDatabase(context.api, POSTGRESQL, name, () => context.app());
   return { type, app: addon.app.name, name: addon.id };
-}
-
-function parseTarget(text: string | undefined, { env }: World): Fields {
-  const forms = "Use --to PEER, --to PEER:/DIRECTORY or a bucket's URL: --to https://HOST/BUCKET/PREFIX";
-  if (text === undefined) throw new UsageError('No target specified', forms);
-  if (/^https?:\/\//.test(text)) {
-    const {
-      AWS_ACCESS_KEY_ID: access_key_id,
-      AWS_SECRET_ACCESS_KEY: secret_access_key,
-      AWS_REGION: region,
-    } = env;
-    if (access_key_id && secret_access_key)
-      return { type: 's3', url: text, region, access_key_id, secret_access_key };
-    throw new UsageError('No access key for the bucket', 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY');
-  }
-  if (!/[:/]/.test(text)) return { type: 'peer', peer: text };
-  const [, peer, path] = /^(?:([^:/]+):)?(\/[^/].*)$/.exec(text) ?? [];
-  if (path === undefined) throw new UsageError(`Invalid target "${text}"`, forms);
-  return { type: 'directory', peer, path };
 }

@@ -21,7 +21,7 @@ export default defineCommand({
     },
   },
   details:
-    'Dynos that mount the volume stop while its files are packed, and run again during the transfer. The archive is not encrypted, and you can unpack it with `tar --zstd -xf FILE`. To list backups stored on peers, use `kith volumes:backups`.',
+    'Dynos that mount the volume stop while its files are packed, and run again during the transfer. A database server that Kith runs keeps serving. The archive is not encrypted, and you can unpack it with `tar --zstd -xf FILE`. To list backups stored on peers, use `kith volumes:backups`.',
   examples: ['kith volumes:backup data --to data-monday.tar.zst', 'kith volumes:backup data --peer attic'],
   async run(context) {
     const { api, screen, args, flags, world } = context;

@@ -16,6 +16,7 @@ import { formatBytes } from './print/bytes.ts';
 import { COPY_MS, volumesPath } from './volumes.ts';
 import { writeWhole } from './write-whole.ts';
 
+export type Fields = { readonly type: string } & Readonly<Record<string, string | undefined>>;
 type Session = Pick<Context, 'api' | 'screen' | 'world'>;
 
 export const PASSPHRASE_HELP = 'The passphrase comes from KITH_BACKUP_PASSPHRASE, a prompt or stdin.';
@@ -96,4 +97,24 @@ export async function requestRecovery(
   );
   if (!screen.isJson) for (const note of recovery.notes) screen.line(note);
   return recovery;
+}
+
+/** @param lead what precedes the target on the command line */
+export function parseTarget(text: string | undefined, { env }: World, lead: string): Fields {
+  const forms = `Use ${lead}PEER, ${lead}PEER:/DIRECTORY or a bucket's URL: ${lead}https://HOST/BUCKET/PREFIX`;
+  if (text === undefined) throw new UsageError('No target specified', forms);
+  if (/^https?:\/\//.test(text)) {
+    const {
+      AWS_ACCESS_KEY_ID: access_key_id,
+      AWS_SECRET_ACCESS_KEY: secret_access_key,
+      AWS_REGION: region,
+    } = env;
+    if (access_key_id && secret_access_key)
+      return { type: 's3', url: text, region, access_key_id, secret_access_key };
+    throw new UsageError('No access key for the bucket', 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY');
+  }
+  if (!/[:/]/.test(text)) return { type: 'peer', peer: text };
+  const [, peer, path] = /^(?:([^:/]+):)?(\/[^/].*)$/.exec(text) ?? [];
+  if (path === undefined) throw new UsageError(`Invalid target "${text}"`, forms);
+  return { type: 'directory', peer, path };
 }

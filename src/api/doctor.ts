@@ -1,4 +1,5 @@
 import { backupProblems } from '../ledger/backups/failed-backups.ts';
+import { historyProblems } from '../ledger/history/history-duties.ts';
 import type { Examination, Problem } from '../examination.ts';
 import type { PeerId } from '../ids.ts';
 import type { App } from '../ledger/apps/app-types.ts';
@@ -61,6 +62,7 @@ export function doctorResource(
     ...others,
     ...linkProblems(view),
     ...backupProblems(view),
+    ...historyProblems(view),
     ...[...view.apps.values()].flatMap(dumpProblems),
     ...ledgerProblems(view),
     ...channelProblems(view),

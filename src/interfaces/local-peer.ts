@@ -47,6 +47,8 @@ export type OneOffRequest = {
   readonly size: string | null;
   /** Null for a detached run, whose output goes to the log. */
   readonly attach: DynoSpec['attach'];
+  /** Defaults to the current release. */
+  readonly release?: ReleaseId;
   /** The prefix of the dyno's name. Defaults to `run`. */
   readonly type?: string;
   /** The dyno is stopped after this time. Defaults to one day. */

@@ -9,6 +9,7 @@ import type { ContainerBody, ContainerCommand } from './containers/container-typ
 import type { AcmBody, AcmCommand } from './domains/acm-types.ts';
 import type { CertBody, CertCommand } from './domains/cert-types.ts';
 import type { DomainBody, DomainCommand } from './domains/domain-types.ts';
+import type { HistoryBody, HistoryCommand } from './history/history-types.ts';
 import type { HttpsBody, HttpsCommand } from './https/https-types.ts';
 import type { LogDrainBody, LogDrainCommand } from './log-drains/drain-types.ts';
 import type { ImageBody, ImageCommand } from './images/image-types.ts';
@@ -41,6 +42,7 @@ export type Areas = {
   readonly containers: Area<ContainerBody, ContainerCommand>;
   readonly domains: Area<AcmBody | CertBody | DomainBody, AcmCommand | CertCommand | DomainCommand>;
   readonly healthChecks: Area<CheckBody, CheckCommand>;
+  readonly history: Area<HistoryBody, HistoryCommand>;
   readonly https: Area<HttpsBody, HttpsCommand>;
   readonly groups: Area<GroupBody, GroupCommand>;
   readonly drains: Area<LogDrainBody, LogDrainCommand>;
@@ -70,6 +72,7 @@ export type DutyKind =
   | 'addon'
   | 'backup'
   | 'drain'
+  | 'history'
   | 'image'
   | 'promotion'
   | 'setup'

@@ -33,12 +33,14 @@ import { trafficArea } from './traffic/traffic-area.ts';
 import { safeguardArea } from './safeguards/safeguard-area.ts';
 import { webPortArea } from './web-ports/web-port-area.ts';
 import { zoneArea } from './zones/zone-area.ts';
+import { historyArea } from './history/history-area.ts';
 
 const AREAS: { readonly [Name in keyof Areas]: Area<Areas[Name]['body'], Areas[Name]['command']> } = {
   access: accessArea,
   addons: addonArea,
   apps: appArea,
   backups: backupArea,
+  history: historyArea,
   cluster: clusterArea,
   containers: containerArea,
   domains: domainArea,

@@ -30,6 +30,7 @@ import { toSafeguards, type SafeguardsState } from './safeguards/fold-safeguards
 import type { Register } from './register.ts';
 import type { WebPorts } from './web-ports/web-port-types.ts';
 import { toZones, type ZonesState } from './zones/fold-zones.ts';
+import { type HistoriesState, toHistories } from './history/fold-history.ts';
 
 /**
  * The state derived from a set of ops, plus the bookkeeping needed to apply more. An op counts once all its ancestors
@@ -76,6 +77,7 @@ export type FoldState = ClusterState & {
 export type ClusterState = {
   readonly access: AccessState;
   readonly backups: BackupsState;
+  readonly histories: HistoriesState;
   readonly upgrade: UpgradeState;
   readonly stacks: StacksState;
   readonly networks: NetworksState;
@@ -101,6 +103,7 @@ export function emptyState(): FoldState {
     ports: NO_PORT_NUMBERS,
     access: noAccess(),
     backups: NO_BACKUPS,
+    histories: new Map(),
     upgrade: { target: [], reports: new Map() },
     stacks: new Map(),
     networks: new Map(),
@@ -146,6 +149,8 @@ export function toView(
     users: hasSameAccess ? previous.view.users : toUsers(access),
     dataKey: access.dataKey[0]?.value ?? null,
     backups: previous?.state.backups === state.backups ? previous.view.backups : toBackupsView(state.backups),
+    histories:
+      previous?.state.histories === state.histories ? previous.view.histories : toHistories(state.histories),
     apps: state.shown,
     names: state.names,
     domains: state.domains,

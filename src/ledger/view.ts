@@ -16,6 +16,7 @@ import type { Upgrade } from './upgrades/upgrade-types.ts';
 import type { Safeguard } from './safeguards/safeguard-types.ts';
 import type { WebPorts } from './web-ports/web-port-types.ts';
 import type { Zones } from './zones/zone-types.ts';
+import type { History } from './history/history-types.ts';
 
 /**
  * The cluster state derived from the ledger. Peers with the same ops have the same view, regardless of arrival order.
@@ -42,6 +43,8 @@ export type View = {
   readonly ports: ReadonlyMap<number, InternalPortHolder>;
   readonly addresses: FloatingAddresses;
   readonly backups: BackupsView;
+  /** By the app of the PostgreSQL server. */
+  readonly histories: ReadonlyMap<AppId, History>;
   readonly pipelines: ReadonlyMap<PipelineId, Pipeline>;
   /** Every promotion ever requested. */
   readonly promotions: ReadonlyMap<PromotionId, Promotion>;

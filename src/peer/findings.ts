@@ -14,7 +14,7 @@ import type { View } from '../ledger/view.ts';
 import { mountedBy } from '../ledger/volumes/shares.ts';
 import { processHealth, type ProcessHealth } from '../metrics/process-health.ts';
 import { bad, DOWN_MS, EXPECTED_MS, good, unclear, type Finding } from '../notifications/finding.ts';
-import { backupFindings, jobFindings } from './schedule-findings.ts';
+import { backupFindings, historyFindings, jobFindings } from './schedule-findings.ts';
 import { promotionFindings, serverFindings } from './server-findings.ts';
 import type { WatchedServer } from '../api/servers/watched-servers.ts';
 
@@ -37,6 +37,7 @@ export function findingsIn(
     ]),
     ...certFindings(httpsExpiry(view, wallMs)),
     ...backupFindings(view),
+    ...historyFindings(view),
     ...jobFindings(view, runsOf),
     ...servers.flatMap(serverFindings),
     ...liveApps(view).flatMap((app) => [

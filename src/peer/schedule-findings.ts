@@ -4,6 +4,7 @@ import { describeRun } from '../jobs/describe-run.ts';
 import { latestResult } from '../jobs/history.ts';
 import type { RunsOf } from '../jobs/run-types.ts';
 import { activeBackupSchedules, backupRunsOf } from '../ledger/backups/backup-duties.ts';
+import { keepsHistory } from '../ledger/history/history-duties.ts';
 import { jobsOf } from '../ledger/jobs/jobs-of.ts';
 import type { View } from '../ledger/view.ts';
 import { bad, good, unclear, type Finding } from '../notifications/finding.ts';
@@ -22,6 +23,21 @@ export function backupFindings(view: View): readonly Finding[] {
       text: `${last.error}. See \`kith backups\``,
     });
   });
+}
+
+export function historyFindings(view: View): readonly Finding[] {
+  return [...view.histories]
+    .filter(([app]) => keepsHistory(view, app))
+    .map(([app, { problem }]) => {
+      const subject = `backup/history-${app}`;
+      const history = `The rollback history of "${view.apps.get(app)?.name}"`;
+      if (problem === null) return good(subject, 'backup.ok', `${history} works again`);
+      return bad(subject, 0, {
+        event: 'backup.failed',
+        title: `${history} is incomplete`,
+        text: `${problem}. See \`kith pg:history\``,
+      });
+    });
 }
 
 /** Judges each job by its latest result. Messages omit the command, which may contain a secret. */

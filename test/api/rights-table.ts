@@ -225,6 +225,10 @@ admin          global          GET    /kith/backups/:backup/file
 admin          global          POST   /kith/backups/:backup/restore
 admin          global          GET    /kith/cluster/backup
 admin          global          PUT    /kith/cluster/backup
+admin          global          GET    /kith/providers/:provider/history
+admin          global          PATCH  /kith/providers/:provider/history
+user           read            GET    /kith/addons/:addon/history
+user           write-protected POST   /kith/addons/:addon/actions/rollback
 nothing        -               GET    /kith/ca.pem
 user           read            GET    /kith/cluster
 admin          global          POST   /kith/collections

@@ -62,6 +62,7 @@ function view(...apps: readonly App[]): View {
     tokens: new Map(),
     users: new Map(),
     backups: { schedules: new Map(), runs: [] },
+    histories: new Map(),
     dataKey: null,
     apps: new Map(apps.map((one) => [one.id, one])),
     names: new Map(),

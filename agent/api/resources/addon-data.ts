@@ -102,8 +102,11 @@ async function* untimed(
 }
 
 /** The add-on in the path. Throws unless it is provisioned and the caller has `permission` on the owning app. */
-function ownAddon(request: ApiRequest, permission: Permission): Addon {
-  const addon = seenAddon(request);
+export function ownAddon(
+  request: ApiRequest,
+  permission: Permission,
+  addon: Addon = seenAddon(request),
+): Addon {
   const owner = request.view().apps.get(addon.app);
   if (owner !== undefined) mustBeAllowed(request.caller, permission, owner);
   const server = closedBy(request.view(), addon.id);

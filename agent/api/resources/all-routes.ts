@@ -1,5 +1,6 @@
 import { backupScheduleRoutes } from './backup-schedules.ts';
 import { backupRoutes } from './backups.ts';
+import { historyRoutes } from './history.ts';
 import type { Route } from '../router.ts';
 import { addonDataRoutes } from './addon-data.ts';
 import { addonTrashRoutes } from './addon-trash.ts';
@@ -126,6 +127,7 @@ const RESOURCES: readonly Route[] = [
   ...volumeShareRoutes,
   ...backupRoutes,
   ...backupScheduleRoutes,
+  ...historyRoutes,
   ...authorizationRoutes,
   ...collaboratorRoutes,
   ...transferRoutes,

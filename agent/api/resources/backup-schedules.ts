@@ -102,7 +102,7 @@ function subjectOf(request: ApiRequest, { subject }: Asked): BackupSubject {
   return { type: 'database', app: addon.app, addon: addon.id };
 }
 
-function targetOf(request: ApiRequest, { target }: Asked): BackupTarget {
+export function targetOf(request: ApiRequest, { target }: Pick<Asked, 'target'>): BackupTarget {
   if (target.type === 'peer') return { type: 'peer', peer: peerNamed(request, target.peer) };
   if (target.type === 'directory')
     return { type: 'directory', peer: peerNamed(request, target.peer), path: resolve(target.path) };

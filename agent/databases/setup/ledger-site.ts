@@ -28,6 +28,7 @@ import type { Command } from '../../../src/ledger/command.ts';
 import { isSameSealed } from '../../../src/ledger/same-sealed.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
 import { packScripts } from './pack-scripts.ts';
+import { DEFAULT_HISTORY } from '../../../src/ledger/history/history-types.ts';
 
 export type SiteParts = {
   readonly localPeer: LocalPeer;
@@ -82,7 +83,11 @@ export class LedgerSite implements SetupSite {
       const wish = { engine: kind.engine, isOn: true, peer: null };
       return this.#parts.replicas.replicate(this.#volume, wish, { user, request: null });
     },
-    scale: () => {
+    scale: async () => {
+      const { id: app, formation } = this.#app;
+      // Only a server that has never started gets a history unasked.
+      if (this.#job.kind.engine === 'postgresql' && !formation.has(SERVER_TYPE))
+        await this.#command({ type: 'history.set', app, wish: DEFAULT_HISTORY });
       const { size } = this.#job.wish;
       const updates = [{ type: SERVER_TYPE, quantity: 1, ...(size !== undefined && { size }) }];
       return this.#command({ type: 'formation.scale', app: this.#app.id, updates });

@@ -6,6 +6,7 @@ import type { ServerStatus } from '../../../src/api/servers/status-types.ts';
 import { orAbsent } from '../api/or-absent.ts';
 import { serversOf } from './followers/read-status.ts';
 import { showStatus, statusFacts } from './followers/show-status.ts';
+import { rollbackFact } from './history.ts';
 
 const ARGS = { addon: { is: 'optional', summary: 'add-on name or attachment name' } } as const;
 
@@ -36,6 +37,7 @@ export function infoCommand(kind: typeof POSTGRESQL): Command {
         Database: decodeURIComponent(url.pathname.slice(1)),
         User: decodeURIComponent(url.username),
         'Config vars': addon.config_vars.join(', '),
+        ...(await rollbackFact(api, addon)),
         Created: addon.created_at,
         Message: addon.provision_message ?? '',
       });

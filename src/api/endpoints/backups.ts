@@ -16,7 +16,7 @@ const url = label(1_000).refine(
   (text) => /^https?:\/\/[^@?#]+$/.test(text) && URL.canParse(text),
   'must look like https://HOST/BUCKET/PREFIX, without credentials or a query',
 );
-const target = z.discriminatedUnion('type', [
+export const targetShape = z.discriminatedUnion('type', [
   z.object({ type: z.literal('peer'), peer: label(200) }),
   z.object({
     type: z.literal('directory'),
@@ -33,7 +33,7 @@ const target = z.discriminatedUnion('type', [
 ]);
 const schedule = z.object({
   subject,
-  target,
+  target: targetShape,
   cron: label(200).default('0 3 * * *'),
   time_zone: label(100).default('UTC'),
   keep: z.number().int().min(1).max(1_000).default(7),

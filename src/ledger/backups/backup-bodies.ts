@@ -22,7 +22,7 @@ const subject = z.discriminatedUnion('type', [
   z.object({ type: z.literal('volume'), app, name }),
   z.object({ type: z.literal('database'), app, addon }),
 ]);
-const target = z.discriminatedUnion('type', [
+export const backupTarget = z.discriminatedUnion('type', [
   z.object({ type: z.literal('peer'), peer }),
   z.object({ type: z.literal('directory'), peer, path: text(1_000) }),
   z.object({ type: z.literal('s3'), url: text(10_000), region: name, keyId: name, secret: bytes }),
@@ -42,7 +42,7 @@ export const backupBodies: BodySchemas<BackupBody> = {
     schedule: z.object({
       id,
       subject,
-      target,
+      target: backupTarget,
       cron: name,
       zone: name,
       keep: count.min(1),

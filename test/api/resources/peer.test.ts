@@ -27,6 +27,7 @@ const view: View = {
   tokens: new Map(),
   users: new Map(),
   backups: { schedules: new Map(), runs: [] },
+  histories: new Map(),
   dataKey: null,
   apps: new Map([[APP_ID, app()]]),
   names: new Map([['blog', APP_ID]]),

@@ -1,0 +1,79 @@
+/*
+ * The history of a PostgreSQL server is a list of spans, each a base backup and the WAL after it.
+ *
+ * 1. A duty chooses a store and asks its keeper for a round each minute (history-duty.ts). The ledger names only the stores.
+ * 2. The keeper copies the WAL that is new, from the current primary (store-keeper.ts). A span follows a failover onto the
+ *    next timeline. If the WAL does not continue the span (src/history/wal.ts), a new base backup begins another.
+ * 3. A rollback replays one span in a one-off dyno, dumps one database there, and loads that dump like any other.
+ *
+ * Three clocks take part. Commits have the server's time, spans the keeper's, and requests the user's.
+ */
+import { SKEW_MS_MIN, skewOf } from '../../../src/history/wal.ts';
+import type { AppId } from '../../../src/ids.ts';
+import type { FoundSpan, Histories, Rollback, Survey } from '../../../src/interfaces/history.ts';
+import type { Duty } from '../../../src/ledger/duty.ts';
+import { keepsHistory, serverOfDuty } from '../../../src/ledger/history/history-duties.ts';
+import { pause } from '../../lib/waiting/pause.ts';
+import { backupDeadline, failureText } from '../parts.ts';
+import { spool } from '../temporary-blob.ts';
+import { HistoryDuty } from './history-duty.ts';
+import type { HistoryParts } from './history-parts.ts';
+import { Stores } from './stores.ts';
+
+export class AgentHistories implements Histories {
+  readonly #parts: HistoryParts;
+  readonly #stores: Stores;
+
+  constructor(parts: HistoryParts) {
+    this.#parts = parts;
+    this.#stores = new Stores(parts);
+  }
+
+  serve(): void {
+    this.#stores.serve();
+  }
+
+  work(duty: Duty, signal: AbortSignal): Promise<void> {
+    return new HistoryDuty(this.#parts, this.#stores, serverOfDuty(duty), signal).run();
+  }
+
+  async survey(server: AppId, aheadMs: number, wanted?: number): Promise<Survey> {
+    const view = this.#parts.localPeer.view();
+    const stores = keepsHistory(view, server) ? (view.histories.get(server)?.stores ?? []) : [];
+    const faults = new Set<string>();
+    const note = (error: unknown): readonly FoundSpan[] => {
+      faults.add(failureText(error));
+      return [];
+    };
+    const lists = stores.map(async ({ id: store }): Promise<readonly FoundSpan[]> => {
+      const found = await this.#list(server, store, aheadMs);
+      const last = found.at(-1);
+      if (wanted === undefined || last?.span.ending !== null || last.to >= wanted) return found;
+      // The server's clock may be slightly behind, and its last commits not flushed yet.
+      await pause(Math.max(0, wanted + SKEW_MS_MIN - aheadMs - Date.now()), this.#parts.closing);
+      await this.#stores.ask('catch-up', { server, store }).catch(note);
+      return this.#list(server, store, aheadMs);
+    });
+    return { spans: (await Promise.all(lists.map((list) => list.catch(note)))).flat(), faults: [...faults] };
+  }
+
+  async rollBack({ server, from, into, found, at: userAt }: Rollback, cancel: AbortSignal): Promise<void> {
+    const parts = this.#parts;
+    const signal = AbortSignal.any([cancel, backupDeadline(parts)]);
+    const { store, span } = found;
+    const at = userAt + span.from - found.from;
+    const input = this.#stores.read({ server, store }, span.serial, at, signal);
+    await using dump = await spool(
+      parts,
+      parts.engine.replay({ server, addon: from.id, span, at, input }, signal),
+    );
+    await parts.addons.restore(into, dump.read(), signal, true, true);
+  }
+
+  async #list(server: AppId, store: string, aheadMs: number): Promise<readonly FoundSpan[]> {
+    const askedAt = Date.now() + aheadMs;
+    const { spans, now } = await this.#stores.ask('list', { server, store });
+    const skewMs = skewOf({ serverAt: now, askedAt, answeredAt: Date.now() + aheadMs });
+    return spans.map((span) => ({ store, span, from: span.from - skewMs, to: span.to - skewMs }));
+  }
+}

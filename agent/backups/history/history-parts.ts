@@ -1,0 +1,21 @@
+import { isOpen, primaryDyno, type PrimaryDyno } from '../../../src/databases/servers.ts';
+import type { AppId } from '../../../src/ids.ts';
+import type { HistoryEngine } from '../../../src/interfaces/history.ts';
+import type { BackupParts } from '../parts.ts';
+
+export type HistoryParts = BackupParts & {
+  readonly engine: HistoryEngine;
+  /** Holds the stores whose target is this peer. */
+  readonly folder: string;
+};
+
+/** The name that a store's key is sealed under. */
+export const HISTORY_KEY = 'history key';
+
+/** Null while the server accepts no clients, or has incomplete data. */
+export function openPrimary({ localPeer }: HistoryParts, server: AppId): PrimaryDyno | null {
+  const app = localPeer.view().apps.get(server);
+  if (app === undefined || app.volumes.values().some(({ recovery }) => recovery !== undefined)) return null;
+  const dyno = primaryDyno(app, localPeer.peers());
+  return dyno !== null && isOpen(dyno) ? dyno : null;
+}

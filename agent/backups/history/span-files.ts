@@ -1,0 +1,128 @@
+/* A span has the files SERIAL.base and SERIAL.N.wal. Each WAL file continues the one before it. */
+import { joined, peek } from '../../../src/collections/peek.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { Ending, Span, WalHead } from '../../../src/history/span-types.ts';
+import { endingOf, segmentStart, skewOf } from '../../../src/history/wal.ts';
+import type { WalSource } from '../../../src/interfaces/history.ts';
+import type { Chunks } from '../parts.ts';
+import type { StoreFiles } from './store-files.ts';
+
+/** A WAL file begins with two doubles: the time up to which it completes the span, and the length of its WAL. */
+const HEADER_BYTES = 16;
+/** A commit takes its time before it reaches the disk, so it can be in a slightly later file. */
+const FLUSH_MS = 5_000;
+
+export async function beginSpan(
+  files: StoreFiles,
+  source: WalSource,
+  names: Pick<Span, 'serial' | 'release'>,
+): Promise<Span> {
+  // The backup's checkpoint comes after this position.
+  const start = segmentStart((await source.head()).position);
+  let baseBytes = 0;
+  async function* measured(): Chunks {
+    for await (const chunk of source.base()) {
+      baseBytes += chunk.length;
+      yield chunk;
+    }
+  }
+  const storedBaseBytes = await files.write(`${names.serial}.base`, measured());
+  const head = await source.head();
+  const { system, major, timeline, lineage } = head;
+  const skewMs = skewOf(head);
+  const from = head.serverAt - skewMs;
+  const noWal = { start, end: start, fingerprint: '', walFiles: 0, storedWalBytes: 0, ending: null };
+  const span = {
+    ...names,
+    ...noWal,
+    system,
+    major,
+    timeline,
+    lineage,
+    skewMs,
+    from,
+    to: from,
+    baseBytes,
+    storedBaseBytes,
+  };
+  return withWal(files, source, span, head);
+}
+
+/** Adds the server's newest WAL to the span, or ends the span if that WAL does not continue it. */
+export async function extendSpan(files: StoreFiles, source: WalSource, span: Span): Promise<Span> {
+  const head = await source.head();
+  const ending =
+    span.ending ?? endingOf(span, head) ?? mismatch(span, await source.fingerprint(head, span.end));
+  if (ending !== null) return { ...span, ending };
+  try {
+    return await withWal(files, source, span, head);
+  } catch (error) {
+    if (error instanceof PlatformError && error.resource === 'wal') return { ...span, ending: 'lost' };
+    throw error;
+  }
+}
+
+function mismatch(span: Span, fingerprint: string | null): Ending | null {
+  if (fingerprint === null) return 'lost';
+  return fingerprint === span.fingerprint ? null : 'diverged';
+}
+
+async function withWal(files: StoreFiles, source: WalSource, span: Span, head: WalHead): Promise<Span> {
+  const { position: end, timeline, lineage } = head;
+  const to = Math.max(span.to, head.serverAt - span.skewMs);
+  if (end === span.end) return { ...span, to };
+  const header = Buffer.alloc(HEADER_BYTES);
+  header.writeDoubleBE(to);
+  header.writeDoubleBE(end - span.end, 8);
+  const fingerprint = (await source.fingerprint(head, end)) ?? '';
+  const bytes = await files.write(
+    `${span.serial}.${span.walFiles}.wal`,
+    joined(header, source.wal(head, span.end, end)),
+  );
+  return {
+    ...span,
+    to,
+    end,
+    timeline,
+    lineage,
+    fingerprint,
+    walFiles: span.walFiles + 1,
+    storedWalBytes: span.storedWalBytes + bytes,
+  };
+}
+
+/** The base backup, then the WAL up to at least `at`. */
+export async function* readSpan(files: StoreFiles, span: Span, at: number): Chunks {
+  yield* exactly(span.baseBytes, files.read(`${span.serial}.base`));
+  for (let number = 0; number < span.walFiles; number += 1) {
+    const { head, tail } = await peek(files.read(`${span.serial}.${number}.wal`), HEADER_BYTES);
+    if (head.length < HEADER_BYTES) throw truncated();
+    yield* exactly(head.readDoubleBE(8), joined(head.subarray(HEADER_BYTES), tail));
+    if (head.readDoubleBE() > at + FLUSH_MS) return;
+  }
+}
+
+/** Includes the next WAL file, which a crash may have kept out of the catalogue. */
+export async function removeSpan(
+  files: StoreFiles,
+  { serial, walFiles }: Pick<Span, 'serial' | 'walFiles'>,
+): Promise<void> {
+  await files.remove(`${serial}.base`);
+  for (let number = 0; number <= walFiles; number += 1) await files.remove(`${serial}.${number}.wal`);
+}
+
+/** Node's zstd accepts a truncated file. */
+async function* exactly(bytes: number, chunks: Chunks): Chunks {
+  let left = bytes;
+  for await (const chunk of chunks) {
+    left -= chunk.length;
+    yield chunk;
+  }
+  if (left !== 0) throw truncated();
+}
+
+function truncated(): PlatformError {
+  return new PlatformError('invalid_params', 'A file of the history is truncated', {
+    hint: 'Try an earlier time',
+  });
+}

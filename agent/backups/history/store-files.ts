@@ -1,0 +1,108 @@
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline, Readable, type Transform } from 'node:stream';
+import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
+import { PlatformError } from '../../../src/errors.ts';
+import type { HistoryStore } from '../../../src/ledger/history/history-types.ts';
+import { freeBytesOf } from '../../lib/files/keep-room.ts';
+import { joined, peek } from '../../../src/collections/peek.ts';
+import { sealStream, unsealStream } from '../age.ts';
+import { storageOf } from '../backup-files.ts';
+import { DirectoryStorage } from '../directory-storage.ts';
+import { type Chunks, failureText } from '../parts.ts';
+import type { BackupStorage } from '../storage.ts';
+import { HISTORY_KEY, type HistoryParts } from './history-parts.ts';
+
+/** The key is random, so stretching it would add nothing. */
+const WORK_FACTOR = 1;
+/** A database may share the disk. */
+const RESERVE_MIB = 512;
+const CHECK_BYTES = 16 * 1024 ** 2;
+
+/** The files of one store: compressed, with a checksum, and sealed outside the data directory. */
+export class StoreFiles {
+  readonly #storage: BackupStorage;
+  readonly #store: HistoryStore;
+  readonly #key: string | null;
+  readonly #folder: string;
+
+  constructor(parts: HistoryParts, store: HistoryStore) {
+    const { id, key, target } = store;
+    this.#store = store;
+    this.#folder = target.type === 'directory' ? target.path : join(parts.folder, id);
+    this.#storage = storageOf(parts, target) ?? new DirectoryStorage(this.#folder);
+    this.#key = key === null ? null : parts.localPeer.open('cluster', HISTORY_KEY, key);
+  }
+
+  async prepare(): Promise<void> {
+    if (this.#store.target.type !== 'peer') return;
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    await this.#storage.check().catch(() => this.#storage.prepare());
+  }
+
+  /**
+   * Replaces a file of the same name.
+   * @param isVital may use the disk's reserve
+   * @returns the stored size
+   */
+  async write(name: string, chunks: Chunks, isVital: boolean = false): Promise<number> {
+    const key = this.#key;
+    const folder = isVital || this.#store.target.type === 's3' ? null : this.#folder;
+    let [bytes, checkAt] = [0, 0];
+    async function* stored(): Chunks {
+      const zstd = createZstdCompress({ params: { [constants.ZSTD_c_checksumFlag]: 1 } });
+      await using packed = through(chunks, zstd);
+      for await (const chunk of key === null ? packed : sealStream(packed, key, WORK_FACTOR)) {
+        if (folder !== null && bytes >= checkAt) {
+          await mustHaveRoom(folder);
+          checkAt = bytes + CHECK_BYTES;
+        }
+        bytes += chunk.length;
+        yield chunk;
+      }
+    }
+    await this.#storage.write(this.#nameOf(name), stored()).catch(unavailable);
+    return bytes;
+  }
+
+  /** @throws PlatformError `not_found` if the place is available and lacks the file */
+  async *read(name: string): Chunks {
+    try {
+      // Unsealing would report a missing file as a damaged one.
+      const { head, tail } = await peek(this.#storage.read(this.#nameOf(name)), 1);
+      const stored = joined(head, tail);
+      yield* through(this.#key === null ? stored : unsealStream(stored, this.#key), createZstdDecompress());
+    } catch (cause) {
+      if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') unavailable(cause);
+      throw new PlatformError('not_found', `The file "${this.#nameOf(name)}" is missing`, { cause });
+    }
+  }
+
+  remove(name: string): Promise<void> {
+    return this.#storage.remove(this.#nameOf(name)).catch(unavailable);
+  }
+
+  async removeFolder(): Promise<void> {
+    if (this.#store.target.type === 'peer') await rm(this.#folder, { recursive: true, force: true });
+  }
+
+  #nameOf(name: string): string {
+    return `kith-history-${this.#store.id}-${name}.zst${this.#key === null ? '' : '.age'}`;
+  }
+}
+
+/** The reader of the result sees any error. */
+function through(chunks: Chunks, transform: Transform): Transform {
+  return pipeline(Readable.from(chunks, { objectMode: false }), transform, () => undefined);
+}
+
+async function mustHaveRoom(folder: string): Promise<void> {
+  if ((await freeBytesOf(folder)) >= RESERVE_MIB * 1024 ** 2) return;
+  throw new PlatformError('disk_full', `The disk of "${folder}" has less than ${RESERVE_MIB} MiB free`);
+}
+
+function unavailable(cause: unknown): never {
+  throw cause instanceof PlatformError
+    ? cause
+    : new PlatformError('unavailable', `Cannot copy a file of the history: ${failureText(cause)}`, { cause });
+}

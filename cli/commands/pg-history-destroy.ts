@@ -1,0 +1,19 @@
+import { POSTGRESQL } from '../lib/databases/databases.ts';
+import { HISTORY_PATH, showHistory } from '../lib/databases/history.ts';
+import { defineCommand } from '../lib/line/command.ts';
+import { confirm } from '../lib/line/confirm.ts';
+
+export default defineCommand({
+  flags: {
+    confirm: { kind: 'string', short: 'c', value: 'NAME', summary: `${POSTGRESQL.service}, to confirm` },
+  },
+  async run({ api, screen, flags, world }) {
+    await confirm(
+      world,
+      POSTGRESQL.service,
+      flags.confirm,
+      'This deletes the history, so no database can be rolled back',
+    );
+    showHistory(screen, await api.patch(HISTORY_PATH, { enabled: false }));
+  },
+});

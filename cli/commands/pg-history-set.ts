@@ -1,0 +1,30 @@
+import { parseTarget } from '../lib/backups.ts';
+import { HISTORY_PATH, showHistory } from '../lib/databases/history.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
+import { defineCommand } from '../lib/line/command.ts';
+import type { World } from '../lib/line/world.ts';
+
+const FORMS = 'Use days=NUMBER, budget=SIZE such as 500MB or 20GB, or target=TARGET';
+
+export default defineCommand({
+  args: { settings: { is: 'rest', summary: 'days=NUMBER, budget=SIZE or target=TARGET' } },
+  details:
+    'Also turns the history on. A target is PEER, PEER:/DIRECTORY or https://HOST/BUCKET/PREFIX, as for `kith backups:schedule`. The value `auto` restores a default. Lower limits delete the oldest history.',
+  examples: ['kith pg:history:set days=7', 'kith pg:history:set target=attic:/mnt/nas/kith budget=50GB'],
+  async run({ api, screen, args, world }) {
+    if (args.settings.length === 0) throw new UsageError('No setting specified', FORMS);
+    const settings = Object.fromEntries(args.settings.map((word) => parseSetting(word, world)));
+    showHistory(screen, await api.patch(HISTORY_PATH, settings));
+  },
+});
+
+function parseSetting(word: string, world: World): readonly [string, unknown] {
+  const [, key, value = ''] = /^(days|budget|target)=(.+)$/.exec(word) ?? [];
+  if (key !== undefined && value === 'auto') return [key === 'budget' ? 'budget_mb' : key, null];
+  if (key === 'target') return [key, parseTarget(value, world, 'target=')];
+  if (key === 'days' && /^\d+$/.test(value)) return [key, Number(value)];
+  const [, size, unit = ''] = /^(\d+(?:\.\d+)?)([MGT])(?:I?B)?$/.exec(value.toUpperCase()) ?? [];
+  if (key === 'budget' && size !== undefined)
+    return ['budget_mb', Math.ceil(Number(size) * 1024 ** 'MGT'.indexOf(unit))];
+  throw new UsageError(`Invalid setting "${word}"`, FORMS);
+}

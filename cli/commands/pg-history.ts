@@ -1,0 +1,9 @@
+import { HISTORY_PATH, showHistory } from '../lib/databases/history.ts';
+import { defineCommand } from '../lib/line/command.ts';
+
+export default defineCommand({
+  details: 'The history consists of the base backups and WAL that `kith pg:rollback` uses.',
+  async run({ api, screen }) {
+    showHistory(screen, await api.get(HISTORY_PATH));
+  },
+});

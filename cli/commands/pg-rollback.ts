@@ -1,0 +1,95 @@
+import type { AddonResource } from '../../src/api/addon.ts';
+import type { RollbackResource } from '../../src/api/history.ts';
+import { skewOf } from '../../src/history/wal.ts';
+import { formatTime } from '../../src/text/zoned-time.ts';
+import { untilProvisioned } from '../lib/addons.ts';
+import { DUMP_MS, findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
+import { historyOf } from '../lib/databases/history.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
+import { defineCommand } from '../lib/line/command.ts';
+import { confirm } from '../lib/line/confirm.ts';
+import type { Context } from '../lib/line/context.ts';
+import { localZone } from '../lib/local-zone.ts';
+
+export default defineCommand({
+  ofApp: true,
+  args: { addon: { is: 'optional', summary: 'add-on name or attachment name' } },
+  flags: {
+    to: { kind: 'string', value: 'TIME', summary: '"2026-12-26 14:03[:SS] [ZONE]" or "10 minutes ago"' },
+    as: { kind: 'string', value: 'NAME', summary: "prefix for the new add-on's config var" },
+    'in-place': { kind: 'boolean', summary: "replace the database's contents instead of creating an add-on" },
+    confirm: { kind: 'string', short: 'c', value: 'APP', summary: 'app name, to confirm --in-place' },
+  },
+  details:
+    "A time without a zone is in this computer's. `kith pg:info` shows the available times. The data is loaded in one transaction, and other databases stay as they are.",
+  examples: [
+    'kith pg:rollback --to "2026-12-26 14:03" -a blog',
+    'kith pg:rollback --to "10 minutes ago" --in-place -a blog',
+  ],
+  async run(context) {
+    const { api, screen, args, flags, world } = context;
+    const isInPlace = flags['in-place'];
+    if (flags.to === undefined) throw new UsageError('No time specified', 'Add --to "YYYY-MM-DD HH:MM"');
+    if (isInPlace && flags.as !== undefined) throw new UsageError('Use either --as or --in-place');
+    if (!isInPlace && flags.confirm !== undefined)
+      throw new UsageError('--confirm applies only to --in-place');
+    const addon = await findDatabase(api, POSTGRESQL, args.addon, () => context.app());
+    const app = addon.app.name;
+    const askedAt = Date.now();
+    const serverAt = Date.parse((await historyOf(api, addon)).now);
+    const clock = {
+      time_zone: localZone(),
+      client_ahead_ms: -skewOf({ askedAt, serverAt, answeredAt: Date.now() }),
+    };
+    const request = (to: string, into?: string): Promise<RollbackResource> =>
+      api.post(`/kith/addons/${addon.id}/actions/rollback`, { ...clock, to, into }, { timeoutMs: DUMP_MS });
+
+    const { to, time_zone, server_ahead_ms: aheadMs } = await request(flags.to);
+    const time = `${formatTime(Date.parse(to), time_zone)} ${time_zone}`;
+    if (Math.abs(aheadMs) >= 1_000)
+      screen.warn(
+        `The server's clock was ${Math.round(Math.abs(aheadMs) / 1_000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'} this computer's. Using ${time} by this computer's clock`,
+      );
+    if (isInPlace)
+      await confirm(world, app, flags.confirm, `This discards all changes to ${addon.name} since ${time}`);
+    const startedAt = formatTime(Date.now(), 'UTC');
+    const into = isInPlace ? addon : await createBeside(context, addon, flags.as);
+    const result = await screen
+      .progress(`Loading the data of ${time} into ${screen.paintErr.cyan(into.name)}`, () =>
+        request(to, into.id),
+      )
+      .catch((error: unknown) => {
+        if (!isInPlace)
+          screen.warn(
+            `${into.name} may be empty. Remove it with \`kith addons:destroy ${into.name} -a ${app}\``,
+          );
+        throw error;
+      });
+    if (screen.isJson) return screen.json({ ...result, time_zone });
+    screen.line(
+      isInPlace
+        ? `To undo this: kith pg:rollback ${addon.name} --to "${startedAt} UTC" --in-place -a ${app}`
+        : `${addon.name} is unchanged. To query the earlier data: kith pg:psql ${into.name} -a ${app}`,
+    );
+  },
+});
+
+function createBeside(
+  { api, screen, world }: Pick<Context, 'api' | 'screen' | 'world'>,
+  { app, plan }: AddonResource,
+  name: string | undefined,
+): Promise<AddonResource> {
+  const create = async (): Promise<AddonResource> => {
+    const attachment = name === undefined ? {} : { attachment: { name } };
+    const made = await api.post<AddonResource>(`/apps/${app.id}/addons`, {
+      plan: { name: plan.name },
+      ...attachment,
+    });
+    return made.state === 'provisioning' ? untilProvisioned(api, world, made) : made;
+  };
+  return screen.progress(
+    `Creating a database on ${screen.app(app.name)}`,
+    create,
+    (made) => `done, ${made.name} as ${made.config_vars.join(', ')}`,
+  );
+}

@@ -1,0 +1,45 @@
+import type { AddonResource } from '../../../src/api/addon.ts';
+import type { HistoryResource } from '../../../src/api/history.ts';
+import { formatPeriods } from '../../../src/text/zoned-time.ts';
+import type { Client } from '../api/client.ts';
+import type { Context } from '../line/context.ts';
+import { localZone } from '../local-zone.ts';
+import { formatBytes } from '../print/bytes.ts';
+import { POSTGRESQL } from './databases.ts';
+
+export const HISTORY_PATH = `/kith/providers/${POSTGRESQL.service}/history`;
+
+export function historyOf(api: Client, { id }: AddonResource): Promise<HistoryResource> {
+  return api.get(`/kith/addons/${id}/history`);
+}
+
+/** The line for `pg:info`. Older agents and servers that Kith does not run have none. */
+export async function rollbackFact(api: Client, addon: AddonResource): Promise<Record<string, string>> {
+  if (addon.addon_service.name !== POSTGRESQL.service) return {};
+  const history = await historyOf(api, addon).catch(() => null);
+  return history === null ? {} : { Rollback: reachText(history) };
+}
+
+export function showHistory(screen: Context['screen'], history: HistoryResource): void {
+  if (screen.isJson) return screen.json(history);
+  const place = history.target ?? history.locations[0];
+  screen.heading(history.server.name);
+  if (!history.enabled) return screen.facts({ Rollback: reachText(history) });
+  screen.facts({
+    Rollback: reachText(history),
+    Target: history.target ?? `auto${place === undefined ? '' : ` (${place})`}`,
+    'Older parts': history.locations.filter((each) => each !== place).join(', '),
+    Days: String(history.days),
+    Size: `${formatBytes(history.bytes)} of ${formatBytes(history.budget_bytes)}`,
+    Problems: history.problems.join('. '),
+  });
+}
+
+function reachText({ enabled, periods, problems }: HistoryResource): string {
+  if (!enabled) return 'off. An admin can turn it on with `kith pg:history:set days=7`';
+  if (periods.length === 0) return problems.length === 0 ? 'starting' : 'not available';
+  return formatPeriods(
+    periods.map(({ from, to }) => ({ from: Date.parse(from), to: Date.parse(to) })),
+    localZone(),
+  );
+}

@@ -1,0 +1,48 @@
+import { z } from 'zod';
+import { get, patch, post } from '../endpoint.ts';
+import { label } from '../fields.ts';
+import { targetShape } from './backups.ts';
+
+/** Null restores a default. */
+const settings = z.object({
+  enabled: z.boolean().optional(),
+  target: targetShape.nullish(),
+  days: z.number().int().min(1).max(365).nullish(),
+  budget_mb: z
+    .number()
+    .int()
+    .min(1)
+    .max(2 ** 30)
+    .nullish(),
+});
+const rollback = z.object({
+  to: label(100),
+  time_zone: label(100).default('UTC'),
+  /** How far the client's clock is ahead of the peer's. */
+  client_ahead_ms: z.number().int().min(-1e13).max(1e13).default(0),
+  /** The add-on whose contents are replaced. Without it, the time is only checked. */
+  into: label(300).nullish(),
+});
+
+export const historyEndpoints = {
+  info: get('/kith/providers/:provider/history', {
+    title: "Show a server's rollback history",
+    needs: 'admin',
+  }),
+  set: patch('/kith/providers/:provider/history', {
+    title: "Configure a server's rollback history",
+    needs: 'admin',
+    body: settings,
+  }),
+  ofAddon: get('/kith/addons/:addon/history', {
+    title: 'Show how far a database can be rolled back',
+    needs: 'user',
+  }),
+  rollback: post('/kith/addons/:addon/actions/rollback', {
+    title: 'Restore a database as it was at a time',
+    needs: 'user',
+    isProtected: true,
+    body: rollback,
+    status: 200,
+  }),
+};

@@ -1,0 +1,36 @@
+import type { PeerId } from '../ids.ts';
+import type { PeerStatus } from '../interfaces/local-peer.ts';
+import { FORMAT_WITH_FOLLOWERS } from '../ledger/format.ts';
+import type { History } from '../ledger/history/history-types.ts';
+import type { Volume } from '../ledger/volumes/volume-types.ts';
+
+const FREE_MIB_MIN = 1_024;
+
+/** The host that should write the history now. The present one stays unless another is clearly better. */
+export function chooseKeeper(
+  { target, stores }: Pick<History, 'target' | 'stores'>,
+  { place, roles }: Pick<Volume, 'place' | 'roles'>,
+  peers: readonly PeerStatus[],
+): PeerId | null {
+  if (target !== null && target.type !== 's3') return target.peer;
+  const freeMiB = ({ facts }: PeerStatus): number => facts?.disk?.freeMiB ?? FREE_MIB_MIN;
+  // The worst comes first. A follower's host would have to give the history up at each switch.
+  const flaws = (status: PeerStatus): string =>
+    [
+      target === null && (status.facts?.disk?.trouble !== undefined || freeMiB(status) < FREE_MIB_MIN),
+      target === null && status.peer === place.peer,
+      status.peer !== stores[0]?.keeper,
+      status.facts?.draining === true,
+      status.peer === roles?.follower?.peer,
+    ]
+      .map(Number)
+      .join('');
+  const able = peers.filter(
+    ({ verdict, facts }) => verdict === 'alive' && (facts?.format ?? 1) >= FORMAT_WITH_FOLLOWERS,
+  );
+  return (
+    able.sort(
+      (a, b) => Number(flaws(a)) - Number(flaws(b)) || freeMiB(b) - freeMiB(a) || (a.peer < b.peer ? -1 : 1),
+    )[0]?.peer ?? null
+  );
+}

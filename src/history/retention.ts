@@ -1,0 +1,79 @@
+import type { PeerStatus } from '../interfaces/local-peer.ts';
+import type { HistoryStore, HistoryWish } from '../ledger/history/history-types.ts';
+import type { Catalogue, Ending, Span, WalHead } from './span-types.ts';
+import { driftMs, SKEW_MS_MIN } from './wal.ts';
+
+export type Limits = { readonly days: number; readonly budgetBytes: number };
+
+const DAY_MS = 24 * 3_600_000;
+const MIB = 1024 ** 2;
+const OUTSIDE_BUDGET_MIB = 20 * 1024;
+/** These bound the time and disk space of a rollback, which reads all files of a span up to its time. */
+const WAL_FILES_MAX = 3_000;
+const WAL_BYTES_MAX = 1024 * MIB;
+/** How long a gap counts as a problem after a new base backup has ended it. */
+const GAP_NEWS_MS = 3_600_000;
+/** The other endings are planned. */
+const FAULTS: Partial<Record<Ending, string>> = {
+  lost: 'the server deleted WAL before it was copied',
+  clock: "a host's clock jumped",
+  diverged: 'the server went back to older data',
+};
+
+export function limitsOf(
+  { days, budgetMiB }: HistoryWish,
+  store: HistoryStore | undefined,
+  peers: readonly PeerStatus[],
+): Limits {
+  const disk = peers.find(({ peer }) => store?.target.type === 'peer' && peer === store.keeper)?.facts?.disk;
+  return {
+    days,
+    budgetBytes:
+      (budgetMiB ?? (disk === undefined ? OUTSIDE_BUDGET_MIB : Math.floor(disk.totalMiB / 10))) * MIB,
+  };
+}
+
+export function storedBytes(spans: readonly Span[]): number {
+  return spans.reduce((sum, span) => sum + span.storedBaseBytes + span.storedWalBytes, 0);
+}
+
+/** Only whole spans expire, so each must stay a small part of the limits. */
+export function needsBase(span: Span, head: WalHead, { days, budgetBytes }: Limits): boolean {
+  return (
+    span.ending !== null ||
+    driftMs(head, span.skewMs) > SKEW_MS_MIN ||
+    span.to - span.from > days * DAY_MS ||
+    span.walFiles > WAL_FILES_MAX ||
+    span.end - span.start > Math.max(2 * span.baseBytes, WAL_BYTES_MAX) ||
+    span.storedWalBytes > Math.max(span.storedBaseBytes, budgetBytes / 4)
+  );
+}
+
+/** Moves old spans to the trash. One that still receives WAL always stays. */
+export function pruned(catalogue: Catalogue, limits: Limits, now: number): Catalogue {
+  const [oldest, ...spans] = catalogue.spans;
+  if (oldest === undefined || (spans.length === 0 && oldest.ending === null)) return catalogue;
+  const isExpired = oldest.to < now - limits.days * DAY_MS;
+  if (!isExpired && (spans.length === 0 || storedBytes(catalogue.spans) <= limits.budgetBytes))
+    return catalogue;
+  return pruned(
+    { ...catalogue, spans, trash: [...catalogue.trash, oldest], cutAt: isExpired ? null : oldest.to },
+    limits,
+    now,
+  );
+}
+
+/** What a user should know about a store that works. The text stays the same while the cause lasts. */
+export function shortcoming(
+  { spans, cutAt }: Catalogue,
+  { days, budgetBytes }: Limits,
+  now: number,
+): string | null {
+  const [before, last] = [spans.at(-2), spans.at(-1)];
+  const fault = before?.ending == null ? undefined : FAULTS[before.ending];
+  if (fault !== undefined && last !== undefined && now - last.from < GAP_NEWS_MS)
+    return `It has a gap, because ${fault}. It continues from a new base backup`;
+  const isTight = storedBytes(spans) > budgetBytes / 4 && cutAt !== null && cutAt > now - days * DAY_MS;
+  if (!isTight && storedBytes(spans) <= budgetBytes) return null;
+  return `Its budget of ${budgetBytes / MIB} MB is too small for ${days === 1 ? 'a day' : `${days} days`}`;
+}

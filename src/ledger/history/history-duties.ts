@@ -1,0 +1,31 @@
+import type { Problem } from '../../examination.ts';
+import type { AppId } from '../../ids.ts';
+import type { Duty } from '../duty.ts';
+import { FORMAT_WITH_FOLLOWERS } from '../format.ts';
+import type { View } from '../view.ts';
+
+const PREFIX = 'history/';
+
+/** A duty lasts until the last store is deleted. */
+export function historyDuties(view: View): readonly Duty[] {
+  return [...view.histories]
+    .filter(([app, { stores }]) => keepsHistory(view, app) || stores.length > 0)
+    .map(([app]) => ({ kind: 'history', key: PREFIX + app, format: FORMAT_WITH_FOLLOWERS }));
+}
+
+export function serverOfDuty({ key }: Duty): AppId {
+  return key.slice(PREFIX.length) as AppId;
+}
+
+export function keepsHistory({ histories, apps }: View, app: AppId): boolean {
+  const server = apps.get(app);
+  return histories.get(app)?.isOn === true && server !== undefined && !server.destroyed;
+}
+
+export function historyProblems(view: View): readonly Problem[] {
+  return [...view.histories].flatMap(([app, { problem }]): Problem[] => {
+    if (problem === null || !keepsHistory(view, app)) return [];
+    const message = `The rollback history of "${view.apps.get(app)?.name}" is incomplete: ${problem}`;
+    return [{ id: 'history_incomplete', severity: 'warning', message, hint: 'See `kith pg:history`' }];
+  });
+}
