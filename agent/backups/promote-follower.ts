@@ -49,5 +49,7 @@ export async function promoteFollower(
     );
   }
   await replicas.force({ app: asked.app, volume: asked.volume }, peer);
-  return [`Promoted the follower of "${app.name}" on "${host}", and used no backup. ${plan.warning}`];
+  return [
+    `Promoted the follower of "${app.name}" on "${host}", and used no backup. Any writes that only "${primary.peer.name}" had are missing`,
+  ];
 }

@@ -62,6 +62,7 @@ function explainVolume(snapshot: ClusterSnapshot, slot: WantedSlot, volume: Slot
   const peer = snapshot.byId.get(id);
   const waits = `Waiting for its volume "${name}" on "${peer?.facts.name ?? id}"`;
   if (peer === undefined || obstacleOf(snapshot, peer, slot) === 'away') {
+    if (slot.isSeat === true) return `${waits}, which is not reachable`;
     return `${waits}, which is not reachable. If that host is dead, run \`kith volumes:recover ${volumeArgs(volume)}\``;
   }
   return (

@@ -57,6 +57,9 @@ function missing(share: VolumeShare): SlotVolume {
 function whyStopped(view: Apps, app: App, volume: Volume): string | null {
   const host = lostWith(view, volume);
   if (host !== null) {
+    // The slot of a server with a follower sees only its own copy of the volume.
+    const whole = view.apps.get(app.id)?.volumes.get(volume.id) ?? volume;
+    if (lostWith(view, whole) === null) return `was on the removed host "${host}", but has a second copy`;
     const { found, hint } = lostVolumeText(app.name, volume.name, host);
     return `${found}. ${hint}`;
   }

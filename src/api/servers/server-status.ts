@@ -116,7 +116,7 @@ function survival({ follower, witness }: Hosts, obstacle: string | null): Surviv
   if (follower.state === 'unreachable') return unprotected(`${subject} is not reachable`);
   if (!follower.in_sync || follower.state !== 'streaming')
     return unprotected(withProblem(`${subject} is not in sync`, follower));
-  if (witness === null) return { survives: 'manual', reason: 'No third host is there to act as witness' };
+  if (witness === null) return { survives: 'manual', reason: 'There is no third host to act as witness' };
   if (!witness.alive)
     return { survives: 'manual', reason: `The witness "${witness.peer.name}" is not reachable` };
   return { survives: 'automatic', reason: null };

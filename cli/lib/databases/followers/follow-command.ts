@@ -33,7 +33,7 @@ export function followCommand(engine: Engine): Command {
       const { app, needs_update: needsUpdate } = await mustStatus(api, engine);
       const peer = flags.peer === undefined ? null : (await api.get<PeerResource>(peerPath(flags.peer))).id;
       if (needsUpdate && !off)
-        screen.note(`${app.name} needs newer scripts for a follower, so it restarts once`);
+        screen.note(`${app.name} has older scripts, so adding a follower restarts it once`);
       const label = `${off ? 'Removing the follower of' : 'Building a follower for'} ${screen.app(app.name)}`;
       const done = await screen.progress(label, async (update) => {
         await api.put(providerPath(engine, 'follower'), { enabled: !off, peer }, { timeoutMs: UPDATE_MS });
