@@ -42,14 +42,8 @@ export const addons: CommandGroup = {
       'upgrade the PostgreSQL server to a new major version',
       () => import('../commands/pg-upgrade.ts'),
     ),
-    'pg:follow': entry(
-      'give the PostgreSQL server a follower',
-      () => import('../commands/pg-follow.ts'),
-    ),
-    'pg:switch': entry(
-      'make the PostgreSQL follower the primary',
-      () => import('../commands/pg-switch.ts'),
-    ),
+    'pg:follow': entry('give the PostgreSQL server a follower', () => import('../commands/pg-follow.ts')),
+    'pg:switch': entry('make the PostgreSQL follower the primary', () => import('../commands/pg-switch.ts')),
     'pg:credentials:rotate': entry(
       'rotate the credentials of a PostgreSQL add-on',
       () => import('../commands/pg-credentials-rotate.ts'),
@@ -64,14 +58,8 @@ export const addons: CommandGroup = {
     ),
     'redis:info': entry('show a Redis add-on', () => import('../commands/redis-info.ts')),
     'redis:cli': entry('open `redis-cli` on a Redis add-on', () => import('../commands/redis-cli.ts')),
-    'redis:follow': entry(
-      'give the Redis server a follower',
-      () => import('../commands/redis-follow.ts'),
-    ),
-    'redis:switch': entry(
-      'make the Redis follower the primary',
-      () => import('../commands/redis-switch.ts'),
-    ),
+    'redis:follow': entry('give the Redis server a follower', () => import('../commands/redis-follow.ts')),
+    'redis:switch': entry('make the Redis follower the primary', () => import('../commands/redis-switch.ts')),
     'redis:credentials:rotate': entry(
       'rotate the credentials of a Redis add-on',
       () => import('../commands/redis-credentials-rotate.ts'),

@@ -31,7 +31,8 @@ export function stayingDynos(
     if (app === undefined) return [];
     const named = { app: app.name, dyno: `${type}.${index}` };
     const volume = replicatedFor(app, type);
-    if (volume !== undefined && volume.roles.follower?.peer === peer) return [{ ...named, volume: volume.name, follower: true }];
+    if (volume !== undefined && volume.roles.follower?.peer === peer)
+      return [{ ...named, volume: volume.name, follower: true }];
     if (volume?.replication && canSwitch(view, peers, { app, volume, engine: volume.replication.engine }))
       return [];
     const mounted = mountedBy(view, app, type);

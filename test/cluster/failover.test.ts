@@ -83,7 +83,12 @@ test('commands and metrics show the follower', async () => {
 });
 
 test('a collaborator sees the server only through an app that uses it', async () => {
-  const { token } = await ash.json<TokenResource>(['tokens:create', 'eve@example.com', '--role', 'collaborator']);
+  const { token } = await ash.json<TokenResource>([
+    'tokens:create',
+    'eve@example.com',
+    '--role',
+    'collaborator',
+  ]);
   const { id } = await ash.json<{ id: string }>(['pg:info', '-a', 'blog']);
   expect(await read(ash, `/kith/addons/${id}/server`, token ?? '')).toContain('not_found');
   expect(await read(ash, '/metrics', token ?? '')).not.toContain('database');
