@@ -155,6 +155,34 @@ test('promotes a follower that restarted without a primary, with all that it had
   await pair.sync();
 });
 
+test('promotes a follower that cannot answer queries without its primary', async () => {
+  // With over 64 open subtransactions, a standby cannot tell which rows are visible.
+  const client = new Client(pair.primary.url).on('error', () => {});
+  await client.connect();
+  await client.query(`BEGIN; ${`SAVEPOINT s; INSERT INTO words VALUES ('open');`.repeat(70)}`);
+  await pair.primary.sql('CHECKPOINT');
+  await add('hidden');
+  await eventually(() => has(pair.follower, 'hidden'));
+  await pair.follower.sql('CHECKPOINT');
+  pair.split();
+  await pair.follower.start();
+  await pair.follower.idlePosition();
+  await expect(pair.follower.sql('SELECT')).rejects.toThrow(/database system|ECONNREFUSED/);
+  await pair.promote();
+  expect(await has(pair.primary, 'hidden')).toBe(true);
+  await pair.sync();
+});
+
+test('rebuilds indexes at a promotion if the primary sorted with other libraries', async () => {
+  await pair.primary.sql('CREATE INDEX sorted ON words (word COLLATE "en-x-icu")');
+  await pair.primary.sql(`COMMENT ON ROLE kith_replication IS 'glibc 1.0'`);
+  const file = `SELECT pg_relation_filenode('sorted')`;
+  const before = await pair.primary.sql(file);
+  await pair.switchOver();
+  expect(await pair.primary.sql(file)).not.toBe(before);
+  await pair.sync(false);
+});
+
 test.each([
   ['grows', '1024', '128'],
   ['shrinks', '512', '64'],

@@ -22,7 +22,7 @@ const QUERY_MS = 3_000;
 const REPAIR_EVERY_MS = 2_000;
 /** A step waits this long for a new order's effect, which saves a switch the time until the next step. */
 const EFFECT_MS = 500;
-const EFFECT_EVERY_MS = 10;
+const EFFECT_EVERY_MS = 20;
 const UNKNOWN: Observation = { tag: 'unknown' };
 
 export function postgresReplica(dyno: ReplicaDyno): ReplicaDriver {
@@ -67,7 +67,7 @@ class PostgresReplica implements ReplicaDriver {
     this.#primary.reset();
     let state = await this.#control.give(words);
     this.#given = words;
-    this.#repairAt = performance.now() + (words.startsWith('lead') ? 0 : REPAIR_EVERY_MS);
+    this.#repairAt = performance.now() + REPAIR_EVERY_MS;
     const deadline = performance.now() + EFFECT_MS;
     while ((!state.isCurrent || state.phase === 'busy') && performance.now() < deadline) {
       await sleep(EFFECT_EVERY_MS);
@@ -123,6 +123,8 @@ class PostgresReplica implements ReplicaDriver {
   }
 
   #settle(state: ScriptState): void {
-    if (state.isCurrent && state.problem === '') this.#steady = state;
+    if (!state.isCurrent || state.problem !== '') return;
+    this.#steady = state;
+    this.#repairAt = 0;
   }
 }
