@@ -127,7 +127,9 @@ test("committed data survives a crash of the server's host", { timeout: TEST_MS 
   expect(await ash.json(['addons:info', 'heroku-redis', '-a', APP])).toMatchObject({
     plan: { name: `${REDIS}:mini` },
   });
-  await redis(birch, 'SET', 'cat', "Tom's");
+  // Without the user and the database number.
+  const bare = `"$(echo "$REDIS_URL" | sed -E 's,//[^:]+,//,; s,/[0-9]+$,,')"`;
+  await birch.kith(['run', '-a', APP, `redis-cli -u ${bare} SET cat "Tom's"`]);
   const before = await visits(ash, APP);
   cedar.kill();
   await cedar.start();
