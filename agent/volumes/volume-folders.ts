@@ -7,6 +7,7 @@ import type { HeldCopy } from '../../src/volumes/plan-volumes.ts';
 const TRASH_KEPT_MS = 7 * 24 * 3_600_000;
 /** How long to keep a received copy whose sender never completed the move. */
 const ARRIVED_KEPT_MS = 24 * 3_600_000;
+const FOLLOWER = '.follower';
 const NAME = /^([0-9a-f-]{36})\.([0-9a-f]{16})$/;
 
 /**
@@ -71,12 +72,20 @@ export class VolumeFolders {
     }
   }
 
-  async discard(volume: VolumeId, copy: string): Promise<void> {
+  async discard(volume: VolumeId, copy: string, suffix: string = ''): Promise<void> {
     const held = this.#held.get(nameOf(volume, copy));
     if (held === undefined) return;
     const path = held.state === 'live' ? this.path(volume, copy) : this.#at('.arrived', volume, copy);
-    await rename(path, join(this.#dir, '.trash', `${Date.now()}-${nameOf(volume, copy)}`));
+    await rename(path, join(this.#dir, '.trash', `${Date.now()}-${nameOf(volume, copy)}${suffix}`));
     this.#held.delete(nameOf(volume, copy));
+  }
+
+  /** Keeps only the latest such copy of a volume in the trash, because followers are replaced unattended. */
+  async discardFollower(volume: VolumeId, copy: string): Promise<void> {
+    const trash = join(this.#dir, '.trash');
+    const earlier = (await readdir(trash)).filter((name) => name.includes(volume) && name.endsWith(FOLLOWER));
+    await this.discard(volume, copy, FOLLOWER);
+    for (const name of earlier) await rm(join(trash, name), { recursive: true, force: true });
   }
 
   /** Moves a live copy to `.kept`, which only the user empties. */

@@ -103,6 +103,7 @@ export class VolumeKeeper {
       }
       case 'discard':
         if (step.isOverruled === true) await folders.setAside(step.volume, step.copy);
+        else if (step.wasFollower === true) await folders.discardFollower(step.volume, step.copy);
         else await folders.discard(step.volume, step.copy);
         break;
     }

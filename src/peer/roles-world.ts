@@ -41,7 +41,7 @@ export function rolesWorldOf(
     published: roles ?? firstRoles(place),
     isStopped: hold !== null || mount === null || quantityOf(app, mount.type) === 0,
     wantsFollower: replication?.isOn === true && whyUnfit(view, app, volume) === null,
-    preferred: replication?.peer ?? null,
+    preferred: replication?.peer == null ? null : { peer: replication.peer, wish: replication.by },
     hosts: () => followerHosts(view, peerStatusesIn(state), app, volume),
     witnesses: () => witnessHosts(peerStatusesIn(state)),
     verdictOf: (peer) =>

@@ -18,6 +18,7 @@ export function primaryWish(turn: Turn): Roles | null {
   const own = world.dynoOf(roles.primary);
   if (roles.isInSync) return wishInSync(turn, own);
   if (state.server.stage !== 'joining') enter(turn, leads(state.server) ? 'leading' : 'passive');
+  if (state.isUnopened) return wishUnopened(turn, own);
   // A new follower replaces the only other copy, so this one must be known to work.
   const works =
     roles.version === 0
@@ -58,6 +59,14 @@ export function restartsInPlace({ state, world, span }: Turn): boolean {
   if (outdated === 'stack' || follower === null || world.isDraining(follower.peer)) return true;
   const waitMs = world.verdictOf(follower.peer) === 'alive' ? timing.RENEW_MS : timing.HEAR_MS;
   return span('outdated', true) >= waitMs;
+}
+
+/** A copy can look complete and still fail to start, for example on a full disk. */
+function wishUnopened(turn: Turn, own: SeatDyno | null): Roles | null {
+  const { state, world, span } = turn;
+  const fails = state.server.problem !== undefined || (own?.crashes ?? 0) > 0;
+  const isDue = span('unopened', !world.isStopped) >= timing.HUNG_MS && fails && readyFollower(turn) !== null;
+  return isDue ? swapped({ ...state.votes.roles, isInSync: true }, 'failover') : null;
 }
 
 function wishToJoin(turn: Turn): Roles | null {
@@ -151,7 +160,13 @@ function newFollower(turn: Turn): Roles | null {
   const peer = chooseFollower(turn);
   if (peer === (roles.follower?.peer ?? null)) return null;
   if (turn.state.server.stage === 'joining') enter(turn, 'leading');
-  return withFollower(roles, peer && { peer, copy: turn.world.newCopy() });
+  const { preferred, newCopy } = turn.world;
+  const hasFailed =
+    preferred !== null && preferred.peer === roles.follower?.peer && turn.state.avoided.has(preferred.peer);
+  return {
+    ...withFollower(roles, peer && { peer, copy: newCopy() }),
+    ...(hasFailed && { failedWish: preferred.wish }),
+  };
 }
 
 function liveFollower({ state, world }: Turn): SeatDyno | null {

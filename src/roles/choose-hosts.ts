@@ -7,15 +7,15 @@ import { AVOID_MS, HEAR_MS, NEW_FOLLOWER_MS, NEW_WITNESS_MS } from './timing.ts'
 /** Where the follower should be. A failing one stays until another host can replace it. */
 export function chooseFollower(turn: Turn): PeerId | null {
   const { state, world, span } = turn;
-  const { follower } = state.votes.roles;
+  const { follower, failedWish } = state.votes.roles;
   if (!world.wantsFollower) return null;
-  const isWelcome = (peer: PeerId | null): boolean =>
-    peer !== null &&
-    peer !== world.self &&
-    peer !== follower?.peer &&
-    (state.avoided.get(peer) ?? 0) <= world.now;
-  const asked = state.target ?? world.preferred;
-  if (asked !== null && isWelcome(asked) && world.hosts().includes(asked)) return asked;
+  const isWelcome = (peer: PeerId): boolean =>
+    peer !== follower?.peer && (state.avoided.get(peer) ?? 0) <= world.now;
+  const preferred = world.preferred?.wish === failedWish ? undefined : world.preferred?.peer;
+  const asked = state.target ?? preferred;
+  const isAskedFree =
+    asked !== undefined && asked !== follower?.peer && (asked === preferred || isWelcome(asked));
+  if (isAskedFree && world.hosts().includes(asked)) return asked;
   if (follower === null || world.verdictOf(follower.peer) === 'removed')
     return world.hosts().find(isWelcome) ?? null;
   const isAway = world.verdictOf(follower.peer) !== 'alive' || world.isDraining(follower.peer);

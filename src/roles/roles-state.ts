@@ -27,7 +27,8 @@ export type RolesWorld = {
   /** The volume is held, or its type is scaled to 0. */
   readonly isStopped: boolean;
   readonly wantsFollower: boolean;
-  readonly preferred: PeerId | null;
+  /** The host that a user named, and the op of that wish. */
+  readonly preferred: { readonly peer: PeerId; readonly wish: string } | null;
   /** A name for a new copy. */
   readonly newCopy: () => string;
   /** Live peers that could take a new follower, the best first. */
@@ -60,6 +61,8 @@ export type RolesState = {
   readonly server: Server;
   /** Since this agent started, it has seen that the other copy was not promoted by force. */
   readonly isConfirmed: boolean;
+  /** This primary has let no client in since the other copy was complete, so it may still hand over. */
+  readonly isUnopened: boolean;
   /** The peer that a user wants as the primary. */
   readonly target: PeerId | null;
   /** Until when each host on which a follower failed is passed over. */
@@ -118,6 +121,7 @@ export function restoreRoles(votes: Votes, now: number): RolesState {
     votes,
     server: newServer(null),
     isConfirmed: false,
+    isUnopened: false,
     target: null,
     avoided: new Map(),
     spans: new Map(),

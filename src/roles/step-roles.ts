@@ -5,7 +5,7 @@
  * 1. The primary stops waiting for its follower only after the roles say that it is out of sync.
  * 2. The roles call a follower in sync only after the primary waits for it and it has caught up.
  * 3. Only a follower in sync is promoted. This and rule 1 change the same version of the roles, so one of them loses
- *    (ballot.ts).
+ *    (ballot.ts). A new primary that fails before its first client may hand back, since nothing was written.
  * 4. A promoted follower confirms nothing more, so the old primary can acknowledge nothing more.
  *
  * A user's `force` breaks rule 3, and keeps the other copy. The ledger spreads the roles to placement
@@ -72,6 +72,10 @@ function beginTurn(before: RolesState, world: RolesWorld): Turn {
 function adopt({ state }: Turn, votes: Votes): void {
   const [before, after] = [state.votes.roles, votes.roles];
   state.votes = votes;
+  if (before === after) return;
+  const isNext = before.isInSync && after.term === before.term && after.version === before.version + 1;
+  const isOtherComplete = isNext && (after.cause === 'switch' || after.epoch === before.epoch);
+  state.isUnopened = isOtherComplete && 'position' in state.server.seen;
   if (before.epoch === after.epoch && before.primary.copy === after.primary.copy) return;
   state.server = { ...state.server, stage: 'passive' };
   state.target = null;
@@ -104,6 +108,7 @@ function observe(
   // Without an order, this is a server that the previous agent left leading.
   const isMeant = isPrimary && order === server.order && (order === null || order.tag === 'lead');
   let { stage } = server;
+  if (seen.tag === 'leading') state.isUnopened = false;
   if (seen.tag === 'leading' && stage === 'passive' && isMeant) stage = 'leading';
   if (seen.tag !== 'leading' && stage !== 'yielding') stage = 'passive';
   state.server = seen.tag === 'unknown' ? server : { ...server, seen, seenUnder: order, stage };

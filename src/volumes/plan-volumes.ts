@@ -33,6 +33,7 @@ export type VolumeStep =
       readonly volume: VolumeId;
       readonly copy: string;
       readonly isOverruled?: true;
+      readonly wasFollower?: true;
     };
 
 const appsWithVolumes = valuesWhere((app: App) => app.volumes.size > 0 || app.destroyedVolumes.size > 0);
@@ -51,6 +52,7 @@ export function planVolumes(
   const steps: VolumeStep[] = [];
   const kept = new Set<string>();
   const overruled = new Set<string>();
+  const withRoles = new Set<VolumeId>();
   // Keep copies of unknown volumes, because their ops may not have arrived yet.
   const known = new Set<VolumeId>();
   for (const { id: app, volumes, destroyedVolumes, destroyed } of appsWithVolumes(view.apps)) {
@@ -59,6 +61,7 @@ export function planVolumes(
     for (const volume of volumes.values()) {
       for (const copy of copiesToKeep(volume, self)) kept.add(keyOf(volume.id, copy));
       for (const copy of volume.overruled ?? []) overruled.add(copy);
+      if (volume.roles !== undefined) withRoles.add(volume.id);
       if (!busy.has(volume.id)) steps.push(...stepsFor(view, app, volume, self, held));
     }
   }
@@ -66,7 +69,13 @@ export function planVolumes(
     // Received copies are ahead of the ledger, so they expire by age instead.
     if (state === 'arrived' || !known.has(volume) || kept.has(keyOf(volume, copy)) || busy.has(volume))
       continue;
-    steps.push({ tag: 'discard', volume, copy, ...(overruled.has(copy) && { isOverruled: true }) });
+    steps.push({
+      tag: 'discard',
+      volume,
+      copy,
+      ...(overruled.has(copy) && { isOverruled: true }),
+      ...(withRoles.has(volume) && { wasFollower: true }),
+    });
   }
   return steps;
 }

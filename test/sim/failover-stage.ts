@@ -64,8 +64,8 @@ export class FailoverStage extends Stage {
     this.untilSafe();
   }
 
-  wish(isOn: boolean): Command {
-    const wish = { engine: 'postgresql', isOn, peer: null, secret: new Uint8Array() } as const;
+  wish(isOn: boolean, peer: PeerId | null = null): Command {
+    const wish = { engine: 'postgresql', isOn, peer, secret: new Uint8Array() } as const;
     return { type: 'volume.replicate', app: this.id, volume: VOLUME, wish };
   }
 
@@ -135,12 +135,14 @@ export function playFailover(seed: number, flaw: SimServers['flaw'] = null): num
     }
     stage.run(random.between(0, random.chance(0.05) ? 80_000 : 12_000));
     keepers.full = null;
+    if (random.chance(0.3)) servers.broken.clear();
     stage.heal();
     for (const peer of stage.peers) peer.start();
     runToChange(stage);
   }
   faults.end();
   keepers.loss = 0;
+  servers.broken.clear();
   // Outlasts the longest back-off of a crashed dyno.
   stage.untilSafe(1_800_000);
   return stage.roles.epoch - 1;
@@ -166,6 +168,7 @@ function strike(stage: FailoverStage): void {
     () => stage.freeze(host, ms),
     () => stage.servers.frozen.set(host, clock.now + ms),
     () => (stage.keepers.full = host),
+    () => stage.servers.broken.add(host),
     () => stage.restart(host),
     () => stage.keepers.dispatch(primary, { tag: 'target', peer: other.peer }),
   ];

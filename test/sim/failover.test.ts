@@ -90,6 +90,57 @@ describe('three hosts', () => {
     stage.until('writes work', () => stage.isServing, 30_000);
   });
 
+  test('a forced promotion keeps the copy of a primary that the forced host never knew', () => {
+    const stage = new FailoverStage(3);
+    const { primary, follower, witness } = stage.cast();
+    stage.split([follower]);
+    stage.run(90_000);
+    stage.keepers.dispatch(primary, { tag: 'target', peer: witness.peer });
+    stage.run(10_000);
+    const copy = stage.servers.copies.get(stage.roles.primary.copy);
+    stage.servers.isLossExpected = true;
+    stage.keepers.dispatch(follower, { tag: 'force' });
+    stage.run(5_000);
+    stage.heal();
+    stage.run(30_000);
+    expect([copy?.host.name, copy?.fate]).toEqual([witness.name, 'kept']);
+  });
+
+  test('a preferred host that cannot run the follower is tried once for each request', () => {
+    const stage = new FailoverStage(3);
+    const { primary, follower, witness } = stage.cast();
+    stage.servers.broken.add(witness);
+    stage.do(primary, stage.wish(true, witness.peer));
+    stage.run(90_000);
+    primary.crash('agent-down');
+    primary.start();
+    stage.run(30_000);
+    expect(stage.roles).toMatchObject({ follower: { peer: follower.peer }, isInSync: true });
+    stage.servers.broken.clear();
+    stage.do(primary, stage.wish(true, witness.peer));
+    stage.run(30_000);
+    expect(stage.roles).toMatchObject({ follower: { peer: witness.peer }, isInSync: true });
+  });
+
+  test('the follower leads if the primary cannot start after all lost power', () => {
+    const stage = new FailoverStage(3);
+    const { primary, follower } = stage.cast();
+    for (const peer of stage.peers) peer.crash('power-off');
+    stage.servers.broken.add(primary);
+    for (const peer of stage.peers) peer.start();
+    stage.run(40_000);
+    expect([stage.isServing, stage.roles.primary.peer]).toEqual([true, follower.peer]);
+  });
+
+  test('a switch is undone if the promotion fails', () => {
+    const stage = new FailoverStage(3);
+    const { primary, follower } = stage.cast();
+    stage.keepers.dispatch(primary, { tag: 'target', peer: follower.peer });
+    stage.servers.broken.add(follower);
+    stage.run(30_000);
+    expect([stage.isServing, stage.roles.primary.peer, stage.roles.epoch]).toEqual([true, primary.peer, 3]);
+  });
+
   test('restarts of agents change no roles', () => {
     const stage = new FailoverStage(3);
     const before = stage.roles;

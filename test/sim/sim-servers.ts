@@ -32,13 +32,15 @@ type Server = {
   waitsFrom: number;
   link: { readonly name: string; readonly confirmed: number; readonly at: number } | null;
   source: Server | null;
+  /** Its router has let clients in since it began to lead. */
+  hasClients: boolean;
   heardAt: number;
   rebuiltAt: number | null;
 };
 
 /**
- * Database servers with synchronous replication. Every server that leads gets commits all the time, as from clients
- * that connected long ago. Throws if a server acknowledges a commit while it lacks one that was acknowledged earlier.
+ * Database servers with synchronous replication. Clients keep committing to a server until it stops leading, even
+ * if no route leads there any more. Throws if a server acknowledges a commit while it lacks one that was acknowledged earlier.
  * That covers both a lost commit and a second writer.
  */
 export class SimServers {
@@ -49,6 +51,8 @@ export class SimServers {
   pauseMsMax = 0;
   /** Until when each host's servers are frozen. */
   readonly frozen = new Map<SimPeer, number>();
+  /** Hosts whose servers can neither begin to lead nor make a copy. */
+  readonly broken = new Set<SimPeer>();
   /** Breaks a rule on purpose. */
   flaw: 'never waits' | 'claims to have caught up' | null = null;
   /** Set before a forced promotion. */
@@ -73,10 +77,12 @@ export class SimServers {
     if (order !== null && order !== (server.next?.order ?? server.order))
       server.next = { order, at: clock.now + random.between(0, this.orderMsMax) };
     const { copy, link, order: obeyed } = server;
-    if (copy.log === null) return { tag: 'empty' };
+    const trouble = this.broken.has(server.host) ? { problem: 'The disk is full' } : {};
+    if (copy.log === null) return { tag: 'empty', ...trouble };
     const position = copy.log.length;
-    if (obeyed.tag === 'idle') return { tag: 'idle', position };
-    if (obeyed.tag === 'follow') return { tag: 'following', position, isStreaming: server.source !== null };
+    if (obeyed.tag === 'idle') return { tag: 'idle', position, ...trouble };
+    if (obeyed.tag === 'follow')
+      return { tag: 'following', position, isStreaming: server.source !== null, ...trouble };
     if (link?.name !== obeyed.follower) return { tag: 'leading', link: null, isFlushed: obeyed.flushes };
     const isCaughtUp =
       this.flaw === 'claims to have caught up' ||
@@ -107,7 +113,7 @@ export class SimServers {
     this.copies.set(mounted.copy, copy);
     const order = isAlone ? ALONE : ({ tag: 'idle' } as const);
     const rest = { next: null, waitsFrom: 0, link: null, source: null, heardAt: 0, rebuiltAt: null };
-    this.#servers.set(life.dyno, { host, dyno: life.dyno, copy, order, ...rest });
+    this.#servers.set(life.dyno, { host, dyno: life.dyno, copy, order, hasClients: false, ...rest });
   }
 
   #run(): void {
@@ -135,9 +141,11 @@ export class SimServers {
 
   #obey(server: Server, order: Order): void {
     const { order: before, copy } = server;
-    if (order.tag === 'lead' && copy.log === null) return;
+    if (order.tag === 'lead' && before.tag !== 'lead' && (copy.log === null || this.broken.has(server.host)))
+      return;
     if (before.tag !== 'lead' || !before.waits) server.waitsFrom = copy.log?.length ?? 0;
-    if (before.tag !== order.tag) Object.assign(server, { link: null, source: null, rebuiltAt: null });
+    if (before.tag !== order.tag)
+      Object.assign(server, { link: null, source: null, rebuiltAt: null, hasClients: false });
     Object.assign(server, { order, next: null });
   }
 
@@ -153,7 +161,7 @@ export class SimServers {
     const theirs = source.order.tag === 'lead' && this.#isAwake(source) ? source.copy.log : null;
     if (theirs === null || !reaches(source.host, host)) return;
     if (copy.log === null || copy.log.at(-1) !== theirs[copy.log.length - 1]) {
-      if (!mayRebuild) return;
+      if (!mayRebuild || this.broken.has(host)) return;
       server.rebuiltAt ??= clock.now + random.between(200, 4_000);
       copy.log = clock.now < server.rebuiltAt ? null : theirs.slice(0, -random.int(1, 60));
       return;
@@ -165,6 +173,8 @@ export class SimServers {
 
   #commit(server: Server, { waits, follower }: Order & { tag: 'lead' }): void {
     const { host, dyno, link } = server;
+    server.hasClients ||= this.routed(host, 'server') === dyno;
+    if (!server.hasClients) return;
     const log = server.copy.log ?? [];
     const confirmed = link?.name === follower ? link.confirmed : 0;
     const mustWait = waits && this.flaw !== 'never waits';

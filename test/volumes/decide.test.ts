@@ -245,3 +245,12 @@ test('roles from before a recovery no longer count, even if they arrive later', 
   expect(a.app().volumes.get(id(1))).toMatchObject({ place: to, replication: { isOn: true } });
   expect(a.app().volumes.get(id(1))?.roles).toBeUndefined();
 });
+
+test('a copy that was promoted while the other side removed the follower is kept', () => {
+  const { a, b, ref, seat, roles, publish } = withRoles();
+  a.run(publish(withFollower(roles, null)));
+  a.run({ type: 'volume.endRoles', ...ref, by: a.id });
+  b.run(publish(forced(roles, seat)));
+  sync(a, b);
+  expect(b.app().volumes.get(id(1))?.overruled).toContain(seat.copy);
+});

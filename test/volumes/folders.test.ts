@@ -104,3 +104,16 @@ test('discarded copies stay in the trash for a week', async () => {
   await folders.sweep(Date.now() + 8 * day);
   expect(readdirSync(join(root, '.trash'))).toEqual([]);
 });
+
+test("the trash keeps one follower's copy of a volume, and a sweep leaves an overruled copy alone", async () => {
+  await using dir = await tempDir('kith-volumes-');
+  const folders = await VolumeFolders.open(dir.path);
+  const overruled = '00000000000000c3';
+  for (const copy of [C1, C2, overruled]) await folders.take(VOLUME, copy, true);
+  for (const copy of [C1, C2]) await folders.discardFollower(VOLUME, copy);
+  await folders.setAside(VOLUME, overruled);
+  expect(readdirSync(join(dir.path, '.trash'))).toEqual([expect.stringContaining(C2)]);
+  await folders.sweep(Number.MAX_SAFE_INTEGER);
+  expect(readdirSync(join(dir.path, '.trash'))).toEqual([]);
+  expect(readdirSync(join(dir.path, '.kept'))).toEqual([expect.stringContaining(overruled)]);
+});

@@ -12,7 +12,8 @@ export function replicateVolume(
   const { state, volume } = mustVolume(fold, app, id);
   const known = volume.replication;
   if (wish.peer !== null) mustMember(fold, wish.peer, `Cannot give volume "${volume.name}" a follower`);
-  if (known?.isOn === wish.isOn && known.peer === wish.peer) return [];
+  if (known?.isOn === wish.isOn && known.peer === wish.peer && known.by !== volume.roles?.failedWish)
+    return [];
   // Running servers know the secret.
   const kept = { ...wish, secret: known?.secret ?? wish.secret };
   return [
@@ -29,7 +30,17 @@ export function publishRoles(
   if (volume.replication?.base !== base) return [];
   if (volume.roles !== undefined && !isNewer(roles, volume.roles)) return [];
   const parents = [...pastOf(state), ...headsOf(state.replication)];
-  return [{ parents, body: { kind: 'volume.roles', app, volume: id, base, roles } }];
+  const chosen: OpDraft = { parents, body: { kind: 'volume.roles', app, volume: id, base, roles } };
+  const { peer, copy } = roles.primary;
+  if (copy === volume.place.copy) return [chosen];
+  return [
+    chosen,
+    { parents, body: { kind: 'volume.ready', app, volume: id, copy } },
+    {
+      parents,
+      body: { kind: 'volume.move', app, volume: id, to: { peer, copy }, from: volume.place, isEcho: true },
+    },
+  ];
 }
 
 /** Makes the volume an ordinary one again, by a move to where it is. Older agents understand that. */

@@ -211,8 +211,8 @@ export function destroyVolume(
 }
 
 /** The parents for an op about the volume's location: its creation and its latest moves. */
-export function pastOf({ created, moved }: VolumeState): readonly OpId[] {
-  return [...headsOf(created), ...headsOf(moved)];
+export function pastOf({ created, moved, echoes }: VolumeState): readonly OpId[] {
+  return [...headsOf(created), ...headsOf(moved), ...headsOf(echoes)];
 }
 
 function holdDraft(app: AppId, volume: VolumeId, state: VolumeState, why: Volume['hold']): OpDraft {

@@ -1,4 +1,4 @@
-import type { BackupId, OpId, VolumeId } from '../../ids.ts';
+import type { BackupId, VolumeId } from '../../ids.ts';
 import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
@@ -6,8 +6,8 @@ import { writeRegister } from '../register.ts';
 import type { Register } from '../register.ts';
 import type { Backup, KeptBackup, Volume, VolumeBody, VolumeHold, VolumePlace } from './volume-types.ts';
 import type { Recovery, RecoveryProgress } from './recovery-types.ts';
-import type { Replication, Roles } from './roles-types.ts';
-import { isNewer } from './roles.ts';
+import type { Replication } from './roles-types.ts';
+import { rolesView, withRoles, type RoleLines } from './fold-roles.ts';
 
 export type VolumeMove = Pick<OpBodyOf<'volume.move'>, 'to' | 'from' | 'recovery'>;
 
@@ -27,10 +27,9 @@ export type VolumeState = {
   readonly hold: Register<VolumeHold | null>;
   readonly backups: ReadonlyMap<BackupId, Register<KeptBackup | null>>;
   readonly replication: Register<Replication>;
-  /** The newest roles, by base. */
-  readonly roles: ReadonlyMap<string, { readonly roles: Roles; readonly by: OpId }>;
-  /** Sorted. */
-  readonly overruled: readonly string[];
+  readonly roles: RoleLines;
+  /** The moves that are only for older agents. */
+  readonly echoes: Register<null>;
   readonly destroyed: boolean;
 };
 
@@ -44,7 +43,7 @@ const NEW: VolumeState = {
   backups: new Map(),
   replication: [],
   roles: new Map(),
-  overruled: [],
+  echoes: [],
   destroyed: false,
 };
 
@@ -66,7 +65,9 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
     case 'volume.hold':
       return { ...state, hold: writeRegister(state.hold, { id, hlc, value: body.why }, parents) };
     case 'volume.move': {
-      const { to, from, recovery } = body;
+      const { to, from, recovery, isEcho } = body;
+      if (isEcho === true)
+        return { ...state, echoes: writeRegister(state.echoes, { id, hlc, value: null }, parents) };
       const value = { to, from, ...(recovery && { recovery }) };
       return { ...state, moved: writeRegister(state.moved, { id, hlc, value }, parents) };
     }
@@ -88,36 +89,12 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
         replication: writeRegister(state.replication, { id, hlc, value: body.wish }, parents),
       };
     case 'volume.roles':
-      return withRoles(state, id, body);
+      return { ...state, roles: withRoles(state.roles, { base: body.base, roles: body.roles, by: id }) };
     case 'volume.destroy':
       return { ...state, destroyed: true };
     default:
       return assertNever(body);
   }
-}
-
-function withRoles(state: VolumeState, by: OpId, { base, roles }: OpBodyOf<'volume.roles'>): VolumeState {
-  const known = state.roles.get(base);
-  const overruled = [...new Set([...state.overruled, ...roles.overruled])].sort();
-  const wins =
-    known === undefined || isNewer(roles, known.roles) || (!isNewer(known.roles, roles) && by > known.by);
-  return { ...state, overruled, roles: wins ? new Map(state.roles).set(base, { roles, by }) : state.roles };
-}
-
-function rolesView({
-  replication: [wish],
-  moved: [moved],
-  roles: all,
-  overruled,
-}: VolumeState): Partial<Volume> {
-  if (wish === undefined) return {};
-  const base = moved?.id ?? 'created';
-  const roles = all.get(base)?.roles;
-  return {
-    replication: { ...wish.value, base },
-    ...(roles && { roles, place: { peer: roles.primary.peer, copy: roles.primary.copy }, ready: true }),
-    ...(overruled.length > 0 && { overruled }),
-  };
 }
 
 /** Builds the view of the volumes, without destroyed ones. */
@@ -128,6 +105,8 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
     const [moved] = state.moved;
     const [mount] = state.mount;
     const [hold] = state.hold;
+    const [wish] = state.replication;
+    const base = moved?.id ?? 'created';
     if (state.destroyed || created === undefined) continue;
     const place = moved?.value.to ?? created.value.place;
     const recovery = moved && unfinishedRecovery(state, moved.value);
@@ -142,7 +121,8 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
       hold: hold?.value ?? null,
       heldBy: hold === undefined || hold.value === null ? null : hold.id,
       ...(recovery && { recovery }),
-      ...rolesView(state),
+      ...(wish && { replication: { ...wish.value, base, by: wish.id } }),
+      ...rolesView(state.roles, base, moved?.value.from),
     });
   }
   return shown;

@@ -26,6 +26,8 @@ export type Roles = {
   readonly witness: PeerId | null;
   /** Copies that a forced promotion left out. They may hold writes that the primary lacks, so they are never deleted. */
   readonly overruled: readonly string[];
+  /** The op of a wish whose host could not run the follower. That host is not preferred until the user asks again. */
+  readonly failedWish?: string;
 };
 
 export type Engine = 'postgresql' | 'redis';

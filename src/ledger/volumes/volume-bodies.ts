@@ -30,6 +30,7 @@ export const rolesShape: z.ZodType<Roles> = z.object({
   follower: seat.nullable(),
   isInSync: z.boolean(),
   witness: peer.nullable(),
+  failedWish: text(100).exactOptional(),
   overruled: z.array(copy).max(100),
 });
 
@@ -47,7 +48,14 @@ export const volumeBodies: BodySchemas<VolumeBody> = {
     from: z.object({ owner: app, volume, isReadOnly: z.boolean() }).nullable(),
   }),
   'volume.hold': z.object({ app, volume, why: z.enum(['move', 'backup', 'restore']).nullable() }),
-  'volume.move': z.object({ app, volume, to: place, from: place, recovery }),
+  'volume.move': z.object({
+    app,
+    volume,
+    to: place,
+    from: place,
+    recovery,
+    isEcho: z.literal(true).optional(),
+  }),
   'volume.ready': z.object({ app, volume, copy, progress }),
   'volume.backup': z.object({
     app,

@@ -64,6 +64,8 @@ export type VolumeBody =
       readonly to: VolumePlace;
       readonly from: VolumePlace;
       readonly recovery?: RecoveryPlan | undefined;
+      /** Repeats a change of primary for agents that know no roles, so that they never discard its copy. */
+      readonly isEcho?: true | undefined;
     }
   /** Confirms that the volume's peer has this copy on disk. Repeated for each step of a recovery. */
   | {
@@ -213,10 +215,10 @@ export type Volume = {
   /** Present until all databases of a recovered server are open. */
   readonly recovery?: Recovery;
   /** `base` names the latest move. A restore or a move of the files ends the roles, which then begin anew. */
-  readonly replication?: Replication & { readonly base: string };
+  readonly replication?: Replication & { readonly base: string; readonly by: OpId };
   /** Present once a follower was chosen. `place` is then the primary's. */
   readonly roles?: Roles;
-  /** Every copy that a forced promotion has ever left out. */
+  /** Copies that may hold acknowledged writes which the primary lacks. */
   readonly overruled?: readonly string[];
 };
 

@@ -1,0 +1,33 @@
+import type { OpId } from '../../ids.ts';
+import type { Roles } from './roles-types.ts';
+import { isNewer } from './roles.ts';
+import type { Volume, VolumePlace } from './volume-types.ts';
+
+type Line = { readonly base: string; readonly roles: Roles; readonly by: OpId };
+
+/** The newest roles of each line. A move or a forced promotion begins a line, and the old one may go on behind a split. */
+export type RoleLines = ReadonlyMap<string, Line>;
+
+export function withRoles(lines: RoleLines, line: Line): RoleLines {
+  const { base, roles, by } = line;
+  const key = `${base} ${roles.term} ${roles.founder}`;
+  const known = lines.get(key);
+  const wins = known === undefined || (roles.version - known.roles.version || Number(by > known.by)) > 0;
+  return wins ? new Map(lines).set(key, line) : lines;
+}
+
+/** @param from the place that the latest move replaced */
+export function rolesView(lines: RoleLines, base: string, from: VolumePlace | undefined): Partial<Volume> {
+  const all = [...lines.values()];
+  const [roles] = all
+    .flatMap((line) => (line.base === base ? line.roles : []))
+    .sort((a, b) => (isNewer(a, b) ? -1 : 1));
+  // The writes of these copies went on into the current line, or were replaced on purpose.
+  const continued = [roles?.primary.copy, roles?.term ? roles.founder : undefined, from?.copy];
+  const left = all.map((line) => line.roles.primary.copy).filter((copy) => !continued.includes(copy));
+  const overruled = [...new Set([...left, ...all.flatMap((line) => line.roles.overruled)])].sort();
+  return {
+    ...(roles && { roles, place: { peer: roles.primary.peer, copy: roles.primary.copy }, ready: true }),
+    ...(overruled.length > 0 && { overruled }),
+  };
+}
