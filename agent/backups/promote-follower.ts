@@ -8,11 +8,13 @@ import type { PeerId } from '../../src/ids.ts';
 import type { VolumeRecovery } from '../../src/interfaces/backups.ts';
 import { settledStatus } from '../lib/settled-status.ts';
 import { isPeerAlive, type BackupParts } from './parts.ts';
+import { ENGINE_NAMES } from '../../src/api/servers/engines.ts';
 
 /**
  * Recovers a dead host's volume from its follower. A backup replaces the follower's data only if the user names one.
  * @returns notes for the user, or null if no follower has the data
- * @throws PlatformError `unavailable` if a follower may have the data, but cannot take over now
+ * @throws PlatformError `unavailable` if a follower may have the data, but cannot take over now; `conflict` if it
+ * has missed writes
  */
 export async function promoteFollower(
   parts: BackupParts,
@@ -45,6 +47,15 @@ export async function promoteFollower(
       `Cannot recover "${app.name}": its follower on "${host}" may be newer than any backup, but is not running`,
       {
         hint: `Start it, then repeat the command. To give its data up, run \`kith peers:remove ${host}\` first, or name a backup with \`kith volumes:recover ${name} --from BACKUP -a ${app.name}\``,
+      },
+    );
+  }
+  if (!follower.in_sync) {
+    throw new PlatformError(
+      'conflict',
+      `Cannot recover "${app.name}": its follower on "${host}" was not in sync, so a backup may be newer`,
+      {
+        hint: `Promote the follower with \`kith ${ENGINE_NAMES[status.engine].topic}:switch\`, or name a backup with \`kith volumes:recover ${name} --from BACKUP -a ${app.name}\``,
       },
     );
   }
