@@ -52,7 +52,6 @@ export default defineCommand({
       );
     if (isInPlace)
       await confirm(world, app, flags.confirm, `This discards all changes to ${addon.name} since ${time}`);
-    const startedAt = formatTime(Date.now(), 'UTC');
     const into = isInPlace ? addon : await createBeside(context, addon, flags.as);
     const result = await screen
       .progress(`Loading the data of ${time} into ${screen.paintErr.cyan(into.name)}`, () =>
@@ -68,7 +67,7 @@ export default defineCommand({
     if (screen.isJson) return screen.json({ ...result, time_zone });
     screen.line(
       isInPlace
-        ? `To undo this: kith pg:rollback ${addon.name} --to "${startedAt} UTC" --in-place -a ${app}`
+        ? `To undo this: kith pg:rollback ${addon.name} --to ${result.undo_to} --in-place -a ${app}`
         : `${addon.name} is unchanged. To query the earlier data: kith pg:psql ${into.name} -a ${app}`,
     );
   },

@@ -21,6 +21,8 @@ export type RollbackResource = {
   readonly time_zone: string;
   /** The add-on that got the data. Null if the time was only checked. */
   readonly into: { readonly id: string; readonly name: string } | null;
+  /** The time just before the load. A rollback to it undoes this one. */
+  readonly undo_to: string | null;
   /** How far the server's clock was ahead of the client's. */
   readonly server_ahead_ms: number;
 };

@@ -15,7 +15,7 @@ const WAL_BYTES_MAX = 1024 * MIB;
 const GAP_NEWS_MS = 3_600_000;
 /** The other endings are planned. */
 const FAULTS: Partial<Record<Ending, string>> = {
-  lost: 'the server deleted WAL before it was copied',
+  lost: 'the server was restored, or lacks WAL that was not copied in time',
   clock: "a host's clock jumped",
   diverged: 'the server went back to older data',
 };

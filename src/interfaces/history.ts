@@ -60,6 +60,6 @@ export interface Histories {
    * @param wanted first copies the newest WAL if the history ends before this time
    */
   survey(server: AppId, aheadMs: number, wanted?: number): Promise<Survey>;
-  /** Replaces the contents of `into` in one transaction. */
-  rollBack(rollback: Rollback, signal: AbortSignal): Promise<void>;
+  /** Replaces the contents of `into` in one transaction. Resolves with this peer's time just before that. */
+  rollBack(rollback: Rollback, signal: AbortSignal): Promise<number>;
 }

@@ -84,16 +84,18 @@ async function rollBack(
       { at, now, createdAt, zone },
       seesAllApps(request.caller) ? faults : [],
     );
+  let loadAt: number | null = null;
   if (into !== null) {
     using watch = api.openStreams.watch(grantOf(request.view(), request.caller, 'operate', from.app));
     // A user who leaves cancels a rollback in place. Another add-on is still filled, so that it does not stay empty.
     const signal = into.id === from.id ? AbortSignal.any([gone.signal, watch.signal]) : watch.signal;
-    await api.histories.rollBack({ server, from, into, found, at }, signal);
+    loadAt = await api.histories.rollBack({ server, from, into, found, at }, signal);
   }
   return ok({
     to: new Date(at).toISOString(),
     time_zone: zone,
     into: into && { id: into.id, name: into.name },
+    undo_to: loadAt === null ? null : new Date(loadAt + asked.client_ahead_ms).toISOString(),
     server_ahead_ms: found.span.from + found.span.skewMs - found.from,
   } satisfies RollbackResource);
 }

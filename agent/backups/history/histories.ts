@@ -57,7 +57,7 @@ export class AgentHistories implements Histories {
     return { spans: (await Promise.all(lists.map((list) => list.catch(note)))).flat(), faults: [...faults] };
   }
 
-  async rollBack({ server, from, into, found, at: userAt }: Rollback, cancel: AbortSignal): Promise<void> {
+  async rollBack({ server, from, into, found, at: userAt }: Rollback, cancel: AbortSignal): Promise<number> {
     const parts = this.#parts;
     const signal = AbortSignal.any([cancel, backupDeadline(parts)]);
     const { store, span } = found;
@@ -67,7 +67,9 @@ export class AgentHistories implements Histories {
       parts,
       parts.engine.replay({ server, addon: from.id, span, at, input }, signal),
     );
+    const loadAt = Date.now();
     await parts.addons.restore(into, dump.read(), signal, true, true);
+    return loadAt;
   }
 
   async #list(server: AppId, store: string, aheadMs: number): Promise<readonly FoundSpan[]> {
