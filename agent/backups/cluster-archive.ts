@@ -27,14 +27,14 @@ import {
   failureText,
 } from './parts.ts';
 import { type BackupEntry, packEntries, unpackEntries } from './tar-entries.ts';
-import { packedVolume, readBlob, spool, type TemporaryBlob } from './temporary-blob.ts';
+import { packedVolume, readBlob, spool, type OnOnline, type TemporaryBlob } from './temporary-blob.ts';
 
 export const CLUSTER_ENTRY = 'cluster.cbor';
 export const LEDGER_FOLDER = 'ledger/';
 
 /** @param onGap receives a sentence about each thing that is left out, and may throw to fail the backup */
-export function packCluster(parts: BackupParts, onGap: (gap: string) => void): Chunks {
-  return packEntries(entries(parts, onGap));
+export function packCluster(parts: BackupParts, onGap: (gap: string) => void, onOnline?: OnOnline): Chunks {
+  return packEntries(entries(parts, onGap, onOnline));
 }
 
 /** The slugs, git histories and stack images that a backup would lack now. */
@@ -56,7 +56,11 @@ export async function extractVolume(
   return null;
 }
 
-async function* entries(parts: BackupParts, onGap: (gap: string) => void): AsyncGenerator<BackupEntry> {
+async function* entries(
+  parts: BackupParts,
+  onGap: (gap: string) => void,
+  onOnline?: OnOnline,
+): AsyncGenerator<BackupEntry> {
   const { localPeer, blobs, holders } = parts;
   yield* ledgerEntries(parts);
   const view = localPeer.view();
@@ -85,7 +89,7 @@ async function* entries(parts: BackupParts, onGap: (gap: string) => void): Async
       onGap(unreachableVolumeText(view, { app, volume }));
       continue;
     }
-    await using packed = await packedVolume(parts, { app: app.id, volume: volume.id }).catch(
+    await using packed = await packedVolume(parts, { app: app.id, volume: volume.id }, onOnline).catch(
       (error: unknown) => {
         onGap(`The volume "${volume.name}" of "${app.name}" is left out: ${failureText(error)}`);
         return null;

@@ -11,7 +11,7 @@ import { sealStream } from './age.ts';
 import { packCluster } from './cluster-archive.ts';
 import { type BackupParts, type Chunks, backupDeadline } from './parts.ts';
 import type { BackupStorage } from './storage.ts';
-import { packedVolume, spool } from './temporary-blob.ts';
+import { packedVolume, spool, type OnOnline } from './temporary-blob.ts';
 
 const EXTENSIONS = { cluster: 'tar', volume: 'tar.zst', database: 'dump' } as const;
 
@@ -26,7 +26,14 @@ export async function makeBackup(
 ): Promise<MadeBackup> {
   const { localPeer } = parts;
   const faults: string[] = [];
-  const plain = contentOf(parts, subject, (gap) => faults.push(gap));
+  const startedAt = performance.now();
+  const online: { volume: string; afterMs: number }[] = [];
+  const plain = contentOf(
+    parts,
+    subject,
+    (gap) => faults.push(gap),
+    (volume, at) => online.push({ volume, afterMs: Math.round(at - startedAt) }),
+  );
   const content =
     passphrase === null
       ? plain
@@ -50,20 +57,26 @@ export async function makeBackup(
       sha256: sum.digest('hex') as BlobId,
       bytes,
       gaps: faults.length,
+      ...(online.length > 0 && { online }),
       passphrase,
     },
     faults,
   };
 }
 
-async function* contentOf(parts: BackupParts, subject: BackupSubject, onGap: (gap: string) => void): Chunks {
+async function* contentOf(
+  parts: BackupParts,
+  subject: BackupSubject,
+  onGap: (gap: string) => void,
+  onOnline: OnOnline,
+): Chunks {
   const view = parts.localPeer.view();
-  if (subject.type === 'cluster') yield* packCluster(parts, onGap);
+  if (subject.type === 'cluster') yield* packCluster(parts, onGap, onOnline);
   else if (subject.type === 'database') {
     yield* await parts.addons.dump(mustFindAddon(view, null, subject.addon), backupDeadline(parts));
   } else {
     const { id } = mustFindVolume(mustFindApp(view, subject.app), subject.name);
-    await using packed = await packedVolume(parts, { app: subject.app, volume: id });
+    await using packed = await packedVolume(parts, { app: subject.app, volume: id }, onOnline);
     yield* packed.read();
   }
 }

@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
-import type { BlobId } from '../../src/ids.ts';
+import type { BlobId, VolumeId } from '../../src/ids.ts';
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import type { BackupParts, Chunks } from './parts.ts';
 
@@ -13,8 +13,17 @@ export async function spool(parts: BackupParts, chunks: Chunks): Promise<Tempora
   return temporary(parts, id, bytes);
 }
 
-export async function packedVolume(parts: BackupParts, ref: VolumeRef): Promise<TemporaryBlob> {
-  const { archive, bytes } = await parts.volumes.backup(ref);
+/** Receives the moment, by `performance.now()`, whose state the archive of a running server has. */
+export type OnOnline = (volume: VolumeId, at: number) => void;
+
+export async function packedVolume(
+  parts: BackupParts,
+  ref: VolumeRef,
+  onOnline?: OnOnline,
+): Promise<TemporaryBlob> {
+  const askedAt = performance.now();
+  const { archive, bytes, onlineMs } = await parts.volumes.backup(ref);
+  if (onlineMs !== undefined) onOnline?.(ref.volume, askedAt + onlineMs);
   return temporary(parts, archive, bytes);
 }
 

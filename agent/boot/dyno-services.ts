@@ -64,7 +64,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     replicas,
     localPeer,
     folders,
-    onlineBackup: (ref, signal) => onlineBackup(localPeer, ref, signal),
+    onlineBackup: (ref, signal) => onlineBackup({ ...agent, localPeer }, ref, signal),
     // A copy right after `kith run` waits for the dyno's removal instead of failing.
     oneOffWith: (volume) => oneOffs.withVolume(volume, false),
     isUsed: (volume) => dynos.isMounted(volume) || oneOffs.withVolume(volume) !== null || isClaimed(volume),

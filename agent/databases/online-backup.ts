@@ -1,9 +1,19 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isOpen, primaryDyno, PROVIDER_VAR, serverKind, serverVolume } from '../../src/databases/servers.ts';
+import { joined, peek } from '../../src/collections/peek.ts';
+import {
+  isOpen,
+  primaryDyno,
+  PROVIDER_VAR,
+  serverKind,
+  serverVolume,
+  type PrimaryDyno,
+} from '../../src/databases/servers.ts';
 import { tarBelow } from '../../src/databases/tar-below.ts';
+import { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
+import type { Logs } from '../../src/interfaces/logs.ts';
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { Engine } from '../../src/ledger/volumes/roles-types.ts';
@@ -13,10 +23,17 @@ import { startInServer } from './server-dyno.ts';
 const SCRIPTS = join(import.meta.dirname, '..', '..', 'services', 'backups');
 /** A server that is starting or changing its primary gets this long to open. */
 const OPENING_MS = 30_000;
+/** More than a script prints when it fails. */
+const HEAD_BYTES = 4_096;
+/** Time for the facts to show that a failure came from a switch or a crash. */
+const NEWS_MS = 2_000;
 
-/** A consistent tar archive of a database server's volume. Null unless the volume belongs to one that is serving. */
+/**
+ * A consistent tar archive of a database server's volume. Null unless the volume belongs to one that is serving, and
+ * that can make a complete archive meanwhile.
+ */
 export async function onlineBackup(
-  localPeer: LocalPeer,
+  { localPeer, logs }: { readonly localPeer: LocalPeer; readonly logs: Pick<Logs, 'append'> },
   ref: VolumeRef,
   signal: AbortSignal,
 ): Promise<AsyncIterable<Uint8Array> | null> {
@@ -25,15 +42,27 @@ export async function onlineBackup(
   if (app === undefined || volume?.id !== ref.volume || volume.recovery !== undefined) return null;
   const engine = serverKind(serverVar(localPeer, app, PROVIDER_VAR))?.engine;
   if (engine === undefined) return null;
-  const state = (): 'stopped' | 'opening' | 'open' => {
-    const dyno = primaryDyno(localPeer.view().apps.get(app.id) ?? app, localPeer.peers());
-    if (dyno === null || dyno.phase === 'crashed') return 'stopped';
-    return isOpen(dyno) ? 'open' : 'opening';
-  };
-  await localPeer.when(() => state() !== 'opening', { withinMs: OPENING_MS, signal });
-  if (state() !== 'open') return null;
-  const output = runBackup(localPeer, app.id, [engine, 'volume'], signal);
-  return engine === 'postgresql' ? tarBelow('./postgresql', output) : output;
+  const primary = (): PrimaryDyno | null =>
+    primaryDyno(localPeer.view().apps.get(app.id) ?? app, localPeer.peers());
+  const serving = (dyno = primary()): string | null => (dyno !== null && isOpen(dyno) ? dyno.dyno : null);
+  const isSettled = (): boolean => serving() !== null || (primary()?.phase ?? 'crashed') === 'crashed';
+  await localPeer.when(isSettled, { withinMs: OPENING_MS, signal });
+  const dyno = serving();
+  if (dyno === null) return null;
+  try {
+    const { head, tail } = await peek(runBackup(localPeer, app.id, [engine, 'volume'], signal), HEAD_BYTES);
+    return engine === 'postgresql' ? tarBelow('./postgresql', joined(head, tail)) : joined(head, tail);
+  } catch (error) {
+    if (!(error instanceof PlatformError) || error.code !== 'invalid_params') throw error;
+    if (await localPeer.when(() => serving() !== dyno, { withinMs: NEWS_MS, signal })) throw error;
+    logs.append({
+      app: app.id,
+      source: 'app',
+      process: 'api',
+      text: `Stopping the server to back it up. ${error.message}`,
+    });
+    return null;
+  }
 }
 
 /** Streams the output of a script from `services/backups`, which runs in the primary's dyno. */
@@ -45,7 +74,7 @@ export async function* runBackup(
 ): AsyncGenerator<Uint8Array> {
   const args = ['-c', await backupScript(words[0]), ...words];
   const program = await Program.start(
-    "The server's backup",
+    'The online backup',
     () => startInServer(localPeer, app, ['bash', args, {}]),
     signal,
   );

@@ -65,6 +65,8 @@ export class Program {
   #silence: NodeJS.Timeout;
   #isSilent = false;
   #isOver = false;
+  /** Ends a wait for stdin. A race with `#ended` would keep memory for each wait. */
+  readonly #over = new AbortController();
   #moves = 0;
   readonly #isBusy: IsBusy;
 
@@ -100,6 +102,7 @@ export class Program {
     void this.#ended.then(() => {
       runningCount -= 1;
       this.#isOver = true;
+      this.#over.abort();
       clearTimeout(this.#silence);
       signal.removeEventListener('abort', this.#onAbort);
     });
@@ -127,7 +130,7 @@ export class Program {
     this.#moved();
     const { stdin } = this.#running;
     if (this.#isOver || stdin.destroyed) return false;
-    if (!stdin.write(chunk)) await Promise.race([once(stdin, 'drain').catch(() => null), this.#ended]);
+    if (!stdin.write(chunk)) await once(stdin, 'drain', { signal: this.#over.signal }).catch(() => null);
     return !this.#isOver;
   }
 

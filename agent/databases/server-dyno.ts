@@ -72,7 +72,7 @@ export async function startInServer(
 /** Runs a script in a one-off dyno of a server's app. */
 export async function startBesideServer(
   localPeer: LocalPeer,
-  request: Pick<OneOffRequest, 'app' | 'type' | 'env' | 'release'>,
+  request: Pick<OneOffRequest, 'app' | 'type' | 'env' | 'release' | 'peers'>,
   script: string,
 ): Promise<Running> {
   // The command itself appears in the log and in `kith ps`.

@@ -191,12 +191,14 @@ export class AgentPeer implements LocalPeer {
     this.#parts.logs.append({ app: app.id, source: 'app', process: 'api', text });
     const volumes = volumesOf(this.view(), app, request.type ?? ONE_OFF_TYPE);
     mustBeFree(volumes, request.command);
-    const peers = peersWithRoom(this.peers(), {
+    const allowed = this.peers().filter(({ peer }) => request.peers?.includes(peer) !== false);
+    const able = peersWithRoom(allowed, {
       slug: release.slug && slugForCommand(release.slug, request.command, request.type ?? ONE_OFF_TYPE),
       size,
       volumes,
       isInGroup: app.group !== null,
     });
+    const peers = request.peers?.filter((peer) => able.includes(peer)) ?? able;
     const remote = { app: app.id, release: release.id, size, request };
     const started = await startOnFirst(this.#parts.mesh, peers, remote, () => this.runForPeer(remote));
     // The client's next request may name the dyno.

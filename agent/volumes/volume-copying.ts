@@ -199,11 +199,12 @@ export class VolumeCopying {
 
   async #backUp(ref: VolumeRef): Promise<VolumeBackup> {
     const { onlineBackup, blobs, closing } = this.#parts;
+    const startedAt = performance.now();
     const tar = await onlineBackup(ref, AbortSignal.any([closing, AbortSignal.timeout(COPY_MS)]));
     if (tar === null) return this.#work.held(ref, 'backup', (volume) => this.#pack(volume));
     const onBytes = (bytes: number): void => this.#work.say(ref.volume, `packing, ${megabytes(bytes)}`);
     const { id: archive, bytes } = await storeTar(tar, blobs, onBytes);
-    return { archive, bytes };
+    return { archive, bytes, onlineMs: performance.now() - startedAt };
   }
 
   async #pack({ id, place }: Volume): Promise<VolumeBackup> {

@@ -62,7 +62,7 @@ const requestShape = z.discriminatedUnion('do', [
   z.object({ do: z.literal('drop'), archive }),
 ]);
 type Request = z.infer<typeof requestShape>;
-const backupShape = z.object({ archive, bytes: z.number().int().min(0) });
+const backupShape = z.object({ archive, bytes: z.number().int().min(0), onlineMs: z.number().optional() });
 const storedShape = z.object({ backup: z.string().transform((backup) => backup as BackupId) });
 const statusShape = z.object({ bytes: z.number().nullable(), doing: z.string().nullable() });
 

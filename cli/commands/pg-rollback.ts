@@ -51,7 +51,12 @@ export default defineCommand({
         `The server's clock was ${Math.round(Math.abs(aheadMs) / 1_000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'} this computer's. Using ${time} by this computer's clock`,
       );
     if (isInPlace)
-      await confirm(world, app, flags.confirm, `This discards all changes to ${addon.name} since ${time}`);
+      await confirm(
+        world,
+        app,
+        flags.confirm,
+        `This discards all changes to ${addon.name} since ${time}, and empties any unlogged tables for good`,
+      );
     const into = isInPlace ? addon : await createBeside(context, addon, flags.as);
     const result = await screen
       .progress(`Loading the data of ${time} into ${screen.paintErr.cyan(into.name)}`, () =>

@@ -54,7 +54,7 @@ export function volumeSources(view: View, { app, volume }: AppVolume): readonly 
     )
     .map((stored) => ({
       id: shortBackupId(stored.run),
-      at: stored.run.at,
+      at: stored.run.at + (stored.file.online?.find((each) => each.volume === volume.id)?.afterMs ?? 0),
       peer: keeperOfBackup(stored),
       stored,
     }));

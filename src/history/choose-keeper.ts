@@ -11,13 +11,19 @@ export function chooseKeeper(
   { target, stores }: Pick<History, 'target' | 'stores'>,
   { place, roles }: Pick<Volume, 'place' | 'roles'>,
   peers: readonly PeerStatus[],
+  serverMiB: number,
 ): PeerId | null {
   if (target !== null && target.type !== 's3') return target.peer;
   const freeMiB = ({ facts }: PeerStatus): number => facts?.disk?.freeMiB ?? FREE_MIB_MIN;
+  const lacksRoom = (status: PeerStatus): boolean =>
+    target === null && freeMiB(status) < FREE_MIB_MIN + serverMiB;
+  const mostMiB = Math.max(...peers.filter(({ verdict }) => verdict === 'alive').map(freeMiB));
   // The worst comes first. A follower's host would have to give the history up at each switch.
   const flaws = (status: PeerStatus): string =>
     [
-      target === null && (status.facts?.disk?.trouble !== undefined || freeMiB(status) < FREE_MIB_MIN),
+      target === null && status.facts?.disk?.trouble !== undefined,
+      lacksRoom(status),
+      lacksRoom(status) && freeMiB(status) < mostMiB / 2,
       target === null && status.peer === place.peer,
       status.peer !== stores[0]?.keeper,
       status.facts?.draining === true,

@@ -54,8 +54,12 @@ export function pruned(catalogue: Catalogue, limits: Limits, now: number): Catal
   const [oldest, ...spans] = catalogue.spans;
   if (oldest === undefined || (spans.length === 0 && oldest.ending === null)) return catalogue;
   const isExpired = oldest.to < now - limits.days * DAY_MS;
-  if (!isExpired && (spans.length === 0 || storedBytes(catalogue.spans) <= limits.budgetBytes))
-    return catalogue;
+  // A large mistake can itself cause a new base backup, which must not displace the time before it.
+  const isFresh = oldest.to > now - DAY_MS;
+  const isOver = isFresh
+    ? spans.length > 1 && storedBytes(spans) > 2 * limits.budgetBytes
+    : spans.length > 0 && storedBytes(catalogue.spans) > limits.budgetBytes;
+  if (!isExpired && !isOver) return catalogue;
   return pruned(
     { ...catalogue, spans, trash: [...catalogue.trash, oldest], cutAt: isExpired ? null : oldest.to },
     limits,
@@ -74,6 +78,6 @@ export function shortcoming(
   if (fault !== undefined && last !== undefined && now - last.from < GAP_NEWS_MS)
     return `It has a gap, because ${fault}. It continues from a new base backup`;
   const isTight = storedBytes(spans) > budgetBytes / 4 && cutAt !== null && cutAt > now - days * DAY_MS;
-  if (!isTight && storedBytes(spans) <= budgetBytes) return null;
+  if (!isTight && Math.max(storedBytes(spans), 2 * (last?.storedBaseBytes ?? 0)) <= budgetBytes) return null;
   return `Its budget of ${budgetBytes / MIB} MB is too small for ${days === 1 ? 'a day' : `${days} days`}`;
 }

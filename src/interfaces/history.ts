@@ -1,12 +1,15 @@
 import type { Period, Span, WalHead } from '../history/span-types.ts';
-import type { AddonId, AppId } from '../ids.ts';
+import type { AddonId, AppId, PeerId } from '../ids.ts';
 import type { Addon } from '../ledger/addons/addon-types.ts';
+import type { BackupTarget } from '../ledger/backups/backup-types.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;
 
 /** One connection to a primary, so that all answers come from the same server. */
 export interface WalSource {
   head(): Promise<WalHead>;
+  /** The size of one database, or of all. */
+  sizeMiB(addon?: AddonId): Promise<number>;
   /** Makes the server keep its WAL, up to a limit. It may delete what precedes `position`. */
   keep(position: number): Promise<void>;
   /** Undoes `keep`. */
@@ -26,6 +29,8 @@ export type Replay = {
   readonly at: number;
   /** The span's base backup, then its WAL to at least that time. */
   readonly input: Chunks;
+  /** Where the scratch server may run, best first. */
+  readonly hosts: readonly PeerId[];
 };
 
 /** What a history needs from PostgreSQL. */
@@ -55,6 +60,8 @@ export type Rollback = {
 
 /** The base backups and WAL of PostgreSQL servers. Works on any peer. */
 export interface Histories {
+  /** Checks what a history needs from a target beyond `Backups.prepare`. */
+  check(target: BackupTarget): Promise<void>;
   /**
    * @param aheadMs how far the user's clock is ahead of this peer's
    * @param wanted first copies the newest WAL if the history ends before this time

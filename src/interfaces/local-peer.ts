@@ -47,6 +47,8 @@ export type OneOffRequest = {
   readonly size: string | null;
   /** Null for a detached run, whose output goes to the log. */
   readonly attach: DynoSpec['attach'];
+  /** The peers to try, in order. Defaults to all, by free memory. */
+  readonly peers?: readonly PeerId[];
   /** Defaults to the current release. */
   readonly release?: ReleaseId;
   /** The prefix of the dyno's name. Defaults to `run`. */

@@ -30,4 +30,9 @@ export interface Volumes {
   drop(archive: BlobId): Promise<void>;
 }
 
-export type VolumeBackup = { readonly archive: BlobId; readonly bytes: number };
+export type VolumeBackup = {
+  readonly archive: BlobId;
+  readonly bytes: number;
+  /** How long a running server took. Its archive has the state at the end of that time. */
+  readonly onlineMs?: number | undefined;
+};

@@ -109,7 +109,7 @@ export async function startApi(
     stack: new FakeStack(),
     images: { pull: noImages, store: noImages, check: noImages, probe: noImages },
     backups: NO_BACKUPS,
-    histories: { survey: noBackups, rollBack: noBackups },
+    histories: { check: noBackups, survey: noBackups, rollBack: noBackups },
     volumes: new NoVolumes(),
     addons,
     servers: new AgentServers({

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { chooseKeeper } from '../../src/history/choose-keeper.ts';
 import { mergePeriods, outOfReach } from '../../src/history/periods.ts';
 import { needsBase, pruned, shortcoming } from '../../src/history/retention.ts';
+import { mustFitLoad, scratchHosts } from '../../src/history/rollback-room.ts';
 import type { Catalogue, Span, WalHead } from '../../src/history/span-types.ts';
 import { endingOf, segmentName, skewOf } from '../../src/history/wal.ts';
 import type { PeerId } from '../../src/ids.ts';
@@ -75,11 +76,37 @@ test("uses the primary's host only if no other has room", () => {
   const host = (peer: string, freeMiB: number) =>
     ({ peer, verdict: 'alive', facts: { format: 8, disk: { freeMiB } } }) as PeerStatus;
   const choose = (freeMiB: number) =>
-    chooseKeeper({ target: null, stores: [] }, { place: { peer: 'ash' as PeerId, copy: '' } }, [
-      host('ash', 90_000),
-      host('pi', freeMiB),
-    ]);
-  expect([choose(5_000), choose(500)]).toEqual(['pi', 'ash']);
+    chooseKeeper(
+      { target: null, stores: [] },
+      { place: { peer: 'ash' as PeerId, copy: '' } },
+      [host('ash', 90_000), host('pi', freeMiB)],
+      3_000,
+    );
+  expect([choose(5_000), choose(2_000)]).toEqual(['pi', 'ash']);
+});
+
+test('a new base backup never displaces the past day, even beyond the budget', () => {
+  const tight = { days: 7, budgetBytes: 50 * MIB };
+  expect(shortcoming(catalogue(10), tight, 10 * DAY)).toContain('too small');
+  expect(pruned(catalogue(10, 10), tight, 10 * DAY).trash).toEqual([]);
+  expect(pruned(catalogue(10, 12), tight, 12 * DAY).trash).toHaveLength(1);
+});
+
+test('a scratch server runs on a host like the primary that has room', () => {
+  const peers = (
+    [
+      ['pi', 'arm64', 90_000],
+      ['big', 'x64', 9_000],
+      ['ash', 'x64', 2_000],
+    ] as const
+  ).map(
+    ([peer, arch, freeMiB]) =>
+      ({ peer, verdict: 'alive', facts: { peer, arch, disk: { freeMiB } } }) as PeerStatus,
+  );
+  const volume = { place: { peer: 'ash' as PeerId, copy: '' } };
+  expect(scratchHosts(volume, peers, 100)).toEqual(['ash', 'big']);
+  expect(scratchHosts(volume, peers, 5_000)).toEqual(['big']);
+  expect(() => mustFitLoad(volume, peers, 5_000)).toThrow('second copy');
 });
 
 test('names the available periods for a time in a gap', () => {

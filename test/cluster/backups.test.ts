@@ -232,7 +232,10 @@ test('keeps a database closed until a repeated replacement has loaded its dump',
 
   renameSync(`${path}.away`, path);
   const [{ notes }, first] = await Promise.all([cedar.json<RecoveryResource>(replace), visit(cedar)]);
-  expect(notes).toEqual([expect.stringContaining('Restored the volume'), expect.stringContaining(dump.id)]);
+  expect(notes.slice(0, 2)).toEqual([
+    expect.stringContaining('Restored the volume'),
+    expect.stringContaining(dump.id),
+  ]);
   expect([first, await visit(cedar)]).toEqual([saved + 1, saved + 2]);
   expect(await problems()).not.toContain('recovery_unfinished');
 });

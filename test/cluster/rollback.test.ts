@@ -121,3 +121,11 @@ test('deletes its files and its slot', SLOW, async () => {
     slot_name: 'kith_history',
   });
 });
+
+test('a backup keeps the rows of unlogged tables', SLOW, async () => {
+  const file = join(cluster.dir, 'unlogged.tar.zst');
+  await sql('ALTER TABLE words SET UNLOGGED');
+  await ash.kith(['volumes:backup', 'data', '--to', file, '-a', SERVER]);
+  await ash.kith(['volumes:restore', 'data', file, '-a', SERVER, '--confirm', 'data']);
+  expect(await words()).toContain('ant bee');
+});

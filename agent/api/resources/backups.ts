@@ -16,6 +16,7 @@ import { download } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { seesBackupsOf, mustBackupSchedule, peerNamed, mustBePostgresql } from './backup-schedules.ts';
+import { recoverWithHint } from './recovery-hint.ts';
 
 export const backupRoutes = [
   route(backupEndpoints.list, (request) => ok(visible(request))),
@@ -88,7 +89,7 @@ async function recover(
   const app = request.app();
   const volume = mustFindVolume(app, request.param('volume')).id;
   return ok({
-    notes: await request.api.backups.recover({
+    notes: await recoverWithHint(request, {
       app: app.id,
       volume,
       peer: peerNamed(request, peer),

@@ -35,7 +35,10 @@ export const historyRoutes = [
 async function set(request: ApiRequest, asked: BodyOf<typeof historyEndpoints.set>): Promise<Reply> {
   const server = serverOf(request, request.param('provider'));
   const target = asked.target && targetOf(request, { target: asked.target });
-  if (target != null) await request.api.backups.prepare(target);
+  if (target != null) {
+    await request.api.backups.prepare(target);
+    await request.api.histories.check(target);
+  }
   const old = request.view().histories.get(server.id) ?? DEFAULT_HISTORY;
   const wish = {
     isOn: asked.enabled ?? true,

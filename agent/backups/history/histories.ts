@@ -8,12 +8,20 @@
  *
  * Three clocks take part. Commits have the server's time, spans the keeper's, and requests the user's.
  */
+import { buffer } from 'node:stream/consumers';
+import { mustFindApp } from '../../../src/api/app.ts';
+import { mustFindVolume } from '../../../src/api/volume.ts';
+import { SERVER_VOLUME } from '../../../src/databases/servers.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import { mustFitLoad, scratchHosts, scratchMiB } from '../../../src/history/rollback-room.ts';
 import { SKEW_MS_MIN, skewOf } from '../../../src/history/wal.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { FoundSpan, Histories, Rollback, Survey } from '../../../src/interfaces/history.ts';
+import type { BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
 import type { Duty } from '../../../src/ledger/duty.ts';
 import { keepsHistory, serverOfDuty } from '../../../src/ledger/history/history-duties.ts';
 import { pause } from '../../lib/waiting/pause.ts';
+import { storageOf } from '../backup-files.ts';
 import { backupDeadline, failureText } from '../parts.ts';
 import { spool } from '../temporary-blob.ts';
 import { HistoryDuty } from './history-duty.ts';
@@ -35,6 +43,20 @@ export class AgentHistories implements Histories {
 
   work(duty: Duty, signal: AbortSignal): Promise<void> {
     return new HistoryDuty(this.#parts, this.#stores, serverOfDuty(duty), signal).run();
+  }
+
+  /** A new store must be able to tell that it has no catalogue yet. */
+  async check(target: BackupTarget): Promise<void> {
+    const bucket = target.type === 's3' ? storageOf(this.#parts, target) : null;
+    if (bucket === null) return;
+    await buffer(bucket.read('kith-history-absent')).catch((cause: unknown) => {
+      if (!(cause instanceof PlatformError)) throw cause;
+      if (cause.code === 'not_found') return;
+      throw new PlatformError(cause.code, `Cannot look for a missing file in the bucket: ${cause.message}`, {
+        hint: 'A history also needs the right s3:ListBucket',
+        cause,
+      });
+    });
   }
 
   async survey(server: AppId, aheadMs: number, wanted?: number): Promise<Survey> {
@@ -62,11 +84,20 @@ export class AgentHistories implements Histories {
     const signal = AbortSignal.any([cancel, backupDeadline(parts)]);
     const { store, span } = found;
     const at = userAt + span.from - found.from;
+    const volume = mustFindVolume(mustFindApp(parts.localPeer.view(), server), SERVER_VOLUME.name);
+    // The earlier size is not known. A mistake may have inflated the present one, which the span's size limits.
+    const presentMiB = await parts.engine.connect(server, signal, (source) => source.sizeMiB(from.id));
+    const peers = parts.localPeer.peers();
+    mustFitLoad(volume, peers, Math.min(presentMiB, scratchMiB(span)));
+    const hosts = scratchHosts(volume, peers, scratchMiB(span));
     const input = this.#stores.read({ server, store }, span.serial, at, signal);
     await using dump = await spool(
       parts,
-      parts.engine.replay({ server, addon: from.id, span, at, input }, signal),
+      parts.engine.replay({ server, addon: from.id, span, at, input, hosts }, signal),
     );
+    mustFitLoad(volume, peers, Math.ceil(dump.bytes / 1024 ** 2));
+    // A server whose volume was replaced may lack the database.
+    if (presentMiB === 0) await parts.addons.revive(into, signal);
     const loadAt = Date.now();
     await parts.addons.restore(into, dump.read(), signal, true, true);
     return loadAt;

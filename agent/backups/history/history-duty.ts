@@ -36,6 +36,7 @@ export class HistoryDuty {
   readonly #server: AppId;
   readonly #signal: AbortSignal;
   #failures = 0;
+  #size = { mib: 0, at: -Infinity };
   #wellPlacedAt = performance.now();
 
   constructor(parts: HistoryParts, stores: Stores, server: AppId, signal: AbortSignal) {
@@ -68,6 +69,7 @@ export class HistoryDuty {
     const server = this.#server;
     // A server that is down writes nothing, and has its own finding.
     if (openPrimary(this.#parts, server) === null) return ROUND_MS;
+    await this.#measure();
     await this.#place();
     const [store, ...former] = this.#history().stores;
     if (store === undefined) return BUSY_ROUND_MS;
@@ -103,13 +105,22 @@ export class HistoryDuty {
     return ROUND_MS;
   }
 
+  /** The round reports a server that does not answer. */
+  async #measure(): Promise<void> {
+    if (performance.now() - this.#size.at < MOVE_AFTER_MS) return;
+    const mib = await this.#parts.engine
+      .connect(this.#server, this.#signal, (source) => source.sizeMiB())
+      .catch(() => null);
+    if (mib !== null) this.#size = { mib, at: performance.now() };
+  }
+
   /** Puts the store that should receive new WAL first. */
   async #place(): Promise<void> {
     const { localPeer } = this.#parts;
     const history = this.#history();
     const app = localPeer.view().apps.get(this.#server);
     const volume = app && serverVolume(app);
-    const keeper = volume && chooseKeeper(history, volume, localPeer.peers());
+    const keeper = volume && chooseKeeper(history, volume, localPeer.peers(), this.#size.mib);
     if (keeper == null) return;
     const [present] = history.stores;
     const isAsWished = ({ target }: HistoryStore): boolean =>

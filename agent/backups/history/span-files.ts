@@ -11,41 +11,58 @@ import type { StoreFiles } from './store-files.ts';
 const HEADER_BYTES = 16;
 /** A commit takes its time before it reaches the disk, so it can be in a slightly later file. */
 const FLUSH_MS = 5_000;
+/** WAL is copied during a base backup too, or it could exceed the slot's limit. */
+const COPY_EVERY_MS = 15_000;
+/** A former store copies its last WAL only after the first base backup of the new one. */
+const SPARED_BYTES = 256 * 1024 ** 2;
+const BLANK = {
+  from: 0,
+  to: 0,
+  fingerprint: '',
+  walFiles: 0,
+  baseBytes: 0,
+  storedBaseBytes: 0,
+  storedWalBytes: 0,
+  ending: null,
+};
 
+/** @param meanwhile copies the WAL of the previous span during a long base backup */
 export async function beginSpan(
   files: StoreFiles,
   source: WalSource,
   names: Pick<Span, 'serial' | 'release'>,
+  meanwhile: () => Promise<unknown>,
 ): Promise<Span> {
-  // The backup's checkpoint comes after this position.
-  const start = segmentStart((await source.head()).position);
-  let baseBytes = 0;
-  async function* measured(): Chunks {
-    for await (const chunk of source.base()) {
-      baseBytes += chunk.length;
-      yield chunk;
-    }
-  }
-  const storedBaseBytes = await files.write(`${names.serial}.base`, measured());
   const head = await source.head();
   const { system, major, timeline, lineage } = head;
-  const skewMs = skewOf(head);
-  const from = head.serverAt - skewMs;
-  const noWal = { start, end: start, fingerprint: '', walFiles: 0, storedWalBytes: 0, ending: null };
-  const span = {
+  // The backup's checkpoint comes after this position.
+  const start = segmentStart(head.position);
+  let span: Span = {
+    ...BLANK,
     ...names,
-    ...noWal,
     system,
     major,
     timeline,
     lineage,
-    skewMs,
-    from,
-    to: from,
-    baseBytes,
-    storedBaseBytes,
+    skewMs: skewOf(head),
+    start,
+    end: start,
   };
-  return withWal(files, source, span, head);
+  let [baseBytes, copiedAt] = [0, performance.now()];
+  async function* base(): Chunks {
+    for await (const chunk of source.base()) {
+      baseBytes += chunk.length;
+      yield chunk;
+      if (performance.now() - copiedAt < COPY_EVERY_MS) continue;
+      span = await withWal(files, source, span, await source.head());
+      await meanwhile();
+      await source.keep(span.end - SPARED_BYTES);
+      copiedAt = performance.now();
+    }
+  }
+  const storedBaseBytes = await files.write(`${names.serial}.base`, base());
+  span = await withWal(files, source, span, await source.head());
+  return { ...span, from: span.to, baseBytes, storedBaseBytes };
 }
 
 /** Adds the server's newest WAL to the span, or ends the span if that WAL does not continue it. */
@@ -108,7 +125,14 @@ export async function removeSpan(
   { serial, walFiles }: Pick<Span, 'serial' | 'walFiles'>,
 ): Promise<void> {
   await files.remove(`${serial}.base`);
-  for (let number = 0; number <= walFiles; number += 1) await files.remove(`${serial}.${number}.wal`);
+  for (let number = walFiles; number >= 0; number -= 1) await files.remove(`${serial}.${number}.wal`);
+}
+
+/** Removes what a failed `beginSpan` left. */
+export async function removeUnfinished(files: StoreFiles, serial: number): Promise<void> {
+  let walFiles = 0;
+  while (await files.has(`${serial}.${walFiles}.wal`)) walFiles += 1;
+  await removeSpan(files, { serial, walFiles });
 }
 
 /** Node's zstd accepts a truncated file. */

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { pipeline, Readable, type Transform } from 'node:stream';
 import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import { PlatformError } from '../../../src/errors.ts';
+import { RESERVE_MIB } from '../../../src/history/rollback-room.ts';
 import type { HistoryStore } from '../../../src/ledger/history/history-types.ts';
 import { freeBytesOf } from '../../lib/files/keep-room.ts';
 import { joined, peek } from '../../../src/collections/peek.ts';
@@ -15,8 +16,6 @@ import { HISTORY_KEY, type HistoryParts } from './history-parts.ts';
 
 /** The key is random, so stretching it would add nothing. */
 const WORK_FACTOR = 1;
-/** A database may share the disk. */
-const RESERVE_MIB = 512;
 const CHECK_BYTES = 16 * 1024 ** 2;
 
 /** The files of one store: compressed, with a checksum, and sealed outside the data directory. */
@@ -38,6 +37,10 @@ export class StoreFiles {
     if (this.#store.target.type !== 'peer') return;
     await mkdir(this.#folder, { recursive: true, mode: 0o700 });
     await this.#storage.check().catch(() => this.#storage.prepare());
+  }
+
+  async mustFit(neededMiB: number): Promise<void> {
+    if (this.#store.target.type !== 's3') await mustHaveRoom(this.#folder, neededMiB).catch(unavailable);
   }
 
   /**
@@ -78,6 +81,13 @@ export class StoreFiles {
     }
   }
 
+  /** False also if the place is unavailable. */
+  async has(name: string): Promise<boolean> {
+    const opened = await peek(this.#storage.read(this.#nameOf(name)), 1).catch(() => null);
+    await opened?.tail[Symbol.asyncIterator]().return?.();
+    return opened !== null;
+  }
+
   remove(name: string): Promise<void> {
     return this.#storage.remove(this.#nameOf(name)).catch(unavailable);
   }
@@ -96,9 +106,12 @@ function through(chunks: Chunks, transform: Transform): Transform {
   return pipeline(Readable.from(chunks, { objectMode: false }), transform, () => undefined);
 }
 
-async function mustHaveRoom(folder: string): Promise<void> {
-  if ((await freeBytesOf(folder)) >= RESERVE_MIB * 1024 ** 2) return;
-  throw new PlatformError('disk_full', `The disk of "${folder}" has less than ${RESERVE_MIB} MiB free`);
+async function mustHaveRoom(folder: string, neededMiB: number = 0): Promise<void> {
+  if ((await freeBytesOf(folder)) >= (neededMiB + RESERVE_MIB) * 1024 ** 2) return;
+  throw new PlatformError(
+    'disk_full',
+    `The disk of "${folder}" has less than ${neededMiB + RESERVE_MIB} MiB free`,
+  );
 }
 
 function unavailable(cause: unknown): never {

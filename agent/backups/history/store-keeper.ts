@@ -11,12 +11,13 @@ import type { WalSource } from '../../../src/interfaces/history.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { backupDeadline } from '../parts.ts';
 import { type HistoryParts, openPrimary } from './history-parts.ts';
-import { beginSpan, extendSpan, removeSpan } from './span-files.ts';
+import { beginSpan, extendSpan, removeSpan, removeUnfinished } from './span-files.ts';
 import type { StoreFiles } from './store-files.ts';
 
 export type Round = { readonly problem: string | null; readonly isBusy: boolean };
 
 const CATALOGUE = 'catalogue.json';
+const USUAL_COMPRESSION = { storedBaseBytes: 1, baseBytes: 4 };
 const EMPTY: Catalogue = { spans: [], trash: [], nextSerial: 1, cutAt: null };
 /** While the server is idle, only the end of the period changes. After a restart, the next round finds that again. */
 const IDLE_SAVE_MS = 3_600_000;
@@ -89,7 +90,7 @@ export class StoreKeeper {
       const { spans, nextSerial } = await this.#prune(limits ?? { days: -Infinity, budgetBytes: 0 });
       if (spans.length > 0) return false;
       const files = this.#files();
-      await removeSpan(files, { serial: nextSerial, walFiles: 0 });
+      await removeUnfinished(files, nextSerial);
       await files.remove(CATALOGUE);
       await files.removeFolder();
       this.#catalogue = null;
@@ -99,10 +100,13 @@ export class StoreKeeper {
 
   async #begin(source: WalSource): Promise<void> {
     if (this.#failure !== null && performance.now() < this.#failure.until) throw this.#failure.error;
-    const { nextSerial: serial } = await this.catalogue();
+    const { nextSerial: serial, spans } = await this.catalogue();
     const release = openPrimary(this.#parts, this.#server)?.release ?? null;
     try {
-      const span = await beginSpan(this.#files(), source, { serial, release });
+      const { storedBaseBytes, baseBytes } = spans.at(-1) ?? USUAL_COMPRESSION;
+      await this.#files().mustFit(Math.ceil(((await source.sizeMiB()) * storedBaseBytes) / baseBytes));
+      await removeUnfinished(this.#files(), serial);
+      const span = await beginSpan(this.#files(), source, { serial, release }, () => this.#extend(source));
       // The previous span covers the time that the base backup took.
       await this.#extend(source);
       await this.#change((old) => ({ ...old, spans: [...old.spans, span], nextSerial: serial + 1 }));

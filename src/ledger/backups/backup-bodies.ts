@@ -34,6 +34,7 @@ const file = z.object({
   sha256: blob,
   bytes: count,
   gaps: count.optional(),
+  online: z.array(z.object({ volume: name, afterMs: count })).optional(),
   passphrase,
 });
 

@@ -39,6 +39,8 @@ export type BackupFile = {
   readonly bytes: number;
   /** The number of volumes and blobs that a backup of the cluster lacks. */
   readonly gaps?: number | undefined;
+  /** The volumes of running servers, which have the state of `afterMs` after the run's start. */
+  readonly online?: readonly { readonly volume: string; readonly afterMs: number }[] | undefined;
   readonly passphrase: Sealed | null;
 };
 

@@ -1,5 +1,6 @@
 import { mustFindApp } from '../../../../src/api/app.ts';
 import { serverSlug } from '../../../../src/databases/servers.ts';
+import { RESERVE_MIB, scratchMiB } from '../../../../src/history/rollback-room.ts';
 import { SEGMENT_BYTES } from '../../../../src/history/wal.ts';
 import type { Replay } from '../../../../src/interfaces/history.ts';
 import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
@@ -16,13 +17,19 @@ export async function* replayInScratch(
   replay: Replay,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const { server, span, input } = replay;
+  const { server, span, input, hosts } = replay;
   const app = mustFindApp(localPeer.view(), server);
   const then = span.release === null ? undefined : app.releases.get(span.release);
   // Only the stack from before an upgrade has the old major version.
   const release =
     then === undefined || then.slug?.stack === serverSlug(app)?.stack ? {} : { release: then.id };
-  const request = { app: server, type: 'rollback', env: scratchEnvironment(replay), ...release };
+  const request = {
+    app: server,
+    type: 'rollback',
+    peers: hosts,
+    env: scratchEnvironment(replay),
+    ...release,
+  };
   const start = async (): Promise<Running> =>
     startBesideServer(localPeer, request, await backupScript('rollback'));
   const broken = new AbortController();
@@ -41,7 +48,8 @@ function scratchEnvironment({ span, addon, at }: Replay): Record<string, string>
   return {
     MAJOR: String(span.major),
     BASE_BYTES: String(span.baseBytes),
-    NEEDED_MIB: String(Math.ceil((span.baseBytes + span.end - span.start) / 1024 ** 2)),
+    NEEDED_MIB: String(scratchMiB(span)),
+    RESERVE_MIB: String(RESERVE_MIB),
     FIRST_SEGMENT: String(span.start / SEGMENT_BYTES),
     TIMELINE: String(span.timeline),
     TIMELINE_HISTORY: span.lineage,

@@ -4,6 +4,8 @@ import { PlatformError } from '../../../../src/errors.ts';
 import type { WalHead } from '../../../../src/history/span-types.ts';
 import { SEGMENT_BYTES, segmentName, segmentStart } from '../../../../src/history/wal.ts';
 import type { WalSource } from '../../../../src/interfaces/history.ts';
+import type { AddonId } from '../../../../src/ids.ts';
+import { rolesOf } from '../postgres-roles.ts';
 
 const SLOT = 'kith_history';
 const THE_SLOT = `FROM pg_replication_slots WHERE slot_name = '${SLOT}'`;
@@ -34,6 +36,14 @@ export class PostgresWal implements WalSource {
     const askedAt = Date.now();
     const { rows } = await this.#client.query(HEAD);
     return { ...rows[0], askedAt, answeredAt: Date.now() };
+  }
+
+  async sizeMiB(addon?: AddonId): Promise<number> {
+    const { rows } = await this.#client.query(
+      'SELECT coalesce(sum(pg_database_size(oid)), 0)::float8 AS bytes FROM pg_database WHERE datname = coalesce($1, datname)',
+      [addon === undefined ? null : rolesOf(addon).owner],
+    );
+    return Math.ceil(rows[0].bytes / 1024 ** 2);
   }
 
   async keep(position: number): Promise<void> {

@@ -1,0 +1,57 @@
+import { PlatformError } from '../errors.ts';
+import type { PeerFacts } from '../facts.ts';
+import type { PeerId } from '../ids.ts';
+import type { PeerStatus } from '../interfaces/local-peer.ts';
+import type { Volume } from '../ledger/volumes/volume-types.ts';
+import type { Span } from './span-types.ts';
+
+type Copies = Pick<Volume, 'place' | 'roles'>;
+
+/** What the history and rollbacks leave free, because a database may share the disk. */
+export const RESERVE_MIB = 512;
+
+export function scratchMiB({ baseBytes, start, end }: Span): number {
+  return Math.ceil((baseBytes + end - start) / 1024 ** 2);
+}
+
+/** The hosts for a scratch server, best first. Those with a copy are known to have PostgreSQL. */
+export function scratchHosts(
+  { place, roles }: Copies,
+  peers: readonly PeerStatus[],
+  neededMiB: number,
+): readonly PeerId[] {
+  const primary = peers.find(({ peer }) => peer === place.peer)?.facts;
+  const rank = ({ peer }: PeerFacts): number => [place.peer, roles?.follower?.peer].indexOf(peer);
+  const able = liveFacts(peers).filter(
+    (host) => host.arch === primary?.arch && host.runtime === primary.runtime && hasRoom(host, neededMiB),
+  );
+  if (able.length > 0) return able.sort((a, b) => rank(b) - rank(a)).map(({ peer }) => peer);
+  throw new PlatformError(
+    'disk_full',
+    `Cannot roll back: no host with the server's architecture and runtime has ${neededMiB + RESERVE_MIB} MiB of free disk space`,
+    { hint: 'See `kith peers`' },
+  );
+}
+
+/** A load in place also needs the room, because the old rows stay until it commits. */
+export function mustFitLoad({ place, roles }: Copies, peers: readonly PeerStatus[], neededMiB: number): void {
+  const full = liveFacts(peers).find(
+    (host) => [place.peer, roles?.follower?.peer].includes(host.peer) && !hasRoom(host, neededMiB),
+  );
+  if (full === undefined) return;
+  throw new PlatformError(
+    'disk_full',
+    `Cannot roll back: "${full.name}" needs ${neededMiB + RESERVE_MIB} MiB of free disk space for a second copy of the database, and has ${full.disk?.freeMiB}`,
+    { hint: 'Free some space on that host' },
+  );
+}
+
+function liveFacts(peers: readonly PeerStatus[]): readonly PeerFacts[] {
+  return peers.flatMap(({ verdict, facts }) =>
+    verdict === 'down' || verdict === 'gone' ? [] : (facts ?? []),
+  );
+}
+
+function hasRoom({ disk }: PeerFacts, neededMiB: number): boolean {
+  return (disk?.freeMiB ?? Infinity) >= neededMiB + RESERVE_MIB;
+}
