@@ -1,5 +1,6 @@
 import type { AddonResource } from '../../../src/api/addon.ts';
 import type { HistoryResource } from '../../../src/api/history.ts';
+import { skewOf } from '../../../src/history/wal.ts';
 import { formatPeriods } from '../../../src/text/zoned-time.ts';
 import type { Client } from '../api/client.ts';
 import type { Context } from '../line/context.ts';
@@ -35,11 +36,13 @@ export function showHistory(screen: Context['screen'], history: HistoryResource)
   });
 }
 
-function reachText({ enabled, periods, problems }: HistoryResource): string {
+function reachText({ enabled, periods, problems, now }: HistoryResource): string {
   if (!enabled) return 'off. An admin can turn it on with `kith pg:history:set days=7`';
   if (periods.length === 0) return problems.length === 0 ? 'starting' : 'not available';
+  // `--to` goes by this computer's clock.
+  const skewMs = skewOf({ serverAt: Date.parse(now), askedAt: Date.now(), answeredAt: Date.now() });
   return formatPeriods(
-    periods.map(({ from, to }) => ({ from: Date.parse(from), to: Date.parse(to) })),
+    periods.map(({ from, to }) => ({ from: Date.parse(from) - skewMs, to: Date.parse(to) - skewMs })),
     localZone(),
   );
 }
