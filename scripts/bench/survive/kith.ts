@@ -20,7 +20,9 @@ export async function openKith(engine: Engine): Promise<Contender> {
     restorePower: (host) => db.boot(db.lab.host(host)),
     setFollower: async (isOn) => {
       await db.server.follow(isOn);
-      if (isOn) await db.server.ready();
+      await (isOn
+        ? db.server.ready()
+        : db.server.until('the server to open', (status) => status.accepts_writes));
     },
     [Symbol.asyncDispose]: () => db[Symbol.asyncDispose](),
   };

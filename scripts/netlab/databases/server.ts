@@ -1,3 +1,4 @@
+import type { CopyStatus, ServerStatus } from '../../../src/api/servers/status-types.ts';
 import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
 import type { LabHost } from '../host.ts';
 import { until } from '../until.ts';
@@ -9,16 +10,6 @@ export const ENGINES = {
 } as const;
 const ADDON = 'lab-database';
 const LOOK_MS = 250;
-
-type Seat = { readonly peer: { readonly name: string }; readonly state: string };
-type Status = {
-  readonly app: { readonly name: string };
-  readonly epoch: number | null;
-  readonly primary: Seat;
-  readonly follower: (Seat & { readonly in_sync: boolean }) | null;
-  readonly witness: Seat | null;
-  readonly survives: string;
-};
 
 /** The hosts of a healthy server. Reading `witness` throws if there are only two. */
 export type Cast = { readonly primary: LabHost; readonly follower: LabHost; readonly witness: LabHost };
@@ -50,12 +41,16 @@ export class Server {
     return this.#asked.kith('config:get', variable, '-a', APP);
   }
 
-  status(asked: LabHost = this.#asked): Promise<Status> {
+  status(asked: LabHost = this.#asked): Promise<ServerStatus> {
     return asked.api('GET', `/kith/addons/${ADDON}/server`);
   }
 
-  until(what: string, isMet: (status: Status) => boolean, asked: LabHost = this.#asked): Promise<Status> {
-    const look = async (): Promise<Status> => {
+  until(
+    what: string,
+    isMet: (status: ServerStatus) => boolean,
+    asked: LabHost = this.#asked,
+  ): Promise<ServerStatus> {
+    const look = async (): Promise<ServerStatus> => {
       const status = await this.status(asked);
       if (isMet(status)) return status;
       throw new Error(`${asked.name} reports ${JSON.stringify(status)}`);
@@ -68,7 +63,7 @@ export class Server {
     const hosts = this.#running();
     const look = async (): Promise<Cast> => {
       const all = await Promise.all(hosts.map((host) => this.status(host)));
-      const [{ epoch, primary, follower, witness }] = all as [Status];
+      const [{ epoch, primary, follower, witness }] = all as [ServerStatus];
       const wanted = hosts.length > 2 ? 'automatic' : 'manual';
       const odd = all.findIndex((status) => status.survives !== wanted || status.epoch !== epoch);
       if (odd !== -1) throw new Error(`${hosts[odd]?.name} reports ${JSON.stringify(all[odd])}`);
@@ -86,7 +81,12 @@ export class Server {
 
   /** Waits until a follower that was turned off is gone, but not for a new one. */
   async follow(isOn: boolean): Promise<void> {
-    await this.#asked.api('PUT', `/kith/providers/${this.app}/follower`, { enabled: isOn });
+    // Removing a follower may restart the server, which refuses changes until it is back.
+    await until(
+      'the server to accept the change',
+      () => this.#asked.api('PUT', `/kith/providers/${this.app}/follower`, { enabled: isOn }),
+      LOOK_MS,
+    );
     if (!isOn) await this.until('the follower to go', ({ follower }) => follower === null);
   }
 
@@ -101,7 +101,7 @@ export class Server {
   }
 }
 
-export function hostOf(hosts: readonly LabHost[], seat: Pick<Seat, 'peer'> | null): LabHost {
+export function hostOf(hosts: readonly LabHost[], seat: Pick<CopyStatus, 'peer'> | null): LabHost {
   const host = hosts.find(({ name }) => name === seat?.peer.name);
   if (host === undefined) throw new Error(`Expected a running host, got ${seat?.peer.name ?? 'none'}`);
   return host;

@@ -24,7 +24,10 @@ export const TWO_HOST_ROUNDS: DatabaseRounds = {
       await db.cutPower(primary);
       await db.mustStayDown(FAILOVER_MS, 'nobody promoted the follower');
       const { status, stderr } = await kith(follower.dir, [`${db.server.topic}:switch`]);
-      assert(status !== 0 && /\blos[est]/.test(stderr), `Expected a warning about loss, got: ${stderr}`);
+      assert(
+        status !== 0 && stderr.includes('will be missing'),
+        `Expected a warning about loss, got: ${stderr}`,
+      );
       await db.server.force(follower);
       await db.written();
     },
