@@ -182,6 +182,7 @@ test('keeps backing up while a host is off, and recovers its database', SLOW, as
 
   const { notes } = await ash.json<RecoveryResource>(recover);
   expect(notes[0]).toContain(`Skipped the newer backup ${away.id}`);
+  expect(notes.at(-1)).toContain('kith pg:rollback --to');
   expect(notes.join('\n')).toMatch(/Restored the volume.*\nRestored the database/);
   expect(await visit()).toBe(saved + 1);
 });
