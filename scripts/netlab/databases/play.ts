@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
 import { monotonicMs } from '../laptop/plan.ts';
 import { DatabaseLab } from './database-lab.ts';
+import { DATA_ROUNDS } from './rounds/data.ts';
 import { KILL_ROUNDS } from './rounds/kills.ts';
 import { PLANNED_ROUNDS } from './rounds/planned.ts';
 import { POWER_ROUNDS } from './rounds/power.ts';
@@ -22,7 +23,14 @@ export type PlayOptions = { readonly seed: number; readonly labs: number; readon
 
 /** Each round once for each engine, as `pg-NAME` and `redis-NAME`. */
 export const DATABASE_ROUNDS: readonly Entry[] = (['postgresql', 'redis'] as const).flatMap((engine) =>
-  Object.entries({ ...POWER_ROUNDS, ...PLANNED_ROUNDS, ...SPLIT_ROUNDS, ...TWO_HOST_ROUNDS, ...KILL_ROUNDS })
+  Object.entries({
+    ...POWER_ROUNDS,
+    ...PLANNED_ROUNDS,
+    ...SPLIT_ROUNDS,
+    ...TWO_HOST_ROUNDS,
+    ...KILL_ROUNDS,
+    ...DATA_ROUNDS,
+  })
     .filter(([, { only = engine }]) => only === engine)
     .map(([name, round]) => ({
       name: `${ENGINES[engine].topic}-${name}`,

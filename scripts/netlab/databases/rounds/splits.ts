@@ -13,9 +13,6 @@ export const SPLIT_ROUNDS: DatabaseRounds = {
   'cut-link': lossy('The copies reach only the witness', ({ primary, follower }) =>
     split([[primary.index], [follower.index]]),
   ),
-  'one-way': lossy("The primary drops the follower's packets", ({ primary, follower }) => [
-    { at: primary.index, from: follower.index, percent: 100 },
-  ]),
   'deaf-primary': lossy('The primary can send, but not receive', ({ primary }) => [
     { at: primary.index, from: null, percent: 100 },
   ]),
@@ -40,6 +37,10 @@ export const SPLIT_ROUNDS: DatabaseRounds = {
   },
   'pause-primary': paused('primary', null),
   'pause-follower': { ...paused('follower', null), isLossless: true },
+  // Right after `cut-link`, replication might still be relayed around this fault.
+  'one-way': lossy("The primary drops the follower's packets", ({ primary, follower }) => [
+    { at: primary.index, from: follower.index, percent: 100 },
+  ]),
   'pause-agent': paused('primary', 'agent'),
   'pause-router': paused('primary', 'router'),
   'wrong-clocks': {
