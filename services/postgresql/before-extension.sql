@@ -19,7 +19,7 @@ BEGIN
 
   -- The lock keeps new objects out, but an open transaction may already have made one.
   -- The script finds its schema by name, so a renamed schema would make it write to the app's tables.
-  LOCK pg_namespace, pg_proc, pg_type, pg_operator IN SHARE ROW EXCLUSIVE MODE;
+  LOCK pg_namespace, pg_proc, pg_type, pg_operator, pg_cast IN SHARE ROW EXCLUSIVE MODE;
   LOOP
     PERFORM pg_stat_clear_snapshot();
     -- Autovacuum counts too: it runs the functions of the app's indexes.
@@ -34,6 +34,24 @@ BEGIN
     END IF;
     PERFORM pg_sleep(0.05);
   END LOOP;
+
+  -- PostGIS's script is too large for a check by names, so the app must have no code that a name could resolve to.
+  -- Triggers, rules and defaults run only if the script uses their relation.
+  IF '@name@' = 'postgis' THEN
+    SELECT pg_describe_object(catalog, id, 0) INTO obstacle FROM (
+      SELECT tableoid, oid, proowner FROM pg_proc WHERE prorettype <> 'trigger'::regtype OR pronargs > 0
+      UNION ALL SELECT tableoid, oid, oprowner FROM pg_operator
+      UNION ALL SELECT tableoid, oid, typowner FROM pg_type WHERE typtype NOT IN ('c', 'e') AND typelem = 0
+      UNION ALL SELECT c.tableoid, c.oid, typowner FROM pg_cast c JOIN pg_type t ON t.oid IN (castsource, casttarget)
+      UNION ALL SELECT tableoid, oid, relowner FROM pg_class
+        WHERE relname IN ('spatial_ref_sys', 'geometry_columns', 'geography_columns')
+    ) objects (catalog, id, owner)
+    WHERE owner NOT IN (SELECT oid FROM pg_roles WHERE rolsuper) LIMIT 1;
+    IF FOUND THEN
+      RAISE 'Cannot create the extension "@name@": its script would run as a superuser beside your %', obstacle
+        USING HINT = 'Drop that object until the extension exists, or ask the administrator to create the extension';
+    END IF;
+  END IF;
 
   -- Without a script for the default version, PostgreSQL chains older ones.
   SELECT lower(string_agg(encode(pg_read_binary_file(folder || file), 'escape'), ' ') COLLATE "C") INTO scripts

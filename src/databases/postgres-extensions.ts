@@ -3,7 +3,6 @@ import type { DumpEntry, EditEntry } from './postgres-archive.ts';
 
 /**
  * Extensions that need a superuser, but that any app may have: they reach no other database, file or server.
- * PostGIS is not among them, because its script runs too much code for a check by names.
  * `services/postgresql/extensions` has the same list.
  */
 export const ALLOWED_EXTENSIONS: readonly string[] = [
@@ -18,6 +17,7 @@ export const ALLOWED_EXTENSIONS: readonly string[] = [
   'pg_stat_statements',
   'pgrowlocks',
   'pgstattuple',
+  'postgis',
   'sslinfo',
   'vector',
 ];

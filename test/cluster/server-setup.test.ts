@@ -6,11 +6,19 @@ import { expect, test } from 'vitest';
 import type { FormationResource } from '../../src/api/formation.ts';
 import type { ReleaseResource } from '../../src/api/release.ts';
 import { SERVER_COMMAND } from '../../src/databases/takes-orders.ts';
-import { useCluster } from './cluster.ts';
+import { eventually } from '../helpers/eventually.ts';
+import { useCluster, WAIT_MS } from './cluster.ts';
 
 const REDIS = 'kith-redis';
 const cluster = useCluster(2);
 const [ash, birch] = [cluster.peer('ash'), cluster.peer('birch')];
+
+function ownScripts(): string {
+  const folder = join(cluster.dir, 'scripts');
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, 'Procfile'), 'server: sleep 600');
+  return folder;
+}
 
 test("an admin's first add-on starts the server", async () => {
   await ash.kith(['apps:create', 'blog', '--no-remote']);
@@ -36,14 +44,21 @@ test('two setups at once make one server', async () => {
 });
 
 test("builds the agent's scripts in place of an older CLI's, but keeps a user's own", async () => {
-  const folder = join(cluster.dir, 'scripts');
-  mkdirSync(folder);
-  writeFileSync(join(folder, 'Procfile'), 'server: sleep 600');
   const commandAfter = async (version: string) => {
-    await ash.kith(['builds:create', '--source', folder, '--version', version, '-a', 'cache']);
+    await ash.kith(['builds:create', '--source', ownScripts(), '--version', version, '-a', 'cache']);
     return (await ash.json<readonly FormationResource[]>(['ps:scale', '-a', 'cache']))[0]?.command;
   };
   await ash.kith(['ps:scale', 'server=0', '-a', 'cache']);
   expect(await commandAfter('4396964152295d30825233b4d9216a0939af8744')).toBe(SERVER_COMMAND);
   expect(await commandAfter('mine')).toBe('sleep 600');
+});
+
+test('a new server gets a follower, and then rejects scripts that take no orders', async () => {
+  const server = ['-a', 'kith-postgresql'];
+  await eventually(async () => (await ash.kith(['ps', ...server])).includes('server.2'), {
+    withinMs: WAIT_MS,
+    everyMs: 500,
+  });
+  const { stdout, stderr } = await ash.tryKith(['builds:create', '--source', ownScripts(), ...server]);
+  expect(stdout + stderr).toContain('kith pg:follow --off');
 });

@@ -83,6 +83,7 @@ export const NEEDS = {
       'python3-venv': '/usr/lib/python3*/ensurepip',
     },
   },
+  postgis: { packages: { 'postgresql-15-postgis-3': '/usr/lib/postgresql/*/lib/postgis-3.so' } },
   postgresql: {
     packages: { postgresql: '/usr/lib/postgresql/*/bin/initdb', 'postgresql-client': program('psql') },
   },

@@ -23,7 +23,7 @@ test('lets apps create the listed extensions, and no others', async () => {
     { 'extwlist.extensions': ALLOWED_EXTENSIONS.join() },
   ]);
   // The tables show that the hooks leave the transaction's search path alone.
-  for (const name of ALLOWED_EXTENSIONS.filter((each) => each !== 'vector'))
+  for (const name of ALLOWED_EXTENSIONS.filter((each) => !/postgis|vector/.test(each)))
     await sql(`CREATE EXTENSION ${name} CASCADE; CREATE TABLE after_${name} ()`);
   expect(await sql("SELECT FROM pg_stat_statements WHERE query ~ 'secret'")).toEqual([]);
   await sql('CREATE EXTENSION IF NOT EXISTS bloom; DROP EXTENSION bloom; CREATE EXTENSION citext');
@@ -71,3 +71,29 @@ test('refuses to update a listed extension', async () => {
   await sql("CREATE EXTENSION amcheck VERSION '1.0'");
   await expect(sql('ALTER EXTENSION amcheck UPDATE')).rejects.toThrow('Only an administrator');
 });
+
+test(
+  'lets an app create PostGIS only while it has no functions or other code',
+  { tags: ['postgis'] },
+  async () => {
+    const [addon, copy] = [await newAddon(), await newAddon()];
+    await addon.sql(
+      "CREATE EXTENSION citext; CREATE TYPE mood AS ENUM ('ok'); CREATE TABLE places (name citext)",
+    );
+    for (const object of [
+      "FUNCTION mine() RETURNS int LANGUAGE sql AS 'SELECT 1'",
+      'OPERATOR ### (leftarg = int, rightarg = int, function = int4pl)',
+      'DOMAIN sizes AS int[]',
+      'TYPE span AS RANGE (subtype = int)',
+      'CAST (text AS mood) WITH INOUT',
+      'TEMP VIEW geometry_columns AS SELECT',
+    ])
+      await expect(addon.sql(`CREATE ${object}; CREATE EXTENSION postgis`)).rejects.toThrow('beside your');
+    await expect(addon.sql("CREATE EXTENSION postgis VERSION 'unpackaged'")).rejects.toThrow(
+      'Only an administrator',
+    );
+    await addon.sql('CREATE EXTENSION postgis; INSERT INTO spatial_ref_sys (srid) VALUES (990001)');
+    await copy.restore(await addon.dump());
+    expect(await copy.sql('SELECT FROM spatial_ref_sys WHERE srid = 990001')).toHaveLength(1);
+  },
+);
