@@ -5,7 +5,7 @@ import { startHint, takeSteps, UP_MS } from '../../../src/databases/setup/take-s
 import { PlatformError } from '../../../src/errors.ts';
 import type { Client } from '../api/client.ts';
 import { poll } from '../api/poll.ts';
-import { ApiError, CliError, UsageError } from '../line/cli-error.ts';
+import { ApiError, CliError, UnreachableError, UsageError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { olderAgentSite } from './older-agent-site.ts';
 import { BUILD_MS } from './server-build.ts';
@@ -42,12 +42,18 @@ export class ServerApp {
 
   async take(steps: readonly SetupStep[], extras: Omit<ServerWish, 'app'> = {}): Promise<SetupProgress> {
     const [kind, wish] = [this.#kind, { ...this.#wish, ...extras }];
+    const deadline = performance.now() + BUILD_MS;
     try {
       if (this.#provider?.can_set_up !== true)
         return await takeSteps(olderAgentSite(this.#context, kind, this.#provider, wish), kind, wish, steps);
       const path = `/kith/providers/${kind.provider}/actions/set-up`;
       return await this.#context.api.post<SetupProgress>(path, { ...wish, steps }, { timeoutMs: BUILD_MS });
     } catch (error) {
+      if (error instanceof UnreachableError && performance.now() >= deadline) {
+        throw new CliError(`Timed out waiting for the build of "${this.name}"`, {
+          hint: `See \`kith builds -a ${this.name}\`, then run this again`,
+        });
+      }
       // A refusal has the same exit status with every agent.
       const isRefusal =
         error instanceof PlatformError || (error instanceof ApiError && error.id === 'setup_failed');
