@@ -115,6 +115,8 @@ async function mustHaveRoom(folder: string, neededMiB: number = 0): Promise<void
 }
 
 function unavailable(cause: unknown): never {
+  // Disposing of a failed stream throws again, which hides the first error.
+  if (cause instanceof SuppressedError) unavailable(cause.suppressed);
   throw cause instanceof PlatformError
     ? cause
     : new PlatformError('unavailable', `Cannot copy a file of the history: ${failureText(cause)}`, { cause });

@@ -27,7 +27,7 @@ export async function findDatabase(
     });
   }
   if (others.length === 0) return only;
-  const names = [only, ...others].map((addon) => addon.name).join(' or ');
+  const names = [only, ...others].map((addon) => labelOf(addon, owner)).join(' or ');
   throw new UsageError(`"${owner}" has several ${service} add-ons`, `Specify one: ${names}`);
 }
 
@@ -41,6 +41,11 @@ export async function addressOf(api: Client, addon: AddonResource, { configVar }
 
 export function dumpPath({ id }: AddonResource): string {
   return `/kith/addons/${id}/dump`;
+}
+
+/** Generated names alone do not tell the original from a copy. The config vars are those of the add-on's own app. */
+function labelOf({ name, app, config_vars: [first] }: AddonResource, owner: string): string {
+  return app.name === owner && first !== undefined ? `${name} (${first})` : name;
 }
 
 function mustBeOf(service: string, addon: AddonResource): AddonResource {

@@ -29,10 +29,10 @@ export function showHistory(screen: Context['screen'], history: HistoryResource)
   screen.facts({
     Rollback: reachText(history),
     Target: history.target ?? `auto${place === undefined ? '' : ` (${place})`}`,
-    'Older parts': history.locations.filter((each) => each !== place).join(', '),
+    'Older parts': history.locations.filter((each) => each !== place).join(', ') || 'none',
     Days: String(history.days),
     Size: `${formatBytes(history.bytes)} of ${formatBytes(history.budget_bytes)}`,
-    Problems: history.problems.join('. '),
+    Problems: history.problems.join('. ') || 'none',
   });
 }
 

@@ -16,9 +16,10 @@ const STATES: Readonly<Record<CopyStatus['state'], string>> = {
 };
 
 export function warnOfOutages(screen: Screen, app: string, servers: readonly ServerStatus[]): void {
-  for (const { engine, why_down: why } of servers)
-    if (why !== null)
-      screen.warn(`The ${ENGINE_NAMES[engine].title} server is down, which affects ${app}. ${why}`);
+  for (const { engine, why_down: why, app: server } of servers) {
+    const affected = server.name === app ? '' : `, which affects ${app}`;
+    if (why !== null) screen.warn(`The ${ENGINE_NAMES[engine].title} server is down${affected}. ${why}`);
+  }
 }
 
 export function showStatus(screen: Screen, status: ServerStatus): void {
