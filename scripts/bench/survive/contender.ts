@@ -12,6 +12,7 @@ export type Contender = AsyncDisposable & {
   /** Cuts the power, and waits until the clients on the other hosts write again. */
   cutPower(host: number): Promise<void>;
   restorePower(host: number): Promise<void>;
+  saveLogs?(to: string): Promise<void>;
   /** Waits until the follower is in sync, or gone. */
   setFollower(isOn: boolean): Promise<void>;
 };

@@ -1,3 +1,6 @@
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { REDIS_LOSS_MS, seconds, type Verdict } from '../../netlab/databases/verdict.ts';
 import { monotonicMs } from '../../netlab/laptop/plan.ts';
@@ -73,6 +76,11 @@ async function cutRepeatedly(
     const verdict = await lab.clients.check(access);
     cuts.push({ ...verdict, name, downMs, rows });
     process.stdout.write(`  ${name}: ${seconds(downMs)}, ${verdict.lost.length} rows lost\n`);
+    if (downMs > AIM_MS && lab.saveLogs !== undefined) {
+      const folder = mkdtempSync(join(tmpdir(), 'kith-slow-failover-'));
+      await lab.saveLogs(folder);
+      process.stdout.write(`  Its logs are in ${folder}\n`);
+    }
   }
   return cuts;
 }

@@ -18,6 +18,7 @@ export async function openKith(engine: Engine): Promise<Contender> {
       await db.written();
     },
     restorePower: (host) => db.boot(db.lab.host(host)),
+    saveLogs: (to) => db.saveLogs(to),
     setFollower: async (isOn) => {
       await db.server.follow(isOn);
       await (isOn
