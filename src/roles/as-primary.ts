@@ -152,6 +152,7 @@ function wantsSwitch(turn: Turn, own: SeatDyno | null): boolean {
   const peer = state.votes.roles.follower?.peer;
   if (peer === undefined || readyFollower(turn)?.outdated !== 'no' || own?.outdated === 'stack') return false;
   if (world.isDraining(peer) || !world.wantsFollower) return false;
+  if ('cannotWrite' in state.server.seen) return true;
   return state.target === peer || world.isDraining(world.self) || own?.outdated === 'yes';
 }
 

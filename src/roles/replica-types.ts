@@ -48,5 +48,11 @@ export type Observation = { readonly problem?: string } &
     | { readonly tag: 'idle'; readonly position: number }
     | { readonly tag: 'following'; readonly position: number; readonly isStreaming: boolean }
     /** `link` is null unless the order's follower streams. */
-    | { readonly tag: 'leading'; readonly link: FollowerLink | null; readonly isFlushed: boolean }
+    | {
+        readonly tag: 'leading';
+        readonly link: FollowerLink | null;
+        readonly isFlushed: boolean;
+        /** Its disk fails, so a follower in sync should lead instead. */
+        readonly cannotWrite?: true;
+      }
   );

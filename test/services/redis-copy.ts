@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { symlinkSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
@@ -12,7 +12,7 @@ import type { ExecSession, ExecSpec } from '../../src/interfaces/runtime.ts';
 import type { Observation, Order } from '../../src/roles/replica-types.ts';
 import { send } from '../addons/redis-process.ts';
 import { eventually } from '../helpers/eventually.ts';
-import { ServiceProcess } from './service-process.ts';
+import { owner, ServiceProcess } from './service-process.ts';
 
 /** A folder with another version of `redis-server` and `redis-cli`, or Valkey's. */
 const PROGRAMS = process.env['TEST_REDIS_BIN'];
@@ -50,6 +50,12 @@ export class RedisCopy implements AsyncDisposable {
 
   send(...words: readonly string[]): Promise<unknown> {
     return send(this.url, ...words);
+  }
+
+  /** Acts like a disk that is full. */
+  async limitFiles(bytes: number | 'unlimited'): Promise<void> {
+    const [, pid] = /process_id:(\d+)/.exec(String(await this.send('INFO', 'server'))) ?? [];
+    execFileSync('prlimit', [`--pid=${pid}`, `--fsize=${bytes}:`], owner);
   }
 
   async boot(replicated: 'yes' | 'no'): Promise<void> {

@@ -1,5 +1,5 @@
 // @module-tag redis
-import { randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { createClient } from '@redis/client';
 import { expect, test, type TestContext } from 'vitest';
 import { addressHere } from '../../agent/databases/address-here.ts';
@@ -184,6 +184,29 @@ test.concurrent('refuses to start a copy under an older agent until it has run a
     expect(await send(`${copy.url}/1`, 'DBSIZE')).toBe(0);
     expect(await copy.send('INCR', 'ant')).toBe(2);
   }
+});
+
+test.concurrent('pauses full syncs that keep failing, and tries again later', async (context) => {
+  const [a, b] = await twoCopies(context);
+  await a.send('SET', 'big', randomBytes(10_000).toString('hex'));
+  await b.limitFiles(5_000);
+  await a.obey(lead('e1'), LEADING);
+  b.order = follow('e1');
+  await eventually(() => b.service.said.includes('WRONGPASS'));
+  await b.limitFiles('unlimited');
+  await sync(a, 'e1');
+});
+
+test.concurrent('a primary with a full disk says so, and hands over all of its writes', async (context) => {
+  const [a, b] = await twoCopies(context);
+  await sync(a, 'e1');
+  await a.limitFiles(1);
+  await a.send('SET', 'bee', '2');
+  const problem: unknown = expect.stringContaining('cannot write');
+  await a.obey(lead('e1', { waits: true, flushes: true }), { ...CAUGHT_UP, cannotWrite: true, problem });
+  await a.obey(follow('e2'), { ...IDLE, problem });
+  await b.obey(lead('e2'), LEADING);
+  expect(await b.send('GET', 'bee')).toBe('2');
 });
 
 test('disconnects a follower whose unsent writes exceed an eighth of the memory', async (context) => {

@@ -18,6 +18,8 @@ export type ReplicationInfo = {
   readonly isPartial: boolean;
   /** False during any rewrite, because `INFO` does not single out the one that ends a full sync. */
   readonly isOnDisk: boolean;
+  readonly cannotWrite: boolean;
+  readonly isCopying: boolean;
   readonly isStreaming: boolean;
   /** How long a streaming follower has heard nothing from its primary. */
   readonly unheardSeconds: number;
@@ -25,6 +27,7 @@ export type ReplicationInfo = {
   readonly quietSeconds: number;
   /** Changes with each full sync that this server sends. */
   readonly lastSync: string;
+  readonly fullSyncs: number;
   readonly follower: { readonly offset: number; readonly lagSeconds: number } | null;
 };
 
@@ -45,11 +48,14 @@ export function parseReplicationInfo(text: string): ReplicationInfo {
       !isSet('aof_rewrite_in_progress') &&
       !isSet('aof_rewrite_scheduled') &&
       field('aof_last_write_status') === 'ok',
+    cannotWrite: field('aof_last_write_status') === 'err',
+    isCopying: isSet('master_sync_in_progress'),
     isStreaming: field('master_link_status') === 'up',
     unheardSeconds: Number(field('master_last_io_seconds_ago')),
     // -1 means never, but the previous process may have been connected.
     quietSeconds: downSeconds === -1 ? Number(field('uptime_in_seconds')) : downSeconds,
     lastSync: `${field('run_id')}-${field('sync_full')}`,
+    fullSyncs: Number(field('sync_full')),
     follower: follower === null ? null : { offset: Number(follower[1]), lagSeconds: Number(follower[2]) },
   };
 }

@@ -14,7 +14,7 @@ import type { ReplicaDriver, ReplicaDyno } from '../../../../src/interfaces/repl
 import type { Observation, Order } from '../../../../src/roles/replica-types.ts';
 import { BOOKS_DATABASE } from '../redis-databases.ts';
 import { RedisServer } from '../redis-server.ts';
-import { isReply } from './server-state.ts';
+import { DISK_PROBLEM, isReply } from './server-state.ts';
 import { Session } from './session.ts';
 
 const STEP_MS = 3_000;
@@ -38,6 +38,8 @@ export function redisReplica(dyno: ReplicaDyno): ReplicaDriver {
         // The port opens after the data on disk is loaded, so this is a full sync.
         if (isReply(error, 'LOADING')) return { tag: 'empty' };
         hangUp();
+        if (String(error).includes('trying to save the ACLs'))
+          return { tag: 'unknown', problem: DISK_PROBLEM };
         throw error;
       } finally {
         clearTimeout(timer);

@@ -7,6 +7,9 @@ import { applyUsers, followerLogin, markAsFollower, type Login } from './users.t
 /** The primary pings each second, and Redis rounds this count up or down. */
 const UNHEARD_SECONDS_MAX = 2;
 const CONFIRM_AGAIN_MS = 1_000;
+const UNLINKED_MS_MAX = 10_000;
+const UNLINKED =
+  "The follower cannot copy from the primary. Check its free space, its network and the server's log";
 
 /** Keeps a server following under one name. */
 export class Following {
@@ -18,6 +21,7 @@ export class Following {
   #isConnected = false;
   #usersVersion: string | null = null;
   #mayConfirmAt = 0;
+  #linkedAt = performance.now();
 
   constructor(admin: RedisAdmin, dyno: ReplicaDyno, name: string) {
     this.name = name;
@@ -28,7 +32,11 @@ export class Following {
 
   async step(state: ServerState): Promise<void> {
     if (!this.#isConnected || state.role !== 'follower') return this.#connect();
-    if (!state.isStreaming) return;
+    if (state.isStreaming || state.isCopying) this.#linkedAt = performance.now();
+    if (!state.isStreaming) {
+      this.problem = performance.now() - this.#linkedAt > UNLINKED_MS_MAX ? UNLINKED : null;
+      return;
+    }
     if (state.unheardSeconds > UNHEARD_SECONDS_MAX) {
       // A silent primary may still hear this server. Hanging up starts the time that a takeover must wait.
       await this.#admin.send('CLIENT', 'KILL', 'TYPE', 'master');

@@ -12,6 +12,9 @@ const STALLED_MS = 1_400;
 /** A second look, because a primary that was busy may not have read the confirmations yet. */
 const STALLED_GRACE_MS = 400;
 
+/** Redis repeats a failed full sync at once, and forks each time. So the follower is locked out for a growing time. */
+const PAUSE = { afterSyncs: 3, firstMs: 5_000, factor: 4, msMax: 600_000 };
+
 export type LeadOrder = Extract<Order, { tag: 'lead' }>;
 
 /** Keeps a server leading for one follower. */
@@ -25,6 +28,10 @@ export class Leading {
   /** The first offset seen after the server began to wait. */
   #waitsFrom: number | null = null;
   #checksUsersAt = 0;
+  /** The count of full syncs at the last confirmed one, or at the last pause. */
+  #syncsBefore: number | null = null;
+  #pauses = 0;
+  #pausedUntil: number | null = null;
 
   constructor(admin: RedisAdmin, secret: string, follower: string | null) {
     this.follower = follower;
@@ -34,11 +41,14 @@ export class Leading {
 
   /** Returns whether it changed the server, which outdates `state`. */
   async configure({ waits }: LeadOrder, state: ServerState): Promise<boolean> {
+    this.#paceSyncs(state);
     const needed = waits ? 1 : 0;
     if (this.#isAdmitted && state.role === 'primary' && state.followersNeeded === needed) return false;
     await admitFollower(
       this.#admin,
-      this.follower === null ? null : followerLogin(this.follower, this.#secret),
+      this.follower === null || this.#pausedUntil !== null
+        ? null
+        : followerLogin(this.follower, this.#secret),
     );
     await this.#admin.send(
       'CONFIG',
@@ -62,6 +72,8 @@ export class Leading {
     const now = performance.now();
     if (isNew || flushes || now >= this.#checksUsersAt) await this.#record(isNew ? sync : null);
     if (isNew || !state.isConfirmed) return null;
+    this.#syncsBefore = state.fullSyncs;
+    this.#pauses = 0;
 
     const { offset, lagSeconds } = state.follower;
     // A follower that has just reconnected has not stated its offset yet.
@@ -74,6 +86,21 @@ export class Leading {
       silentMs: Math.max(this.#progress.behindMs, (lagSeconds - 1) * 1_000),
       isCaughtUp: waits && offset >= this.#waitsFrom,
     };
+  }
+
+  #paceSyncs({ fullSyncs }: ServerState): void {
+    const now = performance.now();
+    this.#syncsBefore ??= fullSyncs;
+    if (this.#pausedUntil === null) {
+      if (fullSyncs - this.#syncsBefore <= PAUSE.afterSyncs) return;
+      this.#pausedUntil = now + Math.min(PAUSE.firstMs * PAUSE.factor ** this.#pauses, PAUSE.msMax);
+      this.#pauses += 1;
+    } else {
+      if (now < this.#pausedUntil) return;
+      this.#pausedUntil = null;
+      this.#syncsBefore = fullSyncs;
+    }
+    this.#isAdmitted = false;
   }
 
   async #record(sync: string | null): Promise<void> {

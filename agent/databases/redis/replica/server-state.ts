@@ -11,6 +11,8 @@ export const UNCONFIRMED = 'kith:unconfirmed';
 /** Starts a script that must also work on a full server, which rejects both plain writes and MULTI. */
 export const EVEN_IF_FULL = '#!lua flags=allow-oom';
 
+export const DISK_PROBLEM = 'Redis cannot write to its volume. Check the free space on its host';
+
 export type ServerState = ReplicationInfo & {
   readonly isComplete: boolean;
   readonly usersVersion: string | null;

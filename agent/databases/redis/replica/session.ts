@@ -4,7 +4,7 @@ import type { Observation, Order } from '../../../../src/roles/replica-types.ts'
 import type { RedisAdmin } from '../redis-server.ts';
 import { Following } from './following.ts';
 import { Leading, type LeadOrder } from './leading.ts';
-import { readState, type ServerState } from './server-state.ts';
+import { DISK_PROBLEM, readState, type ServerState } from './server-state.ts';
 import { applyUsers, hasFollowedLast } from './users.ts';
 
 /** More followers than a server ever has, so that it rejects every write. */
@@ -27,12 +27,18 @@ export class Session {
 
   async step(order: Order | null): Promise<Observation> {
     const state = await readState(this.#admin);
+    const seen = await this.#obey(order, state);
+    if (!state.cannotWrite) return seen;
+    return { ...(seen.tag === 'leading' ? { ...seen, cannotWrite: true } : seen), problem: DISK_PROBLEM };
+  }
+
+  async #obey(order: Order | null, state: ServerState): Promise<Observation> {
     if (order === null) return observe(state);
     if (order.tag === 'lead') return this.#lead(order, state);
     this.#leading = null;
     if (state.role === 'primary' && !(await this.#handOver(state))) return { tag: 'unknown' };
     // Redis cannot refuse a full sync, so a copy that is sure to need one does not connect.
-    if (order.tag === 'idle' || (!order.mayRebuild && !state.canResume))
+    if (order.tag === 'idle' || state.cannotWrite || (!order.mayRebuild && !state.canResume))
       return observe(await this.#idle(state));
     return this.#follow(order.name, state.role === 'primary' ? await this.#idle(state) : state);
   }
