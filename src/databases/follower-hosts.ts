@@ -13,7 +13,7 @@ import { diskTrouble } from '../limits/disk-need.ts';
 import { runsStack } from '../stacks.ts';
 import { SERVER_COMMAND } from './takes-orders.ts';
 
-/** The follower's own scripts check that the data fits. */
+/** A follower whose data does not fit reports a problem, and is replaced. */
 const DISK_MIB_MIN = 512;
 
 /** Why the server cannot have a follower on any host. Completes "It has no follower because …". */

@@ -8,6 +8,7 @@ export type Slot = {
   readonly isLost: boolean;
   readonly isSync: boolean;
   readonly flushed: number | null;
+  readonly replayed: number | null;
   /** By the follower's clock, so only a change means something. */
   readonly repliedAt: string | null;
 };
@@ -16,6 +17,7 @@ export type PrimaryRow = {
   readonly position: number;
   readonly awaited: string;
   readonly hasSafeSettings: boolean;
+  readonly hasNewOverrides: boolean;
   readonly slots: readonly Slot[];
 };
 
@@ -32,7 +34,16 @@ export type Signs = {
   readonly isBehind: boolean;
   readonly heardAt: number;
   readonly confirmedAt: number;
+  /** A position of the primary, renewed once the follower has confirmed it. */
+  readonly mark: { readonly position: number; readonly at: number };
 };
+
+/** A follower may be this far behind before the time counts as silence. Every commit waits that long. */
+const BEHIND_MS = 2_000;
+
+/** See `services/postgresql/replication/overrides`. */
+const OVERRIDES_DIFFER = `(md5(coalesce(pg_read_binary_file('postgresql.auto.conf', 0, 1000000, true), '')) IS DISTINCT FROM
+  (SELECT shobj_description(oid, 'pg_tablespace') FROM pg_tablespace WHERE spcname = 'pg_global'))`;
 
 /** Returns no row on a standby. */
 export const PRIMARY_QUERY = `
@@ -40,9 +51,10 @@ SELECT (pg_current_wal_flush_lsn() - '0/0')::float8 AS position, current_setting
   current_setting('synchronous_commit') = 'on' AND current_setting('restart_after_crash') = 'off'
     AND current_setting('fsync') = 'on' AND current_setting('full_page_writes') = 'on'
     AND pg_size_bytes(current_setting('max_slot_wal_keep_size')) = pg_size_bytes(current_setting('kith.slot_cap')) AS "hasSafeSettings",
+  ${OVERRIDES_DIFFER} AS "hasNewOverrides",
   (SELECT coalesce(json_agg(slot), '[]') FROM (
     SELECT follower, wal_status IS NOT DISTINCT FROM 'lost' AS "isLost", sync_state IS NOT DISTINCT FROM 'sync' AS "isSync",
-      flush_lsn - '0/0' AS flushed, reply_time AS "repliedAt"
+      flush_lsn - '0/0' AS flushed, replay_lsn - '0/0' AS replayed, reply_time AS "repliedAt"
     FROM pg_replication_slots CROSS JOIN substring(slot_name FROM '^kith_follower_(.*)') follower
     LEFT JOIN pg_stat_replication ON pid = active_pid AND application_name = follower
     WHERE follower IS NOT NULL) slot) AS slots
@@ -53,7 +65,8 @@ export const STANDBY_QUERY = `
 SELECT (greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0')::float8 AS position,
   EXISTS (SELECT FROM pg_stat_wal_receiver) AS "hasReceiver",
   (SELECT substring(slot_name FROM '^kith_follower_(.*)') FROM pg_stat_wal_receiver WHERE status = 'streaming') AS "streamsAs",
-  pg_is_wal_replay_paused() OR current_setting('restore_command') <> '' OR current_setting('fsync') = 'off' AS "needsRepair"
+  pg_is_wal_replay_paused() OR current_setting('restore_command') <> '' OR current_setting('fsync') = 'off'
+    OR ${OVERRIDES_DIFFER} AS "needsRepair"
 WHERE pg_is_in_recovery()`;
 
 /** ALTER SYSTEM can override the script's settings at any time. */
@@ -69,12 +82,19 @@ export function hasSlotsOf({ follower }: LeadOrder, { slots }: PrimaryRow): bool
 
 export function noteSigns(before: Signs | null, slot: Slot, position: number, now: number): Signs {
   const isBehind = (slot.flushed ?? 0) < position;
-  if (before === null) return { slot, isBehind, heardAt: now, confirmedAt: now };
+  const mark = { position, at: now };
+  if (before === null) return { slot, isBehind, heardAt: now, confirmedAt: now, mark };
   const isStuck = before.isBehind && slot.flushed === before.slot.flushed;
   return {
     slot,
     isBehind,
     heardAt: slot.repliedAt === before.slot.repliedAt ? before.heardAt : now,
     confirmedAt: isStuck ? before.confirmedAt : now,
+    mark: (slot.flushed ?? 0) < before.mark.position ? before.mark : mark,
   };
+}
+
+/** A follower that makes progress, but too slowly, holds up commits as a silent one does. */
+export function silenceOf({ heardAt, confirmedAt, mark }: Signs, now: number): number {
+  return Math.round(now - Math.min(heardAt, confirmedAt, mark.at + BEHIND_MS));
 }

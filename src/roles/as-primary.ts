@@ -10,6 +10,8 @@ const JOIN_LAG_BYTES = 1024 ** 2;
 /** Under heavy writes it may never get that close, so the limit rises with time. */
 const JOIN_LAG_BYTES_PER_MS = 256;
 const JOIN_LAG_BYTES_MAX = 64 * 1024 ** 2;
+/** Writes pause while a promoted follower applies its backlog. */
+const SWITCH_BACKLOG_BYTES = 32 * 1024 ** 2;
 
 /** Advances the server's stage, and returns the roles that the primary wants next. */
 export function primaryWish(turn: Turn): Roles | null {
@@ -153,6 +155,7 @@ function wantsSwitch(turn: Turn, own: SeatDyno | null): boolean {
   if (peer === undefined || readyFollower(turn)?.outdated !== 'no' || own?.outdated === 'stack') return false;
   if (world.isDraining(peer) || !world.wantsFollower) return false;
   if ('cannotWrite' in state.server.seen) return true;
+  if ((soundLink(state.server)?.backlogBytes ?? 0) > SWITCH_BACKLOG_BYTES) return false;
   return state.target === peer || world.isDraining(world.self) || own?.outdated === 'yes';
 }
 

@@ -28,6 +28,8 @@ export type Order =
 /** The follower, as its primary sees it. */
 export type FollowerLink = {
   readonly lagBytes: number;
+  /** What it has received, but must still apply before it can lead. */
+  readonly backlogBytes?: number;
   /** How long it has sent no sign of life, or has confirmed nothing while it was behind. Below 1,500 when healthy. */
   readonly silentMs: number;
   /** The server waits for this follower, which has confirmed a position taken after the waiting began. */

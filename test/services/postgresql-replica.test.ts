@@ -1,6 +1,7 @@
 // @module-tag postgresql
 // Each test leaves the pair in sync for the next.
-import { existsSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from 'pg';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -57,6 +58,16 @@ test('undoes ALTER SYSTEM for the settings that make commits wait', async () => 
   expect(await pair.primary.sql('SHOW synchronous_standby_names')).toBe(`"${pair.name}"`);
   expect(await pair.primary.sql('SHOW synchronous_commit')).toBe('on');
   expect(await pair.primary.sql('SHOW work_mem')).toBe('5MB');
+});
+
+test('brings ALTER SYSTEM to the follower, also just before a restart', async () => {
+  await eventually(() =>
+    pair.sync().then(() => pair.follower.sql(`SELECT current_setting('work_mem') = '5MB'`)),
+  );
+  await pair.primary.sql('ALTER SYSTEM SET max_files_per_process = 900');
+  await pair.follower.start();
+  await pair.sync(false);
+  expect(await pair.follower.sql('SHOW max_files_per_process')).toBe('900');
 });
 
 test('lets a new agent in while apps use all connections', async () => {
@@ -249,6 +260,25 @@ test('counts as empty after a kill during a rewind or a copy, and finishes later
   expect(await has(follower, 'diverged')).toBe(false);
 });
 
+test('keeps the data of a follower that is ahead of a restored primary', async () => {
+  const inVolume = (script: string) =>
+    execFileSync('sh', ['-c', script], { cwd: pair.primary.service.volume });
+  await pair.primary.idlePosition();
+  inVolume('cp -a postgresql image');
+  await pair.sync(false);
+  await pair.primary.sql('SELECT pg_switch_wal()');
+  await pair.primary.sql('CREATE TABLE later AS SELECT generate_series(1, 20000)');
+  await pair.follower.idlePosition();
+  await pair.primary.idlePosition();
+  inVolume('rm -r postgresql && mv image postgresql');
+  await pair.primary.start();
+  await pair.sync();
+  expect(readdirSync(pair.follower.service.volume)).toContainEqual(
+    expect.stringContaining('postgresql-kept-'),
+  );
+  expect(pair.follower.service.said).toContain('The primary has lost changes');
+});
+
 test('replaces the data of another major version', async () => {
   await pair.follower.kill();
   writeFileSync(join(pair.follower.service.volume, 'postgresql', 'PG_VERSION'), '9\n');
@@ -268,6 +298,7 @@ test('stops while its follower is dead', async () => {
 });
 
 test("drops a former follower's slot, and no other", async () => {
+  await pair.follower.idlePosition();
   await pair.primary.sql(`SELECT pg_create_physical_replication_slot('other')`);
   await eventually(async () => {
     await pair.primary.step(pair.lead({ follower: null, waits: false }));

@@ -132,6 +132,19 @@ describe('three hosts', () => {
     expect([stage.isServing, stage.roles.primary.peer]).toEqual([true, follower.peer]);
   });
 
+  test('a switch waits until the follower has applied its backlog', () => {
+    const stage = new FailoverStage(3);
+    const { primary, follower } = stage.cast();
+    stage.servers.backlogBytes = 1024 ** 3;
+    stage.run(1_000);
+    stage.keepers.dispatch(primary, { tag: 'target', peer: follower.peer });
+    stage.run(30_000);
+    expect(stage.roles.epoch).toBe(1);
+    stage.servers.backlogBytes = 0;
+    stage.run(5_000);
+    expect(stage.roles.epoch).toBe(2);
+  });
+
   test('a switch is undone if the promotion fails', () => {
     const stage = new FailoverStage(3);
     const { primary, follower } = stage.cast();

@@ -58,6 +58,7 @@ export class SimServers {
   /** Set before a forced promotion. */
   isLossExpected = false;
   orderMsMax = 200;
+  backlogBytes = 0;
   readonly #sim: Sim;
   readonly #servers = new Map<DynoId, Server>();
   readonly #tables = new WeakMap<PeerState, RouteTable>();
@@ -88,7 +89,7 @@ export class SimServers {
       this.flaw === 'claims to have caught up' ||
       (server.next === null && obeyed.waits && link.confirmed >= server.waitsFrom);
     const seen = { lagBytes: position - link.confirmed, silentMs: clock.now - link.at, isCaughtUp };
-    return { tag: 'leading', link: seen, isFlushed: obeyed.flushes };
+    return { tag: 'leading', link: { ...seen, backlogBytes: this.backlogBytes }, isFlushed: obeyed.flushes };
   }
 
   leaders(): readonly SimPeer[] {

@@ -101,7 +101,7 @@ class PostgresReplica implements ReplicaDriver {
     const [row] = await this.#connection.query<PrimaryRow>(PRIMARY_QUERY, 'primary');
     if (row === undefined) return UNKNOWN;
     if (order?.tag !== 'lead') return this.#primary.observe(null, row, null);
-    if (hasSettingsOf(order, row) && hasSlotsOf(order, row)) this.#settle(state);
+    if (hasSettingsOf(order, row) && hasSlotsOf(order, row) && !row.hasNewOverrides) this.#settle(state);
     else await this.#repair(state);
     return this.#primary.observe(state.isCurrent ? order : null, row, order.follower);
   }

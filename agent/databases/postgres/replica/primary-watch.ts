@@ -1,4 +1,4 @@
-import { hasSettingsOf, noteSigns } from '../../../../src/databases/postgres-replica.ts';
+import { hasSettingsOf, noteSigns, silenceOf } from '../../../../src/databases/postgres-replica.ts';
 import type { LeadOrder, PrimaryRow, Signs } from '../../../../src/databases/postgres-replica.ts';
 import type { ReplicaDyno } from '../../../../src/interfaces/replicas.ts';
 import type { FollowerLink, Observation } from '../../../../src/roles/replica-types.ts';
@@ -47,7 +47,8 @@ export class PrimaryWatch implements Disposable {
     const barrier = isWaiting && slot.isSync ? this.#barrier.poll() : null;
     return {
       lagBytes: Math.max(0, row.position - slot.flushed),
-      silentMs: Math.round(now - Math.min(this.#signs.heardAt, this.#signs.confirmedAt)),
+      backlogBytes: Math.max(0, slot.flushed - (slot.replayed ?? 0)),
+      silentMs: silenceOf(this.#signs, now),
       isCaughtUp: barrier !== null && slot.flushed >= barrier,
     };
   }
