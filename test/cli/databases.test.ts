@@ -93,7 +93,7 @@ test('gives a hint if the app has no matching add-on or several', async () => {
   expect(none.stderr).toContain('kith addons:create kith-postgresql -a blog');
   api.on('GET /apps/blog/addons', [POSTGRES, { ...POSTGRES, name: 'other' }]);
   const several = await runKith(['pg:info'], { env });
-  expect(several.stderr).toContain('kith-postgresql-flat-12345 or other');
+  expect(several.stderr).toContain('kith-postgresql-flat-12345 (URL) or other (URL)');
 });
 
 test('providers:set reads its value from stdin and rejects it as an argument', async () => {
