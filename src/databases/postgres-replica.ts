@@ -16,6 +16,8 @@ export type Slot = {
 export type PrimaryRow = {
   readonly position: number;
   readonly awaited: string;
+  /** The oldest WAL that the rollback history still needs, or null if there is no history. */
+  readonly uncopiedFrom: number | null;
   readonly hasSafeSettings: boolean;
   readonly hasNewOverrides: boolean;
   readonly slots: readonly Slot[];
@@ -31,12 +33,16 @@ export type StandbyRow = {
 /** When the follower last answered, and last confirmed something or had nothing to confirm. Times are in ms. */
 export type Signs = {
   readonly slot: Slot;
+  /** The first position that it was seen to confirm. It may lack the segments before that. */
+  readonly joinedAt: number;
   readonly isBehind: boolean;
   readonly heardAt: number;
   readonly confirmedAt: number;
   /** A position of the primary, renewed once the follower has confirmed it. */
   readonly mark: { readonly position: number; readonly at: number };
 };
+
+export const HISTORY_SLOT = 'kith_history';
 
 /** A follower may be this far behind before the time counts as silence. Every commit waits that long. */
 const BEHIND_MS = 2_000;
@@ -52,6 +58,7 @@ SELECT (pg_current_wal_flush_lsn() - '0/0')::float8 AS position, current_setting
     AND current_setting('fsync') = 'on' AND current_setting('full_page_writes') = 'on'
     AND pg_size_bytes(current_setting('max_slot_wal_keep_size')) = pg_size_bytes(current_setting('kith.slot_cap')) AS "hasSafeSettings",
   ${OVERRIDES_DIFFER} AS "hasNewOverrides",
+  (SELECT (restart_lsn - '0/0')::float8 FROM pg_replication_slots WHERE slot_name = '${HISTORY_SLOT}') AS "uncopiedFrom",
   (SELECT coalesce(json_agg(slot), '[]') FROM (
     SELECT follower, wal_status IS NOT DISTINCT FROM 'lost' AS "isLost", sync_state IS NOT DISTINCT FROM 'sync' AS "isSync",
       flush_lsn - '0/0' AS flushed, replay_lsn - '0/0' AS replayed, reply_time AS "repliedAt"
@@ -83,10 +90,12 @@ export function hasSlotsOf({ follower }: LeadOrder, { slots }: PrimaryRow): bool
 export function noteSigns(before: Signs | null, slot: Slot, position: number, now: number): Signs {
   const isBehind = (slot.flushed ?? 0) < position;
   const mark = { position, at: now };
-  if (before === null) return { slot, isBehind, heardAt: now, confirmedAt: now, mark };
+  if (before?.slot.follower !== slot.follower)
+    return { slot, joinedAt: slot.flushed ?? 0, isBehind, heardAt: now, confirmedAt: now, mark };
   const isStuck = before.isBehind && slot.flushed === before.slot.flushed;
   return {
     slot,
+    joinedAt: before.joinedAt,
     isBehind,
     heardAt: slot.repliedAt === before.slot.repliedAt ? before.heardAt : now,
     confirmedAt: isStuck ? before.confirmedAt : now,

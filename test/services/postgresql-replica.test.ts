@@ -85,6 +85,19 @@ test('lets a new agent in while apps use all connections', async () => {
   await Promise.all(clients.map((client) => client.end()));
 });
 
+test('prepares a switch only once the history has the WAL from before the follower', async () => {
+  await pair.primary.sql(`SELECT pg_create_physical_replication_slot('kith_history', true)`);
+  await pair.primary.sql('SELECT pg_switch_wal()');
+  await add('later');
+  await pair.primary.dropDriver();
+  await pair.sync();
+  const flushing = pair.lead({ flushes: true });
+  await pair.primary.until(flushing, { link: { isCaughtUp: true } });
+  expect(await pair.primary.step(flushing)).toMatchObject({ isFlushed: false });
+  await pair.primary.sql(`SELECT pg_replication_slot_advance('kith_history', pg_current_wal_flush_lsn())`);
+  await pair.primary.until(flushing, { isFlushed: true });
+});
+
 test('switches without a rewind, while the receiver hangs', async () => {
   await add('switched');
   await pair.primary.until(pair.lead({ flushes: true }), { isFlushed: true });

@@ -6,8 +6,8 @@ import { SEGMENT_BYTES, segmentName, segmentStart } from '../../../../src/histor
 import type { WalSource } from '../../../../src/interfaces/history.ts';
 import type { AddonId } from '../../../../src/ids.ts';
 import { rolesOf } from '../postgres-roles.ts';
+import { HISTORY_SLOT as SLOT } from '../../../../src/databases/postgres-replica.ts';
 
-const SLOT = 'kith_history';
 const THE_SLOT = `FROM pg_replication_slots WHERE slot_name = '${SLOT}'`;
 const PIECE_BYTES = 512 * 1024;
 const SAMPLE_BYTES = 8 * 1024;

@@ -3,6 +3,7 @@ import type { LeadOrder, PrimaryRow, Signs } from '../../../../src/databases/pos
 import type { ReplicaDyno } from '../../../../src/interfaces/replicas.ts';
 import type { FollowerLink, Observation } from '../../../../src/roles/replica-types.ts';
 import { Checkpoints } from './checkpoints.ts';
+import { segmentStart } from '../../../../src/history/wal.ts';
 
 /** Turns a primary's answers into observations. */
 export class PrimaryWatch implements Disposable {
@@ -25,7 +26,9 @@ export class PrimaryWatch implements Disposable {
     if (!isWaiting) this.#barrier.reset();
     const flushes = order?.flushes === true;
     if (!flushes) this.#flush.reset();
-    const isFlushed = flushes && this.#flush.poll() !== null;
+    // A switch would leave a gap in the history while that needs WAL which a new follower lacks.
+    const isCopied = (row.uncopiedFrom ?? Infinity) >= segmentStart((this.#signs?.joinedAt ?? 1) - 1);
+    const isFlushed = flushes && isCopied && this.#flush.poll() !== null;
     return { tag: 'leading', link: this.#linkOf(follower, row, isWaiting), isFlushed };
   }
 
