@@ -1,6 +1,6 @@
 /*
  * Decides which of a volume's two copies accepts writes. The servers replicate by themselves; a driver gives them the
- * orders made here. No acknowledged write is lost, whatever the clocks say, because of four rules:
+ * orders made here. Four rules keep every acknowledged write, and none relies on a clock:
  *
  * 1. The primary stops waiting for its follower only after the roles say that it is out of sync.
  * 2. The roles call a follower in sync only after the primary waits for it and it has caught up.

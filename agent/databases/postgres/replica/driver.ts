@@ -37,7 +37,7 @@ class PostgresReplica implements ReplicaDriver {
   /** The order that the script is known to have. */
   #given: string | null = null;
   #repairAt: number = 0;
-  /** The script's state, while the server's answers show that there is no need to ask again. */
+  /** The script's last state. It is reused while the server answers as expected. */
   #steady: ScriptState | null = null;
 
   constructor(dyno: ReplicaDyno) {
