@@ -2,6 +2,7 @@ import type { AppId, BlobId, DynoId, PeerId, ProcessType, ReleaseId, SlotKey } f
 import type { Hlc } from './ledger/hlc.ts';
 import type { NapFact } from './reports/nap.ts';
 import type { ReplicaFact } from './reports/replica.ts';
+import type { MirrorFact } from './reports/mirror.ts';
 
 /** What a dyno is doing, as peers, routers and `ps` see it. Only `up` is routed. */
 export type DynoPhase = 'fetching' | 'starting' | 'up' | 'draining' | 'stopping' | 'crashed';
@@ -142,6 +143,8 @@ export type PeerFacts = {
   readonly sleep?: Readonly<Record<string, NapFact>>;
   /** By floating address. An address is missing until the peer has looked at its network. */
   readonly floating?: Readonly<Record<string, FloatingFact>>;
+  /** By volume id. */
+  readonly mirrors?: Readonly<Record<string, MirrorFact>>;
   /** Identifies the members that this peer knows; see `src/leases/electorate.ts`. */
   readonly electorate?: string;
   /** Members that this peer can reach only through a relay, mapped to that relay. */

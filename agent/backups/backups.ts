@@ -33,6 +33,7 @@ import { restoreDatabaseBackup } from './recover-databases.ts';
 import { recoverFromBackup, volumeArchiveIn } from './recover-volume.ts';
 import { restoreCluster } from './restore-cluster.ts';
 import { promoteFollower } from './promote-follower.ts';
+import { writerOf } from '../../src/ledger/volumes/holders.ts';
 
 /** Timers ignore suspends and clock changes, so the time is checked instead of awaited. */
 const LOOK_MS = 30_000;
@@ -113,7 +114,7 @@ export class AgentBackups implements Backups {
     await this.recover({
       app: app.id,
       volume: volume.id,
-      peer: volume.place.peer,
+      peer: writerOf(volume),
       backup: shortBackupId(backup.run),
       into: addon.id,
     });

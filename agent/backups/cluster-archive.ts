@@ -28,6 +28,7 @@ import {
 } from './parts.ts';
 import { type BackupEntry, packEntries, unpackEntries } from './tar-entries.ts';
 import { packedVolume, readBlob, spool, type OnOnline, type TemporaryBlob } from './temporary-blob.ts';
+import { writerOf } from '../../src/ledger/volumes/holders.ts';
 
 export const CLUSTER_ENTRY = 'cluster.cbor';
 export const LEDGER_FOLDER = 'ledger/';
@@ -85,7 +86,7 @@ async function* entries(
   }
   for (const gap of missingBlobs(view, (id) => skipped.has(id), wasHostOff)) onGap(gap);
   for (const { app, volume } of allVolumes(view)) {
-    if (!isPeerAlive(parts, volume.place.peer)) {
+    if (!isPeerAlive(parts, writerOf(volume))) {
       onGap(unreachableVolumeText(view, { app, volume }));
       continue;
     }

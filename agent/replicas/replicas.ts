@@ -14,6 +14,7 @@ import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import { RolesKeepers, type RolesKeepersParts } from './roles-keepers.ts';
 import { rolesService, type RolesRequest } from './roles-service.ts';
+import { writerOf } from '../../src/ledger/volumes/holders.ts';
 
 /** The name under which `Replication.secret` is sealed. */
 export const SECRET_KEY = 'replication secret';
@@ -54,11 +55,7 @@ export class AgentReplicas implements Replicas {
   }
 
   switchTo({ app, volume }: VolumeRef, to: PeerId): Promise<void> {
-    return this.#promote(
-      this.#must({ app, volume }).volume.place.peer,
-      { do: 'switch', app, volume, to },
-      to,
-    );
+    return this.#promote(writerOf(this.#must({ app, volume }).volume), { do: 'switch', app, volume, to }, to);
   }
 
   force({ app, volume }: VolumeRef, peer: PeerId): Promise<void> {
@@ -71,7 +68,7 @@ export class AgentReplicas implements Replicas {
     else await askPeer(mesh, decider, rolesService, request, { withinMs: SWITCH_MS, signal: closing });
     const isOpen = (): boolean => {
       const { app, volume } = this.#must(request);
-      return volume.place.peer === primary && hasLeader(app, volume, localPeer.peers());
+      return writerOf(volume) === primary && hasLeader(app, volume, localPeer.peers());
     };
     if (!(await this.#when(isOpen, OPEN_MS)))
       throw this.#failure(request, 'the new primary has not opened yet');
@@ -87,7 +84,7 @@ export class AgentReplicas implements Replicas {
 
   async #switch(ref: VolumeRef, to: PeerId): Promise<void> {
     const keeper = this.#keepers.of(this.#must(ref));
-    const isDone = (): boolean => this.#must(ref).volume.place.peer === to;
+    const isDone = (): boolean => writerOf(this.#must(ref).volume) === to;
     const obstacle = (): string | null => {
       if (isDone()) return null;
       return keeper.state?.target === to ? this.#obstacle(ref, to) : 'the roles were changed meanwhile';

@@ -15,6 +15,7 @@ import { VolumeWork, type VolumeWorkParts } from './volume-work.ts';
 import type { Replicas } from '../../src/interfaces/replicas.ts';
 import { whyNotOn } from '../../src/databases/follower-hosts.ts';
 import { hasLeader } from '../../src/databases/has-leader.ts';
+import { writerOf } from '../../src/ledger/volumes/holders.ts';
 
 /** How long the target peer has to confirm a move. It only needs to rename a folder. */
 const TAKEN_MS = 60_000;
@@ -57,7 +58,7 @@ export class VolumeCopying {
     return this.#work.alone(ref, `move ${to}`, async () => {
       const { localPeer, send } = this.#parts;
       const before = this.#work.must(ref);
-      if (before.volume.place.peer === to) return;
+      if (writerOf(before.volume) === to) return;
       mustBeMovable(localPeer.view(), before.app, before.volume);
       await this.#work.reached(to, `Cannot move volume "${this.#work.must(ref).volume.name}"`);
       const peers = localPeer.peers();

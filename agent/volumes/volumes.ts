@@ -37,6 +37,7 @@ import { blobIdShape, idShape } from '../lib/peer-service/shapes.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { COPY_MS, newCopy, VolumeCopying, type VolumeCopyingParts } from './volume-copying.ts';
 import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
+import { writerOf } from '../../src/ledger/volumes/holders.ts';
 
 /** Short because a user is waiting for the response. */
 const STATUS_MS = 5_000;
@@ -217,6 +218,6 @@ export class AgentVolumes implements Volumes {
     if (found === undefined) {
       throw new PlatformError('not_found', "Couldn't find that volume.", { resource: 'volume' });
     }
-    return found.place.peer === this.#parts.mesh.self ? null : found.place.peer;
+    return writerOf(found) === this.#parts.mesh.self ? null : writerOf(found);
   }
 }

@@ -5,6 +5,7 @@ import type { BackupSubject } from '../ledger/backups/backup-types.ts';
 import { latestSlugs } from '../ledger/reach.ts';
 import type { View } from '../ledger/view.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
+import { writerOf } from '../ledger/volumes/holders.ts';
 
 export type AppVolume = { readonly app: App; readonly volume: Volume };
 
@@ -28,12 +29,12 @@ export function unreachableData(
     if (subject.type === 'volume') return app.id === subject.app && volume.name === subject.name;
     return subject.type === 'cluster' || app.id === server;
   };
-  const away = allVolumes(view).filter((each) => isNeeded(each) && !isAlive(each.volume.place.peer));
+  const away = allVolumes(view).filter((each) => isNeeded(each) && !isAlive(writerOf(each.volume)));
   return away.length === 0 ? null : away.map((each) => unreachableVolumeText(view, each)).join('. ');
 }
 
 export function unreachableVolumeText(view: View, { app, volume }: AppVolume): string {
-  const host = view.members.get(volume.place.peer)?.name ?? volume.place.peer;
+  const host = view.members.get(writerOf(volume))?.name ?? writerOf(volume);
   return `The volume "${volume.name}" of "${app.name}" is on "${host}", which is not reachable`;
 }
 

@@ -12,6 +12,7 @@ import type { Volume } from '../ledger/volumes/volume-types.ts';
 import { diskTrouble } from '../limits/disk-need.ts';
 import { runsStack } from '../stacks.ts';
 import { SERVER_COMMAND } from './takes-orders.ts';
+import { writerOf } from '../ledger/volumes/holders.ts';
 
 /** A follower whose data does not fit reports a problem, and is replaced. */
 const DISK_MIB_MIN = 512;
@@ -37,7 +38,7 @@ export function whyNoFollower(
 ): string | null {
   const unfit = whyUnfit(view, app, volume);
   if (unfit !== null) return unfit;
-  const others = peers.filter(({ peer }) => peer !== volume.place.peer);
+  const others = peers.filter(({ peer }) => peer !== writerOf(volume));
   const reasons = others.map(({ peer }) => whyNotOn(view, peers, { app, volume }, peer));
   if (reasons.includes(null)) return null;
   return others.length === 0 ? 'the cluster has only one host' : [...new Set(reasons)].slice(0, 5).join(', ');
@@ -51,7 +52,7 @@ export function followerHosts(
   volume: Volume,
 ): readonly PeerId[] {
   return peers
-    .flatMap(({ peer, facts }) => (peer === volume.place.peer ? [] : (facts ?? [])))
+    .flatMap(({ peer, facts }) => (peer === writerOf(volume) ? [] : (facts ?? [])))
     .filter(({ peer }) => whyNotOn(view, peers, { app, volume }, peer) === null)
     .sort((a, b) => spareMiB(b, app) - spareMiB(a, app) || (a.peer < b.peer ? -1 : 1))
     .map(({ peer }) => peer);
@@ -73,7 +74,7 @@ export function whyNotOn(
   );
   if (older !== undefined) return `"${older.facts?.name}" runs an older version of Kith`;
   const { verdict, facts = null } = peers.find((each) => each.peer === peer) ?? {};
-  const primary = peers.find((each) => each.peer === volume.place.peer)?.facts ?? null;
+  const primary = peers.find((each) => each.peer === writerOf(volume))?.facts ?? null;
   if (primary === null) return "the primary's host is not reachable";
   const found =
     verdict === 'alive' && facts !== null ? obstacle(facts, primary, app, volume) : 'is not reachable';

@@ -9,6 +9,7 @@ import type { Volume } from '../ledger/volumes/volume-types.ts';
 import { INTERNAL_HOST } from '../names/internal-host.ts';
 import { dynosByApp } from '../reports/dynos-by-app.ts';
 import { SERVER_COMMAND } from './takes-orders.ts';
+import { writerOf } from '../ledger/volumes/holders.ts';
 
 /** A built-in provider whose server Kith can run as an app. Its source is in `services/ENGINE`. */
 export type ServerKind = { readonly provider: string; readonly engine: Engine };
@@ -68,7 +69,7 @@ export type PrimaryDyno = DynoFact & { readonly peer: PeerId };
 export function primaryDyno(app: App, peers: readonly PeerStatus[]): PrimaryDyno | null {
   const volume = serverVolume(app);
   // An admin may point a provider at their own app, whose volume and type can have any name.
-  const isHolder = (peer: PeerId): boolean => volume === null || peer === volume.place.peer;
+  const isHolder = (peer: PeerId): boolean => volume === null || peer === writerOf(volume);
   const dynos = peers.flatMap(({ peer, verdict, facts }) =>
     facts === null || verdict === 'down' || verdict === 'gone' || !isHolder(peer)
       ? []

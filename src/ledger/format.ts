@@ -1,5 +1,5 @@
 /** The version of the data that this agent writes: see `docs/formats.md`. */
-export const FORMAT = 8;
+export const FORMAT = 9;
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;
 /** The first version that deploys apps from connected repositories. */
@@ -37,3 +37,5 @@ export const FORMAT_WITH_SEALED_WORDS = 6;
 export const FORMAT_WITH_WAYS_IN = 7;
 /** The first version that sets up database servers, gives them followers and keeps their history. */
 export const FORMAT_WITH_FOLLOWERS = 8;
+/** The first version that keeps mirrors of volumes and backs them up with restic. */
+export const FORMAT_WITH_MIRRORS = 9;

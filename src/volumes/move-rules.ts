@@ -4,6 +4,7 @@ import { quantityOf } from '../ledger/apps/placement-rules.ts';
 import type { View } from '../ledger/view.ts';
 import { mountedBy, usersOf } from '../ledger/volumes/shares.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
+import { writerOf } from '../ledger/volumes/holders.ts';
 
 /** @throws PlatformError `conflict` if the move would separate the volumes of a process type that has dynos */
 export function mustBeMovable(view: Pick<View, 'apps'>, owner: App, volume: Volume): void {
@@ -11,7 +12,7 @@ export function mustBeMovable(view: Pick<View, 'apps'>, owner: App, volume: Volu
     if (quantityOf(app, type) === 0) continue;
     const left = mountedBy(view, app, type)
       .flatMap((other) => other.volume ?? [])
-      .find(({ id, place }) => id !== volume.id && place.peer === volume.place.peer);
+      .find(({ id, place }) => id !== volume.id && place.peer === writerOf(volume));
     if (left === undefined) continue;
     const of = app.id === owner.id ? '' : ` of "${app.name}"`;
     throw new PlatformError(

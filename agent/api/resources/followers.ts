@@ -13,6 +13,7 @@ import { route } from '../router.ts';
 import { seenAddon } from './addons.ts';
 import { peerNamed } from './backup-schedules.ts';
 import { whyNotOn } from '../../../src/databases/follower-hosts.ts';
+import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 
 export const followerRoutes = [
   route(followerEndpoints.status, (request) => ok(mustServer(request).status)),
@@ -101,7 +102,7 @@ async function switchPrimary(
 function mustSuit({ api: { localPeer } }: ApiRequest, server: WatchedServer, asked: PeerId | null): void {
   const peers = localPeer.peers();
   const reasons = peers
-    .filter(({ peer }) => peer !== server.volume.place.peer && peer === (asked ?? peer))
+    .filter(({ peer }) => peer !== writerOf(server.volume) && peer === (asked ?? peer))
     .map(({ peer }) => whyNotOn(localPeer.view(), peers, server, peer));
   if (reasons.includes(null)) return;
   const why = [...new Set(reasons)].join(', ') || 'the cluster has only one host';

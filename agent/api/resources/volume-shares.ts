@@ -11,6 +11,7 @@ import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { mustHaveNewAgents } from './formation.ts';
+import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 
 export const volumeShareRoutes = [
   route(volumeEndpoints.shares, (request) => {
@@ -42,7 +43,7 @@ async function share(request: ApiRequest, body: BodyOf<typeof volumeEndpoints.sh
   mustBeAllowed(request.caller, 'operate', app);
   mustNotBeLost(request.view(), owner, volume);
   mustHaveNewAgents(request, 'shared volumes', FORMAT_WITH_SHARES);
-  mustSuitShares(request, volume.place.peer, `Cannot share volume "${volume.name}"`);
+  mustSuitShares(request, writerOf(volume), `Cannot share volume "${volume.name}"`);
   const from = { owner: owner.id, volume: volume.id, isReadOnly: read_only ?? false };
   await request.command({ type: 'volume.share', app: app.id, process: type, path, from });
   return created(volumeShareResource(request.view(), mustFindShare(request, shareId({ app, type, path }))));

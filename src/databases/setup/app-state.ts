@@ -18,6 +18,7 @@ import {
   serverVolume,
 } from '../servers.ts';
 import type { ServerAppState } from './setup-types.ts';
+import { writerOf } from '../../ledger/volumes/holders.ts';
 
 export type Outlook = {
   readonly view: View;
@@ -50,7 +51,7 @@ export function serverAppState(
     provider: configVar(PROVIDER_VAR),
     password: configVar(PASSWORD_VAR),
     volume: volume && {
-      peer: { id: volume.place.peer, name: nameOf(volume.place.peer) },
+      peer: { id: writerOf(volume), name: nameOf(writerOf(volume)) },
       isLost: lostWith(view, volume) !== null,
       mount: volume.mount,
     },

@@ -16,12 +16,16 @@ export function withRoles(lines: RoleLines, line: Line): RoleLines {
   return wins ? new Map(lines).set(key, line) : lines;
 }
 
+export function newestRoles(lines: RoleLines, base: string): Roles | undefined {
+  return [...lines.values()]
+    .flatMap((line) => (line.base === base ? line.roles : []))
+    .sort((a, b) => (isNewer(a, b) ? -1 : 1))[0];
+}
+
 /** @param from the place that the latest move replaced */
 export function rolesView(lines: RoleLines, base: string, from: VolumePlace | undefined): Partial<Volume> {
   const all = [...lines.values()];
-  const [roles] = all
-    .flatMap((line) => (line.base === base ? line.roles : []))
-    .sort((a, b) => (isNewer(a, b) ? -1 : 1));
+  const roles = newestRoles(lines, base);
   // The writes of these copies went on into the current line, or were replaced on purpose.
   const continued = [roles?.primary.copy, roles?.term ? roles.founder : undefined, from?.copy];
   const left = all.map((line) => line.roles.primary.copy).filter((copy) => !continued.includes(copy));

@@ -7,9 +7,10 @@ import type { Register } from '../register.ts';
 import type { Backup, KeptBackup, Volume, VolumeBody, VolumeHold, VolumePlace } from './volume-types.ts';
 import type { Recovery, RecoveryProgress } from './recovery-types.ts';
 import type { Replication } from './roles-types.ts';
-import { rolesView, withRoles, type RoleLines } from './fold-roles.ts';
+import { newestRoles, rolesView, withRoles, type RoleLines } from './fold-roles.ts';
+import type { MirrorWish } from './mirror-types.ts';
 
-export type VolumeMove = Pick<OpBodyOf<'volume.move'>, 'to' | 'from' | 'recovery'>;
+export type VolumeMove = Pick<OpBodyOf<'volume.move'>, 'to' | 'from' | 'recovery' | 'handover'>;
 
 /**
  * A volume's registers. `moved` and `hold` have a single writer at any time: the peer that has the volume according to
@@ -28,6 +29,9 @@ export type VolumeState = {
   readonly backups: ReadonlyMap<BackupId, Register<KeptBackup | null>>;
   readonly replication: Register<Replication>;
   readonly roles: RoleLines;
+  readonly mirror: Register<MirrorWish>;
+  readonly mirrorRoles: RoleLines;
+  readonly silence: Register<boolean>;
   /** The moves that are only for older agents. */
   readonly echoes: Register<null>;
   readonly destroyed: boolean;
@@ -43,6 +47,9 @@ const NEW: VolumeState = {
   backups: new Map(),
   replication: [],
   roles: new Map(),
+  mirror: [],
+  mirrorRoles: new Map(),
+  silence: [],
   echoes: [],
   destroyed: false,
 };
@@ -65,10 +72,10 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
     case 'volume.hold':
       return { ...state, hold: writeRegister(state.hold, { id, hlc, value: body.why }, parents) };
     case 'volume.move': {
-      const { to, from, recovery, isEcho } = body;
+      const { to, from, recovery, handover, isEcho } = body;
       if (isEcho === true)
         return { ...state, echoes: writeRegister(state.echoes, { id, hlc, value: null }, parents) };
-      const value = { to, from, ...(recovery && { recovery }) };
+      const value = { to, from, ...(recovery && { recovery }), ...(handover && { handover }) };
       return { ...state, moved: writeRegister(state.moved, { id, hlc, value }, parents) };
     }
     case 'volume.ready': {
@@ -90,6 +97,18 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
       };
     case 'volume.roles':
       return { ...state, roles: withRoles(state.roles, { base: body.base, roles: body.roles, by: id }) };
+    case 'volume.mirror':
+      return { ...state, mirror: writeRegister(state.mirror, { id, hlc, value: body.wish }, parents) };
+    case 'volume.mirrorRoles':
+      return {
+        ...state,
+        mirrorRoles: withRoles(state.mirrorRoles, { base: body.base, roles: body.roles, by: id }),
+      };
+    case 'volume.silence':
+      return {
+        ...state,
+        silence: writeRegister(state.silence, { id, hlc, value: body.isSilenced }, parents),
+      };
     case 'volume.destroy':
       return { ...state, destroyed: true };
     default:
@@ -106,7 +125,9 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
     const [mount] = state.mount;
     const [hold] = state.hold;
     const [wish] = state.replication;
+    const [mirror] = state.mirror;
     const base = moved?.id ?? 'created';
+    const roles = newestRoles(state.mirrorRoles, base);
     if (state.destroyed || created === undefined) continue;
     const place = moved?.value.to ?? created.value.place;
     const recovery = moved && unfinishedRecovery(state, moved.value);
@@ -122,6 +143,9 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
       heldBy: hold === undefined || hold.value === null ? null : hold.id,
       ...(recovery && { recovery }),
       ...(wish && { replication: { ...wish.value, base, by: wish.id } }),
+      ...(mirror && { mirror: { ...mirror.value, base, by: mirror.id, ...(roles && { roles }) } }),
+      ...(moved?.value.handover && { handover: { ...moved.value.handover, at: moved.hlc.ms } }),
+      ...(state.silence[0]?.value === true && { isSilenced: true }),
       ...rolesView(state.roles, base, moved?.value.from),
     });
   }

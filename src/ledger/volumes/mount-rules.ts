@@ -5,6 +5,7 @@ import type { App } from '../apps/app-types.ts';
 import type { View } from '../view.ts';
 import { mountedBy, shareKey, sharesFrom } from './shares.ts';
 import type { Volume } from './volume-types.ts';
+import { writerOf } from './holders.ts';
 
 export const MOUNTS_MAX = 8;
 export const SHARES_MAX = 64;
@@ -80,7 +81,7 @@ function typeFault(view: View, app: App, volume: Volume, { type, path, isShare }
       : isWithin(other.path, path) || isWithin(path, other.path),
   );
   if (overlaps) return ['the path overlaps with another volume', BELOW];
-  const elsewhere = others.find((other) => other.volume && other.volume.place.peer !== volume.place.peer);
+  const elsewhere = others.find((other) => other.volume && writerOf(other.volume) !== writerOf(volume));
   if (elsewhere !== undefined) {
     return [
       `this process type also mounts "${elsewhere.volume?.name}", which is on another peer`,
@@ -88,7 +89,7 @@ function typeFault(view: View, app: App, volume: Volume, { type, path, isShare }
     ];
   }
   const pin = app.pins.get(type as ProcessType);
-  if (pin !== undefined && pin.peer !== volume.place.peer) {
+  if (pin !== undefined && pin.peer !== writerOf(volume)) {
     return [
       'this process type is pinned to another peer',
       `Move the volume there, or run \`kith ps:unpin ${type}\``,

@@ -19,6 +19,7 @@ import { shareKey } from './shares.ts';
 import { volumeBodies } from './volume-bodies.ts';
 import type { VolumeBody, VolumeCommand } from './volume-types.ts';
 import { endRoles, publishRoles, replicateVolume } from './decide-roles.ts';
+import { handOver, mirrorVolume, publishMirrorRoles, silenceVolume } from './decide-mirror.ts';
 
 const foldVolume: AppFold<OwnVolumeBody> = (app, op, body) =>
   app.change('volumes', body.volume, (volume) => applyVolume(volume, op, body));
@@ -38,6 +39,9 @@ export const volumeArea: Area<VolumeBody, VolumeCommand> = {
     'volume.backup': foldVolume,
     'volume.replicate': foldVolume,
     'volume.roles': foldVolume,
+    'volume.mirror': foldVolume,
+    'volume.mirrorRoles': foldVolume,
+    'volume.silence': foldVolume,
     'volume.destroy': foldVolume,
   },
   commands: {
@@ -45,6 +49,8 @@ export const volumeArea: Area<VolumeBody, VolumeCommand> = {
     'volume.mount': { home: atApp, decide: mountVolume },
     'volume.share': { home: atApp, decide: shareVolume },
     'volume.replicate': { home: atApp, decide: replicateVolume },
+    'volume.mirror': { home: atApp, decide: mirrorVolume },
+    'volume.silence': { home: atApp, decide: silenceVolume },
     // Only the volume's peer writes these, and it must see its own writes immediately, so they have no home peer.
     'volume.hold': { home: anywhere, decide: holdVolume },
     'volume.move': { home: anywhere, decide: moveVolume },
@@ -54,6 +60,8 @@ export const volumeArea: Area<VolumeBody, VolumeCommand> = {
     'volume.return': { home: anywhere, decide: returnVolume },
     'volume.roles': { home: anywhere, decide: publishRoles },
     'volume.endRoles': { home: anywhere, decide: endRoles },
+    'volume.mirrorRoles': { home: anywhere, decide: publishMirrorRoles },
+    'volume.handOver': { home: anywhere, decide: handOver },
     // Each backup has a unique id, so backups cannot conflict.
     'volume.backup': { home: anywhere, decide: backupVolume },
     'volume.destroy': { home: atApp, decide: destroyVolume },

@@ -18,6 +18,12 @@ const database = z.object({
 });
 const recovery = z.object({ files: used, databases: z.array(database) }).optional();
 const progress = z.union([z.literal('locked'), database]).optional();
+const handover = z
+  .union([
+    z.object({ cause: z.literal('switch') }),
+    z.object({ cause: z.enum(['failover', 'forced']), asOf: count }),
+  ])
+  .optional();
 const seat = z.object({ peer, copy, slot: z.literal([1, 2]) });
 
 export const rolesShape: z.ZodType<Roles> = z.object({
@@ -54,6 +60,7 @@ export const volumeBodies: BodySchemas<VolumeBody> = {
     to: place,
     from: place,
     recovery,
+    handover,
     isEcho: z.literal(true).optional(),
   }),
   'volume.ready': z.object({ app, volume, copy, progress }),
@@ -74,5 +81,12 @@ export const volumeBodies: BodySchemas<VolumeBody> = {
     }),
   }),
   'volume.roles': z.object({ app, volume, base: text(100), roles: rolesShape }),
+  'volume.mirror': z.object({
+    app,
+    volume,
+    wish: z.object({ isOn: z.boolean(), peer: peer.nullable(), failover: z.enum(['manual', 'auto']) }),
+  }),
+  'volume.mirrorRoles': z.object({ app, volume, base: text(100), roles: rolesShape }),
+  'volume.silence': z.object({ app, volume, isSilenced: z.boolean() }),
   'volume.destroy': z.object({ app, volume }),
 };

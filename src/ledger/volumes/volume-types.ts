@@ -2,6 +2,7 @@ import type { AppId, BackupId, BlobId, OpId, PeerId, ProcessType, VolumeId } fro
 import type { Hlc } from '../hlc.ts';
 import type { Recovery, RecoveryPlan, RecoveryProgress } from './recovery-types.ts';
 import type { Replication, Roles } from './roles-types.ts';
+import type { Handover, Mirror, MirrorBody, MirrorCommand } from './mirror-types.ts';
 
 /** The location of a volume's files. Every copy of them gets a unique name. */
 export type VolumePlace = { readonly peer: PeerId; readonly copy: string };
@@ -24,6 +25,7 @@ export type VolumeShare = ShareSource & {
 
 /** Volume ops. For which peer may write them, see `VolumeState` in `src/ledger/volumes/fold-volume.ts`. */
 export type VolumeBody =
+  | MirrorBody
   | {
       readonly kind: 'volume.create';
       readonly app: AppId;
@@ -64,6 +66,7 @@ export type VolumeBody =
       readonly to: VolumePlace;
       readonly from: VolumePlace;
       readonly recovery?: RecoveryPlan | undefined;
+      readonly handover?: Handover | undefined;
       /** Repeats a change of primary for agents that know no roles, so that they never discard its copy. */
       readonly isEcho?: true | undefined;
     }
@@ -100,6 +103,7 @@ export type VolumeBody =
   | { readonly kind: 'volume.destroy'; readonly app: AppId; readonly volume: VolumeId };
 
 export type VolumeCommand =
+  | MirrorCommand
   | {
       readonly type: 'volume.create';
       readonly app: AppId;
@@ -220,6 +224,11 @@ export type Volume = {
   readonly roles?: Roles;
   /** Copies that may hold acknowledged writes which the primary lacks. */
   readonly overruled?: readonly string[];
+  readonly mirror?: Mirror;
+  /** Present if the latest move went to a mirror. `at` is its time in wall ms. */
+  readonly handover?: Handover & { readonly at: number };
+  /** A user accepts that it has no copy on another host. */
+  readonly isSilenced?: true;
 };
 
 /** An archive of a volume's files, in the blob store of the peer chosen to keep it. */

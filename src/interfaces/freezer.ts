@@ -1,0 +1,19 @@
+/** Disposing of it lets the dynos run again. */
+export interface Freeze extends AsyncDisposable {
+  /** Inode numbers of the files that the frozen processes have mapped shared and writable. May name too many. */
+  readonly mapped: ReadonlySet<bigint>;
+  /** Lets the dynos run again. False if any may have run meanwhile, for example because the limit had passed. */
+  thaw(): Promise<boolean>;
+}
+
+/** Pauses everything on this host that can write to some volumes, which are named by their folders. */
+export interface Freezer {
+  /**
+   * Resolves once no process of their dynos runs, including one-off dynos and `ps:exec`, and no write is half done.
+   * Dynos that start meanwhile wait. Freezes of one dyno take turns.
+   * @param limitMs after this time the dynos run again, even if the agent is dead or stopped
+   */
+  freeze(folders: readonly string[], limitMs: number): Promise<Freeze>;
+  /** Like `Freeze.mapped`, without a pause. Cheap enough to call every few seconds. */
+  mapped(folders: readonly string[]): Promise<ReadonlySet<bigint>>;
+}

@@ -1,0 +1,75 @@
+import type { PeerId, VolumeId } from '../ids.ts';
+import type { VolumeRef } from './volumes.ts';
+
+/** `source` names the writer's copy, and `copy` the mirror. */
+export type MirrorPart = { readonly volume: VolumeId; readonly source: string; readonly copy: string };
+
+export type RoundResult = {
+  readonly sentBytes: number;
+  /** The longest freeze. 0 if nothing had changed. */
+  readonly pauseMs: number;
+  /** How long to wait before the next round. It grows with the round's cost. */
+  readonly restMs: number;
+};
+
+/** Sends some volumes of this peer to their mirrors on one other peer. */
+export interface MirrorFeed extends AsyncDisposable {
+  /**
+   * Resolves once the holder has durably stored one instant of all the volumes, taken after this call. A call after a
+   * failure connects again, and keeps what has arrived. Never called concurrently.
+   * @throws an error whose message suits users. A silent holder is noticed within 15 s
+   */
+  round(options: {
+    /** No dyno runs, so the round needs no freeze and must hurry. */
+    readonly isStopped?: boolean;
+    readonly signal: AbortSignal;
+    readonly onProgress?: (sentBytes: number) => void;
+  }): Promise<RoundResult>;
+}
+
+/** A peer holds at most one mirror per volume. A feed under another name continues from its files. */
+export type HeldMirror = {
+  readonly volume: VolumeId;
+  readonly copy: string;
+  /** Whether a feed is connected. */
+  readonly isFed: boolean;
+  /** Null until the mirror has a complete instant. */
+  readonly instant: null | {
+    /** The writer's copy from which it was taken. */
+    readonly source: string;
+    /** At most this long ago, the writer had the same files. */
+    readonly ageMs: number;
+    /** False until a round has arrived since this agent started. The age then rests on the wall clock. */
+    readonly isMeasured: boolean;
+  };
+};
+
+/** Copies files between a volume and its mirror. It decides nothing about hosts or writers. */
+export interface MirrorEngine extends AsyncDisposable {
+  /** A volume can have feeds to two peers at once, as during a move to a third host. */
+  feed(to: PeerId, parts: readonly (MirrorPart & { readonly folder: string })[]): MirrorFeed;
+  held(): readonly HeldMirror[];
+  /** Ends any feed, finishes applying the last complete round, and durably renames the files to `folder`. */
+  take(volume: VolumeId, folder: string): Promise<void>;
+  /** Makes a former writer's folder this peer's mirror, so that the first round sends little. It has the instant of `source`, now. */
+  adopt(part: MirrorPart, folder: string): Promise<void>;
+  drop(volume: VolumeId): Promise<void>;
+  /** Deletes what the engine stored about all sources except these copies. */
+  collect(sources: ReadonlySet<string>): Promise<void>;
+  /**
+   * Keeps the mirror's folder at one instant while `work` reads it. Later rounds are stored, and applied afterwards.
+   * `take` and `drop` abort the signal, and the call then rejects.
+   */
+  holdStill<T>(volume: VolumeId, work: (folder: string, signal: AbortSignal) => Promise<T>): Promise<T>;
+}
+
+/** Works on any peer. */
+export interface Mirrors {
+  /** Resolves once the mirror has an instant from after this call. */
+  refresh(ref: VolumeRef, signal: AbortSignal): Promise<void>;
+  /**
+   * Moves the volume to its mirror without the writer, which loses later writes. Tied volumes with a mirror on the same
+   * host go with it. Resolves once they are ready.
+   */
+  promote(ref: VolumeRef): Promise<void>;
+}

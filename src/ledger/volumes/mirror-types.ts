@@ -1,0 +1,56 @@
+import type { AppId, OpId, PeerId, VolumeId } from '../../ids.ts';
+import type { Roles } from './roles-types.ts';
+
+/** A user's wish for a mirror. Users know a mirror as a "live copy". */
+export type MirrorWish = {
+  readonly isOn: boolean;
+  /** A host that should have the volume or its mirror. Null lets Kith choose. */
+  readonly peer: PeerId | null;
+  /** With `auto`, the volume's dynos need leases. */
+  readonly failover: 'manual' | 'auto';
+};
+
+export type Mirror = MirrorWish & {
+  /** The latest move. Each move ends the roles, which then begin anew. */
+  readonly base: string;
+  readonly by: OpId;
+  /** The follower has the mirror. `isInSync` means that it may take over unattended. */
+  readonly roles?: Roles;
+};
+
+/** Why a move went to a mirror. After a `switch`, the previous copy has the same files. Otherwise it may have later writes. */
+export type Handover =
+  | { readonly cause: 'switch' }
+  /** `asOf`: the instant of the promoted mirror, in wall ms. */
+  | { readonly cause: 'failover' | 'forced'; readonly asOf: number };
+
+type Ref = { readonly app: AppId; readonly volume: VolumeId };
+type Wish = Ref & { readonly wish: MirrorWish };
+type Chosen = Ref & { readonly base: string; readonly roles: Roles };
+/** Turns off the warning that the volume has no copy on another host. */
+type Silence = Ref & { readonly isSilenced: boolean };
+
+export type MirrorBody =
+  | (Wish & { readonly kind: 'volume.mirror' })
+  | (Chosen & { readonly kind: 'volume.mirrorRoles' })
+  | (Silence & { readonly kind: 'volume.silence' });
+
+export type MirrorCommand =
+  | (Wish & { readonly type: 'volume.mirror' })
+  | (Chosen & { readonly type: 'volume.mirrorRoles' })
+  | (Silence & { readonly type: 'volume.silence' })
+  /** Moves volumes to their mirrors on `to`, all or none. For a switch, their writer issues it, and otherwise `to` does. */
+  | {
+      readonly type: 'volume.handOver';
+      readonly to: PeerId;
+      readonly parts: readonly HandedOver[];
+    };
+
+export type HandedOver = Ref & {
+  /** The copy that is current now. */
+  readonly source: string;
+  readonly copy: string;
+  readonly handover: Handover;
+  /** For a switch, the hold under which the last round was sent. */
+  readonly hold?: OpId;
+};
