@@ -86,7 +86,7 @@ test('the router process loads nothing from its agent side', () => {
 });
 
 test('within the core, only src/peer may import all sibling folders', () => {
-  const shared = ['collections', 'databases', 'limits', 'names', 'reports', 'settings', 'text'];
+  const shared = ['collections', 'databases', 'limits', 'mirrors', 'names', 'reports', 'settings', 'text'];
   const isShared = (folder: string): boolean => shared.includes(folder.slice('src/'.length));
   const open = new Set(['src/ledger', 'src/interfaces', 'src/schedule', 'src/floating']);
   const wrong = ownImports('src/**/*.ts').filter(([from, to]) => {

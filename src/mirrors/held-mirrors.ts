@@ -1,0 +1,84 @@
+import type { PeerId, VolumeId } from '../ids.ts';
+import type { PeerStatus } from '../interfaces/local-peer.ts';
+import type { HeldMirror, MirrorPart } from '../interfaces/mirrors.ts';
+import type { Command } from '../ledger/command.ts';
+import type { View } from '../ledger/view.ts';
+import { holdersOf, writerOf } from '../ledger/volumes/holders.ts';
+import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
+import type { Volume } from '../ledger/volumes/volume-types.ts';
+import type { MirrorFact } from '../reports/mirror.ts';
+import { mirrorStatus } from './mirror-status.ts';
+import { fromValues } from '../collections/from-values.ts';
+import { remembered } from '../collections/remembered.ts';
+import type { App } from '../ledger/apps/app-types.ts';
+
+const entriesIn = fromValues((app: App): (readonly [VolumeId, Volume | null])[] => [
+  ...app.volumes.values().map((volume) => [volume.id, app.destroyed ? null : volume] as const),
+  ...app.destroyedVolumes.values().map((id) => [id, null] as const),
+]);
+
+/** All volumes by id. A destroyed one is null. */
+export const volumesById = remembered((apps: View['apps']) => new Map(entriesIn(apps)));
+
+/** Only the writer's current copy may change a mirror. */
+export function admitsFeed(view: View, from: PeerId, { volume: id, source }: MirrorPart): boolean {
+  const volume = volumesById(view.apps).get(id);
+  return volume != null && writerOf(volume) === from && volume.place.copy === source;
+}
+
+/** A `spare` mirror is left over, or belongs to a move whose op may still arrive. */
+export function needOf(
+  view: View,
+  peers: readonly PeerStatus[],
+  self: PeerId,
+  held: HeldMirror,
+): 'needed' | 'spare' | 'none' {
+  const volume = volumesById(view.apps).get(held.volume);
+  if (volume === null) return 'none';
+  if (volume === undefined || held.isFed || !volume.ready || volume.hold === 'move') return 'needed';
+  if (writerOf(volume) === self) return 'spare';
+  if (holdersOf(volume).some(({ peer }) => peer === self)) return 'needed';
+  const successor = mirrorStatus(peers, volume);
+  const isReplaced = successor?.ageSeconds != null && successor.peer !== self;
+  return volume.mirror?.isOn === true && held.instant !== null && !isReplaced ? 'needed' : 'spare';
+}
+
+/** @param now wall ms */
+export function heldFact(view: View, { volume, copy, instant }: HeldMirror, now: number): MirrorFact {
+  if (instant === null) return { copy };
+  const seconds = ageMsOf(volumesById(view.apps).get(volume), instant, now) / 1_000;
+  const step = seconds <= 120 ? 5 : 60;
+  return { copy, ageSeconds: Math.max(1, Math.ceil(seconds / step)) * step };
+}
+
+/** Moves a volume, and those tied to it, to their complete mirrors on this peer. */
+export function takeOver(
+  view: View,
+  owned: OwnedVolume,
+  here: { readonly self: PeerId; readonly held: readonly HeldMirror[]; readonly now: number },
+  cause: 'failover' | 'forced',
+): Command & { type: 'volume.handOver' } {
+  const parts = tiedVolumes(view, owned).flatMap(({ app, volume }) => {
+    const held = here.held.find((each) => each.volume === volume.id);
+    if (held?.instant == null || writerOf(volume) !== writerOf(owned.volume)) return [];
+    const asOf = Math.max(0, Math.floor(here.now - ageMsOf(volume, held.instant, here.now)));
+    return {
+      app: app.id,
+      volume: volume.id,
+      source: volume.place.copy,
+      copy: held.copy,
+      handover: { cause, asOf },
+    };
+  });
+  return { type: 'volume.handOver', to: here.self, parts };
+}
+
+/** A former writer's folder has the files of the switch, however late it became the mirror. */
+function ageMsOf(
+  volume: Volume | null | undefined,
+  instant: NonNullable<HeldMirror['instant']>,
+  now: number,
+): number {
+  const movedAt = volume?.place.copy === instant.source ? now : (volume?.handover?.at ?? now);
+  return Math.max(instant.ageMs, now - movedAt);
+}

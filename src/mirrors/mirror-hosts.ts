@@ -1,0 +1,134 @@
+import { sizeOf } from '../dyno-sizes.ts';
+import type { PeerFacts } from '../facts.ts';
+import type { PeerId, ProcessType } from '../ids.ts';
+import type { PeerStatus } from '../interfaces/local-peer.ts';
+import type { App } from '../ledger/apps/app-types.ts';
+import { quantityOf } from '../ledger/apps/placement-rules.ts';
+import { FORMAT_WITH_MIRRORS } from '../ledger/format.ts';
+import { slugFor } from '../ledger/releases/type-images.ts';
+import type { View } from '../ledger/view.ts';
+import { failsOver, writerOf } from '../ledger/volumes/holders.ts';
+import { sharesFrom, usersOf } from '../ledger/volumes/shares.ts';
+import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
+import { diskTrouble } from '../limits/disk-need.ts';
+import { runsStack } from '../stacks.ts';
+import { mirrorStatus } from './mirror-status.ts';
+
+type Peers = readonly PeerStatus[];
+type User = { readonly app: App; readonly type: ProcessType };
+
+/** Why one host cannot take the mirror, such as `"pi" is draining`. It need not be able to run the dynos. */
+export function whyNotMirrorOn(
+  view: View,
+  peers: Peers,
+  { volume }: OwnedVolume,
+  peer: PeerId,
+): string | null {
+  const found = peer === writerOf(volume) ? 'has the volume itself' : obstacle(liveFacts(peers, peer));
+  return found && `"${view.members.get(peer)?.name ?? peer}" ${found}`;
+}
+
+/** Why no host can take the mirror. Completes "It has no live copy because …". */
+export function whyNoMirror(view: View, peers: Peers, owned: OwnedVolume): string | null {
+  const others = peers.filter(({ peer }) => peer !== writerOf(owned.volume));
+  const reasons = others.map(({ peer }) => whyNotMirrorOn(view, peers, owned, peer));
+  if (reasons.includes(null)) return null;
+  return others.length === 0 ? 'the cluster has only one host' : reasons.slice(0, 5).join(', ');
+}
+
+/** The hosts that can take the mirror. Those that can run the dynos come first, then those with the files, then the roomiest. */
+export function mirrorHosts(view: View, peers: Peers, owned: OwnedVolume): readonly PeerId[] {
+  const rank = ({ peer, mirrors }: PeerFacts): number =>
+    2 * Number(whyNotRunOn(view, peers, owned, peer) === null) +
+    Number(mirrors?.[owned.volume.id] !== undefined);
+  const freeMiB = ({ disk }: PeerFacts): number => disk?.freeMiB ?? 0;
+  return peers
+    .flatMap(({ peer, facts }) => (whyNotMirrorOn(view, peers, owned, peer) === null ? (facts ?? []) : []))
+    .map((facts) => ({ peer: facts.peer, rank: rank(facts), free: freeMiB(facts) }))
+    .sort((a, b) => b.rank - a.rank || b.free - a.free || (a.peer < b.peer ? -1 : 1))
+    .map(({ peer }) => peer);
+}
+
+/** Why a volume with `--failover auto` would stay with a dead host, wherever its mirror is. */
+export function whyNoFailover(view: View, owned: OwnedVolume): string | null {
+  const other = tiedVolumes(view, owned).find(
+    ({ volume }) =>
+      volume.id !== owned.volume.id && (!failsOver(volume) || writerOf(volume) !== writerOf(owned.volume)),
+  );
+  if (other === undefined) return whyPinned(view, owned);
+  return `it is mounted together with "${other.volume.name}" of "${other.app.name}", which does not fail over with it`;
+}
+
+/** Why a host could not run the dynos of the volume and of those tied to it. */
+export function whyNotRunOn(view: View, peers: Peers, owned: OwnedVolume, peer: PeerId): string | null {
+  const facts = liveFacts(peers, peer);
+  const found = facts === null ? 'is not reachable' : misfit(view, owned, facts);
+  return found && `"${view.members.get(peer)?.name ?? peer}" ${found}`;
+}
+
+/** Where a drain or a planned stop moves the volume. Null if it stays. */
+export function drainTarget(view: View, peers: Peers, owned: OwnedVolume): PeerId | null {
+  const peer = mirrorStatus(peers, owned.volume)?.peer;
+  if (peer === undefined) return null;
+  const areCurrent = tiedVolumes(view, owned).every(({ volume }) => {
+    const status = mirrorStatus(peers, volume);
+    return status?.peer === peer && status.isCurrent;
+  });
+  const why =
+    whyPinned(view, owned) ??
+    whyNotMirrorOn(view, peers, owned, peer) ??
+    whyNotRunOn(view, peers, owned, peer);
+  return areCurrent && why === null ? peer : null;
+}
+
+/** Each process type that mounts the volume or one tied to it, once. */
+export function tiedUsers(view: View, owned: OwnedVolume): readonly User[] {
+  const users = tiedVolumes(view, owned).flatMap(({ app, volume }) => usersOf(view, app, volume));
+  return [...new Map(users.map((user) => [`${user.app.id} ${user.type}`, user])).values()];
+}
+
+export function knowsMirrors(facts: PeerFacts | null | undefined): boolean {
+  return (facts?.format ?? 1) >= FORMAT_WITH_MIRRORS;
+}
+
+function whyPinned(view: View, owned: OwnedVolume): string | null {
+  const pinned = tiedUsers(view, owned).find(({ app, type }) => app.pins.has(type));
+  return pinned === undefined ? null : `${pinned.type} of "${pinned.app.name}" is pinned to its host`;
+}
+
+function obstacle(facts: PeerFacts | null): string | null {
+  if (facts === null) return 'is not reachable';
+  if (!knowsMirrors(facts)) return 'runs an older version of Kith';
+  if (facts.draining) return 'is draining';
+  const trouble = diskTrouble(facts.disk);
+  return trouble && `has a disk that ${trouble}`;
+}
+
+function misfit(view: View, owned: OwnedVolume, host: PeerFacts): string | null {
+  if (host.runtimeDown !== undefined) return 'cannot start dynos';
+  const isShared = tiedVolumes(view, owned).some(
+    ({ app, volume }) => sharesFrom(view, app.id, volume.id).length > 0,
+  );
+  let needMiB = 0;
+  for (const { app, type } of tiedUsers(view, owned)) {
+    const whole = app.current === null ? null : app.releases.get(app.current)?.slug;
+    if (whole == null) continue;
+    const { arch, format, stack } = slugFor(whole, type);
+    if (arch !== 'any' && arch !== host.arch)
+      return `is ${host.arch}, while "${app.name}" is built for ${arch}`;
+    if (host.runtime !== 'docker' && (isShared || format === 'image' || app.group !== null))
+      return `needs Docker to run "${app.name}"`;
+    if (!runsStack(host, stack)) return `cannot run the stack ${stack}`;
+    const size = app.formation.get(type)?.size;
+    if (size !== undefined) needMiB += quantityOf(app, type) * sizeOf(size).memoryMiB;
+  }
+  const spareMiB = host.dynos.reduce(
+    (left, { size }) => left - sizeOf(size).memoryMiB,
+    host.capacity.memoryMiB,
+  );
+  return needMiB > 0 && spareMiB < needMiB ? `has less than ${needMiB} MiB of free memory` : null;
+}
+
+function liveFacts(peers: Peers, peer: PeerId): PeerFacts | null {
+  return peers.find((each) => each.peer === peer && each.verdict === 'alive')?.facts ?? null;
+}
