@@ -14,6 +14,18 @@ export type VolumeRecovery = VolumeRef & {
   readonly replaces?: PeerId | undefined;
 };
 
+/** A scheduled backup in progress. */
+export type RunningBackup = {
+  readonly schedule: string;
+  /** The peer that makes it. */
+  readonly peer: PeerId;
+  /** When it started, in wall ms. */
+  readonly at: number;
+  readonly doneBytes: number;
+  /** Null while unknown, and for archives. */
+  readonly totalBytes: number | null;
+};
+
 /** The names that a schedule's secrets are sealed under. */
 export const BACKUP_SECRETS = { passphrase: 'backup passphrase', s3: 'backup s3 secret' } as const;
 

@@ -2,7 +2,7 @@ import { anywhere, type Area, type ClusterFold } from '../area.ts';
 import { backupBodies } from './backup-bodies.ts';
 import { backupDuties } from './backup-duties.ts';
 import type { BackupBody, BackupCommand } from './backup-types.ts';
-import { scheduleBackup, recordBackup, forgetBackup } from './decide-backup.ts';
+import { scheduleBackup, recordBackup, recordCheck, forgetBackup } from './decide-backup.ts';
 import { applyBackup } from './fold-backups.ts';
 
 const fold: ClusterFold<BackupBody> = (state, op, body) => ({
@@ -11,11 +11,19 @@ const fold: ClusterFold<BackupBody> = (state, op, body) => ({
 
 export const backupArea: Area<BackupBody, BackupCommand> = {
   bodies: backupBodies,
-  folds: { 'backup.schedule': fold, 'backup.run': fold, 'backup.forget': fold },
+  folds: {
+    'backup.schedule': fold,
+    'backup.run': fold,
+    'backup.forget': fold,
+    'restic.schedule': fold,
+    'restic.run': fold,
+    'restic.check': fold,
+  },
   commands: {
     'backup.schedule': { home: anywhere, decide: scheduleBackup },
     'backup.run': { home: anywhere, decide: recordBackup },
     'backup.forget': { home: anywhere, decide: forgetBackup },
+    'restic.check': { home: anywhere, decide: recordCheck },
   },
   duties: backupDuties,
 };

@@ -28,39 +28,50 @@ export const backupTarget = z.discriminatedUnion('type', [
   z.object({ type: z.literal('s3'), url: text(10_000), region: name, keyId: name, secret: bytes }),
 ]);
 /** Restricted because retention deletes the file of this name. */
-const fileName = matching<string>(/^kith-[\w.-]{1,240}$/);
+export const backupFileName = matching<string>(/^kith-[\w.-]{1,240}$/);
 const file = z.object({
-  name: fileName.nullable(),
+  name: backupFileName.nullable(),
   sha256: blob,
   bytes: count,
   gaps: count.optional(),
   online: z.array(z.object({ volume: name, afterMs: count })).optional(),
+  without: z.array(name).optional(),
+  isVersioned: z.boolean().optional(),
   passphrase,
+});
+const snapshot = file.extend({
+  name: backupFileName,
+  restic: z.object({ folder: matching<string>(/^(?!\.\.?$)[^/]{1,255}$/), sentBytes: count }),
+});
+const error = text(BACKUP_ERROR_LENGTH_MAX).nullable();
+const schedule = z.object({
+  id,
+  subject,
+  target: backupTarget,
+  cron: name,
+  zone: name,
+  keep: count.min(1),
+  passphrase,
+  without: z.array(z.object({ app, name })).optional(),
+  isEnded: z.boolean(),
+});
+const outcome = z.object({
+  schedule: id,
+  serial: count,
+  attempts: count,
+  peer,
+  at: count,
+  file: file.nullable(),
+  error,
 });
 
 export const backupBodies: BodySchemas<BackupBody> = {
-  'backup.schedule': z.object({
-    schedule: z.object({
-      id,
-      subject,
-      target: backupTarget,
-      cron: name,
-      zone: name,
-      keep: count.min(1),
-      passphrase,
-      isEnded: z.boolean(),
-    }),
-  }),
-  'backup.run': z.object({
-    outcome: z.object({
-      schedule: id,
-      serial: count,
-      attempts: count,
-      peer,
-      at: count,
-      file: file.nullable(),
-      error: text(BACKUP_ERROR_LENGTH_MAX).nullable(),
-    }),
-  }),
+  'backup.schedule': z.object({ schedule }),
+  'backup.run': z.object({ outcome }),
   'backup.forget': z.object({}),
+  'restic.schedule': z.object({ schedule: schedule.extend({ repository: backupFileName }) }),
+  'restic.run': z.object({ outcome: outcome.extend({ file: snapshot }) }),
+  'restic.check': z.object({
+    check: z.object({ schedule: id, repository: backupFileName, at: count, passed: count, error }),
+  }),
 };

@@ -1,11 +1,16 @@
 import type { Duty } from '../duty.ts';
+import { FORMAT_WITH_MIRRORS, FORMAT_WITH_UPKEEP } from '../format.ts';
 import type { View } from '../view.ts';
 import type { BackupRun, BackupSchedule, BackupSubject } from './backup-types.ts';
 
 const PREFIX = 'backup/';
 
 export function backupDuties(view: View): readonly Duty[] {
-  return activeBackupSchedules(view).map(({ id }) => ({ kind: 'backup', key: PREFIX + id, format: 4 }));
+  return activeBackupSchedules(view).map(({ id, repository }) => ({
+    kind: 'backup',
+    key: PREFIX + id,
+    format: repository === undefined ? FORMAT_WITH_UPKEEP : FORMAT_WITH_MIRRORS,
+  }));
 }
 
 export function backupScheduleOf(view: View, { key }: Duty): BackupSchedule | undefined {

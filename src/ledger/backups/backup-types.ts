@@ -28,10 +28,15 @@ export type BackupSchedule = {
   readonly keep: number;
   /** Null if the backups are not sealed. */
   readonly passphrase: Sealed | null;
+  /** The name of its restic repository in the target. Absent if it writes archives. */
+  readonly repository?: string | undefined;
+  /** The volumes that backups of the cluster leave out. */
+  readonly without?: readonly { readonly app: AppId; readonly name: string }[] | undefined;
   /** An ended schedule stays in the view, because its backups can still be restored. */
   readonly isEnded: boolean;
 };
 
+/** An archive, or a restic snapshot. For a snapshot, `name` is the repository, `sha256` its id and `bytes` the size of its files. */
 export type BackupFile = {
   /** The name in the target's directory or bucket. Null for a blob on the peer that made the backup. */
   readonly name: string | null;
@@ -41,6 +46,12 @@ export type BackupFile = {
   readonly gaps?: number | undefined;
   /** The volumes of running servers, which have the state of `afterMs` after the run's start. */
   readonly online?: readonly { readonly volume: string; readonly afterMs: number }[] | undefined;
+  /** The ids of the volumes that a backup of the cluster left out on request. */
+  readonly without?: readonly string[] | undefined;
+  /** Set if the bucket keeps deleted files. */
+  readonly isVersioned?: boolean | undefined;
+  /** Set for a snapshot, which has the volume's files in `/FOLDER`. */
+  readonly restic?: { readonly folder: string; readonly sentBytes: number } | undefined;
   readonly passphrase: Sealed | null;
 };
 
@@ -60,7 +71,20 @@ export type BackupOutcome = {
 
 export type BackupRun = BackupOutcome & { readonly id: OpId };
 
+/** The result of reading a schedule's repository back. */
+export type BackupCheck = {
+  readonly schedule: string;
+  readonly repository: string;
+  /** Wall ms. */
+  readonly at: number;
+  /** Counts the checks that passed, and selects the part that the next one reads. */
+  readonly passed: number;
+  readonly error: string | null;
+};
+
 export type BackupsView = {
+  /** The latest check of each schedule. */
+  readonly checks: ReadonlyMap<string, BackupCheck>;
   readonly schedules: ReadonlyMap<string, BackupSchedule>;
   /** Highest serial first. */
   readonly runs: readonly BackupRun[];
@@ -69,10 +93,15 @@ export type BackupsView = {
 export type BackupBody =
   | { readonly kind: 'backup.schedule'; readonly schedule: BackupSchedule }
   | { readonly kind: 'backup.run'; readonly outcome: BackupOutcome }
+  /** Separate kinds hide restic's schedules and snapshots from older agents, which would take them for archives. */
+  | { readonly kind: 'restic.schedule'; readonly schedule: BackupSchedule }
+  | { readonly kind: 'restic.run'; readonly outcome: BackupOutcome }
+  | { readonly kind: 'restic.check'; readonly check: BackupCheck }
   /** Removes the runs that are its parents. */
   | { readonly kind: 'backup.forget' };
 
 export type BackupCommand =
   | { readonly type: 'backup.schedule'; readonly schedule: BackupSchedule }
   | { readonly type: 'backup.run'; readonly outcome: Omit<BackupOutcome, 'serial'> }
+  | { readonly type: 'restic.check'; readonly check: BackupCheck }
   | { readonly type: 'backup.forget'; readonly run: OpId };

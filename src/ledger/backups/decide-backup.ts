@@ -1,23 +1,39 @@
 import type { CommandOf } from '../command.ts';
+import { draftRef } from '../draft-ref.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { backupRunsOf } from './backup-duties.ts';
 
 export function scheduleBackup(
-  { state }: Fold,
+  { state, view }: Fold,
   { schedule }: CommandOf<'backup.schedule'>,
 ): readonly OpDraft[] {
   const parents = headsOf(state.backups.schedules.get(schedule.id));
-  return [{ parents, body: { kind: 'backup.schedule', schedule } }];
+  if (schedule.repository === undefined) return [{ parents, body: { kind: 'backup.schedule', schedule } }];
+  const body = { kind: 'restic.schedule', schedule } as const;
+  const before = view.backups.schedules.get(schedule.id);
+  if (before === undefined || before.repository !== undefined) return [{ parents, body }];
+  // Older agents see only the first op, and stop writing archives.
+  return [
+    { parents, body: { kind: 'backup.schedule', schedule: { ...before, isEnded: true } } },
+    { parents: [draftRef(0)], body },
+  ];
 }
 
 export function recordBackup({ view }: Fold, { outcome }: CommandOf<'backup.run'>): readonly OpDraft[] {
   const serial = (backupRunsOf(view, outcome.schedule)[0]?.serial ?? 0) + 1;
-  return [{ parents: [], body: { kind: 'backup.run', outcome: { ...outcome, serial } } }];
+  const kind = outcome.file?.restic === undefined ? 'backup.run' : 'restic.run';
+  return [{ parents: [], body: { kind, outcome: { ...outcome, serial } } }];
 }
 
 export function forgetBackup({ view }: Fold, { run }: CommandOf<'backup.forget'>): readonly OpDraft[] {
   const isKnown = view.backups.runs.some(({ id }) => id === run);
   return isKnown ? [{ parents: [run], body: { kind: 'backup.forget' } }] : [];
+}
+
+export function recordCheck({ state }: Fold, { check }: CommandOf<'restic.check'>): readonly OpDraft[] {
+  return [
+    { parents: headsOf(state.backups.checks.get(check.schedule)), body: { kind: 'restic.check', check } },
+  ];
 }

@@ -1,26 +1,42 @@
 import type { FoldOp } from '../fold-op.ts';
 import { type Register, writtenBy } from '../register.ts';
-import type { BackupBody, BackupRun, BackupSchedule, BackupsView } from './backup-types.ts';
+import type { BackupBody, BackupCheck, BackupRun, BackupSchedule, BackupsView } from './backup-types.ts';
 
 export type BackupsState = {
   readonly schedules: ReadonlyMap<string, Register<BackupSchedule>>;
+  readonly checks: ReadonlyMap<string, Register<BackupCheck>>;
   /** Needs no tombstones: a run is a parent of the op that removes it, so it is always applied first. */
   readonly runs: readonly BackupRun[];
 };
 
-export const NO_BACKUPS: BackupsState & BackupsView = { schedules: new Map<string, never>(), runs: [] };
+export const NO_BACKUPS: BackupsState & BackupsView = {
+  schedules: new Map<string, never>(),
+  checks: new Map<string, never>(),
+  runs: [],
+};
 
-export function applyBackup({ schedules, runs }: BackupsState, op: FoldOp, body: BackupBody): BackupsState {
-  if (body.kind === 'backup.run') return { schedules, runs: [...runs, { ...body.outcome, id: op.id }] };
+export function applyBackup(state: BackupsState, op: FoldOp, body: BackupBody): BackupsState {
+  const { schedules, checks, runs } = state;
+  if (body.kind === 'backup.run' || body.kind === 'restic.run')
+    return { ...state, runs: [...runs, { ...body.outcome, id: op.id }] };
   if (body.kind === 'backup.forget')
-    return { schedules, runs: runs.filter(({ id }) => !op.parents.includes(id)) };
+    return { ...state, runs: runs.filter(({ id }) => !op.parents.includes(id)) };
+  if (body.kind === 'restic.check') {
+    const { schedule } = body.check;
+    return {
+      ...state,
+      checks: new Map(checks).set(schedule, writtenBy(op, checks.get(schedule), body.check)),
+    };
+  }
   const { id } = body.schedule;
-  return { runs, schedules: new Map(schedules).set(id, writtenBy(op, schedules.get(id), body.schedule)) };
+  return { ...state, schedules: new Map(schedules).set(id, writtenBy(op, schedules.get(id), body.schedule)) };
 }
 
-export function toBackupsView({ schedules, runs }: BackupsState): BackupsView {
+export function toBackupsView({ schedules, checks, runs }: BackupsState): BackupsView {
   const latest = [...schedules.values()].flatMap(([write]) => write?.value ?? []);
+  const checked = [...checks.keys()].sort().flatMap((id) => checks.get(id)?.[0]?.value ?? []);
   return {
+    checks: new Map(checked.map((each) => [each.schedule, each])),
     schedules: new Map(latest.sort((a, b) => (a.id < b.id ? -1 : 1)).map((each) => [each.id, each])),
     runs: runs.toSorted((a, b) => b.serial - a.serial || b.at - a.at || (a.id < b.id ? -1 : 1)),
   };
