@@ -1,54 +1,45 @@
 import { randomBytes } from 'node:crypto';
 import { REPLICATION_TYPE } from '../../src/databases/takes-orders.ts';
 import type { AppId, DynoId, ProcessType } from '../../src/ids.ts';
-import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { ReplicaDriver } from '../../src/interfaces/replicas.ts';
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
-import type { Command } from '../../src/ledger/command.ts';
 import { replicatedIn, rolesWorldOf, type Replicated } from '../../src/peer/roles-world.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import { isMadeFrom } from '../../src/peer/work.ts';
 import type { RolesEffect } from '../../src/roles/roles-state.ts';
-import { askPeer } from '../lib/peer-service/ask.ts';
-import { pause } from '../lib/waiting/pause.ts';
 import { RolesKeeper, type RolesKeeperParts } from './roles-keeper.ts';
 import { rolesService } from './roles-service.ts';
+import { Voters, type VotersParts } from '../lib/roles/voters.ts';
+import { writerOf } from '../../src/ledger/volumes/holders.ts';
 
-const SEND_MS = 5_000;
-const AGAIN_MS = 1_000;
-/** The author of commands that the agent issues itself. */
-const SELF = { user: 'kith', request: null } as const;
-
-export type RolesKeepersParts = Pick<RolesKeeperParts, 'store' | 'report' | 'closing' | 'tasks' | 'log'> & {
-  readonly localPeer: LocalPeer;
-  readonly mesh: Pick<Mesh, 'open' | 'serve'>;
-  readonly state: () => PeerState;
-  readonly openDriver: (found: Replicated, dyno: DynoId) => ReplicaDriver | null;
-};
+export type RolesKeepersParts = VotersParts &
+  Pick<RolesKeeperParts, 'store' | 'report'> & {
+    readonly state: () => PeerState;
+    readonly openDriver: (found: Replicated, dyno: DynoId) => ReplicaDriver | null;
+  };
 
 /** Runs a `RolesKeeper` for each volume in which this peer has a seat or a vote, and performs their effects. */
 export class RolesKeepers {
   readonly #parts: RolesKeepersParts;
-  readonly #running = new Map<string, RolesKeeper>();
-  readonly #writing = new Set<string>();
+  readonly #voters: Voters<RolesKeeper>;
   #seen: readonly unknown[] = [];
 
   constructor(parts: RolesKeepersParts) {
     this.#parts = parts;
-    parts.closing.addEventListener('abort', () => this.#tick(), { once: true });
+    this.#voters = new Voters(parts);
   }
 
   /** Called after each change of state. */
   follow(): void {
     const { self, fold, facts, dynos, verdictChanges, draining } = this.#parts.state();
     for (const found of replicatedIn(fold.view.apps)) {
-      const { place, roles } = found.volume;
-      if (place.peer === self || roles?.follower?.peer === self) this.of(found);
-      if (place.peer === self && roles?.follower != null) this.#openPort(found.app.id);
+      const { roles } = found.volume;
+      const isPrimary = writerOf(found.volume) === self;
+      if (isPrimary || roles?.follower?.peer === self) this.of(found);
+      if (isPrimary && roles?.follower != null) this.#openPort(found.app.id);
     }
     const from = [fold.view, facts, dynos, verdictChanges, draining];
-    if (!isMadeFrom(this.#seen, from)) this.#tick();
+    if (!isMadeFrom(this.#seen, from)) this.#voters.tick();
     this.#seen = from;
   }
 
@@ -58,22 +49,22 @@ export class RolesKeepers {
 
   of({ app, volume, base }: Replicated): RolesKeeper {
     const key = `votes/${volume.id}/${base}`;
-    return this.#running.get(key) ?? this.#start(key, { app: app.id, volume: volume.id }, base);
+    return this.#voters.of(key, () => this.#create(key, { app: app.id, volume: volume.id }, base));
   }
 
-  #start(key: string, ref: VolumeRef, base: string): RolesKeeper {
-    const { state, openDriver, tasks, closing, log } = this.#parts;
+  #create(key: string, ref: VolumeRef, base: string): RolesKeeper {
+    const { state, openDriver, closing, log } = this.#parts;
     const current = (): Replicated | null => {
       const found = this.find(ref);
       return found?.base === base && !closing.aborted ? found : null;
     };
-    const keeper = new RolesKeeper({
+    return new RolesKeeper({
       ...this.#parts,
       key,
-      world(canPersist) {
+      world() {
         const found = current();
         const newCopy = (): string => randomBytes(8).toString('hex');
-        return found && rolesWorldOf(state(), found, { now: performance.now(), canPersist, newCopy });
+        return found && rolesWorldOf(state(), found, { now: performance.now(), canPersist: true, newCopy });
       },
       openDriver(dyno) {
         const found = current();
@@ -83,39 +74,18 @@ export class RolesKeepers {
       perform: (effect) => this.#perform(ref, base, effect),
       log: log.child(ref),
     });
-    this.#running.set(key, keeper);
-    if (closing.aborted) return keeper;
-    tasks.run('keep roles', async () => {
-      try {
-        await keeper.run();
-      } finally {
-        await pause(AGAIN_MS, closing);
-        this.#running.delete(key);
-      }
-    });
-    return keeper;
-  }
-
-  #tick(): void {
-    for (const keeper of this.#running.values()) keeper.dispatch({ tag: 'tick' });
   }
 
   #perform(ref: VolumeRef, base: string, effect: RolesEffect): void {
-    const { localPeer, mesh, tasks, closing, log } = this.#parts;
+    const { localPeer } = this.#parts;
     if (effect.tag === 'publish')
-      return this.#write({ type: 'volume.roles', ...ref, base, roles: effect.roles });
+      return this.#voters.write({ type: 'volume.roles', ...ref, base, roles: effect.roles });
     if (effect.tag === 'end') {
       if (this.#hasPort(ref.app))
-        this.#write({ type: 'port.close', app: ref.app, process: REPLICATION_TYPE });
-      return this.#write({ type: 'volume.endRoles', ...ref, by: localPeer.self });
+        this.#voters.write({ type: 'port.close', app: ref.app, process: REPLICATION_TYPE });
+      return this.#voters.write({ type: 'volume.endRoles', ...ref, by: localPeer.self });
     }
-    const request = { do: 'vote', ...ref, base, message: effect.message } as const;
-    const options = { withinMs: SEND_MS, signal: AbortSignal.any([closing]) };
-    tasks.run('send a vote', () =>
-      askPeer(mesh, effect.to, rolesService, request, options).catch((err: unknown) =>
-        log.debug({ peer: effect.to, err }, 'vote was not delivered'),
-      ),
-    );
+    this.#voters.send(effect.to, rolesService, { do: 'vote', ...ref, base, message: effect.message });
   }
 
   #hasPort(app: AppId): boolean {
@@ -128,23 +98,7 @@ export class RolesKeepers {
   }
 
   #openPort(app: AppId): void {
-    if (!this.#hasPort(app)) this.#write({ type: 'port.open', app, process: REPLICATION_TYPE, number: null });
-  }
-
-  /** Callers repeat a command until the view shows its result. */
-  #write(command: Command): void {
-    const { localPeer, tasks, closing, log } = this.#parts;
-    const key = JSON.stringify(command);
-    if (this.#writing.has(key) || closing.aborted) return;
-    this.#writing.add(key);
-    tasks.run('write roles', async () => {
-      try {
-        await localPeer.command(command, SELF);
-      } catch (err) {
-        log.warn({ command: command.type, err }, 'failed to write roles');
-        await pause(AGAIN_MS, closing);
-      }
-      this.#writing.delete(key);
-    });
+    if (!this.#hasPort(app))
+      this.#voters.write({ type: 'port.open', app, process: REPLICATION_TYPE, number: null });
   }
 }

@@ -1,9 +1,10 @@
 import type { Roles } from '../ledger/volumes/roles-types.ts';
 import { followerName, inSync, outOfSync, swapped, withFollower } from './changes.ts';
-import { chooseFollower, chooseWitness } from './choose-hosts.ts';
+import { chooseFollower } from './choose-hosts.ts';
 import type { FollowerLink, Order } from './replica-types.ts';
 import { hasData, isRunning, leads, type SeatDyno, type Server, type Turn } from './roles-state.ts';
 import * as timing from './timing.ts';
+import { chooseWitness } from './voting.ts';
 
 /** Writes wait while a joining follower catches up, so it must be close first. */
 const JOIN_LAG_BYTES = 1024 ** 2;

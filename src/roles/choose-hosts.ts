@@ -1,8 +1,7 @@
 import type { PeerId } from '../ids.ts';
 import type { Seat } from '../ledger/volumes/roles-types.ts';
-import { seatAt } from '../ledger/volumes/roles.ts';
 import { isRunning, type Turn } from './roles-state.ts';
-import { AVOID_MS, HEAR_MS, NEW_FOLLOWER_MS, NEW_WITNESS_MS } from './timing.ts';
+import { AVOID_MS, NEW_FOLLOWER_MS } from './timing.ts';
 
 /** Where the follower should be. A failing one stays until another host can replace it. */
 export function chooseFollower(turn: Turn): PeerId | null {
@@ -31,14 +30,4 @@ function fails({ world }: Turn, follower: Seat): boolean {
   const state = dyno.replica?.state ?? 'unknown';
   if (isRunning(dyno) && state === 'streaming') return false;
   return dyno.replica?.problem !== undefined || (dyno.crashes > 0 && state === 'unknown');
-}
-
-/** A lost witness goes even without a replacement. Otherwise losing the follower next would stop the primary. */
-export function chooseWitness({ state, world, span }: Turn): PeerId | null {
-  const { roles } = state.votes;
-  const able = world.witnesses().filter((peer) => seatAt(roles, peer) === undefined);
-  if (roles.witness === null) return able[0] ?? null;
-  const verdict = world.verdictOf(roles.witness);
-  const waitMs = verdict === 'gone' || verdict === 'removed' ? HEAR_MS : NEW_WITNESS_MS;
-  return span('witness lost', !able.includes(roles.witness)) >= waitMs ? (able[0] ?? null) : roles.witness;
 }

@@ -1,9 +1,10 @@
-import type { DynoPhase, Verdict } from '../facts.ts';
+import type { DynoPhase } from '../facts.ts';
 import type { DynoId, PeerId } from '../ids.ts';
-import type { Roles, Seat } from '../ledger/volumes/roles-types.ts';
+import type { Seat } from '../ledger/volumes/roles-types.ts';
 import type { ReplicaFact } from '../reports/replica.ts';
-import type { VoteMessage, Votes } from './ballot.ts';
+import type { Votes } from './ballot.ts';
 import type { Observation, Order } from './replica-types.ts';
+import type { VoterEffect, VoterEvent, VoterState, VoterTurn, VoterWorld } from './voting.ts';
 
 /** The dyno of a seat. For another peer's seat, this may be out of date. */
 export type SeatDyno = {
@@ -16,26 +17,12 @@ export type SeatDyno = {
 };
 
 /** What this peer knows about one volume and the cluster. */
-export type RolesWorld = {
-  readonly self: PeerId;
-  /** Mono ms. */
-  readonly now: number;
-  /** False if storing has just failed. The peer then learns, but does not vote. */
-  readonly canPersist: boolean;
-  /** The roles in the ledger. */
-  readonly published: Roles;
+export type RolesWorld = VoterWorld & {
   /** The volume is held, or its type is scaled to 0. */
   readonly isStopped: boolean;
   readonly wantsFollower: boolean;
   /** The host that a user named, and the op of that wish. */
   readonly preferred: { readonly peer: PeerId; readonly wish: string } | null;
-  /** A name for a new copy. */
-  readonly newCopy: () => string;
-  /** Live peers that could take a new follower, the best first. */
-  readonly hosts: () => readonly PeerId[];
-  /** Live peers that could vote, the best first. */
-  readonly witnesses: () => readonly PeerId[];
-  readonly verdictOf: (peer: PeerId) => Verdict | 'removed';
   readonly isDraining: (peer: PeerId) => boolean;
   readonly dynoOf: (seat: Seat) => SeatDyno | null;
 };
@@ -55,9 +42,8 @@ export type Server = {
   readonly stage: 'passive' | 'leading' | 'joining' | 'fenced' | 'flushing' | 'yielding';
 };
 
-/** One peer's part in one volume's roles. Only `votes` is stored. */
-export type RolesState = {
-  readonly votes: Votes;
+/** One peer's part in one database server's roles. */
+export type RolesState = VoterState & {
   readonly server: Server;
   /** Since this agent started, it has seen that the other copy was not promoted by force. */
   readonly isConfirmed: boolean;
@@ -67,15 +53,11 @@ export type RolesState = {
   readonly target: PeerId | null;
   /** Until when each host on which a follower failed is passed over. */
   readonly avoided: ReadonlyMap<PeerId, number>;
-  /** For how many ms each named condition has held. */
-  readonly spans: ReadonlyMap<string, number>;
   readonly fact: ReplicaFact | null;
-  readonly steppedAt: number;
 };
 
 export type RolesEvent =
-  | { readonly tag: 'tick' }
-  | { readonly tag: 'message'; readonly from: PeerId; readonly message: VoteMessage }
+  | VoterEvent
   | {
       readonly tag: 'observed';
       readonly dyno: DynoId;
@@ -87,21 +69,11 @@ export type RolesEvent =
 
 /** If a step changes `votes`, store them before you perform its effects, give its order or report its fact. */
 export type RolesEffect =
-  | { readonly tag: 'send'; readonly to: PeerId; readonly message: VoteMessage }
-  | { readonly tag: 'publish'; readonly roles: Roles }
+  | VoterEffect
   /** The follower is gone and none is wanted, so the volume needs no roles. */
   | { readonly tag: 'end' };
 
-/** One step in progress. */
-export type Turn = {
-  readonly state: { -readonly [Key in keyof RolesState]: RolesState[Key] };
-  readonly world: RolesWorld;
-  readonly effects: RolesEffect[];
-  /** For how many ms the condition has held, or -1. A step that does not ask starts the count again. */
-  readonly span: (name: string, holds: boolean) => number;
-  /** True when the condition begins to hold, and then at this interval. */
-  readonly every: (name: string, ms: number, holds: boolean) => boolean;
-};
+export type Turn = VoterTurn<RolesState, RolesWorld, RolesEffect>;
 
 export function newServer(dyno: DynoId | null): Server {
   const seen = { tag: 'unknown' } as const;

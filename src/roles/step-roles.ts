@@ -12,61 +12,34 @@
  * (src/placement/seat-slots.ts) and routers (src/peer/writer-route.ts), which may lag without harm.
  */
 import { dequal } from 'dequal';
-import type { PeerId } from '../ids.ts';
 import type { Roles } from '../ledger/volumes/roles-types.ts';
-import { isNewer, seatAt, seatsOf } from '../ledger/volumes/roles.ts';
+import { seatAt, seatsOf } from '../ledger/volumes/roles.ts';
 import type { Step } from '../step.ts';
 import { followerOrder, followerWish } from './as-follower.ts';
 import { primaryOrder, primaryWish } from './as-primary.ts';
-import {
-  beginBallot,
-  freshVotes,
-  learn,
-  requestOf,
-  vote,
-  votersOf,
-  type VoteMessage,
-  type Votes,
-} from './ballot.ts';
+import { freshVotes, learn, votersOf, type Votes } from './ballot.ts';
 import { forced } from './changes.ts';
 import { replicaFact } from './replica-fact.ts';
 import { hasData, leads, newServer } from './roles-state.ts';
 import type { RolesEffect, RolesEvent, RolesState, RolesWorld, Turn } from './roles-state.ts';
-import { GAP_MS_MAX, RESEND_MS, TICK_MS } from './timing.ts';
+import { RESEND_MS } from './timing.ts';
+import { beginTurn, peersOf, publish, send, takeVote } from './voting.ts';
 
 export function stepRoles(
   before: RolesState,
   event: RolesEvent,
   world: RolesWorld,
 ): Step<RolesState, RolesEffect> {
-  const turn = beginTurn(before, world);
+  const turn: Turn = beginTurn(before, world);
   const { state } = turn;
   adopt(turn, learn(state.votes, world.published));
   if (event.tag === 'message') adopt(turn, learn(state.votes, event.message.votes.roles));
   followDyno(turn);
   note(turn, event);
-  const { roles } = state.votes;
-  const wish = wishOf(turn);
-  if (event.tag === 'message') answer(turn, event.from, event.message, wish);
-  if (state.votes.roles === roles && world.canPersist) propose(turn, wish);
-  if (state.votes.roles !== roles) send(turn, [...peersOf(roles), ...peersOf(state.votes.roles)], 'tell');
+  takeVote(turn, event.tag === 'message' ? event : null, wishOf(turn), (votes) => adopt(turn, votes));
   direct(turn);
   spread(turn);
   return { state, effects: turn.effects };
-}
-
-function beginTurn(before: RolesState, world: RolesWorld): Turn {
-  const gapMs = Math.min(world.now - before.steppedAt, GAP_MS_MAX);
-  const spans = new Map<string, number>();
-  const span: Turn['span'] = (name, holds) => {
-    if (!holds) return -1;
-    const ms = (before.spans.get(name) ?? -gapMs) + gapMs;
-    spans.set(name, ms);
-    return ms;
-  };
-  const every: Turn['every'] = (name, ms, holds) =>
-    holds && Math.floor(span(name, true) / ms) > Math.floor((before.spans.get(name) ?? -1) / ms);
-  return { state: { ...before, spans, steppedAt: world.now }, world, effects: [], span, every };
 }
 
 function adopt({ state }: Turn, votes: Votes): void {
@@ -130,31 +103,6 @@ function wishOf(turn: Turn): Roles | null {
   return follower?.peer === turn.world.self ? followerWish(turn, follower) : null;
 }
 
-function answer(turn: Turn, from: PeerId, message: VoteMessage, wish: Roles | null): void {
-  const { state, world } = turn;
-  const { roles } = state.votes;
-  const areVoters = [from, world.self].every((peer) => votersOf(roles).includes(peer));
-  if (areVoters && world.canPersist && !isNewer(roles, message.votes.roles))
-    adopt(turn, vote(state.votes, world.self, message, wish));
-  if (message.kind !== 'tell' && state.votes.roles === roles) send(turn, [from], 'tell');
-}
-
-function propose(turn: Turn, wish: Roles | null): void {
-  const { state, world, span, every } = turn;
-  const { roles, promised, accepted } = state.votes;
-  const voters = votersOf(roles);
-  if (!voters.includes(world.self) || (wish === null && accepted === null)) return;
-  if (voters.length === 1 && wish !== null) return adopt(turn, freshVotes(wish));
-  if (requestOf(state.votes, world.self) === null) {
-    // Gives the other proposer time to finish. It grows, so that a duel ends on a slow link too.
-    const waitMs = RESEND_MS * Math.min(promised?.round ?? 0, 10);
-    if (span('overtaken', true) < waitMs) return;
-    state.votes = beginBallot(state.votes, world.self);
-  }
-  const request = requestOf(state.votes, world.self);
-  if (request !== null && every(`${request} ${roles.version}`, RESEND_MS, true)) send(turn, voters, request);
-}
-
 function direct(turn: Turn): void {
   const { state, world } = turn;
   const { roles } = state.votes;
@@ -168,25 +116,12 @@ function direct(turn: Turn): void {
 }
 
 function spread(turn: Turn): void {
-  const { state, world, effects, span, every } = turn;
+  const { state, world, effects, every } = turn;
   const { server, votes } = state;
   const { roles } = votes;
   if (seatAt(roles, world.self) === undefined) return;
-  const isAhead = isNewer(roles, world.published);
-  // The follower writes only if the primary does not.
-  const aheadMs = span('ahead', isAhead);
-  const isDue = aheadMs >= (roles.primary.peer === world.self ? 0 : 2 * TICK_MS);
-  if (every(`publish ${roles.version}`, RESEND_MS, isDue)) effects.push({ tag: 'publish', roles });
+  const aheadMs = publish(turn);
   if (every('ask', RESEND_MS, !state.isConfirmed || aheadMs >= RESEND_MS)) send(turn, peersOf(roles), 'ask');
   const isAlone = roles.follower === null && leads(server) && server.seenUnder === server.order;
-  if (every('end', RESEND_MS, isAlone && !isAhead && !world.wantsFollower)) effects.push({ tag: 'end' });
-}
-
-function peersOf(roles: Roles): readonly PeerId[] {
-  return [...seatsOf(roles).map(({ peer }) => peer), ...votersOf(roles)];
-}
-
-function send({ state, world, effects }: Turn, peers: readonly PeerId[], kind: VoteMessage['kind']): void {
-  for (const to of new Set(peers))
-    if (to !== world.self) effects.push({ tag: 'send', to, message: { kind, votes: state.votes } });
+  if (every('end', RESEND_MS, isAlone && aheadMs < 0 && !world.wantsFollower)) effects.push({ tag: 'end' });
 }

@@ -1,0 +1,91 @@
+import type { Logger } from 'pino';
+import type { Store } from '../../../src/interfaces/store.ts';
+import { freshVotes, type Votes } from '../../../src/roles/ballot.ts';
+import type { VoterState, VoterWorld } from '../../../src/roles/voting.ts';
+import type { Step } from '../../../src/step.ts';
+import { Changes } from '../waiting/changes.ts';
+import { votesShape } from './vote-shapes.ts';
+
+/** Fills only while the disk hangs. The oldest events are then dropped, and their senders repeat them. */
+const INBOX_MAX = 200;
+
+type Tick = { readonly tag: 'tick' };
+
+export type VotesKeeperParts<State, Event, World, Effect> = {
+  /** Names the stored votes. */
+  readonly key: string;
+  readonly store: Pick<Store, 'getRecord' | 'putRecord'>;
+  /** Null once the volume is gone or has another base, or the agent closes. */
+  readonly world: () => World | null;
+  readonly restore: (votes: Votes, now: number) => State;
+  readonly step: (state: State, event: Event | Tick, world: World) => Step<State, Effect>;
+  readonly perform: (effect: Effect) => void;
+  /** Called after each step. Returns the longest wait for the next. */
+  readonly follow: (before: State, state: State, world: World) => number;
+  readonly log: Logger;
+};
+
+/** Runs one voter's state machine for one volume. Others see a state only once its votes are on disk. */
+export class VotesKeeper<
+  State extends VoterState,
+  Event extends { readonly tag: string },
+  World extends VoterWorld,
+  Effect,
+> {
+  readonly #parts: VotesKeeperParts<State, Event, World, Effect>;
+  readonly #changes = new Changes();
+  readonly #inbox: (Event | Tick)[] = [];
+  #state: State | null = null;
+  #isStoreFailing = false;
+  readonly when = this.#changes.when;
+
+  constructor(parts: VotesKeeperParts<State, Event, World, Effect>) {
+    this.#parts = parts;
+  }
+
+  get state(): State | null {
+    return this.#state;
+  }
+
+  dispatch(event: Event | Tick): void {
+    if (event.tag === 'tick' && this.#inbox.length > 0) return;
+    if (this.#inbox.push(event) > INBOX_MAX) this.#inbox.shift();
+    this.#changes.announce();
+  }
+
+  /** Resolves when the world has ended. */
+  async run(): Promise<void> {
+    const { key, store, world: worldOf, restore, perform, follow, log } = this.#parts;
+    const stored = votesShape.nullish().parse(await store.getRecord(key));
+    try {
+      for (let world = worldOf(); world !== null; world = worldOf()) {
+        const before = this.#state ?? restore(stored ?? freshVotes(world.published), world.now);
+        const { state, effects } = await this.#step(before, this.#inbox.shift() ?? { tag: 'tick' }, world);
+        this.#state = state;
+        for (const effect of effects) perform(effect);
+        if (state.votes.roles !== before.votes.roles) log.info({ roles: state.votes.roles }, 'roles changed');
+        this.#changes.announce();
+        await this.when(() => this.#inbox.length > 0, { withinMs: follow(before, state, world) });
+      }
+    } finally {
+      this.#state = null;
+      this.#changes.announce();
+    }
+  }
+
+  async #step(before: State, event: Event | Tick, world: World): Promise<Step<State, Effect>> {
+    const { key, store, step, log } = this.#parts;
+    const next = step(before, event, { ...world, canPersist: !this.#isStoreFailing });
+    if (next.state.votes === before.votes && !this.#isStoreFailing) return next;
+    try {
+      // After a failure, this first overwrites what the failed write may have left.
+      await store.putRecord(key, next.state.votes);
+      this.#isStoreFailing = false;
+      return next;
+    } catch (err) {
+      if (!this.#isStoreFailing) log.error({ err }, 'failed to store a vote');
+      this.#isStoreFailing = true;
+      return step(before, event, { ...world, canPersist: false });
+    }
+  }
+}

@@ -1,0 +1,146 @@
+import type { Verdict } from '../facts.ts';
+import type { PeerId } from '../ids.ts';
+import type { Roles } from '../ledger/volumes/roles-types.ts';
+import { isNewer, seatAt, seatsOf } from '../ledger/volumes/roles.ts';
+import {
+  beginBallot,
+  freshVotes,
+  requestOf,
+  vote,
+  votersOf,
+  type VoteMessage,
+  type Votes,
+} from './ballot.ts';
+import { GAP_MS_MAX, HEAR_MS, NEW_WITNESS_MS, RESEND_MS, TICK_MS } from './timing.ts';
+
+/** What every voter knows, for a database or for a mirror. */
+export type VoterWorld = {
+  readonly self: PeerId;
+  /** Mono ms. */
+  readonly now: number;
+  /** False if storing has just failed. The peer then learns, but does not vote. */
+  readonly canPersist: boolean;
+  /** The roles in the ledger. */
+  readonly published: Roles;
+  /** A name for a new copy. */
+  readonly newCopy: () => string;
+  /** Live peers that could take a new follower, the best first. */
+  readonly hosts: () => readonly PeerId[];
+  /** Live peers that could vote, the best first. */
+  readonly witnesses: () => readonly PeerId[];
+  readonly verdictOf: (peer: PeerId) => Verdict | 'removed';
+};
+
+/** Only `votes` is stored. If a step changes them, store them before anything else follows from that step. */
+export type VoterState = {
+  readonly votes: Votes;
+  /** For how many ms each named condition has held. */
+  readonly spans: ReadonlyMap<string, number>;
+  readonly steppedAt: number;
+};
+
+export type Heard = { readonly tag: 'message'; readonly from: PeerId; readonly message: VoteMessage };
+export type VoterEvent = { readonly tag: 'tick' } | Heard;
+export type VoterEffect =
+  | { readonly tag: 'send'; readonly to: PeerId; readonly message: VoteMessage }
+  | { readonly tag: 'publish'; readonly roles: Roles };
+
+/** One step in progress. */
+export type VoterTurn<State = VoterState, World = VoterWorld, Effect = { readonly tag: string }> = {
+  readonly state: { -readonly [Key in keyof State]: State[Key] };
+  readonly world: World;
+  readonly effects: (Effect | VoterEffect)[];
+  /** For how many ms the condition has held, or -1. A step that does not ask starts the count again. */
+  readonly span: (name: string, holds: boolean) => number;
+  /** True when the condition begins to hold, and then at this interval. */
+  readonly every: (name: string, ms: number, holds: boolean) => boolean;
+};
+
+export function beginTurn<State extends VoterState, World extends VoterWorld, Effect>(
+  before: State,
+  world: World,
+): VoterTurn<State, World, Effect> {
+  const gapMs = Math.min(world.now - before.steppedAt, GAP_MS_MAX);
+  const spans = new Map<string, number>();
+  const span: VoterTurn['span'] = (name, holds) => {
+    if (!holds) return -1;
+    const ms = (before.spans.get(name) ?? -gapMs) + gapMs;
+    spans.set(name, ms);
+    return ms;
+  };
+  const every: VoterTurn['every'] = (name, ms, holds) =>
+    holds && Math.floor(span(name, true) / ms) > Math.floor((before.spans.get(name) ?? -1) / ms);
+  return { state: { ...before, spans, steppedAt: world.now }, world, effects: [], span, every };
+}
+
+/**
+ * Answers another voter, and proposes `wish`.
+ * @param adopt puts new votes into the state
+ */
+export function takeVote(
+  turn: VoterTurn,
+  heard: Heard | null,
+  wish: Roles | null,
+  adopt: (votes: Votes) => void,
+): void {
+  const { state, world } = turn;
+  const { roles } = state.votes;
+  if (heard !== null) {
+    const { from, message } = heard;
+    const areVoters = [from, world.self].every((peer) => votersOf(roles).includes(peer));
+    if (areVoters && world.canPersist && !isNewer(roles, message.votes.roles))
+      adopt(vote(state.votes, world.self, message, wish));
+    if (message.kind !== 'tell' && state.votes.roles === roles) send(turn, [from], 'tell');
+  }
+  if (state.votes.roles === roles && world.canPersist) propose(turn, wish, adopt);
+  if (state.votes.roles !== roles) send(turn, [...peersOf(roles), ...peersOf(state.votes.roles)], 'tell');
+}
+
+/** Writes chosen roles to the ledger. Returns for how many ms that has lacked them, or -1. */
+export function publish({ state, world, effects, span, every }: VoterTurn): number {
+  const { roles } = state.votes;
+  const aheadMs = span('ahead', isNewer(roles, world.published));
+  // The others write only if the primary does not.
+  const isDue = aheadMs >= (roles.primary.peer === world.self ? 0 : 2 * TICK_MS);
+  if (every(`publish ${roles.version}`, RESEND_MS, isDue)) effects.push({ tag: 'publish', roles });
+  return aheadMs;
+}
+
+/** A lost witness goes even without a replacement. Otherwise losing the follower next would stop the primary. */
+export function chooseWitness({ state, world, span }: VoterTurn): PeerId | null {
+  const { roles } = state.votes;
+  const able = world.witnesses().filter((peer) => seatAt(roles, peer) === undefined);
+  if (roles.witness === null) return able[0] ?? null;
+  const verdict = world.verdictOf(roles.witness);
+  const waitMs = verdict === 'gone' || verdict === 'removed' ? HEAR_MS : NEW_WITNESS_MS;
+  return span('witness lost', !able.includes(roles.witness)) >= waitMs ? (able[0] ?? null) : roles.witness;
+}
+
+export function peersOf(roles: Roles): readonly PeerId[] {
+  return [...seatsOf(roles).map(({ peer }) => peer), ...votersOf(roles)];
+}
+
+export function send(
+  { state, world, effects }: VoterTurn,
+  peers: readonly PeerId[],
+  kind: VoteMessage['kind'],
+): void {
+  for (const to of new Set(peers))
+    if (to !== world.self) effects.push({ tag: 'send', to, message: { kind, votes: state.votes } });
+}
+
+function propose(turn: VoterTurn, wish: Roles | null, adopt: (votes: Votes) => void): void {
+  const { state, world, span, every } = turn;
+  const { roles, promised, accepted } = state.votes;
+  const voters = votersOf(roles);
+  if (!voters.includes(world.self) || (wish === null && accepted === null)) return;
+  if (voters.length === 1 && wish !== null) return adopt(freshVotes(wish));
+  if (requestOf(state.votes, world.self) === null) {
+    // Gives the other proposer time to finish. It grows, so that a duel ends on a slow link too.
+    const waitMs = RESEND_MS * Math.min(promised?.round ?? 0, 10);
+    if (span('overtaken', true) < waitMs) return;
+    state.votes = beginBallot(state.votes, world.self);
+  }
+  const request = requestOf(state.votes, world.self);
+  if (request !== null && every(`${request} ${roles.version}`, RESEND_MS, true)) send(turn, voters, request);
+}
