@@ -2,6 +2,7 @@ import { liveApps } from '../../src/api/app.ts';
 import type { Problem } from '../../src/examination.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { View } from '../../src/ledger/view.ts';
+import { writerOf } from '../../src/ledger/volumes/holders.ts';
 
 const REPORTED_MS = 24 * 3_600_000;
 
@@ -15,7 +16,7 @@ export function restoreProblem({ self, name, restoredAt }: Host, view: View, now
   if (restoredAt === null || now - restoredAt >= REPORTED_MS) return null;
   const found = `"${name}" started from an old copy of its data directory, such as a backup`;
   const apps = liveApps(view).filter((app) =>
-    [...app.volumes.values()].some(({ place }) => place.peer === self),
+    [...app.volumes.values()].some((volume) => writerOf(volume) === self),
   );
   if (apps.length === 0) {
     return {

@@ -3,13 +3,14 @@ import type { PeerStatus } from '../interfaces/local-peer.ts';
 import { FORMAT_WITH_FOLLOWERS } from '../ledger/format.ts';
 import type { History } from '../ledger/history/history-types.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
+import { writerOf } from '../ledger/volumes/holders.ts';
 
 const FREE_MIB_MIN = 1_024;
 
 /** The host that should write the history now. The present one stays unless another is clearly better. */
 export function chooseKeeper(
   { target, stores }: Pick<History, 'target' | 'stores'>,
-  { place, roles }: Pick<Volume, 'place' | 'roles'>,
+  volume: Pick<Volume, 'place' | 'roles'>,
   peers: readonly PeerStatus[],
   serverMiB: number,
 ): PeerId | null {
@@ -24,10 +25,10 @@ export function chooseKeeper(
       target === null && status.facts?.disk?.trouble !== undefined,
       lacksRoom(status),
       lacksRoom(status) && freeMiB(status) < mostMiB / 2,
-      target === null && status.peer === place.peer,
+      target === null && status.peer === writerOf(volume),
       status.peer !== stores[0]?.keeper,
       status.facts?.draining === true,
-      status.peer === roles?.follower?.peer,
+      status.peer === volume.roles?.follower?.peer,
     ]
       .map(Number)
       .join('');

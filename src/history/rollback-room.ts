@@ -4,8 +4,7 @@ import type { PeerId } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
 import type { Span } from './span-types.ts';
-
-type Copies = Pick<Volume, 'place' | 'roles'>;
+import { holdersOf, writerOf } from '../ledger/volumes/holders.ts';
 
 /** What the history and rollbacks leave free, because a database may share the disk. */
 export const RESERVE_MIB = 512;
@@ -16,12 +15,12 @@ export function scratchMiB({ baseBytes, start, end }: Span): number {
 
 /** The hosts for a scratch server, best first. Those with a copy are known to have PostgreSQL. */
 export function scratchHosts(
-  { place, roles }: Copies,
+  volume: Volume,
   peers: readonly PeerStatus[],
   neededMiB: number,
 ): readonly PeerId[] {
-  const primary = peers.find(({ peer }) => peer === place.peer)?.facts;
-  const rank = ({ peer }: PeerFacts): number => [place.peer, roles?.follower?.peer].indexOf(peer);
+  const primary = peers.find(({ peer }) => peer === writerOf(volume))?.facts;
+  const rank = ({ peer }: PeerFacts): number => holdersOf(volume).findIndex((each) => each.peer === peer);
   const able = liveFacts(peers).filter(
     (host) => host.arch === primary?.arch && host.runtime === primary.runtime && hasRoom(host, neededMiB),
   );
@@ -34,9 +33,9 @@ export function scratchHosts(
 }
 
 /** A load in place also needs the room, because the old rows stay until it commits. */
-export function mustFitLoad({ place, roles }: Copies, peers: readonly PeerStatus[], neededMiB: number): void {
+export function mustFitLoad(volume: Volume, peers: readonly PeerStatus[], neededMiB: number): void {
   const full = liveFacts(peers).find(
-    (host) => [place.peer, roles?.follower?.peer].includes(host.peer) && !hasRoom(host, neededMiB),
+    (host) => holdersOf(volume).some(({ peer }) => peer === host.peer) && !hasRoom(host, neededMiB),
   );
   if (full === undefined) return;
   throw new PlatformError(

@@ -8,6 +8,7 @@ import { endingOf, segmentName, skewOf } from '../../src/history/wal.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import { parseTime } from '../../src/text/zoned-time.ts';
+import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 
 const DAY = 86_400_000;
 const MIB = 1024 ** 2;
@@ -103,7 +104,7 @@ test('a scratch server runs on a host like the primary that has room', () => {
     ([peer, arch, freeMiB]) =>
       ({ peer, verdict: 'alive', facts: { peer, arch, disk: { freeMiB } } }) as PeerStatus,
   );
-  const volume = { place: { peer: 'ash' as PeerId, copy: '' } };
+  const volume = { place: { peer: 'ash' as PeerId, copy: '' } } as Volume;
   expect(scratchHosts(volume, peers, 100)).toEqual(['ash', 'big']);
   expect(scratchHosts(volume, peers, 5_000)).toEqual(['big']);
   expect(() => mustFitLoad(volume, peers, 5_000)).toThrow('second copy');

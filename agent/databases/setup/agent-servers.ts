@@ -29,6 +29,7 @@ import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
 import { LedgerSite, type SiteParts } from './ledger-site.ts';
 import { packScripts } from './pack-scripts.ts';
 import type { HostSurvey } from './survey-hosts.ts';
+import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 
 export type ServersParts = SiteParts & { readonly survey: HostSurvey };
 
@@ -83,7 +84,8 @@ export class AgentServers implements Servers {
     const wish = { app: kind.provider };
     const hosts = await survey(kind.engine);
     const app = findApp(localPeer.view(), wish.app);
-    const host = (app && serverVolume(app))?.place.peer ?? chooseHost(kind, hosts);
+    const volume = app && serverVolume(app);
+    const host = volume ? writerOf(volume) : chooseHost(kind, hosts);
     await this.advance(kind, wish, SETUP_STEPS, user, host);
     await this.#untilUp(wish.app, signal);
     await this.advance(kind, wish, ['setting'], user);

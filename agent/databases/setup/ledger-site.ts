@@ -29,6 +29,7 @@ import { isSameSealed } from '../../../src/ledger/same-sealed.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
 import { packScripts } from './pack-scripts.ts';
 import { DEFAULT_HISTORY } from '../../../src/ledger/history/history-types.ts';
+import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 
 export type SiteParts = {
   readonly localPeer: LocalPeer;
@@ -160,7 +161,8 @@ export class LedgerSite implements SetupSite {
     await this.#command({ type: 'buildpacks.set', app, buildpacks: [SERVER_BUILDPACK] });
     // `pg:upgrade` has prepared only the copy on the wished peer.
     const refuse = (): string | null => {
-      const holder = serverVolume(localPeer.view().apps.get(app) ?? this.#app)?.place.peer;
+      const volume = serverVolume(localPeer.view().apps.get(app) ?? this.#app);
+      const holder = volume ? writerOf(volume) : undefined;
       const isPrepared = wish.rebuild === true && wish.peer !== undefined;
       return isPrepared && holder !== this.#host() ? 'the primary has moved to another host' : null;
     };

@@ -10,6 +10,7 @@ import { dynosByApp } from '../../reports/dynos-by-app.ts';
 import { peerRef } from '../peer-names.ts';
 import type { CopyStatus, ServerStatus } from './status-types.ts';
 import { serverSlug, takesOrders } from '../../databases/servers.ts';
+import { writerOf } from '../../ledger/volumes/holders.ts';
 
 export type Server = { readonly engine: Engine; readonly app: App; readonly volume: Volume };
 
@@ -21,10 +22,10 @@ const HELD = { move: 'moved', backup: 'backed up', restore: 'restored' } as cons
 /** Combines the recorded roles with what their hosts report. Commands, `doctor`, metrics and notifications all use it. */
 export function serverStatus(view: View, peers: readonly PeerStatus[], server: Server): ServerStatus {
   const { app, engine, volume } = server;
-  const { roles, replication, place } = volume;
-  const dyno = dynoAt(reachable(peers, place.peer), server);
+  const { roles, replication } = volume;
+  const dyno = dynoAt(reachable(peers, writerOf(volume)), server);
   const hosts: Hosts = {
-    primary: copyAt(view, peers, server, place.peer),
+    primary: copyAt(view, peers, server, writerOf(volume)),
     follower: roles?.follower
       ? {
           ...copyAt(view, peers, server, roles.follower.peer),

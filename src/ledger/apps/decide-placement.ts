@@ -7,6 +7,7 @@ import { RELEASE_TYPE } from '../releases/release-status.ts';
 import { mustMember } from '../volumes/decide-volume.ts';
 import { mustApp } from './decide-app.ts';
 import { mountedBy } from '../volumes/shares.ts';
+import { writerOf } from '../volumes/holders.ts';
 
 export function setSingleton(
   fold: Fold,
@@ -42,7 +43,7 @@ export function setPin(
     mustMember(fold, pin.peer, what);
     const away = mountedBy(fold.view, app, type)
       .flatMap(({ volume }) => volume ?? [])
-      .find(({ place }) => place.peer !== pin.peer);
+      .find((volume) => writerOf(volume) !== pin.peer);
     if (away !== undefined) {
       throw new PlatformError('conflict', `${what}: its volume "${away.name}" is on another peer`, {
         hint: 'Move the volume first: see `kith help volumes:move`',

@@ -4,6 +4,7 @@ import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { mustMember, mustVolume, pastOf } from './decide-volume.ts';
 import { isNewer } from './roles.ts';
+import { writerOf } from './holders.ts';
 
 export function replicateVolume(
   fold: Fold,
@@ -50,7 +51,7 @@ export function endRoles(
 ): readonly OpDraft[] {
   const { state, volume } = mustVolume(fold, app, id);
   const { roles, place } = volume;
-  if (roles?.follower !== null || place.peer !== by) return [];
+  if (roles?.follower !== null || writerOf(volume) !== by) return [];
   const parents = pastOf(state);
   return [
     { parents, body: { kind: 'volume.ready', app, volume: id, copy: place.copy } },

@@ -9,9 +9,10 @@ import { headsOf } from '../register.ts';
 import { lostWith } from './lost-volume.ts';
 import { progressKey, type VolumeMove, type VolumeState } from './fold-volume.ts';
 import { mustShareNothing, mustSuitType } from './mount-rules.ts';
-import { shareKey, sharesFrom, usersOf } from './shares.ts';
+import { shareKey, sharesFrom } from './shares.ts';
 import type { Volume } from './volume-types.ts';
-import { recoverCommand } from './recovery.ts';
+import { mustAllowHold } from './hold-rules.ts';
+import { writerOf } from './holders.ts';
 
 const NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,29}$/;
 const VOLUMES_MAX = 50;
@@ -84,28 +85,7 @@ export function holdVolume(
   const { app: owner, state, volume } = mustVolume(fold, app, id);
   mustBeAt(volume, by);
   if (volume.hold === null && why === null) return [];
-  if (!volume.ready || (volume.hold !== null && why !== null)) {
-    const found = volume.ready ? `a ${volume.hold} is in progress` : 'it is not ready on its peer yet';
-    throw new PlatformError('conflict', `Cannot copy volume "${volume.name}": ${found}`, {
-      hint: 'Try again when `kith volumes:info` shows the volume as ready',
-    });
-  }
-  // A copy would pass for the newest data. A restore replaces the files, which ends the recovery.
-  if (volume.recovery !== undefined && (why === 'move' || why === 'backup')) {
-    throw new PlatformError('conflict', `Cannot copy volume "${volume.name}": its recovery is not finished`, {
-      hint: `Finish it with \`${recoverCommand(owner, volume)}\``,
-    });
-  }
-  const pinned = usersOf(fold.view, owner, volume).find((user) => user.app.pins.get(user.type)?.peer === by);
-  if (why === 'move' && pinned !== undefined) {
-    const [of, flag] =
-      pinned.app.id === app ? ['', ''] : [` of "${pinned.app.name}"`, ` -a ${pinned.app.name}`];
-    throw new PlatformError(
-      'conflict',
-      `Cannot move volume "${volume.name}": ${pinned.type}${of} is pinned to its peer`,
-      { hint: `Run \`kith ps:unpin ${pinned.type}${flag}\` first` },
-    );
-  }
+  mustAllowHold(fold.view, { app: owner, volume }, why);
   return [holdDraft(app, id, state, why)];
 }
 
@@ -170,7 +150,7 @@ export function returnVolume(
   const { state, volume } = mustVolume(fold, app, id);
   const { place, from, ready } = volume;
   if (ready || from === null) return [];
-  const isLost = fold.view.members.get(place.peer)?.state === 'removed' && from.peer === by;
+  const isLost = fold.view.members.get(writerOf(volume))?.state === 'removed' && from.peer === by;
   if (!isLost) mustBeAt(volume, by);
   const back = moveDraft(app, id, state, { to: from, from: place });
   return volume.hold === null ? [back] : [back, holdDraft(app, id, state, null)];
@@ -237,11 +217,11 @@ export function mustVolume(
   return { app: found.app, state, volume };
 }
 
-function mustBeAt({ name, place }: Volume, peer: PeerId): void {
-  if (place.peer === peer) return;
+function mustBeAt(volume: Volume, peer: PeerId): void {
+  if (writerOf(volume) === peer) return;
   throw new PlatformError(
     'conflict',
-    `Cannot change volume "${name}" from this peer: it is on another peer`,
+    `Cannot change volume "${volume.name}" from this peer: it is on another peer`,
     {
       hint: 'See `kith volumes`',
     },

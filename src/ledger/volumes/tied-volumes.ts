@@ -2,6 +2,7 @@ import type { App } from '../apps/app-types.ts';
 import type { View } from '../view.ts';
 import { mountedBy, usersOf } from './shares.ts';
 import type { Volume } from './volume-types.ts';
+import type { ProcessType } from '../../ids.ts';
 
 export type OwnedVolume = { readonly app: App; readonly volume: Volume };
 
@@ -12,7 +13,7 @@ export type OwnedVolume = { readonly app: App; readonly volume: Volume };
 export function tiedVolumes(
   view: Pick<View, 'apps'>,
   first: OwnedVolume,
-  counts: (app: App, type: string) => boolean = () => true,
+  counts: (app: App, type: ProcessType) => boolean = () => true,
 ): readonly OwnedVolume[] {
   const found = new Map([[first.volume.id, first]]);
   for (const tied of found.values()) {

@@ -2,6 +2,7 @@ import type { PeerId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import type { View } from '../view.ts';
 import type { Volume } from './volume-types.ts';
+import { writerOf } from './holders.ts';
 
 /** Volumes whose only valid copy is on this peer, sorted by app and volume name. */
 export function volumesAt(
@@ -16,8 +17,8 @@ export function volumesAt(
 }
 
 /** During a move, the previous peer still holds the files. A volume that was never ready is empty and has no holder. */
-function holderOf({ place, from, ready }: Volume): PeerId | null {
-  return ready ? place.peer : (from?.peer ?? null);
+function holderOf(volume: Volume): PeerId | null {
+  return volume.ready ? writerOf(volume) : (volume.from?.peer ?? null);
 }
 
 function nameOf({ app, volume }: { readonly app: App; readonly volume: Volume }): string {

@@ -1,0 +1,35 @@
+import { PlatformError } from '../../errors.ts';
+import type { View } from '../view.ts';
+import { writerOf } from './holders.ts';
+import { recoverCommand } from './recovery.ts';
+import { usersOf } from './shares.ts';
+import type { OwnedVolume } from './tied-volumes.ts';
+import type { VolumeHold } from './volume-types.ts';
+
+/** @throws PlatformError `conflict` if the volume cannot be held for this reason now */
+export function mustAllowHold(view: View, { app: owner, volume }: OwnedVolume, why: VolumeHold | null): void {
+  if (!volume.ready || (volume.hold !== null && why !== null)) {
+    const found = volume.ready ? `a ${volume.hold} is in progress` : 'it is not ready on its peer yet';
+    throw new PlatformError('conflict', `Cannot copy volume "${volume.name}": ${found}`, {
+      hint: 'Try again when `kith volumes:info` shows the volume as ready',
+    });
+  }
+  // A copy would pass for the newest data. A restore replaces the files, which ends the recovery.
+  if (volume.recovery !== undefined && (why === 'move' || why === 'backup')) {
+    throw new PlatformError('conflict', `Cannot copy volume "${volume.name}": its recovery is not finished`, {
+      hint: `Finish it with \`${recoverCommand(owner, volume)}\``,
+    });
+  }
+  const pinned = usersOf(view, owner, volume).find(
+    (user) => user.app.pins.get(user.type)?.peer === writerOf(volume),
+  );
+  if (why === 'move' && pinned !== undefined) {
+    const [of, flag] =
+      pinned.app.id === owner.id ? ['', ''] : [` of "${pinned.app.name}"`, ` -a ${pinned.app.name}`];
+    throw new PlatformError(
+      'conflict',
+      `Cannot move volume "${volume.name}": ${pinned.type}${of} is pinned to its peer`,
+      { hint: `Run \`kith ps:unpin ${pinned.type}${flag}\` first` },
+    );
+  }
+}
