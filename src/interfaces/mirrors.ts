@@ -1,4 +1,4 @@
-import type { PeerId, VolumeId } from '../ids.ts';
+import type { OpId, PeerId, VolumeId } from '../ids.ts';
 import type { VolumeRef } from './volumes.ts';
 
 /** `source` names the writer's copy, and `copy` the mirror. */
@@ -72,4 +72,22 @@ export interface Mirrors {
    * host go with it. Resolves once they are ready.
    */
   promote(ref: VolumeRef): Promise<void>;
+}
+
+/** Keeps sending rounds until it is disposed of. */
+export interface MoveFeed extends AsyncDisposable {
+  /** Settles with a round that begins after this call. */
+  round(isStopped: boolean): Promise<void>;
+  /** In the current or last round. */
+  sentBytes(): number;
+}
+
+/** What a volume's writer needs for a move. */
+export interface MirrorMoves {
+  /** @param parts sorted by volume */
+  feed(to: PeerId, parts: readonly MirrorPart[]): MoveFeed;
+  /** Lets `to` fetch the slugs of the volume's dynos. If that fails, they only start later. */
+  prepare(ref: VolumeRef, to: PeerId): Promise<void>;
+  /** Waits until no mirror can take over while this hold lasts. False if too few voters answer. */
+  barFailover(volume: VolumeId, hold: OpId): Promise<boolean>;
 }

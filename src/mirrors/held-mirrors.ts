@@ -5,7 +5,7 @@ import type { Command } from '../ledger/command.ts';
 import type { View } from '../ledger/view.ts';
 import { holdersOf, writerOf } from '../ledger/volumes/holders.ts';
 import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
-import type { Volume } from '../ledger/volumes/volume-types.ts';
+import type { Volume, VolumePlace } from '../ledger/volumes/volume-types.ts';
 import type { MirrorFact } from '../reports/mirror.ts';
 import { mirrorStatus } from './mirror-status.ts';
 import { fromValues } from '../collections/from-values.ts';
@@ -20,10 +20,24 @@ const entriesIn = fromValues((app: App): (readonly [VolumeId, Volume | null])[] 
 /** All volumes by id. A destroyed one is null. */
 export const volumesById = remembered((apps: View['apps']) => new Map(entriesIn(apps)));
 
-/** Only the writer's current copy may change a mirror. */
-export function admitsFeed(view: View, from: PeerId, { volume: id, source }: MirrorPart): boolean {
+/**
+ * Only the writer's current copy may change a mirror. A former writer first turns its own folder into the mirror.
+ * @param folders this peer's copies that are not mirrors
+ */
+export function admitsFeed(
+  view: View,
+  from: PeerId,
+  { volume: id, source }: MirrorPart,
+  folders: readonly { readonly copy: string }[],
+): boolean {
   const volume = volumesById(view.apps).get(id);
-  return volume != null && writerOf(volume) === from && volume.place.copy === source;
+  if (volume == null || writerOf(volume) !== from || volume.place.copy !== source) return false;
+  return !folders.some(({ copy }) => copy === seedOf(volume)?.copy);
+}
+
+/** The previous writer's copy, if it has no later writes and so can become the mirror. */
+export function seedOf({ from, handover, mirror }: Volume): VolumePlace | null {
+  return handover?.cause === 'switch' && mirror?.isOn === true ? from : null;
 }
 
 /** A `spare` mirror is left over, or belongs to a move whose op may still arrive. */

@@ -110,6 +110,7 @@ export function restorePeer(
     cycleAt: Infinity,
     storage: null,
     resources: null,
+    mirrors: undefined,
     stopping: false,
     pending: new Map(),
     turns: new Map(),

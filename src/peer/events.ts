@@ -7,6 +7,7 @@ import type { SeatEvent } from '../floating/seat.ts';
 import type { PortState } from '../membership/types.ts';
 import type { LinkEnd } from '../interfaces/mesh.ts';
 import type { GossipMessage, PeerMessage } from './messages.ts';
+import type { MirrorFact } from '../reports/mirror.ts';
 
 /** Every input to the state machine. Nothing else changes a peer's state. */
 export type PeerEvent =
@@ -56,6 +57,7 @@ export type PeerEvent =
   | { readonly tag: 'runtime'; readonly on: boolean; readonly reason: string }
   /** One sentence that describes how this peer isolates dynos. */
   | { readonly tag: 'isolation'; readonly sentence: string }
+  | { readonly tag: 'mirrors'; readonly facts: Readonly<Record<string, MirrorFact>> }
   /** `lasts` is set if a user requested the change, which then persists across agent restarts. */
   | { readonly tag: 'draining'; readonly on: boolean; readonly lasts?: boolean }
   /** Stop every dyno here, whether or not another peer has taken over. */

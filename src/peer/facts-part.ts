@@ -28,6 +28,7 @@ export function publishIfDue(work: Work): void {
     state.relayed,
     state.sleep.facts,
     state.floating.facts,
+    state.mirrors,
     load,
     draining,
     stopping,
@@ -72,6 +73,7 @@ export function ownFacts(work: Work): PeerFacts {
     ...state.resources,
     ...(state.identity.hasOldRouter === true ? {} : { sleep: state.sleep.facts }),
     ...(state.floating.seats.size === 0 ? {} : { floating: state.floating.facts }),
+    ...(state.mirrors && { mirrors: state.mirrors }),
     electorate: state.electorate.id,
     ...(state.elders.length === 0 ? {} : { elders: state.elders }),
   };
@@ -94,9 +96,19 @@ function saysMore(said: PeerFacts, next: PeerFacts): boolean {
     said.blobs !== next.blobs ||
     said.oneOffs !== next.oneOffs ||
     said.tookOneOffs !== next.tookOneOffs ||
-    (['shy', 'relayed', 'ends', 'waits', 'checkProblems', 'sleep', 'floating', 'portTally'] as const).some(
-      (key) => !isEqual(said[key], next[key]),
-    )
+    (
+      [
+        'shy',
+        'relayed',
+        'ends',
+        'waits',
+        'checkProblems',
+        'sleep',
+        'floating',
+        'portTally',
+        'mirrors',
+      ] as const
+    ).some((key) => !isEqual(said[key], next[key]))
   );
 }
 

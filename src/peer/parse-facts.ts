@@ -65,6 +65,12 @@ const floating = z.object({
   obstacle: z.string().max(64).exactOptional(),
   isAnswered: z.literal(true).exactOptional(),
 });
+const mirror = z.object({
+  copy: z.string().max(64),
+  ageSeconds: z.number().min(0).exactOptional(),
+  sentBytes: z.number().min(0).exactOptional(),
+  problem: z.string().max(PROBLEM_LENGTH_MAX).exactOptional(),
+});
 /** Allows unknown fields from newer peers. */
 const facts = z.looseObject({
   peer: z.string().max(128),
@@ -99,6 +105,7 @@ const facts = z.looseObject({
   sleep: z.record(z.string().max(64), nap).exactOptional(),
   portTally: z.object({ tried: z.number().int().min(0), closed: z.number().int().min(0) }).exactOptional(),
   floating: z.record(z.string().max(64), floating).exactOptional(),
+  mirrors: z.record(z.string().max(64), mirror).exactOptional(),
   electorate: z.string().max(64).exactOptional(),
   relayed: z.record(z.string().max(128), z.string().max(128)).exactOptional(),
   run: z.string().max(64).exactOptional(),

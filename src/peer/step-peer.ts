@@ -138,6 +138,9 @@ function take(work: Work, event: PeerEvent): void {
     case 'runtime':
       onRuntime(work, event.on, event.reason);
       break;
+    case 'mirrors':
+      state.mirrors = Object.keys(event.facts).length === 0 ? undefined : event.facts;
+      break;
     case 'isolation':
       state.identity = { ...state.identity, isolation: event.sentence };
       break;

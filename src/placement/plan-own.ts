@@ -29,7 +29,9 @@ export function planOwn({ snapshot, wanted }: Context): readonly PlacementAction
     if (facts.length === 0) continue;
     if (
       stoppedVolume(slot) !== undefined ||
-      (slot.isSeat === true && slot.volumes.every(({ peer }) => peer !== snapshot.me))
+      slot.volumes.some(
+        ({ peer, left }) => peer !== snapshot.me && (slot.isSeat === true || left === snapshot.me),
+      )
     ) {
       actions.push(...facts.map(({ dyno }) => stop(dyno, slot.slot, 'unwanted')));
       continue;

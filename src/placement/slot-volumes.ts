@@ -6,6 +6,7 @@ import { lostVolumeText, lostWith } from '../ledger/volumes/lost-volume.ts';
 import { mountedBy, shareKey, sharesFrom } from '../ledger/volumes/shares.ts';
 import type { Volume, VolumeShare } from '../ledger/volumes/volume-types.ts';
 import type { SlotVolume } from './types.ts';
+import { writerOf } from '../ledger/volumes/holders.ts';
 
 type Apps = Pick<View, 'members' | 'apps'>;
 
@@ -27,6 +28,7 @@ export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolu
           ...(sharesFrom(view, owner.id, id).length > 0 && { isShared: true }),
           ...(share?.isReadOnly === true && { isReadOnly: true }),
           ...(owner.id !== app.id && { owner: owner.name }),
+          ...(volume.from !== null && volume.from.peer !== writerOf(volume) && { left: volume.from.peer }),
           stopped: whyStopped(view, owner, volume),
         },
       ];
@@ -62,6 +64,11 @@ function whyStopped(view: Apps, app: App, volume: Volume): string | null {
     if (lostWith(view, whole) === null) return `was on the removed host "${host}", but has a second copy`;
     const { found, hint } = lostVolumeText(app.name, volume.name, host);
     return `${found}. ${hint}`;
+  }
+  const taker = volume.mirror?.roles?.primary ?? volume.place;
+  if (taker.copy !== volume.place.copy) {
+    const stay = `kith volumes:replicate ${volume.name} --failover manual -a ${app.name}`;
+    return `is failing over to "${view.members.get(taker.peer)?.name}". If that host is dead, run \`${stay}\``;
   }
   if (volume.hold !== null) return HOLDS[volume.hold];
   return volume.ready ? null : 'is not on its peer yet';

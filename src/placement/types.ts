@@ -60,6 +60,8 @@ export type SlotVolume = {
   readonly owner?: string;
   /** Why the volume's dynos must not run now, completing `Its volume "data" …`; null if they may run. */
   readonly stopped: string | null;
+  /** The peer that had it before. Whatever a dyno still writes there goes to the trash. */
+  readonly left?: PeerId;
 };
 
 export type PlacementPeer = {
