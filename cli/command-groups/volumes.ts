@@ -16,6 +16,12 @@ export const volumes: CommandGroup = {
       () => import('../commands/volumes-share.ts'),
     ),
     'volumes:unshare': entry('unmount a shared volume', () => import('../commands/volumes-unshare.ts')),
+    'volumes:set': entry('change a setting of a volume', () => import('../commands/volumes-set.ts')),
+    'volumes:unset': entry('reset a setting of a volume', () => import('../commands/volumes-unset.ts')),
+    'volumes:replicate': entry(
+      'keep a live copy of a volume on another host',
+      () => import('../commands/volumes-replicate.ts'),
+    ),
     'volumes:move': entry('move a volume to another peer', () => import('../commands/volumes-move.ts')),
     'volumes:backup': entry(
       'back up a volume to a local file or another peer',

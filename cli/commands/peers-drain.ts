@@ -12,7 +12,7 @@ export default defineCommand({
     timeout: { kind: 'string', value: 'TIME', summary: 'stop waiting after this long (default: 10m)' },
   },
   details:
-    'Each dyno starts on another peer before it stops on this one, so no request fails. Singletons stop first. A database server switches to its follower. Other dynos that mount a volume or are pinned stay. The peer remains drained until you use `--off`, even if the agent or host restarts.',
+    'Each dyno starts on another peer before it stops on this one, so no request fails. Singletons stop first. A database server switches to its follower, and a volume to its current live copy, which restarts its dynos. Other dynos that mount a volume or are pinned stay. The peer remains drained until you use `--off`, even if the agent or host restarts.',
   examples: ['kith peers:drain attic', 'kith peers:drain attic --off'],
   async run({ api, screen, args, flags, world }) {
     const path = peerPath(args.peer ?? '~');
@@ -29,7 +29,7 @@ export default defineCommand({
             return poll(
               async () => {
                 const peer = await api.get<PeerResource>(path);
-                update(`${movable(peer)} left`);
+                update(`${Math.max(movable(peer), peer.leaving_volumes ?? 0)} left`);
                 return isDrained(peer) ? peer : null;
               },
               {
@@ -65,9 +65,9 @@ export default defineCommand({
   },
 });
 
-/** Whether every dyno and floating address that can move has left the peer. */
+/** Whether every dyno, volume and floating address that can move has left the peer. */
 function isDrained(peer: PeerResource): boolean {
-  return movable(peer) <= 0 && peer.leaving_addresses === undefined;
+  return movable(peer) <= 0 && peer.leaving_addresses === undefined && peer.leaving_volumes === undefined;
 }
 
 function movable({ dynos, staying, pinned = [] }: PeerResource): number {

@@ -2,7 +2,7 @@ import type { JobResource, JobRunResource } from '../../src/api/job.ts';
 import { JOB_ARG, jobsPath, jobTime, nextRunText, warnOfProblem } from '../lib/jobs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
-import { formatDuration } from '../lib/print/time.ts';
+import { formatDuration } from '../../src/text/duration.ts';
 
 const RUNS_PER_JOB = 3;
 

@@ -3,6 +3,7 @@ import { formatBytes } from '../lib/print/bytes.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMoment } from '../lib/print/time.ts';
 import { formatMount, paintVolumeState, volumesPath } from '../lib/volumes.ts';
+import { liveCopyFacts } from '../lib/live-copies.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -19,6 +20,8 @@ export default defineCommand({
       State: `${paintVolumeState(volume, screen.paint)}${doing}`,
       Peer: volume.peer.name,
       Follower: volume.follower?.name,
+      ...liveCopyFacts(volume),
+      Settings: volume.warn === false ? 'warn=off' : undefined,
       'Mounted at': formatMount(volume) || undefined,
       Size: volume.bytes === null ? undefined : formatBytes(volume.bytes),
       Created: formatMoment(volume.created_at, world.now()),

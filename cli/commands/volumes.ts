@@ -2,6 +2,7 @@ import { lostVolumeText } from '../../src/ledger/volumes/lost-volume.ts';
 import type { VolumeResource } from '../../src/api/volume.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMount, paintVolumeState, readShares, volumesPath } from '../lib/volumes.ts';
+import { describeLiveCopy } from '../../src/api/survival/describe-live-copy.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -11,15 +12,17 @@ export default defineCommand({
     const volumes = await api.get<readonly VolumeResource[]>(volumesPath(app));
     if (screen.isJson) return screen.json(volumes);
     const shares = await readShares(api, app);
+    const hasCopies = volumes.some(({ live_copy: copy }) => copy !== undefined);
     if (volumes.length === 0) screen.line(`No volumes on ⬢ ${app}`);
     else
       screen.table(
-        ['VOLUME', 'STATE', 'PEER', 'MOUNTED AT'],
+        ['VOLUME', 'STATE', 'PEER', 'MOUNTED AT', ...(hasCopies ? ['LIVE COPY', 'FAILOVER'] : [])],
         volumes.map((volume) => [
           volume.name,
           paintVolumeState(volume, screen.paint),
           `${volume.peer.name}${volume.follower ? `, follower on ${volume.follower.name}` : ''}`,
           formatMount(volume),
+          ...(hasCopies ? copyCells(volume) : []),
         ]),
       );
     if (shares.length > 0) {
@@ -34,9 +37,16 @@ export default defineCommand({
         ]),
       );
     }
+    for (const { name, live_copy: copy } of volumes)
+      if (copy?.problem != null) screen.warn(`Cannot copy ${name} now: ${copy.problem}`);
     for (const { name, peer } of volumes.filter(({ state }) => state === 'lost')) {
       const { found, hint } = lostVolumeText(app, name, peer.name);
       screen.warn(`${name} ${found}\n${hint}`);
     }
   },
 });
+
+function copyCells({ live_copy: copy }: VolumeResource): readonly string[] {
+  if (copy === undefined) return ['', ''];
+  return [describeLiveCopy(copy), copy.why_no_failover === null ? copy.failover : 'auto, not now'];
+}

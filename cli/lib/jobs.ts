@@ -1,6 +1,6 @@
 import type { JobResource } from '../../src/api/job.ts';
 import type { Context } from './line/context.ts';
-import { formatDuration } from './print/time.ts';
+import { formatDuration } from '../../src/text/duration.ts';
 
 export const JOB_ARG = { is: 'required', summary: 'id of the job, from `kith schedule`' } as const;
 

@@ -11,7 +11,7 @@ import { leavingAddresses } from './addresses/address.ts';
 import { isBareName, type PeerRef, peerRef } from './peer-names.ts';
 import { isoTime } from './time.ts';
 import { unfinishedRecoveries } from '../ledger/volumes/recovery.ts';
-import { stayingDynos, type StayingDyno } from './staying-dynos.ts';
+import { leavingVolumes, stayingDynos, type StayingDyno } from './staying-dynos.ts';
 
 /**
  * A member as `kith peers` shows it. Self-reported fields are null until the peer has been heard from. Live
@@ -60,6 +60,8 @@ export type PeerResource = {
   readonly running: readonly { readonly app: string; readonly dyno: string }[];
   /** Dynos that no other peer can take over, because their volume is on this peer. */
   readonly staying: readonly StayingDyno[];
+  /** During a drain, the number of volumes that have yet to move. Absent if there are none. */
+  readonly leaving_volumes?: number;
   /** Other dynos that stay, because they are pinned to this peer. Absent if there are none. */
   readonly pinned?: PeerResource['running'];
   /** Volumes that would be lost with this peer, unless `follower` names the host of a second copy. */
@@ -130,6 +132,7 @@ function peerResource(
   const recovering = unfinishedRecoveries(view)
     .filter(({ volume }) => volume.ready && volume.from?.peer === member.peer)
     .map(({ app, volume }) => ({ app: app.name, name: volume.name }));
+  const leaving = current?.draining === true ? leavingVolumes(view, statuses, volumes) : 0;
   return {
     id: member.peer,
     name: facts === null || facts.name === member.name ? peerRef(view, member.peer).name : facts.name,
@@ -157,6 +160,7 @@ function peerResource(
     running: current === null ? [] : runningAt(view, current),
     staying: current === null ? [] : stayingDynos(view, statuses, current, volumes),
     ...pinnedAt(view, current),
+    ...(leaving > 0 && { leaving_volumes: leaving }),
     volumes: volumes.map(({ app, volume: { name, roles } }) => ({
       app: app.name,
       name,

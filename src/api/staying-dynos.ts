@@ -5,6 +5,7 @@ import { replicatedFor } from '../ledger/volumes/roles.ts';
 import { mountedBy } from '../ledger/volumes/shares.ts';
 import type { volumesAt } from '../ledger/volumes/volumes-at.ts';
 import { serverStatus, type Server } from './servers/server-status.ts';
+import { drainTarget } from '../mirrors/mirror-hosts.ts';
 
 export type StayingDyno = {
   readonly app: string;
@@ -37,9 +38,24 @@ export function stayingDynos(
       return [];
     const mounted = mountedBy(view, app, type);
     const pin = volumes.find((held) => mounted.some((each) => each.volume === held.volume));
-    if (pin === undefined) return [];
+    if (pin === undefined || drainTarget(view, peers, pin) !== null) return [];
     return [{ ...named, volume: pin.volume.name, ...(pin.app.id !== id && { owner: pin.app.name }) }];
   });
+}
+
+/**
+ * How many volumes a drain still has to hand over. Dynos do not tell, because they stop before the last round.
+ * @param volumes those of this peer
+ */
+export function leavingVolumes(
+  view: View,
+  peers: readonly PeerStatus[],
+  volumes: ReturnType<typeof volumesAt>,
+): number {
+  return volumes.filter(
+    (owned) =>
+      owned.volume.hold === 'move' || !owned.volume.ready || drainTarget(view, peers, owned) !== null,
+  ).length;
 }
 
 /** Whether the follower can take over, now or once it has caught up. */

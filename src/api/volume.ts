@@ -7,6 +7,8 @@ import { appRef } from './app.ts';
 import type { AppRef } from './app.ts';
 import { isoTime } from './time.ts';
 import { peerRef } from './peer-names.ts';
+import type { PeerStatus } from '../interfaces/local-peer.ts';
+import { liveCopyOf, type LiveCopyResource } from './survival/live-copy.ts';
 
 /** Dynos that mount the volume run only while it is `ready`. */
 export type VolumeState = 'ready' | 'moving' | 'backing-up' | 'restoring' | 'arriving' | 'lost';
@@ -20,6 +22,10 @@ export type VolumeResource = {
   readonly peer: { readonly id: string; readonly name: string };
   /** The peer with the second copy of a database server's data, if any. */
   readonly follower?: VolumeResource['peer'];
+  /** Present if a user asked for one. */
+  readonly live_copy?: LiveCopyResource;
+  /** Present if `doctor` does not warn that the volume has no copy on another host. */
+  readonly warn?: false;
   /** The process type that mounts the volume, and the mount path. */
   readonly mount: { readonly type: string; readonly path: string } | null;
   readonly created_at: string;
@@ -32,12 +38,21 @@ export type VolumeInfoResource = VolumeResource & {
   readonly doing: string | null;
 };
 
+/** `tied` lists the volumes that got the same setting, because they are mounted together with this one. */
+export type ReplicatedResource = VolumeResource & { readonly tied: readonly VolumeResource[] };
+
 const HELD = { move: 'moving', backup: 'backing-up', restore: 'restoring' } as const;
 
-export function volumeResource(view: View, app: App, volume: Volume): VolumeResource {
+export function volumeResource(
+  view: View,
+  peers: readonly PeerStatus[],
+  app: App,
+  volume: Volume,
+): VolumeResource {
   const { id, name, place, mount, hold, ready, createdAt } = volume;
   const unheld = ready ? 'ready' : 'arriving';
   const held = hold === null ? unheld : HELD[hold];
+  const copy = liveCopyOf(view, peers, { app, volume });
   return {
     id,
     name,
@@ -45,6 +60,8 @@ export function volumeResource(view: View, app: App, volume: Volume): VolumeReso
     state: lostWith(view, volume) === null ? held : 'lost',
     peer: peerRef(view, place.peer),
     ...(volume.roles?.follower && { follower: peerRef(view, volume.roles.follower.peer) }),
+    ...(copy && { live_copy: copy }),
+    ...(volume.isSilenced && { warn: false }),
     mount: mount && { type: mount.type, path: mount.path },
     created_at: isoTime(createdAt),
   };

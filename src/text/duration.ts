@@ -11,3 +11,12 @@ export function exactDuration(seconds: number): string {
   const [unit = 's', size = 1] = Object.entries(UNIT_SECONDS).find(([, each]) => seconds % each === 0) ?? [];
   return `${seconds / size}${unit}`;
 }
+
+/** The largest unit that fits: `12s`, `3m`, `5h`, `2d`. */
+export function formatDuration(ms: number): string {
+  const seconds = Math.max(0, Math.floor(ms / 1_000));
+  if (seconds < 60) return `${seconds}s`;
+  if (seconds < 3_600) return `${Math.floor(seconds / 60)}m`;
+  if (seconds < 48 * 3_600) return `${Math.floor(seconds / 3_600)}h`;
+  return `${Math.floor(seconds / 86_400)}d`;
+}

@@ -210,10 +210,12 @@ operate        write           PATCH  /kith/apps/:app/volumes/:volume
 view           read            GET    /kith/apps/:app/volumes/:volume
 operate        read-protected  GET    /kith/apps/:app/volumes/:volume/backup
 operate        write           POST   /kith/apps/:app/volumes/:volume/backups
+operate        write           PUT    /kith/apps/:app/volumes/:volume/live-copy
 operate        write           POST   /kith/apps/:app/volumes/:volume/move
 operate        write           POST   /kith/apps/:app/volumes/:volume/recover
 operate        write           POST   /kith/apps/:app/volumes/:volume/restore
 operate        write           PUT    /kith/apps/:app/volumes/:volume/restore
+operate        write           PATCH  /kith/apps/:app/volumes/:volume/settings
 operate        write-protected POST   /kith/apps/:app/volumes/:volume/shares
 user           read            GET    /kith/backup-schedules
 admin          global          POST   /kith/backup-schedules

@@ -66,6 +66,7 @@ import { reviewAppRoutes } from './review-apps.ts';
 import { slugRoutes } from './slugs.ts';
 import { sourceRoutes } from './sources.ts';
 import { webhookRoutes } from './webhooks.ts';
+import { liveCopyRoutes } from './live-copies.ts';
 import { volumeShareRoutes } from './volume-shares.ts';
 import { volumeRoutes } from './volumes.ts';
 import { trafficRoutes } from './traffic.ts';
@@ -125,6 +126,7 @@ const RESOURCES: readonly Route[] = [
   ...routingRoutes,
   ...volumeRoutes,
   ...volumeShareRoutes,
+  ...liveCopyRoutes,
   ...backupRoutes,
   ...backupScheduleRoutes,
   ...historyRoutes,

@@ -46,8 +46,7 @@ const ARCHIVE_BYTES_MAX = 1024 ** 4;
 const SILENCE_MS = 60_000;
 
 function list(request: ApiRequest): Reply {
-  const app = request.app();
-  return ok(volumesOf(app).map((volume) => volumeResource(request.api.localPeer.view(), app, volume)));
+  return ok(volumesOf(request.app()).map((volume) => shown(request, volume)));
 }
 
 /** Creates a volume on the given peer, by default this one if it can run the app. */
@@ -176,7 +175,7 @@ async function info(request: ApiRequest): Promise<VolumeInfoResource> {
 }
 
 function shown(request: ApiRequest, volume: Volume): VolumeResource {
-  return volumeResource(request.api.localPeer.view(), request.app(), volume);
+  return volumeResource(request.view(), request.api.localPeer.peers(), request.app(), volume);
 }
 
 function shownBackup(request: ApiRequest, backup: Backup): VolumeBackupResource {

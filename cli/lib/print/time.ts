@@ -1,3 +1,5 @@
+import { formatDuration } from '../../../src/text/duration.ts';
+
 /** Formats a timestamp in local time, as Heroku does: `2026/01/02 10:00:00 +0100 (~ 3m ago)`. */
 export function formatMoment(iso: string, now: number): string {
   const time = new Date(iso);
@@ -8,15 +10,6 @@ export function formatMoment(iso: string, now: number): string {
 /** `~ 3m ago` or `in ~ 6d`. Less than a minute ahead counts as now, because clocks differ. */
 export function formatAgo(ms: number): string {
   return ms < -60_000 ? `in ~ ${formatDuration(-ms)}` : `~ ${formatDuration(ms)} ago`;
-}
-
-/** The largest unit that fits: `12s`, `3m`, `5h`, `2d`. */
-export function formatDuration(ms: number): string {
-  const seconds = Math.max(0, Math.floor(ms / 1_000));
-  if (seconds < 60) return `${seconds}s`;
-  if (seconds < 3_600) return `${Math.floor(seconds / 60)}m`;
-  if (seconds < 48 * 3_600) return `${Math.floor(seconds / 3_600)}h`;
-  return `${Math.floor(seconds / 86_400)}d`;
 }
 
 function formatDate(time: Date): string {

@@ -10,6 +10,11 @@ const share = z.object({
   path: label(1_000),
   read_only: z.boolean().nullish(),
 });
+const replicate = z.object({
+  enabled: z.boolean(),
+  peer: label(200).nullish(),
+  failover: z.enum(['auto', 'manual']).nullish(),
+});
 const move = z.object({ peer: label(200) });
 const store = z.object({ peer: label(200) });
 const restoreBackup = z.object({ backup: label(100) });
@@ -32,6 +37,16 @@ export const volumeEndpoints = {
     isProtected: true,
   }),
   unshare: del('/kith/apps/:app/volume-shares/:share', { title: 'Stop sharing a volume', needs: 'operate' }),
+  replicate: put('/kith/apps/:app/volumes/:volume/live-copy', {
+    title: 'Add, change or remove the live copy of a volume',
+    needs: 'operate',
+    body: replicate,
+  }),
+  settings: patch('/kith/apps/:app/volumes/:volume/settings', {
+    title: 'Change the settings of a volume',
+    needs: 'operate',
+    body: z.object({ warn: z.boolean() }),
+  }),
   move: post('/kith/apps/:app/volumes/:volume/move', {
     title: 'Move a volume to another peer',
     needs: 'operate',

@@ -1,0 +1,96 @@
+import { mustBeAllowed } from '../../../src/api/access.ts';
+import type { BodyOf } from '../../../src/api/endpoint.ts';
+import { volumeEndpoints } from '../../../src/api/endpoints/volumes.ts';
+import { mustFindPeer, peerResources } from '../../../src/api/peer.ts';
+import { planWishes } from '../../../src/api/survival/plan-wishes.ts';
+import {
+  mustFindVolume,
+  volumeResource,
+  type ReplicatedResource,
+  type VolumeResource,
+} from '../../../src/api/volume.ts';
+import { followCommand } from '../../../src/databases/servers.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { PeerId } from '../../../src/ids.ts';
+import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
+import { ok, type ApiRequest } from '../api.ts';
+import type { Reply } from '../reply.ts';
+import { route } from '../router.ts';
+import { serversOf } from './followers.ts';
+
+export const liveCopyRoutes = [
+  route(volumeEndpoints.replicate, replicate),
+  route(volumeEndpoints.settings, settings),
+];
+
+/** Responds at once. A `GET` of the volume then shows the copy's progress. */
+async function replicate(
+  request: ApiRequest,
+  { enabled, peer, failover }: BodyOf<typeof volumeEndpoints.replicate>,
+): Promise<Reply> {
+  const { localPeer } = request.api;
+  const [view, peers] = [localPeer.view(), localPeer.peers()];
+  const owned = mustFind(request);
+  if (owned.volume.mirror?.isOn !== true) mustNotBeServer(request, owned, enabled);
+  const host =
+    peer == null ? null : (mustFindPeer(peerResources(view, peers, localPeer.self), peer).id as PeerId);
+  const { wish, volumes } = planWishes(view, peers, owned, {
+    isOn: enabled,
+    peer: host,
+    failover: failover ?? null,
+  });
+  const tied = volumes.filter((each) => each !== owned);
+  for (const each of tied) {
+    mustBeAllowed(request.caller, 'operate', each.app);
+    if (each.volume.mirror?.isOn !== true) mustNotBeServer(request, each, enabled);
+  }
+  for (const { app, volume } of volumes)
+    await request.command({ type: 'volume.mirror', app: app.id, volume: volume.id, wish });
+  return ok({
+    ...shown(request, owned),
+    tied: tied.map((each) => shown(request, each)),
+  } satisfies ReplicatedResource);
+}
+
+async function settings(
+  request: ApiRequest,
+  { warn }: BodyOf<typeof volumeEndpoints.settings>,
+): Promise<Reply> {
+  const owned = mustFind(request);
+  await request.command({
+    type: 'volume.silence',
+    app: owned.app.id,
+    volume: owned.volume.id,
+    isSilenced: !warn,
+  });
+  return ok(shown(request, owned));
+}
+
+function mustNotBeServer(request: ApiRequest, { app, volume }: OwnedVolume, isOn: boolean): void {
+  const engine =
+    volume.replication?.engine ?? serversOf(request).find((server) => server.volume.id === volume.id)?.engine;
+  if (engine === undefined) return;
+  throw new PlatformError(
+    'conflict',
+    `"${app.name}" is a database server, which uses a follower instead of a live copy`,
+    {
+      hint: `Run \`${followCommand(engine)}${isOn ? '' : ' --off'}\``,
+    },
+  );
+}
+
+function mustFind(request: ApiRequest): OwnedVolume {
+  const app = request.app();
+  return { app, volume: mustFindVolume(app, request.param('volume')) };
+}
+
+/** The volume as it is after the commands. */
+function shown(request: ApiRequest, before: OwnedVolume): VolumeResource {
+  const app = request.view().apps.get(before.app.id) ?? before.app;
+  return volumeResource(
+    request.view(),
+    request.api.localPeer.peers(),
+    app,
+    mustFindVolume(app, before.volume.id),
+  );
+}

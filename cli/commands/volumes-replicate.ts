@@ -1,0 +1,85 @@
+import type { PeerResource } from '../../src/api/peer.ts';
+import type { VolumeResource } from '../../src/api/volume.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
+import { defineCommand } from '../lib/line/command.ts';
+import { awaitLiveCopy, liveCopyFacts, requestLiveCopy } from '../lib/live-copies.ts';
+import { peerPath } from '../lib/peers.ts';
+import type { Screen } from '../lib/print/screen.ts';
+import { volumesPath } from '../lib/volumes.ts';
+
+export default defineCommand({
+  ofApp: true,
+  args: { name: { is: 'required', summary: 'name or id' } },
+  flags: {
+    peer: { kind: 'string', value: 'NAME', summary: 'host for the copy (default: Kith chooses)' },
+    failover: {
+      kind: 'string',
+      value: 'MODE',
+      summary: 'manual (the default), or auto, which needs three hosts',
+    },
+    off: { kind: 'boolean', summary: 'stop copying and delete the copy' },
+    'no-wait': { kind: 'boolean', summary: 'return before the first copy is complete' },
+  },
+  details:
+    'Copies the volume to another host while the app runs, and then sends its changes every few seconds. Applies to all volumes that are mounted together with it. Settings that you do not name stay as they are. With `--failover auto`, the copy takes over when the host dies; the dynos restart once, and then run only while their host reaches a majority of the hosts. A live copy is not a backup: it also copies deletions.',
+  examples: [
+    'kith volumes:replicate data -a notes',
+    'kith volumes:replicate data --peer attic --failover auto -a notes',
+    'kith volumes:replicate data --off -a notes',
+  ],
+  async run(context) {
+    const { api, screen, args, flags } = context;
+    const { off, failover } = flags;
+    if (off && (flags.peer ?? failover) !== undefined)
+      throw new UsageError('Use --off without --peer and --failover');
+    if (failover !== undefined && failover !== 'auto' && failover !== 'manual')
+      throw new UsageError(`Unknown failover mode "${failover}". Available modes: auto, manual`);
+    const app = await context.app();
+    const peer =
+      flags.peer === undefined ? undefined : (await api.get<PeerResource>(peerPath(flags.peer))).id;
+    const known = await api.get<readonly VolumeResource[]>(volumesPath(app));
+    const { tied, ...named } = await requestLiveCopy(api, app, args.name, { enabled: !off, peer, failover });
+    const before = known.find(({ id }) => id === named.id)?.live_copy;
+    const copy = named.live_copy;
+
+    for (const { name, app: owner } of tied)
+      screen.note(
+        `This also applies to ${name} of ${screen.app(owner.name)}, because the volumes are mounted together`,
+      );
+    if (copy?.failover === 'auto' && before?.failover !== 'auto')
+      screen.note(
+        `The dynos that mount ${named.name} restart once. They then run only while their host reaches a majority of the hosts`,
+      );
+
+    const hasNoHost = copy?.state === 'waiting' && copy.problem !== null;
+    // This must succeed while the other hosts are down.
+    const onlyEndsFailover = failover === 'manual' && peer === undefined && before !== undefined;
+    const volumes = [named, ...tied];
+    if (!(off || flags['no-wait'] || hasNoHost || onlyEndsFailover)) {
+      await screen.progress(
+        `Copying ${screen.paintErr.cyan(named.name)} of ${screen.app(app)}`,
+        async (update) => {
+          for (const [at, volume] of volumes.entries())
+            volumes[at] = await awaitLiveCopy(context, volume, peer, update);
+        },
+      );
+    }
+    const [volume = named, ...others] = volumes;
+    if (screen.isJson) screen.json({ ...volume, tied: others });
+    else show(screen, volume);
+  },
+});
+
+function show(screen: Screen, volume: VolumeResource): void {
+  const { name, app, peer, live_copy: copy } = volume;
+  if (copy === undefined) return screen.line(`The live copy of ${name} is off`);
+  if (copy.state === 'waiting' && copy.problem !== null)
+    return screen.warn(
+      `${name} has no live copy yet, because ${copy.problem}\nKith makes one as soon as another host can take it`,
+    );
+  screen.facts(liveCopyFacts(volume));
+  if (copy.age_seconds === null)
+    screen.note(`The copy cannot take over yet. See \`kith volumes:info ${name} -a ${app.name}\``);
+  else if (!copy.fails_over)
+    screen.note(`If ${peer.name} dies, run \`kith volumes:recover ${name} -a ${app.name}\``);
+}

@@ -1,0 +1,20 @@
+import { formatDuration } from '../../text/duration.ts';
+import type { LiveCopyResource } from './live-copy.ts';
+
+/** `on attic, 10s old` */
+export function describeLiveCopy({
+  state,
+  peer,
+  age_seconds: age,
+  sent_bytes: sent,
+}: LiveCopyResource): string {
+  if (peer === null) return 'waiting for a host';
+  if (state === 'unreachable') return `on ${peer.name}, unreachable`;
+  const progress = sent === null ? '' : `, ${Math.round(sent / 1_024 ** 2)} MB sent`;
+  if (age === null) return `copying to ${peer.name}${progress}`;
+  return `on ${peer.name}, ${formatDuration(age * 1_000)} old${progress}`;
+}
+
+export function describeFailover({ failover, why_no_failover: why }: LiveCopyResource): string {
+  return why === null ? failover : `auto, but not now: ${why}`;
+}

@@ -1,0 +1,87 @@
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import type { View } from '../../ledger/view.ts';
+import { failsOver, writerOf } from '../../ledger/volumes/holders.ts';
+import type { MirrorWish } from '../../ledger/volumes/mirror-types.ts';
+import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
+import { whyNoFailover, whyNoMirror, whyNotMirrorOn, whyNotRunOn } from '../../mirrors/mirror-hosts.ts';
+import { mirrorStatus, type MirrorStatus } from '../../mirrors/mirror-status.ts';
+import { peerRef } from '../peer-names.ts';
+
+export type LiveCopyResource = {
+  /** Only a `current` or `stale` copy is complete. A `waiting` one has no host yet. */
+  readonly state: 'waiting' | 'copying' | 'current' | 'stale' | 'unreachable';
+  readonly peer: { readonly id: string; readonly name: string } | null;
+  readonly failover: MirrorWish['failover'];
+  /** An upper bound. Null unless the copy is complete and its host is reachable. */
+  readonly age_seconds: number | null;
+  /** The progress of a long round. */
+  readonly sent_bytes: number | null;
+  /** Why no host takes the copy, or why the last round failed. */
+  readonly problem: string | null;
+  /** Whether the copy would take over by itself if the volume's host died now. */
+  readonly fails_over: boolean;
+  /** Why it would not, although `failover` is `auto`. */
+  readonly why_no_failover: string | null;
+};
+
+/** The writer, the holder of the mirror, and a witness. */
+export const FAILOVER_HOSTS_MIN = 3;
+
+/** Null unless a user asked for a live copy. */
+export function liveCopyOf(
+  view: View,
+  peers: readonly PeerStatus[],
+  owned: OwnedVolume,
+): LiveCopyResource | null {
+  const { volume } = owned;
+  if (volume.mirror?.isOn !== true) return null;
+  const status = mirrorStatus(peers, volume);
+  const why = failsOver(volume) ? whyStays(view, peers, owned, status) : null;
+  return {
+    state: stateOf(status),
+    peer: status && peerRef(view, status.peer),
+    failover: volume.mirror.failover,
+    age_seconds: status?.ageSeconds ?? null,
+    sent_bytes: status?.sentBytes ?? null,
+    problem: status === null ? whyWaiting(view, peers, owned) : status.problem,
+    fails_over: failsOver(volume) && why === null,
+    why_no_failover: why,
+  };
+}
+
+export function hostCount({ members }: Pick<View, 'members'>): number {
+  return [...members.values()].filter(({ state }) => state === 'member').length;
+}
+
+function stateOf(status: MirrorStatus | null): LiveCopyResource['state'] {
+  if (status === null) return 'waiting';
+  if (!status.isReachable) return 'unreachable';
+  if (status.ageSeconds === null) return 'copying';
+  return status.isCurrent ? 'current' : 'stale';
+}
+
+function whyWaiting(view: View, peers: readonly PeerStatus[], owned: OwnedVolume): string | null {
+  const writer = writerOf(owned.volume);
+  if (!peers.some(({ peer, verdict }) => peer === writer && verdict === 'alive'))
+    return `"${peerRef(view, writer).name}" is not reachable`;
+  const named = owned.volume.mirror?.peer ?? writer;
+  return named === writer ? whyNoMirror(view, peers, owned) : whyNotMirrorOn(view, peers, owned, named);
+}
+
+function whyStays(
+  view: View,
+  peers: readonly PeerStatus[],
+  owned: OwnedVolume,
+  status: MirrorStatus | null,
+): string | null {
+  const hosts = hostCount(view);
+  if (hosts < FAILOVER_HOSTS_MIN) return 'the cluster has fewer than three hosts';
+  const lasting = whyNoFailover(view, owned) ?? (status && whyNotRunOn(view, peers, owned, status.peer));
+  if (lasting !== null) return lasting;
+  if (status?.isCurrent !== true) return 'it has no current copy';
+  const others = peers.filter(({ peer, verdict }) => verdict === 'alive' && peer !== writerOf(owned.volume));
+  if (others.length <= hosts / 2) return 'the other reachable hosts are not a majority';
+  const roles = owned.volume.mirror?.roles;
+  const hasWitness = roles?.isInSync === true && others.some(({ peer }) => peer === roles.witness);
+  return hasWitness ? null : 'no third host has confirmed the copy yet';
+}
