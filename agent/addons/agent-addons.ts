@@ -61,7 +61,7 @@ export class AgentAddons implements Addons {
     const { manifest } = this.#localPeer.view().providers.get(service) ?? { manifest: null };
     if (manifest === null) {
       throw new PlatformError('unavailable', `Provider "${service}" is not registered`, {
-        hint: 'Register it again with `kith providers:add`',
+        hint: 'Register it again with `kith providers:add MANIFEST`',
       });
     }
     const { baseUrl, ssoUrl, configVars, password, ssoSalt } = manifest;

@@ -173,7 +173,7 @@ export class HttpProvider implements AddonProvider {
     throw new PlatformError(
       'unavailable',
       `The provider "${id}" tried to set "${wrong}", which its manifest does not declare`,
-      { hint: 'Add the name to `config_vars` in the manifest, then run `kith providers:add` again' },
+      { hint: 'Add the name to `config_vars` in the manifest, then run `kith providers:add MANIFEST` again' },
     );
   }
 

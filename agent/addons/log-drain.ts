@@ -49,7 +49,7 @@ const PROVIDER: AddonProvider = {
 function urlOf({ url }: ProvisionRequest['options']): string {
   if (url === undefined) {
     throw new PlatformError('invalid_params', 'Cannot create the log drain: the option "url" is required', {
-      hint: 'Try `kith addons:create kith-drain -- --url syslog+tls://HOST:PORT`',
+      hint: 'Try `kith addons:create kith-drain -a APP -- --url syslog+tls://HOST:PORT`',
     });
   }
   parseLogDrainUrl(url);

@@ -24,7 +24,7 @@ export function authenticate(header: string | undefined, tokens: Iterable<Token>
 /** Uses Heroku's message, which its clients match on. */
 export function unauthorized(): PlatformError {
   return new PlatformError('unauthorized', 'Invalid credentials provided.', {
-    hint: 'Send a token as `Authorization: Bearer TOKEN`. Create one with `kith tokens:create`',
+    hint: 'Send a token as `Authorization: Bearer TOKEN`. Create one with `kith tokens:create USER`',
   });
 }
 

@@ -35,8 +35,10 @@ import { sendError, sendGitError, sendReply, toPlatformError } from './respond.t
 import { Router } from './router.ts';
 import type { Match, Route } from './router.ts';
 import { UNDOING } from '../../src/peer/outdated-part.ts';
+import { nameApp } from '../../src/text/name-app.ts';
 
 const GIT_PATH = /^\/([^/]+)\.git(?:\/|$)/;
+const APP_PATH = /^\/(?:apps|kith\/apps|v2)\/([\w-]+)/;
 // Not protected, because the code contains no config vars. As on Heroku, fetch and push need the same permission.
 const GIT_USE = { needs: 'deploy', scope: null, isProtected: false } as const;
 const REQUEST_ID_PATTERN = /^[A-Za-z0-9_-]{8,200}$/;
@@ -76,7 +78,7 @@ export class Dispatcher {
       else if (isGit) await this.#handleGit(message, response, door, path);
       else await this.#handleApi(message, response, door, path, asked);
     } catch (error) {
-      const known = toPlatformError(error);
+      const known = withAppOf(path, toPlatformError(error));
       if (known.code === 'internal' && !response.destroyed) {
         this.#api.log.error({ requestId, method: message.method, path, err: error }, 'request failed');
       }
@@ -179,7 +181,7 @@ export class Dispatcher {
     const fence = parseFence(header);
     const why = whyFenced(this.#api.localPeer.view(), fence);
     if (why === null) return { ...caller, fence };
-    throw new PlatformError('conflict', `Stopped: ${why}`, { hint: 'See `kith import:info`' });
+    throw new PlatformError('conflict', `Stopped: ${why}`, { hint: 'See `kith import:info -a APP`' });
   }
 
   #authenticate(message: IncomingMessage, door: Door): Caller {
@@ -193,6 +195,13 @@ export class Dispatcher {
     if (provider === null) throw unauthorized();
     return providerCaller(provider);
   }
+}
+
+/** Completes the commands in a hint with the app as the caller named it. */
+function withAppOf(path: string, error: PlatformError): PlatformError {
+  if (error.hint === undefined) return error;
+  const app = (GIT_PATH.exec(path) ?? APP_PATH.exec(path))?.[1];
+  return PlatformError.fromRecord({ ...error.toRecord(), hint: nameApp(error.hint, app) });
 }
 
 function isGone(error: unknown): boolean {

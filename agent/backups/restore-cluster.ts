@@ -133,7 +133,7 @@ function notesOn({ blobs }: BackupParts, { before, view }: RestoredLedger): read
     ...unusable.map(({ name }) => `The backup lacks the slug of "${name}". Deploy the app again`),
     ...lost.map(({ app, volume }) => `The backup lacks the volume "${volume.name}" of "${app.name}"`),
     ...(activeBackupSchedules(before).length > 0
-      ? ['Scheduled backups are off. Set them up again with `kith backups:schedule`']
+      ? ['Scheduled backups are off. Set them up again as `kith help backups:schedule` shows']
       : []),
     'This is the only host. Check it with `kith doctor`, and add others with `kith invite`',
   ];

@@ -101,6 +101,7 @@ function createDynoManager(
     ...agent,
     mountOf: volumeMounts(view, (volume, copy) => folders.path(volume, copy)),
     onUnmounted: () => loop.changes.announce(),
+    appName: (app) => view().apps.get(app)?.name,
     makeCopy: (volume, copy) => folders.take(volume, copy, true),
     container: (slot) => slotContainer(slot, view(), keys),
     leaseFiles: new LeaseFiles(agent.dir.leases),

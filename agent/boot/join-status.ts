@@ -6,7 +6,7 @@ import { refuseRequests } from './refuse-requests.ts';
 
 const LOG_EVERY_MS = 5_000;
 const HINT =
-  'Wait until it has finished. To give up, stop the agent, delete its data directory and run `kith peers:remove` on a member';
+  'Wait until it has finished. To give up, stop the agent, delete its data directory and run `kith peers:remove PEER` on a member';
 
 export type JoinStatus = AsyncDisposable & {
   readonly copying: (progress: CopyProgress) => void;

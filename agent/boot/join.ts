@@ -79,7 +79,7 @@ export async function rejoinWith(
   const isReturning = isOut && isSame;
   if (isSame && !isOut) {
     throw new PlatformError('conflict', 'This host is already a member of that cluster', {
-      hint: 'See `kith peers`. Run `kith join` on the host that you want to add',
+      hint: 'See `kith peers`. Run `kith join TOKEN` on the host that you want to add',
     });
   }
   if (!isReturning && (localPeer.peers().length > 1 || view.names.size > 0)) {

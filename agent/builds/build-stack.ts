@@ -37,7 +37,7 @@ export async function stackOf(
   const chosen = STACKS.find(({ name }) => name === stack) ?? DEFAULT_STACK;
   const { name, suite, image } = chosen;
   if (chosen === DEFAULT_STACK) return { name, sandbox, root: null };
-  const back = `kith stack:set ${DEFAULT_STACK.name}`;
+  const back = `kith stack:set ${DEFAULT_STACK.name} -a APP`;
   if (sandbox.kind !== 'docker') {
     throw new PlatformError('build_failed', `the stack ${name} needs Docker, which this peer does not use`, {
       hint: `Push to a peer whose runtime is docker (see \`kith peers\`), or use the default stack: ${back}`,
@@ -46,7 +46,7 @@ export async function stackOf(
   const known = localPeer.view().stacks.get(stackKey(arch, chosen));
   if (known === undefined) {
     throw new PlatformError('build_failed', `the cluster has no image of the stack ${name} for ${arch}`, {
-      hint: `Build it with scripts/stack --suite ${suite} and import it with kith stack:import, or use the default stack: ${back}`,
+      hint: `Build it with scripts/stack --suite ${suite} and import it with kith stack:import FILE, or use the default stack: ${back}`,
     });
   }
   const { blob, bytes } = known;

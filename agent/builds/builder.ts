@@ -55,6 +55,7 @@ import { packUpload } from './pack-upload.ts';
 import { recordBuild } from './record-build.ts';
 import { releaseSlug } from './release-slug.ts';
 import { containerSandbox, describeSandbox, probeSandbox, type Sandbox } from './sandbox.ts';
+import { nameApp } from '../../src/text/name-app.ts';
 
 export type BuilderOptions = {
   /** The peer's data directory. Caches are in its `build-cache` folder. */
@@ -158,7 +159,8 @@ export class Builder implements Builds {
       output: new OutputLog(),
       stop: new AbortController(),
     };
-    const print = (line: string): void => {
+    const print = (text: string): void => {
+      const line = nameApp(text, this.#options.localPeer.view().apps.get(request.app)?.name);
       running.output.write(`${line}\n`);
       output(`${line}\n`);
     };

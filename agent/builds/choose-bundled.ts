@@ -43,7 +43,7 @@ export async function chooseBundled(choice: Choice): Promise<readonly Pack[]> {
     if (unbuilt !== null) throw notBuilt(unbuilt, '');
     print(' !     No default language could be detected for this app.');
     throw new PlatformError('build_failed', 'no buildpack recognizes this app', {
-      hint: `Kith looks for package.json, Gemfile, requirements.txt, go.mod, composer.json, index.html or Procfile at the root. Choose another buildpack with \`kith buildpacks:set\``,
+      hint: `Kith looks for package.json, Gemfile, requirements.txt, go.mod, composer.json, index.html or Procfile at the root. Choose another buildpack with \`kith buildpacks:set BUILDPACK -a APP\``,
     });
   }
   // Without a Procfile, an HTML page next to the sources may be the whole site.

@@ -76,7 +76,7 @@ export async function compileApp(job: CompileJob): Promise<Compiled> {
     const pack = chosen[index] ?? (await detect(job, text, join(job.workDir, 'packs', String(index))));
     if (pack === null) {
       throw new PlatformError('build_failed', `App not compatible with buildpack: ${shownUrl(text)}`, {
-        hint: 'Check `kith buildpacks`, or run `kith buildpacks:clear` to let Kith choose one',
+        hint: 'Check `kith buildpacks -a APP`, or run `kith buildpacks:clear -a APP` to let Kith choose one',
       });
     }
     job.print(`-----> ${pack.name} app detected`);
@@ -108,12 +108,12 @@ function withoutRelease(job: CompileJob, { text, name }: Pack): ReleaseDefaults 
       'build_failed',
       `this ${name} app has nothing to run, so its web dynos would stop.`,
       {
-        hint: 'If it no longer needs a web process, run `kith ps:scale web=0` and push again',
+        hint: 'If it no longer needs a web process, run `kith ps:scale web=0 -a APP` and push again',
       },
     );
   }
   job.print(
-    ' !     The app is deployed without a process type. Only `kith run` and scheduled jobs can use it.',
+    ' !     The app is deployed without a process type. Only `kith run -a APP COMMAND` and scheduled jobs can use it.',
   );
   return { defaults: {}, configVars: {} };
 }

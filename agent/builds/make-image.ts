@@ -91,7 +91,7 @@ function mustHaveEngine(engine: BuildEngine | null): BuildEngine {
     'build_failed',
     'this app is built from a Dockerfile, but this peer has no Docker Engine',
     {
-      hint: 'Push to a peer whose runtime is docker (see `kith peers`), or set a buildpack: kith buildpacks:set NAME',
+      hint: 'Push to a peer whose runtime is docker (see `kith peers`), or set a buildpack: kith buildpacks:set NAME -a APP',
     },
   );
 }

@@ -181,7 +181,9 @@ function runsWeb({ current, releases, formation }: App): boolean {
 function warnOfPointers(left: readonly string[], print: (line: string) => void): void {
   if (left.length === 0) return;
   print(` !     These files are stored in Git LFS, so only their pointers are deployed: ${listSome(left)}`);
-  print(' !     To deploy their content, run `git lfs pull` and `kith builds:create` in your working copy.');
+  print(
+    ' !     To deploy their content, run `git lfs pull` and `kith builds:create -a APP` in your working copy.',
+  );
 }
 
 /** An app may keep using the buildpack servers that it used before URL rules existed. */

@@ -39,7 +39,9 @@ export async function setUpConfig(
   }
   // Many templates use an empty value as a placeholder.
   for (const { key } of unset.filter(({ value, required }) => (value ?? '') === '' && required)) {
-    print(` !     app.json requires the config var ${key}, which has no value: kith config:set ${key}=...`);
+    print(
+      ` !     app.json requires the config var ${key}, which has no value: kith config:set ${key}=VALUE -a APP`,
+    );
   }
   return localPeer.view().apps.get(app.id) ?? app;
 }

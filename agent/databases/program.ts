@@ -181,7 +181,7 @@ export class Program {
         'timeout',
         `${this.#name} stalled: no data transferred for ${SILENCE_MS / 1_000} s`,
         {
-          hint: 'The app may be holding a lock. Run `kith maintenance:on`, stop its dynos and try again',
+          hint: 'The app may be holding a lock. Run `kith maintenance:on -a APP`, stop its dynos and try again',
           ...options,
         },
       );

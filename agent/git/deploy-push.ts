@@ -98,7 +98,7 @@ async function build(
   const submodules = await submodulesOf(repo, update.new, push);
   if (submodules.length > 0) {
     say(` !     Submodules are not fetched, and these folders stay empty: ${listSome(submodules)}`);
-    say(' !     To deploy their files too, run `kith builds:create` in your working copy.');
+    say(' !     To deploy their files too, run `kith builds:create -a APP` in your working copy.');
   }
   const isWhole = await hasWholeHistory(repo, update.new, push.quarantine);
   if (!isWhole)

@@ -15,7 +15,7 @@ export function whenTooLarge(request: IncomingMessage): AbortSignal {
     bytes += chunk.length;
     if (bytes <= PUSH_BYTES_MAX || tooLarge.signal.aborted || request.complete) return;
     request.unpipe().resume();
-    const hint = 'Remove large files from the history, or deploy without it: kith builds:create';
+    const hint = 'Remove large files from the history, or deploy without it: kith builds:create -a APP';
     tooLarge.abort(new PlatformError('too_large', `it is larger than ${PUSH_BYTES_MAX / MIB} MiB`, { hint }));
   });
   return tooLarge.signal;

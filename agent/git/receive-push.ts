@@ -16,6 +16,7 @@ import { exchange, protocolEnv, start } from './git-http.ts';
 import { exitStatus, spawnGit } from './git-process.ts';
 import { readPush } from './push-hook.ts';
 import { PUSH_BYTES_MAX, whenTooLarge } from './push-limits.ts';
+import { nameApp } from '../../src/text/name-app.ts';
 
 export type PushParts = {
   readonly repos: AppRepos;
@@ -111,7 +112,7 @@ async function answerHook(
   const gone = new AbortController();
   socket.once('close', () => gone.abort());
   const tell = (line: string): void => {
-    if (!socket.destroyed) socket.write(`${line}\n`);
+    if (!socket.destroyed) socket.write(`${nameApp(line, app.name)}\n`);
   };
   const say = (line: string): void => {
     if (!gone.signal.aborted) tell(line);

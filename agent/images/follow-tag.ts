@@ -70,7 +70,9 @@ export async function updateImage(
 ): Promise<void> {
   const { localPeer, images, builds } = parts;
   if (!isLocalUser(user) && !isAllowed({ user, role: roleOf(localPeer.view(), user) }, 'deploy', app)) {
-    throw new Error(`${user} may no longer deploy the app. To take over, run \`kith images:auto-update on\``);
+    throw new Error(
+      `${user} may no longer deploy the app. To take over, run \`kith images:auto-update on -a ${app.name}\``,
+    );
   }
   const { status, digest } = await images.check(
     app,

@@ -88,7 +88,7 @@ async function backUp(
     ({ subject }) => subject.type !== 'cluster' && subject.app === app.id,
   );
   if (schedules.length === 0)
-    print(' !     No backup was made: the app has no backup schedule. See `kith backups:schedule`');
+    print(' !     No backup was made: the app has no backup schedule. See `kith help backups:schedule`');
   using _ = setInterval(() => print('       Still backing up...'), REMIND_MS);
   for (const { id, subject } of schedules) {
     signal.throwIfAborted();

@@ -79,7 +79,7 @@ export class AgentJobs implements Jobs {
     await when(() => findJob() !== undefined, { withinMs: JOB_ARRIVES_MS });
     const refusal = (why: string): PlatformError =>
       new PlatformError('conflict', `Cannot run job "${jobId}": ${why}`, {
-        hint: `See \`kith schedule ${jobId}\``,
+        hint: `See \`kith schedule ${jobId} -a APP\``,
       });
     const job = findJob();
     if (job === undefined) throw refusal('the chosen peer does not know it');

@@ -184,6 +184,6 @@ export class AttachStream extends Duplex {
 function idleError(idleMs: number): PlatformError {
   const minutes = Math.round(idleMs / 60_000);
   return new PlatformError('timeout', `Closed after ${minutes} minutes without input or output`, {
-    hint: 'Use `kith run:detached` for commands that run unattended',
+    hint: 'Use `kith run:detached -a APP COMMAND` for commands that run unattended',
   });
 }

@@ -127,13 +127,13 @@ function byName(error: unknown, { name }: DynoPlace, path: string | null): unkno
   if (error.resource === 'file') {
     return new PlatformError('not_found', `Cannot copy "${path}" from "${name}": there is no such file`, {
       resource: 'file',
-      hint: `List files with \`kith ps:exec --dyno ${name} ls\``,
+      hint: `List files with \`kith ps:exec -a APP --dyno ${name} ls\``,
       cause: error,
     });
   }
   return new PlatformError('not_found', `Cannot access "${name}": it is not running`, {
     resource: 'dyno',
-    hint: 'See `kith ps`',
+    hint: 'See `kith ps -a APP`',
     cause: error,
   });
 }
@@ -155,7 +155,7 @@ function lostHold({ name }: DynoPlace, cause: unknown): PlatformError {
     'unavailable',
     `Lost contact with the command in "${name}". Its exit status is unknown`,
     {
-      hint: 'The dyno may have been stopped: see `kith ps`',
+      hint: 'The dyno may have been stopped: see `kith ps -a APP`',
       cause,
     },
   );

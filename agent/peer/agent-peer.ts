@@ -256,7 +256,7 @@ export class AgentPeer implements LocalPeer {
     if (entry === undefined || index < 1 || (index > entry.quantity && !isExtra)) {
       throw new PlatformError('not_found', `Couldn't find dyno "${name}".`, {
         resource: 'dyno',
-        hint: 'See `kith ps`',
+        hint: 'See `kith ps -a APP`',
       });
     }
     const command = {
@@ -315,7 +315,7 @@ export class AgentPeer implements LocalPeer {
     const isOver = (): boolean => !loop.state.draining || this.#movable() === 0 || !this.#hasHeir();
     if (await this.when(isOver, { withinMs: DRAIN_MS_MAX, signal: this.#parts.closing })) return;
     throw new PlatformError('timeout', `This peer still runs ${this.#movable()} dynos after ten minutes`, {
-      hint: 'The other peers may have no room: see `kith peers` and `kith ps`',
+      hint: 'The other peers may have no room: see `kith peers` and `kith ps -a APP`',
     });
   }
 

@@ -5,7 +5,7 @@ import { FETCH_TIMEOUT_MS } from '../../src/dynos/timeouts.ts';
 import type { DynoEffect, DynoEvent, DynoLife } from '../../src/dynos/types.ts';
 import type { When } from '../../src/interfaces/when.ts';
 import { withInternalHost } from '../../src/names/internal-host.ts';
-import type { BlobId, DynoId, PeerId, VolumeId } from '../../src/ids.ts';
+import type { AppId, BlobId, DynoId, PeerId, VolumeId } from '../../src/ids.ts';
 import type { WantedSlot } from '../../src/placement/types.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
@@ -27,6 +27,7 @@ import { labelsOf } from './dyno-labels.ts';
 import type { OutputPositions } from './output-positions.ts';
 import { untilStarted } from './starting-file.ts';
 import type { LeaseFiles } from './lease-files.ts';
+import { nameApp } from '../../src/text/name-app.ts';
 
 /** Other routers may still send requests until they learn that a dyno is stopping. */
 const ROUTES_SPREAD_MS = 250;
@@ -36,6 +37,7 @@ const PREFETCHES_AT_ONCE = 2;
 export type DynoManagerParts = {
   readonly runtime: Runtime;
   readonly blobs: Blobs;
+  readonly appName?: (app: AppId) => string | undefined;
   readonly logs: Logs;
   readonly router: RouterHandle;
   readonly forwards: Pick<ForwardKeeper, 'applied'>;
@@ -323,7 +325,9 @@ export class DynoManager {
   }
 
   #say(life: Pick<DynoLife, 'slot'>, text: string): void {
-    this.#parts.logs.append({ app: life.slot.app, source: 'heroku', process: nameOf(life), text });
+    const { app } = life.slot;
+    const named = nameApp(text, this.#parts.appName?.(app));
+    this.#parts.logs.append({ app, source: 'heroku', process: nameOf(life), text: named });
   }
 }
 

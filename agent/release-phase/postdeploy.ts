@@ -51,7 +51,7 @@ export async function runPostdeploy(
     // A failed app setup destroys its app.
     const isKept = app.setup === null || app.setup.settled !== null;
     if (isKept) {
-      const again = `kith run '${command.replaceAll("'", String.raw`'\''`)}'`;
+      const again = `kith run -a ${app.name} '${command.replaceAll("'", String.raw`'\''`)}'`;
       print(` !     The app was still deployed. To rerun the command: ${again}`);
     }
   }

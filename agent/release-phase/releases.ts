@@ -103,14 +103,14 @@ async function finishRelease(
   for await (const chunk of outputOf(parts, appId, releaseId, signal)) output.write(chunk);
   output.end();
   print('');
-  const { release } = find();
+  const { app, release } = find();
   if (release.status === 'succeeded') {
     print('Waiting for release.... done.');
     return true;
   }
   print(' !     Release command failed, this version of the app has not been deployed');
   if (release.settled?.reason) print(` !     ${capitalised(release.settled.reason)}`);
-  print(` !     View its output: kith releases:output ${release.label}`);
+  print(` !     View its output: kith releases:output ${release.label} -a ${app.name}`);
   return false;
 }
 

@@ -4,6 +4,7 @@ import { dynoResource, runningDynos } from '../../src/api/dyno.ts';
 import { lookAtLaunch } from '../../src/api/launch.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { slotDyno } from '../../src/api/slot-dyno.ts';
+import { nameApp } from '../../src/text/name-app.ts';
 
 /** The report also depends on elapsed time, so recheck even without a change of state. */
 const RECHECK_MS = 1_000;
@@ -32,7 +33,7 @@ export async function watchLaunch(
     const dynos = runningDynos(app, localPeer.peers()).map((dyno) => dynoResource(view, app, dyno));
     const passedMs = performance.now() - began;
     const { isOver, lines } = lookAtLaunch(app, release, dynos, unplacedOf(localPeer, app), passedMs);
-    for (const line of lines) if (!said.has(line)) print(line);
+    for (const line of lines) if (!said.has(line)) print(nameApp(line, app.name));
     for (const line of lines) said.add(line);
     return isOver;
   };

@@ -211,6 +211,6 @@ function mustMakeApps(localPeer: Pick<LocalPeer, 'view'>, { user }: Repository):
   throw new PlatformError(
     'forbidden',
     `Cannot create review apps: ${user}, who connected the repository, may not create apps`,
-    { hint: 'Ask a cluster member to reconnect it: kith repo:connect URL' },
+    { hint: 'Ask a cluster member to reconnect it: kith repo:connect URL -a APP' },
   );
 }

@@ -83,7 +83,7 @@ export class VolumeCopying {
       });
       await this.#work.until(TAKEN_MS, () => this.#work.must(ref).volume.ready, {
         what: `The move of volume "${this.#work.must(ref).volume.name}" was not confirmed in time`,
-        hint: 'The new peer will take over the volume as soon as it can. See `kith volumes:info`',
+        hint: 'The new peer will take over the volume as soon as it can. See `kith volumes -a APP`',
       });
     });
   }
@@ -160,7 +160,7 @@ export class VolumeCopying {
     const isPassing = !blobs.has(archive);
     if (isPassing && from.length === 0) {
       throw new PlatformError('unavailable', 'Cannot restore that backup: no reachable peer has it', {
-        hint: 'See `kith volumes:backups` and `kith peers`',
+        hint: 'See `kith volumes:backups -a APP` and `kith peers`',
       });
     }
     const signal = AbortSignal.any([closing, AbortSignal.timeout(COPY_MS)]);

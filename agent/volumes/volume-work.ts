@@ -55,7 +55,7 @@ export class VolumeWork {
     const { name } = this.must(ref).volume;
     if (running !== undefined) {
       throw new PlatformError('conflict', `Cannot copy volume "${name}": it is already being copied`, {
-        hint: 'Try again when `kith volumes:info` shows that the copy has finished',
+        hint: `Try again when \`kith volumes:info ${name} -a APP\` shows that the copy has finished`,
       });
     }
     this.#busy.add(ref.volume);
@@ -87,12 +87,12 @@ export class VolumeWork {
     if (oneOff !== null) {
       const { name } = this.must(ref).volume;
       const user = oneOff.app === ref.app ? undefined : localPeer.view().apps.get(oneOff.app)?.name;
-      const [of, flag] = user === undefined ? ['', ''] : [` of "${user}"`, ` -a ${user}`];
+      const of = user === undefined ? '' : ` of "${user}"`;
       throw new PlatformError(
         'conflict',
         `Cannot copy volume "${name}": the one-off dyno ${oneOff.name}${of} is using it`,
         {
-          hint: `Wait for the dyno to exit, or stop it with \`kith ps:stop ${oneOff.name}${flag}\``,
+          hint: `Wait for the dyno to exit, or stop it with \`kith ps:stop ${oneOff.name} -a ${user ?? 'APP'}\``,
         },
       );
     }
@@ -106,7 +106,7 @@ export class VolumeWork {
       const isStill = (): boolean => !isUsed(volume.id) && this.must(ref).volume.roles?.isInSync !== true;
       await this.until(STOPPED_MS, isStill, {
         what: `Cannot copy volume "${volume.name}": its dynos did not stop`,
-        hint: 'See `kith ps` and `kith logs`',
+        hint: 'See `kith ps -a APP` and `kith logs -a APP`',
       });
       return await work(volume, heldBy);
     } finally {

@@ -9,7 +9,7 @@ export default defineCommand({
     if (screen.isJson) return screen.json(services);
     if (services.length === 0)
       return screen.line(
-        'No add-on services yet. An admin can register a provider with `kith providers:add`.',
+        'No add-on services yet. An admin can register a provider with `kith providers:add MANIFEST`.',
       );
     screen.table(
       ['SERVICE', 'NAME'],

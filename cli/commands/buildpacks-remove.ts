@@ -12,7 +12,7 @@ export default defineCommand({
     const left = urls.filter((url) => !isBuildpack(url, args.buildpack));
     if (left.length === urls.length) {
       throw new CliError(`${shownUrl(args.buildpack)} is not a buildpack of ${await context.app()}`, {
-        hint: "List the app's buildpacks with `kith buildpacks`",
+        hint: "List the app's buildpacks with `kith buildpacks -a APP`",
       });
     }
     await writeBuildpacks(context, left, 'removed');

@@ -19,5 +19,5 @@ export default defineCommand({
 function underWay(builds: readonly BuildResource[]): string {
   const found = builds.findLast(({ status }) => status === 'pending');
   if (found !== undefined) return found.id;
-  throw new CliError('No build is in progress', { hint: 'See `kith builds`' });
+  throw new CliError('No build is in progress', { hint: 'See `kith builds -a APP`' });
 }

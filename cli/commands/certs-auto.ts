@@ -14,8 +14,8 @@ export default defineCommand({
     const app = screen.app(await context.app());
     if (!acm) {
       screen.line(`Automatic certificates are disabled on ${app}.`);
-      return screen.line(
-        'Enable them with `kith certs:auto:enable`, or add your own with `kith certs:add CRT KEY`',
+      return screen.hint(
+        'Enable them with `kith certs:auto:enable -a APP`, or add your own with `kith certs:add CRT KEY -a APP`',
       );
     }
     screen.line(`Automatic certificates are enabled on ${app}.`);

@@ -13,8 +13,8 @@ export default defineCommand({
     );
     if (screen.isJson) return screen.json(all);
     if (all.some((each) => each.source !== null || each.has_setting)) return printChecks(screen, all);
-    screen.line(
-      `No health checks on ${screen.app(await context.app())}. Add one: kith checks:set web --path /health`,
+    screen.hint(
+      `No health checks on ${screen.app(await context.app())}. Add one: kith checks:set web --path /health -a APP`,
     );
   },
 });

@@ -46,7 +46,7 @@ async function editAll(context: Context, file: EditedFile, before: ConfigVars): 
     const saved = await file.edit(text);
     if (saved.trim() === '' && lines.length > 0)
       throw new CliError('The file is empty: nothing was changed', {
-        hint: 'To remove all config vars, use `kith config:unset`',
+        hint: 'To remove all config vars, use `kith config:unset KEY -a APP`',
       });
     try {
       return await change(context, before, parseEnvFile(saved, 'the file'));
@@ -93,7 +93,7 @@ async function change(context: Context, before: ConfigVars, edited: ConfigVars):
     throw new CliError(
       `Someone else changed ${disputed.join(', ')} while you were editing. Your edits were not applied`,
       {
-        hint: 'Run `kith config:edit` again',
+        hint: 'Run `kith config:edit -a APP` again',
       },
     );
   }

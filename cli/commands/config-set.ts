@@ -6,7 +6,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { readAll } from '../lib/line/prompt.ts';
 import { isUnreadFile } from '../lib/line/unread-file.ts';
 
-const HINT = 'Example: `kith config:set KEY=value`';
+const HINT = 'Example: `kith config:set KEY=value -a APP`';
 
 export default defineCommand({
   ofApp: true,

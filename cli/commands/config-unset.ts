@@ -9,7 +9,7 @@ export default defineCommand({
   async run(context) {
     const { screen, args } = context;
     if (args.keys.length === 0) {
-      throw new UsageError('No config var specified', 'Example: `kith config:unset KEY`');
+      throw new UsageError('No config var specified', 'Example: `kith config:unset KEY -a APP`');
     }
     const vars = await patchConfig(
       context,

@@ -11,6 +11,6 @@ export default defineCommand({
     const registry = await registryOf(context);
     await docker(context, ['login', '--username=_', '--password-stdin', registry], tokenOf(context));
     if (screen.isJson) return screen.json({ registry });
-    screen.note(`Push with \`kith container:push web\` or \`docker push ${registry}/APP/web\``);
+    screen.note(`Push with \`kith container:push web -a APP\` or \`docker push ${registry}/APP/web\``);
   },
 });

@@ -13,7 +13,7 @@ export default defineCommand({
     );
     if (screen.isJson) return screen.json(tags);
     if (tags.length === 0)
-      return screen.note('No images were pushed. Push one with `kith container:push web`');
+      return screen.note('No images were pushed. Push one with `kith container:push web -a APP`');
     screen.table(
       ['Image', 'Digest', 'Size', 'Pushed'],
       tags.map(({ id, digest, size, pushed_at }) => [

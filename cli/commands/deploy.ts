@@ -51,7 +51,7 @@ export default defineCommand({
     if (args.image === undefined) {
       throw new UsageError(
         'No image specified',
-        'Run `kith deploy IMAGE`. For source code, use `git push kith` or `kith builds:create`',
+        'Run `kith deploy IMAGE -a APP`. For source code, use `git push kith` or `kith builds:create -a APP`',
       );
     }
     const { build, release } = await deployImage(context, await context.appPath(), {
@@ -72,7 +72,7 @@ export default defineCommand({
     if (screen.isJson) return screen.json(build);
     if (isChecked) return;
     screen.note(
-      `Released ${release.label} of ${screen.app(await context.app())}. Follow its start with \`kith ps:wait\``,
+      `Released ${release.label} of ${screen.app(await context.app())}. Follow its start with \`kith ps:wait -a APP\``,
     );
   },
 });

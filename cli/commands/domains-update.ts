@@ -19,7 +19,7 @@ export default defineCommand({
     if (flags.cert === undefined) {
       throw new UsageError(
         'No certificate specified',
-        'Add --cert NAME. List certificates with `kith certs`',
+        'Add --cert NAME. List certificates with `kith certs -a APP`',
       );
     }
     const path = await context.appPath(`/domains/${encodeURIComponent(args.hostname)}`);

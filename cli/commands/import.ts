@@ -72,7 +72,7 @@ export default defineCommand({
     if (team !== null && !all) throw new UsageError('--team needs --all');
     if (as !== null && names.length !== 1) throw new UsageError('--as needs exactly one app');
     if ((await orAbsent(api.get('/kith/imports'))) === null)
-      throw new CliError('This peer is too old to import apps', { hint: 'Run `kith upgrade`' });
+      throw new CliError('This peer is too old to import apps', { hint: 'Run `kith upgrade PACKAGE`' });
 
     const run = new ImportRun(context, source, options);
     await run.plan(all ? await source.listApps(team) : [...new Set(names)]);

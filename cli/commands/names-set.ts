@@ -27,7 +27,7 @@ export default defineCommand({
     const ports = flags.port.map(parsePort);
     if (ports.length > 0 && names.length === 0)
       throw new CliError('--port needs a name', {
-        hint: `For example: kith names:set db --port ${ports[0]}`,
+        hint: `For example: kith names:set db --port ${ports[0]} -a APP`,
       });
     const path = `/kith${await context.appPath('/service-names')}`;
     const before = await api.get<ServiceNamesResource>(path);

@@ -25,7 +25,7 @@ export default defineCommand({
     const { id, name, state, volumes, recovering = [] } = await api.get<PeerResource>(peerPath(args.peer));
     if (state === 'alive') {
       throw new CliError(`Cannot replace "${name}": it is alive`, {
-        hint: 'Use `kith volumes:move` and `kith peers:remove`, which lose no data',
+        hint: 'Use `kith volumes:move NAME PEER -a APP` and `kith peers:remove PEER`, which lose no data',
       });
     }
     for (const app of new Set(volumes.map((volume) => volume.app)))

@@ -10,7 +10,8 @@ export default defineCommand({
     screen.heading(pipeline.name);
     screen.facts({ Owner: pipeline.owner.email });
     screen.line();
-    if (places.length === 0) return screen.line('No apps yet. Add one with `kith pipelines:add`.');
+    if (places.length === 0)
+      return screen.line('No apps yet. Add one with `kith pipelines:add PIPELINE -a APP`.');
     screen.table(
       ['APP', 'STAGE'],
       places.map(({ app, stage }) => [app.name, stage]),

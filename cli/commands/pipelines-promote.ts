@@ -54,7 +54,7 @@ function named(places: readonly Place[], to: string): readonly Place[] {
     .map((name) => {
       const found = places.find(({ app }) => app.name === name || app.id === name);
       if (found !== undefined) return found;
-      throw new CliError(`"${name}" is not in the pipeline`, { hint: 'See `kith pipelines:info`' });
+      throw new CliError(`"${name}" is not in the pipeline`, { hint: 'See `kith pipelines:info PIPELINE`' });
     });
 }
 
@@ -74,7 +74,7 @@ function follow(
         everyMs: world.pollMs,
         withinMs: WITHIN_MS,
         lateMessage: "Timed out waiting for the promotion's release commands",
-        hint: 'Check `kith releases` for each app',
+        hint: 'Check `kith releases --app APP` for each app',
       },
     ),
   );

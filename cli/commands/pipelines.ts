@@ -6,7 +6,7 @@ export default defineCommand({
     const pipelines = await api.get<readonly PipelineResource[]>('/pipelines');
     if (screen.isJson) return screen.json(pipelines);
     if (pipelines.length === 0)
-      return screen.line('No pipelines yet. Create one with `kith pipelines:create`.');
+      return screen.line('No pipelines yet. Create one with `kith pipelines:create -a APP`.');
     screen.table(
       ['PIPELINE', 'OWNER'],
       pipelines.map(({ name, owner }) => [name, owner.email]),

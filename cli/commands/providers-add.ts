@@ -16,7 +16,7 @@ export default defineCommand({
     );
     if (screen.isJson) return screen.json(provider);
     screen.line(
-      `${provider.id} is now available: kith addons:create ${provider.id}:${provider.plans[0] ?? ''}`,
+      `${provider.id} is now available: kith addons:create ${provider.id}:${provider.plans[0] ?? ''} -a APP`,
     );
   },
 });

@@ -18,7 +18,7 @@ export default defineCommand({
       ? api.get<AutosleepResource>(path)
       : api.put<AutosleepResource>(path, { setting }));
     if (screen.isJson) return screen.json(found);
-    screen.line(`${screen.app(app)} ${describe(found)}`);
+    screen.hint(`${screen.app(app)} ${describe(found)}`);
     if (found.idle_since !== null) screen.line(`Idle since ${formatMoment(found.idle_since, world.now())}`);
     if (found.minutes === null) return;
     for (const { name } of found.older_peers)
@@ -29,13 +29,16 @@ export default defineCommand({
 function parseSetting(text: string): number | 'off' | 'auto' {
   if (text === 'off' || text === 'auto') return text;
   if (/^\d*\.?\d+$/.test(text)) return Number(text);
-  throw new UsageError(`Expected minutes, "off" or "auto", got "${text}"`, 'Example: kith ps:autosleep 30');
+  throw new UsageError(
+    `Expected minutes, "off" or "auto", got "${text}"`,
+    'Example: kith ps:autosleep 30 -a APP',
+  );
 }
 
 function describe({ setting, minutes }: AutosleepResource): string {
   if (minutes !== null)
     return `sleeps after ${Number(minutes.toFixed(2))} ${minutes === 1 ? 'minute' : 'minutes'} without a request`;
-  if (setting === null) return 'stays awake. To let it sleep, run `kith ps:autosleep 30`';
+  if (setting === null) return 'stays awake. To let it sleep, run `kith ps:autosleep 30 -a APP`';
   if (setting === 'off') return 'stays awake: autosleep is off';
   return setting === 'auto'
     ? 'stays awake: it does not run as a single Eco web dyno'

@@ -38,7 +38,7 @@ export default defineCommand({
     if (traffic.canary !== null)
       screen.line(describeCanary(traffic.canary, await api.get<readonly DynoResource[]>(`${appPath}/dynos`)));
     else if (!flags.promote && !flags.abort)
-      screen.line(`${app} has no canary. Start one with: kith ps:canary next=5%`);
+      screen.hint(`${app} has no canary. Start one with: kith ps:canary next=5% -a APP`);
   },
 });
 

@@ -53,7 +53,7 @@ export default defineCommand({
                   everyMs: world.pollMs,
                   withinMs: LOOK_MS,
                   lateMessage: 'No peer has checked the repository yet',
-                  hint: 'Check progress with `kith repo`',
+                  hint: 'Check progress with `kith repo -a APP`',
                 },
               ),
             describeStatus,

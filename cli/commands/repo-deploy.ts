@@ -27,7 +27,7 @@ export default defineCommand({
             everyMs: world.pollMs,
             withinMs: DEPLOY_MS,
             lateMessage: 'Timed out waiting for the deploy',
-            hint: 'Check progress with `kith repo`',
+            hint: 'Check progress with `kith repo -a APP`',
           },
         ),
       describeStatus,
@@ -36,7 +36,10 @@ export default defineCommand({
     if (done.status === 'deployed') return;
     const what = done.status === 'failed' ? done.commit?.slice(0, 8) : undefined;
     throw new CliError(`${what ?? 'The branch'} was not deployed: ${done.reason ?? ''}`, {
-      hint: done.status === 'failed' ? 'For details, see `kith builds` and `kith builds:output`' : undefined,
+      hint:
+        done.status === 'failed'
+          ? 'For details, see `kith builds -a APP` and `kith builds:output -a APP`'
+          : undefined,
     });
   },
 });

@@ -29,7 +29,7 @@ export default defineCommand({
         ? eligible[1]
         : await api.get<ReleaseResource>(`${appPath}/releases/${encodeURIComponent(name)}`);
     if (target === undefined) {
-      throw new CliError(`${app} has no release to roll back to`, { hint: 'See `kith releases`' });
+      throw new CliError(`${app} has no release to roll back to`, { hint: 'See `kith releases -a APP`' });
     }
     const made = await screen.progress(
       `Rolling back ${screen.app(app)} to ${screen.paintErr.green(target.label)}`,
@@ -43,7 +43,7 @@ export default defineCommand({
     const undo =
       replaced === undefined || replaced.label === target.label
         ? ''
-        : `\nTo undo it, run: kith rollback ${replaced.label}`;
+        : `\nTo undo it, run: kith rollback ${replaced.label} -a APP`;
     screen.warn(`Rollback affects code and config vars. Databases and volumes stay as they are.${undo}`);
   },
 });

@@ -38,6 +38,9 @@ function parsePair(text: string): readonly [string, string] {
   const [key, value] = [text.slice(0, at), text.slice(at + 1)];
   // An empty shell variable must not open an app.
   if (value === '')
-    throw new UsageError(`The rule ${key} has no value`, `To remove it, run \`kith routing:unset ${key}\``);
+    throw new UsageError(
+      `The rule ${key} has no value`,
+      `To remove it, run \`kith routing:unset ${key} -a APP\``,
+    );
   return [key, value];
 }

@@ -17,8 +17,8 @@ export default defineCommand({
     if (args.job !== undefined) return showJob(context, await api.get<JobResource>(path));
     const jobs = await api.get<readonly JobResource[]>(path);
     if (jobs.length === 0)
-      return screen.line(
-        `No scheduled jobs on ${screen.app(await context.app())}. Add one with \`kith schedule:add\`.`,
+      return screen.hint(
+        `No scheduled jobs on ${screen.app(await context.app())}. Add one with \`kith schedule:add SCHEDULE COMMAND -a APP\`.`,
       );
     screen.table(
       ['JOB', 'SCHEDULE', 'TIME ZONE', 'NEXT RUN', 'COMMAND'],
@@ -39,7 +39,7 @@ function showJob(context: Context, job: JobResource): void {
       job.timeout_seconds % 3_600 === 0 ? `${job.timeout_seconds / 3_600}h` : `${job.timeout_seconds}s`,
     Overlap: job.concurrency_policy,
     'In a split': job.at_most_once ? 'runs at most once' : 'runs on each side',
-    Source: job.source === 'user' ? 'kith schedule:add' : job.source,
+    Source: job.source === 'user' ? 'schedule:add' : job.source,
   });
   showRuns(context, [job], Infinity);
 }

@@ -16,7 +16,8 @@ export default defineCommand({
       async () => api.patch<AppResource>(await context.appPath(), { build_stack: args.stack }),
     );
     if (screen.isJson) return screen.json(found);
-    if (args.stack === CONTAINER_STACK) return screen.note('Push an image with `kith container:push web`');
+    if (args.stack === CONTAINER_STACK)
+      return screen.note('Push an image with `kith container:push web -a APP`');
     screen.note(
       'Push again to build on the new stack: git commit --allow-empty -m "New stack" && git push kith main',
     );

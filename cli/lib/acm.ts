@@ -37,12 +37,13 @@ export function untilOrdered(api: Client, appPath: string): Promise<readonly Dom
     everyMs: LOOK_MS,
     withinMs: WAIT_MS,
     lateMessage: 'Some domains still have no certificate after ten minutes',
-    hint: 'Check progress with `kith certs:auto`',
+    hint: 'Check progress with `kith certs:auto -a APP`',
   });
 }
 
 export function printAcm(screen: Screen, domains: readonly DomainResource[], now: number): void {
-  if (domains.length === 0) return screen.line('No custom domains yet. Add one with `kith domains:add`.');
+  if (domains.length === 0)
+    return screen.hint('No custom domains yet. Add one with `kith domains:add HOSTNAME -a APP`.');
   screen.table(
     ['DOMAIN', 'STATUS', 'SINCE'],
     domains.map(({ hostname, acm_status: status, updated_at: at }) => [

@@ -58,7 +58,7 @@ export function untilProvisioned(api: Client, world: World, addon: AddonResource
       everyMs: world.pollMs,
       withinMs: WAIT_MS,
       lateMessage: `"${addon.name}" is not provisioned after an hour`,
-      hint: 'The provider is still working on it. Check `kith addons:info`',
+      hint: 'The provider is still working on it. Check `kith addons:info ADDON`',
     },
   );
 }

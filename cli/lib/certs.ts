@@ -33,11 +33,11 @@ export async function findCert(
   if (name !== undefined) return await api.get(certsPath(app, name));
   const [only, another] = await listCerts(api, app);
   if (only === undefined)
-    throw new CliError(`${app} has no certificate`, { hint: 'Add one: kith certs:add CRT KEY' });
+    throw new CliError(`${app} has no certificate`, { hint: 'Add one: kith certs:add CRT KEY -a APP' });
   if (another === undefined) return only;
   throw new UsageError(
     `${app} has more than one certificate`,
-    'Choose one with --name. List certificates with `kith certs`',
+    'Choose one with --name. List certificates with `kith certs -a APP`',
   );
 }
 
@@ -121,7 +121,7 @@ export function warnOfCert(
   if (issuer === null) return;
   screen.warn(
     `The certificate of its issuer "${issuer}" is missing, so browsers may reject it.\n` +
-      'Append the intermediate certificate from your certificate authority to the file, then run `kith certs:update`.',
+      'Append the intermediate certificate from your certificate authority to the file, then run `kith certs:update CRT KEY -a APP`.',
   );
 }
 

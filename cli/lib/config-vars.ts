@@ -33,11 +33,11 @@ export async function patchConfig(
   );
   if (made?.status === 'pending') {
     screen.note(
-      `Release command executing: this change takes effect once it succeeds. See kith releases:output ${made.label}`,
+      `Release command executing: this change takes effect once it succeeds. See kith releases:output ${made.label} -a APP`,
     );
   }
   if (made?.canary !== undefined)
-    screen.warn('Only the canary has this change until you run `kith ps:canary --promote`');
+    screen.warn('Only the canary has this change until you run `kith ps:canary --promote -a APP`');
   await noteChange(context, patch);
   return vars;
 }

@@ -35,7 +35,7 @@ export class EditedFile implements AsyncDisposable {
     const status = await passThrough('sh', ['-c', `${editor} "$1"`, 'sh', this.#path], this.#world);
     if (status === 0) return this.#read();
     throw new CliError(`The editor "${editor}" exited with status ${status}: nothing was changed`, {
-      hint: 'Choose another one: EDITOR=nano kith config:edit',
+      hint: 'Choose another one: EDITOR=nano kith config:edit -a APP',
     });
   }
 

@@ -22,7 +22,7 @@ export async function printHttps(
   const peers = await api.get<readonly PeerResource[]>('/kith/peers').catch(() => []);
   const here = new URL(`http://${peers.find(({ self }) => self)?.addresses.api ?? `kith.${domain}:5001`}`);
   screen.facts({
-    Apps: `APP.${domain} (\`kith open\` shows the full URL)`,
+    Apps: `APP.${domain} (\`kith open -a APP\` shows the full URL)`,
     Dashboard: new URL(`https://kith.${domain}:${here.port || 80}`).href,
     Authority: https.public ? 'public (ACME)' : `private, limited to ${domain}`,
     Expires: https.expires_at?.slice(0, 10) ?? 'not issued yet. Check again with `kith https`',

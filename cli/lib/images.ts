@@ -16,7 +16,7 @@ export const ONE_APP_FLAGS = {
   app: { kind: 'string', short: 'a', value: 'APP', summary: 'only this app (default: all apps)' },
 } as const satisfies FlagSpecs;
 
-export const NO_IMAGES = 'No app runs an image from a registry. Deploy one with `kith deploy IMAGE`.';
+export const NO_IMAGES = 'No app runs an image from a registry. Deploy one with `kith deploy IMAGE -a APP`.';
 
 /** Reads the flags `--NAME` and `--no-NAME`. Undefined if neither is given. */
 export function onOrOff<Name extends string>(

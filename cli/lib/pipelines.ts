@@ -71,7 +71,7 @@ export function downstreamOf(places: readonly Place[], { app, stage }: CouplingR
   const found = places.filter((place) => place.stage === next);
   if (found.length > 0) return found;
   throw new CliError(`${app.name} has no downstream apps: the ${next} stage is empty`, {
-    hint: 'Add one: kith pipelines:add',
+    hint: 'Add one: kith pipelines:add PIPELINE -a APP',
   });
 }
 

@@ -11,7 +11,7 @@ const SOURCES: Readonly<Record<ZoneResource['source'], string>> = {
 export function printZones(screen: Screen, zones: readonly ZoneResource[]): void {
   if (screen.isJson) return screen.json(zones);
   if (zones.length === 0)
-    return screen.line('No reserved zones. An admin can add one with `kith zones:add`.');
+    return screen.line('No reserved zones. An admin can add one with `kith zones:add ZONE`.');
   screen.table(
     ['ZONE', 'REASON', 'DELEGATED TO'],
     zones.map(({ name, source, users }) => [name, SOURCES[source], users.join(', ')]),

@@ -13,7 +13,7 @@ export function Jobs({ app }: AppProps): VNode {
     <Section title="Scheduled jobs">
       <List
         from={jobs}
-        empty="No jobs. Add one with `kith schedule:add`."
+        empty={`No jobs. Add one with \`kith schedule:add SCHEDULE COMMAND -a ${app.name}\`.`}
         columns={{
           Command: ({ command }) => <code>{command}</code>,
           Schedule: (job) => (

@@ -29,7 +29,7 @@ function Addons({ app }: AppProps): VNode {
     <Section title="Add-ons">
       <List
         from={addons}
-        empty="No add-ons. Create one with `kith addons:create`."
+        empty={`No add-ons. Create one with \`kith addons:create PLAN -a ${app.name}\`.`}
         columns={{
           Name: ({ name }) => <b>{name}</b>,
           Plan: ({ plan }) => plan.name,
@@ -47,7 +47,7 @@ function Domains({ app }: AppProps): VNode {
     <Section title="Domains">
       <List
         from={domains}
-        empty="No domains. Add one with `kith domains:add`."
+        empty={`No domains. Add one with \`kith domains:add HOSTNAME -a ${app.name}\`.`}
         columns={{
           Hostname: ({ hostname }) => <b>{hostname}</b>,
           Kind: ({ kind }) => (kind === 'custom' ? kind : 'default'),
@@ -71,7 +71,7 @@ function Volumes({ app }: AppProps): VNode {
     <Section title="Volumes">
       <List
         from={volumes}
-        empty="No volumes. Create one with `kith volumes:create`."
+        empty={`No volumes. Create one with \`kith volumes:create NAME -a ${app.name}\`.`}
         columns={{
           Name: ({ name }) => <b>{name}</b>,
           State: ({ state }) => <Badge state={state} />,
@@ -99,7 +99,7 @@ function Backups({ app }: AppProps): VNode {
     <Section title="Latest backups">
       <List
         from={{ ...all, data }}
-        empty="No scheduled backup has run. Set one up with `kith backups:schedule`."
+        empty="No scheduled backup has run. Set one up with `kith backups:schedule cluster --to TARGET`."
         columns={{
           Subject: ({ subject }) => <b>{subject}</b>,
           State: ({ status, error }) => (

@@ -22,6 +22,7 @@ import { liveApps } from './app.ts';
 import { peerRef } from './peer-names.ts';
 import { fragileSingletons, hasPlacementRules, olderAgents } from './placement-rules.ts';
 import { slotDyno } from './slot-dyno.ts';
+import { nameApp } from '../text/name-app.ts';
 
 const SLOW_START_MS = 60_000;
 /** A peer may report 100 problems in all. */
@@ -156,7 +157,10 @@ function startsSoon(statuses: readonly PeerStatus[], { slot, reason }: Unplaced,
 
 function unplacedProblem(view: View, { slot, reason }: Unplaced, isNormal: boolean): Problem {
   const { dyno, app } = nameOf(view, slot);
-  const found = { id: 'dyno_unplaced', message: `${dyno} of "${app}" is not running. ${reason}` };
+  const found = {
+    id: 'dyno_unplaced',
+    message: `${dyno} of "${app}" is not running. ${nameApp(reason, app)}`,
+  };
   if (slotDyno(view, slot).isFollower)
     return {
       ...found,

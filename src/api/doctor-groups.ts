@@ -26,6 +26,6 @@ function lostServiceNames(view: View, { id, name: appName, group }: App): readon
       id: 'service_name_taken',
       severity: 'warning',
       message: `"${name}" does not reach "${appName}": an older app of the group "${group.name}" has that name`,
-      hint: 'See `kith names --all`, then rename one of them with `kith names:set`',
+      hint: `See \`kith names --all\`, then rename one of them with \`kith names:set NAME -a ${appName}\``,
     }));
 }

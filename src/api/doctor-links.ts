@@ -32,10 +32,10 @@ export function linkProblems(view: View): readonly Problem[] {
 }
 
 function describe(link: Link): { readonly use: string; readonly command: string } {
-  const app = `-a ${link.guest.name}`;
+  const app = link.guest.name;
   switch (link.tag) {
     case 'group':
-      return { use: `is in the group "${link.group.name}"`, command: `kith names:leave ${app}` };
+      return { use: `is in the group "${link.group.name}"`, command: `kith names:leave -a ${app}` };
     case 'share':
       return {
         use: `mounts a volume of "${link.host.name}"`,
@@ -44,7 +44,7 @@ function describe(link: Link): { readonly use: string; readonly command: string 
     case 'attachment':
       return {
         use: `uses an add-on of "${link.host.name}"`,
-        command: `kith addons:detach ${link.attachment.name} ${app}`,
+        command: `kith addons:detach ${link.attachment.name} -a ${app}`,
       };
     case 'routing':
       return {
@@ -52,7 +52,10 @@ function describe(link: Link): { readonly use: string; readonly command: string 
         command: `kith routing:unset from:${link.guest.name} -a ${link.host.name}`,
       };
     case 'pipeline':
-      return { use: `is in the pipeline "${link.pipeline.name}"`, command: `kith pipelines:remove ${app}` };
+      return {
+        use: `is in the pipeline "${link.pipeline.name}"`,
+        command: `kith pipelines:remove -a ${app}`,
+      };
     default:
       return assertNever(link);
   }

@@ -139,7 +139,7 @@ function peerProblems(peer: PeerResource): readonly Problem[] {
       severity: isDown ? 'error' : 'warning',
       message,
       hint: isDown
-        ? `Start its agent. If the host is gone for good, run \`kith peers:${peer.volumes.length > 0 ? 'replace' : 'remove'} ${peer.name} --confirm ${peer.name}\``
+        ? `Start its agent. If the host is gone for good, run \`kith peers:${peer.volumes.length > 0 ? 'replace' : 'remove'} ${peer.name}\``
         : 'It may be restarting or disconnected. Check again in a moment',
     },
   ];
@@ -252,7 +252,7 @@ function ledgerProblems(view: View): readonly Problem[] {
       severity: isAlone ? 'warning' : 'info',
       message: `${view.waiting} ledger ops are waiting for earlier ops`,
       hint: isAlone
-        ? 'No other host can send the missing ops. Check for damage with `kith releases:verify`, and restore a backup if there is any'
+        ? 'No other host can send the missing ops. Check for damage with `kith releases:verify -a APP`, and restore a backup if there is any'
         : 'The missing ops will sync automatically once this peer reaches a peer that has them',
     });
   }

@@ -128,7 +128,7 @@ export function findDynos(dynos: readonly RunningDyno[], idOrName: string): read
 export function dynoNotFound(app: App, idOrName: string): PlatformError {
   return new PlatformError('not_found', `Couldn't find the dyno "${idOrName}" of "${app.name}".`, {
     resource: 'dyno',
-    hint: 'List running dynos with `kith ps`',
+    hint: 'List running dynos with `kith ps -a APP`',
   });
 }
 

@@ -63,7 +63,7 @@ export function jobResource(view: View, app: App, job: Job, { runs, problem, now
     created_at: isoTime(job.createdAt),
     ...(isPaused && { paused: true }),
     next_run_at: isPaused ? null : timeOrNull(nextTick(job, now)),
-    problem: isPaused ? 'it is paused until `kith schedule:resume`' : problem,
+    problem: isPaused ? `it is paused until \`kith schedule:resume -a ${app.name}\`` : problem,
     runs: runs.map((run) => jobRunResource(view, run)),
   };
 }

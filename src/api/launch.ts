@@ -62,7 +62,9 @@ export function lookAtLaunch(
   const canary = app.canary?.release === release.id ? canaryResource(app) : null;
   if (app.destroyed || (app.current !== release.id && canary === null)) return over();
   const notes =
-    canary === null ? [] : [describeCanary(canary, dynos), 'Finish with kith ps:canary --promote or --abort'];
+    canary === null
+      ? []
+      : [describeCanary(canary, dynos), 'Finish with kith ps:canary --promote -a APP, or with --abort'];
   if (canary?.quantity === 0) return over(...notes);
   const types = canary === null ? startedTypes(app, release) : ['web'];
   if (types.length === 0) return over(whyIdle(release));
@@ -122,7 +124,7 @@ function whyIdle({ slug }: Release): string {
   const [type] = Object.keys(slug?.processTypes ?? {}).filter((each) => each !== 'release');
   return type === undefined
     ? ' !     Nothing to run: no process type is declared. Add a Procfile with a line like "web: COMMAND"'
-    : ` !     No dynos are running yet. Scale up a process type, e.g. kith ps:scale ${type}=1`;
+    : ` !     No dynos are running yet. Scale up a process type, e.g. kith ps:scale ${type}=1 -a APP`;
 }
 
 function explainWait(late: readonly string[]): string {

@@ -46,6 +46,6 @@ export function mustFindLogDrain(drains: readonly OpenLogDrain[], wanted: string
   if (found !== undefined) return found;
   throw new PlatformError('not_found', "Couldn't find that drain.", {
     resource: 'log_drain',
-    hint: 'List log drains with `kith drains`',
+    hint: 'List log drains with `kith drains -a APP`',
   });
 }

@@ -32,7 +32,7 @@ const NOT_OFFERED: readonly { readonly path: RegExp; readonly what: string; read
   {
     path: /\/test-(runs|cases|nodes)|^\/ci|\/test-run/,
     what: 'test runs',
-    instead: 'Run tests in a one-off dyno: `kith run`',
+    instead: 'Run tests in a one-off dyno: `kith run -a APP COMMAND`',
   },
   {
     path: /\/oci-images/,

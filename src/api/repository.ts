@@ -9,6 +9,7 @@ import { isLocalUser } from '../ledger/access/permissions.ts';
 import { appRef } from './app.ts';
 import type { AppRef } from './app.ts';
 import { isoTime } from './time.ts';
+import { nameApp } from '../text/name-app.ts';
 
 /** The names that a repository's secrets are sealed under. */
 export const REPOSITORY_TOKEN = 'repository token';
@@ -57,7 +58,7 @@ export function repositoryResource(
     webhook,
     status: statusOf(repository),
     commit: deploy?.commit ?? null,
-    reason: trouble ?? deploy?.reason ?? null,
+    reason: trouble === null ? (deploy?.reason ?? null) : nameApp(trouble, app.name),
     status_error: repository.statusTrouble ?? null,
     user: { email: user },
     created_at: isoTime(createdAt),
@@ -80,7 +81,7 @@ export function mustStillDeploy(view: View, app: App, { user }: Pick<Repository,
   throw new PlatformError(
     'forbidden',
     `${user}, who connected the repository, no longer has permission to deploy ${app.name}`,
-    { hint: 'Connect it again: kith repo:connect URL' },
+    { hint: 'Connect it again: kith repo:connect URL -a APP' },
   );
 }
 

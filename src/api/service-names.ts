@@ -48,7 +48,7 @@ export function mustJoinableGroup(view: View, caller: Caller, app: App, name: st
   const group = allowed.find(({ id }) => id === app.group?.id) ?? allowed[0];
   if (group !== undefined) return group.id;
   throw new PlatformError('forbidden', `You need permission to operate every app of the group "${name}".`, {
-    hint: "Choose another group name, or ask the apps' owners for `kith access:add`",
+    hint: "Choose another group name, or ask the apps' owners for `kith access:add USER --app APP`",
   });
 }
 

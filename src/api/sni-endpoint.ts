@@ -77,6 +77,6 @@ export function mustFindCert(app: App, idOrName: string): Cert {
   if (found !== undefined) return found;
   throw new PlatformError('not_found', `Couldn't find the SNI endpoint "${idOrName}" of "${app.name}".`, {
     resource: 'sni_endpoint',
-    hint: 'List certificates with `kith certs`',
+    hint: 'List certificates with `kith certs -a APP`',
   });
 }

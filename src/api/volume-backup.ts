@@ -48,6 +48,6 @@ export function mustFindBackup(app: App, id: string): Backup {
   if (found !== undefined) return found;
   throw new PlatformError('not_found', `Couldn't find the backup "${id}" of "${app.name}".`, {
     resource: 'backup',
-    hint: 'List backups with `kith volumes:backups`',
+    hint: 'List backups with `kith volumes:backups -a APP`',
   });
 }

@@ -90,7 +90,7 @@ export function mustFindVolume(app: App, idOrName: string): Volume {
   if (found === undefined) {
     throw new PlatformError('not_found', `Couldn't find the volume "${idOrName}" of "${app.name}".`, {
       resource: 'volume',
-      hint: 'List volumes with `kith volumes`',
+      hint: 'List volumes with `kith volumes -a APP`',
     });
   }
   if (byName.length > 1) {

@@ -22,7 +22,7 @@ export function remainingWork(
     'conflict',
     `Cannot use backup "${backup}": a recovery of volume "${volume.name}" has already begun`,
     {
-      hint: `Finish it with \`${recoverCommand(app, volume)}\`, or return to that backup with \`kith backups:restore\``,
+      hint: `Finish it with \`${recoverCommand(app, volume)}\`, or return to that backup with \`kith backups:restore BACKUP\``,
     },
   );
 }

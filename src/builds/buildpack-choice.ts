@@ -71,7 +71,7 @@ export function mustBeOpenToAll(buildpacks: readonly string[], known: readonly s
     'forbidden',
     `Only an admin of the cluster may set the buildpack "${shownUrl(wrong)}": it is read with the build host's permissions`,
     {
-      hint: 'Use an https or git URL, or ask an admin to run `kith buildpacks:set` for the app. After that, app.json and BUILDPACK_URL can use it too',
+      hint: 'Use an https or git URL, or ask an admin to run `kith buildpacks:set BUILDPACK -a APP` for the app. After that, app.json and BUILDPACK_URL can use it too',
     },
   );
 }

@@ -75,8 +75,8 @@ export function otherLanguage(names: readonly string[]): OtherLanguage | null {
 /** The hint for an app that no bundled buildpack can build. */
 export function wayOut({ buildpack }: OtherLanguage): string {
   const others =
-    'Peers with a Docker Engine can also build a Dockerfile. If the app needs no build, run `kith buildpacks:set procfile`';
+    'Peers with a Docker Engine can also build a Dockerfile. If the app needs no build, run `kith buildpacks:set procfile -a APP`';
   return buildpack === null
-    ? `Run \`kith buildpacks:set\` with a buildpack's git URL, and push again. ${others}`
-    : `Run \`kith buildpacks:set ${buildpack}\`, and push again. ${others}`;
+    ? `Run \`kith buildpacks:set BUILDPACK -a APP\` with a buildpack's git URL, and push again. ${others}`
+    : `Run \`kith buildpacks:set ${buildpack} -a APP\`, and push again. ${others}`;
 }

@@ -25,13 +25,13 @@ export function imageWarnings(app: App, type: ProcessType, image: Image, port?: 
     .map((path) => plainLine(path, 200))
     .map(
       (path) =>
-        `Data in ${path} is lost at each restart. To keep it: kith volumes:create NAME, then kith volumes:mount NAME ${type}:${path}`,
+        `Data in ${path} is lost at each restart. To keep it: kith volumes:create NAME -a APP, then kith volumes:mount NAME ${type}:${path} -a APP`,
     );
   const isIdle = app.formation.size > 0 && (app.formation.get(type)?.quantity ?? 0) === 0;
   return [
     ...unmounted,
     ...(type === 'web' && port === undefined ? portWarnings(app, type, image) : []),
-    ...(isIdle ? [`${type} has no dynos. Start one: kith ps:scale ${type}=1`] : []),
+    ...(isIdle ? [`${type} has no dynos. Start one: kith ps:scale ${type}=1 -a APP`] : []),
   ];
 }
 
@@ -45,6 +45,6 @@ function portWarnings(app: App, type: ProcessType, { config }: Image): readonly 
     set === undefined ? ports.length > 1 && !isKnown : ports.length > 0 && !ports.includes(set);
   if (!isDoubtful) return [];
   return [
-    `Requests go to port ${set ?? exposedPort(config, true)}, and the image exposes ${shown}. To choose another: kith containers:set ${type} port=PORT`,
+    `Requests go to port ${set ?? exposedPort(config, true)}, and the image exposes ${shown}. To choose another: kith containers:set ${type} port=PORT -a APP`,
   ];
 }

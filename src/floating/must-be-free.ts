@@ -40,6 +40,6 @@ export function mustBeFree(
     `no ${unheard.length === 0 ? 'host' : 'host that answered'} is on a network that contains it`,
     unheard.length === 0
       ? "Choose an address in the hosts' Ethernet or Wi-Fi network. `kith peers` shows their addresses"
-      : `These hosts are down or need \`kith upgrade\`: ${unheard.join(', ')}`,
+      : `These hosts are down or need \`kith upgrade PACKAGE\`: ${unheard.join(', ')}`,
   );
 }

@@ -45,7 +45,7 @@ function defaultCommands(app: App, name: ImageName, { config }: ImageConfig): Co
 export function processTypesOf(
   commands: Commands,
   { config }: ImageConfig,
-  hint: string = 'Give it a command: kith deploy IMAGE -- PROGRAM ARGUMENTS',
+  hint: string = 'Give it a command: kith deploy IMAGE -a APP -- PROGRAM ARGUMENTS',
 ): Readonly<Record<string, string>> {
   const words = config.Cmd ?? [];
   // To the Engine, one empty word means no entrypoint.

@@ -41,7 +41,7 @@ export function mustRunImageOn(app: App, peers: readonly PeerStatus[], host: Pee
     'conflict',
     `Cannot ${action}: "${app.name}" runs an image, and "${facts.name}" does not use Docker`,
     {
-      hint: 'Choose a host whose runtime is docker in `kith peers`. To move a volume there, use `kith volumes:move`',
+      hint: 'Choose a host whose runtime is docker in `kith peers`. To move a volume there, use `kith volumes:move NAME PEER -a APP`',
     },
   );
 }
@@ -70,7 +70,8 @@ export function imageArchs(
       hint,
     });
   };
-  const move = 'Move the volume with `kith volumes:move NAME PEER`, or run `kith ps:unpin TYPE`';
+  const move =
+    'Move the volume with `kith volumes:move NAME PEER -a APP`, or run `kith ps:unpin TYPE -a APP`';
   const plain = bound.find(({ runtime }) => runtime !== 'docker');
   if (plain !== undefined)
     refuse(`a volume or pin ties it to "${plain.name}", which does not use Docker`, move);

@@ -59,7 +59,7 @@ export function apiLogLines(
       return [
         command.status === 'succeeded'
           ? 'Build succeeded'
-          : `Build failed -- check your build output: kith builds:output ${command.build}`,
+          : `Build failed -- check your build output: kith builds:output ${command.build} -a ${view.apps.get(command.app)?.name ?? command.app}`,
       ];
     case 'app.update': {
       const { maintenance, stack } = command;

@@ -29,7 +29,7 @@ export function parseImageName(given: string): ImageName {
   const fault = faultOf(given, names, tag, digest);
   if (fault !== null) {
     throw new PlatformError('invalid_params', `Invalid image name "${plainLine(given, 200)}": ${fault}`, {
-      hint: 'Use a name like nginx:1.27 or ghcr.io/OWNER/NAME:TAG. To deploy a folder, run `kith builds:create`',
+      hint: 'Use a name like nginx:1.27 or ghcr.io/OWNER/NAME:TAG. To deploy a folder, run `kith builds:create -a APP`',
     });
   }
   const host = hasHost ? parseRegistryHost(steps[0] ?? '') : DOCKER_HUB;

@@ -7,7 +7,7 @@ import type { SlugRef, Release } from '../ledger/releases/release-types.ts';
 import type { View } from '../ledger/view.ts';
 import { verdictOf } from '../membership/membership.ts';
 import { slugFor } from '../ledger/releases/type-images.ts';
-import { volumeArgs, volumesOf } from '../placement/slot-volumes.ts';
+import { volumeCommand, volumesOf } from '../placement/slot-volumes.ts';
 import { runsStack } from '../stacks.ts';
 import { write } from './commands-part.ts';
 import { tendsReleases } from './homes.ts';
@@ -16,6 +16,7 @@ import { ownFacts } from './facts-part.ts';
 import type { DueRelease, PeerState } from './state.ts';
 import { withEntry, withoutEntry, type Work } from './work.ts';
 import { fromValues } from '../collections/from-values.ts';
+import { nameApp } from '../text/name-app.ts';
 
 /** Another peer's attempt may already be on its way here. */
 const ASSIGN_DELAY_MS = 100;
@@ -104,7 +105,7 @@ function noPeerReason(view: View, app: App | undefined): string {
   const [volume] = app === undefined ? [] : volumesOf(view, app, RELEASE_TYPE);
   return volume === undefined
     ? 'no live peer can run it: see `kith peers`'
-    : `the command needs the volume "${volume.name}", which is unavailable: see \`kith volumes:info ${volumeArgs(volume)}\``;
+    : `the command needs the volume "${volume.name}", which is unavailable: see \`${nameApp(volumeCommand('info', volume), app?.name)}\``;
 }
 
 function tryWrite(work: Work, command: Parameters<typeof write>[1] & { readonly app: AppId }): void {

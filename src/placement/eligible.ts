@@ -2,7 +2,7 @@ import { diskTrouble } from '../limits/disk-need.ts';
 import { runsStack } from '../stacks.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { loadAt } from './cluster-snapshot.ts';
-import { volumeArgs } from './slot-volumes.ts';
+import { volumeCommand } from './slot-volumes.ts';
 import type { PlacementPeer, SlotPin, SlotVolume, WantedSlot } from './types.ts';
 import { boundTo } from './wanted.ts';
 
@@ -63,7 +63,7 @@ function explainVolume(snapshot: ClusterSnapshot, slot: WantedSlot, volume: Slot
   const waits = `Waiting for its volume "${name}" on "${peer?.facts.name ?? id}"`;
   if (peer === undefined || obstacleOf(snapshot, peer, slot) === 'away') {
     if (slot.isSeat === true) return `${waits}, which is not reachable`;
-    return `${waits}, which is not reachable. If that host is dead, run \`kith volumes:recover ${volumeArgs(volume)}\``;
+    return `${waits}, which is not reachable. If that host is dead, run \`${volumeCommand('recover', volume)}\``;
   }
   return (
     explainHost(snapshot, slot, peer, waits) ??

@@ -36,9 +36,9 @@ export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolu
     .sort((a, b) => (`${a.volume}${a.path}` < `${b.volume}${b.path}` ? -1 : 1));
 }
 
-/** The arguments that name the volume in a `kith volumes:…` command. */
-export function volumeArgs({ name, owner }: SlotVolume): string {
-  return owner === undefined ? name : `${name} -a ${owner}`;
+/** A command such as `kith volumes:info data -a notes`. */
+export function volumeCommand(verb: 'info' | 'recover', { name, owner = 'APP' }: SlotVolume): string {
+  return `kith volumes:${verb} ${name} -a ${owner}`;
 }
 
 /** Extends a slot's generation, so that a changed share or a restored volume replaces its dyno. */
@@ -52,7 +52,7 @@ export function sharesMark(view: Apps, app: App, type: string): string {
 /** Keeps the dynos stopped, because they would otherwise write to a folder that is deleted with them. */
 function missing(share: VolumeShare): SlotVolume {
   const { volume, path } = share;
-  const stopped = `no longer exists. Run \`kith volumes:unshare ${shareKey(share)}\``;
+  const stopped = `no longer exists. Run \`kith volumes:unshare ${shareKey(share)} -a APP\``;
   return { volume, name: path, peer: '' as PeerId, copy: '', path, isShared: true, stopped };
 }
 

@@ -2,11 +2,11 @@
 const CAUSES: readonly (readonly [said: RegExp, reason: string])[] = [
   [
     /Permission denied \(publickey|Permission denied, please try again/i,
-    'The server refused the deploy key. Add it to the repository: kith repo shows it',
+    'The server refused the deploy key. Add it to the repository: `kith repo -a APP` shows it',
   ],
   [
     /Host key verification failed|REMOTE HOST IDENTIFICATION HAS CHANGED/i,
-    'The SSH server has a new host key. If you expected that, connect the repository again: kith repo:connect',
+    'The SSH server has a new host key. If you expected that, connect the repository again: kith repo:connect URL -a APP',
   ],
   [
     /Authentication failed|could not read (?:Username|Password)|returned error: 40[13]/i,

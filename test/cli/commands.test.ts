@@ -132,7 +132,7 @@ const CASES: readonly {
     line: 'config:set A',
     api: {},
     status: 2,
-    says: / ›   Expected KEY=value, got "A"\n ›   Example: `kith config:set KEY=value`\n/,
+    says: / ›   Expected KEY=value, got "A"\n ›   Example: `kith config:set KEY=value -a \w+`\n/,
   },
   {
     line: 'config:set',
@@ -288,7 +288,7 @@ const CASES: readonly {
       'POST /apps/blog/releases': releaseOf(8),
     },
     sends: { 'POST /apps/blog/releases': { release: 'r5' } },
-    says: /^Rolling back ⬢ blog to v5\.\.\. done, v8\n ›   Warning: Rollback affects code and config vars\. Databases and volumes stay as they are\.\n ›   Warning: To undo it, run: kith rollback v7\n$/,
+    says: /^Rolling back ⬢ blog to v5\.\.\. done, v8\n ›   Warning: Rollback affects code and config vars\. Databases and volumes stay as they are\.\n ›   Warning: To undo it, run: kith rollback v7 -a blog\n$/,
   },
   {
     line: 'rollback',
@@ -309,7 +309,7 @@ const CASES: readonly {
       'GET /apps/blog/releases/v5.k3f9': releaseOf(5),
       'POST /apps/blog/releases': releaseOf(8),
     },
-    says: /kith rollback v6\n$/,
+    says: /kith rollback v6 -a blog\n$/,
     sends: { 'POST /apps/blog/releases': { release: 'r5' } },
   },
   {

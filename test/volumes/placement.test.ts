@@ -39,7 +39,7 @@ test('no peer takes over a slot whose volume’s peer is down, and the reason na
     {
       slot: pinned.slot,
       reason:
-        'Waiting for its volume "data" on "pi", which is not reachable. If that host is dead, run `kith volumes:recover data`',
+        'Waiting for its volume "data" on "pi", which is not reachable. If that host is dead, run `kith volumes:recover data -a APP`',
     },
   ]);
   expect(nextPlacementWake(plan.state)).toBe(Infinity);

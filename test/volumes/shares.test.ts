@@ -4,7 +4,7 @@ import type { PeerId, VolumeId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import { misfitOf } from '../../src/placement/eligible.ts';
-import { volumeArgs } from '../../src/placement/slot-volumes.ts';
+import { volumeCommand } from '../../src/placement/slot-volumes.ts';
 import type { WantedSlot } from '../../src/placement/types.ts';
 import { wantedSlots } from '../../src/placement/wanted.ts';
 import { volumeMounts } from '../../src/volumes/mount-of.ts';
@@ -54,7 +54,9 @@ test('a share ties the dynos of both apps to a Docker host, and restarts only th
   const [owner, user] = [slotOf(a, BLOG), slotOf(a)];
   a.run(share('/srv', 1, true));
   expect(slotOf(a).volumes).toMatchObject([{ peer: a.id, path: '/srv', isShared: true, isReadOnly: true }]);
-  expect(slotOf(a).volumes.map(volumeArgs)).toEqual(['data -a blog']);
+  expect(slotOf(a).volumes.map((volume) => volumeCommand('info', volume))).toEqual([
+    'kith volumes:info data -a blog',
+  ]);
   expect(slotOf(a).generation).not.toBe(user.generation);
   expect(slotOf(a, BLOG)).toEqual({ ...owner, volumes: [{ ...owner.volumes[0], isShared: true }] });
   const misfit = (peer: PeerId, runtime: 'docker' | 'process'): unknown =>

@@ -97,6 +97,6 @@ export function unknownImage({ name }: App, type: string, reference: string): Re
   return new RegistryError(
     'MANIFEST_UNKNOWN',
     `The image "${image}" is not in the registry`,
-    'Push it with `kith container:push`, or see `kith container:tags`',
+    'Push it with `kith container:push -a APP`, or see `kith container:tags -a APP`',
   );
 }

@@ -31,7 +31,7 @@ function update(request: ApiRequest, { email, name }: BodyOf<typeof accountEndpo
       'invalid_params',
       `Cannot rename "${user}" to "${wanted}": user names cannot be changed`,
       {
-        hint: 'An admin can replace the user with a new one: `kith tokens:create`, `kith apps:transfer`, `kith members:remove`',
+        hint: 'An admin can replace the user with a new one: `kith tokens:create USER`, `kith apps:transfer USER -a APP`, `kith members:remove USER`',
       },
     );
   }

@@ -27,7 +27,7 @@ async function refresh(request: ApiRequest): Promise<Reply> {
     throw new PlatformError(
       'invalid_params',
       `Cannot refresh the certificates of "${name}": automatic certificates are disabled`,
-      { hint: 'Enable them: kith certs:auto:enable' },
+      { hint: 'Enable them: kith certs:auto:enable -a APP' },
     );
   }
   await request.command({ type: 'acm.set', app: id, on: true });

@@ -28,7 +28,7 @@ export const authorizationRoutes = [
   route(authorizationEndpoints.endSession, () => {
     throw new PlatformError('not_found', 'Kith has no sessions, only tokens', {
       resource: 'session',
-      hint: 'Revoke a token with `kith authorizations:revoke`',
+      hint: 'Revoke a token with `kith authorizations:revoke ID`',
     });
   }),
   route(authorizationEndpoints.clients, () => ok([])),

@@ -178,7 +178,7 @@ function buildpackNamed({
 function notFound(app: App, build: string): PlatformError {
   return new PlatformError('not_found', `Couldn't find the build "${build}" of "${app.name}".`, {
     resource: 'build',
-    hint: 'List builds with `kith builds`',
+    hint: 'List builds with `kith builds -a APP`',
   });
 }
 

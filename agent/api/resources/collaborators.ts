@@ -43,7 +43,7 @@ async function create(
       'invalid_params',
       `Cannot add "${user}": they are already a collaborator on "${app.name}"`,
       {
-        hint: 'Change their permissions with `kith access:update`',
+        hint: 'Change their permissions with `kith access:update USER --permissions LIST -a APP`',
       },
     );
   }
@@ -81,7 +81,7 @@ function mustFind(request: ApiRequest, app: App, asked = request.param('user')):
   if (found !== null) return found;
   throw new PlatformError('not_found', `Couldn't find the collaborator "${asked}" of "${app.name}".`, {
     resource: 'collaborator',
-    hint: 'List collaborators with `kith access`',
+    hint: 'List collaborators with `kith access -a APP`',
   });
 }
 
@@ -108,7 +108,7 @@ export async function transferApp(request: ApiRequest, app: App, to: string): Pr
   const isKnown = roleOf(request.view(), to) !== null || sameUser(to, request.caller.user);
   if (!isKnown) {
     throw new PlatformError('invalid_params', `Cannot transfer "${app.name}" to "${to}": no such user`, {
-      hint: 'List users with `kith members`, or add one with `kith tokens:create`',
+      hint: 'List users with `kith members`, or add one with `kith tokens:create USER`',
     });
   }
   await request.command({ type: 'app.transfer', app: app.id, to });

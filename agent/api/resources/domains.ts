@@ -57,7 +57,7 @@ async function remove(request: ApiRequest): Promise<Reply> {
       'invalid_params',
       `Cannot remove "${domain.hostname}": it is the app's default domain`,
       {
-        hint: 'To change it, use `kith apps:rename`',
+        hint: 'To change it, use `kith apps:rename NEWNAME -a APP`',
       },
     );
   }

@@ -81,7 +81,7 @@ async function switchPrimary(
       'conflict',
       `"${app.name}" is down, so a switch may lose writes. ${plan.warning}`,
       {
-        hint: `To accept that, run \`kith ${ENGINE_NAMES[status.engine].topic}:switch --peer ${plan.to.name} --confirm ${app.name}\``,
+        hint: `To accept that, run \`kith ${ENGINE_NAMES[status.engine].topic}:switch --peer ${plan.to.name}\``,
       },
     );
   }

@@ -55,13 +55,13 @@ function mustFindRunning(request: ApiRequest): RunningDyno {
   const found = findDynos(runningDynos(app, request.api.localPeer.peers()), asked);
   if (found.length === 0 && reportedSleep(app, request.api.localPeer.peers()) !== null) {
     throw new PlatformError('conflict', `Cannot reach ${asked} of "${app.name}": the app is asleep`, {
-      hint: 'Wake it with a request or with `kith ps:restart`, or use `kith run`',
+      hint: 'Wake it with a request or with `kith ps:restart -a APP`, or use `kith run -a APP COMMAND`',
     });
   }
   const dyno = found.findLast(({ state }) => state === 'up') ?? found.at(-1);
   if (dyno === undefined) throw dynoNotFound(app, asked);
   if (dyno.state !== 'crashed') return dyno;
   throw new PlatformError('conflict', `Cannot access "${dyno.name}" of "${app.name}": it has crashed`, {
-    hint: 'See `kith logs`, or start a one-off dyno with `kith run bash`',
+    hint: 'See `kith logs -a APP`, or start a one-off dyno with `kith run -a APP bash`',
   });
 }

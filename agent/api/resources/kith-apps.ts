@@ -6,6 +6,7 @@ import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { slotDyno } from '../../../src/api/slot-dyno.ts';
+import { nameApp } from '../../../src/text/name-app.ts';
 
 export const kithAppRoutes = [
   route(clusterEndpoints.verify, verify),
@@ -31,6 +32,6 @@ function unplaced(request: ApiRequest): Reply {
   return ok(
     found
       .filter((slot) => slot.app === app.id)
-      .map(({ type, index, reason }) => ({ dyno: `${type}.${index}`, reason })),
+      .map(({ type, index, reason }) => ({ dyno: `${type}.${index}`, reason: nameApp(reason, app.name) })),
   );
 }

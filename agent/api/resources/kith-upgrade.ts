@@ -45,7 +45,7 @@ async function start(request: ApiRequest, body: BodyOf<typeof upgradeEndpoints.s
   const blobs = Object.values(bundles);
   if (blobs.length === 0 || !blobs.every((blob) => request.api.blobs.has(blob)))
     throw new PlatformError('invalid_params', 'This peer has not received the package', {
-      hint: 'Run `kith upgrade` again',
+      hint: 'Run `kith upgrade PACKAGE` again',
     });
   return ok(
     await setTarget(request, { id: request.freshId('upgrade'), version, bundles, mayDowngrade: downgrade }),

@@ -55,7 +55,7 @@ function mustHaveRequests(request: ApiRequest, pipeline: Pipeline): void {
   throw new PlatformError(
     'invalid_params',
     `Cannot create review apps for pull requests: no app in "${pipeline.name}" is connected to a repository with a token`,
-    { hint: 'Connect one: kith repo:connect URL --token TOKEN -a APP' },
+    { hint: 'Connect one: kith repo:connect URL --token TOKEN --app APP' },
   );
 }
 

@@ -48,7 +48,7 @@ function mustKeepRunning(request: ApiRequest): void {
   if (formation.values().every(({ quantity }) => quantity === 0)) return;
   if (request.api.localPeer.peers().some(({ facts }) => facts?.runtime === 'docker')) return;
   throw new PlatformError('conflict', `Cannot add "${name}" to a group: no host runs dynos with Docker`, {
-    hint: 'Add a host with Docker, or use `kith ports:open` instead',
+    hint: 'Add a host with Docker, or use `kith ports:open TYPE -a APP` instead',
   });
 }
 

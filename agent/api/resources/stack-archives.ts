@@ -19,7 +19,7 @@ async function archive(request: ApiRequest): Promise<null> {
   if (files === null) {
     throw new PlatformError('not_found', `The cluster has no image of the stack "${name}" for ${arch}`, {
       resource: 'stack',
-      hint: 'An admin can add it with `kith stack:import`',
+      hint: 'An admin can add it with `kith stack:import FILE`',
     });
   }
   await download(request, files, { what: 'stack', type: 'application/zstd', ended: watch.signal });

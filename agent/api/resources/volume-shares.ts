@@ -63,6 +63,6 @@ function mustFindShare(request: ApiRequest, id: string): AppShare {
   if (found !== undefined) return found;
   throw new PlatformError('not_found', "Couldn't find that shared volume.", {
     resource: 'volume_share',
-    hint: 'List shared volumes with `kith volumes`',
+    hint: 'List shared volumes with `kith volumes -a APP`',
   });
 }

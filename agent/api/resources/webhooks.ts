@@ -29,7 +29,7 @@ async function take(request: ApiRequest): Promise<Reply> {
     !isFromGitHost(request.message.headers, body, localPeer.open(app.id, HOOK_SECRET, repository.hookSecret))
   ) {
     throw new PlatformError('unauthorized', 'This webhook is not signed with the secret of its repository.', {
-      hint: 'Copy the URL and secret from `kith repo` into the webhook settings',
+      hint: 'Copy the URL and secret from `kith repo -a APP` into the webhook settings',
     });
   }
   const event = readEvent(body.toString('utf8'));

@@ -86,7 +86,9 @@ async function schedule(context: Context, volume: VolumeResource): Promise<void>
   );
   if (error !== null) screen.warn(`The first backup had a problem: ${error}`);
   if (peer === volume.peer.name)
-    screen.warn('The backups are on the same host as the data. Add a target with `kith backups:schedule`');
+    screen.warn(
+      `The backups are on the same host as the data. Add a target with \`kith backups:schedule volume ${name} --to TARGET -a ${app.name}\``,
+    );
 }
 
 /** The other running host with the most free disk space, or else the volume's own. */

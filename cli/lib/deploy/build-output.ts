@@ -29,7 +29,7 @@ export async function followBuild(
       everyMs: world.pollMs,
       withinMs: VERDICT_MS_MAX,
       lateMessage: `The output of build ${build.id} ended, but it is still pending`,
-      hint: 'Check its status with `kith builds`',
+      hint: 'Check its status with `kith builds -a APP`',
     },
   );
   if (ended.status === 'failed')

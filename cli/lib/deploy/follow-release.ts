@@ -35,12 +35,12 @@ export async function followRelease(
       everyMs: world.pollMs,
       withinMs: WITHIN_MS,
       lateMessage: `Timed out waiting for the release command of ${made.label}`,
-      hint: 'See `kith releases`',
+      hint: 'See `kith releases -a APP`',
     },
   );
   if (ended.status === 'succeeded') return ended;
   throw new CliError(`The release command of ${ended.label} failed. The previous release keeps running`, {
-    hint: `For details, run: kith releases:output ${ended.label}`,
+    hint: `For details, run: kith releases:output ${ended.label} -a APP`,
   });
 }
 

@@ -59,7 +59,7 @@ export async function waitForDynos(
             hopelessDynos(mine, release?.id ?? ''),
           );
           if (hopeless !== undefined) {
-            const hint = `See why: kith logs --dyno ${hopeless.name}`;
+            const hint = `See why: kith logs --dyno ${hopeless.name} -a APP`;
             throw new CliError(describeCrash(hopeless), { hint });
           }
           // The rollout is not complete while old dynos are still stopping.
@@ -69,7 +69,7 @@ export async function waitForDynos(
           everyMs: world.pollMs,
           withinMs: seconds * 1_000,
           lateMessage: `Not every dyno runs ${goal ?? 'the newest release'} after ${flags.timeout ?? '10m'}`,
-          hint: 'Check `kith ps` and `kith logs` for the cause',
+          hint: 'Check `kith ps -a APP` and `kith logs -a APP` for the cause',
         },
       ),
   );

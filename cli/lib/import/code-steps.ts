@@ -45,7 +45,7 @@ export async function migrationWarnings(move: Move): Promise<readonly string[]> 
   const slug = await runningSlug(move);
   if (slug === null || slug === state.progress.marks['slug']) return [];
   return [
-    `The code here is not the source's, but the database will be. No release command runs after the last copy, so run any newer migrations with \`kith run\``,
+    `The code here is not the source's, but the database will be. No release command runs after the last copy, so run any newer migrations with \`kith run -a APP COMMAND\``,
   ];
 }
 

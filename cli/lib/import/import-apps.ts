@@ -14,6 +14,7 @@ import { mustBePossible } from './obstacles.ts';
 import { planImport, titlesOf, type Plan } from './plan.ts';
 import { volumePartners } from './volume-steps.ts';
 import type { Source } from './source.ts';
+import { nameApp } from '../../../src/text/name-app.ts';
 
 /** One app in the output of `--json`. */
 export type ImportReport = {
@@ -154,7 +155,8 @@ export class ImportRun {
       screen.line(
         stage === 'done' ? '  It has been cut over, so nothing is imported again.' : '  Nothing has changed.',
       );
-    if (warnings.length > 0) screen.lines(['Check these:', ...warnings.map((text) => `  ! ${text}`)]);
+    if (warnings.length > 0)
+      screen.lines(['Check these:', ...warnings.map((text) => `  ! ${nameApp(text, app ?? undefined)}`)]);
     screen.line();
   }
 

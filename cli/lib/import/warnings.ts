@@ -24,7 +24,7 @@ export function warningsOf(move: Move): readonly string[] {
       .filter(({ data }) => data === null)
       .map(({ name, plan }) =>
         /scheduler|^crontogo/.test(plan)
-          ? `The jobs of ${name} cannot be read. Add them with \`kith schedule:add\`, and remove them at the source before the cutover`
+          ? `The jobs of ${name} cannot be read. Add them with \`kith schedule:add SCHEDULE COMMAND -a APP\`, and remove them at the source before the cutover`
           : `The add-on ${name} (${plan}) has no equivalent. Its config vars are kept, and work until you destroy it or its app`,
       ),
     ...app.features

@@ -30,6 +30,7 @@ export class Context<F extends FlagSpecs = FlagSpecs, A extends ArgSpecs = ArgSp
     this.flags = parsed.flags as unknown as FlagValues<F>;
     this.args = parsed.args as unknown as ArgValues<A>;
     this.screen = new Screen(world, parsed.flags['json'] === true);
+    this.screen.appName = this.#text('app');
   }
 
   /** The configured peer, before any failover. */
@@ -62,6 +63,11 @@ export class Context<F extends FlagSpecs = FlagSpecs, A extends ArgSpecs = ArgSp
 
   /** The target app, from `--app`, `--remote`, KITH_APP or the repository's git remote, in that order. */
   async app(): Promise<string> {
+    this.screen.appName = await this.#findApp();
+    return this.screen.appName;
+  }
+
+  async #findApp(): Promise<string> {
     const remote = this.#text('remote');
     const named = this.#text('app') ?? (remote === undefined ? this.world.env['KITH_APP'] : undefined);
     if (named !== undefined && named !== '') return named;

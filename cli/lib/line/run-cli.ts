@@ -40,9 +40,13 @@ async function runCommand(
   }
   const context = new Context(world, parsed, COMMAND_LIST);
   for (const note of parsed.notes ?? []) context.screen.note(`Note: ${note}`);
-  const status = (await command.run?.(context)) ?? 0;
-  await keepClusterKnown(context, name);
-  return status;
+  try {
+    const status = (await command.run?.(context)) ?? 0;
+    await keepClusterKnown(context, name);
+    return status;
+  } catch (error) {
+    return printError(error, world, context.screen.appName);
+  }
 }
 
 /** Maps `kith --help` and `kith --version` to the `help` and `version` commands. */

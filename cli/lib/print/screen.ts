@@ -1,6 +1,7 @@
 import { paintFor, toTerminal, type Paint } from './paint.ts';
 import { cut, renderTable } from './table.ts';
 import type { World } from '../line/world.ts';
+import { nameApp } from '../../../src/text/name-app.ts';
 
 const SPINNER = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'];
 const SPINNER_MS = 90;
@@ -22,6 +23,8 @@ export class Screen {
   readonly paint: Paint;
   readonly paintErr: Paint;
   readonly isJson: boolean;
+  /** The app that the command acts on, once that is known. It completes the commands in hints. */
+  appName: string | undefined;
   readonly #world: World;
 
   constructor(world: World, isJson: boolean) {
@@ -34,6 +37,11 @@ export class Screen {
   /** Prints exactly one line. Control characters in `text`, except our colours, are made visible. */
   line(text = ''): void {
     this.#world.stdout.write(`${toTerminal(text)}\n`);
+  }
+
+  /** Prints a line that suggests a command. Unlike `line`, it is not for data. */
+  hint(text: string): void {
+    this.line(nameApp(text, this.appName));
   }
 
   /** Prints text unescaped, for other programs to read. */
@@ -78,7 +86,7 @@ export class Screen {
 
   /** Prints an informational message to stderr. */
   note(text: string): void {
-    this.#world.stderr.write(`${toTerminal(text)}\n`);
+    this.#world.stderr.write(`${toTerminal(nameApp(text, this.appName))}\n`);
   }
 
   warn(text: string): void {

@@ -113,6 +113,6 @@ function errorOf(payload: Buffer): CliError {
 }
 
 function lost(cause: unknown): CliError {
-  const hint = 'Its process is sent SIGHUP. Use `kith ps` to check whether it is still running';
+  const hint = 'Its process is sent SIGHUP. Use `kith ps -a APP` to check whether it is still running';
   return new CliError('The connection to the dyno was lost', { hint, cause });
 }

@@ -45,7 +45,7 @@ export type OneOffFlags = {
 /** @throws UsageError if `words` is empty */
 export function commandLine(words: readonly string[]): string {
   if (words.length > 0) return joinCommand(words);
-  throw new UsageError('No command was given', 'Example: `kith run bash`');
+  throw new UsageError('No command was given', 'Example: `kith run -a APP bash`');
 }
 
 /** Parses `--env "A=1;B=2"` as Heroku's CLI does, so values cannot contain semicolons. */

@@ -34,7 +34,7 @@ export async function openPackage(file: string, home: string): Promise<KithPacka
   if (!hasParts || bin?.['git-remote-kith'] === undefined || valid(version) === null)
     throw new CliError(`"${name}" is not a package of Kith`, { hint: HINT });
   if (!has('dist/agent/upgrades/supervisor.js'))
-    throw new CliError(`Kith ${version} is too old for \`kith upgrade\``, {
+    throw new CliError(`Kith ${version} is too old for this command`, {
       hint: 'Install it on each host by hand',
     });
   return { home, version, hasDependencies: has('node_modules') };

@@ -50,7 +50,8 @@ function hostProblems(all: readonly AddressResource[]): readonly Problem[] {
     (same) => {
       const [first] = same;
       if (first === undefined) return [];
-      const hint = first.obstacle === 'old-agent' ? 'Run `kith upgrade`' : obstacleHint(first.obstacle);
+      const hint =
+        first.obstacle === 'old-agent' ? 'Run `kith upgrade PACKAGE`' : obstacleHint(first.obstacle);
       if (hint === null) return [];
       const addresses = same.map(({ address }) => address).join(', ');
       const message = `"${first.peer.name}" cannot hold ${addresses}: it ${first.reason}`;

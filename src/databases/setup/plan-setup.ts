@@ -77,7 +77,7 @@ function adoptionRefusal(
   if (app.plainOwner !== null) {
     return {
       message: `The app "${name}" is owned by "${app.plainOwner}", who is not an admin`,
-      hint: `${rename}, or take over this app with \`kith apps:transfer\``,
+      hint: `${rename}, or take over this app with \`kith apps:transfer USER -a APP\``,
     };
   }
   if (app.whyForeign !== null && !isInUse) {

@@ -20,7 +20,7 @@ export function setCollaborator(
   if (sameUser(app.owner, user)) {
     const what = permissions === null ? 'Cannot remove' : 'Cannot add';
     throw new PlatformError('invalid_params', `${what} "${user}": they own the app "${app.name}"`, {
-      hint: 'To change the owner, use `kith apps:transfer`',
+      hint: 'To change the owner, use `kith apps:transfer USER -a APP`',
     });
   }
   return [

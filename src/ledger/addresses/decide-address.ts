@@ -26,7 +26,7 @@ export function setAddress(fold: Fold, { address, follows, isSet }: AddressComma
   }
   if (isSet && view.addresses.size >= ADDRESSES_MAX) {
     throw new PlatformError('conflict', `The cluster has reached the limit of ${ADDRESSES_MAX} addresses`, {
-      hint: 'Remove one with `kith addresses:remove`',
+      hint: 'Remove one with `kith addresses:remove ADDRESS`',
     });
   }
   const parents = headsOf(state.addresses.get(address));

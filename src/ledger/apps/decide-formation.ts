@@ -39,7 +39,7 @@ export function scaleFormation(
       throw new PlatformError(
         'invalid_params',
         `Cannot scale ${type} of "${app.name}" to ${quantity}: it is a singleton`,
-        { hint: `Run \`kith ps:singleton ${type} --off\` first` },
+        { hint: `Run \`kith ps:singleton ${type} --off -a APP\` first` },
       );
     }
     if (type === RELEASE_TYPE && quantity > 0) {

@@ -20,7 +20,7 @@ export function setSingleton(
   const quantity = app.formation.get(type)?.quantity ?? 0;
   if (on && quantity > 1) {
     throw new PlatformError('invalid_params', `${what}: it has ${quantity} dynos`, {
-      hint: `Run \`kith ps:scale ${type}=1\` first`,
+      hint: `Run \`kith ps:scale ${type}=1 -a APP\` first`,
     });
   }
   return [

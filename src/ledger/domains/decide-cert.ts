@@ -54,7 +54,7 @@ export function mustHaveRoom(app: App): void {
   throw new PlatformError(
     'invalid_params',
     `Cannot add the certificate: "${app.name}" has ${CERTS_PER_APP_MAX} already`,
-    { hint: 'Remove an unused certificate: kith certs:remove' },
+    { hint: 'Remove an unused certificate: kith certs:remove -a APP' },
   );
 }
 
@@ -65,7 +65,7 @@ export function removeCert(fold: Fold, command: CommandOf<'cert.remove'>): reado
     throw new PlatformError(
       'invalid_params',
       `Cannot remove "${cert.name}": "${app.name}" uses automatic certificates, so a new one would replace it`,
-      { hint: 'Run `kith certs:auto:disable`, or remove the domain' },
+      { hint: 'Run `kith certs:auto:disable -a APP`, or remove the domain' },
     );
   }
   return [removeCertDraft(state, app, cert.id)];

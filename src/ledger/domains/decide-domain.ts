@@ -65,7 +65,7 @@ function mustHaveRoom({ domains }: View, app: App, hostname: string): void {
       'invalid_params',
       `Cannot add "${hostname}": ${who} has reached the limit of ${limit} domains`,
       {
-        hint: 'Remove some with `kith domains:remove`. One wildcard, such as *.example.com, covers all subdomains',
+        hint: 'Remove some with `kith domains:remove HOSTNAME -a APP`. One wildcard, such as *.example.com, covers all subdomains',
       },
     );
   };

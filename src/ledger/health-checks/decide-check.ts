@@ -19,7 +19,7 @@ export function setCheck(fold: Fold, { app: id, process, setting }: CheckCommand
   mustHaveDynos(type, what);
   if (!app.checks.has(type) && app.checks.size >= SETTINGS_MAX) {
     throw new PlatformError('conflict', `${what}: the app has reached the limit of ${SETTINGS_MAX}`, {
-      hint: 'Remove one with `kith checks:reset`',
+      hint: 'Remove one with `kith checks:reset TYPE -a APP`',
     });
   }
   return [{ parents: headsOf(state.checks.get(type)), body: { kind: 'check.set', app: id, type, setting } }];

@@ -37,7 +37,7 @@ export function openInternalPort(
     refuse('invalid_params', 'it runs once, before each release', 'Choose a long-running process type');
   }
   if (type === 'web' && isGuarded(app.routing)) {
-    const hint = `Use a service name (\`kith names:set\`), or remove the rules: see \`kith routing -a ${app.name}\``;
+    const hint = `Use a service name (\`kith names:set -a APP\`), or remove the rules: see \`kith routing -a ${app.name}\``;
     refuse('conflict', "every dyno could then bypass the app's allowed networks and login", hint);
   }
   if (open === undefined && app.ports.size >= PORTS_MAX) {

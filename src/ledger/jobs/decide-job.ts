@@ -11,7 +11,7 @@ export function addJob(fold: Fold, command: CommandOf<'job.add'>): readonly OpDr
   const { state, app } = mustApp(fold, command.app);
   const { job, spec } = command;
   if (state.jobs.has(job)) return []; // A retried request.
-  const hint = 'See `kith schedule`, and remove a job with `kith schedule:remove`';
+  const hint = 'See `kith schedule -a APP`, and remove a job with `kith schedule:remove JOB -a APP`';
   const same = jobsOf(app).find((other) => jobKey(other) === jobKey(spec));
   if (same !== undefined)
     throw new PlatformError('conflict', `Job "${same.id}" already runs this command on this schedule`, {

@@ -32,7 +32,7 @@ export function mustFindJob(app: App, id: string): Job {
   if (found !== undefined) return found;
   throw new PlatformError('not_found', `App "${app.name}" has no job "${id}"`, {
     resource: 'job',
-    hint: 'List jobs and their ids with `kith schedule`',
+    hint: 'List jobs and their ids with `kith schedule -a APP`',
   });
 }
 

@@ -21,7 +21,7 @@ export function addLogDrain(fold: Fold, command: CommandOf<'drain.add'>): readon
   const own = [...app.drains.values()].filter((each) => each.addon === null);
   if (addon === null && own.length >= DRAINS_MAX) {
     throw new PlatformError('invalid_params', `You have reached the limit of ${DRAINS_MAX} drains per app.`, {
-      hint: 'See `kith drains`, and remove one with `kith drains:remove`',
+      hint: 'See `kith drains -a APP`, and remove one with `kith drains:remove DRAIN -a APP`',
     });
   }
   const parents = headsOf(state.drains.get(drain)?.added);

@@ -16,7 +16,7 @@ export function addChannel(
       'invalid_params',
       `A cluster can have at most ${CHANNELS_MAX} notification channels`,
       {
-        hint: 'See `kith notify`, and remove one with `kith notify:remove`',
+        hint: 'See `kith notify`, and remove one with `kith notify:remove CHANNEL`',
       },
     );
   }

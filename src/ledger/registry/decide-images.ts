@@ -98,7 +98,7 @@ function describe(changes: readonly ImageChange[]): string {
 function noImage(app: string, type: string): PlatformError {
   return new PlatformError('not_found', `"${app}" has no process type "${type}" that runs an image`, {
     resource: 'process_type',
-    hint: 'List the process types with `kith ps:scale`',
+    hint: 'List the process types with `kith ps:scale -a APP`',
   });
 }
 

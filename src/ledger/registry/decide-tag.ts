@@ -38,7 +38,7 @@ function mustHaveRoom({ name, imageTags }: App, type: ProcessType): void {
     'conflict',
     `"${name}" has reached the limit of ${TYPES_MAX} process types with images`,
     {
-      hint: 'Remove the tags of another type with `kith container:untag`',
+      hint: 'Remove the tags of another type with `kith container:untag IMAGE -a APP`',
     },
   );
 }

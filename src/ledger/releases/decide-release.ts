@@ -98,7 +98,7 @@ function mustHaveSameAddons(app: App, target: Release): void {
   throw new PlatformError(
     'invalid_params',
     `Cannot roll back "${app.name}" to ${target.label}: that release had different add-ons`,
-    { hint: 'Choose a release with the current add-ons: see `kith releases` and `kith addons`' },
+    { hint: 'Choose a release with the current add-ons: see `kith releases -a APP` and `kith addons`' },
   );
 }
 
@@ -120,22 +120,25 @@ function mustBeInReach(app: App, { label, slug, status }: Release): SlugRef {
     });
   };
   if (status === 'failed')
-    return refuse('its release command failed', 'Choose a release that succeeded: see `kith releases`');
+    return refuse(
+      'its release command failed',
+      'Choose a release that succeeded: see `kith releases -a APP`',
+    );
   if (status === 'pending') {
     return refuse(
       'its release command has not finished yet',
-      'Choose a release that succeeded: see `kith releases`',
+      'Choose a release that succeeded: see `kith releases -a APP`',
     );
   }
   if (slug === null)
     return refuse(
       'it has no slug',
-      'Choose a release that was made after the first deploy: see `kith releases`',
+      'Choose a release that was made after the first deploy: see `kith releases -a APP`',
     );
   if (!isInReach(app, slug)) {
     return refuse(
       `its slug is no longer kept, because ${SLUGS_IN_REACH} newer slugs were deployed`,
-      "Choose a later release, or push that release's commit again: see `kith releases`",
+      "Choose a later release, or push that release's commit again: see `kith releases -a APP`",
     );
   }
   return slug;

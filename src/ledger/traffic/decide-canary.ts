@@ -25,18 +25,23 @@ export function setCanary(
   const { current: stable } = app;
   if (stable === null) throw refusal(app, 'start', 'it has no release', 'Deploy the app first');
   if (app.canary?.percent === 0)
-    throw refusal(app, 'start', 'the last abort has not finished', 'Check its rollback with `kith releases`');
+    throw refusal(
+      app,
+      'start',
+      'the last abort has not finished',
+      'Check its rollback with `kith releases -a APP`',
+    );
   const newest = mustRelease(app, app.canary?.newest ?? stable);
   const chosen = mustRelease(app, release ?? stable);
   if (release === stable) {
-    const hint = `Run \`kith ps:canary next=${percent}%\` before you deploy. To try ${chosen.label} now, run \`kith rollback\` first`;
+    const hint = `Run \`kith ps:canary next=${percent}% -a APP\` before you deploy. To try ${chosen.label} now, run \`kith rollback -a APP\` first`;
     throw refusal(app, 'start', `${chosen.label} is the current release`, hint);
   }
   const obstacle = canaryObstacle(app, chosen);
   if (obstacle !== null)
     throw refusal(app, 'start', obstacle, 'A canary needs web dynos that can run side by side');
   const flaw = release === null || chosen === newest ? null : flawOf(app, chosen);
-  if (flaw !== null) throw refusal(app, 'start', flaw, 'Choose another release: see `kith releases`');
+  if (flaw !== null) throw refusal(app, 'start', flaw, 'Choose another release: see `kith releases -a APP`');
   return [orderDraft(state, { stable, release, percent, after: newest.number })];
 }
 
@@ -48,7 +53,7 @@ export function promoteCanary(
 ): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
   const release = canaryRelease(app);
-  if (!release?.slug) throw refusal(app, 'promote', 'no release is on trial', 'See `kith ps:canary`');
+  if (!release?.slug) throw refusal(app, 'promote', 'no release is on trial', 'See `kith ps:canary -a APP`');
   const [pending] = dueReleases(app);
   if (pending !== undefined)
     throw refusal(app, 'promote', `${pending.label} is about to replace it`, 'Wait for its release command');
@@ -68,7 +73,7 @@ export function abortCanary(
 ): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
   if (app.canary === null)
-    throw refusal(app, 'abort', 'it has none', 'To undo a release, run `kith rollback`');
+    throw refusal(app, 'abort', 'it has none', 'To undo a release, run `kith rollback -a APP`');
   const stable = mustRelease(app, app.canary.stable);
   if (app.heads.every((head) => head === stable.id)) return [orderDraft(state, null)];
   const after = Math.max(...app.heads.map((head) => mustRelease(app, head).number));

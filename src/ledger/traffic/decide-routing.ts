@@ -63,7 +63,7 @@ function mustFit(view: View, app: App, keys: readonly string[]): void {
     throw new PlatformError('invalid_params', `Cannot set the rules of "${name}": ${found}`, { hint });
   };
   if (routing.size > RULES_MAX)
-    refuse(`an app can have ${RULES_MAX} rules`, 'Remove some with `kith routing:unset`');
+    refuse(`an app can have ${RULES_MAX} rules`, 'Remove some with `kith routing:unset KEY -a APP`');
   if (routing.has('forward-auth') && rulesOfKind(routing, 'basic-auth').length > 0)
     refuse('it would have both basic-auth and forward-auth', 'Set only one of them');
   if (hasBackDoor(app)) {

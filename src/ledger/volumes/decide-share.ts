@@ -35,6 +35,6 @@ function mustHaveRoom({ name, shares }: App, type: string, path: string): void {
   }
   if (shares.size < SHARES_MAX) return;
   throw new PlatformError('conflict', `"${name}" has reached the limit of ${SHARES_MAX} shared volumes`, {
-    hint: 'Remove one with `kith volumes:unshare`',
+    hint: 'Remove one with `kith volumes:unshare PLACE -a APP`',
   });
 }

@@ -33,7 +33,7 @@ export function createVolume(
   const namesake = [...app.volumes.values()].find((other) => other.name === name);
   const isLost = namesake !== undefined && lostWith(fold.view, namesake) !== null;
   if (namesake !== undefined && !isLost) {
-    refuse('conflict', `"${app.name}" already has a volume with this name`, 'See `kith volumes`');
+    refuse('conflict', `"${app.name}" already has a volume with this name`, 'See `kith volumes -a APP`');
   }
   if (app.volumes.size >= VOLUMES_MAX) {
     refuse('conflict', `"${app.name}" has reached the limit of ${VOLUMES_MAX} volumes`, 'Destroy one first');
@@ -184,7 +184,7 @@ export function destroyVolume(
     throw new PlatformError(
       'conflict',
       `Cannot destroy volume "${volume.name}": "${volume.mount.type}" has it mounted`,
-      { hint: `Unmount it first: \`kith volumes:unmount ${volume.name}\`` },
+      { hint: `Unmount it first: \`kith volumes:unmount ${volume.name} -a APP\`` },
     );
   }
   return [{ parents: [], body: { kind: 'volume.destroy', app, volume: id } }];
@@ -223,7 +223,7 @@ function mustBeAt(volume: Volume, peer: PeerId): void {
     'conflict',
     `Cannot change volume "${volume.name}" from this peer: it is on another peer`,
     {
-      hint: 'See `kith volumes`',
+      hint: 'See `kith volumes -a APP`',
     },
   );
 }

@@ -11,7 +11,7 @@ export function mustAllowHold(view: View, { app: owner, volume }: OwnedVolume, w
   if (!volume.ready || (volume.hold !== null && why !== null)) {
     const found = volume.ready ? `a ${volume.hold} is in progress` : 'it is not ready on its peer yet';
     throw new PlatformError('conflict', `Cannot copy volume "${volume.name}": ${found}`, {
-      hint: 'Try again when `kith volumes:info` shows the volume as ready',
+      hint: `Try again when \`kith volumes:info ${volume.name} -a APP\` shows the volume as ready`,
     });
   }
   // A copy would pass for the newest data. A restore replaces the files, which ends the recovery.
@@ -24,12 +24,11 @@ export function mustAllowHold(view: View, { app: owner, volume }: OwnedVolume, w
     (user) => user.app.pins.get(user.type)?.peer === writerOf(volume),
   );
   if (why === 'move' && pinned !== undefined) {
-    const [of, flag] =
-      pinned.app.id === owner.id ? ['', ''] : [` of "${pinned.app.name}"`, ` -a ${pinned.app.name}`];
+    const of = pinned.app.id === owner.id ? '' : ` of "${pinned.app.name}"`;
     throw new PlatformError(
       'conflict',
       `Cannot move volume "${volume.name}": ${pinned.type}${of} is pinned to its peer`,
-      { hint: `Run \`kith ps:unpin ${pinned.type}${flag}\` first` },
+      { hint: `Run \`kith ps:unpin ${pinned.type} -a ${pinned.app.name}\` first` },
     );
   }
 }

@@ -60,13 +60,13 @@ function volumeFault({ name, ready, hold, mount }: Volume, { type, isShare }: Pl
   if (!ready || hold !== null) {
     return [
       'the volume is being created or copied',
-      'Try again when `kith volumes:info` shows the volume as ready',
+      `Try again when \`kith volumes:info ${name} -a APP\` shows the volume as ready`,
     ];
   }
   if (isShare || mount === null || mount.type === type) return null;
   return [
     `"${mount.type}" has it mounted`,
-    `Unmount it first: \`kith volumes:unmount ${name}\`. To mount it twice, see \`kith help volumes:share\``,
+    `Unmount it first: \`kith volumes:unmount ${name} -a APP\`. To mount it twice, see \`kith help volumes:share\``,
   ];
 }
 
@@ -92,7 +92,7 @@ function typeFault(view: View, app: App, volume: Volume, { type, path, isShare }
   if (pin !== undefined && pin.peer !== writerOf(volume)) {
     return [
       'this process type is pinned to another peer',
-      `Move the volume there, or run \`kith ps:unpin ${type}\``,
+      `Move the volume there, or run \`kith ps:unpin ${type} -a APP\``,
     ];
   }
   if (isShare || others.filter(({ share }) => share === null).length < MOUNTS_MAX) return null;

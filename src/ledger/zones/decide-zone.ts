@@ -15,7 +15,8 @@ export function setZone(fold: Fold, { zone, user: named, isSet }: ZoneCommand): 
       zoneDraft(fold, zone, each, false),
     );
     if (drafts.length > 0) return drafts;
-    const found = user === null ? 'was not added with `kith zones:add`' : `is not delegated to "${user}"`;
+    const found =
+      user === null ? 'was not added with `kith zones:add ZONE`' : `is not delegated to "${user}"`;
     throw new PlatformError('not_found', `The zone "${zone}" ${found}.`, {
       resource: 'zone',
       hint: 'See `kith zones`',
@@ -28,7 +29,7 @@ export function setZone(fold: Fold, { zone, user: named, isSet }: ZoneCommand): 
   }
   if (!view.zones.has(zone) && view.zones.size >= ZONES_MAX) {
     throw new PlatformError('conflict', `The cluster has reached the limit of ${ZONES_MAX} zones`, {
-      hint: 'Remove one with `kith zones:remove`',
+      hint: 'Remove one with `kith zones:remove ZONE`',
     });
   }
   // The zone stays reserved when its last user is removed.

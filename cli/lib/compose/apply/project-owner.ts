@@ -33,7 +33,7 @@ export async function mustOwnProject(
       {
         hint: [
           `For a separate project, choose another name with ${options.catalogue === undefined ? '-p' : '--name'} NAME.`,
-          `To work on this one, ask for \`kith access:add\`, or as an admin add --owner ${user}. That user then gets your passwords, and may run the services as root`,
+          `To work on this one, ask for \`kith access:add USER --app APP\`, or as an admin add --owner ${user}. That user then gets your passwords, and may run the services as root`,
         ].join('\n'),
       },
     );

@@ -16,7 +16,7 @@ export async function mustStatus(api: Client, engine: Engine): Promise<ServerSta
   const { title, provider } = ENGINE_NAMES[engine];
   const providers = await api.get<readonly ProviderResource[]>('/kith/providers');
   if (providers.some(({ id, app }) => id === provider && app != null))
-    throw new CliError('This agent is too old for followers', { hint: 'Run `kith upgrade`' });
+    throw new CliError('This agent is too old for followers', { hint: 'Run `kith upgrade PACKAGE`' });
   throw new CliError(`Kith does not run a ${title} server in this cluster`, {
     hint: `To start one: kith providers:run ${provider}`,
   });

@@ -28,7 +28,7 @@ const MOVED_FILES = {
   'app.json': ['app json computed appjson path', 'app json computed selected'],
 };
 const UNMATCHED_FILES = {
-  '.gitmodules': 'Git submodules are not copied. Run `kith deploy` in a checkout that has them',
+  '.gitmodules': 'Git submodules are not copied. Run `kith deploy -a APP` in a checkout that has them',
   'nginx.conf.sigil': "nginx.conf.sigil has no effect on Kith's router",
   'app-nginx.conf.sigil': 'app-nginx.conf.sigil is not read. Put its rules in static.json',
   CHECKS: 'The CHECKS file is not read. Move its checks to "healthchecks" in app.json',

@@ -35,7 +35,9 @@ export async function clusterSettings(
         needsCode: true,
       });
     if (pin !== undefined)
-      found.push(`${type} is pinned to a host of the old cluster. Choose one here with \`kith ps:pin\``);
+      found.push(
+        `${type} is pinned to a host of the old cluster. Choose one here with \`kith ps:pin TYPE PEER -a APP\``,
+      );
   }
   for (const part of [dynoSettings, routingSettings, networkSettings, deploySettings])
     for await (const each of part(read)) found.push(each);
@@ -88,16 +90,16 @@ async function* networkSettings(read: Read): Found {
   const names = await read('service-names', serviceNames);
   if (names.group !== null) yield setting('service names', 'service-names', names);
   const { redirect, hsts, canary } = await read('traffic', fields);
-  if (redirect !== null) yield 'Run `kith https:redirect on` once the certificates here work';
+  if (redirect !== null) yield 'Run `kith https:redirect on -a APP` once the certificates here work';
   if (hsts !== null) yield { ...setting('HSTS header', 'hsts', hsts), isOptional: true };
   if (canary !== null) yield 'The canary is not imported, only the stable release';
 }
 
 async function* deploySettings(read: Read): Found {
   if ((await orAbsent(read('repository', z.unknown()))) !== null)
-    yield 'Connect the repository again with `kith repo:connect`';
+    yield 'Connect the repository again with `kith repo:connect URL -a APP`';
   if ((await orAbsent(read('image', fields)))?.['auto_update'] === true)
-    yield 'Automatic image updates are off. After the cutover, run `kith deploy IMAGE --auto-update`';
+    yield 'Automatic image updates are off. After the cutover, run `kith deploy IMAGE --auto-update -a APP`';
 }
 
 function setting(

@@ -73,7 +73,7 @@ async function mustBeOtherCluster(context: Context, api: PlatformApi): Promise<v
   const { label } = api.access;
   if ((await orAbsent(api.get('/kith/imports', z.unknown().array()))) === null)
     throw new CliError(`"${label}" is not a Kith peer that supports imports`, {
-      hint: 'Check the address, or run `kith upgrade` there',
+      hint: 'Check the address, or run `kith upgrade PACKAGE` there',
     });
   if (
     (await api.get('/kith/cluster', identified)).id ===

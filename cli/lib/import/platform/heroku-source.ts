@@ -77,7 +77,7 @@ function* unmatched(
   if (app.generation === 'fir')
     yield 'This Fir app is rebuilt with classic buildpacks. Its project.toml and telemetry drains are not imported';
   if (app.stack.name === 'container' && !hasCode)
-    yield "Images in Heroku's registry are not copied. Deploy them with `kith container:push` and `kith container:release`";
+    yield "Images in Heroku's registry are not copied. Deploy them with `kith container:push -a APP` and `kith container:release -a APP`";
   if (app.space != null) yield `The network rules of the space ${app.space.name} have no equivalent`;
   if (app.internal_routing === true)
     yield 'Internal routing has no equivalent: anyone who can reach a peer can reach the app';

@@ -99,7 +99,7 @@ class AppReader {
     const drains = await this.#list('log-drains', shape.drain);
     for (const { addon } of drains.filter((each) => each.addon != null))
       this.#unmatched.push(
-        `The add-on ${addon?.name} gets no logs from here. If it offers a drain URL, use \`kith drains:add\``,
+        `The add-on ${addon?.name} gets no logs from here. If it offers a drain URL, use \`kith drains:add URL -a APP\``,
       );
     return {
       formation: formation
@@ -182,7 +182,7 @@ class AppReader {
     return [
       ...this.#unmatched,
       ...(hasCertificates
-        ? ['The keys of certificates cannot be read. Upload them with `kith certs:add`']
+        ? ['The keys of certificates cannot be read. Upload them with `kith certs:add CRT KEY -a APP`']
         : []),
     ];
   }

@@ -1,0 +1,77 @@
+import { globSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect, test } from 'vitest';
+import { parseAst } from 'vitest/node';
+import { findCommand } from '../cli/commands.ts';
+import { parseArgs } from '../cli/lib/line/parse-args.ts';
+import { nameApp } from '../src/text/name-app.ts';
+
+type Node = {
+  readonly type?: string;
+  readonly key?: { readonly name?: string };
+  readonly value?: unknown;
+  readonly quasis?: readonly { readonly value: { readonly cooked: string } }[];
+};
+
+const root = resolve(import.meta.dirname, '..');
+/** Help describes commands in general. */
+const HELP_KEYS = ['examples', 'details', 'summary', 'help'];
+/** `§` stands for an interpolated value. Outside backticks, a command ends with its clause. */
+const COMMAND = /`kith ([^`]+)`|(?<![\w/.`-])kith ([a-z§].*?)(?=[,.] | \| |[)<`]|$)/gm;
+
+function* textsIn(node: unknown): Generator<string> {
+  if (typeof node !== 'object' || node === null) return;
+  const { type, key, value, quasis } = node as Node;
+  if (type === 'Property' && HELP_KEYS.includes(key?.name ?? '')) return;
+  if (type === 'Literal' && typeof value === 'string') yield value;
+  if (quasis !== undefined) yield quasis.map((part) => part.value.cooked).join('§');
+  for (const child of Object.values(node)) yield* textsIn(child);
+}
+
+async function faultOf(line: string, isQuoted: boolean): Promise<string | null> {
+  if (line.includes('--confirm')) return 'skips the question that says what is lost';
+  const [name = '', ...words] =
+    line
+      .replace(/^§:/, 'pg:')
+      .replace(/(--[a-z-]+)§/, '$1')
+      .match(/"[^"]*"|'[^']*'|\S+/g) ?? [];
+  const command = await findCommand(name)?.load();
+  if (command === undefined) return isQuoted && /^[a-z][^§]*$/.test(name) ? 'does not exist' : null;
+  if (command.runRaw !== undefined) return null;
+  try {
+    const { flags, args } = parseArgs(name, command, words);
+    const needsApp = command.ofApp === true && args['what'] !== 'cluster';
+    return needsApp && flags['app'] === undefined ? "needs -a with the app's name, or -a APP" : null;
+  } catch (error) {
+    return `fails with "${(error as Error).message}"`;
+  }
+}
+
+test(
+  'every command in a message runs as printed, and none confirms a loss',
+  { timeout: 60_000 },
+  async () => {
+    const faults: string[] = [];
+    let count = 0;
+    for (const file of globSync('{agent,cli,dashboard,outside,src}/**/*.{ts,tsx}', { cwd: root })) {
+      const source = readFileSync(join(root, file), 'utf8');
+      if (!source.includes('kith ')) continue;
+      const texts = textsIn(parseAst(source, { lang: file.endsWith('x') ? 'tsx' : 'ts' }));
+      for (const [whole, quoted, bare = ''] of texts.flatMap((text) => text.matchAll(COMMAND))) {
+        const fault = await faultOf(quoted ?? bare, quoted !== undefined);
+        if (fault !== null) faults.push(`${file}: ${whole} ${fault}`);
+        count += 1;
+      }
+    }
+    expect(count).toBeGreaterThan(400);
+    expect(faults).toEqual([]);
+  },
+);
+
+test('fills in only the placeholder of our own commands', () => {
+  expect(nameApp('`kith ps -a APP`, or: kith run -a APP bash', 'blog')).toBe(
+    '`kith ps -a blog`, or: kith run -a blog bash',
+  );
+  const others = '`kith ps --app APP`, `kith ps -a shop`, `heroku ps -a APP`';
+  expect(nameApp(others, 'blog')).toBe(others);
+});
