@@ -8,7 +8,7 @@ import { unknown } from './outcomes.ts';
 import { probeHttp } from './probe-http.ts';
 
 export type ProberParts = {
-  readonly runtime: Pick<Runtime, 'exec'>;
+  readonly runtime: Pick<Runtime, 'exec' | 'pausedMs'>;
   readonly closing: AbortSignal;
   readonly speaksHttp2: (life: DynoLife) => boolean;
   readonly environment: (life: DynoLife) => Args;
@@ -28,7 +28,16 @@ export class Prober {
   }
 
   /** Always gives an outcome, because the check's next probe waits for it. */
-  async probe(life: DynoLife, { index, check }: DynoEffect & { tag: 'probe' }): Promise<Outcome> {
+  async probe(life: DynoLife, effect: DynoEffect & { tag: 'probe' }): Promise<Outcome> {
+    const pausedMs = (): number => this.#parts.runtime.pausedMs?.(life.dyno) ?? 0;
+    const before = pausedMs();
+    const outcome = await this.#probe(life, effect);
+    // Short pauses excuse nothing, or a dyno with a live copy could hang for ever.
+    const isExcused = outcome.tag === 'failed' && pausedMs() - before > effect.check.timeoutMs / 2;
+    return isExcused ? unknown('the dyno was paused to copy its volume') : outcome;
+  }
+
+  async #probe(life: DynoLife, { index, check }: DynoEffect & { tag: 'probe' }): Promise<Outcome> {
     const { probe, timeoutMs } = check;
     const { speaksHttp2, closing, environment } = this.#parts;
     try {

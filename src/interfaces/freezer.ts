@@ -2,6 +2,8 @@
 export interface Freeze extends AsyncDisposable {
   /** Inode numbers of the files that the frozen processes have mapped shared and writable. May name too many. */
   readonly mapped: ReadonlySet<bigint>;
+  /** When the pause began, by `performance.now()`. */
+  readonly pausedAt?: number;
   /** Lets the dynos run again. False if any may have run meanwhile, for example because the limit had passed. */
   thaw(): Promise<boolean>;
 }

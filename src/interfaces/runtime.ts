@@ -4,6 +4,7 @@ import type { ContainerRules } from '../ledger/containers/container-of.ts';
 import type { FileAccess } from '../ledger/containers/container-types.ts';
 import type { Problem } from '../examination.ts';
 import type { AppId, DynoId } from '../ids.ts';
+import type { Freezer } from './freezer.ts';
 import type { GroupNetwork } from './group-network.ts';
 import type { SlugFiles } from './slug-files.ts';
 
@@ -161,6 +162,9 @@ export interface Runtime extends AsyncDisposable {
   readonly dynoNetworks?: readonly string[];
   /** Absent if dynos share the host's network, and so cannot have service names. */
   readonly groups?: GroupNetwork;
+  readonly freezer: Freezer;
+  /** How long freezes have paused the dyno in all. */
+  pausedMs?(dyno: DynoId): number;
   onEvent(handler: (event: RuntimeEvent) => void): void;
   /**
    * Lists dynos that outlived the last agent. Their output after `lastSeq` is then emitted as events. An `exited` event

@@ -3,6 +3,7 @@ import { pino } from 'pino';
 import { openDockerRuntime } from '../../agent/runtimes/docker/docker-runtime.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
+import { freezerContract } from '../contract/freezer.ts';
 import { insideContract } from '../contract/inside.ts';
 import { runtimeContract } from '../contract/runtime.ts';
 import { leaseAndDevicesContract } from '../contract/lease-and-devices.ts';
@@ -15,3 +16,4 @@ const open = (dir: string): Promise<Runtime> =>
 runtimeContract('docker', open);
 insideContract('docker', open);
 leaseAndDevicesContract('docker', open);
+freezerContract('docker', open);

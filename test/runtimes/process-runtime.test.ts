@@ -1,6 +1,7 @@
 // @module-tag python
 import { pino } from 'pino';
 import { openProcessRuntime } from '../../agent/runtimes/process/process-runtime.ts';
+import { freezerContract } from '../contract/freezer.ts';
 import { insideContract } from '../contract/inside.ts';
 import { runtimeContract } from '../contract/runtime.ts';
 import { leaseAndDevicesContract } from '../contract/lease-and-devices.ts';
@@ -21,4 +22,14 @@ for (const bubblewrap of ['auto', 'off'] as const) {
       openProcessRuntime({ dir: `${dir}/data`, log, bubblewrap, cgroups }),
     );
   }
+}
+
+for (const [bubblewrap, cgroups] of [
+  ['auto', 'auto'],
+  ['auto', 'off'],
+  ['off', 'off'],
+] as const) {
+  freezerContract(`process, bubblewrap ${bubblewrap}, control groups ${cgroups}`, (dir) =>
+    openProcessRuntime({ dir: `${dir}/data`, log, bubblewrap, cgroups }),
+  );
 }

@@ -4,6 +4,11 @@ export function isGone(error: unknown): boolean {
   return statusCode === 404 || statusCode === 409;
 }
 
+/** Whether a container in this state has processes. */
+export function isAlive(state: string): boolean {
+  return state === 'running' || state === 'paused';
+}
+
 /** A progress message from a build, pull or import. */
 export type EngineMessage = {
   readonly stream?: string;

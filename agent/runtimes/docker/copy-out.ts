@@ -1,10 +1,9 @@
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
-import type { Container } from 'dockerode';
 import { PlatformError } from '../../../src/errors.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { engineError, statusOf, within } from '../../lib/docker/engine.ts';
-import { runIn } from './exec.ts';
+import { runIn, type EnteredDyno } from './exec.ts';
 
 const BEGIN_MS_MAX = 30_000;
 const MISSING = 44;
@@ -19,14 +18,12 @@ case $KITH_PATH in */) KITH_PATH=\${KITH_PATH%/} ;; esac
 cd -- "$(dirname -- "$KITH_PATH")" && exec tar -c --ignore-failed-read -f - -- "$(basename -- "$KITH_PATH")" 2>/dev/null
 `;
 
-type Dyno = { readonly container: Container; readonly name: string; readonly isSlug: boolean };
-
 /** Streams a file or directory of a running dyno as a tar. Relative paths start at `/app`. */
-export async function copyOutOf(dyno: Dyno, path: string, tasks: Tasks): Promise<Readable> {
+export async function copyOutOf(dyno: EnteredDyno, path: string, tasks: Tasks): Promise<Readable> {
   return dyno.isSlug ? await throughTar(dyno, path, tasks) : await throughEngine(dyno, path);
 }
 
-async function throughTar(dyno: Dyno, path: string, tasks: Tasks): Promise<Readable> {
+async function throughTar(dyno: EnteredDyno, path: string, tasks: Tasks): Promise<Readable> {
   const program = { Cmd: ['/bin/bash', '-c', SCRIPT], Env: [`KITH_PATH=${path}`], WorkingDir: '/app' };
   const session = await runIn(dyno, program, { isTty: false, isSplit: false }, tasks);
   const { stdio } = session;
@@ -44,7 +41,7 @@ async function throughTar(dyno: Dyno, path: string, tasks: Tasks): Promise<Reada
 }
 
 /** An image may lack `tar`, so the Engine reads the files. It resolves links within the container's root. */
-async function throughEngine(dyno: Dyno, path: string): Promise<Readable> {
+async function throughEngine(dyno: EnteredDyno, path: string): Promise<Readable> {
   try {
     const archive = dyno.container.getArchive({ path });
     return (await within(BEGIN_MS_MAX, 'a request to copy files', archive)) as Readable;
@@ -54,7 +51,7 @@ async function throughEngine(dyno: Dyno, path: string): Promise<Readable> {
   }
 }
 
-function missing(dyno: Dyno, path: string): PlatformError {
+function missing(dyno: EnteredDyno, path: string): PlatformError {
   return new PlatformError('not_found', `Cannot copy "${path}" from "${dyno.name}": there is no such file`, {
     resource: 'file',
   });

@@ -7,6 +7,7 @@ import type {
   NetworkedDyno,
 } from '../../../src/interfaces/group-network.ts';
 import type { ExpectedRule } from './firewall-check/ruleset.ts';
+import { isAlive } from '../../lib/docker/docker.ts';
 import { expectedGroupRules, groupRules, setGroupRules } from './group-rules.ts';
 import type { HostHelper } from './host-script.ts';
 import type { HostsFile, HostsFiles, NamedDyno } from './hosts-files.ts';
@@ -49,7 +50,7 @@ export class DockerGroups implements GroupNetwork {
     const holders = new Map(infos.map((info) => [info.Id, networkHolderOf(info, this.#network.name)]));
     for (const { Labels, State } of infos) {
       const [host, ipv6] = holders.get(networkHolderIdOf(Labels))?.hosts ?? [];
-      if (Labels[LABEL.role] !== 'dyno' || State !== 'running' || host === undefined) continue;
+      if (Labels[LABEL.role] !== 'dyno' || !isAlive(State) || host === undefined) continue;
       const dyno = Labels[LABEL.dyno] as DynoId;
       this.#dynos.set(dyno, { dyno, app: Labels[LABEL.app] as AppId, host, ipv6 });
     }

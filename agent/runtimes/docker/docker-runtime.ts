@@ -34,8 +34,12 @@ import type {
   RuntimeEvent,
 } from '../../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../../src/interfaces/slug-files.ts';
+import { isAlive } from '../../lib/docker/docker.ts';
 import { engineError, unlessGone, within } from '../../lib/docker/engine.ts';
 import { Tasks } from '../../lib/waiting/tasks.ts';
+import { containerWriter, writableFolders } from '../freezing/container-writer.ts';
+import { DynoFreezer } from '../freezing/dyno-freezer.ts';
+import { MapsHelper } from '../freezing/maps-helper.ts';
 import { adoptDynos, dynoIdOf } from './adopt.ts';
 import { NetworkHolders } from './network-holders.ts';
 import { copyOutOf } from './copy-out.ts';
@@ -44,7 +48,7 @@ import { DynoMaker } from './dyno-maker.ts';
 import { filledSpec } from './filled-spec.ts';
 import { EngineWatch, type ContainerEvent } from './engine-watch.ts';
 import { FirewallWatch } from './firewall-check/firewall-watch.ts';
-import { execIn } from './exec.ts';
+import { execIn, type EnteredDyno } from './exec.ts';
 import type { GroupNetwork } from '../../../src/interfaces/group-network.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { signalInside } from './inside.ts';
@@ -76,6 +80,8 @@ export async function openDockerRuntime(options: DockerRuntimeOptions): Promise<
 
 class DockerRuntime implements Runtime {
   readonly kind = 'docker';
+  readonly freezer = new DynoFreezer();
+  readonly #maps: MapsHelper;
   readonly #parts: DockerParts;
   readonly #tasks: Tasks;
   readonly #dynos = new KnownDynos();
@@ -96,6 +102,7 @@ class DockerRuntime implements Runtime {
     const images = new SlugImages(parts);
     const networkHolders = new NetworkHolders({ ...parts, tasks });
     this.#parts = parts;
+    this.#maps = new MapsHelper(parts);
     this.#tasks = tasks;
     this.#images = images;
     this.#networkHolders = networkHolders;
@@ -121,6 +128,7 @@ class DockerRuntime implements Runtime {
     const runtime = new DockerRuntime(parts);
     try {
       await within(START_MS_MAX, 'a request for events', runtime.#watch.connected());
+      await runtime.#adoptWriters();
       if (!isTried) await tryDyno(parts, dir, runtime.#networkHolders);
       return runtime;
     } catch (error) {
@@ -144,6 +152,10 @@ class DockerRuntime implements Runtime {
 
   get groups(): GroupNetwork {
     return this.#parts.groups;
+  }
+
+  pausedMs(dyno: DynoId): number {
+    return this.freezer.pausedMs(dyno);
   }
 
   onEvent(handler: (event: RuntimeEvent) => void): void {
@@ -179,7 +191,14 @@ class DockerRuntime implements Runtime {
     try {
       made = await this.#maker.make(filledSpec(spec));
       this.#dynos.add(made);
-      await within(START_MS_MAX, 'a request to start a dyno', made.parts.container.start());
+      const { container } = made.parts;
+      const folders = spec.volumes
+        .filter(({ isReadOnly }) => isReadOnly !== true)
+        .map(({ source }) => source);
+      await this.freezer.starting(folders, async () => {
+        await within(START_MS_MAX, 'a request to start a dyno', container.start());
+        this.freezer.add(dyno, folders, () => containerWriter(container, this.#maps));
+      });
       const { warnings = [] } = made.parts;
       this.#emit({
         tag: 'started',
@@ -204,9 +223,11 @@ class DockerRuntime implements Runtime {
     const running = this.#dynos.running(dyno);
     if (running === null) return;
     const { container, stopSignal } = running.parts;
-    if (signal === 'SIGTERM' && stopSignal !== undefined)
-      await unlessGone(container.kill({ signal: stopSignal }));
-    else await signalInside(container, signal);
+    await this.freezer.whileThawed(dyno, () =>
+      signal === 'SIGTERM' && stopSignal !== undefined
+        ? unlessGone(container.kill({ signal: stopSignal }))
+        : signalInside(container, signal),
+    );
     if (signal === 'SIGHUP' || signal === 'SIGKILL') running.expectEnd();
   }
 
@@ -224,7 +245,8 @@ class DockerRuntime implements Runtime {
     if (known === undefined) return;
     known.close();
     this.#dynos.delete(dyno);
-    await this.#discard(known);
+    await this.freezer.whileThawed(dyno, () => this.#discard(known));
+    this.freezer.forget(dyno);
   }
 
   async collect(keepSlugs: ReadonlySet<string>): Promise<void> {
@@ -237,11 +259,11 @@ class DockerRuntime implements Runtime {
   }
 
   async exec(dyno: DynoId, spec: ExecSpec): Promise<ExecSession> {
-    return await execIn(this.#dynos.mustRun(dyno).parts, spec, this.#tasks);
+    return await execIn(this.#enter(dyno), spec, this.#tasks);
   }
 
   async copyOut(dyno: DynoId, path: string): Promise<Readable> {
-    return await copyOutOf(this.#dynos.mustRun(dyno).parts, path, this.#tasks);
+    return await copyOutOf(this.#enter(dyno), path, this.#tasks);
   }
 
   async allowPorts(numbers: readonly number[], router: readonly RouterPort[] = []): Promise<void> {
@@ -270,6 +292,7 @@ class DockerRuntime implements Runtime {
     this.#isClosed = true;
     clearInterval(this.#positionTimer);
     this.#housekeeping.close();
+    this.#maps.close();
     this.#firewall.close();
     this.#quotaWatch?.close();
     await Promise.all([this.#watch.close(), this.#networkHolders.close()]);
@@ -279,9 +302,31 @@ class DockerRuntime implements Runtime {
   }
 
   readonly #emit = (event: DynoRuntimeEvent): void => {
-    if (event.tag === 'exited') this.#parts.groups.leave(event.dyno);
+    if (event.tag === 'exited') {
+      this.#parts.groups.leave(event.dyno);
+      this.freezer.forget(event.dyno);
+    }
     this.#handler(event);
   };
+
+  async #adoptWriters(): Promise<void> {
+    const { engine, log } = this.#parts;
+    for (const info of await ownContainers(this.#parts)) {
+      if (info.Labels[LABEL.role] !== 'dyno' || !isAlive(info.State)) continue;
+      const container = engine.getContainer(info.Id);
+      this.freezer.add(dynoIdOf(info.Labels), writableFolders(info), () =>
+        containerWriter(container, this.#maps),
+      );
+    }
+    await this.freezer.releaseAll((err) => log.warn({ err }, 'could not thaw a dyno'));
+  }
+
+  #enter(dyno: DynoId): EnteredDyno {
+    return {
+      ...this.#dynos.mustRun(dyno).parts,
+      whileThawed: (work) => this.freezer.whileThawed(dyno, work),
+    };
+  }
 
   #watchQuotas(): QuotaWatch | null {
     const { engine, peer, stackImage, isolation, log } = this.#parts;

@@ -21,10 +21,12 @@ const STATUS_EVERY_MS = 50;
 /** Environment variable that marks a command's processes, so a non-root agent can find them from inside. */
 const MARK = 'KITH_EXEC_ID';
 
-type Dyno = {
+export type EnteredDyno = {
   readonly container: Container;
   readonly name: string;
   readonly isSlug: boolean;
+  /** The Engine cannot start a command in a paused container. */
+  readonly whileThawed: <T>(work: () => Promise<T>) => Promise<T>;
 };
 
 /** A program and its environment, in the Engine's format. */
@@ -33,7 +35,7 @@ export type Program = { readonly Cmd: string[]; readonly Env: string[]; readonly
 type StdioKind = { readonly isTty: boolean; /** See `SplitOutput`. */ readonly isSplit: boolean };
 
 /** Runs an additional command in a running dyno. */
-export async function execIn(dyno: Dyno, spec: ExecSpec, tasks: Tasks): Promise<ExecSession> {
+export async function execIn(dyno: EnteredDyno, spec: ExecSpec, tasks: Tasks): Promise<ExecSession> {
   const { tty, command } = spec;
   const isSplit = splitsOutput(spec);
   const term = tty === null ? {} : { TERM: tty.term };
@@ -48,12 +50,41 @@ export async function execIn(dyno: Dyno, spec: ExecSpec, tasks: Tasks): Promise<
 }
 
 /** Runs a program in a dyno's container, as the dyno's user. */
-export async function runIn(
-  dyno: Dyno,
+export function runIn(
+  dyno: EnteredDyno,
+  program: Program,
+  kind: StdioKind,
+  tasks: Tasks,
+): Promise<ExecSession> {
+  return new Promise((resolve, reject) => {
+    const enter = async (): Promise<void> => {
+      const { exec, session } = await begin(dyno, program, kind, tasks);
+      resolve(session);
+      await within(
+        BEGIN_MS_MAX,
+        'a request to run a command',
+        Promise.race([untilEntered(exec), session.ended]),
+      );
+    };
+    dyno.whileThawed(enter).catch(reject);
+  });
+}
+
+/** The Engine answers before it has started the command. */
+async function untilEntered(exec: Exec): Promise<void> {
+  for (let round = 0; round < STATUS_TRIES; round += 1) {
+    await sleep(STATUS_EVERY_MS);
+    const { Pid, ExitCode } = await exec.inspect();
+    if (Pid > 0 || ExitCode !== null) return;
+  }
+}
+
+async function begin(
+  dyno: EnteredDyno,
   program: Program,
   { isTty, isSplit }: StdioKind,
   tasks: Tasks,
-): Promise<ExecSession> {
+): Promise<{ exec: Exec; session: ExecSession }> {
   const mark = randomUUID();
   const marks = isRoot() ? [] : [`${MARK}=${mark}`];
   try {
@@ -71,9 +102,10 @@ export async function runIn(
     );
     const started = exec.start({ hijack: true, stdin: true, Tty: isTty });
     const connection: Duplex = await within(BEGIN_MS_MAX, 'a request to run a command', started);
-    return sessionOf(exec, holdStdio(connection, isTty, isSplit), connection, () =>
-      tasks.run('stop a command', () => endCommand(dyno.container, exec, mark)),
+    const session = sessionOf(exec, holdStdio(connection, isTty, isSplit), connection, () =>
+      tasks.run('stop a command', () => endCommand(dyno, exec, mark)),
     );
+    return { exec, session };
   } catch (cause) {
     const status = statusOf(cause);
     if (status === 404 || status === 409) {
@@ -122,13 +154,15 @@ async function exitOf(exec: Exec): Promise<{ status: number | null; signal: stri
 }
 
 /** Sends SIGHUP, as closing a terminal does, then kills what remains. A non-root agent kills immediately. */
-async function endCommand(container: Container, exec: Exec, mark: string): Promise<void> {
+async function endCommand({ container, whileThawed }: EnteredDyno, exec: Exec, mark: string): Promise<void> {
   const pid = await pidOf(exec);
   if (pid === null) return;
   if (!isRoot()) {
     const find = `for p in /proc/[0-9]*; do grep -qsa ${MARK}=${mark} $p/environ && kill -KILL \${p#/proc/}; done`;
-    const killer = await container.exec({ Cmd: ['/bin/sh', '-c', find] });
-    await killer.start({ Detach: true });
+    await whileThawed(async () => {
+      const killer = await container.exec({ Cmd: ['/bin/sh', '-c', find] });
+      await killer.start({ Detach: true });
+    });
     return;
   }
   const family = familyOf(pid, listProcesses());

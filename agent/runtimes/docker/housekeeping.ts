@@ -1,6 +1,7 @@
 import type { ContainerInfo } from 'dockerode';
 import type { DynoId } from '../../../src/ids.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
+import { isAlive } from '../../lib/docker/docker.ts';
 import { dynoIdOf } from './adopt.ts';
 import type { NetworkHolders } from './network-holders.ts';
 import { guardBridge } from './firewall.ts';
@@ -77,7 +78,7 @@ export class Housekeeping {
 
   #tellEnded(infos: readonly ContainerInfo[]): void {
     const { dynos } = this.#options;
-    const running = new Set(infos.filter(({ State }) => State === 'running').map(({ Id }) => Id));
+    const running = new Set(infos.filter(({ State }) => isAlive(State)).map(({ Id }) => Id));
     for (const dyno of dynos.all()) {
       const { dyno: id, container } = dyno.parts;
       if (!dynos.isStarting(id) && !running.has(container.id)) dyno.onDie();

@@ -9,8 +9,11 @@ export type ProcessEntry = {
 };
 
 /** Every process of a dyno that can be signalled; empty when all are gone. */
-export function dynoProcesses(leader: number, containment: Containment): number[] {
-  const all = listProcesses();
+export function dynoProcesses(
+  leader: number,
+  containment: Containment,
+  all: readonly ProcessEntry[] = listProcesses(),
+): number[] {
   if (containment.tag === 'namespace') {
     // Skip bubblewrap and its init. Signalling them would terminate the dyno, which only SIGKILL should do.
     const inits = new Set(all.filter((process) => process.parent === leader).map((process) => process.pid));
@@ -75,9 +78,9 @@ function descendants(root: number, all: readonly ProcessEntry[]): number[] {
 }
 
 /** All processes on this host except zombies. */
-export function listProcesses(): ProcessEntry[] {
+export function listProcesses(skipped?: ReadonlySet<number>): ProcessEntry[] {
   return readdirSync('/proc').flatMap((name) => {
-    if (!/^\d+$/.test(name)) return [];
+    if (!/^\d+$/.test(name) || skipped?.has(Number(name)) === true) return [];
     const stat = readProc(`/proc/${name}/stat`);
     // The command name is in parentheses and may contain any character, so parse from the last ")".
     const [state, parent, group, session] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');

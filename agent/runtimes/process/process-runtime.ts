@@ -26,6 +26,8 @@ import type {
 import type { SlugFiles } from '../../../src/interfaces/slug-files.ts';
 import { splitsOutput } from '../../lib/processes/splits-output.ts';
 import { Tasks } from '../../lib/waiting/tasks.ts';
+import { DynoFreezer } from '../freezing/dyno-freezer.ts';
+import { foldersOf, processWriter } from '../freezing/process-writer.ts';
 import type { DynoRecord } from '../keeper/protocol.ts';
 import { Cgroups } from './cgroups.ts';
 import { DynoPlaces, mustBeSlug } from './dyno-places.ts';
@@ -82,6 +84,7 @@ type Parts = {
 
 class ProcessRuntime implements Runtime {
   readonly kind = 'process';
+  readonly freezer = new DynoFreezer();
   readonly #parts: Parts;
   readonly #tasks: Tasks;
   readonly #ports = new DynoPorts();
@@ -116,7 +119,12 @@ class ProcessRuntime implements Runtime {
 
   static async open(parts: Parts): Promise<ProcessRuntime> {
     const runtime = new ProcessRuntime(parts, new Tasks(parts.log));
-    const kept = new Set((await runtime.#link.list()).map((record) => record.dyno));
+    const records = await runtime.#link.list();
+    for (const record of records.filter(({ exited }) => exited === null)) {
+      runtime.#addWriter(record, await foldersOf(record, runtime.#places.filesOf(record.dyno)));
+    }
+    await runtime.freezer.releaseAll((err) => parts.log.warn({ err }, 'could not thaw a dyno'));
+    const kept = new Set(records.map((record) => record.dyno));
     runtime.#tasks.run('clean up after exited dynos', await runtime.#places.findLeftovers(kept));
     return runtime;
   }
@@ -128,6 +136,10 @@ class ProcessRuntime implements Runtime {
 
   get internalHost(): string {
     return ownLoopback(this.#parts.owner);
+  }
+
+  pausedMs(dyno: DynoId): number {
+    return this.freezer.pausedMs(dyno);
   }
 
   onEvent(handler: (event: RuntimeEvent) => void): void {
@@ -167,7 +179,12 @@ class ProcessRuntime implements Runtime {
       const made = await this.#places.make(spec, ownUid);
       const place = { ...made, devices, uid: ownUid, port, sandbox, owner: `${owner}/${dyno}` };
       const launch = launchOf(spec, place);
-      this.#dynos.started((await this.#link.request({ tag: 'spawn', launch })) as DynoRecord);
+      const folders = spec.volumes.map(({ source }) => source);
+      await this.freezer.starting(folders, async () => {
+        const record = (await this.#link.request({ tag: 'spawn', launch })) as DynoRecord;
+        this.#dynos.started(record);
+        if (this.#dynos.running(dyno) !== null) this.#addWriter(record, folders);
+      });
       if (splitsOutput(spec.attach)) this.#split.add(dyno);
       this.#respareSoon(slug.id);
     } catch (cause) {
@@ -180,7 +197,7 @@ class ProcessRuntime implements Runtime {
   }
 
   async signal(dyno: DynoId, signal: 'SIGTERM' | 'SIGKILL' | 'SIGHUP' | 'SIGINT'): Promise<void> {
-    await this.#link.request({ tag: 'signal', dyno, signal });
+    await this.freezer.whileThawed(dyno, () => this.#link.request({ tag: 'signal', dyno, signal }));
   }
 
   async attach(dyno: DynoId): Promise<Duplex> {
@@ -193,6 +210,7 @@ class ProcessRuntime implements Runtime {
 
   async remove(dyno: DynoId): Promise<void> {
     await this.#link.request({ tag: 'remove', dyno });
+    this.freezer.forget(dyno);
     this.#dynos.forget(dyno);
     this.#split.delete(dyno);
     await this.#places.remove(dyno);
@@ -203,11 +221,15 @@ class ProcessRuntime implements Runtime {
   }
 
   async exec(dyno: DynoId, spec: ExecSpec): Promise<ExecSession> {
-    return await this.#inside.exec(this.#mustRun(dyno), this.#places.filesOf(dyno), spec);
+    return await this.freezer.whileThawed(dyno, () =>
+      this.#inside.exec(this.#mustRun(dyno), this.#places.filesOf(dyno), spec),
+    );
   }
 
   async copyOut(dyno: DynoId, path: string): Promise<Readable> {
-    return await this.#inside.copyOut(this.#mustRun(dyno), this.#places.filesOf(dyno), path);
+    return await this.freezer.whileThawed(dyno, () =>
+      this.#inside.copyOut(this.#mustRun(dyno), this.#places.filesOf(dyno), path),
+    );
   }
 
   async stats(dyno: DynoId): Promise<DynoStats | null> {
@@ -243,7 +265,17 @@ class ProcessRuntime implements Runtime {
   }
 
   #emit(events: Iterable<RuntimeEvent>): void {
-    for (const event of events) this.#handler(event);
+    for (const event of events) {
+      if (event.tag === 'exited') this.freezer.forget(event.dyno);
+      this.#handler(event);
+    }
+  }
+
+  #addWriter(record: DynoRecord, folders: readonly string[]): void {
+    const { dyno } = record;
+    this.freezer.add(dyno, folders, async () =>
+      processWriter(record, this.#parts.cgroups?.find(dyno) ?? null),
+    );
   }
 
   #onRegained(client: KeeperClient, kept: readonly DynoRecord[]): void {

@@ -1,0 +1,19 @@
+import { readKernelFile } from './kernel-file.ts';
+
+/** Address range, permissions, offset, device, inode and path. Shared memory has inodes too, which could match a file's. */
+const SHARED_AND_WRITABLE = /^\S+ .w.s \S+ \S+ (\d+) +\/(?!dev\/zero |SYSV|memfd:|\[aio\])/gm;
+
+/** Ignores the device, because btrfs reports different ones here and to `stat`. */
+export function parseMapped(maps: string): bigint[] {
+  return [...maps.matchAll(SHARED_AND_WRITABLE)].map(([, inode = '0']) => BigInt(inode));
+}
+
+/** Null if this agent may not inspect one of the processes. */
+export function readMapped(pids: readonly number[]): bigint[] | null {
+  try {
+    return pids.flatMap((pid) => parseMapped(readKernelFile(`/proc/${pid}/maps`)));
+  } catch (error) {
+    if (['EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) return null;
+    throw error;
+  }
+}

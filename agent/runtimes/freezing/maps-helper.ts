@@ -1,0 +1,137 @@
+import { createInterface } from 'node:readline';
+import { PassThrough, type Duplex } from 'node:stream';
+import type { ContainerCreateOptions } from 'dockerode';
+import { engineError, within } from '../../lib/docker/engine.ts';
+import { Semaphore } from '../../lib/waiting/semaphore.ts';
+import { ownedBy } from '../docker/labels.ts';
+import { removeContainer } from '../docker/own-containers.ts';
+import type { DockerParts } from '../docker/parts.ts';
+import { parseMapped } from './mapped-files.ts';
+
+const ASK_MS_MAX = 30_000;
+
+/**
+ * Exits when the agent does, or has asked nothing for ten minutes. It prints only the plain start of each path, because
+ * dynos choose the names.
+ */
+const SCRIPT = `
+cd /proc
+while read -r -t 600 id pids; do
+  [ -n "$pids" ] || pids=$(grep -lsF "$id" [0-9]*/cgroup)
+  files=
+  for pid in $pids; do files+=" \${pid%/*}/maps"; done
+  grep -aho '^[^ ]* .w.s [ -~]\\{0,80\\}' /dev/null $files 2>&1
+  echo end
+done
+`;
+
+type Parts = Pick<DockerParts, 'engine' | 'peer' | 'stackImage'>;
+type Link = { readonly input: Duplex; readonly lines: AsyncIterator<string> };
+
+/**
+ * Reads the memory maps of containers for an agent that is not root. That takes CAP_SYS_PTRACE, which the installed
+ * service lacks, so one small container does it.
+ */
+export class MapsHelper {
+  readonly #parts: Parts;
+  readonly #turn = new Semaphore(1);
+  readonly #closing = new AbortController();
+  #link: Link | null = null;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** @param pids if empty, the helper searches for the container's processes */
+  async mapped(container: string, pids: readonly number[]): Promise<bigint[]> {
+    const request = `${container} ${pids.join(' ')}\n`;
+    try {
+      // The helper may have exited since the last request.
+      const maps = await this.#turn.run(this.#closing.signal, () =>
+        this.#ask(request).catch(() => this.#ask(request)),
+      );
+      if (/^grep: .*(?:denied|not permitted)$/m.test(maps)) throw new Error('this host forbids it');
+      return parseMapped(maps);
+    } catch (cause) {
+      throw engineError('Cannot see which files a dyno writes', cause);
+    }
+  }
+
+  close(): void {
+    this.#closing.abort();
+    this.#link?.input.destroy();
+  }
+
+  async #ask(request: string): Promise<string> {
+    this.#closing.signal.throwIfAborted();
+    const { input, lines } = (this.#link ??= await this.#start());
+    try {
+      this.#closing.signal.throwIfAborted();
+      input.write(request);
+      return await within(ASK_MS_MAX, 'a request for memory maps', readAnswer(lines));
+    } catch (error) {
+      input.destroy();
+      this.#link = null;
+      throw error;
+    }
+  }
+
+  async #start(): Promise<Link> {
+    const { engine } = this.#parts;
+    const ask = <T>(request: Promise<T>): Promise<T> =>
+      within(ASK_MS_MAX, 'a request to start a helper', request);
+    const container = await ask(engine.createContainer(helperOf(this.#parts)));
+    try {
+      const input = (await ask(
+        container.attach({ stream: true, stdin: true, stdout: true, hijack: true }),
+      )) as Duplex;
+      const output = new PassThrough();
+      engine.modem.demuxStream(input, output, output);
+      input.on('error', () => {});
+      input.once('end', () => input.destroy());
+      input.once('close', () => output.end());
+      const lines = createInterface({ input: output })[Symbol.asyncIterator]();
+      await ask(container.start());
+      return { input, lines };
+    } catch (error) {
+      await ask(removeContainer(engine, container.id));
+      throw error;
+    }
+  }
+}
+
+async function readAnswer(lines: AsyncIterator<string>): Promise<string> {
+  let answer = '';
+  for (;;) {
+    const line = await lines.next();
+    if (line.done === true) throw new Error('the helper container has exited');
+    if (line.value === 'end') return answer;
+    answer += `${line.value}\n`;
+  }
+}
+
+function helperOf({ stackImage, peer }: Parts): ContainerCreateOptions {
+  return {
+    Image: stackImage,
+    Entrypoint: ['/bin/bash', '-c', SCRIPT],
+    Cmd: [],
+    Env: ['LC_ALL=C'],
+    User: '0:0',
+    Labels: ownedBy(peer, 'image'),
+    AttachStdin: true,
+    AttachStdout: true,
+    OpenStdin: true,
+    StdinOnce: true,
+    HostConfig: {
+      AutoRemove: true,
+      PidMode: 'host',
+      UsernsMode: 'host',
+      NetworkMode: 'none',
+      ReadonlyRootfs: true,
+      CapDrop: ['ALL'],
+      CapAdd: ['SYS_PTRACE'],
+      SecurityOpt: ['no-new-privileges'],
+      LogConfig: { Type: 'none', Config: {} },
+    },
+  };
+}
