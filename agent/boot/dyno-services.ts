@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { VolumeId } from '../../src/ids.ts';
+import type { Freezer } from '../../src/interfaces/freezer.ts';
 import { volumesOf } from '../../src/placement/slot-volumes.ts';
 import { volumeMounts } from '../../src/volumes/mount-of.ts';
 import type { AgentJobs } from '../jobs/agent-jobs.ts';
@@ -25,6 +26,7 @@ import { onlineBackup } from '../databases/online-backup.ts';
 /** The parts that run dynos on this host. */
 export type DynoServices = LocalPeerServices & {
   readonly dynos: DynoManager;
+  readonly freezer: Freezer;
   readonly unproven: UnprovenDynos;
   readonly oneOffs: OneOffs;
   readonly jobs: AgentJobs;
@@ -70,7 +72,8 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     isUsed: (volume) => dynos.isMounted(volume) || oneOffs.withVolume(volume) !== null || isClaimed(volume),
     log: log.child({ component: 'volumes' }),
   });
-  return { ...local, dynos, unproven, jobs, oneOffs, releaseRunner, volumes, replicas };
+  const { freezer } = agent.runtime;
+  return { ...local, dynos, freezer, unproven, jobs, oneOffs, releaseRunner, volumes, replicas };
 }
 
 function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {

@@ -7,6 +7,8 @@ export type StillTree = {
   readonly folder: string;
   /** Wall ms. */
   readonly at: number;
+  /** Every file that changed after the tree of `since` differs from it in inode, size or mtime. Otherwise compare ctime too. */
+  readonly ignoresCtime?: boolean;
   readonly signal: AbortSignal;
 };
 
@@ -18,6 +20,8 @@ export interface StillTrees {
   read<T>(
     ref: VolumeRef,
     options: {
+      /** The `at` of the tree with which `work` compares this one. */
+      readonly since?: number | null;
       readonly work: (tree: StillTree) => Promise<T>;
       readonly discard: (result: T) => Promise<void>;
       readonly signal: AbortSignal;
