@@ -117,7 +117,10 @@ export class DynoManager {
         this.#parts.leaseFiles.extend(life.dyno, effect.until);
         break;
       case 'drain':
-        tasks.run('drain dyno', () => this.#drain(life));
+        tasks.run('drain dyno', () => this.#drain(life, effect.isUrgent === true));
+        break;
+      case 'prepareNext':
+        tasks.run('prepare next slug', () => this.#prepareNext(life.dyno, effect.slot));
         break;
       case 'signal':
         this.#fetching.get(life.dyno)?.abort();
@@ -188,6 +191,15 @@ export class DynoManager {
     }
   }
 
+  async #prepareNext(dyno: DynoId, next: WantedSlot): Promise<void> {
+    const { closing, report } = this.#parts;
+    // After a failure, the new dyno tries again and tells the user why it cannot start.
+    await this.#starts
+      .prepare(this.#preparation(slugOf(next)), AbortSignal.any([closing]))
+      .catch(() => undefined);
+    if (!closing.aborted) report(dyno, { tag: 'nextPrepared', slug: next.slug });
+  }
+
   #preparation(slug: SlugBlobs): Preparation {
     const { blobs, runtime } = this.#parts;
     const parts = new Set([slug.id, slug.root ?? slug.id, ...slug.layers]);
@@ -243,12 +255,12 @@ export class DynoManager {
     };
   }
 
-  async #drain(life: DynoLife): Promise<void> {
+  async #drain(life: DynoLife, isUrgent: boolean): Promise<void> {
     await new Promise((resolve) => setTimeout(resolve, ROUTES_SPREAD_MS));
     try {
       const signal = AbortSignal.timeout(DRAIN_MS);
       await this.#parts.forwards.applied(signal);
-      await this.#parts.router.drained(life.dyno, signal);
+      await this.#parts.router.drained(life.dyno, signal, isUrgent);
     } catch (err) {
       this.#parts.log.warn({ dyno: nameOf(life), app: life.slot.app, err }, 'dyno did not drain in time');
     }

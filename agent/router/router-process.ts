@@ -8,6 +8,7 @@ import {
   type StateMessage,
 } from './control/control.ts';
 import { AppListeners } from './clients/app-listeners.ts';
+import { endStreams } from './dynos/end-streams.ts';
 import { createCore, settingsOf } from './create-core.ts';
 import { Ending, EXIT_AFTER_MS } from './control/ending.ts';
 import { RouterState } from './control/router-state.ts';
@@ -231,12 +232,14 @@ export class RouterProcess {
 
   #drain(message: Extract<AgentMessage, { t: 'drain' }>): void {
     this.#state?.core.pools.of(message.dyno).close();
+    const isUrgent = message.isUrgent === true;
     const here = (): void => {
+      if (isUrgent && this.#state !== null) endStreams(this.#state.core, message.dyno);
       this.#state?.core.routes.whenDrained(message.dyno, () =>
         this.#control.send({ t: 'drained', n: message.n }),
       );
     };
-    void this.#workers.drain(message.dyno).then(() => {
+    void this.#workers.drain(message.dyno, isUrgent).then(() => {
       if (this.#predecessor === null) here();
       else this.#predecessor.whenDrained(message, here);
     });

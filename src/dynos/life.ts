@@ -22,9 +22,10 @@ import { exitTimeoutLine } from './container-times.ts';
 import { exitStatus } from './exit-status.ts';
 import { R15, R99 } from './error-lines.ts';
 import { CHECKING, onCheckProblem, onHealthy, onUnhealthy } from './health.ts';
+import { leaveRoutes, makeWayFor, onDrained, onNextPrepared } from './leave-routes.ts';
 import type { LifeStep } from './life-step.ts';
 import { enter, log, signal, stay } from './life-step.ts';
-import { DRAIN_MS_MIN, DRAIN_TIMEOUT_MS, FETCH_TIMEOUT_MS, KILL_AGAIN_MS } from './timeouts.ts';
+import { FETCH_TIMEOUT_MS, KILL_AGAIN_MS } from './timeouts.ts';
 import { backOff, crash, terminate, toUp } from './transitions.ts';
 import type { DynoEffect, DynoEvent, DynoLife, DynoState } from './types.ts';
 import { withReplica } from './replica-role.ts';
@@ -116,7 +117,9 @@ export function stepDyno(life: DynoLife, event: DynoEvent, now: Now): LifeStep {
     case 'failed':
       return onFailed(life, event.reason, now);
     case 'stop':
-      return onStop(life, now);
+      return onStop(life, event, now);
+    case 'nextPrepared':
+      return onNextPrepared(life, event.slug);
     case 'replica':
       return withReplica(life, event.fact);
     case 'cycle':
@@ -257,7 +260,7 @@ function onFailed(life: DynoLife, reason: string, now: Now): LifeStep {
   }
 }
 
-function onStop(life: DynoLife, now: Now): LifeStep {
+function onStop(life: DynoLife, { next }: DynoEvent & { tag: 'stop' }, now: Now): LifeStep {
   switch (life.state.tag) {
     case 'leasing':
     case 'fetching':
@@ -266,7 +269,7 @@ function onStop(life: DynoLife, now: Now): LifeStep {
     case 'starting':
       return terminate(life, now);
     case 'up':
-      return life.slot.listens ? leaveRoutes(life, now) : terminate(life, now);
+      return next === undefined ? leaveRoutes(life, now) : makeWayFor(next, life, life.state, now);
     case 'stopping': {
       const { isUnhealthy, ...state } = life.state;
       return isUnhealthy === true ? enter(life, state, now) : stay(life);
@@ -279,27 +282,10 @@ function onStop(life: DynoLife, now: Now): LifeStep {
   }
 }
 
-/** Only web dynos wait for open requests. Connections to an internal port may never close, so they are not awaited. */
-function leaveRoutes(life: DynoLife, now: Now): LifeStep {
-  if (life.slot.type !== 'web') {
-    return enter(life, { tag: 'draining', deadline: now.mono + DRAIN_MS_MIN }, now);
-  }
-  return enter(life, { tag: 'draining', deadline: now.mono + DRAIN_TIMEOUT_MS }, now, [{ tag: 'drain' }]);
-}
-
 /** Marks a dyno that is up for its daily replacement. Placement later stops it in the usual way. */
 function onCycle(life: DynoLife): LifeStep {
   if (life.state.tag !== 'up' || life.isCycling) return stay(life);
   return stay({ ...life, isCycling: true }, [log('Cycling')]);
-}
-
-function onDrained(life: DynoLife, now: Now): LifeStep {
-  if (life.state.tag !== 'draining') return stay(life);
-  // The deadline has already been shortened, or is about to pass.
-  if (life.state.deadline - now.mono <= DRAIN_MS_MIN) return stay(life);
-  const earliest = life.state.deadline - DRAIN_TIMEOUT_MS + DRAIN_MS_MIN;
-  if (now.mono >= earliest) return terminate(life, now);
-  return stay({ ...life, state: { tag: 'draining', deadline: earliest } });
 }
 
 function onPreparing(life: DynoLife, now: Now): LifeStep {

@@ -1,5 +1,5 @@
 import type { Hlc } from '../ledger/hlc.ts';
-import type { DynoId } from '../ids.ts';
+import type { BlobId, DynoId } from '../ids.ts';
 import type { DynoAddress } from '../interfaces/runtime.ts';
 import type { HealthCheck, Outcome } from '../ledger/health-checks/check-types.ts';
 import type { Now } from '../step.ts';
@@ -36,9 +36,14 @@ export type DynoState =
   /** A singleton has its slug and waits for its lease. `why` is null until a request has failed. */
   | { readonly tag: 'leasing'; readonly why: string | null }
   | { readonly tag: 'starting'; readonly deadline: number; readonly isChecking?: true }
-  | { readonly tag: 'up'; readonly at: number }
+  | {
+      readonly tag: 'up';
+      readonly at: number;
+      /** The slug of a replacement that waits for this dyno to exit. */
+      readonly next?: { readonly slug: BlobId; readonly isPrepared: boolean };
+    }
   /** Removed from all route tables, and waiting for open requests to finish. */
-  | { readonly tag: 'draining'; readonly deadline: number }
+  | { readonly tag: 'draining'; readonly deadline: number; readonly isUrgent?: true }
   /** SIGTERM was sent. SIGKILL follows at `killAt`, sets `killed`, and repeats every 5 s until the dyno exits. */
   | {
       readonly tag: 'stopping';
@@ -49,6 +54,9 @@ export type DynoState =
     }
   | { readonly tag: 'crashed'; readonly retryAt: number }
   | { readonly tag: 'gone' };
+
+/** A dyno that cannot start until the old one has exited. `isHere`: it then starts on this peer, at once. */
+export type Replacement = { readonly slot: WantedSlot; readonly isHere: boolean };
 
 export type DynoEvent =
   /** The slug is still being fetched or unpacked. */
@@ -75,7 +83,8 @@ export type DynoEvent =
   | { readonly tag: 'healthy' }
   | { readonly tag: 'unhealthy'; readonly why: string }
   | { readonly tag: 'replica'; readonly fact: ReplicaFact | null }
-  | { readonly tag: 'stop' }
+  | { readonly tag: 'stop'; readonly next?: Replacement }
+  | { readonly tag: 'nextPrepared'; readonly slug: BlobId }
   /** The dyno is due for its daily replacement. */
   | { readonly tag: 'cycle' }
   /** The router has no more open requests for the dyno. */
@@ -92,8 +101,10 @@ export type DynoEffect =
   | { readonly tag: 'probe'; readonly index: number; readonly check: HealthCheck }
   /** Tell the next agent whether it may adopt the dyno as `up`. */
   | { readonly tag: 'saveHealth'; readonly isHealthy: boolean }
-  /** Ask the router to report when the last request has finished. */
-  | { readonly tag: 'drain' }
+  /** Ask the router to report when the last request has finished. With `isUrgent`, it ends streams. */
+  | { readonly tag: 'drain'; readonly isUrgent?: true }
+  /** Fetch and unpack the replacement's slug. Answer with `nextPrepared`, even after a failure. */
+  | { readonly tag: 'prepareNext'; readonly slot: WantedSlot }
   | { readonly tag: 'signal'; readonly signal: 'SIGTERM' | 'SIGKILL' }
   /** A `heroku[web.1]` log line, in Heroku's wording. */
   | { readonly tag: 'log'; readonly text: string };

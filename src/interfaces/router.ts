@@ -68,8 +68,8 @@ export interface RouterHandle extends AsyncDisposable {
   onWebPorts(handler: () => void): void;
   /** `published` has changed. */
   onPublished(handler: () => void): void;
-  /** Resolves when the router has no requests in flight to this local dyno. */
-  drained(dyno: DynoId, signal: AbortSignal): Promise<void>;
+  /** Resolves when the router has no requests in flight to this local dyno. With `isUrgent`, it ends streams. */
+  drained(dyno: DynoId, signal: AbortSignal, isUrgent?: boolean): Promise<void>;
   /** Waits up to `graceMs` for requests to finish, then stops the router. Disposing the handle leaves it running. */
   shutdown(graceMs: number): Promise<void>;
 }

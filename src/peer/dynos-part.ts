@@ -7,6 +7,7 @@ import type { DynoEvent, DynoLife } from '../dynos/types.ts';
 import type { DynoId } from '../ids.ts';
 import { nextHlc } from '../ledger/hlc.ts';
 import type { PlacementAction } from '../placement/types.ts';
+import { knownSlots, stopsFirst } from '../placement/wanted.ts';
 import { busyDynos, changingDynos, maybeDueDynos } from './busy-dynos.ts';
 import { random, type Work } from './work.ts';
 import { isWaking, sleepsHere } from './sleep-part.ts';
@@ -117,13 +118,22 @@ export function act(work: Work, action: PlacementAction): void {
       const life = state.dynos.get(action.dyno);
       if (life === undefined) break;
       if (sleepsHere(state, life.slot.app)) say(work, life, IDLING);
-      live(work, life, { tag: 'stop' });
+      live(work, life, stopOf(work, life, action.why === 'replaced'));
       break;
     }
     case 'warm':
       work.effects.push({ tag: 'warm', slot: action.slot });
       break;
   }
+}
+
+/** Names the replacement if it must wait. A server with a follower is exempt: it needs its connections to hand over. */
+function stopOf({ state }: Work, { slot }: DynoLife, isReplacedHere: boolean): DynoEvent {
+  const { view } = state.fold;
+  const app = view.apps.get(slot.app);
+  const next = app && knownSlots(view, app).find((each) => each.slot === slot.slot);
+  if (next === undefined || next.isSeat === true || !stopsFirst(next)) return { tag: 'stop' };
+  return { tag: 'stop', next: { slot: next, isHere: isReplacedHere } };
 }
 
 function say(work: Work, life: DynoLife, lines: readonly string[]): void {

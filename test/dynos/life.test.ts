@@ -374,3 +374,28 @@ test('a dyno waits for its slug as long as there is progress', () => {
   ]);
   expect(logs(slow.effects)).toEqual([]);
 });
+
+test('a dyno that stops first serves until the next slug is unpacked, then exits as soon as it is drained', () => {
+  const next = { ...slot('web'), slug: 'slug-2' as BlobId };
+  const stop: DynoEvent = { tag: 'stop', next: { slot: next, isHere: true } };
+  let life: DynoLife = { ...beginLife(start(), at(0)).state, state: { tag: 'up', at: 0 } };
+  const events: DynoEvent[] = [
+    stop,
+    stop,
+    { tag: 'nextPrepared', slug: next.slug },
+    stop,
+    { tag: 'drained' },
+  ];
+  const steps = events.map((event) => {
+    const { state, effects } = stepDyno(life, event, at(1));
+    life = state;
+    return [phaseOf(life), effects.at(-1)];
+  });
+  expect(steps).toEqual([
+    ['up', { tag: 'prepareNext', slot: next }],
+    ['up', undefined],
+    ['up', undefined],
+    ['draining', { tag: 'drain', isUrgent: true }],
+    ['stopping', { tag: 'signal', signal: 'SIGTERM' }],
+  ]);
+});

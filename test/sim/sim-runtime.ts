@@ -94,6 +94,9 @@ export class SimRuntime {
       case 'guard':
         this.guards.extend(life.dyno, effect.until);
         break;
+      case 'prepareNext':
+        this.#clock.after(50, () => this.#report(life.dyno, { tag: 'nextPrepared', slug: effect.slot.slug }));
+        break;
       case 'drain':
         this.#clock.after(this.#random.between(5, 400), () => this.#report(life.dyno, { tag: 'drained' }));
         break;

@@ -166,8 +166,8 @@ export class RouterClient implements RouterHandle {
     this.#news.onPorts(handler);
   }
 
-  drained(dyno: DynoId, signal: AbortSignal): Promise<void> {
-    return this.#outbox.drained(dyno, signal);
+  drained(dyno: DynoId, signal: AbortSignal, isUrgent: boolean = false): Promise<void> {
+    return this.#outbox.drained(dyno, signal, isUrgent);
   }
 
   async shutdown(graceMs: number): Promise<void> {

@@ -25,7 +25,7 @@ export class RouterOutbox {
   readonly #others = new Map<string, StateMessage>();
   #isTableUnderway = false;
   readonly #tableWaiters = new Map<number, Waiter>();
-  readonly #drains = new Map<number, Waiter & { readonly dyno: DynoId }>();
+  readonly #drains = new Map<number, Waiter & { readonly dyno: DynoId; readonly isUrgent: boolean }>();
 
   constructor(log: Logger) {
     this.#log = log;
@@ -42,7 +42,7 @@ export class RouterOutbox {
     if (hello.packsLogs === true) this.send({ t: 'pack-logs' });
     for (const message of this.#others.values()) this.send(message);
     this.#sendTable();
-    for (const [n, { dyno }] of this.#drains) this.send({ t: 'drain', n, dyno });
+    for (const [n, { dyno, isUrgent }] of this.#drains) this.send({ t: 'drain', n, dyno, isUrgent });
   }
 
   disconnect(): void {
@@ -81,7 +81,7 @@ export class RouterOutbox {
     if (this.#table !== null && this.#table.n > served) this.#sendTable();
   }
 
-  async drained(dyno: DynoId, signal: AbortSignal): Promise<void> {
+  async drained(dyno: DynoId, signal: AbortSignal, isUrgent: boolean): Promise<void> {
     signal.throwIfAborted();
     const n = (this.#count += 1);
     const stop = new AbortController();
@@ -89,8 +89,8 @@ export class RouterOutbox {
       await new Promise<void>((resolve, reject) => {
         if (this.#isClosed) return reject(closedError());
         signal.addEventListener('abort', () => reject(signal.reason), { signal: stop.signal });
-        this.#drains.set(n, { dyno, resolve, reject });
-        this.send({ t: 'drain', n, dyno });
+        this.#drains.set(n, { dyno, isUrgent, resolve, reject });
+        this.send({ t: 'drain', n, dyno, isUrgent });
       });
     } finally {
       stop.abort();

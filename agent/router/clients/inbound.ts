@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import type { DynoId } from '../../../src/ids.ts';
 import type { ByteWriter } from '../../../src/routing/byte-writer.ts';
 import type { Rejection } from '../../../src/routing/http-syntax.ts';
 import type { RequestHead } from '../../../src/routing/request-head.ts';
@@ -177,6 +178,10 @@ export class Inbound implements Timed, Receiver {
       this.#unsentWhenDue = unsent;
       this.dueAt = eventTime() + this.#context.settings.idleMs;
     } else this.destroy();
+  }
+
+  makeWay(dyno: DynoId): void {
+    this.#responder?.onMakeWay?.(dyno);
   }
 
   onData(data: Buffer): void {

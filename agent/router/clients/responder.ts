@@ -1,3 +1,5 @@
+import type { DynoId } from '../../../src/ids.ts';
+
 /** Handles one request. Receives its body and the client connection's events. */
 export interface Responder {
   /** `chunk` is valid only during this call. See `keep`. */
@@ -11,6 +13,8 @@ export interface Responder {
   onGone(): void;
   /** The time for the response's first byte has run out. A responder without this method has its own timeouts. */
   onOverdue?(): void;
+  /** See `Timed`. Only for a responder without its own timeouts. */
+  onMakeWay?(dyno: DynoId): void;
 }
 
 /** Handles a request that was never parsed in full. */

@@ -1,4 +1,4 @@
-import type { AppId } from '../../../src/ids.ts';
+import type { AppId, DynoId } from '../../../src/ids.ts';
 import type { ByteWriter } from '../../../src/routing/byte-writer.ts';
 import type { Caller } from '../../../src/routing/client-story.ts';
 import { parseRequestHead, type RequestHead } from '../../../src/routing/request-head.ts';
@@ -101,6 +101,10 @@ export class Shortcut implements ShortcutResponder, Receiver {
 
   onOverdue(): void {
     this.#handOver().onDue();
+  }
+
+  onMakeWay(dyno: DynoId): void {
+    if (dyno === this.#to.target.dyno) this.#handOver().makeWay(dyno);
   }
 
   // Without a body in either direction so far, nothing waits for these events.

@@ -38,7 +38,8 @@ export type AgentMessage =
   | { readonly t: 'count' }
   /** From now on, log lines may come as in packed-lines.ts instead of as `logs` messages. */
   | { readonly t: 'pack-logs' }
-  | { readonly t: 'drain'; readonly n: number; readonly dyno: DynoId }
+  /** Older routers ignore `isUrgent`, and wait for streams. */
+  | { readonly t: 'drain'; readonly n: number; readonly dyno: DynoId; readonly isUrgent?: boolean }
   /** See succession.ts. The router closes the connection afterwards, whether or not it was replaced. */
   | { readonly t: 'replace'; readonly node: string; readonly args: readonly string[] }
   /** From a replaced primary to its workers. */

@@ -1,9 +1,12 @@
+import type { DynoId } from '../../../src/ids.ts';
 import { Roster, type Listed } from './roster.ts';
 
 /** An item with a deadline. `dueAt` (monotonic ms) can change at any time without rescheduling a timer. */
 export interface Timed extends Listed {
   dueAt: number;
   onDue(): void;
+  /** Ends before the deadline if this is a stream of `dyno`; see `end-streams.ts`. */
+  makeWay?(dyno: DynoId): void;
 }
 
 /**
@@ -27,6 +30,10 @@ export class Deadlines {
 
   delete(item: Timed): void {
     this.#items.delete(item);
+  }
+
+  each(visit: (item: Timed) => void): void {
+    this.#items.each(visit);
   }
 
   #sweep(): void {

@@ -11,7 +11,6 @@ import { PROBE_AFTER_MS } from './port-connection.ts';
 import { serveFarDatagrams } from './published/far-datagrams.ts';
 import { farReply } from '../clients/reply.ts';
 import type { RouterCore } from '../router-core.ts';
-import { splice } from '../io/splice.ts';
 
 /**
  * Handles another router's request for a port. Connects only to a local dyno that our own table lists as up
@@ -55,7 +54,7 @@ class FarPort implements Responder {
     this.#peer = peer;
     this.#reservation = reservation;
     this.#stopConnecting = connectDyno(target, core.settings.connectMs, (result) =>
-      typeof result === 'string' ? this.#refuse(result) : this.#join(result),
+      typeof result === 'string' ? this.#refuse(result) : this.#join(target, result),
     );
   }
 
@@ -83,7 +82,7 @@ class FarPort implements Responder {
     this.#inbound.endResponse(true);
   }
 
-  #join(dyno: Socket): void {
+  #join(target: RouteTarget, dyno: Socket): void {
     this.#inbound.write(PORT_ACCEPTED);
     const { socket, rest } = this.#inbound.detach();
     if (rest !== null) dyno.write(rest);
@@ -93,11 +92,9 @@ class FarPort implements Responder {
     const stopWatching = routes.watch(() => {
       if (!routes.isMember(this.#peer)) socket.destroy();
     });
-    splice(socket, dyno, {
-      onEnd: () => {
-        stopWatching();
-        this.#reservation.leave();
-      },
+    this.#core.ports.splices.join(target.dyno, socket, dyno, () => {
+      stopWatching();
+      this.#reservation.leave();
     });
   }
 }

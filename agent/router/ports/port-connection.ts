@@ -9,7 +9,7 @@ import type { Timed } from '../io/deadlines.ts';
 import type { Failure } from '../requests/failures.ts';
 import { learn } from '../requests/learn.ts';
 import type { Connection, RouterCore } from '../router-core.ts';
-import { cut, splice } from '../io/splice.ts';
+import { cut } from '../io/splice.ts';
 import type { Wire } from '../io/wire.ts';
 import type { PeerId } from '../../../src/ids.ts';
 
@@ -105,14 +105,14 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
   onOpen({ target }: Attempt, wire: Wire): void {
     // `isUpgrade` rules out an HTTP/2 stream, so this is a socket.
     const socket = wire.release() as Socket;
-    if (target.local) return this.#join(socket);
+    if (target.local) return this.#join(target, socket);
     const request = { key: this.#key, dyno: target.dyno };
     // Allow for the far router's own connect timeout.
     this.#stopWaiting = askForPort(socket, request, 2 * this.#core.settings.connectMs, (result) => {
       this.#attempt?.hear();
       if (typeof result === 'string') return this.#onFailure(result);
       if (result.length > 0) this.#client.write(result);
-      this.#join(socket);
+      this.#join(target, socket);
     });
   }
 
@@ -167,7 +167,7 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
     ports.avoid({ key: this.#key, dyno }, settings.ejectMs);
   }
 
-  #join(dyno: Socket): void {
+  #join(target: RouteTarget, dyno: Socket): void {
     this.#dyno = dyno;
     this.#attempt?.hear();
     this.#core.deadlines.delete(this);
@@ -177,7 +177,7 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
     for (const socket of [this.#client, dyno]) socket.setKeepAlive(true, PROBE_AFTER_MS);
     if (this.#owner.preface !== undefined) dyno.write(this.#owner.preface);
     const rewrite = this.#core.ports.get(this.#key)?.completesLogins ? redisLogin(this.#client) : undefined;
-    splice(this.#client, dyno, { rewrite, onEnd: () => this.#end() });
+    this.#core.ports.splices.join(target.dyno, this.#client, dyno, () => this.#end(), rewrite);
   }
 
   readonly #onGone = (): void => this.#end();

@@ -12,10 +12,12 @@ import type {
 import { assertNever } from '../../../src/step.ts';
 import { Ejections } from '../dynos/ejections.ts';
 import type { Reservation } from '../requests/reservation.ts';
+import { PortSplices } from './port-splices.ts';
 import { isAmong, type Routes } from '../routes.ts';
 
 /** Routing state for traffic that is not HTTP: the latest table and each dyno's connection count. */
 export class PortRoutes {
+  readonly splices = new PortSplices();
   readonly #routes: Routes;
   readonly #connections = new Map<DynoId, number>();
   /**

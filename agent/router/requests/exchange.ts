@@ -1,3 +1,5 @@
+import type { DynoId } from '../../../src/ids.ts';
+import { makeWay } from '../../../src/routing/make-way.ts';
 import type { HCode } from '../../../src/routing/codes.ts';
 import type { RequestHead } from '../../../src/routing/request-head.ts';
 import type { ResponseHead } from '../../../src/routing/response-head.ts';
@@ -171,7 +173,8 @@ export class Exchange implements Responder, DispatchOwner, Timed {
     const client = this.#inbound.detach();
     if (client.rest !== null) dyno.write(client.rest);
     if (rest.length > 0) client.socket.write(rest);
-    const tunnel = new Tunnel(this.#core, client.socket, dyno, this.#plan.idleMs, (isIdle) => {
+    const dynoId = this.#dispatch.attempt?.target.dyno;
+    const tunnel = new Tunnel(this.#core, client.socket, dyno, dynoId, this.#plan.idleMs, (isIdle) => {
       this.#response.bytes = tunnel.bytes + rest.length;
       this.#finish(isIdle ? 'H15' : null);
     });
@@ -219,6 +222,24 @@ export class Exchange implements Responder, DispatchOwner, Timed {
       case 'tunnel':
       case 'done':
     }
+  }
+
+  makeWay(dyno: DynoId): void {
+    const { attempt } = this.#dispatch;
+    const isResponding = this.phase === 'responding';
+    if (attempt?.target.dyno !== dyno || (!isResponding && this.phase !== 'awaiting')) return;
+    const now = eventTime();
+    const way = makeWay({
+      request: this.#head,
+      isSent: this.#request.isDone,
+      response: isResponding ? this.#response.head : null,
+      responseBytes: this.#response.bytes,
+      isBlocked: this.#response.isBlocked,
+      ageMs: now - (attempt.sentAt ?? now),
+      quietMs: isResponding ? now - (this.dueAt - this.#plan.idleMs) : 0,
+    });
+    // After `no-such-dyno`, a near router of any version holds the request for the next dyno.
+    if (way !== 'wait') this.fail(way === 'repeat' ? 'no-such-dyno' : 'interrupted');
   }
 
   // ---- failure and completion

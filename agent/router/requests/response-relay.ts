@@ -17,6 +17,8 @@ export class ResponseRelay {
   #unsentHead: string | null = null;
   /** The dyno's response status, or null until it arrives. */
   status: number | null = null;
+  /** The final head, unless it switched protocols. */
+  head: ResponseHead | null = null;
   /** Body bytes forwarded. */
   bytes = 0;
   keepsAlive = false;
@@ -41,6 +43,7 @@ export class ResponseRelay {
     this.#isChunking = head.body === 'close' && this.#request.minor === 1;
     const body = this.#isChunking ? 'chunked' : this.mustDechunk(head) ? 'close' : head.body;
     this.endsWithConnection = body === 'close';
+    this.head = head;
     this.status = head.status;
     this.keepsAlive = mayKeepAlive && keepsAlive(this.#request) && body !== 'close';
     this.#unsentHead = forwardResponse(head, this.#request.method, this.keepsAlive, body, this.#date);

@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import type { DynoId } from '../../../src/ids.ts';
 import type { Timed } from '../io/deadlines.ts';
 import type { RouterCore } from '../router-core.ts';
 import { splice } from '../io/splice.ts';
@@ -10,6 +11,7 @@ export class Tunnel implements Timed {
   bytes = 0;
   readonly #client: Duplex;
   readonly #dyno: Duplex;
+  readonly #dynoId: DynoId | undefined;
   #isIdle = false;
 
   /** @param onEnd called once, after both sockets have closed */
@@ -17,11 +19,13 @@ export class Tunnel implements Timed {
     core: RouterCore,
     client: Duplex,
     dyno: Duplex,
+    dynoId: DynoId | undefined,
     idleMs: number,
     onEnd: (isIdle: boolean) => void,
   ) {
     this.#client = client;
     this.#dyno = dyno;
+    this.#dynoId = dynoId;
     this.dueAt = performance.now() + idleMs;
     core.deadlines.add(this);
     splice(client, dyno, {
@@ -38,6 +42,14 @@ export class Tunnel implements Timed {
 
   onDue(): void {
     this.#isIdle = true;
+    this.#close();
+  }
+
+  makeWay(dyno: DynoId): void {
+    if (dyno === this.#dynoId) this.#close();
+  }
+
+  #close(): void {
     this.#client.destroy();
     this.#dyno.destroy();
   }

@@ -83,10 +83,10 @@ export class Worker {
     this.#isOwedMean = false;
   }
 
-  async drain(dyno: DynoId): Promise<void> {
+  async drain(dyno: DynoId, isUrgent: boolean): Promise<void> {
     if (!this.#hasState) return;
     const n = (this.#drainCount += 1);
-    this.#send({ t: 'drain', n, dyno });
+    this.#send({ t: 'drain', n, dyno, isUrgent });
     await new Promise<void>((resolve) => this.#drains.set(n, resolve));
     this.#drains.delete(n);
   }

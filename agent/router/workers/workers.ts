@@ -46,8 +46,8 @@ export class Workers {
     for (const worker of this.#running) worker.share(name, server);
   }
 
-  async drain(dyno: DynoId): Promise<void> {
-    await Promise.all([...this.#running].map((worker) => worker.drain(dyno)));
+  async drain(dyno: DynoId, isUrgent: boolean): Promise<void> {
+    await Promise.all([...this.#running].map((worker) => worker.drain(dyno, isUrgent)));
   }
 
   end(message: Extract<AgentMessage, { t: 'retire' | 'shutdown' }>): void {
