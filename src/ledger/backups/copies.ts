@@ -43,7 +43,7 @@ export function scheduledCopy(stored: StoredBackup): SavedCopy {
 function* copiesIn(view: View, app: App, present: Present): Generator<Copy> {
   for (const addon of dumpsInReach(app, present.now)) {
     if (addon.dump?.stored == null) continue;
-    const { blob, bytes } = addon.dump.stored;
+    const { archive: blob, bytes } = addon.dump.stored;
     const subject = { type: 'database', app: app.id, addon: addon.id } as const;
     yield {
       kind: 'trash',
