@@ -4,6 +4,9 @@ import type { Freezer } from '../../src/interfaces/freezer.ts';
 import { volumesOf } from '../../src/placement/slot-volumes.ts';
 import { volumeMounts } from '../../src/volumes/mount-of.ts';
 import type { AgentJobs } from '../jobs/agent-jobs.ts';
+import { biddersOf } from '../../src/leases/volume-lease.ts';
+import { whyUnleased } from '../../src/peer/guards-part.ts';
+import { OneOffLeases } from '../one-offs/one-off-leases.ts';
 import { OneOffs } from '../one-offs/one-offs.ts';
 import { dynoContainer, slotContainer } from '../peer/dyno-container.ts';
 import { DynoManager } from '../peer/dyno-manager.ts';
@@ -41,6 +44,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
   const { dir, loop, others, log } = agent;
   const folders = await VolumeFolders.open(join(dir.path, 'volumes'));
   const oneOffs = parts.use(createOneOffs(agent, folders));
+  loop.perform('oneOffLease', ({ dyno, event }) => oneOffs.onLease(dyno, event));
   const jobs = await openJobs(agent, oneOffs);
   const local = createLocalPeer(agent, oneOffs);
   const { localPeer } = local;
@@ -88,6 +92,11 @@ function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {
       return app === undefined ? [] : volumesOf(view(), app, type);
     },
     mountOf: volumeMounts(view, (volume, copy) => folders.path(volume, copy)),
+    leases: new OneOffLeases({
+      dispatch: (event) => loop.dispatch(event),
+      whyUnleased: (mounts) => whyUnleased(loop.state, biddersOf(mounts)),
+      files: new LeaseFiles(agent.dir.leases),
+    }),
     mayRemove: (fact) => mayRemove(agent, fact),
     onUnmounted: () => loop.changes.announce(),
     publish: (list, took) => loop.dispatch({ tag: 'oneOffs', list, took }),

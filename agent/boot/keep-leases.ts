@@ -1,5 +1,5 @@
 /*
- * Keeps singletons alive during a slow start. An agent that closes leaves its electorate and its leases in the store.
+ * Keeps leased dynos alive during a slow start. An agent that closes leaves its electorate and its leases in the store.
  * If no loop has run since, the next agent knows what that one knew, and renews by the rules in `src/leases/lease.ts`.
  * Other peers see a member that receives no new ops. After a crash there is no such record, so leases lapse.
  */
@@ -26,6 +26,8 @@ export type SavedLeases = {
   readonly incarnation: number;
   readonly others: readonly PeerId[];
   readonly held: readonly Held[];
+  /** The dynos on leased volumes, each with the bidders of all its leases. */
+  readonly guards?: Readonly<Record<DynoId, readonly DynoId[]>>;
 };
 
 type Parts = {
@@ -44,12 +46,23 @@ type Renewal = {
 /** Call only after the loop has closed. */
 export async function saveLeases(store: Store, state: PeerState): Promise<void> {
   if (isOut(state) || Object.keys(state.voter.fences).length === 0) return;
+  const guards = Object.fromEntries(
+    [...state.guards].flatMap(([dyno, { leases, isEnding }]) =>
+      isEnding !== true && (isActive(state, dyno) || state.oneOffMounts.has(dyno)) ? [[dyno, leases]] : [],
+    ),
+  );
+  const needed = new Set(Object.values(guards).flat());
   const held = [...state.leases.values()].flatMap(({ slot, dyno, token, until }) => {
-    const phase = state.dynos.get(dyno)?.state.tag;
-    return until !== null && (phase === 'starting' || phase === 'up') ? [{ slot, dyno, token, until }] : [];
+    const isNeeded = needed.has(dyno) || (isActive(state, dyno) && !state.guards.has(dyno));
+    return until !== null && isNeeded ? [{ slot, dyno, token, until }] : [];
   });
   const others = state.electorate.peers.filter((peer) => peer !== state.self);
-  const saved: SavedLeases = { incarnation: Number(await store.getRecord('incarnation')), others, held };
+  const saved: SavedLeases = {
+    incarnation: Number(await store.getRecord('incarnation')),
+    others,
+    held,
+    guards,
+  };
   await store.putRecord('leases', saved);
 }
 
@@ -60,7 +73,10 @@ export async function readLeases(store: Store): Promise<SavedLeases | null> {
 }
 
 /** Votes for other peers' renewals and renews this peer's leases, until disposed. */
-export async function keepLeases({ others, held }: SavedLeases, parts: Parts): Promise<Disposable> {
+export async function keepLeases(
+  { others, held, guards = {} }: SavedLeases,
+  parts: Parts,
+): Promise<Disposable> {
   const { mesh, store, leaseFiles, log } = parts;
   const castOwnVote = await renewLeases(mesh, store, others);
   const electorate = electorateId([mesh.self, ...others]);
@@ -73,7 +89,12 @@ export async function keepLeases({ others, held }: SavedLeases, parts: Parts): P
     if (renewal.round.ayes.add(from).size * 2 <= others.length + 1) return;
     renewal.until = renewal.round.askedAt + LEASE_MS;
     renewal.round = null;
-    leaseFiles.extend(dyno, renewal.until);
+    const users = Object.entries(guards).filter(([, leases]) => leases.includes(dyno));
+    if (users.length === 0) leaseFiles.extend(dyno, renewal.until);
+    for (const [user, leases] of users) {
+      const until = Math.min(...leases.map((each) => renewals.get(each)?.until ?? 0));
+      if (until > 0) leaseFiles.extend(user as DynoId, until);
+    }
   };
   const renew = async (renewal: Renewal): Promise<void> => {
     const round = randomInt(2 ** 31);
@@ -99,4 +120,9 @@ export async function keepLeases({ others, held }: SavedLeases, parts: Parts): P
 function isRunning({ until }: Renewal): boolean {
   const leftMs = until - uptimeOf(now());
   return leftMs > 0 && leftMs <= 2 * LEASE_MS;
+}
+
+function isActive({ dynos }: PeerState, dyno: DynoId): boolean {
+  const phase = dynos.get(dyno)?.state.tag;
+  return phase === 'starting' || phase === 'up';
 }

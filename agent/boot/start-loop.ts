@@ -13,6 +13,8 @@ import { saveLeases } from './keep-leases.ts';
 import type { ListenPorts } from './past.ts';
 import { openWebPorts, tallyHostPorts } from './web-ports.ts';
 import type { AllServices } from './user-services.ts';
+import { LeaseFiles } from '../peer/lease-files.ts';
+import { needsLease } from '../../src/placement/needs-lease.ts';
 
 /** Starts the loop with what the last agent left running, and connects the sources of its events. */
 export async function startLoop(parts: AsyncDisposableStack, agent: AllServices): Promise<void> {
@@ -72,8 +74,13 @@ async function adoptDynos(agent: AllServices): Promise<readonly AdoptedDyno[]> {
     releaseRunner.adopt(dyno);
     oneOffs.adopt(dyno);
   }
+  const leaseFiles = new LeaseFiles(agent.dir.leases);
   unproven.keepOnly(adopted.map(({ dyno }) => dyno));
-  return adopted.map((each) => ({ ...each, isUnproven: unproven.has(each.dyno) }));
+  return adopted.map((each) => ({
+    ...each,
+    isUnproven: unproven.has(each.dyno),
+    ...(needsLease(each.slot) && { leasedUntil: leaseFiles.read(each.dyno) }),
+  }));
 }
 
 function followAddresses({ loop, mesh, own, router, view, closing }: AllServices, ports: ListenPorts): void {

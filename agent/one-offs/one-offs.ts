@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream';
 import type { Logger } from 'pino';
 import { R13, R15 } from '../../src/dynos/error-lines.ts';
 import { exitStatus } from '../../src/dynos/exit-status.ts';
+import type { LeaseEvent } from '../../src/dynos/types.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { OneOffFact, TookOneOff } from '../../src/facts.ts';
 import type { AppId, BlobId, DynoId, PeerId, VolumeId } from '../../src/ids.ts';
@@ -25,6 +26,7 @@ import { AttachStream } from './attach-stream.ts';
 import { ABSENT, endDyno, HANG_UP, STOP, type EndPlan } from './end-dyno.ts';
 import { commandOf } from './one-off-command.ts';
 import { oneOffLabels, readOneOffLabels } from './one-off-labels.ts';
+import type { OneOffLeases } from './one-off-leases.ts';
 import { mustBeFree, mustBeHere } from './one-off-volumes.ts';
 import { repeated, TookOneOffs } from './took-one-offs.ts';
 
@@ -64,6 +66,7 @@ export type OneOffsParts = {
   /** The volumes that a process type mounts, according to the current ledger. */
   readonly volumesOf: (app: AppId, type: string) => readonly SlotVolume[];
   readonly mountOf: MountOf;
+  readonly leases: OneOffLeases;
   /** Called when a dyno has released its volumes. */
   readonly onUnmounted: () => void;
   /** Resolves once an exited dyno's status is no longer needed; with false if the next agent must find the dyno. */
@@ -151,12 +154,17 @@ export class OneOffs implements Disposable {
     this.#mounted.set(dyno, { fact, volumes: mounted });
     const endsAt = fact.since + (request.ttlMs ?? LIFE_MS);
     const isAttached = request.attach !== null;
-    const labels = oneOffLabels({ fact, endsAt, isAttached, volumes: mounted });
+    const labels = oneOffLabels({ fact, endsAt, isAttached, mounts: volumes });
     this.#add(fact, null, endsAt);
-    this.#say(fact, `Starting process with command \`${command}\``);
     this.#starting.set(dyno, null);
     try {
+      const lease = await this.#parts.leases.enter(dyno, volumes, request.command);
+      const stopped = this.#stopReasons.get(dyno);
+      if (stopped !== undefined)
+        throw new PlatformError('conflict', `Cannot run "${request.command}": ${stopped}`);
+      this.#say(fact, `Starting process with command \`${command}\``);
       await runtime.start({
+        ...lease,
         dyno,
         app: app.id,
         name,
@@ -185,7 +193,7 @@ export class OneOffs implements Disposable {
       log.warn({ app: app.id, dyno: name, err: error }, 'failed to start one-off dyno');
       this.#starting.delete(dyno);
       if (this.#mounted.delete(dyno)) this.#parts.onUnmounted();
-      this.#forget(dyno);
+      this.#forget(dyno, false);
       throw error;
     }
   }
@@ -194,8 +202,9 @@ export class OneOffs implements Disposable {
   adopt(found: FoundDyno): void {
     const memory = readOneOffLabels(found);
     if (memory === null) return;
-    const { fact, endsAt, isAttached, volumes } = memory;
-    this.#mounted.set(found.dyno, { fact, volumes });
+    const { fact, endsAt, isAttached, mounts } = memory;
+    this.#mounted.set(found.dyno, { fact, volumes: new Set(mounts.map(({ volume }) => volume)) });
+    if (found.exited === null) this.#parts.leases.adopt(found.dyno, mounts);
     // A dyno that ended while the agent was away did not reach its time limit.
     const deadline = found.exited === null ? (endsAt ?? fact.since + LIFE_MS) : Infinity;
     this.#add({ ...fact, phase: 'up' }, null, deadline);
@@ -226,7 +235,7 @@ export class OneOffs implements Disposable {
           ? null
           : `exited with status ${status}`;
       this.#watcher?.onExit(fact, status, this.#stopReasons.get(event.dyno) ?? failure);
-      this.#forget(event.dyno);
+      this.#forget(event.dyno, true);
       this.#removing.add(event.dyno);
       this.#parts.tasks.run('remove one-off', async () => {
         if (!(await this.#parts.mayRemove(fact))) return;
@@ -235,6 +244,13 @@ export class OneOffs implements Disposable {
         if (this.#mounted.delete(event.dyno)) this.#parts.onUnmounted();
       });
     }
+  }
+
+  onLease(dyno: DynoId, event: LeaseEvent): void {
+    if (event.tag === 'leased') return this.#parts.leases.onLeased(dyno, event);
+    const running = this.#running.get(dyno);
+    if (running !== undefined) this.#say(running.fact, event.why);
+    this.stop(dyno, 'the lease of its volume ended');
   }
 
   /** A local one-off dyno that may still be using the volume, or null. */
@@ -332,7 +348,8 @@ export class OneOffs implements Disposable {
     this.stop(fact.dyno, 'time limit reached');
   }
 
-  #forget(dyno: DynoId): void {
+  #forget(dyno: DynoId, hasExited: boolean): void {
+    this.#parts.tasks.run('end lease of one-off', () => this.#parts.leases.leave(dyno, hasExited));
     const running = this.#running.get(dyno);
     clearTimeout(running?.limit);
     running?.over.abort();

@@ -28,6 +28,7 @@ import type { OutputPositions } from './output-positions.ts';
 import { untilStarted } from './starting-file.ts';
 import type { LeaseFiles } from './lease-files.ts';
 import { nameApp } from '../../src/text/name-app.ts';
+import { needsLease } from '../../src/placement/needs-lease.ts';
 
 /** Other routers may still send requests until they learn that a dyno is stopping. */
 const ROUTES_SPREAD_MS = 250;
@@ -140,11 +141,11 @@ export class DynoManager {
       this.#leftovers.add(dyno);
       await this.#parts.runtime.remove(dyno);
       this.#leftovers.delete(dyno);
-      const hadLease = this.#slots.get(dyno)?.singleton === true;
+      const slot = this.#slots.get(dyno);
       this.#slots.delete(dyno);
       if (this.#mounted.delete(dyno)) this.#parts.onUnmounted();
       this.#parts.positions.forget(dyno);
-      if (hadLease) await this.#parts.leaseFiles.remove(dyno);
+      if (slot !== undefined && needsLease(slot)) await this.#parts.leaseFiles.remove(dyno);
     });
   }
 
@@ -176,10 +177,10 @@ export class DynoManager {
     try {
       await queue.prepare(this.#preparation(slugOf(life.slot)), signal);
       signal.throwIfAborted();
-      const { singleton, isSeat, volumes } = life.slot;
+      const { isSeat, volumes } = life.slot;
       for (const { volume, copy } of isSeat ? volumes : []) await this.#parts.makeCopy(volume, copy);
       // These may wait long for a lease or an order, and must not hold up other dynos.
-      if (singleton !== true && isSeat !== true) await queue.boot(life.dyno, signal);
+      if (!needsLease(life.slot) && isSeat !== true) await queue.boot(life.dyno, signal);
       report(life.dyno, { tag: 'slug', ok: true });
     } catch (err) {
       if (signal.aborted) return;
@@ -243,7 +244,7 @@ export class DynoManager {
         ...withInternalHost(this.#parts.environment(life), this.#parts.runtime.internalHost),
         ...(life.token === undefined ? {} : { KITH_FENCING_TOKEN: String(life.token) }),
       },
-      ...(slot.singleton === true ? { leaseFile: this.#parts.leaseFiles.path(life.dyno) } : {}),
+      ...(needsLease(slot) ? { leaseFile: this.#parts.leaseFiles.path(life.dyno) } : {}),
       ...(slot.pin === undefined ? {} : { devices: slot.pin.devices }),
       web: slot.listens || slot.hasUdpPort === true,
       ...(!slot.listens && slot.hasUdpPort === true ? { isUdpOnly: true } : {}),

@@ -1,9 +1,9 @@
-import { closeSync, constants, fchmodSync, mkdirSync, openSync, writeSync } from 'node:fs';
+import { closeSync, constants, fchmodSync, mkdirSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { DynoId } from '../../src/ids.ts';
 
-/** The files that tell the guards of singleton dynos when their leases end; see `DynoSpec.leaseFile`. */
+/** The files that tell the guards of dynos when their leases end; see `DynoSpec.leaseFile`. */
 export class LeaseFiles {
   readonly #dir: string;
 
@@ -25,6 +25,16 @@ export class LeaseFiles {
       writeSync(file, `${until} ${until}\n`);
     } finally {
       closeSync(file);
+    }
+  }
+
+  /** What the dyno's guard was last told; 0 if unknown. */
+  read(dyno: DynoId): number {
+    try {
+      const [until, again] = readFileSync(this.path(dyno), 'utf8').split(/\s/);
+      return until === again ? Number(until) || 0 : 0;
+    } catch {
+      return 0;
     }
   }
 

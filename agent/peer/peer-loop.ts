@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { mayRenewVolume } from '../../src/leases/volume-lease.ts';
 import type { PeerEffect } from '../../src/peer/effects.ts';
 import type { PeerEvent } from '../../src/peer/events.ts';
 import { nextWake, stepPeer } from '../../src/peer/step-peer.ts';
@@ -20,7 +21,10 @@ type Guard = (event: PeerEvent, handle: (event: PeerEvent) => void) => void;
 
 /** Whether an effect may overtake those that wait for the disk. It may if it promises nothing about the ledger. */
 const OVERTAKES: { readonly [Tag in EffectTag]: (effect: EffectOf<Tag>) => boolean } = {
-  send: ({ message }) => message.t === 'swim' || message.t === 'digest' || message.t === 'release-answer',
+  send: ({ message }) =>
+    message.t === 'lease-ask' || message.t === 'lease-vote'
+      ? mayRenewVolume(message)
+      : message.t === 'swim' || message.t === 'digest' || message.t === 'release-answer',
   answer: ({ result }) => !result.ok,
   persist: () => false,
   sendOps: () => false,
@@ -31,6 +35,7 @@ const OVERTAKES: { readonly [Tag in EffectTag]: (effect: EffectOf<Tag>) => boole
   challenge: () => true,
   members: () => true,
   dyno: () => true,
+  oneOffLease: () => true,
   removeDyno: () => true,
   warm: () => true,
   saveNaps: () => true,

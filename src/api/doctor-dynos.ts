@@ -177,9 +177,9 @@ function unplacedProblem(view: View, { slot, reason }: Unplaced, isNormal: boole
 function unplacedHint(reason: string, app: string, type: string): string {
   if (reason.startsWith('Pinned'))
     return `Check that host in \`kith peers\`, or run \`kith ps:unpin ${type} -a ${app}\``;
-  if (/volume/i.test(reason)) return `See \`kith volumes -a ${app}\``;
-  if (reason.includes('singleton'))
+  if (/singleton|--failover manual/.test(reason))
     return 'If this lasts, see `kith peers`: start the hosts that are down, or remove those that are gone for good';
+  if (/volume/i.test(reason)) return `See \`kith volumes -a ${app}\``;
   return 'Scale it down, free up capacity, or add a host';
 }
 

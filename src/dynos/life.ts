@@ -29,6 +29,7 @@ import { FETCH_TIMEOUT_MS, KILL_AGAIN_MS } from './timeouts.ts';
 import { backOff, crash, terminate, toUp } from './transitions.ts';
 import type { DynoEffect, DynoEvent, DynoLife, DynoState } from './types.ts';
 import { withReplica } from './replica-role.ts';
+import { needsLease } from '../placement/needs-lease.ts';
 
 /** Log lines for a dyno that the kernel killed for using twice its memory quota. */
 const MEMORY_KILLED: readonly DynoEffect[] = [log(R15), log('Stopping process with SIGKILL')];
@@ -99,7 +100,7 @@ export function stepDyno(life: DynoLife, event: DynoEvent, now: Now): LifeStep {
     case 'leaseDenied':
       return onLeaseDenied(life, event.why);
     case 'leaseEnding':
-      return onLeaseEnding(life, now);
+      return onLeaseEnding(life, event.why, now);
     case 'started':
       return onStarted(life, event.address, now);
     case 'ready':
@@ -170,11 +171,12 @@ export function phaseOf(life: DynoLife): DynoPhase {
 function onSlug(life: DynoLife, event: { ok: boolean; reason?: string }, now: Now): LifeStep {
   if (life.state.tag !== 'fetching') return stay(life);
   if (!event.ok) return onFailed(life, event.reason ?? 'its slug could not be fetched', now);
-  return life.slot.singleton === true ? enter(life, { tag: 'leasing', why: null }, now) : launch(life, now);
+  return needsLease(life.slot) ? enter(life, { tag: 'leasing', why: null }, now) : launch(life, now);
 }
 
 function onLeased(life: DynoLife, { token, until }: DynoEvent & { tag: 'leased' }, now: Now): LifeStep {
-  const { state, effects } = life.state.tag === 'leasing' ? launch({ ...life, token }, now) : stay(life);
+  const { state, effects } =
+    life.state.tag === 'leasing' ? launch(token === undefined ? life : { ...life, token }, now) : stay(life);
   return { state, effects: [{ tag: 'guard', until }, ...effects] };
 }
 
@@ -183,10 +185,10 @@ function onLeaseDenied(life: DynoLife, why: string): LifeStep {
   return stay({ ...life, state: { tag: 'leasing', why } }, [log(why)]);
 }
 
-function onLeaseEnding(life: DynoLife, now: Now): LifeStep {
+function onLeaseEnding(life: DynoLife, why: string, now: Now): LifeStep {
   if (!['starting', 'up', 'draining'].includes(life.state.tag)) return stay(life);
   const { state, effects } = terminate(life, now);
-  return { state, effects: [log("Too few peers renewed the singleton's lease"), ...effects] };
+  return { state, effects: [log(why), ...effects] };
 }
 
 function launch(life: DynoLife, now: Now): LifeStep {

@@ -33,7 +33,7 @@ export type DynoLife = {
 
 export type DynoState =
   | { readonly tag: 'fetching'; readonly deadline: number }
-  /** A singleton has its slug and waits for its lease. `why` is null until a request has failed. */
+  /** The dyno has its slug and waits for a lease. `why` is null until a request has failed. */
   | { readonly tag: 'leasing'; readonly why: string | null }
   | { readonly tag: 'starting'; readonly deadline: number; readonly isChecking?: true }
   | {
@@ -58,6 +58,11 @@ export type DynoState =
 /** A dyno that cannot start until the old one has exited. `isHere`: it then starts on this peer, at once. */
 export type Replacement = { readonly slot: WantedSlot; readonly isHere: boolean };
 
+export type LeaseEvent =
+  /** The dyno's leases were granted or renewed. `until` is the host's uptime in ms. Only a singleton has a token. */
+  | { readonly tag: 'leased'; readonly token?: number; readonly until: number }
+  | { readonly tag: 'leaseEnding'; readonly why: string };
+
 export type DynoEvent =
   /** The slug is still being fetched or unpacked. */
   | { readonly tag: 'preparing' }
@@ -73,10 +78,8 @@ export type DynoEvent =
     }
   /** The dyno could not start, for example because of a missing slug, lack of memory or a runtime error. */
   | { readonly tag: 'failed'; readonly reason: string }
-  /** A singleton's lease was granted or renewed. `until` is the host's uptime in ms. */
-  | { readonly tag: 'leased'; readonly token: number; readonly until: number }
+  | LeaseEvent
   | { readonly tag: 'leaseDenied'; readonly why: string }
-  | { readonly tag: 'leaseEnding' }
   /** The answer to a `probe` effect. `src/peer/health-part.ts` turns such answers into the next three events. */
   | { readonly tag: 'probed'; readonly index: number; readonly outcome: Outcome }
   | { readonly tag: 'checkProblem'; readonly problem: string | null }

@@ -7,6 +7,8 @@
  * 2. The holder counts from before it asked, and for less time than the voters do. Its lease therefore ends first.
  * 3. A guard outside the agent kills the dyno at that time (`agent/runtimes/lib/lease-guard.ts`).
  *
+ * A volume that fails over is leased in the same way (`volume-lease.ts`).
+ *
  * A lease that has ended is never renewed. All times are the host's uptime in ms, and no time is sent to other peers.
  */
 import type { DynoId, PeerId, SlotKey } from '../ids.ts';
@@ -50,7 +52,7 @@ export type Round = {
   readonly votes: ReadonlyMap<PeerId, Vote>;
 };
 
-/** A lease that a local dyno holds or wants. */
+/** A lease that a local dyno or copy holds or wants. */
 export type Lease = Bid & {
   /** Null until it is granted. */
   readonly until: number | null;
@@ -59,4 +61,13 @@ export type Lease = Bid & {
   readonly dueAt: number;
   /** The highest token that a voter has reported. */
   readonly highest: number;
+  /** Why it has not been granted. */
+  readonly why: string | null;
 };
+
+/** What the guard of a dyno on leased volumes was last told. `leases` names their bidders. */
+export type Guard = { readonly leases: readonly DynoId[]; readonly until: number; readonly isEnding?: true };
+
+export function newLease({ slot, dyno, token }: Bid, until: number | null = null): Lease {
+  return { slot, dyno, token, until, round: null, dueAt: -Infinity, highest: 0, why: null };
+}

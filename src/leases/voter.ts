@@ -32,7 +32,10 @@ export function castVote(
 ): { readonly voter: Voter; readonly vote: Vote } {
   const vote = voteOn(voter, ask, now);
   if (vote !== 'yes') return { voter, vote };
-  const { slot, dyno, token } = ask;
+  const { slot, dyno } = ask;
+  const before = voter.promises.get(slot);
+  // A late renewal must not lower the token, or the late release after it would undo the same copy's next lease.
+  const token = Math.max(ask.token, before?.dyno === dyno ? before.token : 0);
   const promises = new Map(voter.promises).set(slot, { slot, dyno, token, until: now + PROMISE_MS });
   const fences = token > (voter.fences[slot] ?? 0) ? { ...voter.fences, [slot]: token } : voter.fences;
   return { voter: { ...voter, promises, fences }, vote };

@@ -1,4 +1,4 @@
-/** How long a voter keeps its promise to a singleton. See `src/leases/lease.ts`. */
+/** How long a voter keeps its promise to a singleton or a volume. See `src/leases/lease.ts`. */
 export const PROMISE_MS = 30_000;
 
 /** Waits that end without help. Other peers recognize them by these texts. */
@@ -8,9 +8,16 @@ export const NORMAL_WAITS = {
   stopping: "The singleton's previous dyno has not stopped yet",
 } as const;
 
+export const NORMAL_VOLUME_WAITS = {
+  taken: `The volume's previous host may still write to it until its lease ends, which takes up to ${PROMISE_MS / 1_000} s`,
+  abstained: `A volume with automatic failover waits ${PROMISE_MS / 1_000} s after agents start or hosts join or leave`,
+} as const;
+
+const TEXTS: readonly string[] = [...Object.values(NORMAL_WAITS), ...Object.values(NORMAL_VOLUME_WAITS)];
+
 /** The three waits can follow each other. */
 const NORMAL_MS_MAX = 3 * PROMISE_MS;
 
 export function isNormalWait(reason: string, waitedMs: number): boolean {
-  return waitedMs < NORMAL_MS_MAX && Object.values<string>(NORMAL_WAITS).includes(reason);
+  return waitedMs < NORMAL_MS_MAX && TEXTS.includes(reason);
 }

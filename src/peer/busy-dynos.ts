@@ -3,10 +3,11 @@ import { nextDynoWake } from '../dynos/life.ts';
 import type { DynoLife } from '../dynos/types.ts';
 import type { PeerState } from './state.ts';
 import { fromChunks, fromMap, joined } from '../collections/from-values.ts';
+import { needsLease } from '../placement/needs-lease.ts';
 
 type BusyDynos = {
   readonly crashed: readonly DynoLife[];
-  readonly singletons: readonly DynoLife[];
+  readonly leased: readonly DynoLife[];
   /** The dynos whose health checks run now. */
   readonly checked: readonly DynoLife[];
   /** The first timer of a dyno that has not crashed, in mono ms. */
@@ -17,18 +18,18 @@ const busyChunks = fromChunks(
   (lives: readonly DynoLife[]): BusyDynos & { readonly changing: readonly DynoLife[] } => {
     const changing: DynoLife[] = [];
     const crashed: DynoLife[] = [];
-    const singletons: DynoLife[] = [];
+    const leased: DynoLife[] = [];
     const checked: DynoLife[] = [];
     let wakeAt = Infinity;
     for (const life of lives) {
-      if (life.slot.singleton === true) singletons.push(life);
+      if (needsLease(life.slot)) leased.push(life);
       if (isChecked(life)) checked.push(life);
       if (life.state.tag === 'up') continue;
       changing.push(life);
       if (life.state.tag === 'crashed') crashed.push(life);
       else wakeAt = Math.min(wakeAt, nextDynoWake(life));
     }
-    return { changing, crashed, singletons, checked, wakeAt };
+    return { changing, crashed, leased, checked, wakeAt };
   },
 );
 
@@ -37,7 +38,7 @@ export const busyIn: (dynos: ReadonlyMap<unknown, DynoLife>) => BusyDynos = from
     const chunks = busyChunks(dynos);
     return {
       crashed: joined(chunks.map(({ crashed }) => crashed)),
-      singletons: joined(chunks.map(({ singletons }) => singletons)),
+      leased: joined(chunks.map(({ leased }) => leased)),
       checked: joined(chunks.map(({ checked }) => checked)),
       wakeAt: Math.min(...chunks.map(({ wakeAt }) => wakeAt)),
     };

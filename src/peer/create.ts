@@ -25,9 +25,13 @@ import type { Naps } from '../reports/nap.ts';
 import { createSleep } from './sleep-part.ts';
 import { emptyLedger, withStoredOps, type Ledger } from '../ledger/ledger.ts';
 import { ChunkedMap } from '../collections/chunked-map.ts';
+import { adoptGuard } from './guards-part.ts';
 
 /** A local dyno that outlived the previous agent. */
-export type AdoptedDyno = Parameters<typeof adoptLife>[0];
+export type AdoptedDyno = Parameters<typeof adoptLife>[0] & {
+  /** What its guard was last told, as the host's uptime in ms. */
+  readonly leasedUntil?: number;
+};
 
 /** What the agent found at startup: the stored state and the dynos still running on this host. */
 export type PeerBoot = {
@@ -100,6 +104,8 @@ export function restorePeer(
     voter: createVoter(boot.fences ?? {}),
     leases: new Map(),
     leaseAt: Infinity,
+    guards: new Map(),
+    oneOffMounts: new Map(),
     oneOffs: [],
     tookOneOffs: [],
     blobs: [],
@@ -180,6 +186,8 @@ export function startPeer(
     effects.map((effect) => ({ tag: 'dyno' as const, life, effect })),
   );
   const work = beginWork(state, now);
+  for (const { dyno, slot, exited, leasedUntil = 0 } of found.adopted)
+    if (exited === null) adoptGuard(work, dyno, slot.volumes, leasedUntil);
   // Facts without the adopted dynos would free their slots until the next version arrived.
   work.state.own = ownFacts(work);
   if (hasHole) beginEpoch(work);

@@ -11,6 +11,7 @@ import { knownSlots, stopsFirst } from '../placement/wanted.ts';
 import { busyDynos, changingDynos, maybeDueDynos } from './busy-dynos.ts';
 import { random, type Work } from './work.ts';
 import { isWaking, sleepsHere } from './sleep-part.ts';
+import { evadesLease } from './leased-writers.ts';
 
 const FRESH_DEADLINE_MS = 0.75 * FETCH_TIMEOUT_MS;
 
@@ -22,6 +23,9 @@ export function onDyno(work: Work, dyno: DynoId, event: DynoEvent): void {
   const life = work.state.dynos.get(dyno);
   if (life === undefined) return;
   if (event.tag === 'preparing') return keepWaiting(work, life);
+  // A dyno that restarts after a crash has its old slot. Placement then starts one that has a guard.
+  if (event.tag === 'slug' && life.slot.volumes.some((mount) => evadesLease(work.state, mount)))
+    return live(work, life, { tag: 'stop' });
   live(work, life, event);
   // Other routers may be holding requests for this dyno.
   if ((event.tag === 'ready' || event.tag === 'healthy') && isWaking(work, life.slot.app))

@@ -12,7 +12,7 @@ import type { LogRange } from '../ledger/author-logs.ts';
 import type { CommandResult } from '../ledger/command.ts';
 import type { Duty } from '../ledger/duty.ts';
 import type { StoredOp } from '../ledger/op.ts';
-import type { DynoEffect, DynoLife } from '../dynos/types.ts';
+import type { DynoEffect, DynoLife, LeaseEvent } from '../dynos/types.ts';
 import type { SeatEffect } from '../floating/seat.ts';
 import type { FormerHolders } from '../interfaces/address-holder.ts';
 import type { WantedSlot } from '../placement/types.ts';
@@ -40,6 +40,7 @@ export type PeerEffect =
       readonly members: readonly { readonly peer: PeerId; readonly addrs: readonly string[] }[];
     }
   | { readonly tag: 'dyno'; readonly life: DynoLife; readonly effect: DynoEffect }
+  | { readonly tag: 'oneOffLease'; readonly dyno: DynoId; readonly event: LeaseEvent }
   /** The dyno has finished, so the runtime may remove it. */
   | { readonly tag: 'removeDyno'; readonly dyno: DynoId }
   /** Fetch and unpack the slot's slug, ready for a takeover. */

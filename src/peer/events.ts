@@ -8,6 +8,7 @@ import type { PortState } from '../membership/types.ts';
 import type { LinkEnd } from '../interfaces/mesh.ts';
 import type { GossipMessage, PeerMessage } from './messages.ts';
 import type { MirrorFact } from '../reports/mirror.ts';
+import type { Mount } from '../leases/volume-lease.ts';
 
 /** Every input to the state machine. Nothing else changes a peer's state. */
 export type PeerEvent =
@@ -40,6 +41,15 @@ export type PeerEvent =
   | { readonly tag: 'activity'; readonly apps: readonly AppId[] }
   | { readonly tag: 'blobs'; readonly held: readonly BlobId[] }
   | { readonly tag: 'oneOffs'; readonly list: readonly OneOffFact[]; readonly took: readonly TookOneOff[] }
+  /** A one-off dyno with volumes is about to start. For an adopted one, see `AdoptedDyno.leasedUntil`. */
+  | {
+      readonly tag: 'mounted';
+      readonly dyno: DynoId;
+      readonly mounts: readonly Mount[];
+      readonly leasedUntil?: number;
+    }
+  /** That dyno has exited or failed to start. */
+  | { readonly tag: 'unmounted'; readonly dyno: DynoId; readonly hasExited: boolean }
   | { readonly tag: 'load'; readonly load: number }
   /** This host's addresses changed. */
   | { readonly tag: 'addresses'; readonly reach: Reach }

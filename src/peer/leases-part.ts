@@ -1,36 +1,52 @@
 import type { DynoLife } from '../dynos/types.ts';
 import type { DynoId, PeerId } from '../ids.ts';
-import { LEASE_MS, RENEW_MS, RETRY_MS, ROUND_MS, WARNING_MS } from '../leases/lease.ts';
+import { LEASE_MS, newLease, RENEW_MS, RETRY_MS, ROUND_MS, WARNING_MS } from '../leases/lease.ts';
 import type { Lease, LeaseAsk, LeaseMessage, LeaseVote, Round } from '../leases/lease.ts';
 import { releasePromise } from '../leases/voter.ts';
+import { bidderOf, biddersOf, isReplaced, isVolumeBid, leasableVolumes } from '../leases/volume-lease.ts';
+import type { Bidder } from '../leases/volume-lease.ts';
+import { failsOver, writerOf } from '../ledger/volumes/holders.ts';
+import type { WantedSlot } from '../placement/types.ts';
 import { uptimeOf } from '../step.ts';
 import { busyDynos } from './busy-dynos.ts';
 import { onDyno } from './dynos-part.ts';
-import { explainDefeat, leaseObstacle } from './lease-obstacle.ts';
+import { dropGuard, isGuarded, localWriters, tendGuards, type Writer } from './guards-part.ts';
+import { awaitsLease } from './leased-writers.ts';
+import type { PeerState } from './state.ts';
+import { explainDefeat, explainEnd, leaseObstacle } from './lease-obstacle.ts';
 import { COUNT_MAX } from './read-fields.ts';
 import { answerAsk, followElectorate, releaseBid, tellVoters } from './voter-part.ts';
 import { random, withEntry, withoutEntry, type Work } from './work.ts';
 
-/** Obtains and renews the leases of this peer's singleton dynos; see `src/leases/lease.ts`. */
+/** Obtains and renews the leases of this peer's singleton dynos and volumes; see `src/leases/lease.ts`. */
 export function tendLeases(work: Work): void {
   const { state, now } = work;
   followElectorate(work);
+  const writers = localWriters(state);
+  const copies = wantedCopies(state, writers);
   for (const lease of state.leases.values()) {
-    if (state.dynos.has(lease.dyno)) continue;
-    // A dyno that was started, and whose exit nobody saw, may still run. Its lease must run out.
-    if (lease.until === null) releaseBid(work, lease);
+    if (state.dynos.has(lease.dyno) || copies.has(lease.dyno) || isGuarded(state, lease)) continue;
+    // A singleton that was started, and whose exit nobody saw, may still run. Its lease must run out.
+    if (lease.until === null || isVolumeBid(lease)) releaseBid(work, lease);
     state.leases = withoutEntry(state.leases, lease.dyno);
   }
-  state.leaseAt = Infinity;
-  for (const life of busyDynos(state).singletons) {
-    if (life.state.tag === 'fetching' || life.state.tag === 'crashed') continue;
-    tend(work, life, state.leases.get(life.dyno) ?? firstLease(work, life));
+  state.leaseAt = copies.size + state.guards.size > 0 ? now.mono + RETRY_MS : Infinity;
+  for (const bidder of copies.values()) {
+    const lease = state.leases.get(bidder.dyno) ?? newLease({ ...bidder, token: 0 });
+    tend(work, hasEnded(work, lease) ? newLease(lease) : lease, null);
+  }
+  for (const life of busyDynos(state).leased) {
+    if (life.slot.singleton !== true || life.state.tag === 'fetching' || life.state.tag === 'crashed')
+      continue;
+    tendSingleton(work, life, state.leases.get(life.dyno) ?? firstLease(work, life));
     state.leaseAt = now.mono + RETRY_MS;
   }
+  tendGuards(work, writers);
 }
 
 /** Lets the next dyno start without waiting for the lease to run out. */
 export function releaseExited(work: Work, dyno: DynoId): void {
+  dropGuard(work, dyno);
   const lease = work.state.leases.get(dyno);
   if (lease === undefined || lease.until === null) return;
   work.state.leases = withoutEntry(work.state.leases, dyno);
@@ -43,20 +59,37 @@ export function onLeaseMessage(work: Work, from: PeerId, message: LeaseMessage):
   else work.effects.push({ tag: 'send', to: from, message: answerAsk(work, message) });
 }
 
-/** An adopted dyno already has a token. Only its guard knows when its lease ends, so `until` is an upper bound. */
-function firstLease({ now }: Work, { dyno, slot, token }: DynoLife): Lease {
-  const until = token === undefined ? null : uptimeOf(now) + LEASE_MS;
-  return { slot: slot.slot, dyno, token: token ?? 0, until, round: null, dueAt: -Infinity, highest: 0 };
+/** A move frees the lease as soon as the dynos have exited, so that the next writer finds it free. */
+function wantedCopies(state: PeerState, writers: readonly Writer[]): ReadonlyMap<DynoId, Bidder> {
+  const wanted = writers.flatMap(({ bidders }) => bidders).filter((each) => !isReplaced(state.fold, each));
+  for (const { volume } of leasableVolumes(state.fold.view.apps).values()) {
+    const isLeaving = state.stopping || (volume.hold === 'move' && volume.ready);
+    if (failsOver(volume) && writerOf(volume) === state.self && !isLeaving)
+      wanted.push(bidderOf({ volume: volume.id, copy: volume.place.copy }));
+  }
+  return new Map(wanted.map((bidder) => [bidder.dyno, bidder]));
 }
 
-function tend(work: Work, life: DynoLife, lease: Lease): void {
-  const now = uptimeOf(work.now);
-  if (lease.until !== null && now >= lease.until - WARNING_MS)
-    onDyno(work, life.dyno, { tag: 'leaseEnding' });
-  if (now < lease.dueAt || hasEnded(work, lease)) return;
+/** An adopted dyno already has a token. If only its guard knows when its lease ends, `until` is an upper bound. */
+function firstLease({ state, now }: Work, { dyno, slot, token }: DynoLife): Lease {
+  const until = token === undefined ? null : (state.guards.get(dyno)?.until ?? uptimeOf(now) + LEASE_MS);
+  return newLease({ slot: slot.slot, dyno, token: token ?? 0 }, until);
+}
+
+function tendSingleton(work: Work, { dyno, slot, state }: DynoLife, lease: Lease): void {
+  if (lease.until !== null && uptimeOf(work.now) >= lease.until - WARNING_MS)
+    onDyno(work, dyno, { tag: 'leaseEnding', why: explainEnd(work.state, lease) });
+  if (state.tag !== 'leasing') return tend(work, lease, slot);
+  // Volumes come first, so that two hosts cannot each hold one of the leases.
+  if (slot.volumes.some((mount) => awaitsLease(work.state, mount))) return;
+  tend(work, hasEnded(work, lease) ? newLease(lease) : lease, slot);
+}
+
+function tend(work: Work, lease: Lease, slot: WantedSlot | null): void {
+  if (uptimeOf(work.now) < lease.dueAt || hasEnded(work, lease)) return;
   if (lease.until !== null) return ask(work, lease);
   if (lease.round !== null) return lose(work, lease, lease.round);
-  const obstacle = leaseObstacle(work, lease, life.slot);
+  const obstacle = leaseObstacle(work, lease, slot);
   if (obstacle === null) ask(work, { ...lease, token: nextToken(work, lease) });
   else wait(work, lease, obstacle);
 }
@@ -98,18 +131,22 @@ function onVote(work: Work, from: PeerId, { dyno, round: id, vote, highest }: Le
 
 function win(work: Work, lease: Lease, { askedAt }: Round): void {
   const until = askedAt + LEASE_MS;
-  keep(work, { ...lease, until, round: null, dueAt: askedAt + RENEW_MS });
-  onDyno(work, lease.dyno, { tag: 'leased', token: lease.token, until });
+  keep(work, { ...lease, until, round: null, dueAt: askedAt + RENEW_MS, why: null });
+  // Placement keeps a volume's dynos until their successors can start.
+  if (lease.until === null) work.replan = true;
+  const life = work.state.dynos.get(lease.dyno);
+  if (life !== undefined && biddersOf(life.slot.volumes).length === 0)
+    onDyno(work, lease.dyno, { tag: 'leased', token: lease.token, until });
 }
 
 /** Returns the votes, so that two bids cannot block each other. */
 function lose(work: Work, lease: Lease, round: Round): void {
-  releaseBid(work, lease);
-  wait(work, lease, explainDefeat(round));
+  if (!isGuarded(work.state, lease)) releaseBid(work, lease);
+  wait(work, lease, explainDefeat(work.state, lease, round));
 }
 
 function wait(work: Work, lease: Lease, why: string): void {
-  keep(work, { ...lease, round: null, dueAt: uptimeOf(work.now) + RETRY_MS * (0.5 + 2 * random(work)) });
+  keep(work, { ...lease, why, round: null, dueAt: uptimeOf(work.now) + RETRY_MS * (0.5 + 2 * random(work)) });
   onDyno(work, lease.dyno, { tag: 'leaseDenied', why });
 }
 

@@ -1,5 +1,5 @@
 import { nextPlacementWake, planPlacement } from '../placement/plan.ts';
-import type { PlacementPeer } from '../placement/types.ts';
+import type { PlacementPeer, WantedSlot } from '../placement/types.ts';
 import { wantedSlots } from '../placement/wanted.ts';
 import { hasBooted } from './boot-part.ts';
 import { act } from './dynos-part.ts';
@@ -8,6 +8,7 @@ import { sleepsHere } from './sleep-part.ts';
 import type { PeerState } from './state.ts';
 import type { Work } from './work.ts';
 import { isBehind } from './outdated-part.ts';
+import { awaitsLease } from './leased-writers.ts';
 
 /** The pause between plans grows with the cluster. A small cluster has none. */
 const SLOTS_WITHOUT_PAUSE = 100;
@@ -66,7 +67,12 @@ function place(work: Work): void {
   }
   const { awake: wanted, asleep } = state.wanted;
   const members = state.electorate.peers.length;
-  const plan = planPlacement(state.placement, { me: state.self, wanted, asleep, peers, members }, now);
+  const lacksLease = ({ volumes }: WantedSlot): boolean => volumes.some((mount) => awaitsLease(state, mount));
+  const plan = planPlacement(
+    state.placement,
+    { me: state.self, wanted, asleep, peers, members, lacksLease },
+    now,
+  );
   state.placement = plan.state;
   if (plan.unplaced.length > 0 || state.unplaced.length > 0) state.unplaced = plan.unplaced;
   for (const action of plan.actions) act(work, action);

@@ -21,7 +21,8 @@ import type { Takeovers, TwinEnd } from '../reports/twins.ts';
 import type { LinkEnd } from '../interfaces/mesh.ts';
 import type { AddressBook } from './address-book.ts';
 import type { Electorate } from '../leases/electorate.ts';
-import type { Lease } from '../leases/lease.ts';
+import type { Guard, Lease } from '../leases/lease.ts';
+import type { Mount } from '../leases/volume-lease.ts';
 import type { Voter } from '../leases/voter.ts';
 import type { Sleeper } from '../dynos/sleeper.ts';
 import type { NapFact, Naps } from '../reports/nap.ts';
@@ -178,9 +179,12 @@ export type PeerState = {
   readonly floating: FloatingState;
   readonly electorate: Electorate;
   readonly voter: Voter;
-  /** The leases of local singleton dynos. `leaseAt` is when to check them next, in mono ms. */
+  /** The leases of local singletons and volumes, by bidder. `leaseAt` is when to check them next, in mono ms. */
   readonly leases: ReadonlyMap<DynoId, Lease>;
   readonly leaseAt: number;
+  readonly guards: ReadonlyMap<DynoId, Guard>;
+  /** The volumes of the one-off dynos that run or are about to. */
+  readonly oneOffMounts: ReadonlyMap<DynoId, readonly Mount[]>;
   readonly oneOffs: readonly OneOffFact[];
   readonly tookOneOffs: readonly TookOneOff[];
   readonly blobs: readonly BlobId[];

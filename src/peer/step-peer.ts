@@ -48,6 +48,7 @@ import { beginWork, isMadeFrom, type Work } from './work.ts';
 import { onLeaseMessage, releaseExited, tendLeases } from './leases-part.ts';
 import { onActivity, tendSleep } from './sleep-part.ts';
 import { followBacklog } from './outdated-part.ts';
+import { onOneOffMounts } from './guards-part.ts';
 
 /** Applies one event. Returns the next state and the effects that the shell must perform, in order. */
 export function stepPeer(state: PeerState, event: PeerEvent, now: Now): Step<PeerState, PeerEffect> {
@@ -113,6 +114,10 @@ function take(work: Work, event: PeerEvent): void {
     case 'oneOffs':
       state.oneOffs = event.list;
       state.tookOneOffs = event.took;
+      break;
+    case 'mounted':
+    case 'unmounted':
+      onOneOffMounts(work, event);
       break;
     case 'load':
       state.load = event.load;

@@ -1,5 +1,6 @@
 import { electorateOf } from '../leases/electorate.ts';
 import type { Bid, LeaseAsk, LeaseMessage, LeaseVote } from '../leases/lease.ts';
+import { isReplaced } from '../leases/volume-lease.ts';
 import { castVote, joinElectorate, releasePromise } from '../leases/voter.ts';
 import { uptimeOf } from '../step.ts';
 import type { Work } from './work.ts';
@@ -12,7 +13,10 @@ export function followElectorate({ state, now }: Work): void {
 
 /** Votes on a request. Only a new token is stored, so renewals cost no write. */
 export function answerAsk({ state, effects, now }: Work, ask: LeaseAsk): LeaseVote {
-  const { voter, vote } = castVote(state.voter, ask, uptimeOf(now));
+  // A writer that has not heard of a move could otherwise keep the lease from the new copy.
+  const { voter, vote } = isReplaced(state.fold, ask)
+    ? { voter: state.voter, vote: 'taken' as const }
+    : castVote(state.voter, ask, uptimeOf(now));
   const { fences } = voter;
   if (fences !== state.voter.fences) effects.push({ tag: 'persist', ops: [], records: { fences } });
   state.voter = voter;

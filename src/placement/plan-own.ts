@@ -6,13 +6,16 @@ import { settleDuplicate } from './duplicates.ts';
 import { misfitOf, stoppedVolume } from './eligible.ts';
 import type { Context } from './plan-context.ts';
 import { ROLLING_MAX, isRolling, renewSlot, renewStopFirst } from './renew.ts';
-import type { PlacementAction, WantedSlot } from './types.ts';
+import type { PlacementAction, PlacementInput, WantedSlot } from './types.ts';
 import { vacancyOf } from './vacancy.ts';
 import { stopsFirst } from './wanted.ts';
 import { awaitsSwitch } from './seat-slots.ts';
 
 /** Plans this peer's dynos: stops those that are unwanted or have lost their slot, and updates the rest. */
-export function planOwn({ snapshot, wanted }: Context): readonly PlacementAction[] {
+export function planOwn(
+  { snapshot, wanted }: Context,
+  { lacksLease }: PlacementInput,
+): readonly PlacementAction[] {
   if (snapshot.unsettled.size === 0) return [];
   const me = snapshot.byId.get(snapshot.me);
   const unsettled = ownUnsettled(snapshot, me?.facts.dynos ?? []);
@@ -49,7 +52,7 @@ export function planOwn({ snapshot, wanted }: Context): readonly PlacementAction
       const stops = renewStopFirst(
         slot,
         facts,
-        canStart && count < ROLLING_MAX && !awaitsSwitch(slot, facts),
+        canStart && count < ROLLING_MAX && !awaitsSwitch(slot, facts) && lacksLease?.(slot) !== true,
       );
       if (stops.length > 0) rolling.set(slot.app, count + 1);
       actions.push(...stops);

@@ -35,6 +35,7 @@ import type { Brake } from './takeover.ts';
 import { nextBrake } from './takeover.ts';
 import type { PlacementAction, PlacementInput, Unplaced } from './types.ts';
 import { compareSlots, compareText } from './wanted.ts';
+import { needsLease } from './needs-lease.ts';
 
 /** What this peer remembers between plans. Times are mono ms. */
 export type PlacementState = {
@@ -94,7 +95,7 @@ export function planPlacement(state: PlacementState, input: PlacementInput, now:
   const resting = nextResting(state.resting, snapshot, now.mono);
   const context: Context = { snapshot, wanted, brake, resting, now: now.mono };
   const balance = nextBalance(state.balance, snapshot, now.mono);
-  const own = planOwn(context);
+  const own = planOwn(context, input);
   // From here on, the snapshot includes the predicted assignments of open slots.
   const open = planOpen(context, state.openSince);
   const warm = planWarm(context, input, state.warmth);
@@ -102,14 +103,14 @@ export function planPlacement(state: PlacementState, input: PlacementInput, now:
   return {
     state: { lapsed, openSince: open.openSince, brake, balance, resting, warmth: warm.warmth, index, wakeAt },
     actions: [...own, ...open.actions, ...warm.actions],
-    unplaced: [...open.unplaced, ...waitingSingletons(context, open.unplaced)],
+    unplaced: [...open.unplaced, ...waitingForLeases(context, open.unplaced)],
   };
 }
 
-/** Singletons that a live peer has claimed but cannot start yet. */
-function waitingSingletons({ snapshot, wanted }: Context, known: readonly Unplaced[]): readonly Unplaced[] {
-  return wanted.flatMap(({ slot, singleton }) => {
-    if (singleton !== true || known.some((each) => each.slot === slot)) return [];
+/** Slots that a live peer has claimed but cannot start yet. */
+function waitingForLeases({ snapshot, wanted }: Context, known: readonly Unplaced[]): readonly Unplaced[] {
+  return wanted.filter(needsLease).flatMap(({ slot }) => {
+    if (known.some((each) => each.slot === slot)) return [];
     const [reason] = snapshot.peers
       .filter(({ verdict }) => verdict === 'alive')
       .flatMap(({ facts }) => facts.waits?.[slot] ?? []);

@@ -2,6 +2,7 @@ import type { PeerId } from '../ids.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import { digest } from '../ledger/codec.ts';
 import type { View } from '../ledger/view.ts';
+import { failsOver } from '../ledger/volumes/holders.ts';
 import { lostVolumeText, lostWith } from '../ledger/volumes/lost-volume.ts';
 import { mountedBy, shareKey, sharesFrom } from '../ledger/volumes/shares.ts';
 import type { Volume, VolumeShare } from '../ledger/volumes/volume-types.ts';
@@ -29,6 +30,7 @@ export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolu
           ...(share?.isReadOnly === true && { isReadOnly: true }),
           ...(owner.id !== app.id && { owner: owner.name }),
           ...(volume.from !== null && volume.from.peer !== writerOf(volume) && { left: volume.from.peer }),
+          ...(failsOver(volume) && { isLeased: true }),
           stopped: whyStopped(view, owner, volume),
         },
       ];
@@ -41,11 +43,12 @@ export function volumeCommand(verb: 'info' | 'recover', { name, owner = 'APP' }:
   return `kith volumes:${verb} ${name} -a ${owner}`;
 }
 
-/** Extends a slot's generation, so that a changed share or a restored volume replaces its dyno. */
+/** Extends a slot's generation, so that a changed share, a restored volume or a change of failover replaces its dyno. */
 export function sharesMark(view: Apps, app: App, type: string): string {
-  const marks = mountedBy(view, app, type).flatMap(({ share, volume }) =>
-    share === null ? [] : `${share.by}/${volume?.place.copy}`,
-  );
+  const marks = mountedBy(view, app, type).flatMap(({ share, volume }) => [
+    ...(share === null ? [] : [`${share.by}/${volume?.place.copy}`]),
+    ...(volume !== null && failsOver(volume) ? [`lease/${volume.id}`] : []),
+  ]);
   return marks.length === 0 ? '' : `.${digest(marks.sort().join(' ')).slice(0, 8)}`;
 }
 

@@ -56,6 +56,8 @@ export type SlotVolume = {
   /** The volume has a share, so it needs Docker. */
   readonly isShared?: true;
   readonly isReadOnly?: true;
+  /** The dyno runs only under the volume's lease; see `src/leases/volume-lease.ts`. */
+  readonly isLeased?: true;
   /** The name of the volume's app, if it is not the dyno's. */
   readonly owner?: string;
   /** Why the volume's dynos must not run now, completing `Its volume "data" …`; null if they may run. */
@@ -78,6 +80,8 @@ export type PlacementInput = {
   /** Every member with known facts, self included (self's facts are up to date and `alive`). */
   readonly peers: readonly PlacementPeer[];
   readonly members: number;
+  /** Whether a new local dyno would have to wait for the lease of a volume. */
+  readonly lacksLease?: (slot: WantedSlot) => boolean;
 };
 
 /** What this peer should do now. */

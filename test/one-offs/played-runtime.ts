@@ -10,6 +10,7 @@ import type { SlotVolume } from '../../src/placement/types.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { DynoRuntimeEvent, DynoSpec, Runtime } from '../../src/interfaces/runtime.ts';
+import { OneOffLeases } from '../../agent/one-offs/one-off-leases.ts';
 
 export const release = { id: 'r1', slug: { id: 's1', processTypes: {} } } as unknown as Release;
 
@@ -91,6 +92,11 @@ export function openStage(): Stage {
     tasks: new Tasks(log),
     log,
     when: new Changes().when,
+    leases: new OneOffLeases({
+      dispatch() {},
+      whyUnleased: () => 'Too few peers',
+      files: { path: (dyno) => dyno, read: () => 0, extend() {}, async remove() {} },
+    }),
     onUnmounted() {},
     holders: () => [],
     environment: () => ({}),

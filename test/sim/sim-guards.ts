@@ -3,7 +3,7 @@ import type { ClockQueue } from './clock-queue.ts';
 
 const POLL_MS = 200;
 
-/** A host's uptime clock, and the guards that kill its singletons by that clock. Both outlive the agent. */
+/** A host's uptime clock, and the guards that kill its leased dynos by that clock. Both outlive the agent. */
 export class SimGuards {
   /** How late a guard kills. Tests raise it to break the lease. */
   lateMs = 0;
@@ -26,6 +26,10 @@ export class SimGuards {
 
   extend(dyno: DynoId, until: number): void {
     if (this.holds(dyno)) this.#ends.set(dyno, until);
+  }
+
+  endOf(dyno: DynoId): number {
+    return this.#ends.get(dyno) ?? 0;
   }
 
   /** True for a dyno without a lease, too. */

@@ -69,6 +69,7 @@ export class SimRuntime {
       claimedAt: life.claimedAt,
       crashes: life.crashes,
       ...(life.token === undefined ? {} : { token: life.token }),
+      leasedUntil: this.guards.endOf(life.dyno),
       launchedAt: life.launchedAt.wall,
       address: life.slot.listens ? addressOf(port) : null,
       listening: isUp,
