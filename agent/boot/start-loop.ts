@@ -14,7 +14,7 @@ import type { ListenPorts } from './past.ts';
 import { openWebPorts, tallyHostPorts } from './web-ports.ts';
 import type { AllServices } from './user-services.ts';
 import { LeaseFiles } from '../peer/lease-files.ts';
-import { needsLease } from '../../src/placement/needs-lease.ts';
+import { needsLease } from '../../src/limits/needs-lease.ts';
 
 /** Starts the loop with what the last agent left running, and connects the sources of its events. */
 export async function startLoop(parts: AsyncDisposableStack, agent: AllServices): Promise<void> {

@@ -28,7 +28,7 @@ import type { OutputPositions } from './output-positions.ts';
 import { untilStarted } from './starting-file.ts';
 import type { LeaseFiles } from './lease-files.ts';
 import { nameApp } from '../../src/text/name-app.ts';
-import { needsLease } from '../../src/placement/needs-lease.ts';
+import { needsLease } from '../../src/limits/needs-lease.ts';
 
 /** Other routers may still send requests until they learn that a dyno is stopping. */
 const ROUTES_SPREAD_MS = 250;

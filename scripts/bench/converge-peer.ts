@@ -26,6 +26,7 @@ import type { FromPeer, Mark, ToPeer } from './converge-messages.ts';
  */
 const UNUSED_EFFECTS = [
   'dyno',
+  'oneOffLease',
   'removeDyno',
   'warm',
   'release',

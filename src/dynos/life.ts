@@ -29,7 +29,7 @@ import { FETCH_TIMEOUT_MS, KILL_AGAIN_MS } from './timeouts.ts';
 import { backOff, crash, terminate, toUp } from './transitions.ts';
 import type { DynoEffect, DynoEvent, DynoLife, DynoState } from './types.ts';
 import { withReplica } from './replica-role.ts';
-import { needsLease } from '../placement/needs-lease.ts';
+import { needsLease } from '../limits/needs-lease.ts';
 
 /** Log lines for a dyno that the kernel killed for using twice its memory quota. */
 const MEMORY_KILLED: readonly DynoEffect[] = [log(R15), log('Stopping process with SIGKILL')];

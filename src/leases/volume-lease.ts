@@ -23,7 +23,8 @@ const withMirrors = fromValues((app: App): readonly OwnedVolume[] =>
 
 /** The volumes that have or had a mirror, by the slot of their lease. */
 export const leasableVolumes: (apps: View['apps']) => ReadonlyMap<SlotKey, OwnedVolume> = fromMap(
-  (apps: View['apps']) => new Map(withMirrors(apps).map((owned) => [volumeSlot(owned.volume.id), owned])),
+  (apps: ReadonlyMap<unknown, App>) =>
+    new Map(withMirrors(apps).map((owned) => [volumeSlot(owned.volume.id), owned])),
 );
 
 export function volumeSlot(volume: VolumeId): SlotKey {
@@ -51,7 +52,8 @@ export function isReplaced(fold: Fold, { slot, dyno }: Bidder): boolean {
   const copy = dyno.slice(volume.id.length + 1);
   if (copy === volume.place.copy) return false;
   return (
-    copy === volume.from?.copy || fold.apps.get(app.id)?.volumes.get(volume.id)?.ready.has(copy) === true
+    copy === volume.from?.copy ||
+    fold.state.apps.get(app.id)?.volumes.get(volume.id)?.ready.has(copy) === true
   );
 }
 

@@ -3,7 +3,7 @@ import { nextDynoWake } from '../dynos/life.ts';
 import type { DynoLife } from '../dynos/types.ts';
 import type { PeerState } from './state.ts';
 import { fromChunks, fromMap, joined } from '../collections/from-values.ts';
-import { needsLease } from '../placement/needs-lease.ts';
+import { needsLease } from '../limits/needs-lease.ts';
 
 type BusyDynos = {
   readonly crashed: readonly DynoLife[];

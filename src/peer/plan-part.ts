@@ -76,4 +76,7 @@ function place(work: Work): void {
   state.placement = plan.state;
   if (plan.unplaced.length > 0 || state.unplaced.length > 0) state.unplaced = plan.unplaced;
   for (const action of plan.actions) act(work, action);
+  // A dyno without a process is gone at once, so no exit prompts the plan that starts its successor.
+  if (plan.actions.some((action) => action.tag === 'stop' && !state.dynos.has(action.dyno)))
+    state.routineAt = now.mono + 1;
 }

@@ -14,7 +14,7 @@ import { awaitsSwitch } from './seat-slots.ts';
 /** Plans this peer's dynos: stops those that are unwanted or have lost their slot, and updates the rest. */
 export function planOwn(
   { snapshot, wanted }: Context,
-  { lacksLease }: PlacementInput,
+  lacksLease?: PlacementInput['lacksLease'],
 ): readonly PlacementAction[] {
   if (snapshot.unsettled.size === 0) return [];
   const me = snapshot.byId.get(snapshot.me);

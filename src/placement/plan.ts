@@ -35,7 +35,7 @@ import type { Brake } from './takeover.ts';
 import { nextBrake } from './takeover.ts';
 import type { PlacementAction, PlacementInput, Unplaced } from './types.ts';
 import { compareSlots, compareText } from './wanted.ts';
-import { needsLease } from './needs-lease.ts';
+import { needsLease } from '../limits/needs-lease.ts';
 
 /** What this peer remembers between plans. Times are mono ms. */
 export type PlacementState = {
@@ -95,7 +95,7 @@ export function planPlacement(state: PlacementState, input: PlacementInput, now:
   const resting = nextResting(state.resting, snapshot, now.mono);
   const context: Context = { snapshot, wanted, brake, resting, now: now.mono };
   const balance = nextBalance(state.balance, snapshot, now.mono);
-  const own = planOwn(context, input);
+  const own = planOwn(context, input.lacksLease);
   // From here on, the snapshot includes the predicted assignments of open slots.
   const open = planOpen(context, state.openSince);
   const warm = planWarm(context, input, state.warmth);

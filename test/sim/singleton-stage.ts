@@ -6,7 +6,7 @@ import { Stage } from './stage.ts';
 
 export const WORKER = 'worker' as ProcessType;
 
-const KINDS: readonly FaultKind[] = [
+export const LEASE_FAULTS: readonly FaultKind[] = [
   'agent-crash',
   'host-kill',
   'power-loss',
@@ -33,7 +33,7 @@ const KINDS: readonly FaultKind[] = [
   'remove',
 ];
 /** The drift that docs/dynos.md allows. */
-const DRIFT = 0.05;
+export const DRIFT = 0.05;
 const BLOWS = 6;
 
 /** A cluster with one singleton. Every start is checked: no other copy runs, and the fencing token has risen. */
@@ -87,7 +87,7 @@ export class SingletonStage extends Stage {
 
 /** Aims long faults at the singleton's host, on top of random ones. Returns how often the singleton started. */
 export function playSingleton(seed: number): number {
-  const stage = new SingletonStage(1 + (seed % 5), seed, KINDS);
+  const stage = new SingletonStage(1 + (seed % 5), seed, LEASE_FAULTS);
   const { random, faults } = stage.sim;
   faults.run(random.between(6_000, 40_000));
   for (let blow = 0; blow < BLOWS; blow += 1) {

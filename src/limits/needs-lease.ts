@@ -1,4 +1,4 @@
-import type { WantedSlot } from './types.ts';
+import type { WantedSlot } from '../placement/types.ts';
 
 /** Whether the slot's dyno runs only under a guard; see `src/leases/lease.ts`. */
 export function needsLease({ singleton, volumes }: WantedSlot): boolean {
