@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { VolumeId } from '../../src/ids.ts';
 import type { Freezer } from '../../src/interfaces/freezer.ts';
+import type { StillTrees } from '../../src/interfaces/still-trees.ts';
 import { volumesOf } from '../../src/placement/slot-volumes.ts';
 import { volumeMounts } from '../../src/volumes/mount-of.ts';
 import type { AgentJobs } from '../jobs/agent-jobs.ts';
@@ -15,6 +16,7 @@ import { mayRemove } from '../release-phase/may-remove.ts';
 import { ReleaseRunner } from '../release-phase/release-runner.ts';
 import type { UnprovenDynos } from '../health/unproven-dynos.ts';
 import { performDynoEffects } from './dyno-effects.ts';
+import { AgentStillTrees } from '../still-trees/still-trees.ts';
 import { VolumeFolders } from '../volumes/volume-folders.ts';
 import { AgentVolumes } from '../volumes/volumes.ts';
 import type { AgentContext } from './context.ts';
@@ -30,6 +32,7 @@ import { onlineBackup } from '../databases/online-backup.ts';
 export type DynoServices = LocalPeerServices & {
   readonly dynos: DynoManager;
   readonly freezer: Freezer;
+  readonly stillTrees: StillTrees;
   readonly unproven: UnprovenDynos;
   readonly oneOffs: OneOffs;
   readonly jobs: AgentJobs;
@@ -77,7 +80,14 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     log: log.child({ component: 'volumes' }),
   });
   const { freezer } = agent.runtime;
-  return { ...local, dynos, freezer, unproven, jobs, oneOffs, releaseRunner, volumes, replicas };
+  const stillTrees = new AgentStillTrees({
+    ...agent,
+    localPeer,
+    folders,
+    freezer,
+    dir: join(dir.path, 'volumes', '.still'),
+  });
+  return { ...local, dynos, freezer, stillTrees, unproven, jobs, oneOffs, releaseRunner, volumes, replicas };
 }
 
 function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {

@@ -1,0 +1,112 @@
+import { existsSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { PlatformError } from '../../src/errors.ts';
+import type { PeerId, VolumeId } from '../../src/ids.ts';
+import type { Freezer } from '../../src/interfaces/freezer.ts';
+import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
+import type { MirrorEngine, Mirrors } from '../../src/interfaces/mirrors.ts';
+import type { StillReading, StillTrees } from '../../src/interfaces/still-trees.ts';
+import type { VolumeRef } from '../../src/interfaces/volumes.ts';
+import { mirrorOf, writerOf } from '../../src/ledger/volumes/holders.ts';
+import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
+import { mirrorStatus } from '../../src/mirrors/mirror-status.ts';
+import { Semaphore } from '../lib/waiting/semaphore.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
+import { readInUse } from './read-in-use.ts';
+import { removeTree } from './tree-thread.ts';
+
+export type StillTreeParts = {
+  /** On the volumes' file system. */
+  readonly dir: string;
+  readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers'>;
+  readonly folders: {
+    path(volume: VolumeId, copy: string): string;
+    held(): readonly { readonly volume: VolumeId }[];
+  };
+  readonly freezer: Freezer;
+  readonly mirrors?: Pick<Mirrors, 'refresh'>;
+  readonly mirrorEngine?: Pick<MirrorEngine, 'holdStill'>;
+  readonly tasks: Tasks;
+};
+
+export class AgentStillTrees implements StillTrees {
+  readonly #parts: StillTreeParts;
+  readonly #turns = new Map<VolumeId, Semaphore>();
+  readonly #swept: Promise<unknown>;
+
+  constructor(parts: StillTreeParts) {
+    this.#parts = parts;
+    const swept = this.#sweep();
+    parts.tasks.run('clean up after interrupted backups', () => swept);
+    this.#swept = Promise.allSettled([swept]);
+  }
+
+  readerOf(ref: VolumeRef): PeerId {
+    const volume = this.#mustFind(ref);
+    const mirror = mirrorStatus(this.#parts.localPeer.peers(), volume);
+    return mirror?.isCurrent === true && mirror.problem === null ? mirror.peer : writerOf(volume);
+  }
+
+  async read<T>(ref: VolumeRef, reading: StillReading<T>): Promise<T> {
+    const turn = this.#turns.get(ref.volume) ?? new Semaphore(1);
+    this.#turns.set(ref.volume, turn);
+    await this.#swept;
+    return await turn.run(reading.signal, () =>
+      writerOf(this.#mustFind(ref)) === this.#parts.localPeer.self
+        ? this.#readOwn(ref, reading)
+        : this.#readMirror(ref, reading),
+    );
+  }
+
+  async #readOwn<T>(ref: VolumeRef, reading: StillReading<T>): Promise<T> {
+    const { dir, folders, freezer } = this.#parts;
+    const { id, place } = this.#mustFind(ref);
+    const mustBeCurrent = (): void => {
+      const volume = this.#mustFind(ref);
+      if (!volume.ready || volume.place.copy !== place.copy) throw moved(volume);
+    };
+    const paths = {
+      source: folders.path(id, place.copy),
+      dir: join(dir, id),
+      lastPath: join(dir, `${id}.last`),
+    };
+    return await readInUse({ ...paths, freezer, mustBeCurrent }, reading);
+  }
+
+  async #readMirror<T>(ref: VolumeRef, { work, signal }: StillReading<T>): Promise<T> {
+    const { localPeer, mirrors, mirrorEngine } = this.#parts;
+    if (mirrors === undefined || mirrorEngine === undefined) throw moved(this.#mustFind(ref));
+    const at = Date.now();
+    await mirrors.refresh(ref, signal);
+    const volume = this.#mustFind(ref);
+    if (mirrorOf(volume)?.peer !== localPeer.self) throw moved(volume);
+    return await mirrorEngine.holdStill(volume.id, (folder, lost) =>
+      work({ folder, at, signal: AbortSignal.any([signal, lost]) }),
+    );
+  }
+
+  /** Removes all trees, and the lists of volumes that have left this host. */
+  async #sweep(): Promise<void> {
+    const { dir, folders } = this.#parts;
+    if (!existsSync(dir)) return;
+    for (const name of await readdir(dir)) {
+      const isKept = folders.held().some(({ volume }) => name.startsWith(`${volume}.last`));
+      if (!isKept) await removeTree(join(dir, name));
+    }
+  }
+
+  #mustFind({ app, volume }: VolumeRef): Volume {
+    const found = this.#parts.localPeer.view().apps.get(app)?.volumes.get(volume);
+    if (found !== undefined) return found;
+    throw new PlatformError('not_found', 'Cannot read the volume: it has been destroyed', {
+      resource: 'volume',
+    });
+  }
+}
+
+function moved({ name }: Volume): PlatformError {
+  return new PlatformError('unavailable', `Cannot read volume "${name}": it is being moved or restored`, {
+    hint: 'Try again when that has finished',
+  });
+}
