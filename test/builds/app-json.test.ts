@@ -95,7 +95,7 @@ test('warns about a required config var with an empty value', async () => {
   await setUpConfig(localPeer, localPeer.app(id), { env }, 'me@example.com', (line) => lines.push(line));
   expect(lines).toEqual([
     '-----> Setting config vars from app.json: TOKEN, MAY, EMPTY',
-    ' !     app.json requires the config var TOKEN, which has no value: kith config:set TOKEN=VALUE -a blog',
+    ' !     app.json requires the config var TOKEN, which has no value: kith config:set TOKEN=VALUE -a APP',
   ]);
 });
 

@@ -41,7 +41,7 @@ test('rejects an unbuilt app in an unsupported language and suggests a fix', asy
   expect(output).toContain(
     ' !     Push rejected, this app uses Java, and no bundled buildpack installs its dependencies.',
   );
-  expect(output).toContain('Run `kith buildpacks:set heroku/java -a blog`, and push again.');
+  expect(output).toContain('Run `kith buildpacks:set heroku/java -a shop`, and push again.');
   expect((await peer.build(app, { ...refused, 'index.html': 'x' })).output).toContain('app uses Java');
 
   const brought = { 'pom.xml': '<project/>', 'shop.jar': 'PK\0', Procfile: 'web: java -jar shop.jar\n' };
