@@ -12,17 +12,21 @@ import { type BackupParts, type Chunks, AS_AGENT, backupDeadline, failureText } 
 import { S3Storage } from './s3-storage.ts';
 import type { BackupStorage } from './storage.ts';
 import { readBlob } from './temporary-blob.ts';
+import { bucketOf } from './bucket-of.ts';
+import { openFiles } from './restic/open-files.ts';
+import { freeSpace } from './restic/upkeep.ts';
 
 const OPEN_MS = 30_000;
 
 /** Null for a peer, which keeps backups as blobs. Call it on the target's host. */
-export function storageOf(parts: BackupParts, target: BackupTarget): BackupStorage | null {
-  const { localPeer } = parts;
+export function storageOf(
+  parts: BackupParts,
+  target: BackupTarget,
+  signal = parts.closing,
+): BackupStorage | null {
   if (target.type === 'peer') return null;
-  if (target.type === 'directory') return new DirectoryStorage(target.path);
-  const secret = localPeer.open('cluster', BACKUP_SECRETS.s3, target.secret);
-  const rules = { allowed: localPeer.view().allowedNetworks, trustsProxy: true };
-  return new S3Storage({ ...target, secret, rules, signal: backupDeadline(parts) });
+  if (target.type === 'directory') return new DirectoryStorage(target.path, parts.localPeer.self);
+  return new S3Storage(bucketOf(parts, target, AbortSignal.any([signal, backupDeadline(parts)])));
 }
 
 /** Reads a backup from any location. Fails at the end if its checksum differs from the ledger's. */
@@ -64,11 +68,18 @@ export async function openBackup(parts: BackupParts, backup: StoredBackup): Prom
 }
 
 /** Deletes the file before its record, so that a failed deletion is repeated. */
-export async function destroyBackup(parts: BackupParts, backup: StoredBackup): Promise<void> {
+export async function destroyBackup(
+  parts: BackupParts,
+  backup: StoredBackup,
+  { isPrunedLater = false } = {},
+): Promise<void> {
   await removeBackupFile(parts, backup);
   await parts.localPeer.command({ type: 'backup.forget', run: backup.run.id }, AS_AGENT);
   // A blob on another host is left to garbage collection.
   await parts.volumes.drop(backup.file.sha256);
+  const { name, passphrase, restic } = backup.file;
+  if (restic !== undefined && name !== null && !isPrunedLater)
+    await freeSpace(parts, { target: backup.schedule.target, name, passphrase });
 }
 
 export async function removeBackupFile(parts: BackupParts, backup: StoredBackup): Promise<void> {
@@ -76,6 +87,9 @@ export async function removeBackupFile(parts: BackupParts, backup: StoredBackup)
   const { schedule, run, file } = backup;
   const keeper = keeperOfBackup(backup) ?? localPeer.self;
   if (file.name === null || localPeer.view().members.get(keeper)?.state === 'removed') return;
-  if (keeper === localPeer.self) await storageOf(parts, schedule.target)?.remove(file.name);
+  const repository = { target: schedule.target, name: file.name, passphrase: file.passphrase };
+  if (file.restic !== undefined)
+    await openFiles(parts, repository, parts.closing).remove(`snapshots/${file.sha256}`);
+  else if (keeper === localPeer.self) await storageOf(parts, schedule.target)?.remove(file.name);
   else await askBackupPeer(parts, keeper, { do: 'remove', run: run.id }, anyReply);
 }

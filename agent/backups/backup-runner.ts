@@ -1,14 +1,17 @@
-import { peerRef } from '../../src/api/peer-names.ts';
-import { nextBackup } from '../../src/backups/next-backup.ts';
+import { mustFindApp } from '../../src/api/app.ts';
+import { mustFindVolume } from '../../src/api/volume.ts';
+import { ATTEMPTS_MAX, nextBackup } from '../../src/backups/next-backup.ts';
 import { unreachableData } from '../../src/backups/obstacles.ts';
-import { expiredRuns } from '../../src/backups/retention.ts';
+import { PlatformError } from '../../src/errors.ts';
 import type { OpId } from '../../src/ids.ts';
 import { BACKUP_ERROR_LENGTH_MAX } from '../../src/ledger/backups/backup-bodies.ts';
 import { backupRunsOf } from '../../src/ledger/backups/backup-duties.ts';
-import type { BackupSchedule, BackupTarget } from '../../src/ledger/backups/backup-types.ts';
+import type { BackupSchedule } from '../../src/ledger/backups/backup-types.ts';
+import { isNoSpace } from '../lib/files/no-space.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
-import { storageOf, destroyBackup } from './backup-files.ts';
+import { removeExpired, tidyRepository } from './after-backup.ts';
+import { storageOf } from './backup-files.ts';
 import { blobGaps } from './cluster-archive.ts';
 import { makeBackup, type MadeBackup } from './make-backup.ts';
 import {
@@ -19,32 +22,59 @@ import {
   isPeerAlive,
   failureText,
 } from './parts.ts';
-import type { BackupStorage } from './storage.ts';
+import { makeSnapshot } from './restic/make-snapshot.ts';
+import type { Repository } from './restic/repository-files.ts';
+import { repositoryOf } from './restic/restic-hosts.ts';
+import { type BackupJob, RunningBackups } from './running-backups.ts';
+import { TargetChecks } from './target-checks.ts';
+import { mustFitArchive } from './target-room.ts';
 
 /** After a power cut, other hosts and mounts get this long to come up before their absence counts as a failure. */
 const STARTING_MS = 3 * 60_000;
 /** Schedules with the same time can collide, for example when one pauses the server that another dumps. */
 const SECOND_TRY_MS = 45_000;
-/** An unreachable NFS server blocks file operations instead of failing them. */
-const CHECK_MS = 30_000;
+/** Leaves room beside a first backup that takes days. Each restic needs hundreds of MiB. */
+const RESTICS_MAX = 2;
 
-/** Runs backups on this host, one at a time, and records their outcomes. */
+type Order = {
+  readonly schedule: BackupSchedule;
+  readonly isManual: boolean;
+  /** Null for an archive. */
+  readonly repository: Repository | null;
+  readonly job: BackupJob;
+};
+
+/** Runs backups on this host, and records their outcomes. */
 export class BackupRunner {
+  readonly running: RunningBackups;
   readonly #parts: BackupParts;
-  readonly #turns = new Semaphore(1);
-  /** Checks that have not returned, by location. Another would block one more of Node's few file threads. */
-  readonly #checks = new Map<string, Promise<string | null>>();
+  readonly #targets: TargetChecks;
+  readonly #archives = new Semaphore(1);
+  readonly #restics = new Semaphore(RESTICS_MAX);
+  readonly #subjects = new Map<string, Semaphore>();
 
   constructor(parts: BackupParts) {
     this.#parts = parts;
+    this.#targets = new TargetChecks(parts);
+    this.running = new RunningBackups(parts);
   }
 
   /** @returns the op that records the outcome, or null if there was nothing to do */
-  run(schedule: BackupSchedule, isManual: boolean): Promise<OpId | null> {
-    return this.#turns.run(this.#parts.closing, () => this.#run(schedule, isManual));
+  async run(schedule: BackupSchedule, isManual: boolean, usesRestic: boolean): Promise<OpId | null> {
+    const { closing } = this.#parts;
+    using job = this.running.start(schedule.id);
+    const repository = usesRestic ? repositoryOf(schedule) : null;
+    const key = JSON.stringify(schedule.subject);
+    const ofSubject = this.#subjects.get(key) ?? new Semaphore(1);
+    this.#subjects.set(key, ofSubject);
+    const ofEngine = repository === null ? this.#archives : this.#restics;
+    return await ofSubject.run(closing, () =>
+      ofEngine.run(closing, () => this.#run({ schedule, isManual, repository, job })),
+    );
   }
 
-  async #run(schedule: BackupSchedule, isManual: boolean): Promise<OpId | null> {
+  async #run(order: Order): Promise<OpId | null> {
+    const { schedule, isManual, repository, job } = order;
     const parts = this.#parts;
     const { localPeer, addons } = parts;
     const { id, subject, target } = schedule;
@@ -52,23 +82,25 @@ export class BackupRunner {
     const [last] = backupRunsOf(localPeer.view(), id);
     const step = isManual ? 'due' : nextBackup(schedule, last, at);
     if (step === 'wait') return null;
-    const noTarget = await this.#checkTarget(target);
-    const noData = unreachableData(localPeer.view(), subject, addons.serverApp(POSTGRESQL_SERVICE), (peer) =>
-      isPeerAlive(parts, peer),
+    const noTarget = await this.#targets.whyNot(target, repository);
+    const noData = unreachableData(
+      localPeer.view(),
+      subject,
+      addons.serverApp(POSTGRESQL_SERVICE),
+      (peer) => isPeerAlive(parts, peer),
+      schedule.without,
     );
     const lacksBlobs = subject.type === 'cluster' && isAnyHostOff(parts) && blobGaps(parts).length > 0;
     const isHindered = noTarget !== null || noData !== null || lacksBlobs;
     const isStarting = !isManual && last !== undefined && performance.now() < STARTING_MS;
     if (isHindered && (step === 'retry' || isStarting)) return null;
 
+    // An archive can wait on this host for its target. A repository may be far too large for that.
+    const obstacle = subject.type === 'cluster' ? null : (noData ?? (repository === null ? null : noTarget));
     const { file, faults } =
-      noData !== null && subject.type !== 'cluster'
-        ? { file: null, faults: [noData] }
-        : await this.#make(
-            schedule,
-            noTarget === null ? storageOf(parts, target) : null,
-            isManual || isHindered,
-          );
+      obstacle === null
+        ? await this.#attempt(order, noTarget === null, isManual || isHindered)
+        : { file: null, faults: [obstacle] };
     const detour =
       noTarget === null || file === null ? [] : [noTarget, `The backup is kept on "${parts.name}" instead`];
     const error = [...detour, ...faults].join('. ').slice(0, BACKUP_ERROR_LENGTH_MAX) || null;
@@ -80,57 +112,47 @@ export class BackupRunner {
       at,
       file,
       error,
+      // Neither a retry nor a time that passed meanwhile may restart a cancelled backup.
+      ...(job.signal.aborted && file === null && { attempts: ATTEMPTS_MAX, at: Date.now() }),
     };
     const [op = null] = await localPeer.command({ type: 'backup.run', outcome }, AS_AGENT);
-    await this.#prune(schedule, noTarget === null);
+    job.finish();
+    await removeExpired(parts, schedule, noTarget === null);
+    if (repository !== null && !isHindered)
+      await tidyRepository(parts, id, repository, { error, signal: job.signal });
     return op;
   }
 
-  async #make(
-    schedule: BackupSchedule,
-    storage: BackupStorage | null,
-    isLastTry: boolean,
-  ): Promise<MadeBackup> {
+  async #make({ schedule, repository, job }: Order, hasTarget: boolean): Promise<MadeBackup> {
+    const parts = this.#parts;
+    const { target, subject } = schedule;
+    job.signal.throwIfAborted();
+    job.report(0, null);
+    if (repository !== null && subject.type === 'volume') {
+      const { id } = mustFindVolume(mustFindApp(parts.localPeer.view(), subject.app), subject.name);
+      return {
+        file: await makeSnapshot(parts, repository, { app: subject.app, volume: id }, job),
+        faults: [],
+      };
+    }
+    if (!hasTarget || target.type !== 's3')
+      await mustFitArchive(parts, schedule, hasTarget && target.type === 'directory' ? target.path : null);
+    return makeBackup(parts, schedule, hasTarget ? storageOf(parts, target, job.signal) : null, job);
+  }
+
+  async #attempt(order: Order, hasTarget: boolean, isLastTry: boolean): Promise<MadeBackup> {
     const { closing, log } = this.#parts;
-    closing.throwIfAborted();
+    const { signal } = order.job;
     try {
-      return await makeBackup(this.#parts, schedule, storage);
+      return await this.#make(order, hasTarget);
     } catch (err) {
       closing.throwIfAborted();
-      log.warn({ schedule: schedule.id, err }, 'backup failed');
-      if (isLastTry) return { file: null, faults: [failureText(err) || 'Unknown error'] };
-      await pause(SECOND_TRY_MS * (0.5 + Math.random()), closing);
-      return this.#make(schedule, storage, true);
-    }
-  }
-
-  /** @returns why this host cannot write to the target, or null */
-  async #checkTarget(target: BackupTarget): Promise<string | null> {
-    const { localPeer, closing } = this.#parts;
-    if (target.type !== 's3' && target.peer !== localPeer.self) {
-      return `The host "${peerRef(localPeer.view(), target.peer).name}" is not reachable`;
-    }
-    if (target.type === 'peer') return null;
-    const place = target.type === 's3' ? target.url : target.path;
-    const check =
-      this.#checks.get(place) ??
-      Promise.resolve(storageOf(this.#parts, target)?.check())
-        .then(() => null, failureText)
-        .finally(() => this.#checks.delete(place));
-    this.#checks.set(place, check);
-    return Promise.race([check, pause(CHECK_MS, closing).then(() => `"${place}" is not responding`)]);
-  }
-
-  async #prune(schedule: BackupSchedule, hasTarget: boolean): Promise<void> {
-    const { localPeer, log } = this.#parts;
-    for (const run of expiredRuns(backupRunsOf(localPeer.view(), schedule.id), schedule.keep)) {
-      const { id, file } = run;
-      try {
-        if (file === null) await localPeer.command({ type: 'backup.forget', run: id }, AS_AGENT);
-        else if (hasTarget || file.name === null) await destroyBackup(this.#parts, { schedule, run, file });
-      } catch (err) {
-        log.warn({ schedule: schedule.id, file: file?.name, err }, 'failed to delete an old backup');
-      }
+      if (signal.aborted) return { file: null, faults: [failureText(signal.reason)] };
+      log.warn({ schedule: order.schedule.id, err }, 'backup failed');
+      const isFull = isNoSpace(err) || (err instanceof PlatformError && err.code === 'disk_full');
+      if (isLastTry || isFull) return { file: null, faults: [failureText(err) || 'Unknown error'] };
+      await pause(SECOND_TRY_MS * (0.5 + Math.random()), signal);
+      return this.#attempt(order, hasTarget, true);
     }
   }
 }

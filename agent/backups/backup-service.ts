@@ -9,7 +9,15 @@ import { type BackupParts, BACKUP_MS, isPeerAlive } from './parts.ts';
 
 const request = z.discriminatedUnion('do', [
   z.object({ do: z.literal('prepare'), path: z.string().nullable() }),
-  z.object({ do: z.literal('run'), schedule: z.string(), isManual: z.boolean() }),
+  z.object({
+    do: z.literal('run'),
+    schedule: z.string(),
+    isManual: z.boolean(),
+    usesRestic: z.boolean().default(false),
+  }),
+  z.object({ do: z.literal('restic') }),
+  z.object({ do: z.literal('running') }),
+  z.object({ do: z.literal('cancel'), schedule: z.string() }),
   z.object({ do: z.literal('read'), run: z.string() }),
   z.object({ do: z.literal('remove'), run: z.string() }),
   z.object({
@@ -30,10 +38,11 @@ export function askBackupPeer<Reply>(
   peer: PeerId,
   asked: BackupRequest,
   reply: z.ZodType<Reply>,
+  withinMs = BACKUP_MS,
 ): Promise<Reply> {
   mustReachPeer(parts, peer);
   return askPeer(parts.mesh, peer, withReply(backupService, reply), asked, {
-    withinMs: BACKUP_MS,
+    withinMs,
     signal: parts.closing,
   });
 }

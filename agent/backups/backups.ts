@@ -2,26 +2,26 @@
  * Each schedule is a duty. Its peer watches the time, and hands a backup that is due to the target's host, which streams
  * it into place (backup-runner.ts). If that host is off, the duty's peer keeps the backup itself and makes another when
  * the host is back. No majority is needed: at worst, both sides of a split make a backup.
+ *
+ * A restic backup goes to the host with the volume's files instead (restic/restic.ts).
  */
 import { Readable } from 'node:stream';
 import { z } from 'zod';
-import { nextBackup } from '../../src/backups/next-backup.ts';
+import { isRepositoryInUse } from '../../src/backups/restic-rules.ts';
 import { unreachableData } from '../../src/backups/obstacles.ts';
 import { recoveringPeer } from '../../src/backups/recovering-peer.ts';
 import { type StoredBackup, storedBackups } from '../../src/backups/recovery-sources.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { OpId, VolumeId } from '../../src/ids.ts';
-import type { Backups, VolumeRecovery } from '../../src/interfaces/backups.ts';
+import type { Backups, RunningBackup, VolumeRecovery } from '../../src/interfaces/backups.ts';
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
-import { backupScheduleOf, backupRunsOf } from '../../src/ledger/backups/backup-duties.ts';
 import type { BackupSchedule, BackupTarget } from '../../src/ledger/backups/backup-types.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { shortBackupId } from '../../src/ledger/backups/describe-backup.ts';
 import { closedBy } from '../../src/ledger/volumes/recovery.ts';
 import { serveStream, type StreamReply } from '../lib/peer-service/serve.ts';
 import { anyReply } from '../lib/peer-service/service.ts';
-import { idShape } from '../lib/peer-service/shapes.ts';
 import { sealStream } from './age.ts';
 import { storageOf, readBackup, openBackup, destroyBackup, removeBackupFile } from './backup-files.ts';
 import { BackupRunner } from './backup-runner.ts';
@@ -34,14 +34,15 @@ import { recoverFromBackup, volumeArchiveIn } from './recover-volume.ts';
 import { restoreCluster } from './restore-cluster.ts';
 import { promoteFollower } from './promote-follower.ts';
 import { writerOf } from '../../src/ledger/volumes/holders.ts';
+import { resticVersion } from '../lib/processes/restic-version.ts';
+import { localFiles } from './restic/open-files.ts';
+import { servePeerFiles } from './restic/peer-files.ts';
+import { repositoryOf, whyNoRestic } from './restic/restic-hosts.ts';
+import { freeSpace } from './restic/upkeep.ts';
+import { dispatchBackup, watchSchedule } from './dispatch-backup.ts';
 
-/** Timers ignore suspends and clock changes, so the time is checked instead of awaited. */
-const LOOK_MS = 30_000;
 /** Time for another peer's op to arrive. */
 const ARRIVAL_MS = 10_000;
-/** A stall of the target can break the link that carries the first request. */
-const ASKS_MAX = 2;
-const SILENCE_MS = 15_000;
 
 export class AgentBackups implements Backups {
   readonly #parts: BackupParts;
@@ -58,31 +59,17 @@ export class AgentBackups implements Backups {
 
   serve(): void {
     serveStream(this.#parts.mesh, backupService, (request) => this.#answer(request));
+    servePeerFiles(this.#parts, (place) => localFiles(this.#parts, place));
   }
 
-  async work(duty: Duty, signal: AbortSignal): Promise<void> {
-    const { localPeer } = this.#parts;
-    const countAlive = (): number => localPeer.peers().filter(({ verdict }) => verdict === 'alive').length;
-    for (;;) {
-      const [view, alive] = [localPeer.view(), countAlive()];
-      const schedule = backupScheduleOf(view, duty);
-      if (schedule === undefined) return;
-      const step = nextBackup(schedule, backupRunsOf(view, schedule.id)[0], Date.now());
-      if (step !== 'wait') {
-        await this.#awaitSilentHosts(signal);
-        await this.#runAtTarget(schedule, false);
-      }
-      const hasNews = (): boolean =>
-        localPeer.view().backups !== view.backups || (step !== 'wait' && countAlive() !== alive);
-      signal.throwIfAborted();
-      await localPeer.when(hasNews, { withinMs: LOOK_MS, signal });
-    }
+  work(duty: Duty, signal: AbortSignal): Promise<void> {
+    return watchSchedule(this.#parts, this.#runner, duty, signal);
   }
 
-  async prepare(target: BackupTarget): Promise<void> {
+  async prepare(target: BackupTarget): Promise<{ readonly isVersioned: boolean }> {
     const parts = this.#parts;
-    if (target.type === 's3' || target.peer === parts.localPeer.self)
-      await storageOf(parts, target)?.prepare();
+    const storage = storageOf(parts, target);
+    if (target.type === 's3' || target.peer === parts.localPeer.self) await storage?.prepare();
     else
       await askBackupPeer(
         parts,
@@ -90,10 +77,31 @@ export class AgentBackups implements Backups {
         { do: 'prepare', path: target.type === 'peer' ? null : target.path },
         anyReply,
       );
+    return { isVersioned: storage?.isVersioned === true };
+  }
+
+  whyNoRestic(schedule: BackupSchedule): Promise<string | null> {
+    return whyNoRestic(this.#parts, schedule);
+  }
+
+  release(schedule: BackupSchedule): void {
+    const repository = repositoryOf(schedule);
+    if (repository === null || isRepositoryInUse(this.#parts.localPeer.view(), repository.name)) return;
+    void this.running().then((all) =>
+      all.some((each) => each.schedule === schedule.id) ? undefined : freeSpace(this.#parts, repository),
+    );
+  }
+
+  running(): Promise<readonly RunningBackup[]> {
+    return this.#runner.running.everywhere();
+  }
+
+  cancel(schedule: string): Promise<boolean> {
+    return this.#runner.running.cancel(schedule);
   }
 
   async run(schedule: string): Promise<OpId> {
-    const op = await this.#runAtTarget(await this.#schedule(schedule), true);
+    const op = await dispatchBackup(this.#parts, this.#runner, await this.#schedule(schedule), true);
     return (await this.#arrived(() => this.#parts.localPeer.view().backups.runs.find(({ id }) => id === op)))
       .id;
   }
@@ -181,44 +189,15 @@ export class AgentBackups implements Backups {
     return notes;
   }
 
-  /** A host that stalls for a moment, perhaps because it is making this very backup, must not cause a failure. */
-  async #awaitSilentHosts(signal: AbortSignal): Promise<void> {
-    const { localPeer } = this.#parts;
-    const isSettled = (): boolean =>
-      localPeer.peers().every(({ verdict }) => verdict === 'alive' || verdict === 'gone');
-    await localPeer.when(isSettled, { withinMs: SILENCE_MS, signal });
-    signal.throwIfAborted();
-  }
-
-  async #runAtTarget(schedule: BackupSchedule, isManual: boolean): Promise<OpId | null> {
-    const parts = this.#parts;
-    const { id, target } = schedule;
-    const peer = target.type === 's3' ? parts.localPeer.self : target.peer;
-    for (
-      let asks = 0;
-      asks < ASKS_MAX && peer !== parts.localPeer.self && isPeerAlive(parts, peer);
-      asks += 1
-    ) {
-      try {
-        return await askBackupPeer(
-          parts,
-          peer,
-          { do: 'run', schedule: id, isManual },
-          idShape<OpId>().nullable(),
-        );
-      } catch (err) {
-        // A host that has died, or whose disk is full, cannot record its own failure.
-        parts.log.warn({ schedule: id, peer, err }, 'target failed to run a backup');
-        await this.#awaitSilentHosts(parts.closing);
-      }
-    }
-    return this.#runner.run(schedule, isManual);
-  }
-
   async #answer(asked: BackupRequest): Promise<StreamReply<unknown>> {
     const parts = this.#parts;
     if (asked.do === 'run')
-      return { reply: await this.#runner.run(await this.#schedule(asked.schedule), asked.isManual) };
+      return {
+        reply: await this.#runner.run(await this.#schedule(asked.schedule), asked.isManual, asked.usesRestic),
+      };
+    if (asked.do === 'restic') return { reply: await resticVersion() };
+    if (asked.do === 'running') return { reply: this.#runner.running.here() };
+    if (asked.do === 'cancel') return { reply: this.#runner.running.cancelHere(asked.schedule) };
     if (asked.do === 'recover') return { reply: await this.#recoverHere(asked) };
     if (asked.do === 'prepare') {
       if (asked.path !== null) await new DirectoryStorage(asked.path).prepare();

@@ -33,9 +33,20 @@ import { writerOf } from '../../src/ledger/volumes/holders.ts';
 export const CLUSTER_ENTRY = 'cluster.cbor';
 export const LEDGER_FOLDER = 'ledger/';
 
+export type PackOptions = {
+  readonly onOnline?: OnOnline;
+  /** The volumes to leave out. */
+  readonly without?: readonly VolumeId[];
+  readonly signal?: AbortSignal;
+};
+
 /** @param onGap receives a sentence about each thing that is left out, and may throw to fail the backup */
-export function packCluster(parts: BackupParts, onGap: (gap: string) => void, onOnline?: OnOnline): Chunks {
-  return packEntries(entries(parts, onGap, onOnline));
+export function packCluster(
+  parts: BackupParts,
+  onGap: (gap: string) => void,
+  options: PackOptions = {},
+): Chunks {
+  return packEntries(entries(parts, onGap, options));
 }
 
 /** The slugs, git histories and stack images that a backup would lack now. */
@@ -60,7 +71,7 @@ export async function extractVolume(
 async function* entries(
   parts: BackupParts,
   onGap: (gap: string) => void,
-  onOnline?: OnOnline,
+  { onOnline, without = [], signal }: PackOptions,
 ): AsyncGenerator<BackupEntry> {
   const { localPeer, blobs, holders } = parts;
   yield* ledgerEntries(parts);
@@ -86,16 +97,21 @@ async function* entries(
   }
   for (const gap of missingBlobs(view, (id) => skipped.has(id), wasHostOff)) onGap(gap);
   for (const { app, volume } of allVolumes(view)) {
+    if (without.includes(volume.id)) continue;
     if (!isPeerAlive(parts, writerOf(volume))) {
       onGap(unreachableVolumeText(view, { app, volume }));
       continue;
     }
-    await using packed = await packedVolume(parts, { app: app.id, volume: volume.id }, onOnline).catch(
-      (error: unknown) => {
-        onGap(`The volume "${volume.name}" of "${app.name}" is left out: ${failureText(error)}`);
-        return null;
-      },
-    );
+    await using packed = await packedVolume(
+      parts,
+      { app: app.id, volume: volume.id },
+      onOnline,
+      signal,
+    ).catch((error: unknown) => {
+      signal?.throwIfAborted();
+      onGap(`The volume "${volume.name}" of "${app.name}" is left out: ${failureText(error)}`);
+      return null;
+    });
     if (packed !== null) yield { name: volumeEntry(volume.id), size: packed.bytes, chunks: packed.read() };
   }
 }

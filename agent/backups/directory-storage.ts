@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { access, open, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
@@ -7,12 +8,17 @@ import { type Chunks, failureText, BACKUP_MS } from './parts.ts';
 import { type BackupStorage, MARKER_NAME, MARKER_TEXT } from './storage.ts';
 
 const UNFINISHED = '.kith-partial';
+/** Tells this process's unfinished files from those of a killed one. */
+const RUN = randomBytes(4).toString('hex');
 
 /** A directory on this host. A marker file tells a mounted disk or share from its empty mount point. */
 export class DirectoryStorage implements BackupStorage {
   readonly #path: string;
+  readonly #mark: string;
 
-  constructor(path: string) {
+  /** @param peer this peer's id, because several hosts may share the directory */
+  constructor(path: string, peer = '') {
+    this.#mark = `.by-${peer.slice(-12)}-`;
     this.#path = path;
   }
 
@@ -38,15 +44,15 @@ export class DirectoryStorage implements BackupStorage {
 
   async write(name: string, chunks: Chunks): Promise<void> {
     await this.check();
-    await this.#removeAbandoned();
+    await this.removeAbandoned();
     const path = join(this.#path, name);
-    // A power cut may have interrupted a write of the same name.
-    await rm(path + UNFINISHED, { force: true });
+    const draft = path + this.#mark + RUN + UNFINISHED;
+    await rm(draft, { force: true });
     try {
-      await writeFile(path + UNFINISHED, chunks, { flag: 'wx', mode: 0o600, flush: true });
-      await rename(path + UNFINISHED, path);
+      await writeFile(draft, chunks, { flag: 'wx', mode: 0o600, flush: true });
+      await rename(draft, path);
     } finally {
-      await rm(path + UNFINISHED, { force: true });
+      await rm(draft, { force: true });
     }
     await using folder = await open(this.#path);
     // Some network file systems cannot sync a directory.
@@ -64,12 +70,14 @@ export class DirectoryStorage implements BackupStorage {
   }
 
   /** Removes the unfinished files that a power cut left behind. */
-  async #removeAbandoned(): Promise<void> {
+  async removeAbandoned(): Promise<void> {
     for (const name of await readdir(this.#path)) {
       if (!name.endsWith(UNFINISHED)) continue;
       const path = join(this.#path, name);
       const found = await stat(path).catch(() => null);
-      if (found !== null && found.mtimeMs < Date.now() - BACKUP_MS) await rm(path, { force: true });
+      const isOwn = name.includes(this.#mark) && !name.includes(this.#mark + RUN);
+      if (isOwn || (found !== null && found.mtimeMs < Date.now() - BACKUP_MS))
+        await rm(path, { force: true });
     }
   }
 }

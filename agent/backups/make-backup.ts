@@ -3,15 +3,17 @@ import { mustFindApp } from '../../src/api/app.ts';
 import { backupSubjectText } from '../../src/ledger/backups/describe-backup.ts';
 import { mustFindAddon } from '../../src/api/find-addon.ts';
 import { mustFindVolume } from '../../src/api/volume.ts';
+import { allVolumes, isAmong } from '../../src/backups/obstacles.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { BACKUP_SECRETS } from '../../src/interfaces/backups.ts';
 import type { BackupFile, BackupSchedule, BackupSubject } from '../../src/ledger/backups/backup-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { sealStream } from './age.ts';
-import { packCluster } from './cluster-archive.ts';
+import { type PackOptions, packCluster } from './cluster-archive.ts';
 import { type BackupParts, type Chunks, backupDeadline } from './parts.ts';
 import type { BackupStorage } from './storage.ts';
-import { packedVolume, spool, type OnOnline } from './temporary-blob.ts';
+import { packedVolume, spool } from './temporary-blob.ts';
+import type { BackupJob } from './running-backups.ts';
 
 const EXTENSIONS = { cluster: 'tar', volume: 'tar.zst', database: 'dump' } as const;
 
@@ -21,24 +23,28 @@ export type MadeBackup = { readonly file: BackupFile | null; readonly faults: re
 /** Streams one backup into `storage`, or into this peer's blobs if that is null. */
 export async function makeBackup(
   parts: BackupParts,
-  { subject, passphrase }: BackupSchedule,
+  { subject, passphrase, without: names }: BackupSchedule,
   storage: BackupStorage | null,
+  job: BackupJob,
 ): Promise<MadeBackup> {
   const { localPeer } = parts;
   const faults: string[] = [];
   const startedAt = performance.now();
   const online: { volume: string; afterMs: number }[] = [];
-  const plain = contentOf(
-    parts,
-    subject,
-    (gap) => faults.push(gap),
-    (volume, at) => online.push({ volume, afterMs: Math.round(at - startedAt) }),
-  );
+  const without = allVolumes(localPeer.view())
+    .filter((each) => isAmong(each, names))
+    .map(({ volume }) => volume.id);
+  const deadline = AbortSignal.any([job.signal, backupDeadline(parts)]);
+  await storage?.check();
+  const plain = contentOf(parts, subject, (gap) => faults.push(gap), {
+    onOnline: (volume, at) => online.push({ volume, afterMs: Math.round(at - startedAt) }),
+    without,
+    signal: deadline,
+  });
   const content =
     passphrase === null
       ? plain
       : sealStream(plain, localPeer.open('cluster', BACKUP_SECRETS.passphrase, passphrase));
-  const deadline = backupDeadline(parts);
   const sum = createHash('sha256');
   let bytes = 0;
   async function* measured(): Chunks {
@@ -46,6 +52,7 @@ export async function makeBackup(
       deadline.throwIfAborted();
       sum.update(chunk);
       bytes += chunk.length;
+      job.report(bytes, null);
       yield chunk;
     }
   }
@@ -58,6 +65,8 @@ export async function makeBackup(
       bytes,
       gaps: faults.length,
       ...(online.length > 0 && { online }),
+      ...(without.length > 0 && { without }),
+      ...(storage?.isVersioned === true && { isVersioned: true }),
       passphrase,
     },
     faults,
@@ -68,15 +77,20 @@ async function* contentOf(
   parts: BackupParts,
   subject: BackupSubject,
   onGap: (gap: string) => void,
-  onOnline: OnOnline,
+  options: Required<PackOptions>,
 ): Chunks {
   const view = parts.localPeer.view();
-  if (subject.type === 'cluster') yield* packCluster(parts, onGap, onOnline);
+  if (subject.type === 'cluster') yield* packCluster(parts, onGap, options);
   else if (subject.type === 'database') {
-    yield* await parts.addons.dump(mustFindAddon(view, null, subject.addon), backupDeadline(parts));
+    yield* await parts.addons.dump(mustFindAddon(view, null, subject.addon), options.signal);
   } else {
     const { id } = mustFindVolume(mustFindApp(view, subject.app), subject.name);
-    await using packed = await packedVolume(parts, { app: subject.app, volume: id }, onOnline);
+    await using packed = await packedVolume(
+      parts,
+      { app: subject.app, volume: id },
+      options.onOnline,
+      options.signal,
+    );
     yield* packed.read();
   }
 }

@@ -11,6 +11,8 @@ import type { Addon } from '../../src/ledger/addons/addon-types.ts';
 import type { Ledger } from '../../src/ledger/ledger.ts';
 import type { StoredOp } from '../../src/ledger/op.ts';
 import type { Replicas } from '../../src/interfaces/replicas.ts';
+import type { StillTrees } from '../../src/interfaces/still-trees.ts';
+import type { ResticWorkspace } from './restic/workspace.ts';
 
 export type Chunks = AsyncIterable<Uint8Array>;
 
@@ -46,6 +48,9 @@ export type BackupParts = {
     unstage(volume: VolumeId, copy: string): Promise<void>;
   };
   readonly replicas: Pick<Replicas, 'force'>;
+  readonly stillTrees: StillTrees;
+  readonly resticWorkspace: ResticWorkspace;
+  readonly dir: { readonly path: string };
   readonly holders: (blob: BlobId) => readonly PeerId[];
   /** This host's name and private key. */
   readonly name: string;

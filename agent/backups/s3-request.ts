@@ -15,6 +15,7 @@ export type Bucket = {
   readonly secret: string;
   readonly rules: UrlRules;
   readonly signal: AbortSignal;
+  readonly headers?: { readonly range?: string };
 };
 
 const SILENCE_MS = 120_000;
@@ -121,6 +122,6 @@ async function sendSigned(
       ...(method === 'PUT' ? { 'content-md5': hash('md5', body, 'base64') } : {}),
     },
   }).sign();
-  const headers = Object.fromEntries(signed.headers);
+  const headers = { ...bucket.headers, ...Object.fromEntries(signed.headers) };
   return (await send(url, { rules, method, headers, body, signal, idleMs: SILENCE_MS })).body;
 }

@@ -10,6 +10,7 @@ const ABORT_MS = 10_000;
 
 /** A bucket of S3-compatible storage. @see https://docs.aws.amazon.com/AmazonS3/latest/userguide/mpuoverview.html */
 export class S3Storage implements BackupStorage {
+  isVersioned = false;
   readonly #bucket: Bucket;
 
   constructor(bucket: Bucket) {
@@ -29,7 +30,10 @@ export class S3Storage implements BackupStorage {
   }
 
   async check(): Promise<void> {
-    (await s3Request(this.#bucket, 'PUT', MARKER_NAME, Buffer.from(MARKER_TEXT))).resume();
+    const { headers } = (
+      await s3Request(this.#bucket, 'PUT', MARKER_NAME, Buffer.from(MARKER_TEXT))
+    ).resume();
+    this.isVersioned = (headers['x-amz-version-id'] ?? 'null') !== 'null';
   }
 
   async write(name: string, chunks: Chunks): Promise<void> {

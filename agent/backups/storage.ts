@@ -2,6 +2,8 @@ import type { Chunks } from './parts.ts';
 
 /** A place for backups outside the cluster. It cannot list files, so retention never sees other people's. */
 export interface BackupStorage {
+  /** Whether the place keeps deleted files. Known after a check. */
+  readonly isVersioned?: boolean;
   /** Sets the place up for a schedule, and checks that it accepts files. */
   prepare(): Promise<void>;
   /** Rejects if the place is unavailable. */

@@ -20,9 +20,10 @@ export async function packedVolume(
   parts: BackupParts,
   ref: VolumeRef,
   onOnline?: OnOnline,
+  signal?: AbortSignal,
 ): Promise<TemporaryBlob> {
   const askedAt = performance.now();
-  const { archive, bytes, onlineMs } = await parts.volumes.backup(ref);
+  const { archive, bytes, onlineMs } = await parts.volumes.backup(ref, signal);
   if (onlineMs !== undefined) onOnline?.(ref.volume, askedAt + onlineMs);
   return temporary(parts, archive, bytes);
 }

@@ -17,6 +17,7 @@ import type { HostServices } from './host-services.ts';
 import { rejoinWith } from './join.ts';
 import { webPortProblems } from './web-ports.ts';
 import { keptCopies } from '../peer/kept-copies.ts';
+import { missingRestic } from '../backups/restic/missing-restic.ts';
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
 export type LocalPeerServices = {
@@ -61,6 +62,7 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
       ...(await keptCopies(dir.path, name, fold.view)),
       ...slow,
       ...unsent,
+      await missingRestic(fold.view, self, name),
       proxy,
       restore,
     ].filter((problem) => problem !== null);

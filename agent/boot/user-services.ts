@@ -3,6 +3,7 @@ import { FORMAT_WITH_BUNDLE_CHAINS } from '../../src/ledger/format.ts';
 import { AgentBackups } from '../backups/backups.ts';
 import { AgentHistories } from '../backups/history/histories.ts';
 import type { BackupParts } from '../backups/parts.ts';
+import { ResticWorkspace } from '../backups/restic/workspace.ts';
 import { historyEngine } from '../databases/postgres/history/history-engine.ts';
 import { loadSeed } from './data-dir.ts';
 import { adoptCluster } from './join.ts';
@@ -83,6 +84,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     ...agent,
     addons,
     name: config.name,
+    resticWorkspace: new ResticWorkspace(dir.path),
     seed: () => loadSeed(dir.path),
     stageLedger: () => stageLedger(agent),
     adopt: (grant, staged) => adoptCluster(grant, staged, agent),

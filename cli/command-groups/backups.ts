@@ -7,6 +7,7 @@ export const backups: CommandGroup = {
     'backups:schedule': entry('schedule backups', () => import('../commands/backups-schedule.ts')),
     'backups:unschedule': entry('end a backup schedule', () => import('../commands/backups-unschedule.ts')),
     'backups:run': entry('run a backup schedule now', () => import('../commands/backups-run.ts')),
+    'backups:cancel': entry('cancel a running backup', () => import('../commands/backups-cancel.ts')),
     'backups:restore': entry('restore a database or volume', () => import('../commands/backups-restore.ts')),
     'backups:download': entry(
       'save a backup to a local file',

@@ -1,7 +1,9 @@
 import type { BackupResource } from '../../src/api/backup.ts';
 import { backupSchedulePath } from '../lib/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { COPY_MS } from '../lib/volumes.ts';
+
+/** The longest timer. A first backup can take days, and the agent ends one that stalls. */
+const BACKUP_MS = 2 ** 31 - 1;
 
 export default defineCommand({
   args: { schedule: { is: 'required', summary: 'id from `kith backups`' } },
@@ -11,7 +13,7 @@ export default defineCommand({
       'Backing up',
       () =>
         api.post<BackupResource>(`${backupSchedulePath(args.schedule)}/backups`, undefined, {
-          timeoutMs: COPY_MS,
+          timeoutMs: BACKUP_MS,
         }),
       ({ id, status }) => `${status}, ${id}`,
     );

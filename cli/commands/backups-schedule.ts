@@ -2,7 +2,7 @@ import { localZone } from '../lib/local-zone.ts';
 import type { BackupScheduleResource } from '../../src/api/backup.ts';
 import { type Fields, parseTarget, PASSPHRASE_HELP, readNewPassphrase } from '../lib/backups.ts';
 import { findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
-import { UsageError } from '../lib/line/cli-error.ts';
+import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
@@ -14,12 +14,14 @@ export default defineCommand({
     name: { is: 'optional', summary: 'name of the volume, or of the database if the app has several' },
   },
   flags: {
-    to: { kind: 'string', value: 'TARGET', summary: 'PEER, PEER:/DIRECTORY or https://HOST/BUCKET/PREFIX' },
+    to: { kind: 'list', value: 'TARGET', summary: 'PEER, PEER:/DIRECTORY or https://HOST/BUCKET/PREFIX' },
     at: { kind: 'string', value: 'CRON', summary: 'when to back up (default: "0 3 * * *")' },
     'time-zone': { kind: 'string', value: 'ZONE', summary: "time zone (default: this computer's)" },
     keep: { kind: 'string', value: 'COUNT', summary: 'good backups to keep (default: 7)' },
+    engine: { kind: 'string', value: 'ENGINE', summary: 'restic or archive, for a volume' },
+    without: { kind: 'list', value: 'APP/VOLUME', summary: 'leave a volume out of a cluster backup' },
   },
-  details: `The first backup starts immediately. Dynos that mount a volume stop while it is packed, except for Kith's database servers. Repeat the command with the same target to replace the schedule. A bucket needs AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and possibly AWS_REGION. Backups of the cluster, and all backups in a directory or bucket, are sealed. ${PASSPHRASE_HELP}`,
+  details: `The first backup starts immediately. restic stores only changes while the app runs, and is the default for volumes in new clusters. For an archive, dynos that mount a volume stop while it is packed, except for Kith's database servers. Repeat --to for several targets. Repeat the command with the same target to replace the schedule; it keeps its engine. A bucket needs AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and possibly AWS_REGION. Backups of the cluster, and all backups in a directory or bucket, are sealed. ${PASSPHRASE_HELP}`,
   examples: [
     'kith backups:schedule cluster --to attic:/mnt/nas/kith',
     'kith backups:schedule database -a blog --to attic --at "0 * * * *"',
@@ -27,33 +29,59 @@ export default defineCommand({
   ],
   async run(context) {
     const { api, screen, args, flags, world } = context;
-    const target = parseTarget(flags.to, world, '--to ');
-    const keep = parseCount('keep', flags.keep, 7);
-    const subject = await subjectOf(context, args.what, args.name);
-    const passphrase =
-      subject.type === 'cluster' || target.type !== 'peer' ? await readNewPassphrase(world) : null;
-    const time_zone = flags['time-zone'] ?? localZone();
-    const schedule = await screen.progress(
-      'Scheduling backups',
-      () =>
-        api.post<BackupScheduleResource>('/kith/backup-schedules', {
-          subject,
-          target,
-          cron: flags.at,
-          time_zone,
-          keep,
-          passphrase,
-        }),
-      ({ id }) => `done, ${id}`,
+    const targets = (flags.to.length === 0 ? [undefined] : flags.to).map((to) =>
+      parseTarget(to, world, '--to '),
     );
-    if (screen.isJson) return screen.json(schedule);
-    screen.line(
-      `Backing up ${schedule.subject} to ${schedule.location} at "${schedule.cron}" (${schedule.time_zone}). See \`kith backups\``,
-    );
+    if (flags.engine !== undefined && !['restic', 'archive'].includes(flags.engine))
+      throw new UsageError(`Unknown engine "${flags.engine}". Available engines: restic, archive`);
+    const settings = {
+      cron: flags.at,
+      time_zone: flags['time-zone'] ?? localZone(),
+      keep: parseCount('keep', flags.keep, 7),
+      engine: flags.engine ?? 'auto',
+      without: flags.without.map(parseVolume),
+      subject: await subjectOf(context, args.what, args.name),
+    };
+    const isSealed = (target: Fields): boolean =>
+      settings.subject.type === 'cluster' || target.type !== 'peer';
+    const passphrase = targets.some(isSealed) ? await readNewPassphrase(world) : null;
+    const schedules: BackupScheduleResource[] = [];
+    for (const target of targets) {
+      const body = { ...settings, target, passphrase: isSealed(target) ? passphrase : null };
+      const schedule = await screen.progress(
+        'Scheduling backups',
+        () => api.post<BackupScheduleResource>('/kith/backup-schedules', body),
+        ({ id }) => `done, ${id}`,
+      );
+      schedules.push(schedule);
+      if (schedule.engine === undefined && (flags.engine === 'restic' || flags.without.length > 0))
+        throw new CliError(
+          'The agent is too old for --engine and --without, so it has scheduled whole archives',
+          {
+            hint: `Upgrade it and repeat this command, or run \`kith backups:unschedule ${schedule.id}\``,
+          },
+        );
+      if (!screen.isJson) screen.line(describe(schedule));
+      for (const note of schedule.notes ?? []) screen.warn(note);
+    }
+    const others = schedules.slice(0, -1);
+    if (screen.isJson) return screen.json({ ...schedules.at(-1), ...(others.length > 0 && { others }) });
     if (passphrase !== null)
       screen.line('Keep the passphrase outside the cluster. You need it if all hosts are lost.');
   },
 });
+
+function describe({ subject, location, cron, time_zone, repository }: BackupScheduleResource): string {
+  const engine = repository === undefined ? '' : `, into the restic repository ${repository}`;
+  return `Backing up ${subject} to ${location} at "${cron}" (${time_zone})${engine}. See \`kith backups\``;
+}
+
+function parseVolume(text: string): { readonly app: string; readonly name: string } {
+  const [, app, name] = /^([^/]+)\/([^/]+)$/.exec(text) ?? [];
+  if (app === undefined || name === undefined)
+    throw new UsageError(`Expected --without APP/VOLUME, got "${text}"`);
+  return { app, name };
+}
 
 async function subjectOf(
   context: Pick<Context, 'api' | 'app'>,

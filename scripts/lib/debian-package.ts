@@ -81,6 +81,7 @@ Section: admin
 Priority: optional
 Installed-Size: ${sizeKiB}
 Depends: bubblewrap, ca-certificates, git, iproute2, libc6 (>= 2.28), libstdc++6, passwd, systemd
+Recommends: restic
 Recommends: conntrack, nftables, openssh-client
 Suggests: docker.io, npm
 Description: platform for apps on your own hosts

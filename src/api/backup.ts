@@ -47,6 +47,15 @@ export type BackupScheduleResource = About & {
   readonly cron: string;
   readonly time_zone: string;
   readonly keep: number;
+  /** Older agents omit this and the fields below. */
+  readonly engine?: 'restic' | 'archive';
+  /** The restic repository's name in the target. */
+  readonly repository?: string;
+  readonly last_check?: { readonly checked_at: string; readonly error: string | null };
+  /** The volumes that it leaves out, as `APP/VOLUME`. */
+  readonly without?: readonly string[];
+  /** For the user who has just set the schedule. */
+  readonly notes?: readonly string[];
 };
 
 /** The result of recovering a volume or restoring a cluster: one sentence for each thing that the user must know. */
@@ -69,8 +78,24 @@ export function backupResource(view: View, schedule: BackupSchedule, run: Backup
 }
 
 export function backupScheduleResource(view: View, schedule: BackupSchedule): BackupScheduleResource {
-  const { id, subject, target, cron, zone, keep } = schedule;
-  return { id, ...about(view, subject, target), cron, time_zone: zone, keep };
+  const { id, subject, target, cron, zone, keep, repository, without } = schedule;
+  const check = view.backups.checks.get(id);
+  return {
+    id,
+    ...about(view, subject, target),
+    cron,
+    time_zone: zone,
+    keep,
+    engine: repository === undefined ? 'archive' : 'restic',
+    ...(repository !== undefined && { repository }),
+    ...(check !== undefined &&
+      check.repository === repository && {
+        last_check: { checked_at: isoTime(check.at), error: check.error },
+      }),
+    ...(without !== undefined && {
+      without: without.map(({ app, name }) => `${view.apps.get(app)?.name ?? app}/${name}`),
+    }),
+  };
 }
 
 function about(view: View, subject: BackupSubject, target: BackupTarget): About {

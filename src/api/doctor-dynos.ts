@@ -161,6 +161,8 @@ function unplacedProblem(view: View, { slot, reason }: Unplaced, isNormal: boole
     id: 'dyno_unplaced',
     message: `${dyno} of "${app}" is not running. ${nameApp(reason, app)}`,
   };
+  if (reason.endsWith('is being backed up'))
+    return { ...found, severity: 'info', hint: 'It starts when the files are packed. See `kith backups`' };
   if (slotDyno(view, slot).isFollower)
     return {
       ...found,

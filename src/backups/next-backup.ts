@@ -5,6 +5,8 @@ import type { BackupRun } from '../ledger/backups/backup-types.ts';
 
 /** The wait after each failed attempt. There are few, because an attempt may pause dynos. */
 const RETRY_MS = [0, 5 * 60_000, 30 * 60_000, 3 * 3_600_000];
+/** After this many, the next backup waits for its scheduled time. */
+export const ATTEMPTS_MAX = RETRY_MS.length;
 /** A run dated further ahead than this came from a wrong clock, and must not postpone backups. */
 const AHEAD_MS_MAX = 3_600_000;
 

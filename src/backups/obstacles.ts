@@ -1,7 +1,7 @@
 import { blobsOfSlug } from '../ledger/releases/blobs-of-slug.ts';
 import type { PeerId, AppId, BlobId } from '../ids.ts';
 import type { App } from '../ledger/apps/app-types.ts';
-import type { BackupSubject } from '../ledger/backups/backup-types.ts';
+import type { BackupSchedule, BackupSubject } from '../ledger/backups/backup-types.ts';
 import { latestSlugs } from '../ledger/reach.ts';
 import type { View } from '../ledger/view.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
@@ -15,6 +15,22 @@ export function allVolumes(view: View): readonly AppVolume[] {
     .flatMap((app) => [...app.volumes.values()].map((volume) => ({ app, volume })));
 }
 
+/** The volumes whose files a schedule copies. */
+export function volumesOfSchedule(
+  view: View,
+  { subject, without = [] }: BackupSchedule,
+): readonly AppVolume[] {
+  return allVolumes(view).filter((each) =>
+    subject.type === 'volume'
+      ? isAmong(each, [subject])
+      : subject.type === 'cluster' && !isAmong(each, without),
+  );
+}
+
+export function isAmong({ app, volume }: AppVolume, names: BackupSchedule['without'] = []): boolean {
+  return names.some((each) => each.app === app.id && each.name === volume.name);
+}
+
 /**
  * Explains which of a subject's data is on hosts that are off. Null if all of it is reachable.
  * @param server the app that runs the PostgreSQL server, if Kith runs it
@@ -24,12 +40,15 @@ export function unreachableData(
   subject: BackupSubject,
   server: AppId | null,
   isAlive: (peer: PeerId) => boolean,
+  without: BackupSchedule['without'] = [],
 ): string | null {
   const isNeeded = ({ app, volume }: AppVolume): boolean => {
     if (subject.type === 'volume') return app.id === subject.app && volume.name === subject.name;
     return subject.type === 'cluster' || app.id === server;
   };
-  const away = allVolumes(view).filter((each) => isNeeded(each) && !isAlive(writerOf(each.volume)));
+  const away = allVolumes(view).filter(
+    (each) => isNeeded(each) && !isAmong(each, without) && !isAlive(writerOf(each.volume)),
+  );
   return away.length === 0 ? null : away.map((each) => unreachableVolumeText(view, each)).join('. ');
 }
 

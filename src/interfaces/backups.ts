@@ -1,7 +1,7 @@
 import type { StoredBackup } from '../backups/recovery-sources.ts';
 import type { AddonId, OpId, PeerId } from '../ids.ts';
 import type { Addon } from '../ledger/addons/addon-types.ts';
-import type { BackupTarget } from '../ledger/backups/backup-types.ts';
+import type { BackupSchedule, BackupTarget } from '../ledger/backups/backup-types.ts';
 import type { VolumeRef } from './volumes.ts';
 
 export type VolumeRecovery = VolumeRef & {
@@ -32,7 +32,15 @@ export const BACKUP_SECRETS = { passphrase: 'backup passphrase', s3: 'backup s3 
 /** Makes and restores backups, on any peer. Methods that resolve with strings return notes for the user. */
 export interface Backups {
   /** Checks that the target accepts files, and marks a directory as the right one. */
-  prepare(target: BackupTarget): Promise<void>;
+  prepare(target: BackupTarget): Promise<{ readonly isVersioned: boolean }>;
+  /** Why a schedule cannot start to use restic, as a sentence. */
+  whyNoRestic(schedule: BackupSchedule): Promise<string | null>;
+  /** Starts to delete what unfinished runs left in a repository that its schedule no longer uses. */
+  release(schedule: BackupSchedule): void;
+  /** Leaves out peers that do not answer in time. */
+  running(): Promise<readonly RunningBackup[]>;
+  /** Resolves with whether a backup of the schedule was running. */
+  cancel(schedule: string): Promise<boolean>;
   /** Runs a schedule now. Resolves with the op that records the outcome, even if the backup failed. */
   run(schedule: string): Promise<OpId>;
   /** The file as it is stored. The stream fails at its end if the checksum differs. */

@@ -8,19 +8,21 @@ import { keepsHistory } from '../ledger/history/history-duties.ts';
 import { jobsOf } from '../ledger/jobs/jobs-of.ts';
 import type { View } from '../ledger/view.ts';
 import { bad, good, unclear, type Finding } from '../notifications/finding.ts';
+import { failedCheck } from '../ledger/backups/failed-backups.ts';
 
-/** Judges each backup schedule by its latest run. */
+/** Judges each backup schedule by its latest run and check. */
 export function backupFindings(view: View): readonly Finding[] {
   return activeBackupSchedules(view).map((schedule) => {
     const subject = `backup/${schedule.id}`;
     const [last] = backupRunsOf(view, schedule.id);
     if (last === undefined) return unclear(subject);
     const backup = `The backup of ${backupSubjectText(view, schedule.subject)} to ${backupTargetText(view, schedule.target)}`;
-    if (last.error === null) return good(subject, 'backup.ok', `${backup} works again`);
+    const error = last.error ?? failedCheck(view, schedule);
+    if (error === null) return good(subject, 'backup.ok', `${backup} works again`);
     return bad(subject, 0, {
       event: 'backup.failed',
-      title: `${backup} failed`,
-      text: `${last.error}. See \`kith backups\``,
+      title: `${backup} failed${last.error === null ? ' its check' : ''}`,
+      text: `${error}. See \`kith backups\``,
     });
   });
 }

@@ -204,6 +204,10 @@ function noBackups(): never {
 
 const NO_BACKUPS: Backups = {
   prepare: noBackups,
+  whyNoRestic: noBackups,
+  release: noBackups,
+  running: async () => [],
+  cancel: noBackups,
   run: noBackups,
   read: noBackups,
   destroy: noBackups,

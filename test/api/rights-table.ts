@@ -221,6 +221,7 @@ user           read            GET    /kith/backup-schedules
 admin          global          POST   /kith/backup-schedules
 admin          global          DELETE /kith/backup-schedules/:schedule
 admin          global          POST   /kith/backup-schedules/:schedule/backups
+admin          global          POST   /kith/backup-schedules/:schedule/cancel
 user           read            GET    /kith/backups
 admin          global          DELETE /kith/backups/:backup
 admin          global          GET    /kith/backups/:backup/file

@@ -90,6 +90,7 @@ export const NEEDS = {
   procps: { packages: { procps: program('pgrep') } },
   python: { packages: { python3: '/usr/lib/python3*/http/server.py' } },
   redis: { packages: { 'redis-server': '/usr/bin/{redis,valkey}-server' } },
+  restic: { packages: { restic: program('restic') } },
   root: { check: IS_ROOT },
   rsyslog: {
     packages: { rsyslog: program('rsyslogd'), 'rsyslog-gnutls': '/usr/lib/*/rsyslog/lmnsd_gtls.so' },

@@ -19,9 +19,14 @@ import type {
   BackupSubject,
   BackupTarget,
 } from '../../../src/ledger/backups/backup-types.ts';
+import { packedTwice } from '../../../src/backups/restic-rules.ts';
+import { VERSIONS_HINT } from '../../../src/ledger/backups/failed-backups.ts';
+import { FORMAT_WITH_MIRRORS } from '../../../src/ledger/format.ts';
 import { type ApiRequest, created, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { chooseEngine } from './backup-engine.ts';
+import { mustHaveNewAgents } from './formation.ts';
 
 type Asked = BodyOf<typeof backupEndpoints.schedule>;
 
@@ -29,6 +34,7 @@ export const backupScheduleRoutes = [
   route(backupEndpoints.schedules, list),
   route(backupEndpoints.schedule, set),
   route(backupEndpoints.unschedule, end),
+  route(backupEndpoints.cancel, cancel),
 ];
 
 export function seesBackupsOf(request: ApiRequest, { subject }: BackupSchedule): boolean {
@@ -77,19 +83,59 @@ async function set(request: ApiRequest, asked: Asked): Promise<Reply> {
   }
   const passphrase =
     asked.passphrase == null ? null : localPeer.seal('cluster', BACKUP_SECRETS.passphrase, asked.passphrase);
-  await backups.prepare(target);
+  const { isVersioned } = await backups.prepare(target);
   const id = hash('sha256', JSON.stringify([subject, target.type === 's3' ? target.url : target])).slice(
     0,
     8,
   );
-  const schedule = { id, subject, target, cron, zone, keep: asked.keep, passphrase, isEnded: false };
+  const plain = {
+    id,
+    subject,
+    target,
+    cron,
+    zone,
+    keep: asked.keep,
+    passphrase,
+    isEnded: false,
+    ...leftOut(request, asked),
+  };
+  const before = request.view().backups.schedules.get(id);
+  const { schedule, notes } = await chooseEngine(request, plain, asked.engine);
   await request.command({ type: 'backup.schedule', schedule });
-  return created(backupScheduleResource(request.view(), schedule));
+  if (before !== undefined) backups.release(before);
+  const versions = isVersioned
+    ? [`The bucket keeps deleted files, so --keep frees no space. ${VERSIONS_HINT}`]
+    : [];
+  return created({
+    ...backupScheduleResource(request.view(), schedule),
+    notes: [...notes, ...versions, ...packedTwice(request.view(), schedule)],
+  });
+}
+
+/** The backup of an ended schedule may still run. */
+async function cancel(request: ApiRequest): Promise<Reply> {
+  const { id } =
+    request.view().backups.schedules.get(request.param('schedule')) ?? mustBackupSchedule(request);
+  return ok({ cancelled: await request.api.backups.cancel(id) });
+}
+
+function leftOut(request: ApiRequest, { subject, without }: Asked): Pick<BackupSchedule, 'without'> {
+  if (without.length === 0) return {};
+  if (subject.type !== 'cluster')
+    throw new PlatformError('invalid_params', 'Only backups of the cluster can leave volumes out');
+  mustHaveNewAgents(request, 'the volumes that backups leave out', FORMAT_WITH_MIRRORS);
+  return {
+    without: without.map((each) => {
+      const app = request.appNamed(each.app, 'operate');
+      return { app: app.id, name: mustFindVolume(app, each.name).name };
+    }),
+  };
 }
 
 async function end(request: ApiRequest): Promise<Reply> {
   const schedule = { ...mustBackupSchedule(request), isEnded: true };
   await request.command({ type: 'backup.schedule', schedule });
+  request.api.backups.release(schedule);
   return ok(backupScheduleResource(request.view(), schedule));
 }
 

@@ -30,7 +30,7 @@ export async function unpackFolder(stages: readonly Readable[], dir: string): Pr
 }
 
 /** Removes device files and setuid/setgid bits, because archives are untrusted. */
-async function disarm(dir: string): Promise<void> {
+export async function disarm(dir: string): Promise<void> {
   const devices = ['(', '-type', 'b', '-o', '-type', 'c', ')', '-delete'];
   const setIds = ['-type', 'f', '-perm', '/6000', '-exec', 'chmod', 'ug-s', '{}', '+'];
   await promisify(execFile)('find', [dir, '-xdev', '(', ...devices, ')', '-o', '(', ...setIds, ')']);

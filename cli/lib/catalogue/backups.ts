@@ -11,7 +11,7 @@ import { COPY_MS, volumesPath } from '../volumes.ts';
 
 const FIRST_BACKUP_MS = 15 * 60_000;
 
-/** Schedules nightly backups of each volume that has none, and waits for the first, which restarts the dynos. */
+/** Schedules nightly backups of each volume that has none, and waits for the first, which may restart the dynos. */
 export async function scheduleBackups(context: Context, apps: readonly string[]): Promise<void> {
   const { api, screen } = context;
   const schedules = await api.get<readonly BackupScheduleResource[]>('/kith/backup-schedules');
@@ -68,6 +68,7 @@ async function schedule(context: Context, volume: VolumeResource): Promise<void>
       const { id } = await api.post<BackupScheduleResource>('/kith/backup-schedules', {
         subject: { type: 'volume', app: app.name, name },
         target: { type: 'peer', peer },
+        engine: 'auto',
         time_zone: localZone(),
       });
       return poll(

@@ -6,6 +6,7 @@ import { hasProgram, succeeds } from './program.ts';
 const NEEDED = [
   { program: 'git', name: 'git', without: 'this host cannot receive pushes' },
   { program: 'bwrap', name: 'bubblewrap', without: "apps outside Docker can read the cluster's secrets" },
+  { program: 'restic', name: 'restic', without: 'backups of volumes stop their apps' },
 ] as const;
 
 /** Short limits, because the host may have no internet access. */
@@ -23,10 +24,14 @@ export async function installHostPackages(screen: Screen): Promise<void> {
   const names = (await missingPackages()).map(({ name }) => name);
   if (names.length > 0 && !existsSync(PACKAGE_MARK) && (await hasProgram('apt-get'))) {
     await screen.progress(
-      `Installing ${names.join(' and ')}`,
+      `Installing ${new Intl.ListFormat('en-GB').format(names)}`,
       async () => {
         await succeeds('env', [...APT, 'update']);
-        return succeeds('env', [...APT, 'install', '--no-install-recommends', ...names]);
+        // One at a time, because apt installs nothing if it lacks one of them.
+        const results: boolean[] = [];
+        for (const name of names)
+          results.push(await succeeds('env', [...APT, 'install', '--no-install-recommends', name]));
+        return !results.includes(false);
       },
       (isDone) => (isDone ? 'done' : 'failed'),
     );

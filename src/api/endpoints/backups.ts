@@ -38,6 +38,11 @@ const schedule = z.object({
   time_zone: label(100).default('UTC'),
   keep: z.number().int().min(1).max(1_000).default(7),
   passphrase: passphraseShape.nullish(),
+  engine: z.enum(['restic', 'archive', 'auto']).optional(),
+  without: z
+    .array(z.object({ app: label(200), name: label(300) }))
+    .max(100)
+    .default([]),
 });
 const restore = z.object({
   into: z.object({ app: label(200), name: label(300) }).nullish(),
@@ -60,6 +65,11 @@ export const backupEndpoints = {
   run: post('/kith/backup-schedules/:schedule/backups', {
     title: 'Run a backup schedule now',
     needs: 'admin',
+  }),
+  cancel: post('/kith/backup-schedules/:schedule/cancel', {
+    title: 'Cancel a running backup',
+    needs: 'admin',
+    status: 200,
   }),
   list: get('/kith/backups', { title: 'List scheduled backups', needs: 'user' }),
   download: get('/kith/backups/:backup/file', { title: 'Download a backup', needs: 'admin', isStream: true }),

@@ -41,7 +41,11 @@ const file = z.object({
 });
 const snapshot = file.extend({
   name: backupFileName,
-  restic: z.object({ folder: matching<string>(/^(?!\.\.?$)[^/]{1,255}$/), sentBytes: count }),
+  restic: z.object({
+    folder: matching<string>(/^(?!\.\.?$)[^/]{1,255}$/),
+    sentBytes: count,
+    treeAt: count.optional(),
+  }),
 });
 const error = text(BACKUP_ERROR_LENGTH_MAX).nullable();
 const schedule = z.object({

@@ -50,8 +50,10 @@ export type BackupFile = {
   readonly without?: readonly string[] | undefined;
   /** Set if the bucket keeps deleted files. */
   readonly isVersioned?: boolean | undefined;
-  /** Set for a snapshot, which has the volume's files in `/FOLDER`. */
-  readonly restic?: { readonly folder: string; readonly sentBytes: number } | undefined;
+  /** Set for a snapshot, which has the volume's files in `/FOLDER`, as they were at `treeAt`. */
+  readonly restic?:
+    | { readonly folder: string; readonly sentBytes: number; readonly treeAt?: number | undefined }
+    | undefined;
   readonly passphrase: Sealed | null;
 };
 

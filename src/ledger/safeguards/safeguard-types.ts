@@ -5,7 +5,13 @@
  * To add one, name it here, describe it in `docs/access.md`, and check `view.safeguards.has(NAME)`.
  */
 
-export const SAFEGUARDS = ['end-links', 'reserve-names', 'private-names', 'local-names'] as const;
+export const SAFEGUARDS = [
+  'end-links',
+  'reserve-names',
+  'private-names',
+  'local-names',
+  'restic-backups',
+] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];
 
 /** `name` is any text, because newer agents know more safeguards. */

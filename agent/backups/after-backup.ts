@@ -1,0 +1,46 @@
+import { expiredRuns } from '../../src/backups/retention.ts';
+import { backupRunsOf } from '../../src/ledger/backups/backup-duties.ts';
+import type { BackupSchedule } from '../../src/ledger/backups/backup-types.ts';
+import { destroyBackup } from './backup-files.ts';
+import { type BackupParts, AS_AGENT } from './parts.ts';
+import { openFiles } from './restic/open-files.ts';
+import type { Repository } from './restic/repository-files.ts';
+import { freeSpace, keepUp, removeUnrecorded } from './restic/upkeep.ts';
+
+export async function removeExpired(
+  parts: BackupParts,
+  schedule: BackupSchedule,
+  hasTarget: boolean,
+): Promise<void> {
+  const { localPeer, log } = parts;
+  for (const run of expiredRuns(backupRunsOf(localPeer.view(), schedule.id), schedule.keep)) {
+    const { id, file } = run;
+    try {
+      if (file === null) await localPeer.command({ type: 'backup.forget', run: id }, AS_AGENT);
+      else if (hasTarget || file.name === null)
+        await destroyBackup(
+          parts,
+          { schedule, run, file },
+          { isPrunedLater: file.name === schedule.repository },
+        );
+    } catch (err) {
+      log.warn({ schedule: schedule.id, file: file?.name, err }, 'failed to delete an old backup');
+    }
+  }
+}
+
+/** What a failed run has sent stays for the next attempt, unless it was cancelled or has filled the target. */
+export async function tidyRepository(
+  parts: BackupParts,
+  schedule: string,
+  repository: Repository,
+  { error, signal }: { readonly error: string | null; readonly signal: AbortSignal },
+): Promise<void> {
+  try {
+    await removeUnrecorded(parts, repository.name, openFiles(parts, repository, parts.closing));
+    if (error === null) await keepUp(parts, schedule, repository, signal);
+    else if (signal.aborted || /no space left/i.test(error)) await freeSpace(parts, repository);
+  } catch (err) {
+    parts.log.warn({ schedule, err }, 'failed to tidy a restic repository');
+  }
+}

@@ -1,0 +1,118 @@
+import { text } from 'node:stream/consumers';
+import { PlatformError } from '../../../src/errors.ts';
+import { type Bucket, s3Request } from '../s3-request.ts';
+import { S3Storage } from '../s3-storage.ts';
+import { MARKER_NAME } from '../storage.ts';
+import {
+  type ByteRange,
+  type Folder,
+  type ListedFile,
+  type RepositoryFiles,
+  FOLDERS,
+  storedPath,
+} from './repository-files.ts';
+
+/** The URL of the bucket itself, and the start of the target's keys in it. */
+type Root = { readonly url: string; readonly prefix: string };
+
+/** A repository in S3-compatible storage. */
+export class BucketFiles implements RepositoryFiles {
+  readonly #bucket: Bucket;
+  readonly #name: string;
+  #root: Root | null = null;
+
+  constructor(bucket: Bucket, name: string) {
+    this.#bucket = bucket;
+    this.#name = name;
+  }
+
+  async probe(): ReturnType<RepositoryFiles['probe']> {
+    const storage = new S3Storage(this.#bucket);
+    await storage.check();
+    return { roomBytes: null, isVersioned: storage.isVersioned };
+  }
+
+  async list(folder: Folder): Promise<readonly ListedFile[]> {
+    const root = (this.#root ??= await this.#findRoot());
+    const files: ListedFile[] = [];
+    let token: string | undefined;
+    do {
+      const xml = await this.#page(root, `${this.#name}/${folder}/`, token);
+      for (const entry of xml.split('<Contents>').slice(1)) {
+        const name = /\/([0-9a-f]{64})<\/Key>/.exec(entry)?.[1];
+        if (name !== undefined) files.push({ name, size: Number(field(entry, 'Size')) });
+      }
+      const isTruncated = field(xml, 'IsTruncated') === 'true';
+      const next = isTruncated ? field(xml, 'NextContinuationToken') : undefined;
+      // With a short list of snapshots, restic would prune data that is in use.
+      if (!xml.includes('</ListBucketResult>') || (isTruncated && (!next || next === token)))
+        throw new PlatformError('unavailable', 'The storage sent an incomplete list of files');
+      token = next;
+    } while (token !== undefined);
+    return files;
+  }
+
+  async size(file: string): Promise<number | null> {
+    try {
+      return Number(
+        (await s3Request(this.#bucket, 'HEAD', this.#key(file))).resume().headers['content-length'],
+      );
+    } catch (error) {
+      if (error instanceof PlatformError && error.code === 'not_found') return null;
+      throw error;
+    }
+  }
+
+  async read(file: string, range: ByteRange | null): Promise<Buffer> {
+    const headers = range === null ? {} : { range: `bytes=${range.start}-${range.end}` };
+    const response = await s3Request({ ...this.#bucket, headers }, 'GET', this.#key(file));
+    return Buffer.concat(await response.toArray());
+  }
+
+  async write(file: string, bytes: Buffer): Promise<void> {
+    (await s3Request(this.#bucket, 'PUT', this.#key(file), bytes)).resume();
+  }
+
+  remove(file: string): Promise<void> {
+    return new S3Storage(this.#bucket).remove(this.#key(file));
+  }
+
+  async destroy(): Promise<void> {
+    for (const folder of FOLDERS)
+      for (const { name } of await this.list(folder)) await this.remove(`${folder}/${name}`);
+    await this.remove('config');
+  }
+
+  #key(file: string): string {
+    return `${this.#name}/${storedPath(file)}`;
+  }
+
+  /** The bucket's name is in the URL's path or in its host. The right reading lists the marker file. */
+  async #findRoot(): Promise<Root> {
+    const { origin, pathname } = new URL(this.#bucket.url);
+    const steps = pathname.split('/').slice(1).filter(Boolean);
+    for (const depth of [1, 0]) {
+      const prefix = decodeURIComponent([...steps.slice(depth), ''].join('/'));
+      const root = { url: [origin, ...steps.slice(0, depth)].join('/'), prefix };
+      try {
+        if ((await this.#page(root, MARKER_NAME)).includes(`${MARKER_NAME}</Key>`)) return root;
+      } catch (error) {
+        if (!(error instanceof PlatformError) || error.code === 'unavailable') throw error;
+      }
+    }
+    throw new PlatformError('invalid_params', `Cannot list the files in "${this.#bucket.url}"`, {
+      hint: `restic needs a key with the right s3:ListBucket, and the file ${MARKER_NAME} must exist`,
+    });
+  }
+
+  /** @see https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListObjectsV2.html */
+  async #page({ url, prefix }: Root, start: string, token?: string): Promise<string> {
+    const from = token === undefined ? '' : `&continuation-token=${encodeURIComponent(token)}`;
+    const query = `?list-type=2&prefix=${encodeURIComponent(prefix + start)}${from}`;
+    return text(await s3Request({ ...this.#bucket, url }, 'GET', query));
+  }
+}
+
+function field(xml: string, name: string): string | undefined {
+  return new RegExp(`<${name}>([^<]*)<`).exec(xml)?.[1]?.replaceAll('&amp;', '&');
+}

@@ -1,0 +1,75 @@
+import { execFile } from 'node:child_process';
+import { chmod, lstat, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { StoredBackup } from '../../../src/backups/recovery-sources.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import { disarm } from '../../lib/archives/folder-tar.ts';
+import { RoomKeeper } from '../../lib/files/keep-room.ts';
+import type { BackupParts } from '../parts.ts';
+import { withRestic } from './restic.ts';
+
+const VERSION_WITH_SPARSE = 15;
+
+export type SnapshotRestore = {
+  /** An empty folder on the data disk. The volume's root takes its place. */
+  readonly into: string;
+  /** The only file or folder to restore, relative to the volume's root. */
+  readonly path: string | null;
+  readonly signal: AbortSignal;
+  /** Receives the total bytes fetched so far. */
+  readonly onBytes?: ((bytes: number) => void) | undefined;
+};
+
+/** Restores a restic backup on this host, and syncs it to disk. */
+export async function restoreSnapshot(
+  parts: BackupParts,
+  { schedule, file }: StoredBackup,
+  { into, path, signal, onBytes }: SnapshotRestore,
+): Promise<void> {
+  const { name, passphrase, restic: snapshot } = file;
+  if (name === null || snapshot === undefined) throw new Error('The backup is not a restic snapshot');
+  const wanted = join('/', snapshot.folder, join('/', path ?? ''));
+  const room = new RoomKeeper(into);
+  let fetched = 0;
+  const afterRead = (bytes: number): Promise<void> => {
+    fetched += bytes;
+    onBytes?.(fetched);
+    return room.take(bytes);
+  };
+  await withRestic(parts, { target: schedule.target, name, passphrase }, signal, async (restic) => {
+    const args = ['restore', file.sha256, `--target=${into}`];
+    if (path !== null) args.push(`--include=${wanted.replaceAll(/[\\*?[]/g, '\\$&')}`);
+    if (restic.version >= VERSION_WITH_SPARSE) args.push('--sparse');
+    try {
+      await restic.run(args, { afterRead });
+    } catch (error) {
+      if (signal.aborted || (await exists(join(into, snapshot.folder)))) throw error;
+      // A full, read-only or locked target must not prevent a restore. restic verifies all that it reads.
+      await restic.run([...args, '--no-lock'], { afterRead });
+    }
+  });
+  if (!(await exists(join(into, wanted))))
+    throw new PlatformError('not_found', `The backup does not contain "${path ?? '/'}"`, {
+      hint: "Give the path from the volume's root",
+    });
+  await lift(into, snapshot.folder);
+  await disarm(into);
+  await promisify(execFile)('sync', ['-f', into]);
+}
+
+/** Replaces a folder by its only child, which has the owner, mode and attributes of the volume's root. */
+async function lift(folder: string, child: string): Promise<void> {
+  const shell = `${folder}.restic`;
+  const { mode } = await lstat(join(folder, child));
+  // Only a writable folder can get another parent.
+  await chmod(join(folder, child), mode | 0o700);
+  await rename(folder, shell);
+  await rename(join(shell, child), folder);
+  await chmod(folder, mode);
+  await rm(shell, { recursive: true });
+}
+
+async function exists(path: string): Promise<boolean> {
+  return (await lstat(path).catch(() => null)) !== null;
+}

@@ -1,0 +1,52 @@
+import { statfs } from 'node:fs/promises';
+import { volumesOfSchedule } from '../../src/backups/obstacles.ts';
+import { PlatformError } from '../../src/errors.ts';
+import { backupRunsOf } from '../../src/ledger/backups/backup-duties.ts';
+import type { BackupSchedule } from '../../src/ledger/backups/backup-types.ts';
+import { FLOOR_MIB } from '../../src/limits/disk-need.ts';
+import { DirectoryStorage } from './directory-storage.ts';
+import type { BackupParts } from './parts.ts';
+
+const MIB = 1024 ** 2;
+/** A first archive is assumed to shrink this well, so that a guess rarely refuses one that fits. */
+const COMPRESSION_MAX = 10;
+
+/**
+ * The bytes that backups may still use. Null on a share that reports no size.
+ * @param path a target directory, or null for the data directory
+ */
+export async function roomOnHost({ dir }: BackupParts, path: string | null): Promise<number | null> {
+  if (path !== null) await new DirectoryStorage(path).check();
+  const { blocks, bavail, bsize } = await statfs(path ?? dir.path);
+  return blocks === 0 ? null : Math.max(0, bavail * bsize - (path === null ? FLOOR_MIB * MIB : 0));
+}
+
+export function mustFit(roomBytes: number | null, bytes: number): void {
+  if (roomBytes === null || roomBytes >= bytes) return;
+  throw new PlatformError(
+    'disk_full',
+    `The target has no space left: ${Math.floor(roomBytes / MIB)} MiB are available, and about ${Math.ceil(bytes / MIB)} MiB are needed`,
+    { hint: 'Free some space, or delete a backup that `kith backups` lists' },
+  );
+}
+
+/** Throws `disk_full` before any dyno stops, if the next archive is unlikely to fit. */
+export async function mustFitArchive(
+  parts: BackupParts,
+  schedule: BackupSchedule,
+  path: string | null,
+): Promise<void> {
+  const { localPeer, volumes } = parts;
+  if (path !== null) await new DirectoryStorage(path, localPeer.self).removeAbandoned();
+  const room = await roomOnHost(parts, path);
+  const runs = backupRunsOf(localPeer.view(), schedule.id);
+  const lastBytes = runs.find(({ file }) => file !== null)?.file?.bytes;
+  if (room === null || room >= (lastBytes ?? Infinity)) return;
+  let bytes = 0;
+  for (const { app, volume } of volumesOfSchedule(localPeer.view(), schedule)) {
+    const status = await volumes.status({ app: app.id, volume: volume.id }).catch(() => null);
+    bytes += status?.bytes ?? lastBytes ?? 1;
+  }
+  const wasFull = /no space left/i.test(runs[0]?.error ?? '');
+  mustFit(room, Math.min(bytes, lastBytes ?? (wasFull ? bytes : bytes / COMPRESSION_MAX)));
+}

@@ -1,0 +1,15 @@
+import { backupSchedulePath } from '../lib/backups.ts';
+import { defineCommand } from '../lib/line/command.ts';
+
+export default defineCommand({
+  args: { schedule: { is: 'required', summary: 'id of the schedule, from `kith backups`' } },
+  details: 'The backup counts as failed. The next one starts at its scheduled time.',
+  async run({ api, screen, args }) {
+    const result = await screen.progress(
+      'Cancelling the backup',
+      () => api.post<{ readonly cancelled: boolean }>(`${backupSchedulePath(args.schedule)}/cancel`),
+      ({ cancelled }) => (cancelled ? 'done' : 'no reachable host reports one'),
+    );
+    if (screen.isJson) screen.json(result);
+  },
+});
