@@ -5,6 +5,7 @@ import { BACKUP_SECRETS } from '../../src/interfaces/backups.ts';
 import type { BackupTarget } from '../../src/ledger/backups/backup-types.ts';
 import { openStream } from '../lib/peer-service/ask.ts';
 import { anyReply } from '../lib/peer-service/service.ts';
+import { pause } from '../lib/waiting/pause.ts';
 import { unsealStream, damagedBackup } from './age.ts';
 import { backupService, askBackupPeer, mustReachPeer } from './backup-service.ts';
 import { DirectoryStorage } from './directory-storage.ts';
@@ -16,6 +17,8 @@ import { bucketOf } from './bucket-of.ts';
 import { openFiles } from './restic/open-files.ts';
 import { freeSpace } from './restic/upkeep.ts';
 
+/** A longer prune goes on without its client. */
+const PRUNE_MS = 15_000;
 const OPEN_MS = 30_000;
 
 /** Null for a peer, which keeps backups as blobs. Call it on the target's host. */
@@ -79,7 +82,10 @@ export async function destroyBackup(
   await parts.volumes.drop(backup.file.sha256);
   const { name, passphrase, restic } = backup.file;
   if (restic !== undefined && name !== null && !isPrunedLater)
-    await freeSpace(parts, { target: backup.schedule.target, name, passphrase });
+    await Promise.race([
+      freeSpace(parts, { target: backup.schedule.target, name, passphrase }),
+      pause(PRUNE_MS, parts.closing),
+    ]);
 }
 
 export async function removeBackupFile(parts: BackupParts, backup: StoredBackup): Promise<void> {

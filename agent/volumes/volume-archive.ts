@@ -88,7 +88,11 @@ class Counter extends Transform {
 
   override _transform(chunk: Buffer, _encoding: BufferEncoding, done: TransformCallback): void {
     this.#bytes += chunk.length;
-    this.#onBytes(this.#bytes);
+    try {
+      this.#onBytes(this.#bytes);
+    } catch (error) {
+      return done(error as Error);
+    }
     done(null, chunk);
   }
 }

@@ -47,6 +47,7 @@ export type VolumeCopyingParts = VolumeWorkParts & {
 export class VolumeCopying {
   readonly #parts: VolumeCopyingParts;
   readonly #work: VolumeWork;
+  readonly #backups = new Map<VolumeId, AbortController>();
   readonly #receiving = new Map<string, Promise<void>>();
 
   constructor(parts: VolumeCopyingParts, busy: Set<VolumeId>) {
@@ -89,7 +90,20 @@ export class VolumeCopying {
   }
 
   backup(ref: VolumeRef): Promise<VolumeBackup> {
-    return this.#work.alone(ref, 'backup', () => this.#backUp(ref));
+    return this.#work.alone(ref, 'backup', () => {
+      this.#backups.set(ref.volume, new AbortController());
+      return this.#backUp(ref).finally(() => this.#backups.delete(ref.volume));
+    });
+  }
+
+  cancelBackup(volume: VolumeId): void {
+    this.#backups.get(volume)?.abort(new PlatformError('conflict', 'The backup was cancelled'));
+  }
+
+  /** Throws to end a cancelled backup. */
+  #onPacked(volume: VolumeId, bytes: number): void {
+    this.#backups.get(volume)?.signal.throwIfAborted();
+    this.#work.say(volume, `packing, ${megabytes(bytes)}`);
   }
 
   /** Creates a backup and stores it on the peer `to`. The hold on the dynos is released before the transfer. */
@@ -203,14 +217,14 @@ export class VolumeCopying {
     const startedAt = performance.now();
     const tar = await onlineBackup(ref, AbortSignal.any([closing, AbortSignal.timeout(COPY_MS)]));
     if (tar === null) return this.#work.held(ref, 'backup', (volume) => this.#pack(volume));
-    const onBytes = (bytes: number): void => this.#work.say(ref.volume, `packing, ${megabytes(bytes)}`);
+    const onBytes = (bytes: number): void => this.#onPacked(ref.volume, bytes);
     const { id: archive, bytes } = await storeTar(tar, blobs, onBytes);
     return { archive, bytes, onlineMs: performance.now() - startedAt };
   }
 
   async #pack({ id, place }: Volume): Promise<VolumeBackup> {
     const { blobs, folders } = this.#parts;
-    const onBytes = (bytes: number): void => this.#work.say(id, `packing, ${megabytes(bytes)}`);
+    const onBytes = (bytes: number): void => this.#onPacked(id, bytes);
     const { id: archive, bytes } = await packVolume(folders.path(id, place.copy), blobs, onBytes);
     return { archive, bytes };
   }

@@ -24,6 +24,7 @@
  * The one exception to the single writer is `volume.recover`: a user declares the owner dead, and another peer moves the
  * volume to a copy that it unpacked from a backup (agent/backups/recover-volume.ts).
  */
+import { addAbortListener } from 'node:events';
 import { z } from 'zod';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId, BackupId, BlobId, PeerId, VolumeId } from '../../src/ids.ts';
@@ -55,6 +56,7 @@ const peer = idShape<PeerId>();
 const requestShape = z.discriminatedUnion('do', [
   z.object({ do: z.literal('move'), ...ref, to: peer }),
   z.object({ do: z.literal('backup'), ...ref }),
+  z.object({ do: z.literal('cancel'), ...ref }),
   z.object({ do: z.literal('store'), ...ref, to: peer }),
   z.object({ do: z.literal('keep'), ...ref, archive }),
   z.object({ do: z.literal('restore'), ...ref, archive, from: z.literal('holders').exactOptional() }),
@@ -117,11 +119,17 @@ export class AgentVolumes implements Volumes {
     else await this.#ask(owner, { do: 'move', app, volume, to }, COPY_MS, anyReply);
   }
 
-  async backup({ app, volume }: VolumeRef): Promise<VolumeBackup> {
+  async backup({ app, volume }: VolumeRef, cancelled = new AbortController().signal): Promise<VolumeBackup> {
     const owner = this.#owner({ app, volume });
+    cancelled.throwIfAborted();
+    using _ = addAbortListener(cancelled, () => {
+      if (owner === null) this.#copying.cancelBackup(volume);
+      // An older agent refuses this, and packs to the end.
+      else this.#ask(owner, { do: 'cancel', app, volume }, STATUS_MS, anyReply).catch(() => undefined);
+    });
     if (owner === null) return this.#copying.backup({ app, volume });
     const made = await this.#ask(owner, { do: 'backup', app, volume }, COPY_MS, backupShape);
-    const signal = AbortSignal.any([this.#parts.closing, AbortSignal.timeout(COPY_MS)]);
+    const signal = AbortSignal.any([this.#parts.closing, cancelled, AbortSignal.timeout(COPY_MS)]);
     try {
       await this.#parts.blobs.fetch(made.archive, [owner], signal);
     } finally {
@@ -183,6 +191,8 @@ export class AgentVolumes implements Volumes {
         return this.#copying.move({ app, volume }, asked.to);
       case 'backup':
         return this.#copying.backup({ app, volume });
+      case 'cancel':
+        return this.#copying.cancelBackup(volume);
       case 'store':
         return { backup: await this.#copying.store({ app, volume }, asked.to) };
       case 'keep':

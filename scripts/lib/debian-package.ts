@@ -81,8 +81,7 @@ Section: admin
 Priority: optional
 Installed-Size: ${sizeKiB}
 Depends: bubblewrap, ca-certificates, git, iproute2, libc6 (>= 2.28), libstdc++6, passwd, systemd
-Recommends: restic
-Recommends: conntrack, nftables, openssh-client
+Recommends: conntrack, nftables, openssh-client, restic
 Suggests: docker.io, npm
 Description: platform for apps on your own hosts
  Kith joins your hosts into a cluster that you deploy to with git push.

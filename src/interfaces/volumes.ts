@@ -15,7 +15,7 @@ export interface Volumes {
   /** Resolves once `to` has the volume and has confirmed that in the ledger. */
   move(ref: VolumeRef, to: PeerId): Promise<void>;
   /** Creates a `.tar.zst` of the volume, which this peer keeps until `drop` is called. */
-  backup(ref: VolumeRef): Promise<VolumeBackup>;
+  backup(ref: VolumeRef, signal?: AbortSignal): Promise<VolumeBackup>;
   /** Stores a backup on `to`. Resolves once it is durable there and recorded in the ledger. */
   store(ref: VolumeRef, to: PeerId): Promise<BackupId>;
   /** Replaces the volume's files with an archive from this peer's blob store. */

@@ -6,7 +6,6 @@ import type { BlobId } from '../../../src/ids.ts';
 import type { StillTree } from '../../../src/interfaces/still-trees.ts';
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
 import type { BackupFile } from '../../../src/ledger/backups/backup-types.ts';
-import { parseJsonLine } from '../../lib/processes/json-lines.ts';
 import type { BackupParts } from '../parts.ts';
 import type { BackupJob } from '../running-backups.ts';
 import { mustFit } from '../target-room.ts';
@@ -109,8 +108,8 @@ async function backUp(
       return beforeWrite(file, bytes);
     },
     onLine(line) {
-      const { data } = report.safeParse(parseJsonLine(Buffer.from(line.slice(line.indexOf('{')))));
-      if (data === undefined) return false;
+      const data = parseReport(line);
+      if (data === null) return false;
       const before = seen.progress;
       seen.progress = data.files_done + data.bytes_done;
       if (data.total_bytes_processed !== undefined) seen.bytes = data.total_bytes_processed;
@@ -120,4 +119,12 @@ async function backUp(
   });
   if (seen.id === undefined) throw new PlatformError('unavailable', 'restic ended without a snapshot');
   return { id: seen.id, bytes: seen.bytes ?? 0, tree };
+}
+
+function parseReport(line: string): z.infer<typeof report> | null {
+  try {
+    return report.parse(JSON.parse(line));
+  } catch {
+    return null;
+  }
 }
