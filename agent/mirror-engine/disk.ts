@@ -1,0 +1,76 @@
+import { execFile } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { mkdir, open, readdir, rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { Logger } from 'pino';
+import { hasCode } from '../lib/volume-files/system-calls.ts';
+
+export async function syncFolder(path: string): Promise<void> {
+  await using handle = await open(path, 'r');
+  await handle.sync();
+}
+
+export async function syncFileSystem(path: string): Promise<void> {
+  await promisify(execFile)('sync', ['-f', path]);
+}
+
+export async function unlessMissing<T>(work: Promise<T>): Promise<T | null> {
+  try {
+    return await work;
+  } catch (error) {
+    if (hasCode(error, ['ENOENT'])) return null;
+    throw error;
+  }
+}
+
+export async function namesOf(dir: string): Promise<string[]> {
+  return (await unlessMissing(readdir(dir))) ?? [];
+}
+
+export async function makeFolder(path: string): Promise<void> {
+  await mkdir(path, { recursive: true, mode: 0o700 });
+}
+
+const DELETED = 'deleted-';
+
+/** Removes folders at once, and frees their space in the background. It needs no free space itself. */
+export class Bin {
+  readonly #dir: string;
+  readonly #closing: AbortSignal;
+  readonly #log: Logger;
+  #emptied: Promise<void> = Promise.resolve();
+
+  constructor(dir: string, closing: AbortSignal, log: Logger) {
+    this.#dir = dir;
+    this.#closing = closing;
+    this.#log = log;
+  }
+
+  async resume(): Promise<void> {
+    for (const name of await namesOf(this.#dir))
+      if (name.startsWith(DELETED)) this.#delete(join(this.#dir, name));
+  }
+
+  async add(path: string): Promise<void> {
+    const binned = join(this.#dir, DELETED + randomUUID());
+    if ((await unlessMissing(rename(path, binned))) !== null) this.#delete(binned);
+  }
+
+  emptied(): Promise<void> {
+    return this.#emptied;
+  }
+
+  /** Node's `rm` fails at deep paths and read-only folders. */
+  #delete(path: string): void {
+    const run = async (program: string, ...flags: string[]): Promise<void> => {
+      await promisify(execFile)(program, [...flags, '--', path], { signal: this.#closing });
+    };
+    this.#emptied = this.#emptied
+      .then(() => run('rm', '-rf'))
+      .catch(() => run('chmod', '-Rf', 'u+rwX').finally(() => run('rm', '-rf')))
+      .catch((err: unknown) => {
+        if (!this.#closing.aborted) this.#log.warn({ err, path }, 'cannot delete the files of a live copy');
+      });
+  }
+}

@@ -1,0 +1,85 @@
+import { extname, join } from 'node:path';
+import type { Worker } from 'node:worker_threads';
+import type { Classes, Request, Response } from './files/thread-main.ts';
+
+type Method<T, K extends keyof T> = Extract<T[K], (...values: never[]) => unknown>;
+
+/** An object in the thread. A failed call closes it, because its memory may be ahead of its disk. */
+export interface Remote<T> {
+  isClosed(): boolean;
+  call<K extends keyof T & string>(
+    method: K,
+    ...values: Parameters<Method<T, K>>
+  ): Promise<ReturnType<Method<T, K>>>;
+  close(): Promise<void>;
+}
+
+type Running = { readonly worker: Worker; readonly waiting: PromiseWithResolvers<unknown>[] };
+
+/** Keeps blocking file work off the agent's event loop. The thread exists only while it has objects. */
+export class FileThread {
+  #running: Running | null = null;
+  #lastObject = 0;
+  #objects = 0;
+
+  open<Kind extends keyof Classes>(
+    kind: Kind,
+    argument: ConstructorParameters<Classes[Kind]>[0],
+  ): Remote<InstanceType<Classes[Kind]>> {
+    const object = (this.#lastObject += 1);
+    this.#objects += 1;
+    let create: Request['create'] = { kind, argument };
+    let closed: Promise<void> | null = null;
+    const close = (): Promise<void> => (closed ??= this.#close(object));
+    const call = async (method: string, ...values: unknown[]): Promise<never> => {
+      if (closed !== null) throw new Error('The files are closed');
+      const response = this.#ask({ object, create, method, values });
+      create = null;
+      try {
+        return (await response) as never;
+      } catch (error) {
+        await close();
+        throw error;
+      }
+    };
+    return { call, close, isClosed: () => closed !== null };
+  }
+
+  async #close(object: number): Promise<void> {
+    // This fails if the object was never created.
+    if (this.#running !== null)
+      await this.#ask({ object, create: null, method: 'close', values: [] }).catch(() => undefined);
+    this.#objects -= 1;
+    if (this.#objects > 0) return;
+    const running = this.#running;
+    this.#running = null;
+    await running?.worker.terminate();
+  }
+
+  #ask(request: Request): Promise<unknown> {
+    const { worker, waiting } = (this.#running ??= this.#start());
+    const response = Promise.withResolvers<unknown>();
+    waiting.push(response);
+    worker.postMessage(request, []);
+    return response.promise;
+  }
+
+  #start(): Running {
+    const threads = process.getBuiltinModule('node:worker_threads');
+    const main = join(import.meta.dirname, 'files', `thread-main${extname(import.meta.filename)}`);
+    const worker = new threads.Worker(main, {
+      execArgv: ['--disable-warning=ExperimentalWarning'],
+      resourceLimits: { maxYoungGenerationSizeMb: 8 },
+    });
+    const waiting: Running['waiting'] = [];
+    worker.on('message', (response: Response) => {
+      if ('error' in response) waiting.shift()?.reject(Object.assign(new Error(), response.error));
+      else waiting.shift()?.resolve(response.value);
+    });
+    worker.on('error', (error) => {
+      if (this.#running?.worker === worker) this.#running = null;
+      for (const { reject } of waiting.splice(0)) reject(error);
+    });
+    return { worker, waiting };
+  }
+}

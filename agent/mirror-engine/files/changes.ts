@@ -1,0 +1,82 @@
+import { readSync } from 'node:fs';
+import { crc32 } from 'node:zlib';
+import type { Xattrs } from '../../lib/volume-files/xattrs.ts';
+
+export type Kind = 'file' | 'folder' | 'symlink' | 'fifo';
+export type Attributes = {
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
+  readonly mtimeNs: string;
+  readonly xattrs?: Xattrs;
+};
+export type Link = { readonly id: number; readonly parent: number; readonly name: string };
+
+/** One step from a tree to the next. `id` names a node, which is an inode with any number of names. */
+export type Change =
+  | { readonly tag: 'create'; readonly id: number; readonly kind: Kind; readonly target: string }
+  | { readonly tag: 'attributes'; readonly id: number; readonly attributes: Attributes }
+  | { readonly tag: 'size'; readonly id: number; readonly size: number }
+  | {
+      readonly tag: 'chunk';
+      readonly id: number;
+      readonly chunk: number;
+      /** Base64. */
+      readonly sums: string;
+      /** Start and end, within the chunk, of each piece of the data that follows. */
+      readonly runs: readonly (readonly [number, number])[];
+    }
+  | { readonly tag: 'hole'; readonly id: number; readonly from: number; readonly to: number }
+  | ({ readonly tag: 'link' | 'unlink' } & Link)
+  /** The node has neither names nor children. */
+  | { readonly tag: 'forget'; readonly id: number };
+
+export type Emit = (change: Change, data?: readonly Buffer[]) => void;
+
+export const ROOT = 1;
+export const CHUNK_BYTES = 128 * 1024;
+const HEAD_BYTES = 12;
+const CHANGE_BYTES_MAX = 64 * 1024 ** 2;
+
+export function encodeChange(change: Change, data: readonly Buffer[]): readonly Buffer[] {
+  const body = [Buffer.from(JSON.stringify(change)), ...data] as const;
+  const head = Buffer.allocUnsafe(HEAD_BYTES);
+  head.writeUInt32BE(body[0].length, 0);
+  head.writeUInt32BE(
+    body.reduce((sum, piece) => sum + piece.length, 0),
+    4,
+  );
+  head.writeUInt32BE(
+    body.reduce((sum, piece) => crc32(piece, sum), 0),
+    8,
+  );
+  return [head, ...body];
+}
+
+/** Reads a batch. Each change's data is valid until the next is read. */
+export function* readChanges(fd: number): Generator<readonly [Change, Buffer]> {
+  const head = Buffer.alloc(HEAD_BYTES);
+  const reused = Buffer.allocUnsafe(2 * CHUNK_BYTES);
+  while (readSync(fd, head) > 0) {
+    const [textBytes, length] = [head.readUInt32BE(0), head.readUInt32BE(4)];
+    if (textBytes === 0 || length > CHANGE_BYTES_MAX) throw damaged('a batch is unreadable');
+    const body = length > reused.length ? Buffer.allocUnsafe(length) : reused.subarray(0, length);
+    if (readSync(fd, body) < length || crc32(body) !== head.readUInt32BE(8))
+      throw damaged('a batch has a wrong checksum');
+    yield [checked(JSON.parse(body.toString('utf8', 0, textBytes)) as Change), body.subarray(textBytes)];
+  }
+}
+
+/** Ids and names become paths, which must stay inside the folder. */
+export function checked(change: Change): Change {
+  const isValid =
+    Number.isSafeInteger(change.id) &&
+    (!('name' in change) ||
+      (Number.isSafeInteger(change.parent) && !/^\.{0,2}$|[/\u0100-\uffff]/.test(change.name)));
+  if (!isValid) throw damaged('a change has an invalid name');
+  return change;
+}
+
+export function damaged(reason: string): Error {
+  return Object.assign(new Error(`The live copy is damaged: ${reason}`), { code: 'DAMAGED' });
+}

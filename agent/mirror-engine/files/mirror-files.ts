@@ -1,0 +1,85 @@
+import { join } from 'node:path';
+import { applyBatch } from './apply-batch.ts';
+import { type Change, damaged } from './changes.ts';
+import { FileIndex } from './file-index.ts';
+import { newToken } from './index-database.ts';
+import { Scanner } from './scanner.ts';
+import { Suspects } from './suspects.ts';
+
+const CHECK_MS = 300;
+const PAGE_CHARACTERS = 256 * 1024;
+
+/** The holder's side of one volume. */
+export class MirrorFiles {
+  readonly #dir: string;
+  readonly #index: FileIndex;
+  #check: Generator<void> | null = null;
+  #description: Generator<Change> | null = null;
+
+  constructor(dir: string) {
+    this.#dir = dir;
+    this.#index = new FileIndex(join(dir, 'index'));
+  }
+
+  facts(): { readonly token: string; readonly key: string; readonly isChecked: boolean } {
+    const index = this.#index;
+    return { token: index.fact('token'), key: index.fact('key'), isChecked: index.fact('role') === 'mirror' };
+  }
+
+  /** Notes that the files may differ from the index. */
+  distrust(): void {
+    this.#index.setFact('role', '');
+    this.#index.commit();
+  }
+
+  /** Brings the index closer to the files. Returns whether they agree. The stage must be empty. */
+  check(): boolean {
+    this.#check ??= this.#scan();
+    const until = performance.now() + CHECK_MS;
+    while (this.#check !== null && performance.now() < until) {
+      if (this.#check.next().done) this.#check = null;
+    }
+    this.#index.commit();
+    return this.#check === null;
+  }
+
+  /** The next page of the index, or null after the last. */
+  describe(isFirst: boolean): Uint8Array | null {
+    if (isFirst) {
+      this.#description?.return(undefined);
+      this.#description = this.#index.describe();
+    }
+    let page = '';
+    while (page.length < PAGE_CHARACTERS) {
+      const next = this.#description?.next();
+      if (next === undefined || next.done) break;
+      page += `,${JSON.stringify(next.value)}`;
+    }
+    return page === '' ? null : new TextEncoder().encode(`[${page.slice(1)}]`);
+  }
+
+  apply(path: string, token: string): void {
+    this.#description?.return(undefined);
+    if (!this.facts().isChecked) throw damaged('its index is lost');
+    applyBatch(this.#dir, this.#index, path, token);
+  }
+
+  close(): void {
+    this.#check?.return(undefined);
+    this.#index[Symbol.dispose]();
+  }
+
+  *#scan(): Generator<void> {
+    const index = this.#index;
+    using suspects = new Suspects(index, false);
+    let isSame = true;
+    const scanner = new Scanner(join(this.#dir, 'files'), index, suspects, () => {
+      if (isSame) index.setFact('token', newToken());
+      isSame = false;
+    });
+    if (!(yield* scanner.pass(new Set(), false)))
+      throw new Error('Another program is changing the live copy');
+    yield* scanner.forgetOrphans();
+    index.setFact('role', 'mirror');
+  }
+}

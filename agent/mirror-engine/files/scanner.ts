@@ -1,0 +1,184 @@
+import { createSecretKey } from 'node:crypto';
+import { closeSync, statfsSync, statSync } from 'node:fs';
+import { namesIn, openHandle, openRoot, targetOf } from '../../lib/volume-files/handles.ts';
+import { type Emit, type Link, ROOT } from './changes.ts';
+import { compareNode, type Pass } from './compare-node.ts';
+import type { FileIndex, Node } from './file-index.ts';
+import { closing, inodeOf, kindOf, statOf } from './inodes.ts';
+import { OpenFolders } from './open-folders.ts';
+import { type Suspects, WHY } from './suspects.ts';
+
+/** ext4, XFS, btrfs and F2FS. See statfs(2). */
+const TIMING_MAPPINGS = [0xef53, 0x58465342, 0x9123683e, 0xf2f52010];
+
+/**
+ * Compares the suspects with the index, and emits the changes that make the index equal to the folder. The generators
+ * yield wherever a batch may end: the index is then a valid tree, plus nodes without a name.
+ */
+export class Scanner {
+  readonly #folder: string;
+  readonly #index: FileIndex;
+  readonly #suspects: Suspects;
+  readonly #emit: Emit;
+  readonly #device: bigint;
+  #lastId: number;
+
+  constructor(folder: string, index: FileIndex, suspects: Suspects, emit: Emit) {
+    this.#folder = folder;
+    this.#index = index;
+    this.#suspects = suspects;
+    this.#emit = (change, data) => {
+      index.apply(change);
+      emit(change, data);
+    };
+    this.#lastId = index.lastId();
+    const { dev, ino } = statSync(folder, { bigint: true });
+    this.#device = dev;
+    if (index.node(ROOT)?.inode === `${ino}`) return;
+    index.unbindAll();
+    index.bind(ROOT, `${ino}`);
+  }
+
+  /** Returns whether every change from before the pass has been found. */
+  *pass(mapped: ReadonlySet<bigint>, isStill: boolean): Generator<void, boolean> {
+    const [index, suspects] = [this.#index, this.#suspects];
+    if (`${statSync(this.#folder, { bigint: true }).ino}` !== index.node(ROOT)?.inode)
+      throw new Error(`The folder "${this.#folder}" was replaced`);
+    const pass: Pass = {
+      index,
+      suspects,
+      mapped,
+      isStill,
+      emit: this.#emit,
+      key: createSecretKey(index.fact('key'), 'hex'),
+      timesMappings: TIMING_MAPPINGS.includes(statfsSync(this.#folder).type),
+      why: suspects.gather() ? WHY.unknown : 0,
+      isSettled: true,
+    };
+    for (const inode of mapped) {
+      const node = index.nodeWith(`${inode}`);
+      if (node !== undefined) suspects.addNode(node.id, WHY.mapped);
+    }
+    using folders = new OpenFolders(index, {
+      top: (id) => (id === ROOT ? openRoot(this.#folder) : null),
+      child: (parent, link) => this.#open(parent, link),
+    });
+    const nodes = [...suspects.nodes.keys()];
+    const waiting = new Set([...suspects.listings.keys(), ...suspects.names.keys()]);
+    // A folder that was moved can be opened only after its new name has been found.
+    for (let hasAdvanced = true; hasAdvanced;) {
+      hasAdvanced = false;
+      for (const id of waiting) {
+        const handle = folders.get(id);
+        if (handle !== null) {
+          waiting.delete(id);
+          hasAdvanced = true;
+          yield* this.#compareFolder(pass, id, handle, waiting);
+        }
+        yield;
+      }
+    }
+    for (const id of nodes) {
+      if (suspects.nodes.has(id)) yield* this.#compareById(pass, folders, id);
+      yield;
+    }
+    return pass.isSettled && !waiting.values().some((id) => index.isWithin(id, ROOT));
+  }
+
+  /** Call this only after a pass over a still folder. Before that, a node without a name may just have moved. */
+  *forgetOrphans(): Generator<void> {
+    for (let id = this.#index.orphan(); id !== undefined; id = this.#index.orphan()) {
+      for (const link of this.#index.children(id)) yield this.#emit({ tag: 'unlink', ...link });
+      this.#suspects.forget(id);
+      yield this.#emit({ tag: 'forget', id });
+    }
+  }
+
+  *#compareFolder(pass: Pass, id: number, handle: number, waiting: Set<number>): Generator<void> {
+    const { index, suspects } = pass;
+    const [node, why, names] = [index.node(id), suspects.listings.get(id), suspects.names.get(id)];
+    suspects.listings.delete(id);
+    suspects.names.delete(id);
+    if (node === undefined) return;
+    const compare = (name: string, reason: number): Generator<void> =>
+      this.#compareName(pass, { parent: id, folder: handle, name }, reason, waiting);
+    if (why !== undefined) suspects.watch(node, handle);
+    yield* compareNode(pass, node, handle, WHY.unknown);
+    for (const name of names ?? []) yield* compare(name, WHY.unknown);
+    if (why === undefined) return;
+    for (const { name } of index.children(id)) yield* compare(name, why);
+    for (const name of namesIn(handle)) {
+      if (index.child(id, name) === undefined) yield* compare(name, WHY.unknown);
+      else yield;
+    }
+  }
+
+  *#compareName(
+    pass: Pass,
+    { parent, folder, name }: { readonly parent: number; readonly folder: number; readonly name: string },
+    why: number,
+    waiting: Set<number>,
+  ): Generator<void> {
+    yield;
+    const old = this.#index.child(parent, name);
+    const handle = openHandle(folder, name);
+    using _handle = handle === null ? null : closing(handle);
+    const node = handle === null ? null : this.#identify(handle, old);
+    if (old !== undefined && old !== node?.id) this.#emit({ tag: 'unlink', id: old, parent, name });
+    if (handle === null || node === null) return;
+    const { id } = node;
+    if (id !== old && node.kind === 'folder' && node.inode !== null) {
+      if (id === ROOT || this.#index.isWithin(parent, id)) {
+        // Folders changed places during the pass. The link would close a circle.
+        pass.suspects.addName(parent, name);
+        pass.isSettled = false;
+        return;
+      }
+      for (const link of this.#index.linksTo(id)) this.#emit({ tag: 'unlink', ...link });
+    }
+    if (id !== old) this.#emit({ tag: 'link', id, parent, name });
+    if (node.kind === 'folder' && node.inode === null) {
+      pass.suspects.addListing(id, WHY.unknown);
+      waiting.add(id);
+    }
+    yield* compareNode(pass, node, handle, why);
+  }
+
+  /** Finds or creates the node of an inode. Its `inode` is null if the two have not met before. */
+  #identify(handle: number, named: number | undefined): Node | null {
+    const stat = statOf(handle);
+    const [kind, inode] = [kindOf(stat), inodeOf(stat, this.#device)];
+    if (kind === null) return null;
+    const target = kind === 'symlink' ? targetOf(handle) : '';
+    const known = this.#index.nodeWith(inode);
+    if (known?.kind === kind && known.target === target) return known;
+    if (known !== undefined) this.#suspects.forget(known.id);
+    let node = named === undefined ? undefined : this.#index.node(named);
+    if (node?.inode !== null || node.kind !== kind || node.target !== target) {
+      this.#lastId += 1;
+      node = { id: this.#lastId, kind, target, size: 0, attributes: null, inode: null, stamp: null };
+      this.#emit({ tag: 'create', id: node.id, kind, target });
+    }
+    this.#index.bind(node.id, inode);
+    return node;
+  }
+
+  *#compareById(pass: Pass, folders: OpenFolders, id: number): Generator<void> {
+    const [node, links] = [this.#index.node(id), this.#index.linksTo(id)];
+    let handle = id === ROOT ? openRoot(this.#folder) : null;
+    for (const link of links) handle ??= this.#open(folders.get(link.parent), link);
+    using _handle = handle === null ? null : closing(handle);
+    if (handle !== null && node !== undefined) yield* compareNode(pass, node, handle, 0);
+    else if (links.some(({ parent }) => this.#index.isWithin(parent, ROOT))) pass.isSettled = false;
+  }
+
+  /** Null unless the name still leads to the node's inode. */
+  #open(parent: number | null, { id, name }: Link): number | null {
+    const handle = parent === null ? null : openHandle(parent, name);
+    if (handle === null) return null;
+    const [stat, node] = [statOf(handle), this.#index.node(id)];
+    if (node?.inode === inodeOf(stat, this.#device) && node.kind === kindOf(stat)) return handle;
+    closeSync(handle);
+    return null;
+  }
+}

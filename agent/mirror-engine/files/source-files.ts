@@ -1,0 +1,160 @@
+import { existsSync, renameSync, rmSync } from 'node:fs';
+import { unless } from '../../lib/volume-files/system-calls.ts';
+import { type Change, checked, encodeChange } from './changes.ts';
+import { FileIndex } from './file-index.ts';
+import { Scanner } from './scanner.ts';
+import { Spool } from './spool.ts';
+import { Suspects, WHY } from './suspects.ts';
+
+export type SourcePaths = {
+  readonly folder: string;
+  readonly index: string;
+  /** The index that the folder had as a mirror, if it was one. */
+  readonly taken: string;
+};
+export type Job =
+  | { readonly tag: 'pass'; readonly mapped: ReadonlySet<bigint>; readonly isStill: boolean }
+  | { readonly tag: 'forget' };
+export type Progress = {
+  readonly state: 'working' | 'settled' | 'unsettled';
+  readonly workMs: number;
+  /** These three describe the batch. */
+  readonly bytes: number;
+  readonly newNodes: number;
+  readonly isFull: boolean;
+};
+
+/** These bound the memory on both sides, and the work that an interruption wastes. */
+const BATCH_BYTES = 16 * 1024 ** 2;
+const BATCH_CHANGES = 20_000;
+/** The kernel queues 16,384 events by default. */
+const DRAIN_MS = 500;
+const PATROL_EVERY_MS = 3_600_000;
+const PATROL_FOLDERS_MAX = 50;
+const PATROL_NAMES = 2000;
+
+/** The writer's side of one volume in a feed. Its committed index describes the batches that the holder has stored. */
+export class SourceFiles {
+  readonly #paths: SourcePaths;
+  readonly #spool: Spool;
+  readonly #timer: NodeJS.Timeout;
+  #index: FileIndex;
+  #suspects: Suspects;
+  #scanner: Scanner | null = null;
+  #job: Generator<void, boolean | void> | null = null;
+  #mapped: ReadonlySet<bigint> = new Set();
+  #changes = 0;
+  #newNodes = 0;
+  #unpatrolled: number[] = [];
+  #patrolledAt = performance.now();
+
+  constructor(paths: SourcePaths) {
+    if (!existsSync(paths.index)) unless(['ENOENT'], () => renameSync(paths.taken, paths.index));
+    this.#paths = paths;
+    this.#spool = new Spool(paths.index);
+    this.#index = new FileIndex(paths.index);
+    this.#suspects = new Suspects(this.#index, true);
+    this.#timer = setInterval(() => this.#suspects.drain(), DRAIN_MS);
+  }
+
+  token(): string {
+    return this.#index.fact('token');
+  }
+
+  /** Empties the index, for `learn` to fill it with the holder's. */
+  reset(key: string): void {
+    this.#release();
+    rmSync(this.#paths.index, { recursive: true, force: true });
+    this.#index = new FileIndex(this.#paths.index);
+    this.#index.setFact('key', key);
+    this.#suspects = new Suspects(this.#index, true);
+  }
+
+  learn(page: Uint8Array): void {
+    for (const change of JSON.parse(Buffer.from(page).toString()) as Change[])
+      this.#index.apply(checked(change));
+  }
+
+  /** Adds the next few folders of an hourly walk, which an idle volume is spared. */
+  patrol(): void {
+    const isDue = this.#suspects.hasSeenEvents && performance.now() - this.#patrolledAt > PATROL_EVERY_MS;
+    if (isDue && this.#unpatrolled.length === 0) {
+      this.#unpatrolled = this.#index.folders();
+      this.#patrolledAt = performance.now();
+      this.#suspects.hasSeenEvents = false;
+    }
+    for (let folders = 0, names = 0; folders < PATROL_FOLDERS_MAX && names < PATROL_NAMES; folders += 1) {
+      const id = this.#unpatrolled.pop();
+      if (id === undefined) return;
+      if (this.#index.node(id)?.kind === 'folder') this.#suspects.addListing(id, WHY.patrolled);
+      names += this.#index.children(id).take(PATROL_NAMES).toArray().length;
+    }
+  }
+
+  /** Starts a job, or with null continues the unfinished one. Unless frozen, it stops at a full batch. */
+  work(job: Job | null, limitMs: number, isFrozen: boolean): Progress {
+    const startedAt = performance.now();
+    if (job !== null) this.#job = this.#run(job);
+    let state: Progress['state'] = this.#job === null ? 'unsettled' : 'working';
+    while (this.#job !== null && performance.now() - startedAt < limitMs && (isFrozen || !this.#isFull())) {
+      const { done, value } = this.#job.next();
+      if (!done) continue;
+      this.#job = null;
+      state = value === false ? 'unsettled' : 'settled';
+    }
+    const workMs = performance.now() - startedAt;
+    return { state, workMs, bytes: this.#spool.bytes, newNodes: this.#newNodes, isFull: this.#isFull() };
+  }
+
+  suspectAll(): void {
+    this.#suspects.addAll();
+  }
+
+  read(offset: number): Uint8Array {
+    return this.#spool.read(offset);
+  }
+
+  /** Ends the batch. An empty one has no token. */
+  commit(token: string | null): void {
+    if (token !== null) this.#index.setFact('token', token);
+    this.#index.commit();
+    this.#clear();
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#release();
+  }
+
+  #run(job: Job): Generator<void, boolean | void> {
+    this.#scanner ??= new Scanner(this.#paths.folder, this.#index, this.#suspects, (change, data = []) => {
+      for (const piece of encodeChange(change, data)) this.#spool.append(piece);
+      this.#changes += 1;
+      if (change.tag === 'create') this.#newNodes += 1;
+    });
+    if (job.tag === 'forget') return this.#scanner.forgetOrphans();
+    // A file may have been written through an old mapping, and unmapped since.
+    const mapped = new Set([...this.#mapped, ...job.mapped]);
+    this.#mapped = job.mapped;
+    return this.#scanner.pass(mapped, job.isStill);
+  }
+
+  #isFull(): boolean {
+    return this.#spool.bytes >= BATCH_BYTES || this.#changes >= BATCH_CHANGES;
+  }
+
+  #clear(): void {
+    this.#spool.clear();
+    this.#changes = 0;
+    this.#newNodes = 0;
+  }
+
+  #release(): void {
+    this.#job?.return();
+    this.#job = null;
+    this.#scanner = null;
+    this.#clear();
+    this.#suspects[Symbol.dispose]();
+    this.#index[Symbol.dispose]();
+  }
+}

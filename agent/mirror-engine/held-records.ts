@@ -1,0 +1,57 @@
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import type { VolumeId } from '../../src/ids.ts';
+import { syncFolder, unlessMissing } from './disk.ts';
+
+export type HeldRecord = {
+  readonly copy: string;
+  /** The batches up to this number must be applied. Later ones can be discarded. */
+  readonly through: number;
+  /** `at` is by this host's wall clock. */
+  readonly instant: null | { readonly source: string; readonly at: number };
+};
+type Records = Map<VolumeId, HeldRecord>;
+
+/** One file for all mirrors, so that one rename commits a round for all its volumes. */
+export class HeldRecords {
+  readonly #path: string;
+  #records: Records = new Map();
+  #written: Promise<unknown> = Promise.resolve();
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /** Without a readable file, no mirror has an instant. */
+  async load(): Promise<void> {
+    const text = await unlessMissing(readFile(this.#path, 'utf8'));
+    try {
+      this.#records = new Map(Object.entries(JSON.parse(text ?? '{}') as object) as [VolumeId, HeldRecord][]);
+    } catch {
+      this.#records = new Map();
+    }
+  }
+
+  get(volume: VolumeId): HeldRecord | undefined {
+    return this.#records.get(volume);
+  }
+
+  /** The changes count only once they are durable. Null deletes a record. */
+  update(changes: readonly (readonly [VolumeId, Partial<HeldRecord> | null])[]): Promise<void> {
+    const writing = this.#written.then(async () => {
+      const next = new Map(this.#records);
+      for (const [volume, change] of changes) {
+        if (change === null) next.delete(volume);
+        else next.set(volume, { copy: '', through: 0, instant: null, ...next.get(volume), ...change });
+      }
+      const text = JSON.stringify(Object.fromEntries(next));
+      if (text === JSON.stringify(Object.fromEntries(this.#records))) return;
+      await writeFile(`${this.#path}.new`, text, { flush: true, mode: 0o600 });
+      await rename(`${this.#path}.new`, this.#path);
+      await syncFolder(dirname(this.#path));
+      this.#records = next;
+    });
+    this.#written = writing.catch(() => undefined);
+    return writing;
+  }
+}

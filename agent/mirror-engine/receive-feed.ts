@@ -1,0 +1,139 @@
+import { PlatformError } from '../../src/errors.ts';
+import type { VolumeId } from '../../src/ids.ts';
+import type { MirrorPart } from '../../src/interfaces/mirrors.ts';
+import type { HeldRecord, HeldRecords } from './held-records.ts';
+import type { Holder } from './holder.ts';
+import { type Mirror, type Moment, now } from './mirror.ts';
+import { forUsers, type Wire } from './wire.ts';
+
+export type Reception = {
+  readonly wire: Wire;
+  readonly holder: Holder;
+  readonly records: HeldRecords;
+  readonly admits: (part: MirrorPart) => boolean;
+  readonly onChange: () => void;
+};
+type Fed = { readonly part: MirrorPart; readonly mirror: Mirror };
+
+const GIVE_UP_EVERY_MS = 3_600_000;
+
+/** The holder's end of one connection. It always ends with an error. */
+export async function receiveFeed(reception: Reception): Promise<void> {
+  const { wire, holder } = reception;
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>();
+  const fed: Fed[] = [];
+  try {
+    const { message } = await wire.receive();
+    if (message.tag !== 'hello') throw new Error(`Unexpected message "${message.tag}"`);
+    const parts = message.parts.map(({ volume, source, copy }) => ({
+      volume: volume as VolumeId,
+      source,
+      copy,
+    }));
+    if (new Set(parts.map(({ volume }) => volume)).size < parts.length)
+      throw new Error('A volume is named twice');
+    // Two feeds that attached in different orders could wait for each other.
+    for (const part of parts.toSorted((a, b) => a.volume.localeCompare(b.volume)))
+      fed.push({
+        part,
+        mirror: await holder.attach(part, { wire, ended }, () => mustAdmit(reception, parts)),
+      });
+    fed.sort((a, b) => parts.indexOf(a.part) - parts.indexOf(b.part));
+    for (const [at, { mirror }] of fed.entries()) {
+      if (!(await mirror.resumeFrom(message.parts[at]?.token ?? '', wire.signal)))
+        await sendIndex(wire, mirror, at);
+    }
+    await wire.send({ tag: 'ok' });
+    await receiveRounds(reception, fed);
+  } catch (error) {
+    wire.refuse(error);
+    if (forUsers(error, 'receiving').code === 'disk_full')
+      for (const { mirror } of fed) await giveUpRound(mirror);
+    throw error;
+  } finally {
+    await Promise.allSettled(fed.map(({ mirror }) => mirror.batches.abandon()));
+    for (const { mirror } of fed) mirror.feeder = null;
+    end();
+    if (fed.length > 0) reception.onChange();
+  }
+}
+
+async function sendIndex(wire: Wire, { files }: Mirror, part: number): Promise<void> {
+  const { key, token } = await files.call('facts');
+  await wire.send({ tag: 'reset', part, key });
+  for (
+    let page = await files.call('describe', true);
+    page !== null;
+    page = await files.call('describe', false)
+  )
+    await wire.send({ tag: 'index', part }, page);
+  await wire.send({ tag: 'indexed', part, token });
+}
+
+async function receiveRounds(reception: Reception, fed: readonly Fed[]): Promise<never> {
+  const { wire } = reception;
+  const parts = fed.map(({ part }) => part);
+  let mark = now();
+  let applied: Promise<unknown> = Promise.resolve();
+  for (;;) {
+    const { message, data } = await wire.receive();
+    const mirror = 'part' in message ? fed[message.part]?.mirror : undefined;
+    if (message.tag === 'data' && mirror) {
+      await mirror.batches.append(data);
+      continue;
+    }
+    if (message.tag === 'mark') mark = now();
+    else if (message.tag === 'store' && mirror) {
+      mustAdmit(reception, parts);
+      await mirror.batches.store({
+        number: mirror.lastNumber + 1,
+        token: message.token,
+        newNodes: message.newNodes,
+      });
+    } else if (message.tag === 'confirm') {
+      await applied;
+      mustAdmit(reception, parts);
+      await confirm(reception, fed, message.isInstant ? mark : null);
+      applied = Promise.all(fed.map((each) => each.mirror.apply())).catch((error: unknown) =>
+        wire.refuse(error),
+      );
+      // In a first copy, the next batch arrives meanwhile. A round waits, so that a move finds no backlog.
+      if (message.isInstant) await applied;
+    } else throw new Error(`Unexpected message "${message.tag}"`);
+    await wire.send({ tag: 'ok' });
+  }
+}
+
+/** Makes the stored batches due: at an instant, or if the mirror has no instant to lose. */
+async function confirm(
+  { records, onChange }: Reception,
+  fed: readonly Fed[],
+  mark: Moment | null,
+): Promise<void> {
+  await records.update(
+    fed.map(
+      ({ part: { volume, source }, mirror: { record, lastNumber } }): [VolumeId, Partial<HeldRecord>] => {
+        if (mark === null) return [volume, record.instant === null ? { through: lastNumber } : {}];
+        const isIdle = record.through === lastNumber && record.instant?.source === source;
+        return [volume, isIdle ? {} : { through: lastNumber, instant: { source, at: mark.wall } }];
+      },
+    ),
+  );
+  if (mark === null) return;
+  for (const { mirror } of fed) mirror.measured = mark;
+  onChange();
+}
+
+/** A round that does not fit would otherwise keep its space for ever, even after the app has deleted the files. */
+async function giveUpRound(mirror: Mirror): Promise<void> {
+  const { through } = mirror.record;
+  if (mirror.lastNumber === through || performance.now() - mirror.gaveUpAt < GIVE_UP_EVERY_MS) return;
+  mirror.gaveUpAt = performance.now();
+  await mirror.batches.discardAfter(through);
+}
+
+function mustAdmit({ wire, admits }: Reception, parts: readonly MirrorPart[]): void {
+  wire.signal.throwIfAborted();
+  if (!parts.every((part) => admits(part)))
+    throw new PlatformError('unavailable', 'The receiving host does not expect this copy of the volume');
+}

@@ -1,0 +1,174 @@
+import type { Duplex } from 'node:stream';
+import { z } from 'zod';
+import { PlatformError } from '../../src/errors.ts';
+import { isNoSpace } from '../lib/files/no-space.ts';
+
+export const SERVICE = 'mirror-rounds';
+const TICK_MS = 2500;
+const SILENT_TICKS_MAX = 5;
+const HEAD_BYTES = 8;
+const FRAME_BYTES_MAX = 64 * 1024 ** 2;
+const QUEUED_MAX = 8;
+const NO_DATA = new Uint8Array();
+
+function messageShape() {
+  const name = z.string().regex(/^[\w-]{1,64}$/);
+  const part = z.int().min(0);
+  return z.discriminatedUnion('tag', [
+    // From the writer.
+    z.object({
+      tag: z.literal('hello'),
+      parts: z.array(z.object({ volume: name, source: name, copy: name, token: name })),
+    }),
+    z.object({ tag: z.literal('mark') }),
+    z.object({ tag: z.literal('data'), part }),
+    z.object({ tag: z.literal('store'), part, token: name, newNodes: z.int().min(0) }),
+    z.object({ tag: z.literal('confirm'), isInstant: z.boolean() }),
+    // From the holder.
+    z.object({ tag: z.literal('reset'), part, key: name }),
+    z.object({ tag: z.literal('index'), part }),
+    z.object({ tag: z.literal('indexed'), part, token: name }),
+    z.object({ tag: z.literal('ok') }),
+    z.object({ tag: z.literal('error'), isFull: z.boolean(), message: z.string() }),
+    // From both.
+    z.object({ tag: z.literal('tick') }),
+  ]);
+}
+
+export type Message = z.infer<ReturnType<typeof messageShape>>;
+export type Frame = { readonly message: Message; readonly data: Buffer };
+
+let shape: z.ZodType<Message> | undefined;
+
+/** Messages between a writer and a holder. Both send ticks, so that slow work differs from a dead host. */
+export class Wire {
+  readonly #channel: Duplex;
+  readonly #ending = new AbortController();
+  readonly #frames: Frame[] = [];
+  readonly #timer: NodeJS.Timeout;
+  #pieces: Buffer[] = [];
+  #bytes = 0;
+  #wantedBytes = HEAD_BYTES;
+  #silentTicks = 0;
+  #changed = Promise.withResolvers<void>();
+
+  constructor(channel: Duplex) {
+    this.#channel = channel;
+    this.#timer = setInterval(() => this.#tick(), TICK_MS).unref();
+    channel.on('drain', () => this.#wake());
+    channel.on('data', (data: Buffer) => {
+      try {
+        this.#take(data);
+      } catch (error) {
+        this.close(error);
+      }
+    });
+    for (const event of ['error', 'end', 'close']) channel.on(event, () => this.close());
+  }
+
+  get signal(): AbortSignal {
+    return this.#ending.signal;
+  }
+
+  async send(message: Message, data: Uint8Array = NO_DATA): Promise<void> {
+    while (this.#channel.writableNeedDrain && !this.signal.aborted) await this.#changed.promise;
+    this.signal.throwIfAborted();
+    this.#write(message, data);
+  }
+
+  async receive(): Promise<Frame> {
+    for (;;) {
+      this.signal.throwIfAborted();
+      const frame = this.#frames.shift();
+      if (this.#frames.length < QUEUED_MAX) this.#channel.resume();
+      if (frame !== undefined) return frame;
+      await this.#changed.promise;
+    }
+  }
+
+  async ask(message: Message): Promise<void> {
+    await this.send(message);
+    const { tag } = (await this.receive()).message;
+    if (tag !== 'ok') throw new Error(`Unexpected message "${tag}"`);
+  }
+
+  /** Tells the other side, which then closes the channel. */
+  refuse(error: unknown): void {
+    if (this.signal.aborted) return;
+    const { code, message } = forUsers(error, 'receiving');
+    this.#write({ tag: 'error', isFull: code === 'disk_full', message }, NO_DATA);
+    this.#end(error);
+    this.#channel.resume();
+    setTimeout(() => this.#channel.destroy(), TICK_MS * SILENT_TICKS_MAX).unref();
+  }
+
+  close(
+    reason: unknown = new PlatformError('unavailable', 'The connection to the other host was lost'),
+  ): void {
+    this.#end(reason);
+    this.#channel.destroy();
+  }
+
+  #end(reason: unknown): void {
+    clearInterval(this.#timer);
+    this.#ending.abort(reason);
+    this.#wake();
+  }
+
+  #wake(): void {
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
+  }
+
+  #tick(): void {
+    if (!this.#channel.isPaused()) this.#silentTicks += 1;
+    if (this.#silentTicks >= SILENT_TICKS_MAX)
+      this.close(new PlatformError('unavailable', 'The other host does not respond'));
+    else if (!this.#channel.writableNeedDrain) this.#write({ tag: 'tick' }, NO_DATA);
+  }
+
+  #write(message: Message, data: Uint8Array): void {
+    const head = Buffer.from(' '.repeat(HEAD_BYTES) + JSON.stringify(message));
+    head.writeUInt32BE(head.length - HEAD_BYTES, 0);
+    head.writeUInt32BE(data.length, 4);
+    this.#channel.write(head);
+    if (data.length > 0) this.#channel.write(data);
+  }
+
+  #take(piece: Buffer): void {
+    if (this.signal.aborted) return;
+    this.#silentTicks = 0;
+    this.#pieces.push(piece);
+    this.#bytes += piece.length;
+    if (this.#bytes < this.#wantedBytes) return;
+    let rest = Buffer.concat(this.#pieces);
+    while (rest.length >= HEAD_BYTES) {
+      const dataAt = HEAD_BYTES + rest.readUInt32BE(0);
+      this.#wantedBytes = dataAt + rest.readUInt32BE(4);
+      if (this.#wantedBytes > FRAME_BYTES_MAX) throw new Error('A message is too long');
+      if (rest.length < this.#wantedBytes) break;
+      const message = (shape ??= messageShape()).parse(JSON.parse(rest.toString('utf8', HEAD_BYTES, dataAt)));
+      if (message.tag === 'error')
+        throw new PlatformError(message.isFull ? 'disk_full' : 'unavailable', message.message);
+      if (message.tag !== 'tick')
+        this.#frames.push({ message, data: rest.subarray(dataAt, this.#wantedBytes) });
+      rest = rest.subarray(this.#wantedBytes);
+      this.#wantedBytes = HEAD_BYTES;
+    }
+    this.#pieces = [rest];
+    this.#bytes = rest.length;
+    if (this.#frames.length >= QUEUED_MAX) this.#channel.pause();
+    this.#wake();
+  }
+}
+
+export function forUsers(cause: unknown, side: 'sending' | 'receiving'): PlatformError {
+  if (cause instanceof PlatformError) return cause;
+  if (isNoSpace(cause))
+    return new PlatformError('disk_full', `The ${side} host has no space left`, { cause });
+  const found = (cause instanceof Error ? cause.message : String(cause)).replace(
+    /, \w+ '\/proc\/self.*/s,
+    '',
+  );
+  return new PlatformError('unavailable', `Cannot copy the files on the ${side} host: ${found}`, { cause });
+}
