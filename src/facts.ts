@@ -135,7 +135,7 @@ export type PeerFacts = {
   readonly memoryUsedMiB?: number;
   /** The last exit of each crashing dyno, by slot, e.g. `exited with status 1`. */
   readonly ends?: Readonly<Record<SlotKey, string>>;
-  /** Why each singleton that this peer has claimed has no lease yet, by slot. */
+  /** Why each dyno that this peer has claimed has no lease yet, by slot. */
   readonly waits?: Readonly<Record<SlotKey, string>>;
   /** Why a health check of a running dyno does not pass, by dyno. */
   readonly checkProblems?: Readonly<Record<DynoId, string>>;

@@ -1,13 +1,32 @@
-import { closeSync, constants, fchmodSync, mkdirSync, openSync, readFileSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  fchmodSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { DynoId } from '../../src/ids.ts';
 
-/** The files that tell the guards of dynos when their leases end; see `DynoSpec.leaseFile`. */
+/** The installed service's `RuntimeDirectory`. */
+const SERVICE_DIR = '/run/kith';
+
+/**
+ * The files that tell the guards of dynos when their leases end; see `DynoSpec.leaseFile`. They change every few seconds,
+ * which wears out SD cards, so each is a link to a file in memory if possible. Agents of every version follow the link.
+ */
 export class LeaseFiles {
   readonly #dir: string;
+  readonly #memoryDir: string | null;
 
-  constructor(dir: string) {
+  constructor(dir: string, memoryDir: string | null = findMemoryDir()) {
+    this.#memoryDir = memoryDir;
     this.#dir = dir;
   }
 
@@ -17,7 +36,7 @@ export class LeaseFiles {
 
   /** Overwrites the file in place, because it may be mounted into a container. */
   extend(dyno: DynoId, untilUptimeMs: number): void {
-    mkdirSync(this.#dir, { recursive: true, mode: 0o700 });
+    if (lstatSync(this.path(dyno), { throwIfNoEntry: false }) === undefined) this.#create(dyno);
     const file = openSync(this.path(dyno), constants.O_WRONLY | constants.O_CREAT);
     try {
       const until = Math.floor(untilUptimeMs);
@@ -40,5 +59,24 @@ export class LeaseFiles {
 
   async remove(dyno: DynoId): Promise<void> {
     await rm(this.path(dyno), { force: true });
+    if (this.#memoryDir !== null) await rm(resolve(this.#memoryDir, dyno), { force: true });
   }
+
+  #create(dyno: DynoId): void {
+    mkdirSync(this.#dir, { recursive: true, mode: 0o700 });
+    if (this.#memoryDir === null) return;
+    try {
+      mkdirSync(this.#memoryDir, { recursive: true, mode: 0o700 });
+      writeFileSync(resolve(this.#memoryDir, dyno), '0 0\n');
+      symlinkSync(resolve(this.#memoryDir, dyno), this.path(dyno));
+    } catch {
+      // /run is full or read-only, so the file goes to the disk.
+    }
+  }
+}
+
+/** An ordinary user has none: systemd empties their files in /run/user and /dev/shm when they log out. */
+function findMemoryDir(): string | null {
+  if (process.env['RUNTIME_DIRECTORY'] === SERVICE_DIR) return `${SERVICE_DIR}/leases`;
+  return process.getuid?.() === 0 ? '/run/kith-leases' : null;
 }

@@ -32,7 +32,7 @@ export type DynoSpec = {
   /** Devices of the host, or folders of them, that the dyno may open under the same paths. */
   readonly devices?: readonly string[];
   /**
-   * A file with the end of a singleton's lease, as the host's uptime in ms. The number appears twice on one line, which
+   * A file with the end of the dyno's lease, as the host's uptime in ms. The number appears twice on one line, which
    * reveals a half-finished write. The runtime kills the dyno at that time, even if no agent is running.
    */
   readonly leaseFile?: string;

@@ -32,16 +32,19 @@ test('a slow start renews only leases that still run and that a majority grants'
   const vote = await renewLeases(voter, store, [mesh.self]);
   const electorate = electorateId([mesh.self, voter.self]);
   await vote({ ...taken, t: 'lease-ask', dyno: 'rival' as DynoId, round: 1, electorate, isRenewal: true });
-  const extended = new Set<DynoId>();
-  const leaseFiles = { extend: (dyno: DynoId) => void extended.add(dyno) };
+  const volume = lease('volume.copy', LEASE_MS);
+  const guards = { writer: [volume.dyno], both: [volume.dyno, taken.dyno] };
+  const extended = new Map<string, number>();
+  const leaseFiles = { extend: (dyno: DynoId, until: number) => void extended.set(dyno, until) };
   using opened = new DisposableStack();
   const kept = await keepLeases(
-    { incarnation: 1, others: [voter.self], held },
+    { incarnation: 1, others: [voter.self], held: [...held, volume], guards },
     { mesh, store, leaseFiles, log },
   );
   opened.use(kept);
-  await eventually(() => extended.size > 0);
-  expect([...extended]).toEqual(['running']);
+  await eventually(() => extended.size >= 3);
+  expect([...extended.keys()].sort()).toEqual(['both', 'running', 'writer']);
+  expect(extended.get('both')).toBeLessThanOrEqual(taken.until);
 });
 
 test('saved leases are void once another agent has run', async () => {

@@ -184,3 +184,25 @@ test('kills an image dyno when its lease ends', async () => {
   expect((await events.exited(spec.dyno)).status).toBe(137);
   await runtime.remove(spec.dyno);
 });
+
+test('kills an image that is its own init when its lease ends, and no other dyno', async () => {
+  const leases = new LeaseFiles(join(dir.path, 'leases'));
+  const image = await makeImage({ Env: ['S6_VERBOSITY=1'] });
+  const start = async (): Promise<DynoSpec> => {
+    const spec = dynoSpec(image, 'echo "pid $$"; sh -c \'kill -STOP $$\'; echo over');
+    const container = { isPulled: true, mayBeRoot: false, files: [] };
+    leases.extend(spec.dyno, (uptime() + 600) * 1_000);
+    await runtime.start({ ...spec, container, leaseFile: leases.path(spec.dyno) });
+    await events.line(spec.dyno, 'pid 1');
+    return spec;
+  };
+  const [ending, other] = [await start(), await start()];
+  leases.extend(ending.dyno, uptime() * 1_000);
+  expect((await events.exited(ending.dyno)).status).toBe(137);
+  expect(events.lines(ending.dyno)).toEqual(['pid 1']);
+  // The runtime also kills a dyno whose guard has exited, which would prove nothing.
+  const guard = await run('docker', ['ps', '-q', '--filter', `volume=${leases.path(ending.dyno)}`]);
+  expect(guard.stdout).not.toBe('');
+  expect(await runtime.stats(other.dyno)).not.toBeNull();
+  for (const { dyno } of [ending, other]) await Promise.all([runtime.remove(dyno), leases.remove(dyno)]);
+});

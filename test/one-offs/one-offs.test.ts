@@ -273,3 +273,22 @@ test('a retried request finds its dyno in the facts of any live peer', () => {
     'already started "run.7"',
   );
 });
+
+test('a one-off dyno on a leased volume starts only with the lease, and stops when it ends', async () => {
+  const stage = openStage();
+  const place = { volume: 'v' as VolumeId, peer: '12D3KooWa' as PeerId, copy: 'c' };
+  stage.volumes = [{ ...place, name: 'data', path: '/data', stopped: null, isLeased: true }];
+  const refused = stage.oneOffs.start(app(), release, DETACHED, 'Basic').catch(String);
+  await vi.advanceTimersByTimeAsync(5_000);
+  expect([await refused, stage.lines]).toEqual([expect.stringContaining('Too few peers'), []]);
+  const dyno = 'leased' as DynoId;
+  const [start, signal] = [vi.spyOn(stage.runtime, 'start'), vi.spyOn(stage.runtime, 'signal')];
+  const starting = stage.oneOffs.start(app(), release, { ...DETACHED, dyno }, 'Basic');
+  await vi.advanceTimersByTimeAsync(1_000);
+  stage.oneOffs.onLease(dyno, { tag: 'leased', until: 1 });
+  await starting;
+  expect(start.mock.calls).toMatchObject([[{ leaseFile: dyno }]]);
+  stage.oneOffs.onLease(dyno, { tag: 'leaseEnding', why: 'Not renewed' });
+  await vi.advanceTimersByTimeAsync(1);
+  expect(signal).toHaveBeenCalledWith(dyno, 'SIGTERM');
+});

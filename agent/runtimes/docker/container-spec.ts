@@ -69,7 +69,7 @@ export function containerOf(spec: DynoSpec, place: Place): ContainerCreateOption
     ...stdioOf(spec),
     HostConfig: {
       NetworkMode: `container:${networkHolder.id}`,
-      // A singleton's init is its guard (guarding-holder.ts).
+      // A leased dyno's init is its guard (guarding-holder.ts).
       ...(spec.leaseFile === undefined ? { Init: true } : { PidMode: `container:${networkHolder.id}` }),
       ...devicesOf(place),
       CapDrop: ['ALL'],

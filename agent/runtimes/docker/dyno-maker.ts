@@ -17,6 +17,7 @@ import { ImageFiles } from './image-files.ts';
 import {
   fixedPortOf,
   imageUserOf,
+  isOwnInit,
   stopSignalOf,
   warningsOf,
   withImageRun,
@@ -30,6 +31,7 @@ import type { DockerParts } from './parts.ts';
 import type { SlugImages } from './slug-images.ts';
 import { launchText } from './wrapper.ts';
 import { findDevices } from '../lib/devices.ts';
+import type { GuardFiles } from './guarding-holder.ts';
 
 const MAKE_MS_MAX = 60_000;
 const ASK_MS_MAX = 15_000;
@@ -66,15 +68,24 @@ export class DynoMaker {
         mounts.map(({ path }) => path),
       );
       const fixedPort = run === null ? null : fixedPortOf(spec, run);
-      networkHolder = await networkHolders.take(spec.leaseFile);
+      const guard = await this.#guardFiles(spec, run);
+      networkHolder = await networkHolders.take(guard);
       const port = spec.web ? (fixedPort ?? randomInt(PORT_MIN, PORT_MAX)) : null;
       container = await this.#create(spec, image, networkHolder, port, run);
+      if (guard?.idFile !== undefined) await parts.files.writeId(spec.dyno, container.id);
       const stdio = spec.attach === null ? null : await attachTo(container, spec.attach);
       return this.#dynoOf(spec, { container, networkHolder, port, stdio, run });
     } catch (error) {
       await discardDyno(parts, spec.dyno, [container?.id, networkHolder?.id]);
       throw error;
     }
+  }
+
+  async #guardFiles(spec: DynoSpec, run: ImageRun | null): Promise<GuardFiles | undefined> {
+    const { dyno, leaseFile } = spec;
+    if (leaseFile === undefined) return undefined;
+    if (run === null || !isOwnInit(spec, run)) return { leaseFile };
+    return { leaseFile, idFile: await this.#options.parts.files.writeId(dyno, '') };
   }
 
   async #imageFor({ slug, volumes, container }: DynoSpec): Promise<string> {

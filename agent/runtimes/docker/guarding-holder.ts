@@ -4,25 +4,71 @@ import { LEASE_GUARD } from '../lib/lease-guard.ts';
 import { bind } from './bind.ts';
 import { LABEL } from './labels.ts';
 
+export type GuardFiles = {
+  readonly leaseFile: string;
+  /** Only for a dyno that must be process 1. Has the id of its container before that starts. */
+  readonly idFile?: string;
+};
+
 /** Not the dyno's user, so that the dyno cannot signal or trace the guard. */
 const GUARD_UID = DYNO_UID + 1;
 const LEASE = '/run/lease';
+const ID = '/run/guarded';
 /** Inside LXC, a container's own /proc/uptime differs from the agent's. */
 const UPTIME = '/run/uptime';
+const WAIT = `LEASE=${LEASE} UPTIME=${UPTIME}\n${LEASE_GUARD}\noutlast $$`;
 
 /**
- * Turns a network holder into a singleton's guard. The dyno joins its pid namespace, where the guard is process 1. When
- * the guard exits, the kernel kills the dyno, even if the Engine is down or the app's image has no shell.
+ * Kills what runs in the container's cgroup. Threads come second: they are many, but in cgroup v1 a process whose first
+ * thread has exited shows no cgroup. It repeats for a minute, because the Engine may still be starting the container.
  */
-export function guardingHolder(holder: ContainerCreateOptions, leaseFile: string): ContainerCreateOptions {
-  return {
+const KILL = `
+read -r id <${ID}
+[[ $id =~ ^[0-9a-f]{64}$ ]] || exit
+sweep() {
+  for task; do
+    groups=
+    read -r -d '' groups <"$task/cgroup"
+    [[ $groups == *"$id"* ]] && kill -KILL "\${task##*/}"
+  done
+}
+for _ in {1..60}; do
+  sweep /proc/[0-9]*
+  for process in /proc/[0-9]*; do sweep "$process"/task/*; done
+  read -r -t 1 -u 9
+done
+`;
+
+/**
+ * Turns a network holder into the guard of a lease, which works even if the Engine is down or the app's image has no
+ * shell. The dyno joins its pid namespace, where the guard is process 1. When the guard exits, the kernel kills the dyno.
+ *
+ * An init such as s6-overlay must be process 1 itself, which only a parent namespace can kill. Its guard therefore runs
+ * in the host's pid namespace, where the dyno cannot see it.
+ */
+export function guardingHolder(
+  holder: ContainerCreateOptions,
+  { leaseFile, idFile }: GuardFiles,
+): ContainerCreateOptions {
+  const Mounts = [bind(leaseFile, LEASE, true), bind('/proc/uptime', UPTIME, true)];
+  const guard = {
     ...holder,
-    Entrypoint: ['/bin/bash', '-c', `LEASE=${LEASE} UPTIME=${UPTIME}\n${LEASE_GUARD}\noutlast $$`],
+    Entrypoint: ['/bin/bash', '-c', WAIT],
     User: `${GUARD_UID}:${GUARD_UID}`,
     Labels: { ...holder.Labels, [LABEL.guard]: 'yes' },
+    HostConfig: { ...holder.HostConfig, Mounts },
+  };
+  if (idFile === undefined) return guard;
+  return {
+    ...guard,
+    Entrypoint: ['/bin/bash', '-c', WAIT + KILL],
+    // The Engine gives capabilities only to root.
+    User: '0:0',
     HostConfig: {
       ...holder.HostConfig,
-      Mounts: [bind(leaseFile, LEASE, true), bind('/proc/uptime', UPTIME, true)],
+      PidMode: 'host',
+      CapAdd: ['KILL'],
+      Mounts: [...Mounts, bind(idFile, ID, true)],
     },
   };
 }

@@ -7,6 +7,7 @@ import {
   unkeptVolumes,
   type ImageDefaults,
 } from '../../../src/containers/image-defaults.ts';
+import { imageCommand } from '../../../src/containers/image-command.ts';
 import { DYNO_UID, isRootUser, resolveUser, type Owner } from '../../../src/containers/users.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { DynoContainer, DynoSpec, VolumeMount } from '../../../src/interfaces/runtime.ts';
@@ -82,6 +83,13 @@ export function stopSignalOf({ settings, defaults }: ImageRun): string | undefin
   return settings.stopSignal ?? (settings.isPulled ? defaults.StopSignal || 'SIGTERM' : undefined);
 }
 
+/** Whether the image's program must be process 1. */
+export function isOwnInit({ command }: DynoSpec, { settings, defaults }: ImageRun): boolean {
+  if (settings.hasInit !== undefined) return !settings.hasInit;
+  const [program = ''] = [...(settings.entrypoint ?? defaults.Entrypoint ?? []), ...imageCommand(command)];
+  return settings.isPulled && bringsInit(defaults, program);
+}
+
 /** Warnings for the app's log. */
 export function warningsOf(spec: DynoSpec, { settings, defaults, user }: ImageRun): readonly string[] {
   const type = typeOf(spec);
@@ -107,7 +115,6 @@ export function withImageRun(
 ): ContainerCreateOptions {
   const { entrypoint, workingDir, stopSeconds } = run.settings;
   const stopSignal = stopSignalOf(run);
-  const [program = ''] = [...(entrypoint ?? run.defaults.Entrypoint ?? []), ...(plain.Cmd ?? [])];
   // Some images give PORT another meaning, such as the port of their database.
   const ownPort = fixedPortOf(spec, run) === null ? undefined : spec.env['PORT'];
   return {
@@ -123,7 +130,7 @@ export function withImageRun(
     ...(stopSignal === undefined
       ? {}
       : { StopSignal: stopSignal, Labels: { ...plain.Labels, [LABEL.stopSignal]: stopSignal } }),
-    HostConfig: { ...hostConfigOf(plain.HostConfig ?? {}, spec, run), ...initOf(spec, run, program) },
+    HostConfig: { ...hostConfigOf(plain.HostConfig ?? {}, spec, run), ...initOf(spec, run) },
   };
 }
 
@@ -144,17 +151,8 @@ function hostConfigOf(
   };
 }
 
-function initOf(spec: DynoSpec, { settings, defaults }: ImageRun, program: string): HostConfig {
-  if (spec.leaseFile === undefined)
-    return { Init: settings.hasInit ?? !(settings.isPulled && bringsInit(defaults, program)) };
-  if (settings.hasInit !== false) return {};
-  throw new PlatformError(
-    'invalid_params',
-    'A singleton cannot have init=false: the guard of its lease is process 1',
-    {
-      hint: `Run \`kith containers:unset ${typeOf(spec)} init -a APP\``,
-    },
-  );
+function initOf(spec: DynoSpec, run: ImageRun): HostConfig {
+  return isOwnInit(spec, run) ? { Init: false, PidMode: '' } : {};
 }
 
 function typeOf({ name }: DynoSpec): string {

@@ -34,7 +34,7 @@ async function pidsOnHost(container: Container): Promise<number[] | null> {
       .map((row) => Number(row[column]))
       .filter((pid) => pid !== State.Pid);
     const own = await Promise.all(pids.map((pid) => isIn(container.id, pid)));
-    // A singleton runs without an init. Its wrapper must get the signal before the wrapper's children do.
+    // A leased dyno runs without an init. Its wrapper must get the signal before the wrapper's children do.
     const first = HostConfig.Init !== true && (await isIn(container.id, State.Pid)) ? [State.Pid] : [];
     return [...first, ...pids.filter((_, index) => own[index])];
   } catch (error) {

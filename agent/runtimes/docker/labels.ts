@@ -24,7 +24,7 @@ export const LABEL = {
   attached: 'kith.attached',
   /** Container id of the dyno's network holder. */
   networkHolder: 'kith.berth',
-  /** `yes` on a network holder that guards a singleton's lease. No other dyno may use it. */
+  /** `yes` on a network holder that guards a lease. No other dyno may use it. */
   guard: 'kith.guard',
   /** The signal that stops a dyno through its main process. */
   stopSignal: 'kith.stop-signal',

@@ -56,6 +56,14 @@ export class LaunchFiles {
     return path;
   }
 
+  /** Writes `GuardFiles.idFile` in place and returns its path. It takes the name of the launch file, which images lack. */
+  async writeId(dyno: string, container: string): Promise<string> {
+    const path = join(this.#launchDir, dyno);
+    await writeFile(path, `${container}\n`);
+    await chmod(path, 0o644);
+    return path;
+  }
+
   /** Writes the files of a dyno's container settings. */
   async writeMounted(dyno: string, files: readonly DynoFile[]): Promise<readonly VolumeMount[]> {
     const mounts: VolumeMount[] = [];

@@ -6,7 +6,7 @@ import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { unlessGone, within, type Engine } from '../../lib/docker/engine.ts';
 import { LABEL, ownedBy } from './labels.ts';
 import type { DynoNetwork } from './network.ts';
-import { guardingHolder } from './guarding-holder.ts';
+import { guardingHolder, type GuardFiles } from './guarding-holder.ts';
 
 const MADE_MS_MAX = 60_000;
 /** Holders kept ready. With two, a dyno and its replacement need not wait for each other. */
@@ -48,8 +48,8 @@ export class NetworkHolders {
   }
 
   /** Takes a holder from the pool or creates one. The caller is responsible for removing it. */
-  async take(leaseFile?: string): Promise<NetworkHolder> {
-    if (leaseFile !== undefined) return await this.#make(leaseFile);
+  async take(guard?: GuardFiles): Promise<NetworkHolder> {
+    if (guard !== undefined) return await this.#make(guard);
     for (;;) {
       const spare = this.#spare.shift();
       this.#refillSoon();
@@ -120,7 +120,7 @@ export class NetworkHolders {
     tasks.run('create spare network holders', () => making);
   }
 
-  async #make(leaseFile?: string): Promise<NetworkHolder> {
+  async #make(guard?: GuardFiles): Promise<NetworkHolder> {
     const { engine, peer, stackImage, network } = this.#options;
     const plain: ContainerCreateOptions = {
       Image: stackImage,
@@ -142,7 +142,7 @@ export class NetworkHolders {
       },
     };
     const container = await engine.createContainer(
-      leaseFile === undefined ? plain : guardingHolder(plain, leaseFile),
+      guard === undefined ? plain : guardingHolder(plain, guard),
     );
     try {
       await within(MADE_MS_MAX, 'a request to start a network holder', container.start());

@@ -1,5 +1,5 @@
 /**
- * Bash functions that watch a singleton's lease. They need neither the agent, the keeper nor Docker, and do not fork
+ * Bash functions that watch a dyno's lease. They need neither the agent, the keeper nor Docker, and do not fork
  * while they wait. $LEASE is `DynoSpec.leaseFile`, and $UPTIME the host's /proc/uptime.
  *
  * `holds` accepts a later end only before the earlier one has passed, so a host that wakes from suspension cannot
