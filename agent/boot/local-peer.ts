@@ -16,8 +16,8 @@ import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
 import { rejoinWith } from './join.ts';
 import { webPortProblems } from './web-ports.ts';
-import { keptCopies } from '../peer/kept-copies.ts';
 import { missingRestic } from '../backups/restic/missing-restic.ts';
+import { keptCopies, trashedWrites } from '../peer/kept-copies.ts';
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
 export type LocalPeerServices = {
@@ -60,6 +60,7 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
       ...(await examinePorts(portHost)),
       ...agent.localNames.problems(),
       ...(await keptCopies(dir.path, name, fold.view)),
+      ...(await trashedWrites(dir.path, name, fold.view)),
       ...slow,
       ...unsent,
       await missingRestic(fold.view, self, name),

@@ -14,6 +14,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
 import { readShares } from '../lib/volumes.ts';
+import { REPLICATE_FLAGS, replicateVolumes } from '../lib/compose/apply/replicate.ts';
 
 export default defineCommand({
   args: { services: { is: 'rest', summary: 'only these services and their dependencies' } },
@@ -24,6 +25,7 @@ export default defineCommand({
     'dry-run': { kind: 'boolean', summary: 'show the changes without making them' },
     pull: { kind: 'boolean', summary: 'deploy newer images of the same tags' },
     peer: { kind: 'string', value: 'PEER', summary: 'host for new volumes and devices' },
+    ...REPLICATE_FLAGS,
     'no-start': { kind: 'boolean', summary: 'set up the apps without starting them' },
     'split-volumes': { kind: 'boolean', summary: 'give services that share a volume one each' },
     'copy-limit': {
@@ -54,6 +56,7 @@ export default defineCommand({
     if (flags['dry-run']) {
       if (screen.isJson) screen.json(runReport(plan, changes));
       else printChanges(screen, changes);
+      if (flags.replicate) screen.note('Each volume would get a live copy');
       await warnOfOrphans(context, plan);
       return mustNotBeBlocked(plan);
     }
@@ -61,9 +64,14 @@ export default defineCommand({
     // Each further round follows the deploy of an image that declares volumes, which happens once per service.
     for (let left = changes; (await applyChanges(context, left)) === 'outdated';)
       left = await comparePlan(context, plan, { ...options, recopied: [], isRepeated: true });
+    if (flags.replicate)
+      await replicateVolumes(
+        context,
+        changes.map(({ service }) => service.app),
+      );
     await warnOfOrphans(context, plan);
     if (screen.isJson) return screen.json(runReport(plan, changes));
-    if (changes.flatMap(stepsOf).length === 0) screen.note('Nothing to change');
+    if (changes.flatMap(stepsOf).length === 0 && !flags.replicate) screen.note('Nothing to change');
     printStatus(screen, await projectStatus(context.api, plan.project));
   },
 });

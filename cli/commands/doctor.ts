@@ -1,8 +1,12 @@
 import type { DoctorResource } from '../../src/api/doctor.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { describeLoss } from '../../src/api/survival/describe-loss.ts';
+import type { HostLoss } from '../../src/api/survival/loss-types.ts';
+import type { Screen } from '../lib/print/screen.ts';
 
 export default defineCommand({
-  details: 'Exits with status 1 if it finds an error.',
+  details:
+    'Also shows, for each host, which apps would stop if it died now, and the newest copy of its data elsewhere. Exits with status 1 if it finds an error. Warnings do not change the status.',
   async run({ api, screen }) {
     const { paint } = screen;
     const found = await api.get<DoctorResource>('/kith/doctor');
@@ -19,6 +23,20 @@ export default defineCommand({
     }
     for (const { op, reason } of found.quarantined)
       screen.line(`  op ${op.slice(0, 12)}… was quarantined: ${reason}`);
+    printLosses(screen, found.losses ?? []);
     return hasErrors ? 1 : 0;
   },
 });
+
+function printLosses(screen: Screen, losses: readonly HostLoss[]): void {
+  const { green, yellow, red } = screen.paint;
+  const paint = { good: green, warning: yellow, error: red };
+  const hosts = losses.map((loss) => ({ name: loss.peer.name, lines: describeLoss(loss) }));
+  if (hosts.every(({ lines }) => lines.length === 0)) return;
+  for (const { name, lines } of hosts) {
+    screen.line();
+    screen.heading(`If ${name} dies now`);
+    if (lines.length === 0) screen.line(green('No app stops, and no data is lost'));
+    for (const { tone, subject, text } of lines) screen.line(`${subject}: ${paint[tone](text)}`);
+  }
+}

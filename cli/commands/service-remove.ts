@@ -7,6 +7,7 @@ import { removeProgram } from '../lib/service/program-files.ts';
 import { runProgram } from '../lib/service/program.ts';
 import { DELETE_DATA, mustBeUnused } from '../lib/service/service-data.ts';
 import { mustManageService, removeUnit } from '../lib/service/systemd.ts';
+import { describeLocalData } from '../lib/service/local-data.ts';
 
 export default defineCommand({
   flags: {
@@ -21,13 +22,15 @@ export default defineCommand({
   async run({ screen, flags, world }) {
     await mustManageService('service:remove', flags);
     const deletesData = flags['delete-data'];
-    if (deletesData)
+    if (deletesData) {
+      for (const line of await describeLocalData(world, DATA_DIR)) screen.warn(line);
       await confirm(
         world,
         hostname(),
         flags.confirm,
-        `This permanently deletes ${DATA_DIR}, with this host's volumes and databases`,
+        `This permanently deletes ${DATA_DIR}, with this host's volumes and databases, and the backups and copies stored there`,
       );
+    }
     await screen.progress('Stopping and removing the service', removeUnit);
     if (deletesData) {
       await mustBeUnused(DATA_DIR);

@@ -6,6 +6,7 @@ import { applyChanges, applyEarlyChanges } from '../lib/compose/apply/apply.ts';
 import { printStatus, projectStatus } from '../lib/compose/report.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { REPLICATE_FLAGS, replicateVolumes } from '../lib/compose/apply/replicate.ts';
 
 export default defineCommand({
   args: { service: { is: 'required', summary: 'name from `kith services`' } },
@@ -13,6 +14,7 @@ export default defineCommand({
     name: { kind: 'string', value: 'NAME', summary: "name of the app and project (default: the service's)" },
     ...INSTALLATION_FLAGS,
     peer: { kind: 'string', value: 'PEER', summary: 'host for the volumes' },
+    ...REPLICATE_FLAGS,
     'no-backup': { kind: 'boolean', summary: 'do not schedule backups' },
   },
   details:
@@ -37,6 +39,11 @@ export default defineCommand({
     await applyChanges(context, changes);
     if (!flags['no-backup'])
       await scheduleBackups(
+        context,
+        changes.map(({ service }) => service.app),
+      );
+    if (flags.replicate)
+      await replicateVolumes(
         context,
         changes.map(({ service }) => service.app),
       );

@@ -9,6 +9,7 @@ import { hostLink } from '../lib/route.ts';
 import { Badge, Section, Time } from '../parts/basics.tsx';
 import { List } from '../parts/table.tsx';
 import type { AppProps } from './props.ts';
+import { describeFailover, describeLiveCopy } from '../../src/api/survival/describe-live-copy.ts';
 
 const BACKUPS_MAX = 10;
 
@@ -76,6 +77,8 @@ function Volumes({ app }: AppProps): VNode {
           Name: ({ name }) => <b>{name}</b>,
           State: ({ state }) => <Badge state={state} />,
           Host: ({ peer }) => <a href={hostLink(peer)}>{peer.name}</a>,
+          'Live copy': ({ live_copy: copy }) => (copy ? describeLiveCopy(copy) : UNKNOWN),
+          Failover: ({ live_copy: copy }) => (copy ? describeFailover(copy) : UNKNOWN),
           Mount: ({ mount }) =>
             mount === null ? (
               UNKNOWN

@@ -9,6 +9,7 @@ import { Badge, Section, Title } from '../parts/basics.tsx';
 import { Notice } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
 import { HostCard } from './host-card.tsx';
+import { Losses } from './losses.tsx';
 
 export function ClusterPage({ overview }: { readonly overview: OverviewResource }): VNode {
   const { peers, apps } = overview;
@@ -51,6 +52,7 @@ export function ClusterPage({ overview }: { readonly overview: OverviewResource 
           }}
         />
       </Section>
+      {overview.sees_cluster && apps.length > 0 && <Losses />}
     </>
   );
 }

@@ -7,6 +7,7 @@ import { Badge, Section, Title } from '../parts/basics.tsx';
 import { Table } from '../parts/table.tsx';
 import { Gauges, HostDynos } from './host-card.tsx';
 import { HostMetrics } from './host-metrics.tsx';
+import { Losses } from './losses.tsx';
 
 type Props = { readonly peer: PeerResource; readonly overview: OverviewResource };
 
@@ -33,6 +34,7 @@ export function HostPage({ peer, overview }: Props): VNode {
         <Gauges peer={peer} />
         <HostDynos peer={peer} apps={overview.apps} />
       </div>
+      {overview.sees_cluster && peer.state === 'alive' && <Losses only={peer} />}
       {overview.sees_cluster && <HostMetrics peer={peer} />}
       <Section title="Links">
         <Table

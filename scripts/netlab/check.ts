@@ -7,6 +7,8 @@ import { LEDGER_APP, WEB_APP } from './writers.ts';
 const APPS = [WEB_APP, LEDGER_APP];
 const LOOK_MS = 500;
 const REAL_HOST_FINDINGS = ['disk_slow', 'no_memory_limits', 'no_sandbox'];
+/** True of a healthy lab. */
+const LASTING_FINDINGS = ['volume_no_copy', 'database_no_copy', 'volume_taken_over'];
 
 type Finding = { readonly id: string; readonly message: string };
 type Peer = { readonly id: string; readonly state: string };
@@ -102,7 +104,7 @@ export async function doctorSays(hosts: readonly LabHost[], withinMs: number): P
       const { problems } = await host.api<{ problems: readonly Finding[] }>('GET', '/kith/doctor');
       said.push(
         ...problems
-          .filter(({ id }) => !REAL_HOST_FINDINGS.includes(id))
+          .filter(({ id }) => !REAL_HOST_FINDINGS.includes(id) && !LASTING_FINDINGS.includes(id))
           .filter((finding) => !isTrueRestore(finding, hosts))
           .map(({ message }) => `kith doctor on ${host.name} still reports: ${message}`),
       );

@@ -24,6 +24,7 @@ import { publishedPortProblems } from './published-port.ts';
 import { linkProblems } from './doctor-links.ts';
 import { recoverCommand, unfinishedRecoveries, type Recovering } from '../ledger/volumes/recovery.ts';
 import { findAddonById } from '../ledger/addons/attachments.ts';
+import type { HostLoss } from './survival/loss-types.ts';
 
 export type DoctorResource = {
   readonly problems: readonly Problem[];
@@ -31,6 +32,8 @@ export type DoctorResource = {
   readonly quarantined: readonly { readonly op: string; readonly reason: string }[];
   /** The number of ops whose parents have not arrived yet. */
   readonly waiting: number;
+  /** Older agents leave it out. */
+  readonly losses?: readonly HostLoss[];
 };
 
 /** The cluster's problems as this peer sees them, most severe first. `now` is in wall-clock ms. */

@@ -3,12 +3,13 @@ import type { App } from '../ledger/apps/app-types.ts';
 import type { View } from '../ledger/view.ts';
 import { lostVolumeText, lostWith } from '../ledger/volumes/lost-volume.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
-import { appRef } from './app.ts';
+import { appRef, liveApps } from './app.ts';
 import type { AppRef } from './app.ts';
 import { isoTime } from './time.ts';
 import { peerRef } from './peer-names.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import { liveCopyOf, type LiveCopyResource } from './survival/live-copy.ts';
+import type { OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
 
 /** Dynos that mount the volume run only while it is `ready`. */
 export type VolumeState = 'ready' | 'moving' | 'backing-up' | 'restoring' | 'arriving' | 'lost';
@@ -81,6 +82,10 @@ export function mustNotBeLost(view: View, app: App, volume: Volume): void {
 /** Sorted by name. */
 export function volumesOf(app: App): readonly Volume[] {
   return [...app.volumes.values()].sort((a, b) => compare(a.name, b.name) || compare(a.id, b.id));
+}
+
+export function ownedVolumes(view: View): readonly OwnedVolume[] {
+  return liveApps(view).flatMap((app) => volumesOf(app).map((volume) => ({ app, volume })));
 }
 
 /** Finds a volume by id or name. After a partition, two volumes may share a name, and the id is then required. */

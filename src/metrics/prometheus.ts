@@ -8,6 +8,7 @@ import type { Reading } from './reading.ts';
 import { BOUNDS_MS, BUCKETS_AT, STATUS_CLASSES, SUM_AT, sumOf, type Row } from './request-counts.ts';
 import type { UsedServer } from '../api/servers/status-types.ts';
 import { serverFamilies } from './server-families.ts';
+import { volumeFamilies, type WatchedData } from './volume-families.ts';
 
 export type Scrape = {
   readonly view: Pick<View, 'members'>;
@@ -17,6 +18,7 @@ export type Scrape = {
   readonly apps: readonly App[];
   readonly showsHosts: boolean;
   readonly servers: readonly UsedServer[];
+  readonly data: WatchedData;
 };
 
 type Host = PeerStatus & { readonly name: string; readonly reading: Reading | undefined };
@@ -41,7 +43,15 @@ const PER_HOST: readonly (readonly [
 ];
 
 /** The whole cluster's metrics. Counters stay apart by peer, because a sum would drop when a peer is lost. */
-export function prometheusText({ view, statuses, readings, apps, showsHosts, servers }: Scrape): string {
+export function prometheusText({
+  view,
+  statuses,
+  readings,
+  apps,
+  showsHosts,
+  servers,
+  data,
+}: Scrape): string {
   const nameOf = ({ peer }: PeerStatus): string => view.members.get(peer)?.name ?? peer;
   const hosts = statuses.map((status): Host => {
     // Prometheus rejects equal labels, and two hosts may both be called "raspberrypi".
@@ -53,6 +63,7 @@ export function prometheusText({ view, statuses, readings, apps, showsHosts, ser
     ...dynoFamilies(apps, hosts),
     ...appFamilies(apps, hosts),
     ...serverFamilies(servers, apps, new Map(hosts.map(({ peer, name }) => [peer, name]))),
+    ...volumeFamilies(data),
     ...(showsHosts ? hostFamilies(hosts) : []),
   ].join('');
 }

@@ -105,12 +105,17 @@ function obstacle(facts: PeerFacts | null): string | null {
 }
 
 function misfit(view: View, owned: OwnedVolume, host: PeerFacts): string | null {
-  if (host.runtimeDown !== undefined) return 'cannot start dynos';
   const isShared = tiedVolumes(view, owned).some(
     ({ app, volume }) => sharesFrom(view, app.id, volume.id).length > 0,
   );
+  return misfitFor(tiedUsers(view, owned), host, isShared);
+}
+
+/** Why a host could not run these process types together. */
+export function misfitFor(users: readonly User[], host: PeerFacts, isShared: boolean = false): string | null {
+  if (host.runtimeDown !== undefined) return 'cannot start dynos';
   let needMiB = 0;
-  for (const { app, type } of tiedUsers(view, owned)) {
+  for (const { app, type } of users) {
     const whole = app.current === null ? null : app.releases.get(app.current)?.slug;
     if (whole == null) continue;
     const { arch, format, stack } = slugFor(whole, type);

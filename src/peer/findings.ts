@@ -17,6 +17,7 @@ import { bad, DOWN_MS, EXPECTED_MS, good, unclear, type Finding } from '../notif
 import { backupFindings, historyFindings, jobFindings } from './schedule-findings.ts';
 import { promotionFindings, serverFindings } from './server-findings.ts';
 import type { WatchedServer } from '../api/servers/watched-servers.ts';
+import { liveCopyFindings, takeoverFindings } from './volume-findings.ts';
 
 /** Longer than the alarm for a queue that was full once. */
 const UNSENT_MS = 120_000;
@@ -46,6 +47,8 @@ export function findingsIn(
         .map((health) => processFinding(view, app, health)),
       ...buildFindings(app),
       ...promotionFindings(view, app),
+      ...liveCopyFindings(view, statuses, app),
+      ...takeoverFindings(view, app),
       ...certFindings(certProblems(app, wallMs)),
     ]),
   ];
@@ -54,7 +57,11 @@ export function findingsIn(
 /** Events that a channel added now must not be told about. */
 export function pastSubjects(view: View): readonly string[] {
   return liveApps(view)
-    .flatMap((app) => [...buildFindings(app), ...promotionFindings(view, app)])
+    .flatMap((app) => [
+      ...buildFindings(app),
+      ...promotionFindings(view, app),
+      ...takeoverFindings(view, app),
+    ])
     .map(({ subject }) => subject);
 }
 

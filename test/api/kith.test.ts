@@ -138,5 +138,9 @@ test('joining returns the cluster', async () => {
 test('doctor reports no problems for a healthy cluster', async () => {
   await using api = await startApi();
   api.localPeer.announce();
-  expect((await api.call('GET', '/kith/doctor')).body).toEqual({ problems: [], quarantined: [], waiting: 0 });
+  expect((await api.call('GET', '/kith/doctor')).body).toMatchObject({
+    problems: [],
+    quarantined: [],
+    waiting: 0,
+  });
 });

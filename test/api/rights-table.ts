@@ -236,6 +236,7 @@ nothing        -               GET    /kith/ca.pem
 user           read            GET    /kith/cluster
 admin          global          POST   /kith/collections
 viewer         read            GET    /kith/doctor
+viewer         read            GET    /kith/losses
 admin          global          POST   /kith/invites
 admin          global          POST   /kith/join
 view           read            GET    /kith/apps/:app/metrics

@@ -3,6 +3,7 @@ import type { BackupId, BlobId, VolumeId } from '../../src/ids.ts';
 import { dynoFact, peerAt, wantedSlot } from '../placement/builders.ts';
 import { as, letIn, tokenFor } from './callers.ts';
 import { at as textAt, startApi } from './harness.ts';
+import type { Command } from '../../src/ledger/command.ts';
 
 test('creates a volume on the responding peer, shows it by name or id, mounts it and destroys it', async () => {
   await using api = await startApi();
@@ -121,4 +122,36 @@ test('sharing a volume requires the right to operate both apps, and either can e
     expect(await call('DELETE', `${list}/${textAt(made.body, 'id')}`)).toMatchObject({ status: 200 });
     expect((await call('GET', list)).body).toEqual([]);
   }
+});
+
+test('a live copy covers tied volumes, needs rights on their owners, and waits for a second host', async () => {
+  await using api = await startApi();
+  const apps = [await api.deployedApp(), await api.deployedApp('shop')] as const;
+  const { self } = api.localPeer;
+  const write = (command: Command): unknown => api.localPeer.write(command, { user: 'kith', request: null });
+  for (const [at, app] of apps.entries()) {
+    const [volume, copy] = [`00000000-0000-4000-8000-00000000000${at}` as VolumeId, '00000000000000c1'];
+    write({ type: 'volume.create', app, volume, name: 'data', place: { peer: self, copy } });
+    write({ type: 'volume.ready', app, volume, by: self, copy });
+    write({
+      type: 'volume.share',
+      app: apps[0],
+      process: 'web',
+      path: `/app/${at}`,
+      from: { owner: app, volume, isReadOnly: false },
+    });
+  }
+  const at = '/kith/apps/blog/volumes/data';
+  const bob = as(api, tokenFor(api, 'bob@example.com', { role: 'collaborator' }));
+  letIn(api, apps[0], 'bob@example.com', ['view', 'operate']);
+  expect(await bob('PUT', `${at}/live-copy`, { enabled: true })).toMatchObject({ status: 403 });
+  expect((await api.call('GET', at)).body).not.toHaveProperty('live_copy');
+  const waiting = { live_copy: { state: 'waiting', peer: null } };
+  expect((await api.call('PUT', `${at}/live-copy`, { enabled: true })).body).toMatchObject({
+    ...waiting,
+    tied: [waiting],
+  });
+  expect((await bob('GET', `${at}x`)).body).toMatchObject({
+    hint: 'List volumes with `kith volumes -a blog`',
+  });
 });

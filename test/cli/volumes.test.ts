@@ -1,11 +1,12 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import type { ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { VolumeBackupResource } from '../../src/api/volume-backup.ts';
 import type { VolumeInfoResource } from '../../src/api/volume.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { runKith, type Ran } from './run-kith.ts';
-import { StubApi } from './stub-api.ts';
+import { StubApi, type Recorded } from './stub-api.ts';
 
 const AT = '/kith/apps/blog/volumes';
 
@@ -142,4 +143,25 @@ test('stores, lists and restores a backup on a peer', async () => {
   expect((await kith(stub, 'volumes:backups:destroy 1f0c22ab')).stderr).toContain('nothing was changed');
   await kith(stub, 'volumes:backups:destroy 1f0c22ab --confirm 1f0c22ab');
   expect(stub.asked).toContain(`DELETE ${KEPT}/1f0c22ab`);
+});
+
+test('volumes:replicate reports a copy only once it is complete', async () => {
+  await using stub = await StubApi.start();
+  const common = {
+    peer: ATTIC,
+    failover: 'manual',
+    sent_bytes: null,
+    problem: null,
+    fails_over: false,
+    why_no_failover: null,
+  } as const;
+  const copying = volumeOf({ live_copy: { ...common, state: 'copying', age_seconds: null } });
+  const looks = [copying, volumeOf({ live_copy: { ...common, state: 'current', age_seconds: 10 } })];
+  stub.on(`GET ${AT}`, [copying]).on(`PUT ${AT}/data/live-copy`, { ...copying, tied: [] });
+  stub.on('GET /kith/apps/app-id/volumes', (_: Recorded, response: ServerResponse) => {
+    response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(looks.splice(0, 1)));
+  });
+  for (const flag of ['--no-wait', '--failover manual'])
+    expect((await kith(stub, `volumes:replicate data ${flag}`)).stdout).toContain('copying to attic');
+  expect((await kith(stub, 'volumes:replicate data')).stdout).toContain('on attic, 10s old');
 });

@@ -73,7 +73,9 @@ test('the app and its volume return after a reboot', async () => {
 });
 
 test('removing stops everything, and deletes the data only when asked', async () => {
-  expect((await host.attempt('sudo kith service:remove --delete-data')).stderr).toContain('--confirm attic');
+  expect((await host.attempt('sudo kith service:remove --delete-data')).stderr).toMatch(
+    /Volume data of [^]*--confirm attic/,
+  );
   expect(JSON.parse(await host.sh('sudo kith service:remove --json'))).toEqual({ data: '/var/lib/kith' });
   expect((await host.attempt('pgrep -au kith')).stdout).toBe('');
   await host.sh('sudo test -e /var/lib/kith/key');

@@ -19,6 +19,9 @@ import { mustHaveNewAgents } from './formation.ts';
 import { routingProblems } from '../../../src/api/routing/doctor-routing.ts';
 import { serverProblems } from '../../../src/api/servers/doctor-servers.ts';
 import { watchedServers } from '../../../src/api/servers/watched-servers.ts';
+import { copyProblems } from '../../../src/api/survival/doctor-copies.ts';
+import { hostLosses } from '../../../src/api/survival/host-losses.ts';
+import { lossesOf } from './live-copies.ts';
 
 export const clusterRoutes = [
   route(clusterEndpoints.info, show),
@@ -27,6 +30,7 @@ export const clusterRoutes = [
   route(clusterEndpoints.invite, invite),
   route(clusterEndpoints.join, join),
   route(clusterEndpoints.doctor, doctor),
+  route(clusterEndpoints.losses, (request) => ok(lossesOf(request))),
 ];
 
 function show({ api: { localPeer } }: ApiRequest): Reply {
@@ -81,6 +85,7 @@ async function join(request: ApiRequest, { token }: BodyOf<typeof clusterEndpoin
 async function doctor({ api: { localPeer, addons, jobs, hostDomain } }: ApiRequest): Promise<Reply> {
   const examinations = await localPeer.examine();
   const servers = watchedServers(localPeer.view(), localPeer.peers(), addons);
+  const losses = hostLosses(localPeer.view(), localPeer.peers(), servers, Date.now());
   const found = doctorResource(
     localPeer.view(),
     localPeer.peers(),
@@ -91,10 +96,11 @@ async function doctor({ api: { localPeer, addons, jobs, hostDomain } }: ApiReque
     [
       ...liveApps(localPeer.view()).flatMap((app) => jobProblems(app, jobs.runsOf)),
       ...serverProblems(localPeer.view(), localPeer.peers(), servers),
+      ...copyProblems(localPeer.view(), localPeer.peers(), servers, losses),
       ...differingWebPorts(localPeer.view(), localPeer.peers()),
       ...reservedNameProblems(localPeer.view(), localPeer.peers(), hostDomain),
       ...routingProblems(localPeer.view(), localPeer.peers(), hostDomain),
     ],
   );
-  return ok(withTwins(found, localPeer.twins()));
+  return ok(withTwins({ ...found, losses }, localPeer.twins()));
 }

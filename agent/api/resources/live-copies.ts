@@ -17,11 +17,17 @@ import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { serversOf } from './followers.ts';
+import { hostLosses } from '../../../src/api/survival/host-losses.ts';
+import type { HostLoss } from '../../../src/api/survival/loss-types.ts';
 
 export const liveCopyRoutes = [
   route(volumeEndpoints.replicate, replicate),
   route(volumeEndpoints.settings, settings),
 ];
+
+export function lossesOf(request: ApiRequest): readonly HostLoss[] {
+  return hostLosses(request.view(), request.api.localPeer.peers(), serversOf(request), Date.now());
+}
 
 /** Responds at once. A `GET` of the volume then shows the copy's progress. */
 async function replicate(

@@ -20,6 +20,10 @@ import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { serversOf } from './followers.ts';
+import { lossesOf } from './live-copies.ts';
+import { volumeResource, volumesOf } from '../../../src/api/volume.ts';
+import type { WatchedData } from '../../../src/metrics/volume-families.ts';
+import type { App } from '../../../src/ledger/apps/app-types.ts';
 
 /** Keeps a peer's reply for a day of busy apps below its limit of 1 MiB. */
 const APPS_AT_ONCE = 25;
@@ -36,8 +40,10 @@ async function scrape(request: ApiRequest): Promise<null> {
   const { api, caller, response } = request;
   const readings = await api.metrics.readings();
   const view = request.view();
+  const apps = visibleApps(view, caller);
   const shown = {
-    apps: visibleApps(view, caller),
+    apps,
+    data: watchedData(request, apps),
     showsHosts: seesAllApps(caller),
     servers: serversOf(request),
   };
@@ -92,4 +98,15 @@ function queryOf({ message }: ApiRequest): z.infer<typeof metricsQuery> {
     metricsQuery,
     Object.fromEntries(new URL(message.url ?? '', 'http://peer').searchParams),
   );
+}
+
+function watchedData(request: ApiRequest, apps: readonly App[]): WatchedData {
+  const peers = request.api.localPeer.peers();
+  const visible = new Set<string>(apps.map(({ id }) => id));
+  return {
+    volumes: apps.flatMap((app) =>
+      volumesOf(app).map((volume) => volumeResource(request.view(), peers, app, volume)),
+    ),
+    losses: lossesOf(request).flatMap(({ data }) => data.filter(({ app }) => visible.has(app.id))),
+  };
 }

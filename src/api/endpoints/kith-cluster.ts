@@ -37,6 +37,7 @@ export const clusterEndpoints = {
     body: z.object({ token: label(16_384) }),
     status: 200,
   }),
+  losses: get('/kith/losses', { title: 'List what the death of each host would cost', needs: 'viewer' }),
   doctor: get('/kith/doctor', { title: 'Diagnose cluster problems', needs: 'viewer' }),
   verify: get('/kith/apps/:app/verify', {
     title: "Verify an app's release history",

@@ -6,6 +6,7 @@ import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { whyNoFailover, whyNoMirror, whyNotMirrorOn, whyNotRunOn } from '../../mirrors/mirror-hosts.ts';
 import { mirrorStatus, type MirrorStatus } from '../../mirrors/mirror-status.ts';
 import { peerRef } from '../peer-names.ts';
+import type { PeerId } from '../../ids.ts';
 
 export type LiveCopyResource = {
   /** Only a `current` or `stale` copy is complete. A `waiting` one has no host yet. */
@@ -53,6 +54,10 @@ export function hostCount({ members }: Pick<View, 'members'>): number {
   return [...members.values()].filter(({ state }) => state === 'member').length;
 }
 
+export function isAlive(peers: readonly PeerStatus[], id: PeerId): boolean {
+  return peers.some(({ peer, verdict }) => peer === id && verdict === 'alive');
+}
+
 function stateOf(status: MirrorStatus | null): LiveCopyResource['state'] {
   if (status === null) return 'waiting';
   if (!status.isReachable) return 'unreachable';
@@ -62,8 +67,7 @@ function stateOf(status: MirrorStatus | null): LiveCopyResource['state'] {
 
 function whyWaiting(view: View, peers: readonly PeerStatus[], owned: OwnedVolume): string | null {
   const writer = writerOf(owned.volume);
-  if (!peers.some(({ peer, verdict }) => peer === writer && verdict === 'alive'))
-    return `"${peerRef(view, writer).name}" is not reachable`;
+  if (!isAlive(peers, writer)) return `"${peerRef(view, writer).name}" is not reachable`;
   const named = owned.volume.mirror?.peer ?? writer;
   return named === writer ? whyNoMirror(view, peers, owned) : whyNotMirrorOn(view, peers, owned, named);
 }

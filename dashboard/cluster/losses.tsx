@@ -1,0 +1,42 @@
+import type { VNode } from 'preact';
+import type { PeerResource } from '../../src/api/peer.ts';
+import { describeLoss } from '../../src/api/survival/describe-loss.ts';
+import type { HostLoss } from '../../src/api/survival/loss-types.ts';
+import { useResource } from '../lib/resource.ts';
+import { Section } from '../parts/basics.tsx';
+import { Loaded } from '../parts/notice.tsx';
+
+/** What the death of each host would cost, or that of `only`. */
+export function Losses({ only }: { readonly only?: PeerResource }): VNode {
+  const losses = useResource<readonly HostLoss[]>('/kith/losses', { everyMs: 10_000 });
+  return (
+    <Section title={`If ${only === undefined ? 'a' : 'this'} host dies now`}>
+      <Loaded from={losses}>
+        {(all) => (
+          <div class={only === undefined ? 'hosts' : ''}>
+            {all
+              .filter(({ peer }) => only === undefined || peer.id === only.id)
+              .map((loss) => (
+                <LossCard key={loss.peer.id} loss={loss} />
+              ))}
+          </div>
+        )}
+      </Loaded>
+    </Section>
+  );
+}
+
+function LossCard({ loss }: { readonly loss: HostLoss }): VNode {
+  const lines = describeLoss(loss);
+  return (
+    <div class="card stack">
+      <b>Without {loss.peer.name}</b>
+      {lines.length === 0 && <p class="muted">No app stops, and no data is lost</p>}
+      {lines.map(({ tone, subject, text }) => (
+        <p class={`loss ${tone}`}>
+          <span class="muted">{subject}</span> {text}
+        </p>
+      ))}
+    </div>
+  );
+}

@@ -1,0 +1,90 @@
+import type { PeerId, ProcessType } from '../../ids.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { isSingleton } from '../../ledger/apps/placement-rules.ts';
+import type { View } from '../../ledger/view.ts';
+import { failsOver, writerOf } from '../../ledger/volumes/holders.ts';
+import { mountedBy } from '../../ledger/volumes/shares.ts';
+import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
+import { misfitFor } from '../../mirrors/mirror-hosts.ts';
+import { dynosByApp } from '../../reports/dynos-by-app.ts';
+import type { WatchedServer } from '../servers/watched-servers.ts';
+import { liveCopyOf } from './live-copy.ts';
+
+export type Scene = {
+  readonly view: View;
+  readonly peers: readonly PeerStatus[];
+  readonly running: readonly PeerStatus[];
+  /** The number of members. */
+  readonly hosts: number;
+  readonly servers: readonly WatchedServer[];
+  readonly now: number;
+};
+
+/** A host that an app depends on, and why the app would stay down without it. Null if it would come back. */
+type Need = readonly [host: PeerId, whyStops: string | null];
+
+/** The hosts whose death would interrupt the app, each with the worst outcome. */
+export function appLosses(scene: Scene, app: App): ReadonlyMap<PeerId, string | null> {
+  const slug = app.current === null ? null : app.releases.get(app.current)?.slug;
+  const types = [...app.formation.values()].filter(
+    ({ type, quantity }) => quantity > 0 && slug?.processTypes[type] !== undefined,
+  );
+  const found = new Map<PeerId, string | null>();
+  if (types.length === 0) return found;
+  const needs = [
+    ...types.flatMap(({ type }) => [...needsOf(scene, app, type)]),
+    ...databaseNeeds(scene, app),
+  ];
+  for (const [host, why] of needs) found.set(host, found.get(host) ?? why);
+  return found;
+}
+
+export function wouldFailOver({ view, peers, servers }: Scene, owned: OwnedVolume): boolean {
+  const server = servers.find(({ volume }) => volume.id === owned.volume.id);
+  return server === undefined
+    ? liveCopyOf(view, peers, owned)?.fails_over === true
+    : server.status.survives === 'automatic';
+}
+
+function* needsOf(scene: Scene, app: App, type: ProcessType): Generator<Need> {
+  const { view, running, hosts } = scene;
+  const everyHost = (why: string): readonly Need[] => running.map(({ peer }) => [peer, why]);
+  if (running.length === 1) yield* everyHost('no other host');
+  const pin = app.pins.get(type);
+  if (pin !== undefined) yield [pin.peer, 'pinned to this host'];
+  const volumes = mountedBy(view, app, type).flatMap(({ owner, volume }) =>
+    owner && volume ? { app: owner, volume } : [],
+  );
+  for (const owned of volumes)
+    yield [writerOf(owned.volume), wouldFailOver(scene, owned) ? null : 'volume on this host'];
+  const needsLease = isSingleton(app, type) || volumes.some(({ volume }) => failsOver(volume));
+  if (needsLease && running.length - 1 <= hosts / 2) yield* everyHost('no majority left');
+  if (pin === undefined && volumes.length === 0) yield* dynoNeeds(scene, app, type);
+}
+
+/** A process type with dynos on two hosts keeps serving. */
+function dynoNeeds({ running }: Scene, app: App, type: ProcessType): readonly Need[] {
+  const [only, second] = running.values().filter(
+    ({ facts }) =>
+      facts &&
+      dynosByApp(facts)
+        .get(app.id)
+        ?.some((dyno) => dyno.type === type && dyno.phase === 'up'),
+  );
+  if (only === undefined || second !== undefined) return [];
+  const canMove = running.some(
+    ({ peer, facts }) =>
+      peer !== only.peer && facts?.draining === false && misfitFor([{ app, type }], facts) === null,
+  );
+  return [[only.peer, canMove ? null : 'no other host suits']];
+}
+
+function databaseNeeds(scene: Scene, app: App): readonly Need[] {
+  return scene.servers
+    .filter(({ users }) => users.some(({ id }) => id === app.id))
+    .map((server) => [
+      writerOf(server.volume),
+      wouldFailOver(scene, server) ? null : 'database on this host',
+    ]);
+}

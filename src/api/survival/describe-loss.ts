@@ -1,0 +1,48 @@
+import { formatDuration } from '../../text/duration.ts';
+import type { CopyElsewhere, DataLoss, HostLoss } from './loss-types.ts';
+
+/** `good` mends itself, `warning` needs a person, and `error` is lost for good. */
+export type LossLine = {
+  readonly tone: 'good' | 'warning' | 'error';
+  readonly subject: string;
+  readonly text: string;
+};
+
+const NAMES_MAX = 10;
+const KINDS = {
+  live: 'live copy',
+  follower: 'follower',
+  history: 'rollback history',
+  backup: 'backup',
+} as const;
+
+/** What `doctor` and the dashboard say about one host. */
+export function describeLoss({ apps, data }: HostLoss): readonly LossLine[] {
+  const groups = [...new Set(apps.map(({ why_stops: why }) => why))].map((why): LossLine => {
+    const text = listNames(apps.filter((each) => each.why_stops === why).map(({ app }) => app.name));
+    return why === null
+      ? { tone: 'good', subject: 'Comes back by itself', text }
+      : { tone: 'warning', subject: `Stops (${why})`, text };
+  });
+  return [...groups, ...data.map(describeData)];
+}
+
+export function describeData({ type, name, app, copy, fails_over: failsOver }: DataLoss): LossLine {
+  const subject = `${type === 'volume' ? 'Volume' : 'Database'} ${name} of ${app.name}`;
+  if (copy === null) return { tone: 'error', subject, text: 'no copy on another host' };
+  const text = describeCopy(copy);
+  return failsOver
+    ? { tone: 'good', subject, text: `${text}, fails over` }
+    : { tone: 'warning', subject, text };
+}
+
+export function listNames(names: readonly string[]): string {
+  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '';
+  return names.toSorted().slice(0, NAMES_MAX).join(', ') + more;
+}
+
+function describeCopy({ kind, location, age_seconds: age, reachable }: CopyElsewhere): string {
+  const where = `${KINDS[kind]} on ${location}${reachable ? '' : ' (unreachable)'}`;
+  if (kind === 'follower') return `${where}, in sync`;
+  return age === null ? where : `${where}, ${formatDuration(age * 1_000)} old`;
+}

@@ -1,0 +1,113 @@
+import type { PeerId } from '../../ids.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import { liveAddons } from '../../ledger/addons/attachments.ts';
+import { copiesOf, isSaved } from '../../ledger/backups/copies.ts';
+import type { Copy } from '../../ledger/backups/copy-types.ts';
+import { backupTargetText } from '../../ledger/backups/describe-backup.ts';
+import type { View } from '../../ledger/view.ts';
+import { writerOf } from '../../ledger/volumes/holders.ts';
+import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
+import { appRef, liveApps } from '../app.ts';
+import { peerRef } from '../peer-names.ts';
+import { ENGINE_NAMES } from '../servers/engines.ts';
+import type { WatchedServer } from '../servers/watched-servers.ts';
+import { ownedVolumes } from '../volume.ts';
+import { appLosses, wouldFailOver, type Scene } from './app-losses.ts';
+import { hostCount } from './live-copy.ts';
+import type { CopyElsewhere, DataLoss, HostLoss } from './loss-types.ts';
+
+/**
+ * Answers "what do I lose if this host dies now?" for each running host, sorted by name.
+ * @param now wall ms
+ */
+export function hostLosses(
+  view: View,
+  peers: readonly PeerStatus[],
+  servers: readonly WatchedServer[],
+  now: number,
+): readonly HostLoss[] {
+  const running = peers.filter(
+    ({ peer, verdict }) =>
+      (verdict === 'alive' || verdict === 'restarting') && view.members.get(peer)?.state === 'member',
+  );
+  const scene: Scene = { view, peers, servers, now, running, hosts: hostCount(view) };
+  const volumes = Map.groupBy(ownedVolumes(view), ({ volume }) => writerOf(volume));
+  const apps = Map.groupBy(
+    liveApps(view).flatMap((app) => [...appLosses(scene, app)].map(([peer, why]) => ({ peer, app, why }))),
+    ({ peer }) => peer,
+  );
+  return running
+    .map(({ peer }) => ({
+      peer: peerRef(view, peer),
+      apps: (apps.get(peer) ?? []).map(({ app, why }) => ({ app: appRef(app), why_stops: why })),
+      data: (volumes.get(peer) ?? []).flatMap((owned) => dataIn(scene, owned)),
+    }))
+    .sort((a, b) => (a.peer.name < b.peer.name ? -1 : 1));
+}
+
+/** A server's volume is listed as its databases, because each may have its own dumps. */
+function dataIn(scene: Scene, owned: OwnedVolume): readonly DataLoss[] {
+  const { view, servers } = scene;
+  const { app, volume } = owned;
+  const { id, name } = volume;
+  const server = servers.find((each) => each.volume.id === id);
+  const copies = copiesOf(view, { type: 'volume', app: app.id, name }, scene).filter((copy) =>
+    isUsable(view, owned, server, copy),
+  );
+  const common = { volume: id, fails_over: wouldFailOver(scene, owned) };
+  const newest = (all: readonly Copy[], since: number): CopyElsewhere | null =>
+    newestElsewhere(
+      scene,
+      writerOf(volume),
+      all.filter((copy) => !isSaved(copy) || copy.at >= since),
+    );
+  if (server === undefined)
+    return [
+      { type: 'volume', id, name, app: appRef(app), ...common, copy: newest(copies, volume.createdAt) },
+    ];
+  return liveAddons(view)
+    .filter(({ service }) => service === ENGINE_NAMES[server.engine].provider)
+    .map((addon) => ({
+      type: 'database',
+      id: addon.id,
+      name: addon.name,
+      app: appRef(view.apps.get(addon.app) ?? app),
+      ...common,
+      copy: newest(
+        [...copies, ...copiesOf(view, { type: 'database', app: addon.app, addon: addon.id }, scene)],
+        addon.createdAt,
+      ),
+    }));
+}
+
+/** Whether the copy is known to be complete. */
+function isUsable(view: View, { app }: OwnedVolume, server: WatchedServer | undefined, copy: Copy): boolean {
+  if (copy.kind === 'scheduled') return copy.mayLack !== true;
+  if (copy.kind === 'follower') return copy.at !== null && server?.status.follower?.state !== 'unreachable';
+  if (copy.kind !== 'history') return copy.at !== null;
+  const history = view.histories.get(app.id);
+  return history?.problem === null && history.stores[0]?.target === copy.location;
+}
+
+/** Prefers a copy that can be read now. A working history ranks next to a follower. */
+function newestElsewhere(
+  { view, running, now }: Scene,
+  host: PeerId,
+  copies: readonly Copy[],
+): CopyElsewhere | null {
+  const found = copies.flatMap((copy): readonly CopyElsewhere[] => {
+    const { peer, at } = copy;
+    if (copy.kind === 'trash' || peer === host) return [];
+    if (peer !== null && view.members.get(peer)?.state !== 'member') return [];
+    return [
+      {
+        kind: isSaved(copy) ? 'backup' : copy.kind,
+        location: backupTargetText(view, copy.location),
+        age_seconds: at === null ? null : Math.max(0, Math.ceil((now - at) / 1_000)),
+        reachable: peer === null || running.some((each) => each.peer === peer),
+      },
+    ];
+  });
+  const age = ({ age_seconds: seconds }: CopyElsewhere): number => seconds ?? 1;
+  return found.sort((a, b) => Number(b.reachable) - Number(a.reachable) || age(a) - age(b))[0] ?? null;
+}

@@ -1,0 +1,39 @@
+import type { AppRef } from '../app.ts';
+import type { PeerRef } from '../peer-names.ts';
+
+/** What would happen if one host died now. */
+export type HostLoss = {
+  readonly peer: PeerRef;
+  /** Apps that keep serving are left out. */
+  readonly apps: readonly AppLoss[];
+  readonly data: readonly DataLoss[];
+};
+
+export type AppLoss = {
+  readonly app: AppRef;
+  /** Why it would stay down. Null if it would come back by itself. */
+  readonly why_stops: string | null;
+};
+
+/** A volume or a database that the host writes. */
+export type DataLoss = {
+  readonly type: 'volume' | 'database';
+  readonly id: string;
+  readonly name: string;
+  readonly app: AppRef;
+  /** The id of the volume that has the files. A database is in its server's. */
+  readonly volume: string;
+  /** The newest copy that is not on this host. */
+  readonly copy: CopyElsewhere | null;
+  /** Whether that copy would take over by itself. */
+  readonly fails_over: boolean;
+};
+
+export type CopyElsewhere = {
+  readonly kind: 'live' | 'follower' | 'history' | 'backup';
+  /** A host, a directory on a host, or a bucket. */
+  readonly location: string;
+  /** Null for a rollback history, whose end only its store knows. */
+  readonly age_seconds: number | null;
+  readonly reachable: boolean;
+};

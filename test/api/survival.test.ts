@@ -1,0 +1,181 @@
+import { expect, test } from 'vitest';
+import type { WatchedServer } from '../../src/api/servers/watched-servers.ts';
+import { describeLoss } from '../../src/api/survival/describe-loss.ts';
+import { copyProblems } from '../../src/api/survival/doctor-copies.ts';
+import { hostLosses } from '../../src/api/survival/host-losses.ts';
+import { planWishes, type WishChange } from '../../src/api/survival/plan-wishes.ts';
+import { volumeResource } from '../../src/api/volume.ts';
+import type { PeerId } from '../../src/ids.ts';
+import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
+import type { App } from '../../src/ledger/apps/app-types.ts';
+import type { View } from '../../src/ledger/view.ts';
+import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
+import { volumeFamilies } from '../../src/metrics/volume-families.ts';
+import { pastSubjects } from '../../src/peer/findings.ts';
+import { liveCopyFindings, takeoverFindings } from '../../src/peer/volume-findings.ts';
+import { clusterWithApp, deploy, type TestPeer } from '../ledger/builders.ts';
+import { peerFacts } from '../placement/builders.ts';
+
+/** Differences from three hosts, with the app and its volume on ash. A live copy is on birch. */
+type Scene = {
+  readonly hosts?: number;
+  readonly off?: readonly string[];
+  readonly failover?: 'manual' | 'auto';
+  readonly age?: number | null;
+  readonly problem?: string;
+  readonly backupOn?: string;
+  readonly format?: number;
+  readonly volume?: object;
+  readonly app?: object;
+  readonly view?: object;
+};
+
+const NOW = 10 * 3_600_000;
+const [ASH, BIRCH] = [
+  { peer: 'ash', copy: 'a' },
+  { peer: 'birch', copy: 'b' },
+];
+const AUTO = { failover: 'auto' } as const;
+const MANUAL = { failover: 'manual' } as const;
+const PINNED = { pins: new Map([['web', { peer: 'ash' }]]) };
+const [ledger] = clusterWithApp(1) as [TestPeer];
+ledger.run(deploy('one'));
+
+function build(scene: Scene): { view: View; peers: PeerStatus[]; app: App; volume: Volume } {
+  const { hosts = 3, off = [], failover, age = 10, problem, backupOn, format = 9 } = scene;
+  const roles = { primary: ASH, follower: BIRCH, isInSync: true, witness: 'pi' };
+  const mirror = failover && { isOn: true, peer: 'birch', failover, roles };
+  const ready = { createdAt: 0, ready: true, hold: null, from: null, mount: { type: 'web' } };
+  const volume = { id: 'v', name: 'data', place: ASH, mirror, ...ready, ...scene.volume } as Volume;
+  const backup = { id: 'k', volume: 'v', name: 'data', peer: backupOn, hlc: { ms: NOW / 2 } };
+  const backups = new Map(backupOn === undefined ? [] : [['k', backup]]);
+  const app: App = {
+    ...ledger.app(),
+    ...({ volumes: new Map([['v', volume]]), backups } as object),
+    ...scene.app,
+  };
+  const names = ['ash', 'birch', 'pi'].slice(0, hosts);
+  const facts = [
+    { dynos: [{ app: app.id, type: 'web', phase: 'up' }], mirrors: { v: { problem } } },
+    { mirrors: { v: { ageSeconds: age ?? undefined } } },
+    { format },
+  ];
+  const peers = names.map((peer, at) => ({
+    peer,
+    verdict: off.includes(peer) ? 'down' : 'alive',
+    facts: peerFacts(peer, { format: 9, ...facts[at] } as never),
+  })) as PeerStatus[];
+  const members = new Map(names.map((name) => [name, { peer: name, name, state: 'member' }])) as never;
+  return {
+    view: { ...ledger.view, members, apps: new Map([[app.id, app]]), ...scene.view },
+    peers,
+    app,
+    volume,
+  };
+}
+
+function examine(scene: Scene, status?: object): { text: string; ids: string } {
+  const { view, peers, app, volume } = build(scene);
+  const servers: WatchedServer[] = status
+    ? [{ app, volume, engine: 'postgresql', users: [], status } as never]
+    : [];
+  const losses = hostLosses(view, peers, servers, NOW);
+  const problems = copyProblems(view, peers, servers, losses);
+  expect(problems.map(({ severity }) => severity)).not.toContain('error');
+  const lines = losses.flatMap((loss) =>
+    describeLoss(loss).map(({ subject, text }) => `${loss.peer.name} ${subject}: ${text}`),
+  );
+  return { text: lines.join('; '), ids: problems.map(({ id }) => id).join() };
+}
+
+test.each<[string, Scene, RegExp, string]>([
+  ['no volume', { app: { volumes: new Map() } }, /^ash Comes back by itself: blog$/, ''],
+  ['one host', { hosts: 1 }, /Stops \(no other host\)/, 'volume_no_copy'],
+  ['no copy', {}, /^ash Stops .*no copy on another host$/, 'volume_no_copy'],
+  ['a silenced volume', { volume: { isSilenced: true } }, /no copy/, ''],
+  ['a backup on the same host', { backupOn: 'ash' }, /no copy/, 'volume_no_copy'],
+  ['a backup on a removed host', { backupOn: 'elm' }, /no copy/, 'volume_no_copy'],
+  [
+    'a backup of an earlier volume',
+    { backupOn: 'pi', volume: { createdAt: NOW } },
+    /no copy/,
+    'volume_no_copy',
+  ],
+  ['a backup elsewhere', { backupOn: 'pi' }, /backup on pi, 5h old/, ''],
+  ['a live copy', { ...MANUAL, backupOn: 'pi' }, /Stops .*live copy on birch, 10s old$/, ''],
+  ['an incomplete copy', { ...AUTO, age: null }, /Stops .*no copy/, 'live_copy_incomplete'],
+  ['a stale copy', { ...AUTO, age: 300 }, /Stops .*5m old$/, 'live_copy_stale'],
+  ['a failing copy', { ...MANUAL, problem: 'No room' }, /10s old/, 'live_copy_failing'],
+  ['failover', AUTO, /^ash Comes back .*fails over$/, ''],
+  ['failover and a pin', { ...AUTO, app: PINNED }, /Stops \(pinned/, 'live_copy_no_failover'],
+  ['no witness', { ...AUTO, off: ['pi'] }, /birch Stops \(no majority/, 'live_copy_no_failover'],
+  ['a dead writer', { ...MANUAL, off: ['ash'] }, /^$/, 'live_copy_available'],
+])('doctor describes an app with %s', (_, scene, text, ids) => {
+  expect(examine(scene)).toEqual({ text: expect.stringMatching(text), ids });
+});
+
+test("a database counts its server's follower, and a working history on another host", () => {
+  const { id } = ledger.app();
+  const addon = { id: 'd', name: 'db', app: id, service: 'kith-postgresql', createdAt: 0, dump: null };
+  const app = { addons: new Map([['d', addon]]) };
+  const withHistory = (peer: string, problem: string | null): ReturnType<typeof examine> => {
+    const history = { isOn: true, problem, stores: [{ id: 's', target: { type: 'peer', peer } }] };
+    return examine({ app, view: { histories: new Map([[id, history]]) } }, {});
+  };
+  expect(withHistory('ash', null).ids).toBe('database_no_copy');
+  expect(withHistory('pi', 'No room').ids).toBe('database_no_copy');
+  expect(withHistory('pi', null).text).toContain('Database db of blog: rollback history on pi');
+  const volume = { roles: { follower: BIRCH, isInSync: true } };
+  expect(examine({ app, volume }, { survives: 'automatic' }).text).toContain(
+    'follower on birch, in sync, fails over',
+  );
+});
+
+test.each<[Scene, Partial<WishChange>, object | string]>([
+  [AUTO, {}, { peer: 'birch', ...AUTO }],
+  [AUTO, { peer: 'pi' as PeerId }, { peer: 'pi', ...AUTO }],
+  [{ ...AUTO, off: ['birch', 'pi'], format: 8 }, MANUAL, { peer: 'birch', ...MANUAL }],
+  [{ ...AUTO, format: 8 }, { isOn: false }, { isOn: false }],
+  [{ ...AUTO, hosts: 1 }, MANUAL, { peer: null }],
+  [{ format: 8 }, {}, 'older agent'],
+  [{ hosts: 2 }, AUTO, 'three hosts'],
+  [{}, { peer: 'ash' as PeerId }, 'has the volume itself'],
+])('changes the wish of %j by %j', (scene, change, result) => {
+  const { view, peers, ...owned } = build(scene);
+  const plan = (): object =>
+    planWishes(view, peers, owned, { isOn: true, peer: null, failover: null, ...change }).wish;
+  if (typeof result === 'string') expect(plan).toThrow(result);
+  else expect(plan()).toMatchObject(result);
+});
+
+test.each<[Scene, string]>([
+  [AUTO, 'good'],
+  [{ ...AUTO, age: null }, 'unclear'],
+  [{ ...AUTO, off: ['ash'] }, 'unclear'],
+  [{ ...MANUAL, off: ['birch'] }, 'bad'],
+  [{ ...AUTO, off: ['pi'] }, 'bad'],
+])('notifications see %j as %s', (scene, state) => {
+  const { view, peers, app } = build(scene);
+  expect(liveCopyFindings(view, peers, app)).toMatchObject([{ state }]);
+});
+
+test('a failover says what was lost and where it is, except to a later channel', () => {
+  const { view, app } = build({ volume: { from: BIRCH, handover: { cause: 'failover', asOf: NOW } } });
+  const found = takeoverFindings(view, app);
+  expect(JSON.stringify(found)).toMatch(/volume\.failover.*wrote after 1970-01-01T10:00.*\.trash/);
+  expect(pastSubjects(view)).toEqual([found[0]?.subject]);
+});
+
+test("metrics have each copy's age once, even if two volumes share a name", () => {
+  const { view, peers, app, volume } = build(MANUAL);
+  const shown = volumeResource(view, peers, app, volume);
+  const losses = hostLosses(view, peers, [], NOW).flatMap(({ data }) => data);
+  expect(
+    volumeFamilies({ volumes: [shown, shown], losses })
+      .join('')
+      .match(/^kith_\w+age_seconds.*/gm),
+  ).toEqual([
+    'kith_volume_live_copy_age_seconds{app="blog",volume="data"} 10',
+    'kith_data_copy_age_seconds{app="blog",type="volume",name="data"} 10',
+  ]);
+});
