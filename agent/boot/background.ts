@@ -14,6 +14,7 @@ import { noteStarted } from './poison.ts';
 import type { AllServices } from './user-services.ts';
 import { followUpgrades } from '../upgrades/follow-upgrades.ts';
 import { PageFeed } from '../pages/page-feed.ts';
+import { drainVolumes } from '../volumes/drain-volumes.ts';
 
 const LOAD_EVERY_MS = 60_000;
 
@@ -26,6 +27,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
   agent.disk.watch(loop, closing, (err) => log.error({ err }, 'disk check failed'));
   agent.collector.repeat(closing);
   agent.volumes.keeper.repeat(closing);
+  agent.mirrors.repeat(closing);
   shareStack(agent, closing);
   agent.tasks.run('follow upgrades', () => followUpgrades(agent));
   every(LOAD_EVERY_MS, closing, () =>
@@ -60,6 +62,8 @@ function createFollowers(agent: AllServices): readonly (() => void)[] {
     followStack({ ...agent, choice: config.runtime, startOver: () => agent.startOver('stay') }),
     () => agent.volumes.keeper.follow(),
     () => agent.replicas.follow(),
+    () => agent.mirrors.follow(),
+    drainVolumes({ ...agent, state: () => agent.loop.state }),
     logExclusion(agent),
   ];
 }

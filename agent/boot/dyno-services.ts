@@ -27,19 +27,21 @@ import { LeaseFiles } from '../peer/lease-files.ts';
 import type { AgentReplicas } from '../replicas/replicas.ts';
 import { openReplicas } from './replicas.ts';
 import { onlineBackup } from '../databases/online-backup.ts';
+import { openMirrors, type MirrorServices } from './mirrors.ts';
 
 /** The parts that run dynos on this host. */
-export type DynoServices = LocalPeerServices & {
-  readonly dynos: DynoManager;
-  readonly freezer: Freezer;
-  readonly stillTrees: StillTrees;
-  readonly unproven: UnprovenDynos;
-  readonly oneOffs: OneOffs;
-  readonly jobs: AgentJobs;
-  readonly releaseRunner: ReleaseRunner;
-  readonly volumes: AgentVolumes;
-  readonly replicas: AgentReplicas;
-};
+export type DynoServices = LocalPeerServices &
+  MirrorServices & {
+    readonly dynos: DynoManager;
+    readonly freezer: Freezer;
+    readonly stillTrees: StillTrees;
+    readonly unproven: UnprovenDynos;
+    readonly oneOffs: OneOffs;
+    readonly jobs: AgentJobs;
+    readonly releaseRunner: ReleaseRunner;
+    readonly volumes: AgentVolumes;
+    readonly replicas: AgentReplicas;
+  };
 
 type Earlier = AgentContext & HostServices;
 
@@ -68,8 +70,11 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
   const isClaimed = (volume: VolumeId): boolean =>
     loop.state.dynos.values().some(({ slot }) => slot.volumes.some((each) => each.volume === volume));
   const replicas = openReplicas(agent, localPeer);
+  const { freezer } = agent.runtime;
+  const mirroring = await openMirrors(parts, { ...agent, localPeer, folders, freezer, dynos });
   const volumes = new AgentVolumes({
     ...agent,
+    ...mirroring,
     replicas,
     localPeer,
     folders,
@@ -79,15 +84,27 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     isUsed: (volume) => dynos.isMounted(volume) || oneOffs.withVolume(volume) !== null || isClaimed(volume),
     log: log.child({ component: 'volumes' }),
   });
-  const { freezer } = agent.runtime;
   const stillTrees = new AgentStillTrees({
     ...agent,
+    ...mirroring,
     localPeer,
     folders,
     freezer,
     dir: join(dir.path, 'volumes', '.still'),
   });
-  return { ...local, dynos, freezer, stillTrees, unproven, jobs, oneOffs, releaseRunner, volumes, replicas };
+  return {
+    ...local,
+    ...mirroring,
+    dynos,
+    freezer,
+    stillTrees,
+    unproven,
+    jobs,
+    oneOffs,
+    releaseRunner,
+    volumes,
+    replicas,
+  };
 }
 
 function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {

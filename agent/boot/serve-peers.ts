@@ -27,6 +27,8 @@ export async function servePeers(parts: AsyncDisposableStack, agent: AllServices
   });
   agent.volumes.serve();
   agent.replicas.serve();
+  agent.mirrors.serve();
+  agent.mirrorEngine.serve();
   agent.backups.serve();
   agent.histories.serve();
   parts.use(

@@ -54,12 +54,13 @@ import type { WantedSlot } from '../../src/placement/types.ts';
 import { isCanaryIndex } from '../../src/ledger/traffic/canary-dynos.ts';
 import { hasSwitchAhead } from '../../src/peer/roles-world.ts';
 import { isFollowerIndex } from '../../src/ledger/volumes/roles.ts';
+import { hasMoveAhead } from '../../src/peer/mirror-world.ts';
 
 const STOP_MS = 5_000;
 /** Facts usually arrive within 0.1 s. The dyno runs even if they are lost. */
 const LISTED_MS = 5_000;
 const DRAIN_MS_MAX = 10 * 60_000;
-/** How long a follower has to catch up and take over. On a drained host, it also does so later. */
+/** How long a follower or mirror has to catch up and take over. On a drained host, it also does so later. */
 const SWITCH_MS = 45_000;
 
 export type AgentPeerParts = {
@@ -310,7 +311,8 @@ export class AgentPeer implements LocalPeer {
 
   async #untilMoved(): Promise<void> {
     const { loop } = this.#parts;
-    const hasSwitched = (): boolean => !loop.state.draining || !hasSwitchAhead(loop.state);
+    const hasSwitched = (): boolean =>
+      !loop.state.draining || !(hasSwitchAhead(loop.state) || hasMoveAhead(loop.state));
     await this.when(hasSwitched, { withinMs: SWITCH_MS, signal: this.#parts.closing });
     const isOver = (): boolean => !loop.state.draining || this.#movable() === 0 || !this.#hasHeir();
     if (await this.when(isOver, { withinMs: DRAIN_MS_MAX, signal: this.#parts.closing })) return;

@@ -156,8 +156,7 @@ export class DynoManager {
     this.#warming.add(slug.id);
     this.#parts.tasks.run('warm slug', async () => {
       try {
-        // A derived signal, because Node warns about many listeners on one.
-        await this.#prefetches.prepare(this.#preparation(slug), AbortSignal.any([this.#parts.closing]));
+        await this.prefetch(slot);
       } catch (err) {
         if (!this.#parts.closing.aborted)
           this.#parts.log.info({ slug: slug.id, err }, 'failed to prefetch slug');
@@ -165,6 +164,12 @@ export class DynoManager {
         this.#warming.delete(slug.id);
       }
     });
+  }
+
+  /** Like `warm`, for a caller that waits. */
+  prefetch(slot: WantedSlot): Promise<void> {
+    // A derived signal, because Node warns about many listeners on one.
+    return this.#prefetches.prepare(this.#preparation(slugOf(slot)), AbortSignal.any([this.#parts.closing]));
   }
 
   async #fetch(life: DynoLife, queue: StartQueue): Promise<void> {

@@ -8,17 +8,12 @@ import { blobsInReach } from '../../src/blobs/reach.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { VolumeBackup, VolumeRef, VolumeStatus } from '../../src/interfaces/volumes.ts';
-import { mustBeMovable } from '../../src/volumes/move-rules.ts';
 import { packVolume, storeTar, unpackVolume } from './volume-archive.ts';
 import type { VolumeFolders } from './volume-folders.ts';
 import { VolumeWork, type VolumeWorkParts } from './volume-work.ts';
 import type { Replicas } from '../../src/interfaces/replicas.ts';
-import { whyNotOn } from '../../src/databases/follower-hosts.ts';
-import { hasLeader } from '../../src/databases/has-leader.ts';
-import { writerOf } from '../../src/ledger/volumes/holders.ts';
+import { moveVolume } from './move-volume.ts';
 
-/** How long the target peer has to confirm a move. It only needs to rename a folder. */
-const TAKEN_MS = 60_000;
 /** Generous because the duration of a copy is unpredictable. */
 export const COPY_MS = 6 * 3_600_000;
 const MEASURE_MS = 3_000;
@@ -56,36 +51,22 @@ export class VolumeCopying {
   }
 
   move(ref: VolumeRef, to: PeerId): Promise<void> {
-    return this.#work.alone(ref, `move ${to}`, async () => {
-      const { localPeer, send } = this.#parts;
-      const before = this.#work.must(ref);
-      if (writerOf(before.volume) === to) return;
-      mustBeMovable(localPeer.view(), before.app, before.volume);
-      await this.#work.reached(to, `Cannot move volume "${this.#work.must(ref).volume.name}"`);
-      const peers = localPeer.peers();
-      if (
-        hasLeader(before.app, before.volume, peers) &&
-        whyNotOn(localPeer.view(), peers, before, to) === null
-      ) {
-        this.#work.say(ref.volume, 'switching to a follower');
-        return this.#parts.replicas.switchTo(ref, to);
+    return moveVolume(this.#parts, this.#work, ref, to, () => this.#movePacked(ref, to));
+  }
+
+  async #movePacked(ref: VolumeRef, to: PeerId): Promise<void> {
+    const { localPeer, send } = this.#parts;
+    const copy = newCopy();
+    await this.#work.held(ref, 'move', async (volume, hold) => {
+      const archive = await this.#pack(volume);
+      try {
+        this.#work.say(ref.volume, 'sending');
+        await this.#send(() => send(to, ref, copy, archive.archive));
+      } finally {
+        await this.drop(archive.archive);
       }
-      const copy = newCopy();
-      await this.#work.held(ref, 'move', async (volume, hold) => {
-        const archive = await this.#pack(volume);
-        try {
-          this.#work.say(ref.volume, 'sending');
-          await this.#send(() => send(to, ref, copy, archive.archive));
-        } finally {
-          await this.drop(archive.archive);
-        }
-        const place = { peer: to, copy };
-        await localPeer.command({ type: 'volume.move', ...ref, by: localPeer.self, hold, to: place }, SELF);
-      });
-      await this.#work.until(TAKEN_MS, () => this.#work.must(ref).volume.ready, {
-        what: `The move of volume "${this.#work.must(ref).volume.name}" was not confirmed in time`,
-        hint: 'The new peer will take over the volume as soon as it can. See `kith volumes -a APP`',
-      });
+      const place = { peer: to, copy };
+      await localPeer.command({ type: 'volume.move', ...ref, by: localPeer.self, hold, to: place }, SELF);
     });
   }
 

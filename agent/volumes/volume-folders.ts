@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { chmod, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { VolumeId } from '../../src/ids.ts';
@@ -54,6 +55,16 @@ export class VolumeFolders {
     else await rename(this.#at('.arrived', volume, copy), path);
     await this.#settle(path);
     this.#note(nameOf(volume, copy), 'live');
+  }
+
+  /** Lets `move` rename a mirror to the path of a live copy, or the reverse. It may fail after the rename. */
+  async exchange(volume: VolumeId, copy: string, move: (path: string) => Promise<void>): Promise<void> {
+    try {
+      await move(this.path(volume, copy));
+    } finally {
+      if (existsSync(this.path(volume, copy))) this.#note(nameOf(volume, copy), 'live');
+      else this.#held.delete(nameOf(volume, copy));
+    }
   }
 
   /** Calls `fill` to write a copy, and marks the copy `arrived` once it is complete and durable. */

@@ -2,10 +2,11 @@ import type { Logger } from 'pino';
 import type { VolumeId } from '../../src/ids.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import { planVolumes, type VolumeStep } from '../../src/volumes/plan-volumes.ts';
+import { planVolumes, type HeldCopy, type VolumeStep } from '../../src/volumes/plan-volumes.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { every } from '../lib/waiting/timers.ts';
 import type { VolumeFolders } from './volume-folders.ts';
+import type { MirrorEngine } from '../../src/interfaces/mirrors.ts';
 
 /** Retry interval for failed steps. */
 const AGAIN_MS = 15_000;
@@ -16,6 +17,7 @@ const SELF = { user: 'kith', request: null } as const;
 export type VolumeKeeperParts = {
   readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'command'>;
   readonly folders: VolumeFolders;
+  readonly mirrorEngine: Pick<MirrorEngine, 'held' | 'take' | 'adopt'>;
   /** Volumes that are being copied here. */
   readonly busy: ReadonlySet<VolumeId>;
   readonly tasks: Tasks;
@@ -66,7 +68,13 @@ export class VolumeKeeper {
   #plan(): readonly VolumeStep[] {
     const { localPeer, folders, busy } = this.#parts;
     this.#seen = localPeer.view();
-    return planVolumes(this.#seen, localPeer.self, folders.held(), busy);
+    return planVolumes(this.#seen, localPeer.self, [...folders.held(), ...this.#mirrors()], busy);
+  }
+
+  #mirrors(): readonly HeldCopy[] {
+    return this.#parts.mirrorEngine
+      .held()
+      .flatMap(({ volume, copy, instant }) => (instant === null ? [] : { volume, copy, state: 'arrived' }));
   }
 
   async #attempt(step: VolumeStep): Promise<void> {
@@ -82,13 +90,20 @@ export class VolumeKeeper {
   }
 
   async perform(step: VolumeStep): Promise<void> {
-    const { localPeer, folders } = this.#parts;
+    const { localPeer, folders, mirrorEngine } = this.#parts;
     const { self } = localPeer;
     switch (step.tag) {
       case 'take': {
         const { app, volume, copy, isNew } = step;
-        await folders.take(volume, copy, isNew);
+        if (this.#mirrors().some((mirror) => mirror.copy === copy))
+          await folders.exchange(volume, copy, (path) => mirrorEngine.take(volume, path));
+        else await folders.take(volume, copy, isNew);
         await localPeer.command({ type: 'volume.ready', app, volume, by: self, copy }, SELF);
+        break;
+      }
+      case 'adopt': {
+        const { volume, source, copy } = step;
+        await folders.exchange(volume, source, (path) => mirrorEngine.adopt({ volume, source, copy }, path));
         break;
       }
       case 'return': {

@@ -4,6 +4,8 @@ import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { VolumeHold, Volume } from '../../src/ledger/volumes/volume-types.ts';
 import type { LocalPeer, PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
+import { writerOf } from '../../src/ledger/volumes/holders.ts';
+import type { MirrorMoves } from '../../src/interfaces/mirrors.ts';
 
 /** Covers draining requests, the 30 s between SIGTERM and SIGKILL, and a margin. */
 const STOPPED_MS = 120_000;
@@ -13,6 +15,7 @@ const SELF = { user: 'kith', request: null } as const;
 
 export type VolumeWorkParts = {
   readonly localPeer: LocalPeer;
+  readonly mirrors: MirrorMoves;
   /** Whether a local dyno may still write to the volume. */
   readonly isUsed: (volume: VolumeId) => boolean;
   /** A local one-off dyno that uses the volume, or null. */
@@ -77,12 +80,42 @@ export class VolumeWork {
    * requires. Throws `conflict` if a one-off dyno uses the volume: placement does not stop those, and a copy should not
    * kill a user's shell.
    */
-  async held<T>(
-    ref: VolumeRef,
+  held<T>(ref: VolumeRef, why: VolumeHold, work: (volume: Volume, hold: OpId) => Promise<T>): Promise<T> {
+    return this.heldTogether([ref], why, (holdOf) => work(this.must(ref).volume, holdOf(ref)));
+  }
+
+  /** Like `held`. The dynos of all volumes stop at the same time. */
+  async heldTogether<T>(
+    refs: readonly VolumeRef[],
     why: VolumeHold,
-    work: (volume: Volume, hold: OpId) => Promise<T>,
+    work: (holdOf: (ref: VolumeRef) => OpId) => Promise<T>,
   ): Promise<T> {
-    const { localPeer, isUsed, oneOffWith } = this.#parts;
+    const { localPeer } = this.#parts;
+    const holds = new Map<VolumeId, OpId | undefined>();
+    const holdOf = ({ volume }: VolumeRef): OpId => {
+      const hold = holds.get(volume);
+      if (hold === undefined) throw new Error('The volume.hold command succeeded without writing an op');
+      return hold;
+    };
+    for (const ref of refs) this.mustHaveNoOneOff(ref);
+    try {
+      for (const ref of refs) {
+        const [hold] = await localPeer.command(
+          { type: 'volume.hold', ...ref, by: localPeer.self, why },
+          SELF,
+        );
+        holds.set(ref.volume, hold);
+      }
+      await Promise.all(refs.map((ref) => this.#untilStill(ref, why, holdOf(ref))));
+      return await work(holdOf);
+    } finally {
+      for (const ref of refs) if (holds.has(ref.volume)) await this.#release(ref);
+    }
+  }
+
+  /** @throws PlatformError `conflict` */
+  mustHaveNoOneOff(ref: VolumeRef): void {
+    const { localPeer, oneOffWith } = this.#parts;
     const oneOff = oneOffWith(ref.volume);
     if (oneOff !== null) {
       const { name } = this.must(ref).volume;
@@ -96,25 +129,34 @@ export class VolumeWork {
         },
       );
     }
-    const hold = { type: 'volume.hold', ...ref, by: localPeer.self } as const;
-    const [heldBy] = await localPeer.command({ ...hold, why }, SELF);
-    if (heldBy === undefined) throw new Error('The volume.hold command succeeded without writing an op');
-    try {
-      this.say(ref.volume, 'stopping its dynos');
-      const { volume } = this.must(ref);
-      // A follower in sync could take over during a split, and write after the files were copied.
-      const isStill = (): boolean => !isUsed(volume.id) && this.must(ref).volume.roles?.isInSync !== true;
-      await this.until(STOPPED_MS, isStill, {
-        what: `Cannot copy volume "${volume.name}": its dynos did not stop`,
-        hint: 'See `kith ps -a APP` and `kith logs -a APP`',
-      });
-      return await work(volume, heldBy);
-    } finally {
-      const volume = localPeer.view().apps.get(ref.app)?.volumes.get(ref.volume);
-      if (volume?.place.peer === localPeer.self && volume.ready && volume.hold !== null) {
-        await localPeer.command({ ...hold, why: null }, SELF);
-      }
+  }
+
+  /** A follower or mirror in sync could take over during a split, and write after the files were copied. */
+  async #untilStill(ref: VolumeRef, why: VolumeHold, hold: OpId): Promise<void> {
+    const { isUsed, mirrors } = this.#parts;
+    const { app, volume } = this.must(ref);
+    this.say(ref.volume, 'stopping its dynos');
+    if (why !== 'backup' && !(await mirrors.barFailover(ref.volume, hold))) {
+      throw new PlatformError(
+        'unavailable',
+        `Cannot ${why} volume "${volume.name}": too few hosts confirmed that its live copy has not taken over`,
+        {
+          hint: `See \`kith peers\`. If they are dead, run \`kith volumes:replicate ${volume.name} --failover manual -a ${app.name}\``,
+        },
+      );
     }
+    const isStill = (): boolean => !isUsed(volume.id) && this.must(ref).volume.roles?.isInSync !== true;
+    await this.until(STOPPED_MS, isStill, {
+      what: `Cannot copy volume "${volume.name}": its dynos did not stop`,
+      hint: `See \`kith ps -a ${app.name}\` and \`kith logs -a ${app.name}\``,
+    });
+  }
+
+  async #release(ref: VolumeRef): Promise<void> {
+    const { localPeer } = this.#parts;
+    const volume = localPeer.view().apps.get(ref.app)?.volumes.get(ref.volume);
+    if (volume?.ready === true && writerOf(volume) === localPeer.self && volume.hold !== null)
+      await localPeer.command({ type: 'volume.hold', ...ref, by: localPeer.self, why: null }, SELF);
   }
 
   /** @throws PlatformError `timeout` */

@@ -4,13 +4,13 @@
  * volume and the right to write them.
  *
  * A move has four steps:
- * 1. The request is forwarded to the owner, which writes `volume.hold`. Placement then stops the volume's dynos
- *    (`stoppedVolume` in src/placement/eligible.ts), and volume-work.ts waits for them to exit.
- * 2. volume-copying.ts packs the folder into a blob. The target peer fetches it and unpacks it into
- *    `.arrived/VOLUME.COPY`, which is never mounted.
+ * 1. The request is forwarded to the owner, which builds a mirror on the target while the dynos run (live-move.ts).
+ * 2. It writes `volume.hold`. Placement then stops the volume's dynos (`stoppedVolume` in src/placement/eligible.ts),
+ *    and volume-work.ts waits for them to exit. One more round completes the mirror. An older agent instead fetches
+ *    the packed folder now, and unpacks it into `.arrived/VOLUME.COPY`, which is never mounted.
  * 3. The owner writes `volume.move`.
  * 4. The target makes its copy live, writes `volume.ready` and releases the hold. Only then does the previous
- *    owner discard its copy.
+ *    owner discard its copy, or make it the mirror.
  *
  * After a crash at any point, src/volumes/plan-volumes.ts derives the remaining steps from the ledger and the
  * disk: activate a received copy, return a volume whose copy is missing, or release an abandoned hold.
@@ -21,8 +21,9 @@
  * stored backup is a blob recorded by a `volume.backup` op; src/ledger/reach.ts decides which ones are kept.
  * One-off dynos and release commands mount the volumes of their process type, and block copying while they run.
  *
- * The one exception to the single writer is `volume.recover`: a user declares the owner dead, and another peer moves the
- * volume to a copy that it unpacked from a backup (agent/backups/recover-volume.ts).
+ * One exception to the single writer is `volume.recover`: a user declares the owner dead, and another peer moves the
+ * volume to a copy that it unpacked from a backup (agent/backups/recover-volume.ts). The other is a mirror that takes
+ * over (src/roles/mirrors/step-mirror.ts).
  */
 import { addAbortListener } from 'node:events';
 import { z } from 'zod';
@@ -44,6 +45,8 @@ import { writerOf } from '../../src/ledger/volumes/holders.ts';
 const STATUS_MS = 5_000;
 /** A peer whose agent has just restarted is redialled within this time. */
 const LINK_MS = 10_000;
+/** Enough for terabytes on a slow link. The move itself fails when it stops making progress. */
+const MOVE_MS = 14 * 24 * 3_600_000;
 
 const id = z.string().regex(/^[0-9a-f-]{36}$/);
 const ref = {
@@ -76,7 +79,7 @@ const volumeService: PeerService<Request> = {
 };
 
 type Parts = Omit<VolumeCopyingParts, 'send' | 'give' | 'keep'> &
-  Pick<VolumeKeeperParts, 'tasks' | 'log'> & {
+  Pick<VolumeKeeperParts, 'tasks' | 'log' | 'mirrorEngine'> & {
     readonly mesh: Pick<Mesh, 'open' | 'serve' | 'self' | 'isConnected'>;
     readonly tasks: Tasks;
     /** Other live peers that hold a blob. */
@@ -116,7 +119,7 @@ export class AgentVolumes implements Volumes {
   async move({ app, volume }: VolumeRef, to: PeerId): Promise<void> {
     const owner = this.#owner({ app, volume });
     if (owner === null) await this.#copying.move({ app, volume }, to);
-    else await this.#ask(owner, { do: 'move', app, volume, to }, COPY_MS, anyReply);
+    else await this.#ask(owner, { do: 'move', app, volume, to }, MOVE_MS, anyReply);
   }
 
   async backup({ app, volume }: VolumeRef, cancelled = new AbortController().signal): Promise<VolumeBackup> {

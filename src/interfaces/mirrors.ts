@@ -86,7 +86,7 @@ export interface MoveFeed extends AsyncDisposable {
 export interface MirrorMoves {
   /** @param parts sorted by volume */
   feed(to: PeerId, parts: readonly MirrorPart[]): MoveFeed;
-  /** Lets `to` fetch the slugs of the volume's dynos. If that fails, they only start later. */
+  /** Waits until `to` has the slugs of the volume's dynos and can get a lease. If that fails, they only start later. */
   prepare(ref: VolumeRef, to: PeerId): Promise<void>;
   /** Waits until no mirror can take over while this hold lasts. False if too few voters answer. */
   barFailover(volume: VolumeId, hold: OpId): Promise<boolean>;

@@ -1,10 +1,21 @@
 import { PlatformError } from '../errors.ts';
-import type { App } from '../ledger/apps/app-types.ts';
 import { quantityOf } from '../ledger/apps/placement-rules.ts';
 import type { View } from '../ledger/view.ts';
-import { mountedBy, usersOf } from '../ledger/volumes/shares.ts';
-import type { Volume } from '../ledger/volumes/volume-types.ts';
 import { writerOf } from '../ledger/volumes/holders.ts';
+import { mountedBy, usersOf } from '../ledger/volumes/shares.ts';
+import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
+import type { App } from '../ledger/apps/app-types.ts';
+import type { Volume } from '../ledger/volumes/volume-types.ts';
+
+/** The volumes that a move takes along, including this one. Another app's volumes go only if all have mirrors. */
+export function movedTogether(view: Pick<View, 'apps'>, owned: OwnedVolume): readonly OwnedVolume[] {
+  const isHere = ({ volume }: OwnedVolume): boolean => writerOf(volume) === writerOf(owned.volume);
+  const tied = tiedVolumes(view, owned).filter(isHere);
+  if (tied.every(({ volume }) => volume.mirror?.isOn === true)) return tied;
+  const running = tiedVolumes(view, owned, (app, type) => quantityOf(app, type) > 0).filter(isHere);
+  const areOwn = running.every(({ app, volume }) => app.id === owned.app.id && volume.roles === undefined);
+  return areOwn ? running : [owned];
+}
 
 /** @throws PlatformError `conflict` if the move would separate the volumes of a process type that has dynos */
 export function mustBeMovable(view: Pick<View, 'apps'>, owner: App, volume: Volume): void {
@@ -12,7 +23,7 @@ export function mustBeMovable(view: Pick<View, 'apps'>, owner: App, volume: Volu
     if (quantityOf(app, type) === 0) continue;
     const left = mountedBy(view, app, type)
       .flatMap((other) => other.volume ?? [])
-      .find(({ id, place }) => id !== volume.id && place.peer === writerOf(volume));
+      .find((other) => other.id !== volume.id && writerOf(other) === writerOf(volume));
     if (left === undefined) continue;
     const of = app.id === owner.id ? '' : ` of "${app.name}"`;
     throw new PlatformError(

@@ -3,10 +3,12 @@ import type { View } from '../ledger/view.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
 import { valuesWhere } from '../collections/from-values.ts';
 import type { App } from '../ledger/apps/app-types.ts';
+import { holdersOf, mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
+import { seedOf } from '../mirrors/held-mirrors.ts';
 
 /**
  * A copy of a volume on this peer's disk. A `live` copy can be mounted; an `arrived` copy was received and may become
- * live.
+ * live. A complete mirror counts as arrived.
  */
 export type HeldCopy = {
   readonly volume: VolumeId;
@@ -25,6 +27,8 @@ export type VolumeStep =
       readonly isNew: boolean;
     }
   | { readonly tag: 'return'; readonly app: AppId; readonly volume: VolumeId }
+  /** Turn the previous writer's copy, `source`, into the mirror. */
+  | { readonly tag: 'adopt'; readonly volume: VolumeId; readonly source: string; readonly copy: string }
   /** Release a hold that no running operation uses. */
   | { readonly tag: 'release'; readonly app: AppId; readonly volume: VolumeId }
   /** Discard a copy that the ledger no longer needs. An overruled one is set aside for the user. */
@@ -88,9 +92,9 @@ function stepsFor(
   held: readonly HeldCopy[],
 ): readonly VolumeStep[] {
   const { id, place, from, ready, hold } = volume;
-  const isLost = view.members.get(place.peer)?.state === 'removed';
+  const isLost = view.members.get(writerOf(volume))?.state === 'removed';
   if (!ready && isLost && from?.peer === self) return [{ tag: 'return', app, volume: id }];
-  if (place.peer !== self) return [];
+  if (writerOf(volume) !== self) return adoptions(volume, self, held);
   if (ready) return hold === null ? [] : [{ tag: 'release', app, volume: id }];
   const isHere = held.some((each) => each.volume === id && each.copy === place.copy);
   if (isHere || from === null)
@@ -98,9 +102,17 @@ function stepsFor(
   return [{ tag: 'return', app, volume: id }];
 }
 
-/** The current copy and its follower's. Until it is ready, also the previous one, in case the move is undone. */
-function copiesToKeep({ place, from, ready, roles }: Volume, self: PeerId): readonly string[] {
-  const places = [place, ready ? roles?.follower : from].flatMap((each) => each ?? []);
+function adoptions(volume: Volume, self: PeerId, held: readonly HeldCopy[]): readonly VolumeStep[] {
+  const mirror = mirrorOf(volume);
+  const seed = held.find(({ copy, state }) => copy === seedOf(volume)?.copy && state === 'live');
+  if (!volume.ready || seed === undefined || mirror?.peer !== self) return [];
+  return [{ tag: 'adopt', volume: volume.id, source: seed.copy, copy: mirror.copy }];
+}
+
+/** A copy that could become the mirror stays until the new writer has chosen another host. */
+function copiesToKeep(volume: Volume, self: PeerId): readonly string[] {
+  const seed = (mirrorOf(volume)?.peer ?? self) === self ? seedOf(volume) : null;
+  const places = holdersOf(volume).concat(seed ?? []);
   return places.filter(({ peer }) => peer === self).map(({ copy }) => copy);
 }
 

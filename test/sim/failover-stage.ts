@@ -13,7 +13,7 @@ export const VOLUME = '00000000-0000-4000-8000-000000000001' as VolumeId;
 const COPY = '0'.repeat(16);
 
 /** All faults that leave the disks intact. */
-const KINDS: readonly FaultKind[] = [
+export const KINDS: readonly FaultKind[] = [
   'agent-crash',
   'host-kill',
   'power-loss',

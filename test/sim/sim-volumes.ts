@@ -91,6 +91,7 @@ export class SimVolumes {
   /** Mirrors `agent/volumes/volume-keeper.ts`. */
   #keep(peer: SimPeer, step: VolumeStep): void {
     const disk = this.#disk(peer);
+    if (step.tag === 'adopt') throw new Error('These volumes have no mirrors');
     if (step.tag === 'discard') {
       disk.delete(step.copy);
       return;

@@ -23,13 +23,13 @@ export function mirrorVolume(
 /** Any peer that knows chosen roles may write them. They never move the volume. */
 export function publishMirrorRoles(
   fold: Fold,
-  { app, volume: id, base, roles }: CommandOf<'volume.mirrorRoles'>,
+  { app, volume: id, base, roles }: CommandOf<'volume.mirror-roles'>,
 ): readonly OpDraft[] {
   const { state, volume } = mustVolume(fold, app, id);
   if (volume.mirror?.base !== base) return [];
   if (volume.mirror.roles !== undefined && !isNewer(roles, volume.mirror.roles)) return [];
   const parents = [...pastOf(state), ...headsOf(state.mirror)];
-  return [{ parents, body: { kind: 'volume.mirrorRoles', app, volume: id, base, roles } }];
+  return [{ parents, body: { kind: 'volume.mirror-roles', app, volume: id, base, roles } }];
 }
 
 export function silenceVolume(

@@ -99,7 +99,7 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
       return { ...state, roles: withRoles(state.roles, { base: body.base, roles: body.roles, by: id }) };
     case 'volume.mirror':
       return { ...state, mirror: writeRegister(state.mirror, { id, hlc, value: body.wish }, parents) };
-    case 'volume.mirrorRoles':
+    case 'volume.mirror-roles':
       return {
         ...state,
         mirrorRoles: withRoles(state.mirrorRoles, { base: body.base, roles: body.roles, by: id }),

@@ -32,12 +32,12 @@ type Silence = Ref & { readonly isSilenced: boolean };
 
 export type MirrorBody =
   | (Wish & { readonly kind: 'volume.mirror' })
-  | (Chosen & { readonly kind: 'volume.mirrorRoles' })
+  | (Chosen & { readonly kind: 'volume.mirror-roles' })
   | (Silence & { readonly kind: 'volume.silence' });
 
 export type MirrorCommand =
   | (Wish & { readonly type: 'volume.mirror' })
-  | (Chosen & { readonly type: 'volume.mirrorRoles' })
+  | (Chosen & { readonly type: 'volume.mirror-roles' })
   | (Silence & { readonly type: 'volume.silence' })
   /** Moves volumes to their mirrors on `to`, all or none. For a switch, their writer issues it, and otherwise `to` does. */
   | {

@@ -40,7 +40,7 @@ export const volumeArea: Area<VolumeBody, VolumeCommand> = {
     'volume.replicate': foldVolume,
     'volume.roles': foldVolume,
     'volume.mirror': foldVolume,
-    'volume.mirrorRoles': foldVolume,
+    'volume.mirror-roles': foldVolume,
     'volume.silence': foldVolume,
     'volume.destroy': foldVolume,
   },
@@ -60,7 +60,7 @@ export const volumeArea: Area<VolumeBody, VolumeCommand> = {
     'volume.return': { home: anywhere, decide: returnVolume },
     'volume.roles': { home: anywhere, decide: publishRoles },
     'volume.endRoles': { home: anywhere, decide: endRoles },
-    'volume.mirrorRoles': { home: anywhere, decide: publishMirrorRoles },
+    'volume.mirror-roles': { home: anywhere, decide: publishMirrorRoles },
     'volume.handOver': { home: anywhere, decide: handOver },
     // Each backup has a unique id, so backups cannot conflict.
     'volume.backup': { home: anywhere, decide: backupVolume },

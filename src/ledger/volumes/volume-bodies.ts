@@ -86,7 +86,7 @@ export const volumeBodies: BodySchemas<VolumeBody> = {
     volume,
     wish: z.object({ isOn: z.boolean(), peer: peer.nullable(), failover: z.enum(['manual', 'auto']) }),
   }),
-  'volume.mirrorRoles': z.object({ app, volume, base: text(100), roles: rolesShape }),
+  'volume.mirror-roles': z.object({ app, volume, base: text(100), roles: rolesShape }),
   'volume.silence': z.object({ app, volume, isSilenced: z.boolean() }),
   'volume.destroy': z.object({ app, volume }),
 };

@@ -1,0 +1,50 @@
+import { join } from 'node:path';
+import type { Freezer } from '../../src/interfaces/freezer.ts';
+import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
+import type { MirrorEngine } from '../../src/interfaces/mirrors.ts';
+import { admitsFeed } from '../../src/mirrors/held-mirrors.ts';
+import { openMirrorEngine } from '../mirror-engine/mirror-engine.ts';
+import { AgentMirrors } from '../mirrors/mirrors.ts';
+import type { DynoManager } from '../peer/dyno-manager.ts';
+import type { VolumeFolders } from '../volumes/volume-folders.ts';
+import type { AgentContext } from './context.ts';
+import type { HostServices } from './host-services.ts';
+import { abstainsForMs } from '../../src/peer/leased-writers.ts';
+import { now } from '../peer/clock.ts';
+
+export type MirrorServices = {
+  readonly mirrors: AgentMirrors;
+  readonly mirrorEngine: MirrorEngine & { serve(): void };
+};
+
+type Earlier = AgentContext &
+  HostServices & {
+    readonly localPeer: LocalPeer;
+    readonly folders: VolumeFolders;
+    readonly freezer: Freezer;
+    readonly dynos: DynoManager;
+  };
+
+/** Connects the mirrors of volumes to the peer's state, its disk and its dynos. */
+export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): Promise<MirrorServices> {
+  const { dir, loop, view, folders, dynos } = agent;
+  const log = agent.log.child({ component: 'mirrors' });
+  const engine = await openMirrorEngine({
+    ...agent,
+    dir: join(dir.path, 'volumes'),
+    admits: (from, part) => admitsFeed(view(), from, part, folders.held()),
+    onChange: () => loop.changes.announce(),
+    log,
+  });
+  const mirrors = new AgentMirrors({
+    ...agent,
+    engine: parts.use(engine),
+    state: () => loop.state,
+    abstainsForMs: () => abstainsForMs(loop.state, now()),
+    folderOf: (volume, copy) => folders.path(volume, copy),
+    report: (facts) => loop.dispatch({ tag: 'mirrors', facts }),
+    prepare: (slot) => dynos.prefetch(slot),
+    log,
+  });
+  return { mirrors, mirrorEngine: engine };
+}

@@ -1,0 +1,106 @@
+import type { Logger } from 'pino';
+import { backOffMs } from '../../src/back-off.ts';
+import { PlatformError } from '../../src/errors.ts';
+import type { MirrorFeed } from '../../src/interfaces/mirrors.ts';
+import type { FeedPlan } from '../../src/mirrors/plan-feeds.ts';
+import { PROBLEM_LENGTH_MAX } from '../../src/reports/replica.ts';
+import type { MirrorFact } from '../../src/reports/mirror.ts';
+import { Changes } from '../lib/waiting/changes.ts';
+
+const AGAIN = { firstMs: 500, maxMs: 15_000 };
+/** A shorter round reports no progress, which keeps a healthy mirror out of the news. */
+const LONG_MS = 3_000;
+/** The first attempt often fails because the holder has not seen the latest op yet. */
+const FAILURES_QUIET = 2;
+
+type Request = PromiseWithResolvers<void> & { readonly isStopped: boolean };
+
+/** Sends one feed's rounds: at the pace that the engine suggests, and at once on request. */
+export class FeedLoop {
+  readonly plan: FeedPlan;
+  readonly #log: Logger;
+  readonly #changes = new Changes();
+  readonly #end = new AbortController();
+  readonly #requests: Request[] = [];
+  #confirmedAt: number | null = null;
+  #startedAt = Infinity;
+  #sentBytes = 0;
+  #failures = 0;
+  #problem = '';
+
+  constructor(plan: FeedPlan, log: Logger) {
+    this.plan = plan;
+    this.#log = log.child({ peer: plan.to, volumes: plan.parts.map(({ volume }) => volume) });
+  }
+
+  /** Counts from the start of the last confirmed round. Null before the first. */
+  get ageMs(): number | null {
+    return this.#confirmedAt === null ? null : performance.now() - this.#confirmedAt;
+  }
+
+  /** In the current or last round. */
+  get sentBytes(): number {
+    return this.#sentBytes;
+  }
+
+  get fact(): Omit<MirrorFact, 'copy'> {
+    return {
+      ...(performance.now() - this.#startedAt >= LONG_MS && { sentBytes: this.#sentBytes }),
+      ...(this.#failures > FAILURES_QUIET && { problem: this.#problem.slice(0, PROBLEM_LENGTH_MAX) }),
+    };
+  }
+
+  /** Settles with a round that begins after this call. */
+  async round(isStopped: boolean): Promise<void> {
+    this.#end.signal.throwIfAborted();
+    const request = { ...Promise.withResolvers<void>(), isStopped };
+    this.#requests.push(request);
+    this.#changes.announce();
+    return request.promise;
+  }
+
+  end(): void {
+    this.#end.abort(
+      new PlatformError('unavailable', 'The copying has ended, because the volume or its agent changed'),
+    );
+    for (const { reject } of this.#requests.splice(0)) reject(this.#end.signal.reason);
+    this.#changes.announce();
+  }
+
+  async run(open: () => MirrorFeed): Promise<void> {
+    const { signal } = this.#end;
+    await using feed = open();
+    while (!signal.aborted) {
+      const withinMs = await this.#send(feed, this.#requests.splice(0));
+      await this.#changes.when(() => signal.aborted || this.#requests.length > 0, { withinMs });
+    }
+  }
+
+  /** Returns the wait before the next round. */
+  async #send(feed: MirrorFeed, requests: readonly Request[]): Promise<number> {
+    const { signal } = this.#end;
+    [this.#startedAt, this.#sentBytes] = [performance.now(), 0];
+    try {
+      const result = await feed.round({
+        isStopped: requests.some(({ isStopped }) => isStopped),
+        signal,
+        onProgress: (bytes) => (this.#sentBytes = bytes),
+      });
+      this.#log.debug({ ...result, tookMs: Math.round(performance.now() - this.#startedAt) }, 'mirror round');
+      [this.#confirmedAt, this.#failures] = [this.#startedAt, 0];
+      for (const { resolve } of requests) resolve();
+      return result.restMs;
+    } catch (err) {
+      const problem = err instanceof Error ? err.message : String(err);
+      if (!signal.aborted && (this.#failures === 0 || problem !== this.#problem))
+        this.#log.info({ err }, 'mirror round failed');
+      [this.#problem, this.#failures] = [problem, this.#failures + 1];
+      const error =
+        err instanceof PlatformError ? err : new PlatformError('unavailable', problem, { cause: err });
+      for (const { reject } of requests) reject(error);
+      return backOffMs(AGAIN, this.#failures, Math.random());
+    } finally {
+      this.#startedAt = Infinity;
+    }
+  }
+}

@@ -1,0 +1,13 @@
+import { z } from 'zod';
+import { anyReply, type PeerService } from '../lib/peer-service/service.ts';
+import { refFields, voteRequest } from '../lib/roles/vote-shapes.ts';
+
+const request = z.discriminatedUnion('do', [
+  voteRequest,
+  /** `refresh` goes to the writer, `promote` to the holder, and `prepare` to the target of a move. */
+  z.object({ do: z.enum(['refresh', 'promote', 'prepare']), ...refFields }),
+]);
+
+export type MirrorRequest = z.infer<typeof request>;
+
+export const mirrorService: PeerService<MirrorRequest> = { name: 'mirror-roles', request, reply: anyReply };

@@ -1,0 +1,169 @@
+/*
+ * A mirror is a volume's copy on a second host. The roles say where it is (src/roles/mirrors/step-mirror.ts), the
+ * writer feeds it in rounds (feeds.ts), and agent/mirror-engine carries the files. A move, a failover and a promotion
+ * all end in a `volume.move` to the mirror's name, after which the holder takes it like any received copy.
+ */
+import { PlatformError } from '../../src/errors.ts';
+import type { OpId, PeerId, VolumeId } from '../../src/ids.ts';
+import type { MirrorMoves, MirrorPart, Mirrors, MoveFeed } from '../../src/interfaces/mirrors.ts';
+import type { VolumeRef } from '../../src/interfaces/volumes.ts';
+import { failsOver, mirrorOf, writerOf } from '../../src/ledger/volumes/holders.ts';
+import { tiedVolumes, type OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
+import { takeOver } from '../../src/mirrors/held-mirrors.ts';
+import { mirrorStatus } from '../../src/mirrors/mirror-status.ts';
+import { isMadeFrom } from '../../src/peer/work.ts';
+import { askPeer } from '../lib/peer-service/ask.ts';
+import { serve } from '../lib/peer-service/serve.ts';
+import { every } from '../lib/waiting/timers.ts';
+import { Feeds } from './feeds.ts';
+import { MirrorKeepers, type MirrorKeepersParts } from './mirror-keepers.ts';
+import { mirrorService, type MirrorRequest } from './mirror-service.ts';
+import { MirrorUpkeep, type MirrorUpkeepParts } from './mirror-upkeep.ts';
+import { pause } from '../lib/waiting/pause.ts';
+
+const LOOK_MS = 1_000;
+const COLLECT_MS = 60_000;
+/** A round, a slug or the stored rounds of a mirror can be large. */
+const WORK_MS = 3_600_000;
+const VOTE_MS = 15_000;
+/** The author of commands that the agent issues itself. */
+const SELF = { user: 'kith', request: null } as const;
+
+type Parts = MirrorKeepersParts & MirrorUpkeepParts & { readonly abstainsForMs: () => number };
+
+export class AgentMirrors implements Mirrors, MirrorMoves {
+  readonly #parts: Parts;
+  readonly #feeds: Feeds;
+  readonly #keepers: MirrorKeepers;
+  readonly #upkeep: MirrorUpkeep;
+  #seen: readonly unknown[] = [];
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#feeds = new Feeds(parts);
+    this.#keepers = new MirrorKeepers(parts, this.#feeds);
+    this.#upkeep = new MirrorUpkeep(parts, this.#feeds);
+  }
+
+  serve(): void {
+    serve(this.#parts.mesh, mirrorService, (request, from) => this.#answer(request, from));
+  }
+
+  repeat(signal: AbortSignal): void {
+    every(LOOK_MS, signal, () => {
+      this.#keepers.start();
+      this.#upkeep.look();
+    });
+    every(COLLECT_MS, signal, () => this.#parts.tasks.run('forget old copies', () => this.#upkeep.collect()));
+  }
+
+  /** Called after each change of state. */
+  follow(): void {
+    const { fold, stopping } = this.#parts.state();
+    const from = [fold.view, stopping];
+    if (isMadeFrom(this.#seen, from)) return;
+    this.#seen = from;
+    this.#feeds.follow();
+    this.#keepers.start();
+    this.#keepers.tick();
+  }
+
+  async refresh({ app, volume }: VolumeRef, signal: AbortSignal): Promise<void> {
+    await this.#ask(writerOf(this.#must({ app, volume }).volume), { do: 'refresh', app, volume }, signal);
+  }
+
+  async promote(ref: VolumeRef): Promise<void> {
+    const { localPeer, closing } = this.#parts;
+    const before = this.#must(ref).volume;
+    const holder = mirrorStatus(localPeer.peers(), before)?.peer;
+    if (holder === undefined) throw this.#failure(ref, 'it has no live copy');
+    await this.#ask(holder, { do: 'promote', app: ref.app, volume: ref.volume }, closing);
+    const isReady = (): boolean =>
+      writerOf(this.#must(ref).volume) === holder &&
+      tiedVolumes(localPeer.view(), this.#must(ref)).every(({ volume }) => volume.ready);
+    const isOver = (): boolean =>
+      isReady() || localPeer.peers().every(({ peer, verdict }) => peer !== holder || verdict !== 'alive');
+    await localPeer.when(isOver, { withinMs: WORK_MS, signal: closing });
+    if (!isReady()) throw this.#failure(ref, 'the host of its live copy has not confirmed that it took over');
+  }
+
+  feed(to: PeerId, parts: readonly MirrorPart[]): MoveFeed {
+    return this.#feeds.forMove({ to, parts });
+  }
+
+  async prepare({ app, volume }: VolumeRef, to: PeerId): Promise<void> {
+    const { closing, log } = this.#parts;
+    await this.#ask(to, { do: 'prepare', app, volume }, closing).catch((err: unknown) =>
+      log.info({ volume, peer: to, err }, 'failed to prefetch slugs for a move'),
+    );
+    await this.#untilVoting({ app, volume });
+  }
+
+  async barFailover(volume: VolumeId, hold: OpId): Promise<boolean> {
+    const keeper = this.#keepers.of(volume);
+    const isSafe = (): boolean => keeper?.state?.safeUnder === hold || this.#keepers.of(volume) === undefined;
+    return (await keeper?.when(isSafe, { withinMs: VOTE_MS, signal: this.#parts.closing })) ?? true;
+  }
+
+  async #ask(peer: PeerId, request: MirrorRequest, signal: AbortSignal): Promise<void> {
+    const { localPeer, mesh } = this.#parts;
+    if (peer === localPeer.self) await this.#answer(request, peer);
+    else
+      await askPeer(mesh, peer, mirrorService, request, {
+        withinMs: WORK_MS,
+        signal: AbortSignal.any([signal]),
+      });
+  }
+
+  async #answer(request: MirrorRequest, from: PeerId): Promise<void> {
+    if (request.do === 'vote')
+      return this.#keepers
+        .of(request.volume, request.base)
+        ?.dispatch({ tag: 'message', from, message: request.message });
+    if (request.do === 'promote') return this.#promoteHere(request);
+    if (request.do === 'refresh') return this.#refreshHere(request);
+    await Promise.all(this.#upkeep.slotsOf(this.#must(request)).map((slot) => this.#parts.prepare(slot)));
+    await this.#untilVoting(request);
+  }
+
+  /** Otherwise the dynos would be down while the new writer waits for its lease. */
+  async #untilVoting(ref: VolumeRef): Promise<void> {
+    const { abstainsForMs, closing } = this.#parts;
+    if (failsOver(this.#must(ref).volume)) await pause(abstainsForMs(), closing);
+  }
+
+  async #refreshHere(ref: VolumeRef): Promise<void> {
+    const feed = this.#feeds.find(mirrorOf(this.#must(ref).volume)?.copy);
+    if (feed === undefined) throw this.#failure(ref, 'it has no live copy');
+    await feed.round(false);
+  }
+
+  async #promoteHere(ref: VolumeRef): Promise<void> {
+    const { localPeer, engine } = this.#parts;
+    const owned = this.#must(ref);
+    if (writerOf(owned.volume) === localPeer.self) return;
+    const command = takeOver(
+      localPeer.view(),
+      owned,
+      { self: localPeer.self, held: engine.held(), now: Date.now() },
+      'forced',
+    );
+    if (!command.parts.some(({ volume }) => volume === ref.volume))
+      throw this.#failure(ref, 'its live copy is not complete');
+    await localPeer.command(command, SELF);
+  }
+
+  #must(ref: VolumeRef): OwnedVolume {
+    const app = this.#parts.localPeer.view().apps.get(ref.app);
+    const volume = app?.volumes.get(ref.volume);
+    if (app !== undefined && volume !== undefined) return { app, volume };
+    throw new PlatformError('not_found', "Couldn't find that volume.", { resource: 'volume' });
+  }
+
+  #failure(ref: VolumeRef, reason: string): PlatformError {
+    const { app, volume } = this.#must(ref);
+    return new PlatformError('conflict', `Cannot use the live copy of volume "${volume.name}": ${reason}`, {
+      hint: `See \`kith volumes:info ${volume.name} -a ${app.name}\``,
+    });
+  }
+}

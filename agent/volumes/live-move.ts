@@ -1,0 +1,95 @@
+import { randomBytes } from 'node:crypto';
+import { PlatformError } from '../../src/errors.ts';
+import type { PeerId } from '../../src/ids.ts';
+import type { MoveFeed } from '../../src/interfaces/mirrors.ts';
+import type { VolumeRef } from '../../src/interfaces/volumes.ts';
+import { mirrorOf } from '../../src/ledger/volumes/holders.ts';
+import { pause } from '../lib/waiting/pause.ts';
+import type { VolumeWork, VolumeWorkParts } from './volume-work.ts';
+
+/** After a round this short, little is left for the one with stopped dynos. */
+const SHORT_MS = 700;
+const ROUNDS_MAX = 10;
+/** Rounds that shrink less than this have reached the rate at which the app writes. */
+const SHRINK_MIN = 0.8;
+/** Failures in a row that sent nothing. A slow link may break many times during a large move. */
+const ATTEMPTS = 5;
+const ATTEMPTS_MAX = 100;
+const AGAIN_MS = 2_000;
+const SAY_MS = 250;
+/** The author of commands that the agent issues itself. */
+const SELF = { user: 'kith', request: null } as const;
+
+/**
+ * Copies volumes to `to` while their dynos run, then stops those for one last round and hands all volumes over.
+ * @param refs sorted by volume
+ */
+export async function moveLive(
+  { localPeer, mirrors, closing }: VolumeWorkParts,
+  work: VolumeWork,
+  refs: readonly VolumeRef[],
+  to: PeerId,
+): Promise<void> {
+  const parts = refs.map((ref) => {
+    const { volume } = work.must(ref);
+    const mirror = mirrorOf(volume);
+    return {
+      ...ref,
+      source: volume.place.copy,
+      copy: mirror?.peer === to ? mirror.copy : randomBytes(8).toString('hex'),
+    };
+  });
+  await using feed = mirrors.feed(
+    to,
+    parts.map(({ volume, source, copy }) => ({ volume, source, copy })),
+  );
+  const say = (doing: string): void => {
+    for (const { volume } of refs) work.say(volume, doing);
+  };
+  {
+    say('copying');
+    using _progress = setInterval(
+      () => say(`copying, ${Math.ceil(feed.sentBytes() / 1024 ** 2)} MB`),
+      SAY_MS,
+    );
+    await Promise.all([persist(feed, closing), ...refs.slice(0, 1).map((ref) => mirrors.prepare(ref, to))]);
+    await catchUp(feed, closing);
+  }
+  await work.heldTogether(refs, 'move', async (holdOf) => {
+    say('sending the last changes');
+    // The link may have broken while the dynos stopped.
+    await feed.round(true).catch(() => feed.round(true));
+    const handed = parts.map((part) => ({
+      ...part,
+      hold: holdOf(part),
+      handover: { cause: 'switch' } as const,
+    }));
+    await localPeer.command({ type: 'volume.handOver', to, parts: handed }, SELF);
+  });
+}
+
+async function catchUp(feed: MoveFeed, closing: AbortSignal): Promise<void> {
+  let lastMs = Infinity;
+  for (let round = 0; round < ROUNDS_MAX; round += 1) {
+    const startedAt = performance.now();
+    await persist(feed, closing);
+    const tookMs = performance.now() - startedAt;
+    if (tookMs <= SHORT_MS || tookMs > lastMs * SHRINK_MIN) return;
+    lastMs = tookMs;
+  }
+}
+
+/** Sends one round, and resumes it after a broken link. */
+async function persist(feed: MoveFeed, closing: AbortSignal): Promise<void> {
+  let fruitless = 0;
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await feed.round(false);
+    } catch (error) {
+      fruitless = feed.sentBytes() > 0 ? 0 : fruitless + 1;
+      const isBroken = error instanceof PlatformError && error.code === 'unavailable' && !closing.aborted;
+      if (!isBroken || fruitless === ATTEMPTS || attempt === ATTEMPTS_MAX) throw error;
+    }
+    await pause(AGAIN_MS, closing);
+  }
+}

@@ -1,0 +1,104 @@
+import { witnessHosts } from '../databases/follower-hosts.ts';
+import type { PeerId } from '../ids.ts';
+import type { HeldMirror } from '../interfaces/mirrors.ts';
+import { failsOver, mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
+import { firstRoles } from '../ledger/volumes/roles.ts';
+import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
+import { verdictOf } from '../membership/membership.ts';
+import {
+  drainTarget,
+  knowsMirrors,
+  mirrorHosts,
+  whyNoFailover,
+  whyNotRunOn,
+} from '../mirrors/mirror-hosts.ts';
+import { mirroredIn } from '../mirrors/plan-feeds.ts';
+import type { MirrorWorld } from '../roles/mirrors/mirror-state.ts';
+import { areWritersLeased } from './leased-writers.ts';
+import { livePeersIn, peerStatusesIn } from './peer-statuses.ts';
+import type { PeerState } from './state.ts';
+import { seedOf, volumesById } from '../mirrors/held-mirrors.ts';
+
+type Shell = Pick<MirrorWorld, 'now' | 'canPersist' | 'newCopy' | 'fedAgeMs'> & {
+  readonly held: () => readonly HeldMirror[];
+};
+
+export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell): MirrorWorld {
+  const { view } = state.fold;
+  const { id, place, mirror, hold, heldBy } = owned.volume;
+  return {
+    ...shell,
+    self: state.self,
+    published: mirror?.roles ?? firstRoles(place),
+    wish: mirror ?? { isOn: false, peer: null, failover: 'manual' },
+    place,
+    heldBy: hold === 'backup' ? null : heldBy,
+    isStopping: state.stopping,
+    hosts: () => mirrorHosts(view, peerStatusesIn(state), owned),
+    witnesses: () => witnessHosts(peerStatusesIn(state).filter(({ facts }) => knowsMirrors(facts))),
+    verdictOf: (peer) =>
+      view.members.get(peer)?.state === 'removed' ? 'removed' : verdictOf(state.membership, peer),
+    previous: () => previousHolder(state, owned),
+    tiedHolder: () => tiedHolder(state, owned),
+    mayFailOverTo: (peer) =>
+      (whyNoFailover(view, owned) ?? whyNotRunOn(view, peerStatusesIn(state), owned, peer)) === null &&
+      areWritersLeased(state, id),
+    heldAgeMs: () => heldAgeMs(tiedVolumes(view, owned), shell.held()),
+    claim: () => claimOf(state, owned),
+    hasMajority: () => livePeersIn(state).length + 1 >= state.electorate.majority,
+  };
+}
+
+/** The volumes that this draining peer should move to their mirrors now. */
+export function drainMoves(state: PeerState): readonly (OwnedVolume & { readonly to: PeerId })[] {
+  const { view } = state.fold;
+  if (!state.draining || state.stopping) return [];
+  return mirroredIn(view.apps).flatMap((owned) => {
+    const to = writerOf(owned.volume) === state.self ? drainTarget(view, peerStatusesIn(state), owned) : null;
+    return to === null ? [] : { ...owned, to };
+  });
+}
+
+/** A peer that stops before the new writer has confirmed could take the only op of the move with it. */
+export function hasMoveAhead(state: PeerState): boolean {
+  const isLeaving = volumesById(state.fold.view.apps)
+    .values()
+    .some(
+      (volume) =>
+        volume?.ready === false &&
+        volume.from?.peer === state.self &&
+        livePeersIn(state).includes(writerOf(volume)),
+    );
+  return isLeaving || drainMoves(state).length > 0;
+}
+
+function previousHolder(state: PeerState, { volume }: OwnedVolume): PeerId | null {
+  const holder = livePeersIn(state).find(
+    (peer) => state.facts.get(peer)?.mirrors?.[volume.id]?.ageSeconds !== undefined,
+  );
+  return holder ?? seedOf(volume)?.peer ?? null;
+}
+
+function tiedHolder({ fold }: PeerState, owned: OwnedVolume): PeerId | null | undefined {
+  const first = tiedVolumes(fold.view, owned).find(
+    ({ volume }) => volume.mirror?.isOn === true && writerOf(volume) === writerOf(owned.volume),
+  )?.volume;
+  return first === undefined || first.id === owned.volume.id ? undefined : (mirrorOf(first)?.peer ?? null);
+}
+
+function heldAgeMs(tied: readonly OwnedVolume[], held: readonly HeldMirror[]): number {
+  const ages = tied.map(({ volume }) => {
+    const instant = held.find((each) => each.volume === volume.id)?.instant;
+    return instant?.isMeasured === true && instant.source === volume.place.copy ? instant.ageMs : Infinity;
+  });
+  return Math.max(...ages);
+}
+
+function claimOf({ self, fold: { view } }: PeerState, owned: OwnedVolume): ReturnType<MirrorWorld['claim']> {
+  if (!failsOver(owned.volume) || whyNoFailover(view, owned) !== null) return 'barred';
+  const open = tiedVolumes(view, owned)
+    .map(({ volume }) => volume.mirror?.roles)
+    .filter((roles) => roles?.primary.peer !== self);
+  if (open.length === 0) return 'won';
+  return open.every((roles) => roles?.isInSync === true && roles.follower?.peer === self) ? 'open' : 'barred';
+}

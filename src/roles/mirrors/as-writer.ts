@@ -1,0 +1,75 @@
+import type { PeerId } from '../../ids.ts';
+import type { Roles, Seat } from '../../ledger/volumes/roles-types.ts';
+import { seatAt, seatsOf } from '../../ledger/volumes/roles.ts';
+import { CURRENT_MS } from '../../mirrors/mirror-status.ts';
+import { freshVotes } from '../ballot.ts';
+import { forced, inSync, outOfSync, withFollower } from '../changes.ts';
+import { chooseWitness } from '../voting.ts';
+import type { MirrorTurn } from './mirror-state.ts';
+
+/** Long enough for a slow reboot, since a new mirror copies all files. */
+const NEW_HOLDER_MS = 10 * 60_000;
+/** How long the writer waits for voters that a user has given up. */
+const OVERRULE_MS = 10_000;
+/** A holder's obstacle that passes within this time changes nothing. */
+const OBSTACLE_MS = 10_000;
+/** Each change is an op, so a mirror that keeps falling behind must stay current for longer before it counts again. */
+const LAPSES_FREE = 3;
+const PROOF_MS_MAX = 10 * 60_000;
+const FORGIVE_MS = 3_600_000;
+
+/** The roles that the volume's writer wants next. */
+export function writerWish(turn: MirrorTurn): Roles | null {
+  overrule(turn);
+  const { state, world } = turn;
+  const { roles } = state.votes;
+  if (roles.primary.peer !== world.self) return null;
+  if (world.heldBy !== null || world.isStopping) return roles.isInSync ? outOfSync(roles) : null;
+  const peer = chooseHolder(turn);
+  if (peer !== (roles.follower?.peer ?? null))
+    return withFollower(roles, peer && { peer, copy: world.newCopy() });
+  if (roles.follower === null) return null;
+  const witness = isFit(turn, roles.follower) ? chooseWitness(turn) : null;
+  if (witness === roles.witness) return null;
+  return witness === null ? outOfSync(roles) : inSync(roles, witness);
+}
+
+/** Takes the roles back without a vote, once a user has removed the holder or turned automatic failover off. */
+function overrule({ state, world, span }: MirrorTurn): void {
+  const { roles } = state.votes;
+  const own = seatAt(roles, world.self);
+  const other = seatsOf(roles).find((seat) => seat !== own);
+  if (own === undefined || other === undefined) return;
+  const isGivenUp =
+    !world.wish.isOn || world.wish.failover !== 'auto' || world.verdictOf(other.peer) === 'removed';
+  const isBound = roles.isInSync || own !== roles.primary;
+  if (span('given up', isBound && isGivenUp) >= OVERRULE_MS && world.canPersist)
+    state.votes = freshVotes({ ...forced(roles, own), follower: other, overruled: [] });
+}
+
+/** A host that a user named keeps the mirror, however long it is off. */
+function chooseHolder({ state, world, span }: MirrorTurn): PeerId | null {
+  if (!world.wish.isOn) return null;
+  const tied = world.tiedHolder();
+  const holder = state.votes.roles.follower?.peer;
+  if (tied !== undefined) return tied ?? holder ?? null;
+  const hosts = world.hosts();
+  const named = world.wish.peer;
+  if (named !== null && hosts.includes(named)) return named;
+  const known = holder ?? world.previous();
+  if (known === null || world.verdictOf(known) === 'removed') return hosts[0] ?? null;
+  const awayMs = span('holder away', known !== named && !hosts.includes(known));
+  return awayMs >= NEW_HOLDER_MS ? (hosts[0] ?? known) : known;
+}
+
+function isFit({ state, world, span }: MirrorTurn, follower: Seat): boolean {
+  if (world.wish.failover !== 'auto') return false;
+  const ageMs = world.fedAgeMs(follower.copy);
+  const isAble = world.mayFailOverTo(follower.peer);
+  if (state.votes.roles.isInSync) {
+    if (span('in sync', true) >= FORGIVE_MS) state.lapses = 0;
+    return (ageMs ?? span('unfed', true)) <= CURRENT_MS && span('unable', !isAble) < OBSTACLE_MS;
+  }
+  const proofMs = Math.min(Math.max(0, state.lapses - LAPSES_FREE) * CURRENT_MS, PROOF_MS_MAX);
+  return span('fit', isAble && ageMs !== null && ageMs <= CURRENT_MS) >= proofMs;
+}

@@ -1,0 +1,45 @@
+import type { OpId, PeerId } from '../../ids.ts';
+import type { MirrorWish } from '../../ledger/volumes/mirror-types.ts';
+import type { VolumePlace } from '../../ledger/volumes/volume-types.ts';
+import type { Votes } from '../ballot.ts';
+import type { VoterEffect, VoterState, VoterTurn, VoterWorld } from '../voting.ts';
+
+export type MirrorWorld = VoterWorld & {
+  readonly wish: MirrorWish;
+  /** Where the ledger has the volume. It differs from the primary while the holder takes over. */
+  readonly place: VolumePlace;
+  /** The hold of a move or a restore. */
+  readonly heldBy: OpId | null;
+  /** This host shuts down, so the last writes of its dynos will not reach the mirror. */
+  readonly isStopping: boolean;
+  /** A host that still has the files from before the latest move. */
+  readonly previous: () => PeerId | null;
+  /** The first of some tied volumes chooses the holder for all. Undefined for that one. */
+  readonly tiedHolder: () => PeerId | null | undefined;
+  /** Whether the settings allow a failover to this peer, and this writer's dynos hold leases. */
+  readonly mayFailOverTo: (peer: PeerId) => boolean;
+  /** The age of the last round that the holder confirmed to this writer. Null if there was none since the agent's start. */
+  readonly fedAgeMs: (copy: string) => number | null;
+  /** The highest age among this holder's mirrors of the tied volumes. Infinity if it has not measured one. */
+  readonly heldAgeMs: () => number;
+  /** How far this holder is with all tied volumes. */
+  readonly claim: () => 'barred' | 'open' | 'won';
+  /** Without a majority, no dyno gets a lease here, and the writer may still have one. */
+  readonly hasMajority: () => boolean;
+};
+
+export type MirrorState = VoterState & {
+  /** While this hold lasts, the holder cannot take over, so the writer may move the volume. */
+  readonly safeUnder: OpId | null;
+  /** How often the mirror has recently left sync. */
+  readonly lapses: number;
+};
+
+/** `take`: move the tied volumes to their mirrors on this peer. */
+export type MirrorEffect = VoterEffect | { readonly tag: 'take' };
+
+export type MirrorTurn = VoterTurn<MirrorState, MirrorWorld, MirrorEffect>;
+
+export function restoreMirror(votes: Votes, now: number): MirrorState {
+  return { votes, spans: new Map(), steppedAt: now, safeUnder: null, lapses: 0 };
+}

@@ -1,0 +1,38 @@
+/*
+ * Decides where a volume's mirror is, and whether it takes over. The record and its ballots are those of databases
+ * (../step-roles.ts), but a mirror lags and fences nobody:
+ *
+ * 1. "In sync" means that the mirror is current and that the writer's dynos hold leases.
+ * 2. The holder claims a lost writer's place. The writer leaves sync before any move. Both change the same version of
+ *    the roles, so only one of them goes on to move the volume.
+ * 3. The winner writes an ordinary `volume.move`, but only while its own clock shows that the mirror is young. Otherwise
+ *    it hands the roles back. Until one of these happens, the dynos stay stopped.
+ * 4. Leases keep the new dynos from starting while old ones may run (src/leases/lease.ts).
+ */
+import type { Step } from '../../step.ts';
+import { learn, type Votes } from '../ballot.ts';
+import { beginTurn, publish, takeVote, type VoterEvent } from '../voting.ts';
+import { holderWish } from './as-holder.ts';
+import { writerWish } from './as-writer.ts';
+import type { MirrorEffect, MirrorState, MirrorTurn, MirrorWorld } from './mirror-state.ts';
+
+export function stepMirror(
+  before: MirrorState,
+  event: VoterEvent,
+  world: MirrorWorld,
+): Step<MirrorState, MirrorEffect> {
+  const turn: MirrorTurn = beginTurn(before, world);
+  const { state } = turn;
+  const adopt = (votes: Votes): void => {
+    state.votes = votes;
+  };
+  const heard = event.tag === 'message' ? event : null;
+  adopt(learn(state.votes, world.published));
+  if (heard !== null) adopt(learn(state.votes, heard.message.votes.roles));
+  takeVote(turn, heard, world.place.peer === world.self ? writerWish(turn) : holderWish(turn), adopt);
+  publish(turn);
+  const { primary, isInSync } = state.votes.roles;
+  if (before.votes.roles.isInSync && !isInSync) state.lapses += 1;
+  state.safeUnder = primary.copy === world.place.copy && !isInSync ? world.heldBy : null;
+  return { state, effects: turn.effects };
+}

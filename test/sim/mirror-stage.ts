@@ -1,0 +1,136 @@
+import type { AppId, PeerId, VolumeId } from '../../src/ids.ts';
+import { mirrorOf, writerOf } from '../../src/ledger/volumes/holders.ts';
+import type { MirrorWish } from '../../src/ledger/volumes/mirror-types.ts';
+import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
+import { KINDS } from './failover-stage.ts';
+import type { FaultKind } from './faults.ts';
+import { SimMirrors } from './sim-mirrors.ts';
+import type { SimPeer } from './sim-peer.ts';
+import { Stage } from './stage.ts';
+import { watchSingleCopy } from './single-copy.ts';
+
+const VOLUMES = ['00000000-0000-4000-8000-00000000000a', '00000000-0000-4000-8000-00000000000b'] as [
+  VolumeId,
+  VolumeId,
+];
+const BLOWS = 5;
+
+/** An app whose two dynos mount two volumes with mirrors. With three hosts or more, they fail over. */
+export class MirrorStage extends Stage {
+  readonly id: AppId;
+  readonly mirrors = new SimMirrors(this.sim, VOLUMES);
+  readonly files = this.mirrors.files;
+
+  constructor(peers: number, seed = 1, kinds: readonly FaultKind[] = []) {
+    super(peers, seed, kinds);
+    watchSingleCopy(this.peers);
+    const at = this.peer(0);
+    const app = (this.id = this.create(at, 'notes'));
+    for (const [n, volume] of VOLUMES.entries()) {
+      this.do(at, {
+        type: 'volume.create',
+        app,
+        volume,
+        name: `data${n}`,
+        place: { peer: at.peer, copy: `${n}`.repeat(16) },
+      });
+      this.run(1_000);
+      this.do(at, { type: 'volume.mount', app, volume, mount: { process: 'web', path: `/app/data${n}` } });
+    }
+    this.wish(at, { failover: peers > 2 ? 'auto' : 'manual' });
+    this.deploy(at, app);
+    this.do(at, { type: 'formation.scale', app, updates: [{ type: 'web', quantity: 2 }] });
+    this.untilSafe();
+  }
+
+  wish(at: SimPeer, wish: Partial<MirrorWish>, volumes: readonly VolumeId[] = VOLUMES): void {
+    for (const volume of volumes)
+      this.do(at, {
+        type: 'volume.mirror',
+        app: this.id,
+        volume,
+        wish: { isOn: true, peer: null, failover: 'auto', ...wish },
+      });
+  }
+
+  volumes(at = this.peers.findLast((peer) => peer.isRunning())): readonly Volume[] {
+    return at === undefined ? [] : [...this.app(at, this.id).volumes.values()];
+  }
+
+  /** A role that is not filled goes to the first host. */
+  cast(): Record<'writer' | 'holder' | 'witness', SimPeer> {
+    const [volume] = this.volumes();
+    const host = (id?: PeerId | null): SimPeer => this.peers.find(({ peer }) => peer === id) ?? this.peer(0);
+    return {
+      writer: host(volume && writerOf(volume)),
+      holder: host(volume && mirrorOf(volume)?.peer),
+      witness: host(volume?.mirror?.roles?.witness),
+    };
+  }
+
+  serves(host: SimPeer): boolean {
+    return this.up(this.id).join() === `${host.name} web.1,${host.name} web.2`;
+  }
+
+  untilSafe(withinMs = 120_000): void {
+    const isSafe = (volume: Volume): boolean =>
+      (this.files.fedAgeMs(this.cast().writer, `${mirrorOf(volume)?.copy}`) ?? Infinity) < 5_000 &&
+      volume.mirror?.roles?.isInSync === (volume.mirror?.failover === 'auto');
+    this.until(
+      'the app serves and its mirrors are current',
+      () => this.serves(this.cast().writer) && this.volumes().every(isSafe),
+      withinMs,
+    );
+    this.run(4_000);
+  }
+}
+
+/** Aims faults at the three roles, on top of random ones. Returns how many takeovers lost writes. */
+export function playMirrors(seed: number): number {
+  const stage = new MirrorStage([3, 3, 4, 5][seed % 4] ?? 3, seed, KINDS);
+  const { mirrors, files } = stage;
+  const { random, faults } = stage.sim;
+  for (const voters of mirrors.voters) voters.loss = random.pick([0, 0.1, 0.5]) ?? 0;
+  faults.run(random.between(8_000, 60_000));
+  for (let blow = 0; blow < BLOWS; blow += 1) {
+    strike(stage);
+    // Races are likeliest during a move, and when the holder claims.
+    stage.run(random.pick([random.between(0, 2_000), random.between(22_000, 28_000), 70_000]) ?? 0);
+    if (random.chance(0.6)) strike(stage);
+    stage.run(random.pick([0, 0, 30_000, 150_000]) ?? 0);
+    for (const voters of mirrors.voters) voters.full = null;
+    files.full.clear();
+    stage.heal();
+    for (const peer of stage.peers) if (random.chance(0.8)) peer.start();
+    stage.run(random.between(0, 45_000));
+  }
+  faults.end();
+  for (const peer of stage.peers) peer.start();
+  for (const voters of mirrors.voters) voters.loss = 0;
+  // Outlasts the longest back-off of a crashed dyno.
+  stage.untilSafe(1_800_000);
+  stage.run(20_000);
+  if (!files.losses.every(({ content }) => files.trash.some((folder) => folder.content === content)))
+    throw new Error('Writes that a takeover left behind are not in the trash');
+  return files.losses.length;
+}
+
+function strike(stage: MirrorStage): void {
+  const { random, network } = stage.sim;
+  const { writer, holder, witness } = stage.cast();
+  const host = random.pick([writer, writer, holder, witness]) ?? writer;
+  const other = random.pick(stage.peers.filter((peer) => peer !== host)) ?? host;
+  const blows: readonly (() => unknown)[] = [
+    () => host.crash('power-off'),
+    () => host.crash('agent-down'),
+    () => stage.split([host]),
+    () => stage.split([holder, witness]),
+    () => network.cut(host.peer, other.peer),
+    () => host.stall(random.between(1_000, 40_000)),
+    () => stage.files.full.add(holder),
+    () => ((random.pick(stage.mirrors.voters) ?? stage.mirrors.voters[0]).full = host),
+    () => stage.mirrors.move(writer, other.peer),
+    () => stage.mirrors.move(writer, holder.peer),
+  ];
+  random.pick(blows)?.();
+}

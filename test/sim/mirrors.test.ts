@@ -1,0 +1,122 @@
+import { describe, expect, test } from 'vitest';
+import { MirrorStage, playMirrors } from './mirror-stage.ts';
+
+const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 8) }, (_, i) => i + 1);
+
+test.each(SEEDS)('keeps one writer, bounds the loss, and recovers, under the faults of seed %i', (seed) => {
+  expect(() => playMirrors(seed)).not.toThrow();
+});
+
+describe('three hosts', () => {
+  test('the holder takes over from a writer that lost power, whose folders later go to the trash', () => {
+    const stage = new MirrorStage(3);
+    const { writer, holder } = stage.cast();
+    writer.crash('power-off');
+    stage.until('the holder serves', () => stage.serves(holder), 40_000);
+    writer.start();
+    stage.untilSafe();
+    expect(stage.files.losses[0]?.ms).toBeLessThan(4_000);
+    expect(stage.files.trash.map(({ host }) => host.name)).toEqual([writer.name, writer.name]);
+  });
+
+  test('a short split changes nothing', () => {
+    const stage = new MirrorStage(3);
+    const { writer } = stage.cast();
+    stage.split([writer]);
+    stage.run(12_000);
+    stage.heal();
+    stage.run(60_000);
+    expect([stage.serves(writer), stage.files.losses]).toEqual([true, []]);
+  });
+
+  test.each([
+    ['recorded that', false],
+    ['could not record that', true],
+  ])('an old mirror takes over only by command, if the writer %s it fell behind', (_, isFull) => {
+    const stage = new MirrorStage(3);
+    const { writer, holder } = stage.cast();
+    for (const voters of stage.mirrors.voters) voters.full = isFull ? writer : null;
+    stage.files.full.add(holder);
+    stage.run(isFull ? 110_000 : 65_000);
+    writer.crash('power-off');
+    stage.run(200_000);
+    expect(stage.up(stage.id)).toEqual([]);
+    stage.mirrors.voters[0].promote(holder, 'forced');
+    stage.until('the holder serves', () => stage.serves(holder), 10_000);
+  });
+
+  test('after all lost power, the others wait for the writer', () => {
+    const stage = new MirrorStage(3);
+    const { writer, holder, witness } = stage.cast();
+    for (const peer of stage.peers) peer.crash('power-off');
+    for (const peer of [holder, witness]) peer.start();
+    stage.run(90_000);
+    writer.start();
+    stage.untilSafe();
+    expect([stage.serves(writer), stage.files.losses]).toEqual([true, []]);
+  });
+
+  test('a holder that wins only one of two tied volumes hands it back', () => {
+    const stage = new MirrorStage(3);
+    const { writer, witness } = stage.cast();
+    stage.mirrors.voters[0].full = witness;
+    writer.crash('power-off');
+    stage.run(60_000);
+    expect(stage.volumes().map(({ mirror }) => mirror?.roles?.epoch)).toEqual([1, 3]);
+    stage.mirrors.voters[0].full = null;
+    writer.start();
+    stage.untilSafe();
+    expect([stage.serves(writer), stage.files.losses]).toEqual([true, []]);
+  });
+
+  test('the last host runs the app again once automatic failover is off', () => {
+    const stage = new MirrorStage(3);
+    const { writer, holder, witness } = stage.cast();
+    for (const peer of [holder, witness]) peer.crash('power-off');
+    stage.run(60_000);
+    expect(stage.up(stage.id)).toEqual([]);
+    stage.wish(writer, { failover: 'manual' });
+    stage.run(30_000);
+    expect([stage.serves(writer), stage.volumes()[0]?.mirror?.roles?.isInSync]).toEqual([true, false]);
+  });
+
+  test.each([true, false])(
+    'a holder that stays off is replaced, unless a user named it (named: %s)',
+    (isNamed) => {
+      const stage = new MirrorStage(3);
+      const { writer, holder, witness } = stage.cast();
+      if (isNamed) stage.wish(writer, { peer: holder.peer });
+      holder.crash('power-off');
+      stage.run(11 * 60_000);
+      expect(stage.cast().holder.name).toBe((isNamed ? holder : witness).name);
+    },
+  );
+
+  test('a move to the third host keeps the mirror where it is', () => {
+    const stage = new MirrorStage(3);
+    const { writer, holder, witness } = stage.cast();
+    stage.mirrors.move(writer, witness.peer);
+    stage.until('the third host serves', () => stage.serves(witness), 10_000);
+    stage.untilSafe();
+    expect([stage.cast().holder.name, stage.files.losses]).toEqual([holder.name, []]);
+  });
+});
+
+test('holder and witness do not take over while the writer has the majority of five', () => {
+  const stage = new MirrorStage(5);
+  const { writer, holder, witness } = stage.cast();
+  stage.split([holder, witness]);
+  stage.run(200_000);
+  stage.heal();
+  stage.untilSafe();
+  expect([stage.serves(writer), stage.files.losses]).toEqual([true, []]);
+});
+
+test.each([2, 3])('with %i hosts, a drain loses nothing, and the old folders become the mirrors', (hosts) => {
+  const stage = new MirrorStage(hosts);
+  const { writer, holder } = stage.cast();
+  writer.dispatch({ tag: 'draining', on: true });
+  stage.until('the holder serves', () => stage.serves(holder), 10_000);
+  stage.untilSafe();
+  expect([stage.cast().holder.name, stage.files.losses, stage.files.trash]).toEqual([writer.name, [], []]);
+});

@@ -1,0 +1,174 @@
+import { dequal } from 'dequal';
+import type { OpId, PeerId, VolumeId } from '../../src/ids.ts';
+import { mirrorOf, writerOf } from '../../src/ledger/volumes/holders.ts';
+import type { OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
+import { heldFact, takeOver } from '../../src/mirrors/held-mirrors.ts';
+import { mirroredIn, planFeeds } from '../../src/mirrors/plan-feeds.ts';
+import { drainMoves, mirrorWorldOf } from '../../src/peer/mirror-world.ts';
+import { restoreMirror } from '../../src/roles/mirrors/mirror-state.ts';
+import type { MirrorEffect, MirrorState, MirrorWorld } from '../../src/roles/mirrors/mirror-state.ts';
+import { stepMirror } from '../../src/roles/mirrors/step-mirror.ts';
+import { planVolumes } from '../../src/volumes/plan-volumes.ts';
+import { SimMirrorFiles } from './sim-mirror-files.ts';
+import type { SimPeer } from './sim-peer.ts';
+import { SimVoters } from './sim-voters.ts';
+import type { Sim } from './sim.ts';
+
+const LOOK_MS = 250;
+const LOOKS_PER_ROUND = 12;
+const MOVE_MS = 60_000;
+
+class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffect> {
+  protected readonly restore = restoreMirror;
+  protected readonly step = stepMirror;
+  readonly #files: SimMirrorFiles;
+  readonly #volume: VolumeId;
+
+  constructor(sim: Sim, files: SimMirrorFiles, volume: VolumeId) {
+    super(sim, volume.slice(-1));
+    this.#files = files;
+    this.#volume = volume;
+  }
+
+  at(peer: SimPeer): OwnedVolume | undefined {
+    return peer.isRunning()
+      ? mirroredIn(peer.state.fold.view.apps).find(({ volume }) => volume.id === this.#volume)
+      : undefined;
+  }
+
+  promote(peer: SimPeer, cause: 'failover' | 'forced'): void {
+    const here = { self: peer.peer, held: this.#files.held(peer), now: peer.now().wall };
+    const command = takeOver(peer.state.fold.view, this.at(peer) as OwnedVolume, here, cause);
+    this.#files.promoted.add(`${command.parts[0]?.copy}`);
+    this.ask(peer, command);
+  }
+
+  protected baseAt(peer: SimPeer): string | undefined {
+    return this.at(peer)?.volume.mirror?.base;
+  }
+
+  protected world(peer: SimPeer, shell: Pick<MirrorWorld, 'now' | 'canPersist' | 'newCopy'>): MirrorWorld {
+    return mirrorWorldOf(peer.state, this.at(peer) as OwnedVolume, {
+      ...shell,
+      fedAgeMs: (copy) => this.#files.fedAgeMs(peer, copy),
+      held: () => this.#files.held(peer),
+    });
+  }
+
+  protected perform(peer: SimPeer, effect: MirrorEffect): void {
+    const about = {
+      app: (this.at(peer) as OwnedVolume).app.id,
+      volume: this.#volume,
+      base: `${this.baseAt(peer)}`,
+    };
+    if (effect.tag === 'send') this.send(peer, effect);
+    else if (effect.tag === 'take') this.promote(peer, 'failover');
+    else this.ask(peer, { type: 'volume.mirror-roles', ...about, roles: effect.roles });
+  }
+}
+
+/** Stands in for `agent/mirrors/` and `agent/volumes/`, for some tied volumes. */
+export class SimMirrors {
+  readonly files: SimMirrorFiles;
+  readonly voters: readonly [MirrorVoters, ...MirrorVoters[]];
+  readonly #sim: Sim;
+  readonly #volumes: ReadonlySet<VolumeId>;
+  readonly #moves = new Map<SimPeer, { readonly run: number; readonly to: PeerId; readonly until: number }>();
+
+  constructor(sim: Sim, [first, ...rest]: readonly [VolumeId, ...VolumeId[]]) {
+    const votersOf = (volume: VolumeId): MirrorVoters => new MirrorVoters(sim, this.files, volume);
+    this.#sim = sim;
+    this.#volumes = new Set([first, ...rest]);
+    this.files = new SimMirrorFiles(sim);
+    this.voters = [votersOf(first), ...rest.map(votersOf)];
+    const look = (count: number): void => {
+      this.files.write(LOOK_MS);
+      for (const peer of sim.peers)
+        if (peer.isRunning() && sim.clock.now >= peer.stalledUntil) this.#look(peer, count);
+      sim.clock.after(LOOK_MS, () => look(count + 1));
+    };
+    look(0);
+  }
+
+  /** Does nothing unless `peer` has all volumes. */
+  move(peer: SimPeer, to: PeerId): void {
+    const owned = this.#own(peer);
+    if (
+      to === peer.peer ||
+      this.#moves.has(peer) ||
+      owned.length === 0 ||
+      owned.some(({ volume }) => volume.hold !== null)
+    )
+      return;
+    this.#moves.set(peer, { run: peer.run, to, until: this.#sim.clock.now + MOVE_MS });
+    for (const { app, volume } of owned)
+      this.voters[0].ask(peer, {
+        type: 'volume.hold',
+        app: app.id,
+        volume: volume.id,
+        by: peer.peer,
+        why: 'move',
+      });
+  }
+
+  #look(peer: SimPeer, count: number): void {
+    const { files } = this;
+    if (count % LOOKS_PER_ROUND === 0) {
+      for (const plan of planFeeds(peer.state.fold.view, peer.peer)) files.round(peer, plan);
+      for (const { to } of drainMoves(peer.state)) this.move(peer, to);
+      const facts = Object.fromEntries(
+        files.held(peer).map((held) => [held.volume, heldFact(peer.state.fold.view, held, peer.now().wall)]),
+      );
+      if (!dequal(facts, peer.state.mirrors ?? {})) peer.dispatch({ tag: 'mirrors', facts });
+    }
+    for (const voters of this.voters)
+      if (this.#sim.random.chance(0.6)) voters.dispatch(peer, { tag: 'tick' });
+    this.#finishMove(peer);
+    this.#keep(peer);
+  }
+
+  #own(peer: SimPeer): readonly OwnedVolume[] {
+    const owned = this.voters
+      .flatMap((voters) => voters.at(peer) ?? [])
+      .filter(({ volume }) => writerOf(volume) === peer.peer);
+    return owned.length === this.voters.length ? owned : [];
+  }
+
+  #finishMove(peer: SimPeer): void {
+    const [move, owned] = [this.#moves.get(peer), this.#own(peer)];
+    if (move?.run !== peer.run || this.#sim.clock.now > move.until || owned.length === 0)
+      return void this.#moves.delete(peer);
+    const isSafe = owned.every(
+      ({ volume: { heldBy } }, at) => heldBy !== null && this.voters[at]?.stateAt(peer)?.safeUnder === heldBy,
+    );
+    if (!isSafe || peer.state.dynos.size + peer.runtime.processes.size > 0) return;
+    const parts = owned.map(({ app, volume }) => {
+      const mirror = mirrorOf(volume);
+      const copy = mirror?.peer === move.to ? mirror.copy : this.voters[0].newCopy();
+      const handover = { cause: 'switch' } as const;
+      return {
+        app: app.id,
+        volume: volume.id,
+        source: volume.place.copy,
+        copy,
+        handover,
+        hold: volume.heldBy as OpId,
+      };
+    });
+    if (this.files.round(peer, { to: move.to, parts }))
+      this.voters[0].ask(peer, { type: 'volume.handOver', to: move.to, parts });
+    this.#moves.delete(peer);
+  }
+
+  #keep(peer: SimPeer): void {
+    if (!peer.isRunning()) return;
+    const busy = this.#moves.has(peer) ? this.#volumes : new Set<VolumeId>();
+    const [step] = planVolumes(peer.state.fold.view, peer.peer, this.files.copies(peer), busy);
+    if (step !== undefined && 'copy' in step) this.files.keep(peer, step);
+    if (step === undefined || !('app' in step)) return;
+    const ref = { app: step.app, volume: step.volume, by: peer.peer };
+    if (step.tag === 'take') this.voters[0].ask(peer, { type: 'volume.ready', ...ref, copy: step.copy });
+    if (step.tag === 'return') this.voters[0].ask(peer, { type: 'volume.return', ...ref });
+    if (step.tag === 'release') this.voters[0].ask(peer, { type: 'volume.hold', ...ref, why: null });
+  }
+}
