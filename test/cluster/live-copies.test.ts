@@ -1,0 +1,108 @@
+// @module-tag bubblewrap
+// @module-tag python
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { VolumeResource } from '../../src/api/volume.ts';
+import { eventually } from '../helpers/eventually.ts';
+import { deploy, formationMet } from './apps.ts';
+import { useCluster, WAIT_MS } from './cluster.ts';
+import type { Peer } from './peer.ts';
+
+const TEST = { timeout: 480_000 };
+const WITHIN = { withinMs: 2 * WAIT_MS, everyMs: 300 };
+const APP = 'notes';
+const cluster = useCluster(3);
+const ash = cluster.peer('ash');
+const birch = cluster.peer('birch');
+const cedar = cluster.peer('cedar');
+
+/** Each request adds a file to one volume and its row to the other. The response counts the rows that have their file. */
+const SERVER = `import os, signal, sqlite3, uuid
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+db = sqlite3.connect('/app/data/notes.db', isolation_level=None)
+db.execute('pragma journal_mode=wal')
+db.execute('create table if not exists notes (file)')
+
+class Notes(BaseHTTPRequestHandler):
+    def do_GET(self):
+        file = '/app/files/' + uuid.uuid4().hex
+        open(file, 'w').close()
+        db.execute('insert into notes values (?)', [file])
+        body = str(sum(os.path.exists(file) for file, in db.execute('select file from notes'))).encode()
+        self.send_response(200)
+        self.send_header('content-length', str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
+HTTPServer(('0.0.0.0', int(os.environ['PORT'])), Notes).serve_forever()
+`;
+
+/** Adds a note once the app runs on this host. */
+async function addOn(host: Peer): Promise<number> {
+  await volumesAre(host, ({ peer, state }) => peer.id === host.id && state === 'ready');
+  await formationMet(host, APP, 1, (dynos) => dynos.every(({ peer }) => peer.id === host.id));
+  return eventually(async () => {
+    const { status, body } = await host.request(APP);
+    return status === 200 && Number(body);
+  }, WITHIN);
+}
+
+async function volumesAre(peer: Peer, isSo: (volume: VolumeResource) => boolean): Promise<void> {
+  await eventually(async () => {
+    const volumes = await peer.call<readonly VolumeResource[]>(`/kith/apps/${APP}/volumes`);
+    if (volumes.length === 2 && volumes.every(isSo)) return true;
+    throw new Error(JSON.stringify(volumes));
+  }, WITHIN);
+}
+
+/** Waits until the holder reports an instant from after this call. Its report may be a few seconds old. */
+async function copiedTo(holder: Peer): Promise<void> {
+  const since = performance.now() + 2_000;
+  await volumesAre(
+    holder,
+    ({ live_copy: copy }) => copy?.peer?.id === holder.id && (copy.age_seconds ?? Infinity) * 1_000 < performance.now() - since,
+  );
+}
+
+const trashAt = (peer: Peer): readonly string[] => readdirSync(join(peer.dir, 'volumes', '.trash'));
+
+test('a drain moves both volumes of a dyno to their live copies, and loses nothing', TEST, async () => {
+  const dir = join(cluster.dir, APP);
+  mkdirSync(dir);
+  writeFileSync(join(dir, 'Procfile'), 'web: python3 server.py\n');
+  writeFileSync(join(dir, 'server.py'), SERVER);
+  await ash.kith(['apps:create', APP]);
+  for (const name of ['data', 'files']) {
+    await ash.kith(['volumes:create', name, '--peer', 'ash', '-a', APP]);
+    await ash.kith(['volumes:mount', name, `web:/app/${name}`, '-a', APP]);
+  }
+  await deploy(ash, APP, dir);
+  await ash.kith(['volumes:replicate', 'data', '--peer', 'birch', '-a', APP]);
+  expect(await addOn(ash)).toBe(1);
+
+  await ash.kith(['peers:drain', 'ash']);
+  expect(await addOn(birch)).toBe(2);
+  await ash.kith(['peers:drain', 'ash', '--off']);
+  await copiedTo(ash);
+  expect(trashAt(ash)).toEqual([]);
+});
+
+test('a command promotes the live copies, and the old host puts its folders in the trash', TEST, async () => {
+  birch.kill();
+  await eventually(async () => (await ash.peers()).some(({ id, state }) => id === birch.id && state !== 'alive'), WITHIN);
+  await ash.kith(['volumes:recover', 'data', '--confirm', 'data', '-a', APP]);
+  expect(await addOn(ash)).toBe(3);
+  await birch.start();
+  await eventually(() => trashAt(birch).length === 2, WITHIN);
+});
+
+test('with --failover auto, the app follows its files to another host by itself', TEST, async () => {
+  await cluster.allAlive();
+  await ash.kith(['volumes:replicate', 'data', '--peer', 'cedar', '--failover', 'auto', '-a', APP]);
+  await volumesAre(cedar, ({ live_copy: copy }) => copy?.peer?.id === cedar.id && copy.fails_over);
+  ash.kill();
+  expect(await addOn(cedar)).toBe(4);
+});
