@@ -21,6 +21,7 @@ export type FeedOptions = {
 type RoundOptions = Parameters<MirrorFeed['round']>[0];
 
 const CONNECT_MS = 10_000;
+const REFUSALS_PER_WALK = 5;
 
 /** Its sources outlive a connection, so that a failed round loses neither the list of changes nor the batch. */
 export class Feed implements MirrorFeed {
@@ -29,6 +30,7 @@ export class Feed implements MirrorFeed {
   readonly #closing = new AbortController();
   #sources: readonly Source[] = [];
   #link: FeedLink | null = null;
+  #refusals = 0;
   #round: Promise<unknown> = Promise.resolve();
 
   constructor(options: FeedOptions) {
@@ -66,15 +68,24 @@ export class Feed implements MirrorFeed {
       const parts = { link, freezer: this.#options.freezer, folders: this.paths.map(({ folder }) => folder) };
       const { workMs, pauseMs } = await (isStopped ? captureStopped(parts) : captureRunning(parts));
       await link.finish();
+      this.#refusals = 0;
       // The first round walks the tree, which says nothing about the next.
       return { sentBytes, pauseMs, restMs: restAfter(kept === null ? 0 : workMs, pauseMs) };
     } catch (error) {
       this.#link?.wire.close();
       signal.throwIfAborted();
-      throw forUsers(error, 'sending');
+      const explained = forUsers(error, 'sending');
+      if (explained.code === 'disk_full') await this.#giveUpBatches();
+      throw explained;
     } finally {
       signal.removeEventListener('abort', abort);
     }
+  }
+
+  /** A batch that does not fit may hold files that are deleted by now. Making it anew costs a walk of the tree. */
+  async #giveUpBatches(): Promise<void> {
+    this.#refusals += 1;
+    if (this.#refusals % REFUSALS_PER_WALK === 1) for (const { files } of this.#sources) await files.close();
   }
 
   async #connect(signal: AbortSignal): Promise<FeedLink> {

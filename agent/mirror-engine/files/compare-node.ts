@@ -32,6 +32,9 @@ const TICK_MS = 15;
 const COARSE_TICK_MS = 2000;
 /** A write sets the times first and causes its event last. One this young may still have been under way. */
 const YOUNG_MS = 1000;
+/** Until the kernel has written a file back, a power cut can undo its contents and keep its times. */
+const UNFLUSHED_MS = 40_000;
+/** Ends a stamp that holds only while no event is missed. */
 const YOUNG = '?';
 const WRITE_AND_WAIT = 7;
 
@@ -95,7 +98,7 @@ function prepareStamp(pass: Pass, fd: number, stat: BigIntStats): string | null 
   const ageMs = ageOf(stat);
   if (ageMs < tickOf(stat)) return null;
   if (needsFlush) systemCall('syncFileRange', fd, 0, 0, WRITE_AND_WAIT);
-  return stampOf(stat) + (ageMs < YOUNG_MS ? YOUNG : '');
+  return stampOf(stat) + (ageMs < (needsFlush ? YOUNG_MS : UNFLUSHED_MS) ? YOUNG : '');
 }
 
 function isFlushed(pass: Pass, stat: BigIntStats): boolean {

@@ -74,9 +74,9 @@ export class FileIndex extends IndexDatabase {
     return this.#ids("SELECT id FROM nodes WHERE kind = 'folder'");
   }
 
-  /** A node without a name. */
-  orphan(): number | undefined {
-    return this.#ids('SELECT id FROM orphans LIMIT 1')[0];
+  /** Nodes without a name. */
+  orphans(): number[] {
+    return this.#ids('SELECT id FROM orphans');
   }
 
   /** A chunk without sums holds only zeros. A single byte means unknown contents. */

@@ -79,7 +79,7 @@ export class MirrorFiles {
     });
     if (!(yield* scanner.pass(new Set(), false)))
       throw new Error('Another program is changing the live copy');
-    yield* scanner.forgetOrphans();
+    yield* scanner.forget();
     index.setFact('role', 'mirror');
   }
 }

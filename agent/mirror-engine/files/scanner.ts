@@ -63,6 +63,7 @@ export class Scanner {
       top: (id) => (id === ROOT ? openRoot(this.#folder) : null),
       child: (parent, link) => this.#open(parent, link),
     });
+    const orphans = isStill ? [] : index.orphans();
     const nodes = [...suspects.nodes.keys()];
     const waiting = new Set([...suspects.listings.keys(), ...suspects.names.keys()]);
     // A folder that was moved can be opened only after its new name has been found.
@@ -82,13 +83,19 @@ export class Scanner {
       if (suspects.nodes.has(id)) yield* this.#compareById(pass, folders, id);
       yield;
     }
-    return pass.isSettled && !waiting.values().some((id) => index.isWithin(id, ROOT));
+    if (!pass.isSettled || waiting.values().some((id) => index.isWithin(id, ROOT))) return false;
+    yield* this.forget(orphans);
+    return true;
   }
 
-  /** Call this only after a pass over a still folder. Before that, a node without a name may just have moved. */
-  *forgetOrphans(): Generator<void> {
-    for (let id = this.#index.orphan(); id !== undefined; id = this.#index.orphan()) {
-      for (const link of this.#index.children(id)) yield this.#emit({ tag: 'unlink', ...link });
+  /** A node without a name may only have moved. That is ruled out after a still pass, and unlikely after one more pass. */
+  *forget(orphans: number[] = this.#index.orphans()): Generator<void> {
+    for (let id = orphans.pop(); id !== undefined; id = orphans.pop()) {
+      if (this.#index.linkTo(id) !== undefined) continue;
+      for (const link of this.#index.children(id)) {
+        orphans.push(link.id);
+        yield this.#emit({ tag: 'unlink', ...link });
+      }
       this.#suspects.forget(id);
       yield this.#emit({ tag: 'forget', id });
     }

@@ -96,8 +96,9 @@ export class SourceFiles {
     const startedAt = performance.now();
     if (job !== null) this.#job = this.#run(job);
     let state: Progress['state'] = this.#job === null ? 'unsettled' : 'working';
-    while (this.#job !== null && performance.now() - startedAt < limitMs && (isFrozen || !this.#isFull())) {
+    while (this.#job !== null && (isFrozen || !this.#isFull())) {
       const { done, value } = this.#job.next();
+      if (!done && performance.now() - startedAt >= limitMs) break;
       if (!done) continue;
       this.#job = null;
       state = value === false ? 'unsettled' : 'settled';
@@ -132,7 +133,7 @@ export class SourceFiles {
       this.#changes += 1;
       if (change.tag === 'create') this.#newNodes += 1;
     });
-    if (job.tag === 'forget') return this.#scanner.forgetOrphans();
+    if (job.tag === 'forget') return this.#scanner.forget();
     // A file may have been written through an old mapping, and unmapped since.
     const mapped = new Set([...this.#mapped, ...job.mapped]);
     this.#mapped = job.mapped;

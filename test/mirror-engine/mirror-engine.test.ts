@@ -1,0 +1,233 @@
+import { execFileSync, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { expect, onTestFinished, test } from 'vitest';
+import { writeXattrs } from '../../agent/lib/volume-files/xattrs.ts';
+import { Hosts, signal, treeOf, VOLUME } from './hosts.ts';
+
+const MIB = 1024 ** 2;
+const PATIENT = { interval: 2, timeout: 60_000 };
+/** user::rwx, user:1234:r--, group::r--, mask::r--, other::--- */
+const ACL = Buffer.from(
+  '0200000001000700ffffffff02000400d204000004000400ffffffff10000400ffffffff20000000ffffffff',
+  'hex',
+);
+
+async function start() {
+  const hosts = await new Hosts(fs.mkdtempSync(join(tmpdir(), 'kith-mirror-'))).restart('a', 'b');
+  onTestFinished(() => hosts.close());
+  const folder = hosts.folder('a');
+  let feed = hosts.feed();
+  return {
+    hosts,
+    folder,
+    at: (name: string) => join(folder, name),
+    sh: (script: string) => execFileSync('bash', ['-ec', script], { cwd: folder, encoding: 'utf8' }),
+    round: () => feed.round({ signal }),
+    restart: async () => void (feed = (await hosts.restart('a', 'b')).feed()),
+    expectSame: async () => expect(await hosts.mirrored()).toEqual(treeOf(folder)),
+  };
+}
+
+test('keeps odd names, deep paths, read-only folders, owners and ACLs, but not setuid', async () => {
+  const { hosts, folder, at, sh, round, expectSame } = await start();
+  sh(`echo 1 > $'\\xff\\n'; ln -s $'../\\xfe' link; mkfifo pipe; mkdir -p acl ro/in; echo 2 > ro/f; touch -d 1960-01-01 old
+    chmod -R a-w ro; [ $UID != 0 ] || chown -h 12:34 link ro/f
+    for i in {1..40}; do printf -v n %0200d $i; mkdir $n; cd $n; done; echo 3 > deep`);
+  const fd = fs.openSync(at('acl'), 'r');
+  writeXattrs(
+    fd,
+    ['access', 'default'].map((kind) => [`system.posix_acl_${kind}`, ACL.toString('base64')]),
+  );
+  fs.closeSync(fd);
+  await round();
+  await expectSame();
+  sh('chmod -R u+w ro; echo 4 >> ro/f; mv ro/in old acl; chmod -R a-w ro acl; mv 0* moved');
+  await round();
+  await expectSame();
+
+  sh('truncate -s 50G sparse; echo end >> sparse; chmod 6755 sparse; rm -r moved');
+  expect((await round()).sentBytes).toBeLessThan(20_000);
+  await hosts.b.take(VOLUME, `${folder}2`);
+  const { size, blocks, mode } = fs.statSync(`${folder}2/sparse`);
+  expect([size, blocks < 100, mode & 0o7777]).toEqual([50 * 1024 * MIB + 4, true, 0o755]);
+  expect(hosts.b.held()).toEqual([]);
+});
+
+test('resumes a first copy, and resends nothing after a rename, a restart or a switch', async () => {
+  const { hosts, folder, at, sh, round, restart } = await start();
+  fs.writeFileSync(at('big'), randomBytes(20 * MIB));
+  let bytes = 0;
+  hosts.onWrite = ({ length }) => (bytes += length) < 18 * MIB;
+  await expect(round()).rejects.toMatchObject({ code: 'unavailable' });
+  await expect(hosts.b.take(VOLUME, `${folder}2`)).rejects.toThrow('not complete');
+  hosts.onWrite = ({ length }) => (bytes += length) > 0;
+  await restart();
+  expect((await round()).sentBytes).toBeLessThan(5 * MIB);
+
+  bytes = 0;
+  sh('mkdir d; mv big d; echo x | dd of=d/big bs=1 seek=999999 conv=notrunc status=none');
+  await round();
+  await restart();
+  expect(hosts.b.held()).toMatchObject([{ isFed: false, instant: { source: 'a', isMeasured: false } }]);
+  sh('mv d e');
+  await round();
+  await hosts.b.take(VOLUME, hosts.folder('b'));
+  expect(treeOf(hosts.folder('b'))).toEqual(treeOf(folder));
+  await hosts.a.adopt({ volume: VOLUME, source: 'a', copy: 'm' }, folder);
+  fs.renameSync(join(hosts.folder('b'), 'e'), join(hosts.folder('b'), 'f'));
+  await hosts.feed('b').round({ signal, isStopped: true });
+  expect(await hosts.mirrored('a')).toEqual(treeOf(hosts.folder('b')));
+  expect(bytes).toBeLessThan(15_000);
+});
+
+test('SQLite opens from every instant; when idle, it causes no freeze and no write', async () => {
+  const { hosts, at, sh, round } = await start();
+  using database = new DatabaseSync(at('db'));
+  database.exec(
+    'PRAGMA journal_mode=WAL; PRAGMA synchronous=OFF; PRAGMA wal_autocheckpoint=30; CREATE TABLE t (id INTEGER PRIMARY KEY, v UNIQUE)',
+  );
+  hosts.mapped.add(fs.statSync(at('db-shm'), { bigint: true }).ino);
+  let [rows, frozenRows, isFrozen] = [0, 0, false];
+  const write = () => {
+    if (isFrozen) return;
+    fs.writeFileSync(at(`${(rows += 1)}`), 'upload');
+    database.exec('INSERT INTO t (v) VALUES (randomblob(3000))');
+  };
+  const timer = setInterval(write, 10);
+  onTestFinished(() => clearInterval(timer));
+  hosts.onFreeze = () => ([frozenRows, isFrozen] = [rows, true]);
+  hosts.onThaw = () => !(isFrozen = false);
+  for (let count = 0; count < 5; count += 1) {
+    write();
+    await round();
+    const copy = join(hosts.dir, `copy${count}`);
+    await hosts.b.holdStill(VOLUME, async (folder) => fs.cpSync(folder, copy, { recursive: true }));
+    expect(fs.readdirSync(copy)).toHaveLength(frozenRows + 3);
+    using opened = new DatabaseSync(join(copy, 'db'));
+    expect(
+      opened.prepare('SELECT (SELECT * FROM pragma_integrity_check) AS state, count(*) AS n FROM t').get(),
+    ).toEqual({ state: 'ok', n: frozenRows });
+  }
+  clearInterval(timer);
+  await round();
+  await round();
+  const traces = () => [hosts.freezes, sh('find ../.. -printf "%p %C@\\n"')];
+  const before = traces();
+  const askedAt = Date.now();
+  expect(await round()).toMatchObject({ sentBytes: 0, pauseMs: 0 });
+  expect(hosts.b.held()[0]?.instant?.ageMs).toBeLessThanOrEqual(Date.now() - askedAt + 2);
+  expect(traces()).toEqual(before);
+});
+
+test('copies writes through a mapping, also if it has ended', { tags: ['python'] }, async () => {
+  const { hosts, folder, at, sh, round, expectSame } = await start();
+  sh('yes | head -c 4096 > small; yes | head -c 1000000 > large');
+  const script = `import mmap, os, sys
+maps = [mmap.mmap(os.open(name, os.O_RDWR), 0) for name in ('small', 'large')]
+for line in sys.stdin:
+  for each in maps: each[7] += 1
+  print(flush=True)`;
+  const app = spawn('python3', ['-c', script], { cwd: folder });
+  onTestFinished(() => void app.kill());
+  const write = () => Promise.all([once(app.stdout, 'data'), app.stdin.write('\n')]);
+  hosts.mapped = new Set(['small', 'large'].map((name) => fs.statSync(at(name), { bigint: true }).ino));
+  for (let count = 0; count < 4; count += 1) {
+    if (count === 3) hosts.onFreeze = write;
+    await write();
+    await round();
+    await expectSame();
+  }
+  hosts.onFreeze = () => undefined;
+  app.stdin.end('\n');
+  await once(app, 'exit');
+  hosts.mapped = new Set();
+  await round();
+  await expectSame();
+});
+
+test('survives a freeze that ended early, a flood of events and a large frozen change', async () => {
+  const { hosts, at, round, expectSame } = await start();
+  hosts.onThaw = () => {
+    hosts.onThaw = () => true;
+    for (const name of ['0', '1']) fs.writeFileSync(at(name), 'written too soon');
+    return false;
+  };
+  await round();
+  await expectSame();
+  for (let count = 0; count < 20_000; count += 1) fs.chmodSync(at(`${count % 2}`), 0o600);
+  fs.writeFileSync(at('unreported'), 'x');
+  hosts.onFreeze = () => {
+    hosts.onFreeze = () => undefined;
+    fs.writeFileSync(at('big'), randomBytes(26 * MIB + 1));
+  };
+  await round();
+  await expectSame();
+});
+
+test('stores rounds while the mirror is read; take ends the reading and refused rounds change nothing', async () => {
+  const { hosts, folder, sh, round } = await start();
+  await round();
+  let stored = treeOf(folder);
+  const reading = hosts.b.holdStill(VOLUME, async (still) => {
+    sh('echo 1 > new');
+    await round();
+    expect(treeOf(still)).toEqual(stored);
+    stored = treeOf(folder);
+    hosts.isAdmitted = false;
+    sh('echo 2 > new');
+    await expect(round()).rejects.toThrow('does not expect');
+    await hosts.b.take(VOLUME, `${folder}2`);
+  });
+  await expect(reading).rejects.toThrow('taken away');
+  expect(treeOf(`${folder}2`)).toEqual(stored);
+});
+
+test('repairs a mirror that lost a file, and corrupt indexes; then deletes all', async () => {
+  const { hosts, sh, round, restart, expectSame } = await start();
+  sh('echo 1 > f');
+  await round();
+  sh('echo 2 >> f; rm ../../b/.mirrors/held/*/files/f');
+  await expect(round()).rejects.toThrow('damaged');
+  await expect.poll(() => hosts.b.held()[0]?.instant, PATIENT).toBeNull();
+  await round();
+  await expectSame();
+  await restart();
+  sh('echo 3 >> f; for f in $(find ../.. -name index.db); do yes | head -c 9000 > $f; done');
+  await round().catch(round).catch(round);
+  await expectSame();
+  await hosts.restart('a');
+  await hosts.a.collect(new Set());
+  await hosts.b.drop(VOLUME);
+  await expect.poll(() => sh('ls -R ../../*/.mirrors 2>&1 || true'), PATIENT).not.toMatch(/data|deleted/);
+});
+
+test(
+  'a holder without room keeps its instant, and continues once the files fit',
+  { tags: ['root'] },
+  async () => {
+    const { hosts, folder, sh, round, expectSame } = await start();
+    sh('echo 1 > f; mkdir ../../b; mount -t tmpfs -o size=170m tmpfs ../../b');
+    onTestFinished(() => void sh('umount -l ../../b'));
+    await round();
+    const stored = treeOf(folder);
+    sh('echo 2 > f; yes | head -c 50000001 > big');
+    await expect(round()).rejects.toMatchObject({ code: 'disk_full' });
+    expect(await hosts.mirrored()).toEqual(stored);
+    sh('rm big');
+    await round();
+    await expectSame();
+
+    sh('fallocate -l 100m ../../b/other; yes | head -c 20000001 > big');
+    await expect(round()).rejects.toMatchObject({ code: 'disk_full' });
+    sh('rm big');
+    await round().catch(round);
+    sh('cat /dev/zero 2>&1 >> ../../b/other || true');
+    await hosts.b.take(VOLUME, join(hosts.dir, 'b/taken'));
+    expect(treeOf(join(hosts.dir, 'b/taken'))).toEqual(treeOf(folder));
+  },
+);
