@@ -36,7 +36,7 @@ function printLosses(screen: Screen, losses: readonly HostLoss[]): void {
   for (const { name, lines } of hosts) {
     screen.line();
     screen.heading(`If ${name} dies now`);
-    if (lines.length === 0) screen.line(green('No app stops, and no data is lost'));
+    if (lines.length === 0) screen.line(green('No app stops, and no volume or database is lost'));
     for (const { tone, subject, text } of lines) screen.line(`${subject}: ${paint[tone](text)}`);
   }
 }

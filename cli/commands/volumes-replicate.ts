@@ -73,11 +73,9 @@ export default defineCommand({
 function show(screen: Screen, volume: VolumeResource): void {
   const { name, app, peer, live_copy: copy } = volume;
   if (copy === undefined) return screen.line(`The live copy of ${name} is off`);
-  if (copy.state === 'waiting' && copy.problem !== null)
-    return screen.warn(
-      `${name} has no live copy yet, because ${copy.problem}\nKith makes one as soon as another host can take it`,
-    );
   screen.facts(liveCopyFacts(volume));
+  if (copy.state === 'waiting' && copy.problem !== null)
+    return screen.warn(`${name} has no live copy yet. Kith makes one as soon as another host can take it`);
   if (copy.age_seconds === null)
     screen.note(`The copy cannot take over yet. See \`kith volumes:info ${name} -a ${app.name}\``);
   else if (!copy.fails_over)

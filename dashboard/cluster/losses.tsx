@@ -31,7 +31,7 @@ function LossCard({ loss }: { readonly loss: HostLoss }): VNode {
   return (
     <div class="card stack">
       <b>Without {loss.peer.name}</b>
-      {lines.length === 0 && <p class="muted">No app stops, and no data is lost</p>}
+      {lines.length === 0 && <p class="muted">No app stops, and no volume or database is lost</p>}
       {lines.map(({ tone, subject, text }) => (
         <p class={`loss ${tone}`}>
           <span class="muted">{subject}</span> {text}

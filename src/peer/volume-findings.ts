@@ -14,7 +14,9 @@ export function liveCopyFindings(view: View, peers: readonly PeerStatus[], app: 
     if (copy === null || hostCount(view) === 1) return [];
     const subject = `mirror/${volume.id}`;
     const problem = liveCopyProblem({ app, volume }, copy);
-    if (!isAlive(peers, writerOf(volume)) || problem?.severity === 'info') return unclear(subject);
+    // A first copy can take days.
+    const isBuilding = copy.state === 'copying' && copy.problem === null;
+    if (!isAlive(peers, writerOf(volume)) || isBuilding) return unclear(subject);
     if (problem === null)
       return good(
         subject,

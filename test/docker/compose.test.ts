@@ -131,7 +131,10 @@ test('changes only what changed, copies an edited read-only folder, and keeps th
 
 test('a service that gains an HTTP port keeps its data, and leaves no settings behind', async () => {
   writeFiles(cwd, { 'compose.override.yaml': 'services: { db: { x-kith: { http_port: 5432 } } }' });
-  await changesOf('compose:up', 'db');
+  await changesOf('compose:up', 'db', '--replicate');
+  expect(await ash.call('/kith/apps/shop-db/volumes')).toContainEqual(
+    expect.objectContaining({ name: 'dir-rows', live_copy: expect.anything() }),
+  );
   await answers(ash, 'shop-db', /^rows$/);
   expect(await ash.call('/kith/apps/shop-db/health-checks')).toMatchObject([{ type: 'web' }]);
   expect(

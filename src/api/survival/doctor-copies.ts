@@ -73,7 +73,7 @@ export function liveCopyProblem(
   if (copy.state !== 'current')
     return {
       id: 'live_copy_incomplete',
-      severity: 'info',
+      severity: 'warning',
       message: `${subject} is not complete yet (${state})`,
       hint: `Follow it with ${info}`,
     };
