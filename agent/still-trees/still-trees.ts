@@ -25,8 +25,8 @@ export type StillTreeParts = {
     held(): readonly { readonly volume: VolumeId }[];
   };
   readonly freezer: Freezer;
-  readonly mirrors?: Pick<Mirrors, 'refresh'>;
-  readonly mirrorEngine?: Pick<MirrorEngine, 'holdStill'>;
+  readonly mirrors: Pick<Mirrors, 'refresh'>;
+  readonly mirrorEngine: Pick<MirrorEngine, 'holdStill'>;
   readonly tasks: Tasks;
 };
 
@@ -76,7 +76,6 @@ export class AgentStillTrees implements StillTrees {
 
   async #readMirror<T>(ref: VolumeRef, { work, signal }: StillReading<T>): Promise<T> {
     const { localPeer, mirrors, mirrorEngine } = this.#parts;
-    if (mirrors === undefined || mirrorEngine === undefined) throw moved(this.#mustFind(ref));
     const at = Date.now();
     await mirrors.refresh(ref, signal);
     const volume = this.#mustFind(ref);

@@ -35,6 +35,7 @@ export class Tables implements Disposable {
     this.#prepare(sql).run(...values);
   }
 
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the query decides the type
   get<Row>(sql: string, ...values: SQLInputValue[]): Row | undefined {
     return this.#prepare(sql).get(...values) as Row | undefined;
   }

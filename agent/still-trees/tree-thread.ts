@@ -34,7 +34,7 @@ export class TreeThread implements AsyncDisposable {
   }
 
   async ask(request: TreeRequest): Promise<TreeState> {
-    this.#worker.postMessage(request);
+    this.#worker.postMessage(request, []);
     const answered = once(this.#worker, 'message').then(([answer]) => answer as TreeState | TreeFailure);
     const answer = await Promise.race([answered, this.#exited]);
     if (!('code' in answer)) return answer;
@@ -44,7 +44,7 @@ export class TreeThread implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#listener[Symbol.dispose]();
-    this.#worker.postMessage({ tag: 'close' } satisfies TreeRequest);
+    this.#worker.postMessage({ tag: 'close' } satisfies TreeRequest, []);
     await this.#exited;
     await removeTree(this.#dir);
   }

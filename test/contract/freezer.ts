@@ -123,7 +123,7 @@ export function freezerContract(name: string, makeRuntime: RuntimeMaker): void {
     test('a dyno dies if its lease ends while it is frozen', async () => {
       const events = new Recorder(runtime);
       // Under the freezer of cgroup v1, a killed process exits only when it is thawed.
-      await using _freeze = await runtime.freezer.freeze([folder], runtime.kind === 'docker' ? 700 : LONG_MS);
+      owned.use(await runtime.freezer.freeze([folder], runtime.kind === 'docker' ? 700 : LONG_MS));
       leases.extend(dyno, uptime() * 1_000);
       expect((await events.exited(dyno)).status).toBe(137);
     });

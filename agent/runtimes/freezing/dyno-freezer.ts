@@ -103,7 +103,7 @@ export class DynoFreezer implements Freezer {
       return ends.every((end) => end.status === 'fulfilled' && end.value);
     };
     let thawed: Promise<boolean> | undefined;
-    const timer = setTimeout(() => (thawed ??= resume().then(() => false)), limitMs);
+    const timer = setTimeout(() => void (thawed ??= resume().then(() => false)), limitMs);
     const thaw = (): Promise<boolean> => (thawed ??= resume());
     try {
       await Promise.all(pauses);
