@@ -46,7 +46,7 @@ async function addOn(host: Peer): Promise<number> {
   await formationMet(host, APP, 1, (dynos) => dynos.every(({ peer }) => peer.id === host.id));
   return eventually(async () => {
     const { status, body } = await host.request(APP);
-    return status === 200 && Number(body);
+    return status === 200 ? Number(body) : null;
   }, WITHIN);
 }
 
@@ -93,7 +93,7 @@ test('a drain moves both volumes of a dyno to their live copies, and loses nothi
 test('a command promotes the live copies, and the old host puts its folders in the trash', TEST, async () => {
   birch.kill();
   await eventually(async () => (await ash.peers()).some(({ id, state }) => id === birch.id && state !== 'alive'), WITHIN);
-  await ash.kith(['volumes:recover', 'data', '--confirm', 'data', '-a', APP]);
+  await ash.kith(['volumes:recover', 'data', '-a', APP]);
   expect(await addOn(ash)).toBe(3);
   await birch.start();
   await eventually(() => trashAt(birch).length === 2, WITHIN);
