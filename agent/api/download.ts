@@ -1,4 +1,5 @@
-import type { Readable } from 'node:stream';
+import { once } from 'node:events';
+import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { ApiRequest } from './api.ts';
 import { reasonOf } from './open-streams.ts';
@@ -39,6 +40,17 @@ export async function download(
     response.destroy();
     api.log.info({ what, err: isOver(ended) ? reasonOf(ended) : err }, 'download aborted');
   }
+}
+
+/** Waits for the first byte, so that an earlier failure can still be reported with its cause. */
+export async function downloadOnceReadable(
+  request: ApiRequest,
+  chunks: AsyncIterable<Uint8Array>,
+  describe: () => Download,
+): Promise<void> {
+  const file = Readable.from(chunks, { objectMode: false });
+  await once(file, 'readable');
+  await download(request, file, describe());
 }
 
 function isOver(ended: AbortSignal | undefined): ended is AbortSignal {

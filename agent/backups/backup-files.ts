@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type StoredBackup, keeperOfBackup } from '../../src/backups/recovery-sources.ts';
+import { type StoredBackup, keeperOfBackup } from '../../src/ledger/backups/stored-backups.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { BACKUP_SECRETS } from '../../src/interfaces/backups.ts';
 import type { BackupTarget } from '../../src/ledger/backups/backup-types.ts';

@@ -4,8 +4,9 @@ import { PlatformError } from '../../src/errors.ts';
 import type { AddonId, AppId, VolumeId, PeerId } from '../../src/ids.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { type PeerService, anyReply, withReply } from '../lib/peer-service/service.ts';
-import { idShape } from '../lib/peer-service/shapes.ts';
+import { idShape, blobIdShape } from '../lib/peer-service/shapes.ts';
 import { type BackupParts, BACKUP_MS, isPeerAlive } from './parts.ts';
+import { volumePathShape } from '../../src/api/endpoints/backups.ts';
 
 const request = z.discriminatedUnion('do', [
   z.object({ do: z.literal('prepare'), path: z.string().nullable() }),
@@ -20,6 +21,15 @@ const request = z.discriminatedUnion('do', [
   z.object({ do: z.literal('cancel'), schedule: z.string() }),
   z.object({ do: z.literal('read'), run: z.string() }),
   z.object({ do: z.literal('remove'), run: z.string() }),
+  z.object({ do: z.literal('readMirror'), volume: idShape<VolumeId>() }),
+  z.object({
+    do: z.literal('restore'),
+    app: idShape<AppId>(),
+    volume: idShape<VolumeId>(),
+    /** A copy's id, or an archive. */
+    from: z.union([z.string(), z.object({ blob: blobIdShape, peer: idShape<PeerId>().nullable() })]),
+    path: volumePathShape.nullable(),
+  }),
   z.object({
     do: z.literal('recover'),
     app: idShape<AppId>(),

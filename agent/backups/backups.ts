@@ -6,33 +6,34 @@
  * A restic backup goes to the host with the volume's files instead (restic/restic.ts).
  */
 import { Readable } from 'node:stream';
-import { z } from 'zod';
 import { isRepositoryInUse } from '../../src/backups/restic-rules.ts';
 import { unreachableData } from '../../src/backups/obstacles.ts';
-import { recoveringPeer } from '../../src/backups/recovering-peer.ts';
-import { type StoredBackup, storedBackups } from '../../src/backups/recovery-sources.ts';
+import { type StoredBackup, storedBackups } from '../../src/ledger/backups/stored-backups.ts';
 import { PlatformError } from '../../src/errors.ts';
-import type { OpId, VolumeId } from '../../src/ids.ts';
-import type { Backups, RunningBackup, VolumeRecovery } from '../../src/interfaces/backups.ts';
+import type { OpId } from '../../src/ids.ts';
+import type {
+  Backups,
+  RunningBackup,
+  VolumeRecovery,
+  CopyPart,
+  DataSource,
+} from '../../src/interfaces/backups.ts';
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
 import type { BackupSchedule, BackupTarget } from '../../src/ledger/backups/backup-types.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
-import { shortBackupId } from '../../src/ledger/backups/describe-backup.ts';
 import { closedBy } from '../../src/ledger/volumes/recovery.ts';
 import { serveStream, type StreamReply } from '../lib/peer-service/serve.ts';
 import { anyReply } from '../lib/peer-service/service.ts';
 import { sealStream } from './age.ts';
-import { storageOf, readBackup, openBackup, destroyBackup, removeBackupFile } from './backup-files.ts';
+import { storageOf, openBackup, destroyBackup, removeBackupFile } from './backup-files.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { backupService, type BackupRequest, askBackupPeer } from './backup-service.ts';
 import { packCluster, blobGaps } from './cluster-archive.ts';
 import { DirectoryStorage } from './directory-storage.ts';
 import { type BackupParts, type Chunks, isPeerAlive } from './parts.ts';
 import { restoreDatabaseBackup } from './recover-databases.ts';
-import { recoverFromBackup, volumeArchiveIn } from './recover-volume.ts';
 import { restoreCluster } from './restore-cluster.ts';
-import { promoteFollower } from './promote-follower.ts';
 import { writerOf } from '../../src/ledger/volumes/holders.ts';
 import { resticVersion } from '../lib/processes/restic-version.ts';
 import { localFiles } from './restic/open-files.ts';
@@ -40,6 +41,11 @@ import { servePeerFiles } from './restic/peer-files.ts';
 import { repositoryOf, whyNoRestic } from './restic/restic-hosts.ts';
 import { freeSpace } from './restic/upkeep.ts';
 import { dispatchBackup, watchSchedule } from './dispatch-backup.ts';
+import type { SavedCopy } from '../../src/ledger/backups/copy-types.ts';
+import { downloadCopy } from './copies/download-copy.ts';
+import { findSource, packedMirror } from './copies/read-copy.ts';
+import { restoreHere, restoreVolume } from './copies/restore-volume.ts';
+import { Recoveries } from './recoveries.ts';
 
 /** Time for another peer's op to arrive. */
 const ARRIVAL_MS = 10_000;
@@ -47,13 +53,11 @@ const ARRIVAL_MS = 10_000;
 export class AgentBackups implements Backups {
   readonly #parts: BackupParts;
   readonly #runner: BackupRunner;
-  readonly #recoveries = new Map<
-    VolumeId,
-    { readonly wish: string; readonly notes: Promise<readonly string[]> }
-  >();
+  readonly #recoveries: Recoveries;
 
   constructor(parts: BackupParts) {
     this.#parts = parts;
+    this.#recoveries = new Recoveries(parts);
     this.#runner = new BackupRunner(parts);
   }
 
@@ -106,49 +110,34 @@ export class AgentBackups implements Backups {
       .id;
   }
 
-  read(backup: StoredBackup): Chunks {
-    return readBackup(this.#parts, backup);
+  read(source: DataSource, part: CopyPart): Chunks {
+    return downloadCopy(this.#parts, source, part);
   }
 
   destroy(backup: StoredBackup): Promise<void> {
     return destroyBackup(this.#parts, backup);
   }
 
-  async restoreDatabase(backup: StoredBackup, addon: Addon, resets: boolean): Promise<void> {
+  async restoreDatabase(copy: SavedCopy, addon: Addon, resets: boolean): Promise<void> {
     const server = closedBy(this.#parts.localPeer.view(), addon.id);
-    if (server === undefined) return restoreDatabaseBackup(this.#parts, backup, addon, resets);
+    if (server === undefined) return restoreDatabaseBackup(this.#parts, copy, addon, resets);
     // The backup replaces the planned one, which a later repeat would otherwise load over it.
     const { app, volume } = server;
     await this.recover({
       app: app.id,
       volume: volume.id,
       peer: writerOf(volume),
-      backup: shortBackupId(backup.run),
+      backup: copy.id,
       into: addon.id,
     });
   }
 
-  async restoreVolume(backup: StoredBackup, ref: VolumeRef): Promise<void> {
-    await using archive = await volumeArchiveIn(this.#parts, backup, ref.volume);
-    if (archive === null)
-      throw new PlatformError('not_found', 'The backup does not contain that volume', {
-        hint: 'Choose another from `kith backups`',
-      });
-    await this.#parts.volumes.restore(ref, archive.id);
+  restoreVolume(source: DataSource, ref: VolumeRef, path: string | null): Promise<void> {
+    return restoreVolume(this.#parts, source, ref, path);
   }
 
-  async recover(recovery: VolumeRecovery): Promise<readonly string[]> {
-    const promoted = await promoteFollower(this.#parts, recovery);
-    const volume = this.#parts.localPeer.view().apps.get(recovery.app)?.volumes.get(recovery.volume);
-    if (promoted !== null && volume?.recovery === undefined) return promoted;
-    return [...(promoted ?? []), ...(await this.#recoverFromBackup(recovery))];
-  }
-
-  async #recoverFromBackup(recovery: VolumeRecovery): Promise<readonly string[]> {
-    const peer = recoveringPeer(this.#parts.localPeer.view(), recovery, (id) => isPeerAlive(this.#parts, id));
-    const { peer: _chosen, replaces: _replaces, ...asked } = recovery;
-    if (peer === this.#parts.localPeer.self) return this.#recoverHere(asked);
-    return askBackupPeer(this.#parts, peer, { do: 'recover', ...asked }, z.array(z.string()));
+  recover(recovery: VolumeRecovery): Promise<readonly string[]> {
+    return this.#recoveries.recover(recovery);
   }
 
   backUpCluster(passphrase: string, isPartial: boolean): Chunks {
@@ -171,24 +160,6 @@ export class AgentBackups implements Backups {
     return restoreCluster(this.#parts, file, passphrase);
   }
 
-  /** A recovery outlives its client, so a repeated request waits for the same result. */
-  #recoverHere(asked: Omit<VolumeRecovery, 'peer'>): Promise<readonly string[]> {
-    const wish = `${asked.backup} ${asked.into}`;
-    const running = this.#recoveries.get(asked.volume);
-    if (running?.wish === wish) return running.notes;
-    if (running !== undefined)
-      throw new PlatformError(
-        'conflict',
-        `"${this.#parts.name}" is still recovering the volume from another backup`,
-        {
-          hint: 'Try again when that has ended',
-        },
-      );
-    const notes = recoverFromBackup(this.#parts, asked).finally(() => this.#recoveries.delete(asked.volume));
-    this.#recoveries.set(asked.volume, { wish, notes });
-    return notes;
-  }
-
   async #answer(asked: BackupRequest): Promise<StreamReply<unknown>> {
     const parts = this.#parts;
     if (asked.do === 'run')
@@ -198,7 +169,17 @@ export class AgentBackups implements Backups {
     if (asked.do === 'restic') return { reply: await resticVersion() };
     if (asked.do === 'running') return { reply: this.#runner.running.here() };
     if (asked.do === 'cancel') return { reply: this.#runner.running.cancelHere(asked.schedule) };
-    if (asked.do === 'recover') return { reply: await this.#recoverHere(asked) };
+    if (asked.do === 'recover') return { reply: await this.#recoveries.recoverHere(asked) };
+    if (asked.do === 'readMirror') return { reply: null, out: packedMirror(parts, asked.volume) };
+    if (asked.do === 'restore') {
+      const { app, volume, from, path } = asked;
+      const source =
+        typeof from === 'string'
+          ? await this.#arrived(() => findSource(parts, from))
+          : ({ kind: 'upload', ...from } as const);
+      await restoreHere(parts, source, { app, volume }, path);
+      return { reply: null };
+    }
     if (asked.do === 'prepare') {
       if (asked.path !== null) await new DirectoryStorage(asked.path).prepare();
       return { reply: null };

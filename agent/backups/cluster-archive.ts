@@ -9,7 +9,6 @@
 import { encode } from '@ipld/dag-cbor';
 import { stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
-import { finished } from 'node:stream/promises';
 import { allVolumes, missingBlobs, unreachableVolumeText } from '../../src/backups/obstacles.ts';
 import { blobsInReach } from '../../src/blobs/reach.ts';
 import { PlatformError } from '../../src/errors.ts';
@@ -26,8 +25,8 @@ import {
   backupDeadline,
   failureText,
 } from './parts.ts';
-import { type BackupEntry, packEntries, unpackEntries } from './tar-entries.ts';
-import { packedVolume, readBlob, spool, type OnOnline, type TemporaryBlob } from './temporary-blob.ts';
+import { type BackupEntry, packEntries } from './tar-entries.ts';
+import { packedVolume, readBlob, type OnOnline } from './temporary-blob.ts';
 import { writerOf } from '../../src/ledger/volumes/holders.ts';
 
 export const CLUSTER_ENTRY = 'cluster.cbor';
@@ -52,20 +51,6 @@ export function packCluster(
 /** The slugs, git histories and stack images that a backup would lack now. */
 export function blobGaps(parts: BackupParts): readonly string[] {
   return missingBlobs(parts.localPeer.view(), (id) => isAway(parts, id), isAnyHostOff(parts));
-}
-
-/** Takes one volume out of a backup of the cluster. Null if the backup lacks it. */
-export async function extractVolume(
-  parts: BackupParts,
-  archive: Chunks,
-  volume: VolumeId,
-): Promise<TemporaryBlob | null> {
-  for await (const { name, chunks } of unpackEntries(archive)) {
-    // The seal has authenticated these bytes, so the rest of the archive is not needed.
-    if (name === volumeEntry(volume)) return await spool(parts, chunks);
-    await finished(Readable.from(chunks).resume());
-  }
-  return null;
 }
 
 async function* entries(
@@ -149,6 +134,6 @@ function neededBlobs(view: View): ReadonlySet<BlobId> {
   return needed;
 }
 
-function volumeEntry(volume: VolumeId): string {
+export function volumeEntry(volume: VolumeId): string {
   return `volumes/${volume}.tar.zst`;
 }

@@ -8,7 +8,7 @@
  */
 import { runningDynos } from '../../src/api/dyno.ts';
 import { isoTime } from '../../src/api/time.ts';
-import { storedBackups } from '../../src/backups/recovery-sources.ts';
+import { storedBackups } from '../../src/ledger/backups/stored-backups.ts';
 import { resetIfSupported } from '../../src/databases/postgres-reset-support.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';

@@ -1,18 +1,20 @@
 import type { Logger } from 'pino';
 import { PlatformError } from '../../src/errors.ts';
-import type { AddonId, BlobId, PeerId, VolumeId } from '../../src/ids.ts';
+import type { AddonId, BlobId, PeerId } from '../../src/ids.ts';
 import type { Addons } from '../../src/interfaces/addons.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Mesh, JoinGrant } from '../../src/interfaces/mesh.ts';
 import type { Store } from '../../src/interfaces/store.ts';
-import type { Volumes } from '../../src/interfaces/volumes.ts';
+import type { Volumes, VolumeRestores } from '../../src/interfaces/volumes.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
 import type { Ledger } from '../../src/ledger/ledger.ts';
 import type { StoredOp } from '../../src/ledger/op.ts';
 import type { Replicas } from '../../src/interfaces/replicas.ts';
 import type { StillTrees } from '../../src/interfaces/still-trees.ts';
 import type { ResticWorkspace } from './restic/workspace.ts';
+import type { MirrorEngine, Mirrors } from '../../src/interfaces/mirrors.ts';
+import type { Present } from '../../src/ledger/backups/copies.ts';
 
 export type Chunks = AsyncIterable<Uint8Array>;
 
@@ -43,14 +45,13 @@ export type BackupParts = {
     lockOut(service: string, addons: readonly AddonId[], signal: AbortSignal): Promise<void>;
     withOtherPassword(addon: Addon): Addon;
   };
-  readonly volumes: Volumes & {
-    stage(volume: VolumeId, archive: BlobId): Promise<string>;
-    unstage(volume: VolumeId, copy: string): Promise<void>;
-  };
+  readonly volumes: Volumes & { readonly restores: VolumeRestores };
   readonly replicas: Pick<Replicas, 'force'>;
   readonly stillTrees: StillTrees;
   readonly resticWorkspace: ResticWorkspace;
   readonly dir: { readonly path: string };
+  readonly mirrors: Pick<Mirrors, 'promote'>;
+  readonly mirrorEngine: Pick<MirrorEngine, 'holdStill'>;
   readonly holders: (blob: BlobId) => readonly PeerId[];
   /** This host's name and private key. */
   readonly name: string;
@@ -66,6 +67,10 @@ export function isPeerAlive({ localPeer }: BackupParts, id: PeerId): boolean {
   return (
     id === localPeer.self || localPeer.peers().some(({ peer, verdict }) => peer === id && verdict === 'alive')
   );
+}
+
+export function presentOf({ localPeer }: BackupParts): Present {
+  return { peers: localPeer.peers(), now: Date.now() };
 }
 
 export function isAnyHostOff(parts: BackupParts): boolean {

@@ -3,13 +3,16 @@ import { finished } from 'node:stream/promises';
 import { liveApps } from '../../src/api/app.ts';
 import { shortBackupId } from '../../src/ledger/backups/describe-backup.ts';
 import { isoTime } from '../../src/api/time.ts';
-import { type StoredBackup, databaseBackups, keeperOfBackup } from '../../src/backups/recovery-sources.ts';
+import {
+  type StoredBackup,
+  databaseBackups,
+  keeperOfBackup,
+} from '../../src/ledger/backups/stored-backups.ts';
 import { isCuredByReset, RESET_HINT } from '../../src/databases/postgres-reset-hint.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
 import type { View } from '../../src/ledger/view.ts';
-import { readUnsealed } from './backup-files.ts';
 import {
   type BackupParts,
   type Chunks,
@@ -19,6 +22,8 @@ import {
   failureText,
 } from './parts.ts';
 import { spool } from './temporary-blob.ts';
+import { readCopy } from './copies/read-copy.ts';
+import type { SavedCopy } from '../../src/ledger/backups/copy-types.ts';
 
 /** A database and its newest reachable backup. */
 export type HostedDatabase = { readonly addon: Addon; readonly dump: StoredBackup | undefined };
@@ -69,11 +74,11 @@ export async function mustReadAnyDump(
 
 export async function restoreDatabaseBackup(
   parts: BackupParts,
-  backup: StoredBackup,
+  copy: SavedCopy,
   addon: Addon,
   resets: boolean,
 ): Promise<void> {
-  await using dump = await spool(parts, readUnsealed(parts, backup));
+  await using dump = await spool(parts, readCopy(parts, copy, null));
   await parts.addons.revive(addon, backupDeadline(parts));
   await parts.addons
     .restore(addon, dump.read(), backupDeadline(parts), resets, true)

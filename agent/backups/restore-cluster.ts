@@ -21,6 +21,8 @@ import { CLUSTER_ENTRY, LEDGER_FOLDER } from './cluster-archive.ts';
 import type { BackupParts, Chunks, StagedLedger } from './parts.ts';
 import { unpackEntries } from './tar-entries.ts';
 import { spool } from './temporary-blob.ts';
+import { unpackArchive } from '../lib/archives/volume-tar.ts';
+import { failsOver } from '../../src/ledger/volumes/holders.ts';
 
 const savedShape = z.object({ seed: bytes, keys: z.record(z.string(), z.string()), ops: z.array(bytes) });
 type Saved = z.infer<typeof savedShape>;
@@ -88,9 +90,9 @@ async function unpack(
       // The peer that made the backup had a bad copy. One such blob must not prevent the restore.
       if (name !== `blobs/${id}`) parts.log.warn({ name }, 'blob in the backup is damaged');
     } else {
-      await using packed = await spool(parts, chunks);
-      const copy = await parts.volumes.stage(volume, packed.id);
-      undo.defer(() => parts.volumes.unstage(volume, copy));
+      const { restores } = parts.volumes;
+      const copy = await restores.stage(volume, (dir, onBytes) => unpackArchive(chunks, dir, onBytes));
+      undo.defer(() => restores.unstage(volume, copy));
       copies.set(volume, copy);
     }
   }
@@ -132,6 +134,12 @@ function notesOn({ blobs }: BackupParts, { before, view }: RestoredLedger): read
     `Restored apps: ${listSome(apps.map(({ name }) => name)) || 'none'}`,
     ...unusable.map(({ name }) => `The backup lacks the slug of "${name}". Deploy the app again`),
     ...lost.map(({ app, volume }) => `The backup lacks the volume "${volume.name}" of "${app.name}"`),
+    ...allVolumes(before)
+      .filter(({ volume }) => failsOver(volume))
+      .map(
+        ({ app, volume }) =>
+          `Automatic failover is off for "${volume.name}" of "${app.name}". Once you have three hosts, run \`kith volumes:replicate ${volume.name} --failover auto -a ${app.name}\``,
+      ),
     ...(activeBackupSchedules(before).length > 0
       ? ['Scheduled backups are off. Set them up again as `kith help backups:schedule` shows']
       : []),

@@ -2,23 +2,11 @@ import { spawn } from 'node:child_process';
 import { createReadStream } from 'node:fs';
 import { Readable, Transform, type TransformCallback } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { createZstdCompress, createZstdDecompress } from 'node:zlib';
-import { PlatformError } from '../../src/errors.ts';
+import { createZstdCompress } from 'node:zlib';
 import type { BlobId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
-import { endOf, TAR_ENV, unpackFolder } from '../lib/archives/folder-tar.ts';
-
-/** Preserves numeric owners, timestamps, extended attributes, ACLs and sparse files. */
-const PACK = [
-  '--create',
-  '--format=posix',
-  '--numeric-owner',
-  '--xattrs',
-  '--acls',
-  '--sparse',
-  '--file=-',
-  '.',
-];
+import { endOf, TAR_ENV } from '../lib/archives/folder-tar.ts';
+import { PACK_VOLUME, unpackArchive } from '../lib/archives/volume-tar.ts';
 
 /** Packs a folder as `.tar.zst` into the blob store. `onBytes` receives the total bytes read so far. */
 export async function packVolume(
@@ -26,7 +14,11 @@ export async function packVolume(
   blobs: Pick<Blobs, 'write'>,
   onBytes: (bytes: number) => void,
 ): Promise<{ readonly id: BlobId; readonly bytes: number }> {
-  const tar = spawn('tar', PACK, { cwd: dir, stdio: ['ignore', 'pipe', 'pipe'], env: TAR_ENV });
+  const tar = spawn('tar', [...PACK_VOLUME, '.'], {
+    cwd: dir,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    env: TAR_ENV,
+  });
   const ended = endOf(tar);
   const packed = createZstdCompress();
   /** Fails if tar fails, so that a truncated archive never becomes a blob. */
@@ -57,24 +49,13 @@ export async function storeTar(
   return blob;
 }
 
-/**
- * Unpacks an archive from `packVolume` into an empty folder and syncs it to disk. Throws `invalid_params` if unpacking
- * fails.
- */
-export async function unpackVolume(
-  path: string,
-  dir: string,
-  onBytes: (bytes: number) => void,
-): Promise<void> {
-  try {
-    await unpackFolder([createReadStream(path), createZstdDecompress(), new Counter(onBytes)], dir);
-  } catch (cause) {
-    const found = cause instanceof Error ? cause.message : String(cause);
-    throw new PlatformError('invalid_params', `Cannot unpack the volume archive: ${found}`, {
-      hint: 'Check that the file was created by `kith volumes:backup` and that the host has enough disk space',
-      cause,
-    });
-  }
+/** Like `unpackArchive`, for a file. */
+export function unpackVolume(path: string, dir: string, onBytes: (bytes: number) => void): Promise<void> {
+  // Opened only when it is read, so that a failure has a listener.
+  const file = async function* (): AsyncGenerator<Buffer> {
+    yield* createReadStream(path);
+  };
+  return unpackArchive(file(), dir, onBytes);
 }
 
 class Counter extends Transform {

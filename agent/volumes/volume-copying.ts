@@ -7,9 +7,10 @@ import type { BackupId, BlobId, PeerId, VolumeId } from '../../src/ids.ts';
 import { blobsInReach } from '../../src/blobs/reach.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
-import type { VolumeBackup, VolumeRef, VolumeStatus } from '../../src/interfaces/volumes.ts';
+import type { VolumeBackup, VolumeRef, VolumeStatus, FillFolder } from '../../src/interfaces/volumes.ts';
 import { packVolume, storeTar, unpackVolume } from './volume-archive.ts';
 import type { VolumeFolders } from './volume-folders.ts';
+import { VolumeRestoring } from './volume-restoring.ts';
 import { VolumeWork, type VolumeWorkParts } from './volume-work.ts';
 import type { Replicas } from '../../src/interfaces/replicas.ts';
 import { moveVolume } from './move-volume.ts';
@@ -40,14 +41,16 @@ export type VolumeCopyingParts = VolumeWorkParts & {
  * the new copy is durable.
  */
 export class VolumeCopying {
+  readonly restores: VolumeRestoring;
   readonly #parts: VolumeCopyingParts;
   readonly #work: VolumeWork;
   readonly #backups = new Map<VolumeId, AbortController>();
-  readonly #receiving = new Map<string, Promise<void>>();
+  readonly #receiving = new Map<string, Promise<string>>();
 
   constructor(parts: VolumeCopyingParts, busy: Set<VolumeId>) {
     this.#parts = parts;
     this.#work = new VolumeWork(parts, busy);
+    this.restores = new VolumeRestoring(parts, this.#work);
   }
 
   move(ref: VolumeRef, to: PeerId): Promise<void> {
@@ -116,60 +119,42 @@ export class VolumeCopying {
 
   /** @param from the peers that have the archive */
   restore(ref: VolumeRef, archive: BlobId, from: readonly PeerId[]): Promise<void> {
-    return this.#work.alone(ref, `restore ${archive}`, async () => {
-      const { localPeer, folders } = this.#parts;
-      const copy = newCopy();
-      this.#work.say(ref.volume, 'fetching');
-      await this.receive(ref, copy, archive, from);
-      try {
-        await this.#work.held(ref, 'restore', async (_volume, hold) => {
-          const { self } = localPeer;
-          const to = { peer: self, copy };
-          await localPeer.command({ type: 'volume.move', ...ref, by: self, hold, to }, SELF);
-          await folders.take(ref.volume, copy, false);
-          await localPeer.command({ type: 'volume.ready', ...ref, by: self, copy }, SELF);
-        });
-      } catch (error) {
-        if (this.#work.must(ref).volume.place.copy !== copy) await folders.discard(ref.volume, copy);
-        throw error;
-      }
-    });
+    return this.restores.replaceAll(ref, archive, this.#filesIn(archive, from));
   }
 
-  /** Fetches and unpacks a copy in preparation for a move or restore. Duplicate requests share one transfer. */
-  receive(
+  /** Fetches and unpacks a copy in preparation for a move. Duplicate requests share one transfer. */
+  async receive(
     { volume }: Pick<VolumeRef, 'volume'>,
     copy: string,
     archive: BlobId,
     from: readonly PeerId[],
   ): Promise<void> {
-    const known = this.#receiving.get(copy);
-    if (known !== undefined) return known;
-    const done = this.#receive(volume, copy, archive, from).finally(() => this.#receiving.delete(copy));
+    const done =
+      this.#receiving.get(copy) ??
+      this.restores
+        .stage(volume, this.#filesIn(archive, from), copy)
+        .finally(() => this.#receiving.delete(copy));
     this.#receiving.set(copy, done);
-    return done;
+    await done;
   }
 
-  async #receive(volume: VolumeId, copy: string, archive: BlobId, from: readonly PeerId[]): Promise<void> {
-    const { blobs, folders, closing } = this.#parts;
-    const isPassing = !blobs.has(archive);
-    if (isPassing && from.length === 0) {
-      throw new PlatformError('unavailable', 'Cannot restore that backup: no reachable peer has it', {
-        hint: 'See `kith volumes:backups -a APP` and `kith peers`',
-      });
-    }
-    const signal = AbortSignal.any([closing, AbortSignal.timeout(COPY_MS)]);
-    if (isPassing) await blobs.fetch(archive, from, signal);
-    try {
-      await folders.receive(volume, copy, (dir) =>
-        unpackVolume(blobs.path(archive), dir, (bytes) =>
-          this.#work.say(volume, `unpacking, ${megabytes(bytes)}`),
-        ),
-      );
-    } finally {
-      this.#work.say(volume, null);
-      if (isPassing) await blobs.remove(archive);
-    }
+  #filesIn(archive: BlobId, from: readonly PeerId[]): FillFolder {
+    const { blobs, closing } = this.#parts;
+    return async (dir, onBytes) => {
+      const isPassing = !blobs.has(archive);
+      if (isPassing && from.length === 0) {
+        throw new PlatformError('unavailable', 'Cannot restore that backup: no reachable peer has it', {
+          hint: 'See `kith backups` and `kith peers`',
+        });
+      }
+      if (isPassing)
+        await blobs.fetch(archive, from, AbortSignal.any([closing, AbortSignal.timeout(COPY_MS)]));
+      try {
+        await unpackVolume(blobs.path(archive), dir, onBytes);
+      } finally {
+        if (isPassing) await blobs.remove(archive);
+      }
+    };
   }
 
   async status(ref: VolumeRef): Promise<VolumeStatus> {
@@ -228,7 +213,7 @@ export class VolumeCopying {
   }
 }
 
-export function newCopy(): string {
+function newCopy(): string {
   return randomBytes(8).toString('hex');
 }
 

@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { VolumeId } from '../../src/ids.ts';
 import type { HeldCopy } from '../../src/volumes/plan-volumes.ts';
+import type { ScratchFolder } from '../../src/interfaces/volumes.ts';
 
 /** Discarded copies can be recovered manually for this long. */
 const TRASH_KEPT_MS = 7 * 24 * 3_600_000;
@@ -97,6 +98,16 @@ export class VolumeFolders {
     const earlier = (await readdir(trash)).filter((name) => name.includes(volume) && name.endsWith(FOLLOWER));
     await this.discard(volume, copy, FOLLOWER);
     for (const name of earlier) await rm(join(trash, name), { recursive: true, force: true });
+  }
+
+  async scratch(): Promise<ScratchFolder> {
+    const path = await mkdtemp(join(this.#dir, '.partial', 'scratch-'));
+    return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
+  }
+
+  /** A new name in the trash, for single files that a restore replaces. */
+  replacedPath(volume: VolumeId): string {
+    return join(this.#dir, '.trash', `${Date.now()}-${volume}.replaced`);
   }
 
   /** Moves a live copy to `.kept`, which only the user empties. */

@@ -31,13 +31,19 @@ import { PlatformError } from '../../src/errors.ts';
 import type { AppId, BackupId, BlobId, PeerId, VolumeId } from '../../src/ids.ts';
 import { assertNever } from '../../src/step.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
-import type { VolumeBackup, VolumeRef, Volumes, VolumeStatus } from '../../src/interfaces/volumes.ts';
+import type {
+  VolumeBackup,
+  VolumeRef,
+  Volumes,
+  VolumeStatus,
+  VolumeRestores,
+} from '../../src/interfaces/volumes.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import { anyReply, withReply, type PeerService } from '../lib/peer-service/service.ts';
 import { blobIdShape, idShape } from '../lib/peer-service/shapes.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
-import { COPY_MS, newCopy, VolumeCopying, type VolumeCopyingParts } from './volume-copying.ts';
+import { COPY_MS, VolumeCopying, type VolumeCopyingParts } from './volume-copying.ts';
 import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
 import { writerOf } from '../../src/ledger/volumes/holders.ts';
 
@@ -171,15 +177,8 @@ export class AgentVolumes implements Volumes {
     return this.#ask(owner, { do: 'status', app, volume }, STATUS_MS, statusShape);
   }
 
-  /** Unpacks a local archive on this peer. The returned copy stays unused until the ledger moves the volume to it. */
-  async stage(volume: VolumeId, blob: BlobId): Promise<string> {
-    const staged = newCopy();
-    await this.#copying.receive({ volume }, staged, blob, []);
-    return staged;
-  }
-
-  unstage(volume: VolumeId, staged: string): Promise<void> {
-    return this.#parts.folders.discard(volume, staged);
+  get restores(): VolumeRestores {
+    return this.#copying.restores;
   }
 
   drop(blob: BlobId): Promise<void> {

@@ -3,12 +3,15 @@ import { entry, type CommandGroup } from './entry.ts';
 export const backups: CommandGroup = {
   title: 'Backups',
   commands: {
-    backups: entry('list backups and their schedules', () => import('../commands/backups.ts')),
+    backups: entry('list all copies of data, and backup schedules', () => import('../commands/backups.ts')),
     'backups:schedule': entry('schedule backups', () => import('../commands/backups-schedule.ts')),
     'backups:unschedule': entry('end a backup schedule', () => import('../commands/backups-unschedule.ts')),
     'backups:run': entry('run a backup schedule now', () => import('../commands/backups-run.ts')),
     'backups:cancel': entry('cancel a running backup', () => import('../commands/backups-cancel.ts')),
-    'backups:restore': entry('restore a database or volume', () => import('../commands/backups-restore.ts')),
+    'backups:restore': entry(
+      'restore a database, volume, file or folder',
+      () => import('../commands/backups-restore.ts'),
+    ),
     'backups:download': entry(
       'save a backup to a local file',
       () => import('../commands/backups-download.ts'),

@@ -40,7 +40,7 @@ export const volumes: CommandGroup = {
       () => import('../commands/volumes-restore.ts'),
     ),
     'volumes:recover': entry(
-      "recover a dead host's volume from a backup",
+      "recover a dead host's volume from its newest copy",
       () => import('../commands/volumes-recover.ts'),
     ),
     'volumes:destroy': entry('destroy a volume', () => import('../commands/volumes-destroy.ts')),

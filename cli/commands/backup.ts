@@ -1,14 +1,30 @@
-import { PASSPHRASE_HELP, passphraseHeaders, readNewPassphrase, saveBackup } from '../lib/backups.ts';
+import {
+  PASSPHRASE_HELP,
+  passphraseHeaders,
+  readNewPassphrase,
+  saveBackup,
+  outputFile,
+} from '../lib/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
-  args: { file: { is: 'optional', summary: 'file to write (default: kith-cluster-DATE.tar.age)' } },
-  flags: { partial: { kind: 'boolean', summary: 'leave out data that is not reachable' } },
+  args: { file: { is: 'optional', summary: 'the same as --output' } },
+  flags: {
+    output: {
+      kind: 'string',
+      short: 'o',
+      value: 'FILE',
+      summary: 'file to write (default: kith-cluster-DATE.tar.age)',
+    },
+    partial: { kind: 'boolean', summary: 'leave out data that is not reachable' },
+  },
   details: `The file has all apps with their config, releases, domains and volumes, including the database servers that Kith runs, which keep serving. Other dynos that mount a volume stop while it is packed. ${PASSPHRASE_HELP} Without it, nobody can open the file.`,
-  examples: ['kith backup', 'kith backup home.tar.age'],
+  examples: ['kith backup', 'kith backup -o home.tar.age'],
   async run(context) {
     const { args, flags, world } = context;
-    const file = args.file ?? `kith-cluster-${new Date(world.now()).toISOString().slice(0, 10)}.tar.age`;
+    const file =
+      outputFile(flags.output, args.file) ??
+      `kith-cluster-${new Date(world.now()).toISOString().slice(0, 10)}.tar.age`;
     const headers = passphraseHeaders(await readNewPassphrase(world));
     await saveBackup(context, `/kith/cluster/backup?partial=${flags.partial}`, file, { headers });
   },

@@ -1,14 +1,22 @@
-import { findBackup } from '../lib/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
+import { findCopy, type ListedCopy } from '../lib/copies.ts';
+import { backupsPath } from '../lib/volumes.ts';
+import { trashPath } from '../lib/addon-trash.ts';
 
 export default defineCommand({
   args: { backup: { is: 'required', summary: 'id from `kith backups`' } },
   flags: { confirm: { kind: 'string', short: 'c', value: 'BACKUP', summary: 'backup id, to confirm' } },
   async run({ api, screen, args, flags, world }) {
-    const backup = await findBackup(api, args.backup);
+    const backup = await findCopy(api, args.backup);
     await confirm(world, backup.id, flags.confirm, `This permanently deletes a backup of ${backup.subject}`);
-    await screen.progress(`Deleting ${backup.id}`, () => api.delete(`/kith/backups/${backup.id}`));
+    await screen.progress(`Deleting ${backup.id}`, () => api.delete(pathOf(backup)));
     if (screen.isJson) screen.json(backup);
   },
 });
+
+/** An app's operators may use the first two routes, while the last is for admins. */
+function pathOf({ kind, id, app }: ListedCopy): string {
+  if (kind === 'manual' && app !== null) return backupsPath(app.id, id);
+  return kind === 'trash' ? trashPath(id) : `/kith/backups/${id}`;
+}

@@ -1,14 +1,34 @@
-import { findBackup, saveBackup } from '../lib/backups.ts';
+import { saveBackup, outputFile, parseAppAndName } from '../lib/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { copyPath, findCopy, PATH_FLAG } from '../lib/copies.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
 
 export default defineCommand({
   args: {
     backup: { is: 'required', summary: 'id from `kith backups`' },
-    file: { is: 'required', summary: 'file to write' },
+    file: { is: 'optional', summary: 'the same as --output' },
   },
-  details: 'Verifies the checksum. A sealed backup stays sealed: open it with `kith restore` or `age -d`.',
+  flags: {
+    output: { kind: 'string', short: 'o', value: 'FILE', summary: 'file to write' },
+    path: PATH_FLAG,
+    volume: { kind: 'string', value: 'APP/NAME', summary: 'only this volume of a backup of the cluster' },
+  },
+  details:
+    'A volume or folder comes as a .tar.zst, also from restic or a live copy. A single file comes as it is. A sealed backup stays sealed unless you download only a part: open it with `kith restore FILE` or `age -d`.',
+  examples: [
+    'kith backups:download k3xq7m2a -o data.tar.zst.age',
+    'kith backups:download k3xq7m2a --path photos/cat.jpg -o cat.jpg',
+  ],
   async run(context) {
-    const { id } = await findBackup(context.api, context.args.backup);
-    await saveBackup(context, `/kith/backups/${id}/file`, context.args.file);
+    const { api, args, flags } = context;
+    const file = outputFile(flags.output, args.file);
+    if (file === undefined) throw new UsageError('No file specified', 'Add -o FILE');
+    const volume = flags.volume === undefined ? null : parseAppAndName('--volume', flags.volume);
+    const query = new URLSearchParams({
+      ...(volume && { app: volume.app, volume: volume.name }),
+      ...(flags.path !== undefined && { path: flags.path }),
+    }).toString();
+    const path = copyPath(await findCopy(api, args.backup), query !== '');
+    await saveBackup(context, `${path}/file${query && `?${query}`}`, file);
   },
 });

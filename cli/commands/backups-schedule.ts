@@ -15,6 +15,7 @@ export default defineCommand({
   },
   flags: {
     to: { kind: 'list', value: 'TARGET', summary: 'PEER, PEER:/DIRECTORY or https://HOST/BUCKET/PREFIX' },
+    peer: { kind: 'list', value: 'PEER', summary: 'keep the backups on this host, like --to PEER' },
     at: { kind: 'string', value: 'CRON', summary: 'when to back up (default: "0 3 * * *")' },
     'time-zone': { kind: 'string', value: 'ZONE', summary: "time zone (default: this computer's)" },
     keep: { kind: 'string', value: 'COUNT', summary: 'good backups to keep (default: 7)' },
@@ -24,14 +25,13 @@ export default defineCommand({
   details: `The first backup starts immediately. restic stores only changes while the app runs, and is the default for volumes in new clusters. For an archive, dynos that mount a volume stop while it is packed, except for Kith's database servers. Repeat --to for several targets. Repeat the command with the same target to replace the schedule; it keeps its engine. A bucket needs AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and possibly AWS_REGION. Backups of the cluster, and all backups in a directory or bucket, are sealed. ${PASSPHRASE_HELP}`,
   examples: [
     'kith backups:schedule cluster --to attic:/mnt/nas/kith',
-    'kith backups:schedule database -a blog --to attic --at "0 * * * *"',
+    'kith backups:schedule database -a blog --peer attic --at "0 * * * *"',
     'kith backups:schedule volume data --to https://s3.example.com/bucket',
   ],
   async run(context) {
     const { api, screen, args, flags, world } = context;
-    const targets = (flags.to.length === 0 ? [undefined] : flags.to).map((to) =>
-      parseTarget(to, world, '--to '),
-    );
+    const named = [...flags.peer, ...flags.to];
+    const targets = (named.length === 0 ? [undefined] : named).map((to) => parseTarget(to, world, '--to '));
     if (flags.engine !== undefined && !['restic', 'archive'].includes(flags.engine))
       throw new UsageError(`Unknown engine "${flags.engine}". Available engines: restic, archive`);
     const settings = {

@@ -2,13 +2,16 @@ import type { BackupResource, BackupScheduleResource } from '../../src/api/backu
 import { defineCommand } from '../lib/line/command.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
 import { formatMoment } from '../lib/print/time.ts';
+import type { RunningBackupResource } from '../../src/api/copy.ts';
+import { orAbsent } from '../lib/api/or-absent.ts';
+import { type ListedCopy, readCopies } from '../lib/copies.ts';
 
 export default defineCommand({
   flags: {
     app: { kind: 'string', short: 'a', value: 'APP', summary: 'leave out the backups of other apps' },
   },
   details:
-    'A partial backup can be restored, but it lacks some data or did not reach its target. For backups made with `kith volumes:backup`, see `kith volumes:backups`.',
+    'A partial backup can be restored, but it lacks some data or did not reach its target. The list also has live copies, followers, rollback histories and the data of destroyed add-ons.',
   async run({ api, screen, flags, world }) {
     const only =
       flags.app === undefined
@@ -20,7 +23,11 @@ export default defineCommand({
       isShown,
     );
     const backups = (await api.get<readonly BackupResource[]>('/kith/backups')).filter(isShown);
-    if (screen.isJson) return screen.json({ schedules, backups });
+    const copies = (await readCopies(api)).filter(isShown);
+    const running = (
+      (await orAbsent(api.get<RunningBackupResource[]>('/kith/running-backups'))) ?? []
+    ).filter(isShown);
+    if (screen.isJson) return screen.json({ schedules, backups, copies, running });
     if (schedules.length === 0) screen.line('No backups are scheduled. See `kith help backups:schedule`');
     else {
       screen.table(
@@ -34,19 +41,35 @@ export default defineCommand({
         ]),
       );
     }
-    if (backups.length === 0) return;
+    const ids = new Set(copies.map(({ id }) => id));
+    const listed: readonly ListedCopy[] = [...copies, ...backups.filter(({ id }) => !ids.has(id))].sort(
+      (a, b) => (b.created_at ?? '').localeCompare(a.created_at ?? ''),
+    );
+    if (listed.length + running.length === 0) return;
     screen.line('');
     screen.table(
-      ['BACKUP', 'OF', 'STATUS', 'SIZE', 'MADE', 'LOCATION'],
-      backups.map(({ id, subject, status, bytes, created_at, location }) => [
-        id,
-        subject,
-        status,
-        bytes === null ? '' : formatBytes(bytes),
-        formatMoment(created_at, world.now()),
-        location,
-      ]),
+      ['BACKUP', 'OF', 'STATUS', 'SIZE', 'MADE', 'LOCATION', 'KIND'],
+      [
+        ...running.map((each) => runningRow(each, world.now())),
+        ...listed.map((each) => copyRow(each, world.now())),
+      ],
     );
-    for (const { id, error } of backups) if (error !== null) screen.line(`${id}: ${error}`);
+    for (const { id, error } of listed) if (error !== null) screen.line(`${id}: ${error}`);
   },
 });
+
+function copyRow(
+  { id, subject, status, bytes, created_at, location, kind }: ListedCopy,
+  now: number,
+): readonly string[] {
+  const made = created_at === null ? '' : formatMoment(created_at, now);
+  return [id, subject, status, bytes === null ? '' : formatBytes(bytes), made, location, kind ?? ''];
+}
+
+function runningRow(
+  { subject, done_bytes, total_bytes, started_at, location }: RunningBackupResource,
+  now: number,
+): readonly string[] {
+  const progress = `${formatBytes(done_bytes)} ${total_bytes === null ? 'so far' : `of ${formatBytes(total_bytes)}`}`;
+  return ['-', subject, 'running', progress, formatMoment(started_at, now), location, ''];
+}

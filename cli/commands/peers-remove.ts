@@ -15,11 +15,19 @@ export default defineCommand({
     const peer = await api.get<PeerResource>(peerPath(args.peer));
     const lost = flags.force
       ? peer.volumes.map(
-          ({ app, name, follower }) =>
-            `${name} of ${app}${follower ? ` (its follower on ${follower} stays)` : ''}`,
+          ({ app, name, follower, live_copy }) =>
+            `${name} of ${app}${follower ? ` (its follower on ${follower} stays)` : ''}${live_copy ? ` (its live copy on ${live_copy} stays)` : ''}`,
         )
       : [];
     const what = `This permanently removes the peer ${peer.name}${lost.length === 0 ? '' : ` and its volumes ${lost.join(', ')}`}`;
+    for (const { app, name } of peer.live_copies ?? [])
+      screen.warn(`The volume ${name} of ${app} loses its live copy with ${peer.name}`);
+    for (const { app, name } of peer.volumes.filter(
+      ({ live_copy }) => flags.force && live_copy !== undefined,
+    ))
+      screen.warn(
+        `To continue with the live copy of ${name} afterwards, run \`kith volumes:recover ${name} -a ${app}\``,
+      );
     await confirm(world, peer.name, flags.confirm, what);
     const removed = await screen.progress(`Removing ${peer.name}`, () =>
       api.delete<PeerResource>(peerPath(peer.id), flags.force ? { force: true } : undefined),

@@ -1,11 +1,14 @@
 import type { PeerResource } from '../../src/api/peer.ts';
-import { requestRecovery } from '../lib/backups.ts';
+import { requestRecovery, warnOfLosses } from '../lib/backups.ts';
 import { CliError, ApiError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { peerPath } from '../lib/peers.ts';
 import { serversOf } from '../lib/databases/followers/read-status.ts';
 import { warnOfPromotion } from '../lib/databases/followers/show-status.ts';
+import type { Client } from '../lib/api/client.ts';
+import type { VolumeResource } from '../../src/api/volume.ts';
+import { volumesPath } from '../lib/volumes.ts';
 
 export default defineCommand({
   args: { peer: { is: 'required', summary: 'name or id of the dead peer' } },
@@ -13,16 +16,16 @@ export default defineCommand({
     with: {
       kind: 'string',
       value: 'PEER',
-      summary: 'host for its volumes (default: the peer you are connected to)',
+      summary: 'host for the volumes that come from backups (default: Kith chooses)',
     },
     confirm: { kind: 'string', short: 'c', value: 'NAME', summary: 'name of the dead peer, to confirm' },
   },
   details:
-    "Recovers the peer's volumes and databases from their newest backups, then removes the peer. A database server with a follower goes on with that instead. If a volume cannot be recovered, the peer stays a member, and you can repeat the command.",
+    "Recovers the peer's volumes and databases from their live copies or newest backups, then removes the peer. A database server with a follower goes on with that instead. If a volume cannot be recovered, the peer stays a member, and you can repeat the command.",
   examples: ['kith peers:replace pi --with attic'],
   async run(context) {
     const { api, screen, args, flags, world } = context;
-    const { id, name, state, volumes, recovering = [] } = await api.get<PeerResource>(peerPath(args.peer));
+    const { id, name, state, volumes, recovering = [], failed_over = [] } = await findDead(api, args.peer);
     if (state === 'alive') {
       throw new CliError(`Cannot replace "${name}": it is alive`, {
         hint: 'Use `kith volumes:move NAME PEER -a APP` and `kith peers:remove PEER`, which lose no data',
@@ -30,17 +33,25 @@ export default defineCommand({
     }
     for (const app of new Set(volumes.map((volume) => volume.app)))
       warnOfPromotion(screen, app, await serversOf(api, app));
+    for (const volume of volumes) await warnOfLosses(context, volume);
     await confirm(
       world,
       name,
       flags.confirm,
-      `This permanently removes ${name}, and returns its data to the newest backups, unless a follower has it`,
+      `This permanently removes ${name}, and returns its data to the newest backups, unless a live copy or follower has it`,
     );
     const notes: string[] = [];
     const failures: ApiError[] = [];
-    for (const volume of [...recovering, ...volumes]) {
+    for (const volume of [...recovering, ...volumes, ...failed_over]) {
       try {
-        notes.push(...(await requestRecovery(context, volume, { peer: flags.with, replaces: id })).notes);
+        notes.push(
+          ...(
+            await requestRecovery(context, volume, {
+              peer: flags.with,
+              ...(state !== null && { replaces: id }),
+            })
+          ).notes,
+        );
       } catch (error) {
         // One volume without a backup must not keep the other apps down.
         if (!(error instanceof ApiError)) throw error;
@@ -48,11 +59,38 @@ export default defineCommand({
       }
     }
     if (failures.length > 0) {
-      throw new CliError(`"${name}" was not removed. ${failures.map(({ message }) => message).join('. ')}`, {
-        hint: failures[0]?.hint ?? 'See `kith doctor`',
-      });
+      throw new CliError(
+        `"${name}" was not ${state === null ? 'replaced' : 'removed'}. ${failures.map(({ message }) => message).join('. ')}`,
+        {
+          hint: failures[0]?.hint ?? 'See `kith doctor`',
+        },
+      );
     }
-    await screen.progress(`Removing ${name}`, () => api.delete(peerPath(id)));
+    if (state !== null) await screen.progress(`Removing ${name}`, () => api.delete(peerPath(id)));
     if (screen.isJson) screen.json({ notes });
   },
 });
+
+/** `state` is null for a peer that was removed already. */
+type Dead = Pick<PeerResource, 'id' | 'name' | 'volumes' | 'recovering' | 'failed_over'> & {
+  readonly state: PeerResource['state'] | null;
+};
+
+/** A removed peer is known only by the volumes that were lost with it. */
+async function findDead(api: Client, name: string): Promise<Dead> {
+  try {
+    return await api.get<PeerResource>(peerPath(name));
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 404) throw error;
+    const all: VolumeResource[] = [];
+    for (const app of await api.get<{ id: string }[]>('/apps'))
+      all.push(...(await api.get<VolumeResource[]>(volumesPath(app.id))));
+    const lost = all.filter(({ state, peer }) => state === 'lost' && [peer.id, peer.name].includes(name));
+    if (lost[0] === undefined) throw error;
+    return {
+      ...lost[0].peer,
+      state: null,
+      volumes: lost.map((each) => ({ app: each.app.name, name: each.name })),
+    };
+  }
+}

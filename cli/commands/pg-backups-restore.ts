@@ -7,11 +7,15 @@ import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { DUMP_MS, dumpPath, findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
 import { fileError } from '../lib/line/file-error.ts';
+import { copyInsteadOfFile, copyPath, wrongCopy } from '../lib/copies.ts';
 
 export default defineCommand({
   ofApp: true,
   args: {
-    file: { is: 'required', summary: 'dump created by `kith pg:backups:download` or `pg_dump -Fc`' },
+    file: {
+      is: 'required',
+      summary: 'dump created by `kith pg:backups:download` or `pg_dump -Fc`, or an id from `kith backups`',
+    },
     addon: { is: 'optional', summary: 'add-on name or attachment name' },
   },
   flags: {
@@ -24,18 +28,19 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags, world } = context;
     const path = resolve(world.cwd, args.file);
-    const { size } = await stat(path).catch((error: unknown) => {
-      throw fileError(path, error);
-    });
-    if (flags.reset) await mustBeArchive(path);
+    const found = await stat(path).catch((error: unknown) => copyInsteadOfFile(api, args.file, path, error));
+    if ('id' in found && found.type !== 'database') throw wrongCopy(found, 'a dump');
+    if (flags.reset && 'size' in found) await mustBeArchive(path);
     const addon = await findDatabase(api, POSTGRESQL, args.addon, () => context.app());
     const loss = flags.reset ? 'drops everything' : 'overwrites the data';
     await confirm(world, addon.app.name, flags.confirm, `This ${loss} in ${addon.name}`);
-    const upload = { source: () => createReadStream(path), bytes: size };
+    const into = { app: addon.app.id, name: addon.id };
     // A separate endpoint, so an agent that cannot reset rejects the request.
     const target = flags.reset ? `/kith/addons/${addon.id}/data` : dumpPath(addon);
     await screen.progress(`Restoring ${screen.paintErr.cyan(addon.name)}`, () =>
-      api.upload(target, upload, DUMP_MS),
+      'id' in found
+        ? api.post(`${copyPath(found)}/restore`, { into, reset: flags.reset }, { timeoutMs: DUMP_MS })
+        : api.upload(target, { source: () => createReadStream(path), bytes: found.size }, DUMP_MS),
     );
     if (screen.isJson) screen.json(addon);
   },

@@ -7,8 +7,8 @@ import { restartedAsMember } from '../lib/join-cluster.ts';
 import { PASSPHRASE_HELP, passphraseHeaders, readPassphrase } from '../lib/backups.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { fileError } from '../lib/line/file-error.ts';
 import { COPY_MS } from '../lib/volumes.ts';
+import { copyInsteadOfFile, wrongCopy } from '../lib/copies.ts';
 
 export default defineCommand({
   args: { file: { is: 'required', summary: 'backup of a cluster' } },
@@ -16,8 +16,8 @@ export default defineCommand({
   examples: ['kith restore home.tar.age'],
   async run({ api, screen, args, world }) {
     const path = resolve(world.cwd, args.file);
-    const found = await stat(path).catch((error: unknown) => {
-      throw fileError(path, error);
+    const found = await stat(path).catch(async (error: unknown) => {
+      throw wrongCopy(await copyInsteadOfFile(api, args.file, path, error), 'a file');
     });
     if (!found.isFile())
       throw new UsageError(`"${path}" is not a file`, 'Name one kith-cluster-….tar.age file');

@@ -8,29 +8,32 @@ import { defineCommand } from '../lib/line/command.ts';
 import { COPY_MS, volumesPath, whileTold } from '../lib/volumes.ts';
 import { warnIfInCheckout } from '../lib/checkout-warning.ts';
 import { writeWhole } from '../lib/write-whole.ts';
+import { outputFile } from '../lib/backups.ts';
 
 export default defineCommand({
   ofApp: true,
   args: { name: { is: 'required', summary: 'name or id' } },
   flags: {
-    to: { kind: 'string', value: 'FILE', summary: 'file to write (default: NAME.tar.zst)' },
+    output: { kind: 'string', short: 'o', value: 'FILE', summary: 'file to write (default: NAME.tar.zst)' },
     peer: {
       kind: 'string',
       value: 'PEER',
       summary: 'store the backup on this peer instead of in a local file',
     },
+    to: { kind: 'string', value: 'FILE', summary: 'the same as --output' },
   },
   details:
-    'Dynos that mount the volume stop while its files are packed, and run again during the transfer. A database server that Kith runs keeps serving. The archive is not encrypted, and you can unpack it with `tar --zstd -xf FILE`. To list backups stored on peers, use `kith volumes:backups`.',
-  examples: ['kith volumes:backup data --to data-monday.tar.zst', 'kith volumes:backup data --peer attic'],
+    'Dynos that mount the volume stop while its files are packed, and run again during the transfer. A database server that Kith runs keeps serving. The archive is not encrypted, and you can unpack it with `tar --zstd -xf FILE`. To list backups stored on peers, use `kith backups`.',
+  examples: ['kith volumes:backup data -o data-monday.tar.zst', 'kith volumes:backup data --peer attic'],
   async run(context) {
     const { api, screen, args, flags, world } = context;
     const app = await context.app();
     const path = volumesPath(app, args.name);
     const label = `Backing up ${screen.paintErr.cyan(args.name)} of ${screen.app(app)}`;
+    const file = outputFile(flags.output, flags.to);
     if (flags.peer !== undefined) {
-      if (flags.to !== undefined) {
-        throw new UsageError('Cannot write a backup to two places at once', 'Use either --to or --peer');
+      if (file !== undefined) {
+        throw new UsageError('Cannot write a backup to two places at once', 'Use either --output or --peer');
       }
       const made = await screen.progress(
         label,
@@ -40,10 +43,10 @@ export default defineCommand({
       if (screen.isJson) screen.json(made);
       return;
     }
-    const target = resolve(world.cwd, flags.to ?? `${args.name}.tar.zst`);
+    const target = resolve(world.cwd, file ?? `${args.name}.tar.zst`);
     if ((await lstat(target).catch(() => null)) !== null) {
       throw new CliError(`Cannot write "${target}": it already exists`, {
-        hint: 'Choose another file name with --to',
+        hint: 'Choose another file name with --output',
       });
     }
     const bytes = await screen.progress(

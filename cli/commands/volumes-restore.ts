@@ -1,22 +1,23 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import type { VolumeInfoResource, VolumeResource } from '../../src/api/volume.ts';
-import type { Client } from '../lib/api/client.ts';
+import type { VolumeInfoResource } from '../../src/api/volume.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { fileError } from '../lib/line/file-error.ts';
 import { COPY_MS, volumesPath, whileTold } from '../lib/volumes.ts';
+import { copyInsteadOfFile, copyPath, findCopy, PATH_FLAG } from '../lib/copies.ts';
+import type { Context } from '../lib/line/context.ts';
 
 export default defineCommand({
   ofApp: true,
   args: {
     name: { is: 'required', summary: 'name or id' },
-    file: { is: 'optional', summary: 'archive created by `kith volumes:backup`' },
+    file: { is: 'optional', summary: 'a .tar, .tar.gz or .tar.zst' },
   },
   flags: {
-    from: { kind: 'string', value: 'BACKUP', summary: 'restore a backup stored on a peer instead of a file' },
+    from: { kind: 'string', value: 'BACKUP', summary: 'an id from `kith backups`, instead of a file' },
+    path: PATH_FLAG,
     confirm: { kind: 'string', short: 'c', value: 'NAME', summary: 'volume name, to confirm' },
   },
   details:
@@ -26,9 +27,31 @@ export default defineCommand({
     const { api, screen, args, flags, world } = context;
     const app = await context.app();
     const path = volumesPath(app, args.name);
-    const restore = await restoreOf(api, path, flags.from, args.file && resolve(world.cwd, args.file));
-    const { name } = await api.get<VolumeInfoResource>(path);
-    await confirm(world, name, flags.confirm, `This replaces all files in the volume ${name} of ⬢ ${app}`);
+    const source = await sourceOf(context, flags.from, args.file);
+    const { id, name } = await api.get<VolumeInfoResource>(path);
+    await confirm(
+      world,
+      name,
+      flags.confirm,
+      `This replaces ${flags.path ?? 'all files'} in the volume ${name} of ⬢ ${app}`,
+    );
+    const restore = async (): Promise<unknown> => {
+      const patience = { timeoutMs: COPY_MS };
+      if (typeof source !== 'string') {
+        const route = flags.path === undefined ? 'restore' : `files?path=${encodeURIComponent(flags.path)}`;
+        return api.upload(
+          `${path}/${route}`,
+          { source: () => createReadStream(source.file), bytes: source.bytes },
+          COPY_MS,
+        );
+      }
+      if (flags.path === undefined) return api.post(`${path}/restore`, { backup: source }, patience);
+      return api.post(
+        `${copyPath(await findCopy(api, source), true)}/restore`,
+        { into: { app, name: id }, path: flags.path },
+        patience,
+      );
+    };
     await screen.progress(`Restoring ${screen.paintErr.cyan(name)} of ${screen.app(app)}`, (update) =>
       whileTold(api, path, update, restore),
     );
@@ -36,21 +59,19 @@ export default defineCommand({
   },
 });
 
-/** Returns a function that performs the restore. Checks that the file exists now, before any request or prompt. */
-async function restoreOf(
-  api: Client,
-  path: string,
+/** The id of a copy, or a file. Checks that the file exists now, before any prompt. */
+async function sourceOf(
+  { api, world }: Pick<Context, 'api' | 'world'>,
   backup: string | undefined,
-  file: string | undefined,
-): Promise<() => Promise<unknown>> {
-  if ((backup === undefined) === (file === undefined)) {
+  word: string | undefined,
+): Promise<string | { readonly file: string; readonly bytes: number }> {
+  if (backup !== undefined && word === undefined) return backup;
+  if (backup !== undefined || word === undefined)
     throw new UsageError('Expected exactly one backup to restore', 'Specify either a file or --from BACKUP');
+  const file = resolve(world.cwd, word);
+  try {
+    return { file, bytes: (await stat(file)).size };
+  } catch (error) {
+    return (await copyInsteadOfFile(api, word, file, error)).id;
   }
-  if (file === undefined) {
-    return () => api.post<VolumeResource>(`${path}/restore`, { backup }, { timeoutMs: COPY_MS });
-  }
-  const { size } = await stat(file).catch((error: unknown) => {
-    throw fileError(file, error);
-  });
-  return () => api.upload(`${path}/restore`, { source: () => createReadStream(file), bytes: size }, COPY_MS);
 }

@@ -39,8 +39,8 @@ export default defineCommand({
     }
     for (const { name, live_copy: copy } of volumes)
       if (copy?.problem != null) screen.warn(`Cannot copy ${name} now: ${copy.problem}`);
-    for (const { name, peer } of volumes.filter(({ state }) => state === 'lost')) {
-      const { found, hint } = lostVolumeText(app, name, peer.name);
+    for (const { name, peer, live_copy: copy } of volumes.filter(({ state }) => state === 'lost')) {
+      const { found, hint } = lostVolumeText(app, name, peer.name, copy?.peer?.name);
       screen.warn(`${name} ${found}\n${hint}`);
     }
   },

@@ -1,12 +1,7 @@
 import { lstat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import {
-  type BackupResource,
-  type RecoveryResource,
-  PASSPHRASE_HEADER,
-  PASSPHRASE_LENGTH_MIN,
-} from '../../src/api/backup.ts';
-import type { Client, RequestExtras } from './api/client.ts';
+import { type RecoveryResource, PASSPHRASE_HEADER, PASSPHRASE_LENGTH_MIN } from '../../src/api/backup.ts';
+import type { RequestExtras } from './api/client.ts';
 import { warnIfInCheckout } from './checkout-warning.ts';
 import { CliError, UsageError } from './line/cli-error.ts';
 import type { Context } from './line/context.ts';
@@ -15,6 +10,8 @@ import type { World } from './line/world.ts';
 import { formatBytes } from './print/bytes.ts';
 import { COPY_MS, volumesPath } from './volumes.ts';
 import { writeWhole } from './write-whole.ts';
+import { orAbsent } from './api/or-absent.ts';
+import type { RecoveryPreviewResource } from '../../src/api/copy.ts';
 
 export type Fields = { readonly type: string } & Readonly<Record<string, string | undefined>>;
 type Session = Pick<Context, 'api' | 'screen' | 'world'>;
@@ -46,10 +43,17 @@ export function backupSchedulePath(id: string): string {
   return `/kith/backup-schedules/${encodeURIComponent(id)}`;
 }
 
-export async function findBackup(api: Client, id: string): Promise<BackupResource> {
-  const found = (await api.get<readonly BackupResource[]>('/kith/backups')).find((each) => each.id === id);
-  if (found !== undefined) return found;
-  throw new CliError(`Couldn't find the backup "${id}"`, { hint: 'See `kith backups`' });
+export function parseAppAndName(flag: string, text: string): { readonly app: string; readonly name: string } {
+  const [, app, name] = /^([^/]+)\/([^/]+)$/.exec(text) ?? [];
+  if (app === undefined || name === undefined)
+    throw new UsageError(`Expected ${flag} APP/NAME, got "${text}"`);
+  return { app, name };
+}
+
+/** The file to write, which a command takes with --output or in its older form. */
+export function outputFile(output: string | undefined, older: string | undefined): string | undefined {
+  if (output === undefined || older === undefined) return output ?? older;
+  throw new UsageError(`Expected one file to write, got "${output}" and "${older}"`);
 }
 
 export async function saveBackup(
@@ -62,8 +66,10 @@ export async function saveBackup(
   if ((await lstat(path).catch(() => null)) !== null) {
     throw new CliError(`Cannot write "${path}": it already exists`, { hint: 'Choose another file name' });
   }
+  let isPacked = false;
   const save = async (): Promise<number> => {
     const response = await api.stream(url, { ...extras, timeoutMs: COPY_MS });
+    isPacked = response.headers['content-type'] === 'application/zstd';
     return writeWhole(path, response).catch((cause: unknown) => {
       if (response.errored?.message !== 'aborted') throw cause;
       throw new CliError('The backup was interrupted, so no file was saved', {
@@ -75,10 +81,24 @@ export async function saveBackup(
   const bytes = await screen.progress(
     'Saving the backup',
     save,
-    (size) => `done, ${formatBytes(size)} in ${path}`,
+    (size) => `done, ${formatBytes(size)} in ${path}${isPacked ? ', packed as .tar.zst' : ''}`,
   );
   await warnIfInCheckout({ screen, world }, path);
   if (screen.isJson) screen.json({ path, bytes });
+}
+
+/** Says what a recovery would lose, and returns whether it would use a live copy. An older agent says nothing. */
+export async function warnOfLosses(
+  { api, screen }: Session,
+  { app, name }: { readonly app: string; readonly name: string },
+  backup?: string,
+): Promise<boolean> {
+  const query = backup === undefined ? '' : `?backup=${encodeURIComponent(backup)}`;
+  const preview = await orAbsent(
+    api.get<RecoveryPreviewResource>(`${volumesPath(app, name)}/recover${query}`),
+  );
+  for (const loss of preview?.losses ?? []) screen.warn(loss);
+  return preview?.uses_live_copy === true;
 }
 
 /** Recovers a volume and prints where its data came from. */

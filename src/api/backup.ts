@@ -67,7 +67,7 @@ export function backupResource(view: View, schedule: BackupSchedule, run: Backup
   return {
     id: shortBackupId(run),
     schedule: schedule.id,
-    ...about(view, schedule.subject, locationOfRun(schedule, run)),
+    ...aboutBackup(view, schedule.subject, locationOfRun(schedule, run)),
     status: file === null ? 'failed' : stored,
     error,
     file: file?.name ?? null,
@@ -82,7 +82,7 @@ export function backupScheduleResource(view: View, schedule: BackupSchedule): Ba
   const check = view.backups.checks.get(id);
   return {
     id,
-    ...about(view, subject, target),
+    ...aboutBackup(view, subject, target),
     cron,
     time_zone: zone,
     keep,
@@ -98,12 +98,13 @@ export function backupScheduleResource(view: View, schedule: BackupSchedule): Ba
   };
 }
 
-function about(view: View, subject: BackupSubject, target: BackupTarget): About {
+/** A null target stands for the trash. */
+export function aboutBackup(view: View, subject: BackupSubject, target: BackupTarget | null): About {
   const app = subject.type === 'cluster' ? undefined : view.apps.get(subject.app);
   return {
     type: subject.type,
     app: app === undefined ? null : appRef(app),
     subject: backupSubjectText(view, subject),
-    location: backupTargetText(view, target),
+    location: target === null ? 'trash' : backupTargetText(view, target),
   };
 }

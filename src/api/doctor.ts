@@ -3,7 +3,7 @@ import { historyProblems } from '../ledger/history/history-duties.ts';
 import type { Examination, Problem } from '../examination.ts';
 import type { PeerId } from '../ids.ts';
 import type { App } from '../ledger/apps/app-types.ts';
-import { lostVolumeText, lostWith } from '../ledger/volumes/lost-volume.ts';
+import { lostVolumeText, lostWith, mirrorHostName } from '../ledger/volumes/lost-volume.ts';
 import { whyNotOrdered } from '../ledger/domains/certificate-duties.ts';
 import type { View } from '../ledger/view.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
@@ -207,7 +207,7 @@ function volumeProblems(view: View, app: App): readonly Problem[] {
   return [...app.volumes.values()].flatMap((volume) => {
     const host = lostWith(view, volume);
     if (host === null) return [];
-    const { found, hint } = lostVolumeText(app.name, volume.name, host);
+    const { found, hint } = lostVolumeText(app.name, volume.name, host, mirrorHostName(view, volume));
     const message = `The volume "${volume.name}" of "${app.name}" ${found}`;
     return [{ id: 'volume_lost', severity: 'error' as const, message, hint }];
   });

@@ -12,12 +12,13 @@ import { isBareName, type PeerRef, peerRef } from './peer-names.ts';
 import { isoTime } from './time.ts';
 import { unfinishedRecoveries } from '../ledger/volumes/recovery.ts';
 import { leavingVolumes, stayingDynos, type StayingDyno } from './staying-dynos.ts';
+import { type PeerMirrors, peerMirrors, type PeerVolume, peerVolume } from './peer-volumes.ts';
 
 /**
  * A member as `kith peers` shows it. Self-reported fields are null until the peer has been heard from. Live
  * measurements are also null while it is down.
  */
-export type PeerResource = {
+export type PeerResource = PeerMirrors & {
   readonly id: string;
   readonly name: string;
   /** Whether this is the responding peer. */
@@ -64,8 +65,8 @@ export type PeerResource = {
   readonly leaving_volumes?: number;
   /** Other dynos that stay, because they are pinned to this peer. Absent if there are none. */
   readonly pinned?: PeerResource['running'];
-  /** Volumes that would be lost with this peer, unless `follower` names the host of a second copy. */
-  readonly volumes: readonly { readonly app: string; readonly name: string; readonly follower?: string }[];
+  /** Volumes that would be lost with this peer, unless they have a second copy. */
+  readonly volumes: readonly PeerVolume[];
   /** Volumes that were taken from this peer, and whose recovery is not finished. Absent if there are none. */
   readonly recovering?: PeerResource['volumes'];
   readonly draining: boolean;
@@ -161,11 +162,8 @@ function peerResource(
     staying: current === null ? [] : stayingDynos(view, statuses, current, volumes),
     ...pinnedAt(view, current),
     ...(leaving > 0 && { leaving_volumes: leaving }),
-    volumes: volumes.map(({ app, volume: { name, roles } }) => ({
-      app: app.name,
-      name,
-      ...(roles?.follower && { follower: peerRef(view, roles.follower.peer).name }),
-    })),
+    volumes: volumes.map((owned) => peerVolume(view, owned)),
+    ...peerMirrors(view, member.peer),
     ...(recovering.length === 0 ? {} : { recovering }),
     draining: facts?.draining ?? false,
     relayed: relayedLinks(view, status),

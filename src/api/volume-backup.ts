@@ -48,6 +48,6 @@ export function mustFindBackup(app: App, id: string): Backup {
   if (found !== undefined) return found;
   throw new PlatformError('not_found', `Couldn't find the backup "${id}" of "${app.name}".`, {
     resource: 'backup',
-    hint: 'List backups with `kith volumes:backups -a APP`',
+    hint: 'List all copies with `kith backups`, and delete one with `kith backups:destroy BACKUP`',
   });
 }

@@ -1,7 +1,7 @@
 import { PlatformError } from '../errors.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import type { View } from '../ledger/view.ts';
-import { lostVolumeText, lostWith } from '../ledger/volumes/lost-volume.ts';
+import { lostVolumeText, lostWith, mirrorHostName } from '../ledger/volumes/lost-volume.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
 import { appRef, liveApps } from './app.ts';
 import type { AppRef } from './app.ts';
@@ -75,7 +75,7 @@ export function volumeResource(
 export function mustNotBeLost(view: View, app: App, volume: Volume): void {
   const host = lostWith(view, volume);
   if (host === null) return;
-  const { found, hint } = lostVolumeText(app.name, volume.name, host);
+  const { found, hint } = lostVolumeText(app.name, volume.name, host, mirrorHostName(view, volume));
   throw new PlatformError('conflict', `The volume "${volume.name}" of "${app.name}" ${found}`, { hint });
 }
 

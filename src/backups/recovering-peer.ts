@@ -9,7 +9,7 @@ import type { View } from '../ledger/view.ts';
  */
 export function recoveringPeer(
   view: View,
-  asked: VolumeRecovery,
+  asked: VolumeRecovery & { readonly peer: PeerId },
   isAlive: (peer: PeerId) => boolean,
 ): PeerId {
   const volume = view.apps.get(asked.app)?.volumes.get(asked.volume);

@@ -4,7 +4,7 @@ import { shortBackupId } from '../ledger/backups/describe-backup.ts';
 import type { View } from '../ledger/view.ts';
 import { recoverCommand, type Recovering } from '../ledger/volumes/recovery.ts';
 import type { DatabaseRecovery } from '../ledger/volumes/recovery-types.ts';
-import { storedBackups } from './recovery-sources.ts';
+import { storedBackups } from '../ledger/backups/stored-backups.ts';
 
 /** The databases that a repeated recovery handles. Only the user can replace or drop a planned dump. */
 export function remainingWork(

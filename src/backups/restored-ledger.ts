@@ -16,7 +16,7 @@ import type { StoredOp } from '../ledger/op.ts';
 import type { Signer } from '../ledger/signing.ts';
 import type { View } from '../ledger/view.ts';
 import { allVolumes } from './obstacles.ts';
-import { storedBackups, keeperOfBackup } from './recovery-sources.ts';
+import { storedBackups, keeperOfBackup } from '../ledger/backups/stored-backups.ts';
 
 export type Succession = {
   /** The peer that made the backup. */
@@ -74,6 +74,14 @@ function* takeOver(view: View, { heir, copies, dataKey }: Succession): Generator
   // The backup lacks the packages, and the new host must keep the version that it was given.
   yield { type: 'upgrade.set', target: null };
   for (const { app, volume } of allVolumes(view)) {
+    // The named host is gone, and with two hosts a lease would stop the app whenever either is off.
+    if (volume.mirror?.isOn === true)
+      yield {
+        type: 'volume.mirror',
+        app: app.id,
+        volume: volume.id,
+        wish: { isOn: true, peer: null, failover: 'manual' },
+      };
     const copy = copies.get(volume.id);
     if (copy === undefined) continue;
     yield {

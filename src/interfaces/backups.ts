@@ -1,11 +1,13 @@
-import type { StoredBackup } from '../backups/recovery-sources.ts';
-import type { AddonId, OpId, PeerId } from '../ids.ts';
+import type { StoredBackup } from '../ledger/backups/stored-backups.ts';
+import type { AddonId, OpId, PeerId, BlobId, VolumeId } from '../ids.ts';
 import type { Addon } from '../ledger/addons/addon-types.ts';
 import type { BackupSchedule, BackupTarget } from '../ledger/backups/backup-types.ts';
 import type { VolumeRef } from './volumes.ts';
+import type { FollowingCopy, SavedCopy } from '../ledger/backups/copy-types.ts';
 
 export type VolumeRecovery = VolumeRef & {
-  readonly peer: PeerId;
+  /** The new host. Null lets Kith choose. */
+  readonly peer: PeerId | null;
   /** The backup to use. Null for the newest one that is reachable. */
   readonly backup: string | null;
   /** In an unfinished recovery, the one database that gets `backup`. */
@@ -26,6 +28,21 @@ export type RunningBackup = {
   readonly totalBytes: number | null;
 };
 
+/** Data that can be read as a file. An upload is a blob on `peer`. */
+export type DataSource =
+  | SavedCopy
+  | (FollowingCopy & { readonly kind: 'live' })
+  | { readonly kind: 'upload'; readonly blob: BlobId; readonly peer: PeerId | null };
+
+export type CopyPart = {
+  /** One volume of a backup of the cluster. */
+  readonly volume: VolumeId | null;
+  /** One file or folder, relative to the volume's root. */
+  readonly path: string | null;
+  /** Called before the first byte if `path` comes as a `.tar.zst`, because it is not a single regular file. */
+  readonly onPacking: () => void;
+};
+
 /** The names that a schedule's secrets are sealed under. */
 export const BACKUP_SECRETS = { passphrase: 'backup passphrase', s3: 'backup s3 secret' } as const;
 
@@ -43,12 +60,16 @@ export interface Backups {
   cancel(schedule: string): Promise<boolean>;
   /** Runs a schedule now. Resolves with the op that records the outcome, even if the backup failed. */
   run(schedule: string): Promise<OpId>;
-  /** The file as it is stored. The stream fails at its end if the checksum differs. */
-  read(backup: StoredBackup): AsyncIterable<Uint8Array>;
+  /**
+   * A whole copy as it is stored, or as the archive that its schedule would write without restic. A part is never sealed.
+   * The stream fails at its end if the checksum differs.
+   */
+  read(source: DataSource, part: CopyPart): AsyncIterable<Uint8Array>;
   destroy(backup: StoredBackup): Promise<void>;
-  restoreDatabase(backup: StoredBackup, addon: Addon, resets: boolean): Promise<void>;
-  restoreVolume(backup: StoredBackup, volume: VolumeRef): Promise<void>;
-  /** Recreates a volume whose host is dead from a backup. */
+  restoreDatabase(copy: SavedCopy, addon: Addon, resets: boolean): Promise<void>;
+  /** Replaces all files, or only `path`. */
+  restoreVolume(source: DataSource, volume: VolumeRef, path: string | null): Promise<void>;
+  /** Recreates a volume whose host is dead from its newest copy. */
   recover(recovery: VolumeRecovery): Promise<readonly string[]>;
   /** A sealed backup of the cluster. Throws if some data is unreachable, unless `isPartial` is set. */
   backUpCluster(passphrase: string, isPartial: boolean): AsyncIterable<Uint8Array>;

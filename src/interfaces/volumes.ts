@@ -36,3 +36,20 @@ export type VolumeBackup = {
   /** How long a running server took. Its archive has the state at the end of that time. */
   readonly onlineMs?: number | undefined;
 };
+
+/** Writes files into an empty folder and syncs them to disk. `onBytes` receives the total so far. */
+export type FillFolder<Result = void> = (dir: string, onBytes: (bytes: number) => void) => Promise<Result>;
+
+/** An empty folder on the disk of the volumes. It is deleted on disposal, or at the agent's next start. */
+export type ScratchFolder = AsyncDisposable & { readonly path: string };
+
+/** Restores on this peer. Replaced files go to the trash. Concurrent calls with the same `key` share one result. */
+export interface VolumeRestores {
+  replaceAll(ref: VolumeRef, key: string, fill: FillFolder): Promise<void>;
+  /** Replaces the paths that `fill` returns, and removes those of them that it did not write. */
+  replacePaths(ref: VolumeRef, key: string, fill: FillFolder<readonly string[]>): Promise<void>;
+  /** The returned copy stays unused until the ledger moves the volume to it. */
+  stage(volume: VolumeId, fill: FillFolder): Promise<string>;
+  unstage(volume: VolumeId, copy: string): Promise<void>;
+  scratch(): Promise<ScratchFolder>;
+}

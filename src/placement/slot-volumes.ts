@@ -3,7 +3,7 @@ import type { App } from '../ledger/apps/app-types.ts';
 import { digest } from '../ledger/codec.ts';
 import type { View } from '../ledger/view.ts';
 import { failsOver } from '../ledger/volumes/holders.ts';
-import { lostVolumeText, lostWith } from '../ledger/volumes/lost-volume.ts';
+import { lostVolumeText, lostWith, mirrorHostName } from '../ledger/volumes/lost-volume.ts';
 import { mountedBy, shareKey, sharesFrom } from '../ledger/volumes/shares.ts';
 import type { Volume, VolumeShare } from '../ledger/volumes/volume-types.ts';
 import type { SlotVolume } from './types.ts';
@@ -65,7 +65,7 @@ function whyStopped(view: Apps, app: App, volume: Volume): string | null {
     // The slot of a server with a follower sees only its own copy of the volume.
     const whole = view.apps.get(app.id)?.volumes.get(volume.id) ?? volume;
     if (lostWith(view, whole) === null) return `was on the removed host "${host}", but has a second copy`;
-    const { found, hint } = lostVolumeText(app.name, volume.name, host);
+    const { found, hint } = lostVolumeText(app.name, volume.name, host, mirrorHostName(view, volume));
     return `${found}. ${hint}`;
   }
   const taker = volume.mirror?.roles?.primary ?? volume.place;

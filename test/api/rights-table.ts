@@ -212,6 +212,8 @@ operate        read-protected  GET    /kith/apps/:app/volumes/:volume/backup
 operate        write           POST   /kith/apps/:app/volumes/:volume/backups
 operate        write           PUT    /kith/apps/:app/volumes/:volume/live-copy
 operate        write           POST   /kith/apps/:app/volumes/:volume/move
+operate        write           PUT    /kith/apps/:app/volumes/:volume/files
+operate        read            GET    /kith/apps/:app/volumes/:volume/recover
 operate        write           POST   /kith/apps/:app/volumes/:volume/recover
 operate        write           POST   /kith/apps/:app/volumes/:volume/restore
 operate        write           PUT    /kith/apps/:app/volumes/:volume/restore
@@ -228,6 +230,10 @@ admin          global          GET    /kith/backups/:backup/file
 admin          global          POST   /kith/backups/:backup/restore
 admin          global          GET    /kith/cluster/backup
 admin          global          PUT    /kith/cluster/backup
+user           read            GET    /kith/copies
+user           read-protected  GET    /kith/copies/:backup/file
+user           write           POST   /kith/copies/:backup/restore
+user           read            GET    /kith/running-backups
 admin          global          GET    /kith/providers/:provider/history
 admin          global          PATCH  /kith/providers/:provider/history
 user           read            GET    /kith/addons/:addon/history

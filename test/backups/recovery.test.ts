@@ -20,7 +20,7 @@ import { emptyLedger, withStoredOps } from '../../src/ledger/ledger.ts';
 import { planVolumes, type VolumeStep } from '../../src/volumes/plan-volumes.ts';
 import { mustReadAnyDump } from '../../agent/backups/recover-databases.ts';
 import { recoveringPeer } from '../../src/backups/recovering-peer.ts';
-import type { StoredBackup } from '../../src/backups/recovery-sources.ts';
+import type { StoredBackup } from '../../src/ledger/backups/stored-backups.ts';
 import { remainingWork } from '../../src/backups/remaining-work.ts';
 import {
   closedBy,

@@ -4,7 +4,7 @@ import { applyOps, emptyFold } from '../../src/ledger/fold.ts';
 import { blobId, cluster, sync, testSigner } from '../ledger/builders.ts';
 import { backupProblems } from '../../src/ledger/backups/failed-backups.ts';
 import { nextBackup, parseBackupTimes } from '../../src/backups/next-backup.ts';
-import { storedBackups } from '../../src/backups/recovery-sources.ts';
+import { storedBackups } from '../../src/ledger/backups/stored-backups.ts';
 import { expiredRuns } from '../../src/backups/retention.ts';
 import { blobsInReach } from '../../src/blobs/reach.ts';
 import type { OpId } from '../../src/ids.ts';

@@ -13,6 +13,8 @@ import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { make, nameIn } from './addons.ts';
+import { unsuitableCopy } from '../../../src/api/copy.ts';
+import { findCopy } from './copies.ts';
 
 export const addonTrashRoutes = [
   route(addonTrashEndpoints.list, (request) =>
@@ -94,7 +96,11 @@ function visible(request: ApiRequest): readonly Addon[] {
 
 /** Trashed data still belongs to its app, so this requires `operate` on that app. */
 function mustFind(request: ApiRequest): { readonly addon: Addon; readonly owner: App } {
-  const addon = mustFindTrashed(visible(request), request.param('addon'));
+  const [asked, trashed] = [request.param('addon'), visible(request)];
+  const copy = trashed.some(({ name }) => name === asked) ? undefined : findCopy(request, asked);
+  if (copy !== undefined && copy.kind !== 'trash')
+    throw unsuitableCopy(request.view(), copy, 'It is not in the trash');
+  const addon = copy?.addon ?? mustFindTrashed(trashed, asked);
   const owner = request.view().apps.get(addon.app);
   if (owner === undefined)
     throw new PlatformError('internal', `Couldn't find the app that owned "${addon.name}"`);

@@ -1,5 +1,6 @@
 import { backupScheduleRoutes } from './backup-schedules.ts';
 import { backupRoutes } from './backups.ts';
+import { copyRoutes } from './copies.ts';
 import { historyRoutes } from './history.ts';
 import type { Route } from '../router.ts';
 import { addonDataRoutes } from './addon-data.ts';
@@ -128,6 +129,7 @@ const RESOURCES: readonly Route[] = [
   ...volumeShareRoutes,
   ...liveCopyRoutes,
   ...backupRoutes,
+  ...copyRoutes,
   ...backupScheduleRoutes,
   ...historyRoutes,
   ...authorizationRoutes,

@@ -1,29 +1,38 @@
-import { once } from 'node:events';
-import { Readable } from 'node:stream';
 import { z } from 'zod';
 import { entryOf } from '../../../src/api/grant.ts';
 import { type BackupResource, backupResource, PASSPHRASE_HEADER } from '../../../src/api/backup.ts';
-import { shortBackupId } from '../../../src/ledger/backups/describe-backup.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { backupEndpoints, passphraseShape } from '../../../src/api/endpoints/backups.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
-import { mustFindVolume, mustNotBeLost } from '../../../src/api/volume.ts';
-import { type StoredBackup, storedBackups } from '../../../src/backups/recovery-sources.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { mustFindVolume } from '../../../src/api/volume.ts';
 import { type ApiRequest, created, ok } from '../api.ts';
 import { bodyUntil } from '../body-until.ts';
-import { download } from '../download.ts';
+import { downloadOnceReadable } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { seesBackupsOf, mustBackupSchedule, peerNamed, mustBePostgresql } from './backup-schedules.ts';
+import { seesBackupsOf, mustBackupSchedule, peerNamed } from './backup-schedules.ts';
 import { recoverWithHint } from './recovery-hint.ts';
+import {
+  copyResource,
+  ownerOfCopy,
+  type RecoveryPreviewResource,
+  undeletableCopy,
+  unsuitableCopy,
+} from '../../../src/api/copy.ts';
+import { planRecovery } from '../../../src/backups/plan-recovery.ts';
+import { recoveryLosses } from '../../../src/backups/recovery-notes.ts';
+import type { BackupId } from '../../../src/ids.ts';
+import { copiesOf } from '../../../src/ledger/backups/copies.ts';
+import type { Copy } from '../../../src/ledger/backups/copy-types.ts';
+import { downloadCopy, findCopy, mustFindCopy, presentOf, queryOf, restoreCopy } from './copies.ts';
 
 export const backupRoutes = [
   route(backupEndpoints.list, (request) => ok(visible(request))),
   route(backupEndpoints.run, runNow),
-  route(backupEndpoints.download, (request) => send(request, request.api.backups.read(mustFind(request)))),
+  route(backupEndpoints.download, downloadCopy),
   route(backupEndpoints.restore, restore),
   route(backupEndpoints.destroy, destroy),
+  route(backupEndpoints.previewRecovery, previewRecovery),
   route(backupEndpoints.recover, recover),
   route(backupEndpoints.backUpCluster, backUpCluster),
   route(backupEndpoints.restoreCluster, restoreCluster),
@@ -49,37 +58,38 @@ async function runNow(request: ApiRequest): Promise<Reply> {
   return created(visible(request).find(({ id }) => op.startsWith(id)));
 }
 
-async function restore(
-  request: ApiRequest,
-  { into, reset = false }: BodyOf<typeof backupEndpoints.restore>,
-): Promise<Reply> {
-  const backup = mustFind(request);
-  const { subject } = backup.schedule;
-  const origin =
-    subject.type === 'cluster'
-      ? null
-      : { app: subject.app, name: subject.type === 'volume' ? subject.name : subject.addon };
-  const place = into ?? origin;
-  if (place === null)
-    throw new PlatformError(
-      'invalid_params',
-      'This is a backup of the whole cluster. Name the volume to restore in "into"',
-    );
-  const app = request.appNamed(place.app, 'operate');
-  if (subject.type === 'database')
-    await request.api.backups.restoreDatabase(backup, mustBePostgresql(request, app, place.name), reset);
-  else {
-    const volume = mustFindVolume(app, place.name);
-    mustNotBeLost(request.view(), app, volume);
-    await request.api.backups.restoreVolume(backup, { app: app.id, volume: volume.id });
-  }
-  return ok(backupResource(request.view(), backup.schedule, backup.run));
+async function restore(request: ApiRequest, body: BodyOf<typeof backupEndpoints.restore>): Promise<Reply> {
+  const copy = mustFindCopy(request);
+  await restoreCopy(request, copy, body);
+  return shown(request, copy);
 }
 
 async function destroy(request: ApiRequest): Promise<Reply> {
-  const backup = mustFind(request);
-  await request.api.backups.destroy(backup);
-  return ok(backupResource(request.view(), backup.schedule, backup.run));
+  const copy = mustFindCopy(request);
+  const app = ownerOfCopy(request.view(), copy);
+  if (copy.kind === 'scheduled') await request.api.backups.destroy(copy.stored);
+  else if (copy.kind === 'trash')
+    await request.command({ type: 'addon.discard', app: copy.addon.app, addon: copy.addon.id });
+  else if (copy.kind === 'manual' && app !== undefined)
+    await request.command({
+      type: 'volume.backup',
+      app: app.id,
+      volume: copy.volume,
+      backup: copy.id as BackupId,
+      kept: null,
+    });
+  else throw undeletableCopy(request.view(), copy);
+  return shown(request, copy);
+}
+
+function previewRecovery(request: ApiRequest): Reply {
+  const [view, present, app] = [request.view(), presentOf(request), request.app()];
+  const owned = { app, volume: mustFindVolume(app, request.param('volume')) };
+  const plan = planRecovery(view, present, owned, { backup: queryOf(request)['backup'] ?? null });
+  return ok({
+    uses_live_copy: plan.tag === 'mirror',
+    losses: recoveryLosses(view, present, owned, plan),
+  } satisfies RecoveryPreviewResource);
 }
 
 async function recover(
@@ -87,12 +97,18 @@ async function recover(
   { peer, backup, replaces }: BodyOf<typeof backupEndpoints.recover>,
 ): Promise<Reply> {
   const app = request.app();
-  const volume = mustFindVolume(app, request.param('volume')).id;
+  const { id: volume, name } = mustFindVolume(app, request.param('volume'));
+  const copy = backup == null ? undefined : findCopy(request, backup);
+  if (copy !== undefined) {
+    const own = copiesOf(request.view(), { type: 'volume', app: app.id, name }, presentOf(request));
+    if (copy.kind === 'history' || copy.kind === 'follower' || !own.some(({ id }) => id === copy.id))
+      throw unsuitableCopy(request.view(), copy, `Cannot recover volume "${name}" from it`);
+  }
   return ok({
     notes: await recoverWithHint(request, {
       app: app.id,
       volume,
-      peer: peerNamed(request, peer),
+      peer: peer == null ? null : peerNamed(request, peer),
       backup: backup ?? null,
       replaces: replaces == null ? undefined : peerNamed(request, replaces),
     }),
@@ -103,7 +119,7 @@ function backUpCluster(request: ApiRequest): Promise<null> {
   const { passphrase } = parseParams(z.object({ passphrase: passphraseShape }), {
     passphrase: passphraseOf(request),
   });
-  const isPartial = new URLSearchParams(request.message.url?.split('?')[1]).get('partial') === 'true';
+  const isPartial = queryOf(request)['partial'] === 'true';
   return send(request, request.api.backups.backUpCluster(passphrase, isPartial));
 }
 
@@ -123,10 +139,11 @@ async function restoreCluster(request: ApiRequest): Promise<Reply> {
 
 async function send(request: ApiRequest, chunks: AsyncIterable<Uint8Array>): Promise<null> {
   using watch = request.api.openStreams.watch(entryOf(request.view(), request.caller));
-  const file = Readable.from(chunks, { objectMode: false });
-  // A failure before the first byte can still be reported with its cause.
-  await once(file, 'readable');
-  await download(request, file, { what: 'backup', type: 'application/octet-stream', ended: watch.signal });
+  await downloadOnceReadable(request, chunks, () => ({
+    what: 'backup',
+    type: 'application/octet-stream',
+    ended: watch.signal,
+  }));
   return null;
 }
 
@@ -134,12 +151,11 @@ function passphraseOf({ message }: ApiRequest): string {
   return Buffer.from(String(message.headers[PASSPHRASE_HEADER] ?? ''), 'base64').toString();
 }
 
-function mustFind(request: ApiRequest): StoredBackup {
-  const id = request.param('backup');
-  const found = storedBackups(request.view()).find(({ run }) => shortBackupId(run) === id);
-  if (found !== undefined) return found;
-  throw new PlatformError('not_found', `Couldn't find a stored backup "${id}".`, {
-    resource: 'backup',
-    hint: 'See `kith backups`',
-  });
+function shown(request: ApiRequest, copy: Copy): Reply {
+  const view = request.view();
+  return ok(
+    copy.kind === 'scheduled'
+      ? backupResource(view, copy.stored.schedule, copy.stored.run)
+      : copyResource(view, presentOf(request), copy),
+  );
 }

@@ -1,5 +1,6 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
+import { z } from 'zod';
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId, VolumeId } from '../../../src/ids.ts';
 import { hostForVolume, mustRunImageOn } from '../../../src/images/image-hosts.ts';
@@ -23,6 +24,10 @@ import { limitBytes } from '../limit-bytes.ts';
 import { route } from '../router.ts';
 import { inView } from './in-view.ts';
 import { mustSuitShares } from './volume-shares.ts';
+import { unsuitableCopy } from '../../../src/api/copy.ts';
+import { volumePathShape } from '../../../src/api/endpoints/backups.ts';
+import { parseParams } from '../../../src/api/parse-params.ts';
+import { mustFindCopy, mustTakePaths, queryOf, restoreCopy } from './copies.ts';
 
 export const volumeRoutes = [
   route(volumeEndpoints.list, list),
@@ -32,7 +37,10 @@ export const volumeRoutes = [
   route(volumeEndpoints.destroy, destroy),
   route(volumeEndpoints.move, move),
   route(volumeEndpoints.backup, backup),
-  route(volumeEndpoints.restore, restore),
+  route(volumeEndpoints.restore, (request) => restore(request, null)),
+  route(volumeEndpoints.restorePath, (request) =>
+    restore(request, parseParams(z.object({ path: volumePathShape }), queryOf(request)).path),
+  ),
   route(volumeEndpoints.backups, backups),
   route(volumeEndpoints.store, store),
   route(volumeEndpoints.restoreBackup, restoreBackup),
@@ -114,7 +122,8 @@ async function backup(request: ApiRequest): Promise<null> {
   return null;
 }
 
-async function restore(request: ApiRequest): Promise<Reply> {
+async function restore(request: ApiRequest, path: string | null): Promise<Reply> {
+  if (path !== null) mustTakePaths(request.app());
   const { api, message } = request;
   const ref = heldRefOf(request);
   using watch = api.openStreams.watch(request.grant('operate'));
@@ -124,7 +133,11 @@ async function restore(request: ApiRequest): Promise<Reply> {
     .finally(() => message.socket.setTimeout(0));
   try {
     watch.signal.throwIfAborted();
-    await api.volumes.restore(ref, archive.id);
+    await api.backups.restoreVolume(
+      { kind: 'upload', blob: archive.id, peer: api.localPeer.self },
+      ref,
+      path,
+    );
   } finally {
     await api.volumes.drop(archive.id);
   }
@@ -150,7 +163,10 @@ async function restoreBackup(
   { backup }: BodyOf<typeof volumeEndpoints.restoreBackup>,
 ): Promise<Reply> {
   const ref = heldRefOf(request);
-  await request.api.volumes.restoreBackup(ref, mustFindBackup(request.app(), backup).archive);
+  const copy = mustFindCopy(request, backup);
+  if (copy.subject.type === 'database')
+    throw unsuitableCopy(request.view(), copy, 'Cannot restore a volume from it');
+  await restoreCopy(request, copy, { into: { app: ref.app, name: ref.volume } });
   return ok(shown(request, mustFindVolume(request.app(), ref.volume)));
 }
 

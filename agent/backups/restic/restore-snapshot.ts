@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { chmod, lstat, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { StoredBackup } from '../../../src/backups/recovery-sources.ts';
+import type { StoredBackup } from '../../../src/ledger/backups/stored-backups.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { disarm } from '../../lib/archives/folder-tar.ts';
 import { RoomKeeper } from '../../lib/files/keep-room.ts';

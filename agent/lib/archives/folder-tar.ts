@@ -11,10 +11,15 @@ export const TAR_ENV = { PATH: process.env['PATH'] ?? '/usr/bin:/bin', LC_ALL: '
 /**
  * Unpacks a tar into an empty folder and syncs it to disk. Keeps the owners if this agent may.
  * @param stages a source and the transforms that turn it into a tar
+ * @param members arguments for tar that select entries
  */
-export async function unpackFolder(stages: readonly Readable[], dir: string): Promise<void> {
+export async function unpackFolder(
+  stages: readonly Readable[],
+  dir: string,
+  members: readonly string[] = [],
+): Promise<void> {
   const owners = mayChangeOwners() ? '--same-owner' : '--no-same-owner';
-  const tar = spawn('tar', [...UNPACK, owners], {
+  const tar = spawn('tar', [...UNPACK, owners, ...members], {
     cwd: dir,
     stdio: ['pipe', 'ignore', 'pipe'],
     env: TAR_ENV,

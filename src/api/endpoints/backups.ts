@@ -48,6 +48,20 @@ const restore = z.object({
   into: z.object({ app: label(200), name: label(300) }).nullish(),
   reset: z.boolean().optional(),
 });
+/** A file or folder below a volume's root. The result has no empty, `.` or `..` parts. */
+export const volumePathShape = z
+  .string()
+  .max(4_000)
+  .transform((text) =>
+    text
+      .split('/')
+      .filter((name) => name !== '' && name !== '.')
+      .join('/'),
+  )
+  .refine(
+    (path) => path !== '' && !path.includes('\0') && !path.split('/').includes('..'),
+    'must name a file or folder in the volume, without ".."',
+  );
 const recover = z.object({
   peer: label(200).nullish(),
   backup: label(100).nullish(),
@@ -80,8 +94,26 @@ export const backupEndpoints = {
     status: 200,
   }),
   destroy: del('/kith/backups/:backup', { title: 'Delete a backup', needs: 'admin' }),
+  copies: get('/kith/copies', { title: 'List all copies of data', needs: 'user' }),
+  running: get('/kith/running-backups', { title: 'List running backups', needs: 'user' }),
+  downloadCopy: get('/kith/copies/:backup/file', {
+    title: 'Download a copy, or a part of it',
+    needs: 'user',
+    isStream: true,
+    isProtected: true,
+  }),
+  restoreCopy: post('/kith/copies/:backup/restore', {
+    title: 'Restore a database, volume, file or folder from a copy',
+    needs: 'user',
+    body: restore.extend({ path: volumePathShape.nullish() }),
+    status: 200,
+  }),
+  previewRecovery: get('/kith/apps/:app/volumes/:volume/recover', {
+    title: 'Show what the recovery of a volume would lose',
+    needs: 'operate',
+  }),
   recover: post('/kith/apps/:app/volumes/:volume/recover', {
-    title: "Recover a dead host's volume from a backup",
+    title: "Recover a dead host's volume",
     needs: 'operate',
     body: recover,
     status: 200,

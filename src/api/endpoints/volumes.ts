@@ -63,6 +63,11 @@ export const volumeEndpoints = {
     title: 'Restore a volume from an uploaded backup',
     needs: 'operate',
   }),
+  // A separate endpoint, so that an older agent never replaces the whole volume instead.
+  restorePath: put('/kith/apps/:app/volumes/:volume/files', {
+    title: 'Restore a file or folder from an uploaded backup',
+    needs: 'operate',
+  }),
   backups: get('/kith/apps/:app/volume-backups', { title: 'List backups of volumes', needs: 'view' }),
   store: post('/kith/apps/:app/volumes/:volume/backups', {
     title: 'Store a backup of a volume on a peer',

@@ -1,5 +1,4 @@
 import type { PeerId } from '../../ids.ts';
-import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { serverVolume } from '../../databases/servers.ts';
 import { mirrorStatus } from '../../mirrors/mirror-status.ts';
 import type { App } from '../apps/app-types.ts';
@@ -12,7 +11,7 @@ import { locationOfRun, shortBackupId } from './describe-backup.ts';
 import { type StoredBackup, storedBackups } from './stored-backups.ts';
 
 /** What the ledger lacks: the peers report the age of mirrors, and the trash expires. `now` is in wall ms. */
-export type Present = { readonly peers: readonly PeerStatus[]; readonly now: number };
+export type Present = { readonly peers: Parameters<typeof mirrorStatus>[0]; readonly now: number };
 
 /**
  * Every copy of a subject's data, newest first. Those of unknown age come last. A volume's copies include backups of
@@ -36,7 +35,9 @@ export function isSaved(copy: Copy): copy is SavedCopy {
 
 export function scheduledCopy(stored: StoredBackup): SavedCopy {
   const { schedule, run, file } = stored;
-  const about = { id: shortBackupId(run), subject: schedule.subject, at: run.at, bytes: file.bytes };
+  // A snapshot of a mirror can be older than its run.
+  const at = Math.min(run.at, file.restic?.treeAt ?? run.at);
+  const about = { id: shortBackupId(run), subject: schedule.subject, at, bytes: file.bytes };
   return { kind: 'scheduled', ...about, ...keptAt(locationOfRun(schedule, run)), stored };
 }
 

@@ -7,6 +7,7 @@ import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { volumesAt } from '../volumes/volumes-at.ts';
+import { mirrorHostName } from '../volumes/lost-volume.ts';
 
 /** The founding op also makes its author a member. */
 export function foundCluster({ view }: Fold, command: CommandOf<'cluster.found'>): readonly OpDraft[] {
@@ -74,11 +75,17 @@ export function removeMember(
     }
     const names = volumes.map(({ app, volume }) => `"${volume.name}" of "${app.name}"`);
     const what = names.length === 1 ? `volume ${names[0]} is` : `volumes ${names.join(', ')} are`;
+    const replace = `\`kith peers:replace ${known.name}\``;
+    if (volumes.every(({ volume }) => (volume.roles?.follower ?? mirrorHostName(view, volume)) !== null)) {
+      throw new PlatformError('conflict', `Cannot remove "${known.name}": ${what} on that host`, {
+        hint: `Let the live copies take over with \`kith peers:drain ${known.name}\`. If the host is dead, run ${replace}`,
+      });
+    }
     throw new PlatformError(
       'conflict',
       `Cannot remove "${known.name}": ${what} on that host and would be lost`,
       {
-        hint: 'Move the volumes first with `kith volumes:move`. If the host is permanently down, use --force, or recover them from backups with `kith peers:replace`',
+        hint: `Move each volume first, as in \`kith volumes:move ${first?.volume.name} ${others[0]?.name} -a ${first?.app.name}\`. If the host is permanently down, use --force, or recover them from their copies with ${replace}`,
       },
     );
   }

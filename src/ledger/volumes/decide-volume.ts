@@ -6,7 +6,7 @@ import type { CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
-import { lostWith } from './lost-volume.ts';
+import { lostWith, mirrorHostName } from './lost-volume.ts';
 import { progressKey, type VolumeMove, type VolumeState } from './fold-volume.ts';
 import { mustShareNothing, mustSuitType } from './mount-rules.ts';
 import { shareKey, sharesFrom } from './shares.ts';
@@ -34,6 +34,11 @@ export function createVolume(
   const isLost = namesake !== undefined && lostWith(fold.view, namesake) !== null;
   if (namesake !== undefined && !isLost) {
     refuse('conflict', `"${app.name}" already has a volume with this name`, 'See `kith volumes -a APP`');
+  }
+  const holder = namesake === undefined ? null : mirrorHostName(fold.view, namesake);
+  if (holder !== null) {
+    const hint = `Continue with it: \`kith volumes:recover ${name} -a ${app.name}\`. To start empty, first run \`kith volumes:replicate ${name} --off -a ${app.name}\``;
+    refuse('conflict', `the lost volume of that name has a live copy on "${holder}"`, hint);
   }
   if (app.volumes.size >= VOLUMES_MAX) {
     refuse('conflict', `"${app.name}" has reached the limit of ${VOLUMES_MAX} volumes`, 'Destroy one first');

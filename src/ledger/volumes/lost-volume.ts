@@ -1,5 +1,6 @@
 import type { View } from '../view.ts';
 import type { Volume } from './volume-types.ts';
+import { mirrorOf } from './holders.ts';
 
 /** The name of the removed host that had a volume's files, or null if a member has them or is receiving them. */
 export function lostWith(view: Pick<View, 'members'>, { place, from, ready, roles }: Volume): string | null {
@@ -9,12 +10,25 @@ export function lostWith(view: Pick<View, 'members'>, { place, from, ready, role
   return holders[0]?.name ?? place.peer;
 }
 
+/** The name of the member that has the volume's mirror, if any. */
+export function mirrorHostName(view: Pick<View, 'members'>, volume: Volume): string | null {
+  const place = volume.mirror?.isOn === true ? mirrorOf(volume) : null;
+  const holder = place && view.members.get(place.peer);
+  return holder?.state === 'member' ? holder.name : null;
+}
+
 /** The message about a lost volume, shared by `volumes`, `ps`, `doctor` and other commands. */
 export function lostVolumeText(
   app: string,
   volume: string,
   host: string,
+  mirrorHost: string | null = null,
 ): { readonly found: string; readonly hint: string } {
+  if (mirrorHost !== null)
+    return {
+      found: `was on "${host}", which was removed from the cluster, but has a live copy on "${mirrorHost}"`,
+      hint: `Continue with that copy: \`kith volumes:recover ${volume} -a ${app}\``,
+    };
   return {
     found: `was on "${host}", which was removed from the cluster: its files are lost`,
     hint: `Recover it from a backup with \`kith volumes:recover ${volume} -a ${app}\`, or start empty with \`kith volumes:create ${volume} -a ${app}\``,

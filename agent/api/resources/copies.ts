@@ -1,0 +1,168 @@
+import { z } from 'zod';
+import { mustBeAllowedCopy, visibleCopies } from '../../../src/api/copy-access.ts';
+import { copyResource, runningBackupResource, unsuitableCopy } from '../../../src/api/copy.ts';
+import type { BodyOf } from '../../../src/api/endpoint.ts';
+import { backupEndpoints, volumePathShape } from '../../../src/api/endpoints/backups.ts';
+import { entryOf, grantOf } from '../../../src/api/grant.ts';
+import { parseParams } from '../../../src/api/parse-params.ts';
+import { mustFindVolume, mustNotBeLost } from '../../../src/api/volume.ts';
+import { PROVIDER_VAR } from '../../../src/databases/servers.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { DataSource } from '../../../src/interfaces/backups.ts';
+import type { App } from '../../../src/ledger/apps/app-types.ts';
+import { isSaved, type Present } from '../../../src/ledger/backups/copies.ts';
+import type { Copy } from '../../../src/ledger/backups/copy-types.ts';
+import { type ApiRequest, ok } from '../api.ts';
+import { downloadOnceReadable } from '../download.ts';
+import type { Reply } from '../reply.ts';
+import { route } from '../router.ts';
+import { ownAddon } from './addon-data.ts';
+import { mustBePostgresql, seesBackupsOf } from './backup-schedules.ts';
+
+type Restore = BodyOf<typeof backupEndpoints.restoreCopy>;
+
+export const copyRoutes = [
+  route(backupEndpoints.copies, list),
+  route(backupEndpoints.running, running),
+  route(backupEndpoints.downloadCopy, downloadCopy),
+  route(backupEndpoints.restoreCopy, async (request, body) => {
+    const copy = mustFindCopy(request);
+    await restoreCopy(request, copy, body);
+    return ok(copyResource(request.view(), presentOf(request), copy));
+  }),
+];
+
+const partShape = z.object({
+  path: volumePathShape.optional(),
+  app: z.string().default(''),
+  volume: z.string().optional(),
+});
+
+/** Every route that restores by id ends here. */
+export async function restoreCopy(
+  request: ApiRequest,
+  copy: Copy,
+  { into, path = null, reset = false }: Restore,
+): Promise<void> {
+  const { api, caller } = request;
+  const view = request.view();
+  const source = mustBeReadable(request, copy);
+  const place = into ?? originOf(copy);
+  const app = request.appNamed(place.app, 'operate');
+  mustBeAllowedCopy(view, caller, copy, app);
+  if (isSaved(copy) && copy.subject.type === 'database') {
+    if (path !== null) throw unsuitableCopy(view, copy, 'Cannot restore a path');
+    const addon = mustBePostgresql(request, app, place.name);
+    if (copy.kind === 'trash' && copy.addon.service !== ownAddon(request, 'operate', addon).service)
+      throw unsuitableCopy(view, copy, 'Cannot load it into PostgreSQL');
+    return api.backups.restoreDatabase(copy, addon, reset);
+  }
+  const volume = mustFindVolume(app, place.name);
+  if (copy.kind === 'live' && copy.volume === volume.id)
+    throw unsuitableCopy(view, copy, 'Cannot restore a volume from itself');
+  mustNotBeLost(view, app, volume);
+  if (path !== null) mustTakePaths(app);
+  await api.backups.restoreVolume(source, { app: app.id, volume: volume.id }, path);
+}
+
+export async function downloadCopy(request: ApiRequest): Promise<null> {
+  const { api, caller } = request;
+  const [view, copy] = [request.view(), mustFindCopy(request)];
+  const { subject } = copy;
+  mustBeAllowedCopy(view, caller, copy, null);
+  const { path = null, app, volume: name } = parseParams(partShape, queryOf(request));
+  if (path !== null && subject.type === 'database')
+    throw unsuitableCopy(view, copy, 'Cannot download a path');
+  if (name !== undefined && subject.type !== 'cluster')
+    throw unsuitableCopy(view, copy, 'Cannot choose a volume');
+  if (path !== null && subject.type === 'cluster' && name === undefined)
+    throw new PlatformError('invalid_params', `${copy.id} is a backup of the whole cluster`, {
+      hint: 'Add --volume APP/NAME',
+    });
+  const volume = name === undefined ? null : mustFindVolume(request.appNamed(app, 'operate'), name).id;
+  using watch = api.openStreams.watch(
+    subject.type === 'cluster' ? entryOf(view, caller) : grantOf(view, caller, 'operate', subject.app),
+  );
+  let type = 'application/octet-stream';
+  const onPacking = (): void => {
+    type = 'application/zstd';
+  };
+  const chunks = api.backups.read(mustBeReadable(request, copy), { volume, path, onPacking });
+  await downloadOnceReadable(request, chunks, () => ({ what: 'backup', type, ended: watch.signal }));
+  return null;
+}
+
+/** A copy that the caller may not see does not exist. */
+export function findCopy(request: ApiRequest, id: string): Copy | undefined {
+  return visibleCopies(request.view(), presentOf(request), request.caller).find(
+    (copy) => copy.id.toLowerCase() === id.toLowerCase(),
+  );
+}
+
+export function mustFindCopy(request: ApiRequest, id: string = request.param('backup')): Copy {
+  const found = findCopy(request, id);
+  if (found !== undefined) return found;
+  throw new PlatformError('not_found', `Couldn't find the backup "${id}".`, {
+    resource: 'backup',
+    hint: 'See `kith backups`',
+  });
+}
+
+/** A server's files are consistent only as a whole, and its follower would miss the change. */
+export function mustTakePaths({ name, config }: App): void {
+  if (!config.has(PROVIDER_VAR)) return;
+  throw new PlatformError('invalid_params', `Cannot restore single files of the database server "${name}"`, {
+    hint: 'Leave out --path',
+  });
+}
+
+export function presentOf({ api }: ApiRequest): Present {
+  return { peers: api.localPeer.peers(), now: Date.now() };
+}
+
+export function queryOf({ message }: ApiRequest): Readonly<Record<string, string>> {
+  return Object.fromEntries(new URLSearchParams(message.url?.replace(/^[^?]*/, '')));
+}
+
+function list(request: ApiRequest): Reply {
+  const [view, present] = [request.view(), presentOf(request)];
+  return ok(visibleCopies(view, present, request.caller).map((copy) => copyResource(view, present, copy)));
+}
+
+async function running(request: ApiRequest): Promise<Reply> {
+  const shown = (await request.api.backups.running()).flatMap((backup) => {
+    const schedule = request.view().backups.schedules.get(backup.schedule);
+    return schedule !== undefined && seesBackupsOf(request, schedule)
+      ? runningBackupResource(request.view(), schedule, backup)
+      : [];
+  });
+  return ok(shown);
+}
+
+function mustBeReadable(request: ApiRequest, copy: Copy): DataSource {
+  if (isSaved(copy)) return copy;
+  if (copy.kind !== 'live') throw unsuitableCopy(request.view(), copy, 'Cannot read it as a file');
+  if (copy.at !== null) return { ...copy, kind: 'live' };
+  throw new PlatformError(
+    'unavailable',
+    `The live copy ${copy.id} is incomplete, or its host is not reachable`,
+    { hint: 'See `kith backups`' },
+  );
+}
+
+function originOf({ id, kind, subject }: Copy): NonNullable<Restore['into']> {
+  if (subject.type === 'cluster')
+    throw new PlatformError(
+      'invalid_params',
+      'This is a backup of the whole cluster. Name the volume to restore in "into"',
+    );
+  if (kind === 'trash')
+    throw new PlatformError(
+      'invalid_params',
+      'This add-on was destroyed. Name the database to overwrite in "into"',
+      {
+        hint: `To create it again, run \`kith addons:restore ${id}\``,
+      },
+    );
+  return { app: subject.app, name: subject.type === 'volume' ? subject.name : subject.addon };
+}

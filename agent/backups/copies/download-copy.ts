@@ -1,0 +1,42 @@
+import { createReadStream } from 'node:fs';
+import { join } from 'node:path';
+import { BACKUP_SECRETS, type CopyPart, type DataSource } from '../../../src/interfaces/backups.ts';
+import { packedFolder } from '../../lib/archives/volume-tar.ts';
+import { entryIn } from '../../lib/files/entry-in.ts';
+import { sealStream } from '../age.ts';
+import { readBackup } from '../backup-files.ts';
+import type { BackupParts, Chunks } from '../parts.ts';
+import { readCopy } from './read-copy.ts';
+import { pathOf } from './unpack-copy.ts';
+
+/** See `Backups.read`. */
+export function downloadCopy(parts: BackupParts, source: DataSource, part: CopyPart): Chunks {
+  if (part.path !== null) return downloadPath(parts, source, part, part.path);
+  if (source.kind !== 'scheduled' || part.volume !== null) return readCopy(parts, source, part.volume);
+  const { restic, passphrase } = source.stored.file;
+  if (restic === undefined) return readBackup(parts, source.stored);
+  const archive = readCopy(parts, source, null);
+  return passphrase === null
+    ? archive
+    : sealStream(archive, parts.localPeer.open('cluster', BACKUP_SECRETS.passphrase, passphrase));
+}
+
+async function* downloadPath(
+  parts: BackupParts,
+  source: DataSource,
+  { volume, onPacking }: CopyPart,
+  path: string,
+): Chunks {
+  await using folder = await parts.volumes.restores.scratch();
+  const present: string[] = [];
+  let isOneFile = true;
+  for (const each of await pathOf(parts, source, volume, path)(folder.path, () => undefined)) {
+    const entry = await entryIn(folder.path, each);
+    if (entry.tag !== 'found') continue;
+    present.push(each);
+    isOneFile &&= each === path && entry.stats.isFile();
+  }
+  if (isOneFile) return yield* createReadStream(join(folder.path, path));
+  onPacking();
+  yield* packedFolder(folder.path, present);
+}
