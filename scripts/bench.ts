@@ -22,15 +22,19 @@ import { benchSteady } from './bench/steady.ts';
 import { benchSurviveAddress } from './bench/survive/address.ts';
 import { benchSurviveCommits } from './bench/survive/commits.ts';
 import { benchSurviveDatabase } from './bench/survive/database.ts';
+import { benchSurviveFiles } from './bench/survive/files/files.ts';
 import { machineLine, renderFinding, writeFinding, type Finding } from './bench/report.ts';
 import { benchWake } from './bench/wake.ts';
 import { benchScaleLedger } from './bench/scale/ledger.ts';
 
+type Options = { readonly quick: boolean; readonly large: boolean };
+
 /**
  * `npm run bench` runs all benchmarks and updates BENCHMARKS.md. `npm run bench -- NAME...` selects benchmarks.
- * `--quick` is a smoke test: it takes a few samples and writes nothing.
+ * `--quick` is a smoke test: it takes a few samples and writes nothing. `--large` gives `survive-files` ten times the
+ * data, and also writes nothing.
  */
-const BENCHES: Readonly<Record<string, (options: { readonly quick: boolean }) => Promise<Finding>>> = {
+const BENCHES: Readonly<Record<string, (options: Options) => Promise<Finding>>> = {
   router: benchRouter,
   'router-details': benchRouterDetails,
   steady: benchSteady,
@@ -39,6 +43,7 @@ const BENCHES: Readonly<Record<string, (options: { readonly quick: boolean }) =>
   'survive-address': benchSurviveAddress,
   'survive-database': benchSurviveDatabase,
   'survive-commits': benchSurviveCommits,
+  'survive-files': benchSurviveFiles,
   converge: benchConverge,
   deploy: benchDeploy,
   dashboard: benchDashboard,
@@ -58,7 +63,7 @@ const BENCHES: Readonly<Record<string, (options: { readonly quick: boolean }) =>
 };
 
 const { values, positionals } = parseArgs({
-  options: { quick: { type: 'boolean', default: false } },
+  options: { quick: { type: 'boolean', default: false }, large: { type: 'boolean', default: false } },
   allowPositionals: true,
 });
 /** `scale` stands for all benchmarks named `scale-…`, and `survive` likewise. */
@@ -78,7 +83,7 @@ for (const [name, bench] of Object.entries(BENCHES)) {
   if (positionals.length > 0 && !names.includes(name)) continue;
   process.stdout.write(`\n== ${name}\n`);
   const loadBefore = loadavg()[0] ?? 0;
-  const text = renderFinding(await bench({ quick: values.quick }), machineLine(loadBefore));
+  const text = renderFinding(await bench(values), machineLine(loadBefore));
   process.stdout.write(`\n${text}\n`);
-  if (!values.quick) writeFinding(name, text);
+  if (!values.quick && !values.large) writeFinding(name, text);
 }

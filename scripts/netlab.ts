@@ -2,7 +2,9 @@ import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import { allAlive, doctorSays, lostDeploys, settle, verifyReleases } from './netlab/check.ts';
 import type { Answer } from './netlab/askers.ts';
-import { DATABASE_ROUNDS, findDatabaseRounds, playDatabases } from './netlab/databases/play.ts';
+import { DATABASE_ROUNDS, playDatabases } from './netlab/databases/play.ts';
+import { FILES_ROUNDS, playFiles } from './netlab/files/play.ts';
+import { findRounds } from './netlab/share-rounds.ts';
 import { Lab } from './netlab/lab.ts';
 import { ADDRESS_ROUNDS } from './netlab/rounds/addresses.ts';
 import { DISK_ROUNDS } from './netlab/rounds/disks.ts';
@@ -24,7 +26,7 @@ import type { Round, Rounds } from './netlab/rounds/round.ts';
  * util-linux.
  *
  * Database rounds run only by name, or by the start of their names: `npm run netlab -- pg redis-two --labs 3`. They
- * also require PostgreSQL or Redis.
+ * also require PostgreSQL or Redis. The `files` rounds run likewise, and require Python, curl, restic and xfsprogs.
  */
 const ROUNDS: Rounds = {
   ...LINK_ROUNDS,
@@ -40,6 +42,7 @@ const ROUNDS: Rounds = {
   ...PUSH_ROUNDS,
   ...RESTART_ROUNDS,
 };
+const DATA_ROUNDS = [...DATABASE_ROUNDS, ...FILES_ROUNDS];
 const SETTLE_MS = 90_000;
 /** How long `kith doctor` may keep reporting recent events, such as crashes. */
 const DOCTOR_MS = 60_000;
@@ -57,15 +60,17 @@ const { values, positionals } = parseArgs({
 });
 
 const named = positionals.filter((name) => Object.hasOwn(ROUNDS, name));
-const unknown = positionals.filter((name) => !named.includes(name) && findDatabaseRounds(name).length === 0);
+const unknown = positionals.filter(
+  (name) => !named.includes(name) && findRounds(DATA_ROUNDS, name).length === 0,
+);
 if (values.list) {
   for (const [name, { about }] of Object.entries(ROUNDS))
     process.stdout.write(`${name.padEnd(24)} ${about}\n`);
-  for (const { name, hosts, round } of DATABASE_ROUNDS)
+  for (const { name, hosts, round } of DATA_ROUNDS)
     process.stdout.write(`${name.padEnd(24)} ${round.about} (${hosts} hosts)\n`);
 } else if (unknown.length > 0) {
   process.stderr.write(
-    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis. See --list\n`,
+    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis, files. See --list\n`,
   );
   process.exitCode = 2;
 } else if (!/^[1-9]\d*$/.test(values.labs)) {
@@ -76,16 +81,18 @@ if (values.list) {
   process.exitCode = 2;
 } else {
   const status = positionals.length === 0 || named.length > 0 ? await play() : 0;
-  process.exitCode = Math.max(status, await playNamedDatabases());
+  process.exitCode = Math.max(status, await playNamedData());
 }
 
-async function playNamedDatabases(): Promise<number> {
-  const entries = positionals.flatMap(findDatabaseRounds);
-  if (entries.length === 0) return 0;
-  const { seed, labs, logs } = values;
-  process.stdout.write(`Seed ${seed}, ${entries.length} database rounds\n`);
-  const failed = await playDatabases(entries, { seed: Number(seed), labs: Number(labs), logs });
-  process.stdout.write(`${entries.length - failed} passed, ${failed} failed\n`);
+async function playNamedData(): Promise<number> {
+  const databases = positionals.flatMap((word) => findRounds(DATABASE_ROUNDS, word));
+  const files = positionals.flatMap((word) => findRounds(FILES_ROUNDS, word));
+  const count = databases.length + files.length;
+  if (count === 0) return 0;
+  const options = { seed: Number(values.seed), labs: Number(values.labs), logs: values.logs };
+  process.stdout.write(`Seed ${options.seed}, ${count} rounds\n`);
+  const failed = (await playDatabases(databases, options)) + (await playFiles(files, options));
+  process.stdout.write(`${count - failed} passed, ${failed} failed\n`);
   return failed === 0 ? 0 : 1;
 }
 

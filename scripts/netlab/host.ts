@@ -17,9 +17,11 @@ export class LabHost {
   readonly network: string;
   /** The running agent started from an old backup. */
   isRestored = false;
+  readonly #env: Readonly<Record<string, string>>;
   #agent: AgentProcess | null = null;
 
-  constructor(index: number, root: string, network: string) {
+  constructor(index: number, root: string, network: string, env: Readonly<Record<string, string>> = {}) {
+    this.#env = env;
     this.index = index;
     this.name = `host${index + 1}`;
     this.dir = join(root, this.name);
@@ -34,7 +36,7 @@ export class LabHost {
       name: this.name,
       network: this.network,
       args: [...PORTS, ...args],
-      env: { KITH_RUNTIME: 'process', ...env },
+      env: { KITH_RUNTIME: 'process', ...this.#env, ...env },
     });
   }
 
@@ -98,7 +100,7 @@ export class LabHost {
   }
 }
 
-function signalIfRunning(pid: number, signal: NodeJS.Signals): void {
+export function signalIfRunning(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch (error) {

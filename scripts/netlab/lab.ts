@@ -16,7 +16,10 @@ const FIRST_SETTLE_MS = 120_000;
 export type LabOptions = {
   readonly hosts: number;
   readonly seed: number;
-  readonly hasDisk: boolean;
+  /** Whether the last host, or each, keeps its data on a `SmallDisk`. */
+  readonly hasDisk: boolean | 'each';
+  /** Settings for all agents. */
+  readonly env?: Readonly<Record<string, string>>;
   /** Only the agents run, without apps, requests or writes. */
   readonly isBare?: true;
 };
@@ -30,14 +33,14 @@ export class Lab implements AsyncDisposable {
   readonly askers = new Askers();
   readonly writers: Writers;
   readonly #onInterrupt = disposeOnInterrupt(this);
-  #disk: SmallDisk | null = null;
+  readonly disks: Map<LabHost, SmallDisk> = new Map();
   #random: number;
 
-  private constructor(network: LabNetwork, { hosts, seed }: LabOptions) {
+  private constructor(network: LabNetwork, { hosts, seed, env }: LabOptions) {
     this.network = network;
     this.hosts = Array.from(
       { length: hosts },
-      (_, index) => new LabHost(index, this.dir, network.namespace(index)),
+      (_, index) => new LabHost(index, this.dir, network.namespace(index), env),
     );
     this.writers = new Writers(this.hosts, seed, join(this.dir, 'source'));
     this.#random = seed;
@@ -50,7 +53,9 @@ export class Lab implements AsyncDisposable {
       options,
     );
     try {
-      if (options.hasDisk) await lab.#mountDisk();
+      if (options.hasDisk)
+        for (const host of options.hasDisk === 'each' ? lab.hosts : [lab.diskHost])
+          await lab.#mountDisk(host);
       await lab.#foundCluster();
       await (options.isBare ? allAlive(lab.hosts) : lab.#startApps());
       return lab;
@@ -73,8 +78,9 @@ export class Lab implements AsyncDisposable {
 
   /** The last host's disk. Requires the `hasDisk` option. */
   get disk(): SmallDisk {
-    if (this.#disk === null) throw new Error('This lab was opened without a small disk');
-    return this.#disk;
+    const disk = this.disks.get(this.diskHost);
+    if (disk === undefined) throw new Error('This lab was opened without a small disk');
+    return disk;
   }
 
   /** The host whose data is on the small disk. */
@@ -130,16 +136,16 @@ export class Lab implements AsyncDisposable {
     await this.writers[Symbol.asyncDispose]();
     await this.askers[Symbol.asyncDispose]();
     for (const host of this.hosts) host.powerOff();
-    await this.#disk?.[Symbol.asyncDispose]();
+    for (const disk of this.disks.values()) await disk[Symbol.asyncDispose]();
     await this.network[Symbol.asyncDispose]();
     rmSync(this.dir, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 });
     this.#onInterrupt[Symbol.dispose]();
   }
 
-  async #mountDisk(): Promise<void> {
-    const { dir } = this.diskHost;
+  async #mountDisk(host: LabHost): Promise<void> {
+    const { dir } = host;
     mkdirSync(dir, { recursive: true, mode: 0o700 });
-    this.#disk = await SmallDisk.mount(`${dir}.img`, dir);
+    this.disks.set(host, await SmallDisk.mount(`${dir}.img`, dir));
   }
 
   async #foundCluster(): Promise<void> {

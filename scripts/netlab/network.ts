@@ -154,6 +154,15 @@ export class LabNetwork implements AsyncDisposable {
     must(await run('tc', ['-n', this.namespace(host), 'qdisc', 'replace', 'dev', LINK, 'root', ...queue]));
   }
 
+  /** All that a host has received so far, with headers. */
+  async receivedBytes(host: number): Promise<number> {
+    const { stdout } = must(
+      await run('ip', ['-n', this.namespace(host), '-json', '-stats', 'link', 'show', LINK]),
+    );
+    const [{ stats64 }] = JSON.parse(stdout) as [{ stats64: { rx: { bytes: number } } }];
+    return stats64.rx.bytes;
+  }
+
   /** Connects all hosts through a VPN, which works even when their direct links are cut. */
   async joinVpn(): Promise<void> {
     for (const host of this.#addresses.keys()) {

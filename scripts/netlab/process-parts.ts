@@ -22,7 +22,7 @@ export function dynoOf(pid: number, app: string): string | null {
   return value('KITH_APP_NAME') === app ? value('DYNO') : null;
 }
 
-function readWords(pid: number, file: 'cmdline' | 'environ'): readonly string[] {
+export function readWords(pid: number, file: 'cmdline' | 'environ'): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/${file}`, 'utf8').split('\0');
   } catch {

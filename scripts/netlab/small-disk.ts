@@ -1,6 +1,6 @@
 import { truncate, writeFile } from 'node:fs/promises';
-import { renameSync, rmSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { renameSync, rmSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { must, run } from '../lib/kith.ts';
 
 const SIZE_BYTES = 1_500 * 1024 * 1024;
@@ -27,8 +27,9 @@ export class SmallDisk implements AsyncDisposable {
 
   /** Uses up every free block. */
   async fill(): Promise<void> {
-    // dd is expected to fail once the disk is full.
-    await run('dd', ['if=/dev/zero', `of=${this.#ballast}`, 'bs=1M']);
+    // Both are expected to fail once the disk is full. The first is fast, and the second takes the last blocks.
+    await run('fallocate', ['--length', `${SIZE_BYTES}`, this.#ballast]);
+    await run('dd', ['if=/dev/zero', `of=${this.#ballast}`, 'bs=4k', 'oflag=append', 'conv=notrunc']);
   }
 
   free(): void {
@@ -39,6 +40,17 @@ export class SmallDisk implements AsyncDisposable {
   async fail(): Promise<void> {
     const device = must(await run('findmnt', ['-no', 'SOURCE', this.#at])).stdout.trim();
     await writeFile(`/sys/fs/ext4/${basename(device)}/trigger_fs_error`, 'netlab');
+  }
+
+  /** Loses all writes that are still in the page cache, as a power cut does. */
+  async loseCache(): Promise<void> {
+    // This folder exists only while the disk is mounted, so the real disk cannot be hit.
+    const inside = join(this.#at, 'lost+found');
+    if (statSync(inside).dev === statSync(dirname(this.#at)).dev)
+      throw new Error(`${this.#at} is not mounted`);
+    // ext4 has the same ioctl as XFS. Without `-f`, not even the journal is flushed.
+    must(await run('xfs_io', ['-x', '-c', 'shutdown', inside]));
+    await this.repair();
   }
 
   /** Replaces the disk with a copy that fsck has repaired. */

@@ -9,8 +9,9 @@ export async function until<T>(
   what: string,
   find: () => Promise<T | false | undefined> | T | false | undefined,
   everyMs = LOOK_MS,
+  withinMs = WITHIN_MS,
 ): Promise<T> {
-  const deadline = performance.now() + WITHIN_MS;
+  const deadline = performance.now() + withinMs;
   let reason = '';
   while (performance.now() < deadline) {
     try {
@@ -22,5 +23,5 @@ export async function until<T>(
     }
     await sleep(everyMs);
   }
-  throw new Error(`Timed out after ${WITHIN_MS / 1_000} s waiting for ${what}${reason}`);
+  throw new Error(`Timed out after ${withinMs / 1_000} s waiting for ${what}${reason}`);
 }

@@ -2,7 +2,7 @@
  * While a dyno's replacement waits for it to exit, all visitors wait too. The router then ends the traffic that would
  * never end by itself, and lets the rest finish. HTTP does not label streams, so these rules go by type and pace.
  */
-import { valueOf } from './http-syntax.ts';
+import { valueOf, type Header } from './http-syntax.ts';
 import type { RequestHead } from './request-head.ts';
 import type { ResponseHead } from './response-head.ts';
 import { READ_ONLY } from './reuse.ts';
@@ -16,11 +16,13 @@ const STALLED_MS = 2_000;
 const TRICKLE = { bytesPerMs: 4, readMs: 10_000, writeMs: 30_000 } as const;
 const ANSWER_MS = 5_000;
 
+type Head = { readonly headers: readonly Header[] };
+
 export type OpenRequest = {
-  readonly request: Pick<RequestHead, 'method' | 'headers' | 'body'>;
+  readonly request: Head & Pick<RequestHead, 'method' | 'body'>;
   /** The client has sent its whole body. */
   readonly isSent: boolean;
-  readonly response: Pick<ResponseHead, 'status' | 'headers' | 'body'> | null;
+  readonly response: (Head & Pick<ResponseHead, 'status' | 'body'>) | null;
   readonly responseBytes: number;
   /** The client reads more slowly than the dyno writes. */
   readonly isBlocked: boolean;
@@ -58,6 +60,6 @@ function isStream(open: OpenRequest, response: NonNullable<OpenRequest['response
   return (isSlow ? ageMs : quietMs) >= limitMs;
 }
 
-function typeOf({ headers }: Pick<RequestHead, 'headers'>): string {
+function typeOf({ headers }: Head): string {
   return valueOf(headers, 'content-type') ?? '';
 }

@@ -1,15 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
 import { monotonicMs } from '../laptop/plan.ts';
-import { isRefusal, SESSIONS, type Session } from './sessions.ts';
+import { isRefusal, SESSIONS, type Session, type Store } from './sessions.ts';
 import type { Attempt } from './verdict.ts';
 
 /** A connection that writes one row after another. Without a timeout, it waits until it is answered or closed. */
 export type Writer = { readonly name: string; readonly url: string; readonly timeoutMs: number | null };
 
 export type Job =
-  | { readonly tag: 'prepare' | 'read'; readonly engine: Engine; readonly url: string }
-  | { readonly tag: 'write'; readonly engine: Engine; readonly writers: readonly Writer[] };
+  | { readonly tag: 'prepare' | 'read'; readonly store: Store; readonly url: string }
+  | { readonly tag: 'write'; readonly store: Store; readonly writers: readonly Writer[] };
 
 const PAUSE_MS = 100;
 
@@ -20,7 +19,7 @@ if (job.tag === 'write') {
   process.stdout.on('error', () => process.exit(0));
   await Promise.all(job.writers.map(keepWriting));
 } else {
-  const session = await SESSIONS[job.engine](job.url);
+  const session = await SESSIONS[job.store](job.url);
   await session.connect();
   if (job.tag === 'prepare') await session.prepare();
   else process.stdout.write(`${JSON.stringify(await session.read())}\n`);
@@ -30,7 +29,7 @@ if (job.tag === 'write') {
 async function keepWriting({ name, url, timeoutMs }: Writer): Promise<never> {
   let open: Session | null = null;
   for (;;) {
-    const session: Session = open ?? (await SESSIONS[job.engine](url));
+    const session: Session = open ?? (await SESSIONS[job.store](url));
     const timer = timeoutMs === null ? undefined : setTimeout(session.destroy, timeoutMs);
     try {
       if (open === null) await session.connect();

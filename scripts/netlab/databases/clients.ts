@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
 import { inNetwork } from '../../lib/agent-process.ts';
 import { must, run } from '../../lib/kith.ts';
 import { monotonicMs } from '../laptop/plan.ts';
 import { until } from '../until.ts';
 import type { Job, Writer } from './client.ts';
+import type { Store } from './sessions.ts';
 import { judge, type Ack, type Attempt, type Verdict } from './verdict.ts';
 
 const JOB_MS = 40_000;
@@ -17,13 +17,13 @@ export type Access = { readonly network: string; readonly url: string };
 
 /** Runs the writers of one database, and remembers what they were told. */
 export class Clients implements Disposable {
-  readonly #engine: Engine;
+  readonly #store: Store;
   readonly #running = new DisposableStack();
   readonly #attempts: Attempt[] = [];
   readonly #reported = new Set<Ack>();
 
-  constructor(engine: Engine) {
-    this.#engine = engine;
+  constructor(store: Store) {
+    this.#store = store;
   }
 
   get attempts(): readonly Attempt[] {
@@ -36,7 +36,7 @@ export class Clients implements Disposable {
 
   /** Disposing the result stops these writers. */
   add(network: string, writers: readonly Writer[]): Disposable {
-    const [command, ...args] = commandFor(network, { tag: 'write', engine: this.#engine, writers });
+    const [command, ...args] = commandFor(network, { tag: 'write', store: this.#store, writers });
     const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'inherit'] });
     child.stdin.on('error', () => {});
     createInterface({ input: child.stdout }).on('line', (line) => {
@@ -74,7 +74,7 @@ export class Clients implements Disposable {
   }
 
   #run(tag: 'prepare' | 'read', { network, url }: Access): Promise<string> {
-    const [command, ...args] = commandFor(network, { tag, engine: this.#engine, url });
+    const [command, ...args] = commandFor(network, { tag, store: this.#store, url });
     const attempt = async (): Promise<string> => must(await run(command, args, { withinMs: JOB_MS })).stdout;
     return until(`a client to ${tag} the database`, attempt, RETRY_MS);
   }

@@ -1,7 +1,7 @@
 import { loadavg } from 'node:os';
-import { join } from 'node:path';
 import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
 import { monotonicMs } from '../laptop/plan.ts';
+import { print, shareRounds, type PlayOptions } from '../share-rounds.ts';
 import { DatabaseLab } from './database-lab.ts';
 import { DATA_ROUNDS } from './rounds/data.ts';
 import { KILL_ROUNDS } from './rounds/kills.ts';
@@ -19,7 +19,6 @@ export type Entry = {
   readonly hosts: number;
   readonly round: DatabaseRound;
 };
-export type PlayOptions = { readonly seed: number; readonly labs: number; readonly logs: string | undefined };
 
 /** Each round once for each engine, as `pg-NAME` and `redis-NAME`. */
 export const DATABASE_ROUNDS: readonly Entry[] = (['postgresql', 'redis'] as const).flatMap((engine) =>
@@ -40,44 +39,13 @@ export const DATABASE_ROUNDS: readonly Entry[] = (['postgresql', 'redis'] as con
     })),
 );
 
-/** The rounds that have this name or begin with it, such as `pg` or `redis-two`. */
-export function findDatabaseRounds(word: string): readonly Entry[] {
-  const exact = DATABASE_ROUNDS.filter(({ name }) => name === word);
-  return exact.length > 0 ? exact : DATABASE_ROUNDS.filter(({ name }) => name.startsWith(`${word}-`));
-}
-
-/** Shares the rounds among labs that run at the same time. @returns how many failed */
-export async function playDatabases(entries: readonly Entry[], options: PlayOptions): Promise<number> {
-  const left = [...entries];
-  let failed = 0;
-  const takeLike = ({ engine, hosts }: Entry): Entry | undefined => {
-    const index = left.findIndex((entry) => entry.engine === engine && entry.hosts === hosts);
-    return index === -1 ? undefined : left.splice(index, 1)[0];
-  };
-  const playInOneLab = async (first: Entry): Promise<void> => {
-    await using db = await DatabaseLab.open(first.engine, first.hosts, options.seed + left.length);
-    for (let entry: Entry | undefined = first, isNew = true; entry; entry = takeLike(first), isNew = false) {
-      const isOk = await playRound(db, entry, isNew).catch((error: unknown) =>
-        print(false, `${entry?.name}: ${error instanceof Error ? error.message : String(error)}`, []),
-      );
-      if (!isOk) failed += 1;
-      if (options.logs !== undefined)
-        await db.saveLogs(join(options.logs, `${entry.name}${isOk ? '' : '-failed'}`));
-      if (!isOk || entry.round.isFinal) return;
-    }
-  };
-  const work = async (): Promise<void> => {
-    for (let entry = left.shift(); entry; entry = left.shift()) {
-      try {
-        await playInOneLab(entry);
-      } catch (error) {
-        print(false, `${entry.name}: its lab failed`, [String(error)]);
-        failed += 1;
-      }
-    }
-  };
-  await Promise.all(Array.from({ length: options.labs }, work));
-  return failed;
+/** @returns how many rounds failed */
+export function playDatabases(entries: readonly Entry[], options: PlayOptions): Promise<number> {
+  return shareRounds(entries, options, {
+    kindOf: ({ engine, hosts }) => `${engine} ${hosts}`,
+    open: ({ engine, hosts }, seed) => DatabaseLab.open(engine, hosts, seed),
+    play: playRound,
+  });
 }
 
 async function playRound(
@@ -112,9 +80,4 @@ async function playRound(
     summary.join('; '),
     typeof remark === 'string' ? [remark, ...problems] : problems,
   );
-}
-
-function print(isOk: boolean, summary: string, details: readonly string[]): boolean {
-  process.stdout.write(`${isOk ? 'ok    ' : 'FAILED'} ${[summary, ...details].join('\n         ')}\n`);
-  return isOk;
 }

@@ -1,5 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
+import { notesSession } from '../files/notes-session.ts';
+
+/** `notes` is the app of the `files` rounds. */
+export type Store = Engine | 'notes';
 
 /** Makes a copy over a slow link last long enough to be interrupted. An empty PostgreSQL is larger than this. */
 const BALLAST_BYTES = 4 * 1024 ** 2;
@@ -15,7 +19,11 @@ export type Session = {
   readonly destroy: () => void;
 };
 
-export const SESSIONS: Readonly<Record<Engine, (url: string) => Promise<Session>>> = { postgresql, redis };
+export const SESSIONS: Readonly<Record<Store, (url: string) => Promise<Session>>> = {
+  postgresql,
+  redis,
+  notes: async (url) => notesSession(url),
+};
 
 /** Whether the server refused a write on a connection that still works. */
 export function isRefusal(error: unknown): boolean {

@@ -1,0 +1,71 @@
+import { longestGapMs, seconds, type Verdict } from '../../../netlab/databases/verdict.ts';
+import type { Cast, FilesLab } from '../../../netlab/files/files-lab.ts';
+import { DRAIN, RELEASE, STOP } from '../../../netlab/files/rounds/planned.ts';
+import { moveTo, type FilesRound } from '../../../netlab/files/rounds/round.ts';
+import { monotonicMs } from '../../../netlab/laptop/plan.ts';
+import { spread } from '../../stats.ts';
+import { COPY_MS, type Figure } from './figure.ts';
+
+type Outcome = Verdict & { readonly downMs: number };
+
+/** A cut comes at a random moment within this time, so that it is not in step with the rounds. */
+const PHASE_MS = 5_000;
+
+const EVENTS: readonly (readonly [name: string, aimMs: number, run: FilesRound['run']])[] = [
+  ['Release', 1_000, RELEASE.run],
+  ['Move to the copy', 3_000, (files, { holder }) => moveTo(files, holder)],
+  ['Move to a host without a copy', 3_000, (files, { third }) => moveTo(files, third)],
+  ['Drain', 3_000, DRAIN.run],
+  ['Planned stop', 3_000, STOP.run],
+];
+
+export async function measurePlanned(files: FilesLab): Promise<readonly Figure[]> {
+  const figures: Figure[] = [];
+  for (const [name, aimMs, run] of EVENTS) {
+    const { downMs, lost } = await measure(files, run);
+    figures.push({
+      name,
+      found: `${seconds(downMs)} without writes, ${lost.length} rows lost`,
+      aim: { text: `${aimMs / 1_000} s, none lost`, isMet: downMs <= aimMs && lost.length === 0 },
+    });
+  }
+  return figures;
+}
+
+export async function measurePowerCuts(files: FilesLab, count: number): Promise<readonly Figure[]> {
+  const cuts: Outcome[] = [];
+  while (cuts.length < count) cuts.push(await measure(files, cutWriter));
+  const down = cuts.map(({ downMs }) => downMs / 1_000);
+  const lost = cuts.map(({ lostMs }) => lostMs / 1_000);
+  return [
+    {
+      name: 'Power cut: time without writes, s',
+      found: spread(down),
+      aim: { text: '45', isMet: Math.max(...down) <= 45 },
+    },
+    {
+      name: 'Power cut: writes lost, s',
+      found: spread(lost),
+      aim: { text: '10', isMet: Math.max(...lost) <= 10 },
+    },
+  ];
+}
+
+async function cutWriter(files: FilesLab, { writer, holder }: Cast): Promise<void> {
+  await files.lab.hold(Math.random() * PHASE_MS);
+  await files.cutPower(writer);
+  await files.servedBy(holder);
+}
+
+async function measure(files: FilesLab, run: FilesRound['run']): Promise<Outcome> {
+  const cast = await files.ready(COPY_MS);
+  await files.written();
+  const since = monotonicMs();
+  await run(files, cast);
+  await files.written();
+  const downMs = longestGapMs(files.clients.acks(since), since);
+  await files.heal();
+  const verdict = await files.check();
+  if (verdict.rivals.length > 0) throw new Error('Two copies acknowledged writes at the same time');
+  return { ...verdict, downMs };
+}

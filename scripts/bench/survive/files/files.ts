@@ -1,0 +1,47 @@
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { FilesLab } from '../../../netlab/files/files-lab.ts';
+import type { Finding } from '../../report.ts';
+import { measureBackups } from './backups.ts';
+import { measurePlanned, measurePowerCuts } from './events.ts';
+import type { Figure } from './figure.ts';
+import { measureIdle, measureRounds } from './rounds.ts';
+
+const USUAL = { files: 10_000, databaseBytes: 200e6, backupBytes: 2e9, watchMs: 60_000, cuts: 3 };
+const LARGE = { files: 100_000, databaseBytes: 2e9, backupBytes: 4e9, watchMs: 180_000, cuts: 1 };
+const QUICK = { files: 1_000, databaseBytes: 20e6, backupBytes: 200e6, watchMs: 20_000, cuts: 1 };
+
+/** Measures a live copy of SQLite and files under steady writes: its cost, moves, power cuts, and then backups. */
+export async function benchSurviveFiles(options: {
+  readonly quick: boolean;
+  readonly large: boolean;
+}): Promise<Finding> {
+  const size = options.quick ? QUICK : options.large ? LARGE : USUAL;
+  const figures: Figure[] = [];
+  const add = (more: readonly Figure[]): void => {
+    for (const { name, found } of more) process.stdout.write(`  ${name}: ${found}\n`);
+    figures.push(...more);
+  };
+  await using files = await FilesLab.open({ hosts: 3, seed: 0, hasDisk: false });
+  try {
+    await files.deploy({ ...size, isTied: false });
+    const writers = files.startWriters();
+    add(await measureRounds(files, size.watchMs));
+    add(await measurePlanned(files));
+    add(await measurePowerCuts(files, size.cuts));
+    writers[Symbol.dispose]();
+    add(await measureIdle(files, size.watchMs / 2));
+    add(await measureBackups(files, size));
+  } catch (cause) {
+    const folder = mkdtempSync(join(tmpdir(), 'kith-survive-files-'));
+    await files.saveLogs(folder);
+    throw new Error(`The benchmark failed. Its logs are in ${folder}`, { cause });
+  }
+  const rows = figures.map(
+    ({ name, found, aim }) =>
+      `| ${name} | ${found} | ${aim === undefined ? '' : `${aim.text}: ${aim.isMet ? 'met' : 'missed'}`} |`,
+  );
+  const head = `| ${size.files.toLocaleString('en')} files and ${size.databaseBytes / 1e6} MB of SQLite | Found | Target |`;
+  return { body: [head, '| --- | --- | --- |', ...rows].join('\n'), aims: [] };
+}
