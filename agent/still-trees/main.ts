@@ -26,7 +26,11 @@ let failure: TreeFailure | undefined;
 
 const timer = setInterval(() => attempt(() => parts?.follower.readEvents()), EVENTS_EVERY_MS);
 parentPort?.on('message', (request: TreeRequest) => {
-  if (request.tag !== 'close') return parentPort?.postMessage(attempt(() => serve(request)), []);
+  if (request.tag !== 'close')
+    return parentPort?.postMessage(
+      attempt(() => serve(request)),
+      [],
+    );
   clearInterval(timer);
   owned.dispose();
   parentPort?.close();

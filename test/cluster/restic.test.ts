@@ -91,3 +91,16 @@ test('restic alone restores a backup, and doctor reports one that has vanished',
   });
   expect(readFileSync(join(out, readdirSync(out).join(), 'note [1]'), 'utf8')).toBe('six');
 });
+
+test('a backup reads the live copy, and has the latest write', SLOW, async () => {
+  await ash.kith(['volumes:replicate', 'data', '--peer', 'birch', '-a', 'notes']);
+  rmSync(join(ash.dir, 'volumes', '.still'), { recursive: true });
+  for (const peer of [ash, birch]) {
+    await expect
+      .poll(() => peer.call('/kith/apps/notes/volumes'), SOON)
+      .toMatchObject([{ live_copy: { age_seconds: expect.any(Number) } }]);
+  }
+  writeNote('longer');
+  expect(await run()).toMatchObject({ error: null, bytes: 3_000_006 });
+  expect(readdirSync(join(ash.dir, 'volumes'))).not.toContain('.still');
+});
