@@ -52,7 +52,7 @@ export class PrivateTree {
   /** Returns `StillTree.ignoresCtime`. */
   build(since: number | null): boolean {
     const { tables, follower, last, home } = this.#parts;
-    this.#ignoresCtime = last.isFrom(since);
+    this.#ignoresCtime = last.choose(since);
     this.#place({ path: TREE, kind: 'folder', id: follower.rootId, folder: '', name: '' }, '');
     const after = (row: number): (Placed & { row: number }) | undefined =>
       tables.get(
@@ -88,8 +88,7 @@ export class PrivateTree {
     const files = tables.each<TreeFile>(
       "SELECT placed.path, seen, firstCtime, ctime FROM placed CROSS JOIN files USING (id) WHERE kind = 'file'",
     );
-    if (at !== null && this.restless.size === 0) last.replace(at, files);
-    else last.renew(files);
+    last.record(this.restless.size === 0 ? at : null, files);
   }
 
   #place(placed: Placed, meta: string): void {

@@ -100,7 +100,7 @@ test('ends with one instant even if each attempt meets a hidden write to another
   expect(discarded).toHaveLength(3);
 });
 
-test('only changed files look changed to the next backup, even after a cancelled one', async () => {
+test('only changed files look changed to the next backup, even after a cancelled one and one to another target', async () => {
   const { source, dir, read } = await volumeWith(`echo 1 | tee same sly; ${AGE} *`);
   const look = (tree: StillTree) => {
     const [same, sly] = ['same', 'sly'].map((name) =>
@@ -118,6 +118,7 @@ test('only changed files look changed to the next backup, even after a cancelled
   };
   await expect(read(cancelled, { since: first.at, signal: cancel.signal })).rejects.toThrow('cancelled');
   expect(existsSync(dir)).toBe(false);
+  await read(look);
   const second = await read(look, { since: first.at });
   expect(second).toMatchObject({ ignoresCtime: true, same: first.same });
   expect(second.sly).not.toBe(first.sly);
