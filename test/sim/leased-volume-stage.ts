@@ -116,12 +116,12 @@ function strike(stage: LeasedVolumeStage, writer: SimPeer): void {
   const { random } = stage.sim;
   const ms = random.between(5_000, 70_000);
   const how = random.pick(['split', 'amnesia', 'adopt', 'freeze', 'suspend', 'kill', 'none'] as const);
-  if (['split', 'amnesia', 'adopt'].includes(how)) stage.split([writer]);
+  if (how === 'split' || how === 'amnesia' || how === 'adopt') stage.split([writer]);
   if (how === 'freeze') writer.stall(ms);
   if (how === 'suspend') writer.suspend(ms);
   if (how === 'kill') writer.crash('agent-down');
   for (const share of [0.2, 0.3, 0.5]) {
-    if (random.chance(0.5)) stage.seize(random.pick(stage.sim.members()));
+    if (random.chance(0.5)) stage.seize(random.pick(stage.sim.members()) ?? writer);
     stage.run(Math.floor(ms * share));
     if (how === 'amnesia' && share === 0.2)
       restartAgents(stage.sim.members().filter((peer) => peer !== writer));
