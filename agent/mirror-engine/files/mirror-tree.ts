@@ -1,4 +1,4 @@
-import { chmodSync, closeSync, fsyncSync, openSync } from 'node:fs';
+import { chmodSync, closeSync, fsyncSync, lstatSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { mayChangeOwners } from '../../lib/processes/capabilities.ts';
 import { openHandle, openRoot, pathIn, pathOf } from '../../lib/volume-files/handles.ts';
@@ -64,7 +64,9 @@ export class MirrorTree implements Disposable {
   }
 
   #openTop(id: number): number | null {
-    return id === ROOT ? openRoot(this.#root) : openHandle(this.#stage, `${id}`);
+    if (id === ROOT) return openRoot(this.#root);
+    // Most nodes are not staged, and a failed `open` costs an exception.
+    return lstatSync(this.staged(id), { throwIfNoEntry: false }) ? openHandle(this.#stage, `${id}`) : null;
   }
 
   #folder(id: number): number {
