@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import type { Stats } from 'node:fs';
-import { lchown, mkdir, rename } from 'node:fs/promises';
+import { lchown, lstat, mkdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { PlatformError } from '../../src/errors.ts';
@@ -33,6 +33,12 @@ export async function swapEntries({ staged, live, trash }: Trees, paths: readonl
   }
   await promisify(execFile)('sync', ['-f', live]);
   undo.move();
+}
+
+/** Gives the staged files to the owner of the live folder. */
+export async function ownLike(staged: string, live: string): Promise<void> {
+  const { uid, gid } = await lstat(live);
+  if (mayChangeOwners()) await promisify(execFile)('chown', ['-hR', '--', `+${uid}:+${gid}`, staged]);
 }
 
 /** @throws PlatformError `conflict` if a link or a file stands where a path needs a folder */

@@ -2,9 +2,13 @@ import { randomBytes } from 'node:crypto';
 import type { VolumeId } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { FillFolder, ScratchFolder, VolumeRef, VolumeRestores } from '../../src/interfaces/volumes.ts';
-import { mustHaveFolders, swapEntries } from './swap-entries.ts';
+import { mustHaveFolders, swapEntries, ownLike } from './swap-entries.ts';
 import type { VolumeFolders } from './volume-folders.ts';
 import type { VolumeWork } from './volume-work.ts';
+import type { View } from '../../src/ledger/view.ts';
+import { usersOf } from '../../src/ledger/volumes/shares.ts';
+import { slugFor } from '../../src/ledger/releases/type-images.ts';
+import type { OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
 
 /** The author of commands that the agent issues itself. */
 const SELF = { user: 'kith', request: null } as const;
@@ -42,11 +46,14 @@ export class VolumeRestoring implements VolumeRestores {
 
   replacePaths(ref: VolumeRef, key: string, fill: FillFolder<readonly string[]>): Promise<void> {
     return this.#work.alone(ref, `restore ${key}`, async () => {
-      const { folders } = this.#parts;
+      const { localPeer, folders } = this.#parts;
       await using staged = await folders.scratch();
       const paths = await this.#fill(ref.volume, staged.path, fill);
+      const owned = this.#work.must(ref);
+      const live = folders.path(ref.volume, owned.volume.place.copy);
+      if (hasOneOwner(localPeer.view(), owned)) await ownLike(staged.path, live);
       // Avoids stopping the dynos for nothing. The check that counts comes under the hold.
-      await mustHaveFolders(folders.path(ref.volume, this.#work.must(ref).volume.place.copy), paths);
+      await mustHaveFolders(live, paths);
       await this.#work.held(ref, 'restore', ({ id, place }) =>
         swapEntries(
           { staged: staged.path, live: folders.path(id, place.copy), trash: folders.replacedPath(id) },
@@ -83,4 +90,16 @@ export class VolumeRestoring implements VolumeRestores {
       this.#work.say(volume, null);
     }
   }
+}
+
+/** Dynos of slugs own all of their volume, under an id that may differ from the backup's. Images choose their own users. */
+function hasOneOwner(view: View, owned: OwnedVolume): boolean {
+  const users = usersOf(view, owned.app, owned.volume);
+  return (
+    users.length > 0 &&
+    users.every(({ app, type }) => {
+      const slug = app.current === null ? null : app.releases.get(app.current)?.slug;
+      return slug != null && slugFor(slug, type).format !== 'image';
+    })
+  );
 }

@@ -14,7 +14,7 @@ import {
 import { missingBlobs } from '../../src/backups/obstacles.ts';
 import { restoredLedger } from '../../src/backups/restored-ledger.ts';
 import { resetIfSupported, RESTORE_TOO_OLD } from '../../src/databases/postgres-reset-support.ts';
-import type { AddonId, VolumeId } from '../../src/ids.ts';
+import type { AddonId, VolumeId, BackupId } from '../../src/ids.ts';
 import { applyOps, emptyFold } from '../../src/ledger/fold.ts';
 import { emptyLedger, withStoredOps } from '../../src/ledger/ledger.ts';
 import { planVolumes, type VolumeStep } from '../../src/volumes/plan-volumes.ts';
@@ -29,6 +29,9 @@ import {
   type Recovering,
 } from '../../src/ledger/volumes/recovery.ts';
 import type { DatabaseRecovery, RecoveryProgress } from '../../src/ledger/volumes/recovery-types.ts';
+import { mustFindVolume } from '../../src/api/volume.ts';
+import { planRecovery } from '../../src/backups/plan-recovery.ts';
+import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 
 const REF = { app: appId(1), volume: appId(2) as string as VolumeId };
 const [OLD, NEW] = ['a'.repeat(16), 'b'.repeat(16)];
@@ -62,6 +65,7 @@ test('a host that returns after a recovery gives up its copy and its hold', () =
 test('a backup by any member restores all writes, and so does a backup of the restored cluster', () => {
   const [a, b] = withVolume();
   a.run({ type: 'upgrade.set', target: { id: appId(3), version: '0.0.1', bundles: {}, mayDowngrade: true } });
+  a.run({ type: 'volume.mirror', ...REF, wish: { isOn: true, peer: b.id, failover: 'auto' } });
   a.run(setConfig({ A: '1' }));
   b.run(setConfig({ B: '2' }));
   sync(a, b);
@@ -84,6 +88,53 @@ test('a backup by any member restores all writes, and so does a backup of the re
   expect(view.waiting).toBe(0);
   expect(new Map(view.apps.get(REF.app)?.releases)).toEqual(new Map(a.app().releases));
   expect(view.apps.get(REF.app)?.volumes.get(REF.volume)?.place.peer).toBe(third.peer);
+  expect(view.apps.get(REF.app)?.volumes.get(REF.volume)?.mirror).toMatchObject({
+    peer: null,
+    failover: 'manual',
+  });
+});
+
+test.each([
+  ['a mirror that is newer than the backup', 300, 'alive', null, 'mirror'],
+  ['a mirror whose rounded age only seems older', 660, 'alive', null, 'mirror'],
+  ['a backup that is newer than the mirror', 900, 'alive', null, 'backup'],
+  ['a backup that the user names', 300, 'alive', '1f0c22ab', 'backup'],
+  ['a backup if the mirror is incomplete', undefined, 'alive', null, 'backup'],
+  ["nothing while the mirror's host is off", 300, 'down', null, 'refused'],
+] as const)('a recovery chooses %s', (_name, ageSeconds, verdict, backup, tag) => {
+  const [a, b] = withVolume();
+  a.run({
+    type: 'volume.backup',
+    ...REF,
+    backup: '1f0c22ab' as BackupId,
+    kept: { peer: b.id, archive: blobId('files'), bytes: 1 },
+  });
+  a.run({ type: 'volume.mirror', ...REF, wish: { isOn: true, peer: null, failover: 'manual' } });
+  const seats = {
+    primary: { peer: a.id, copy: OLD, slot: 1 },
+    follower: { peer: b.id, copy: NEW, slot: 2 },
+  } as const;
+  const roles = {
+    ...seats,
+    term: 0,
+    founder: OLD,
+    version: 1,
+    epoch: 1,
+    cause: 'start',
+    isInSync: false,
+    witness: null,
+    overruled: [],
+  } as const;
+  a.run({
+    type: 'volume.mirror-roles',
+    ...REF,
+    base: mustFindVolume(a.app(), 'data').mirror?.base ?? '',
+    roles,
+  });
+  const holder = { peer: b.id, verdict, facts: { mirrors: { [REF.volume]: { copy: NEW, ageSeconds } } } };
+  const present = { peers: [holder as unknown as PeerStatus], now: NOON + 630_000 };
+  const owned = { app: a.app(), volume: mustFindVolume(a.app(), 'data') };
+  expect(planRecovery(a.view, present, owned, { backup }).tag).toBe(tag);
 });
 
 test('names a git history and a stack image that may be on a host that is off', () => {

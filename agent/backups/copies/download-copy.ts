@@ -1,5 +1,7 @@
+import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { BACKUP_SECRETS, type CopyPart, type DataSource } from '../../../src/interfaces/backups.ts';
 import { packedFolder } from '../../lib/archives/volume-tar.ts';
 import { entryIn } from '../../lib/files/entry-in.ts';
@@ -18,7 +20,18 @@ export function downloadCopy(parts: BackupParts, source: DataSource, part: CopyP
   const archive = readCopy(parts, source, null);
   return passphrase === null
     ? archive
-    : sealStream(archive, parts.localPeer.open('cluster', BACKUP_SECRETS.passphrase, passphrase));
+    : sealedOnceReadable(archive, parts.localPeer.open('cluster', BACKUP_SECRETS.passphrase, passphrase));
+}
+
+/** The seal's header would start the response, and a failure of restic could then no longer be reported. */
+async function* sealedOnceReadable(archive: Chunks, passphrase: string): Chunks {
+  const plain = Readable.from(archive, { objectMode: false }).on('error', () => undefined);
+  try {
+    await once(plain, 'readable');
+    yield* sealStream(plain, passphrase);
+  } finally {
+    plain.destroy();
+  }
 }
 
 async function* downloadPath(
@@ -36,7 +49,6 @@ async function* downloadPath(
     present.push(each);
     isOneFile &&= each === path && entry.stats.isFile();
   }
-  if (isOneFile) return yield* createReadStream(join(folder.path, path));
-  onPacking();
-  yield* packedFolder(folder.path, present);
+  if (!isOneFile) onPacking();
+  yield* isOneFile ? createReadStream(join(folder.path, path)) : packedFolder(folder.path, present);
 }
