@@ -1,4 +1,8 @@
-import { describeFailover, describeLiveCopy } from '../../src/api/survival/describe-live-copy.ts';
+import {
+  describeFailover,
+  describeLiveCopy,
+  NOT_CONFIRMED,
+} from '../../src/api/survival/describe-live-copy.ts';
 import type { ReplicatedResource, VolumeResource } from '../../src/api/volume.ts';
 import type { Client } from './api/client.ts';
 import { poll } from './api/poll.ts';
@@ -15,8 +19,8 @@ type Wish = {
 
 /** The agent retries failed rounds, so a short fault does not end the wait. */
 const FAULT_MS_MAX = 30_000;
-/** A third host confirms a copy shortly after it is complete. */
-const WITNESS_MS_MAX = 10_000;
+/** A first lease can take 30 s, and the dynos then restart. */
+const CONFIRM_MS_MAX = 60_000;
 
 export function requestLiveCopy(
   api: Client,
@@ -51,10 +55,12 @@ export function awaitLiveCopy(
     const fault = copy.state === 'unreachable' ? `"${copy.peer?.name}" is not reachable` : copy.problem;
     if (fault === null) healthyAt = now;
     if (now - healthyAt > FAULT_MS_MAX) throw new CliError(`Cannot copy "${name}" now: ${fault}`, { hint });
-    update(fault ?? describeLiveCopy(copy), { isLogged: true });
+    const progress =
+      copy.why_no_failover === NOT_CONFIRMED ? 'preparing its failover' : describeLiveCopy(copy);
+    update(fault ?? progress, { isLogged: true });
     const isPlaced = peer === undefined || peer === copy.peer?.id || peer === volume.peer.id;
     if (isPlaced && copy.age_seconds !== null && fault === null)
-      return copy.why_no_failover === null || now - incompleteAt > WITNESS_MS_MAX ? volume : null;
+      return copy.why_no_failover !== NOT_CONFIRMED || now - incompleteAt > CONFIRM_MS_MAX ? volume : null;
     incompleteAt = now;
     return null;
   };

@@ -8,8 +8,9 @@ import type { AppRef } from './app.ts';
 import { isoTime } from './time.ts';
 import { peerRef } from './peer-names.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
-import { liveCopyOf, type LiveCopyResource } from './survival/live-copy.ts';
+import { liveCopyOf } from './survival/live-copy.ts';
 import type { OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
+import type { LiveCopyResource } from './survival/live-copy-types.ts';
 
 /** Dynos that mount the volume run only while it is `ready`. */
 export type VolumeState = 'ready' | 'moving' | 'backing-up' | 'restoring' | 'arriving' | 'lost';

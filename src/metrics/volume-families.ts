@@ -1,12 +1,9 @@
 import type { DataLoss } from '../api/survival/loss-types.ts';
 import { family, type Labels, type Point } from './exposition.ts';
+import type { LiveCopyResource } from '../api/survival/live-copy-types.ts';
 
 type WatchedVolume = Pick<DataLoss, 'app' | 'name'> & {
-  readonly live_copy?: {
-    readonly state: string;
-    readonly age_seconds: number | null;
-    readonly fails_over: boolean;
-  };
+  readonly live_copy?: LiveCopyResource;
 };
 
 /** What the caller may view. */

@@ -10,9 +10,10 @@ import type { WatchedServer } from '../servers/watched-servers.ts';
 import { ownedVolumes } from '../volume.ts';
 import { describeLiveCopy } from './describe-live-copy.ts';
 import { listNames } from './describe-loss.ts';
-import { hostCount, isAlive, liveCopyOf, type LiveCopyResource } from './live-copy.ts';
+import { hostCount, isAlive, liveCopyOf } from './live-copy.ts';
 import type { DataLoss, HostLoss } from './loss-types.ts';
 import { takeoverOf } from './takeover.ts';
+import type { LiveCopyResource } from './live-copy-types.ts';
 
 /** Reports data that depends on one host. None of this is an error, because scripts rely on the exit status of `doctor`. */
 export function copyProblems(
@@ -82,7 +83,7 @@ export function liveCopyProblem(
     id: 'live_copy_no_failover',
     severity: 'warning',
     message: `The volume "${name}" of "${app.name}" would not fail over, because ${copy.why_no_failover}`,
-    hint: `Fix that, and repeat \`kith volumes:replicate ${name} -a ${app.name}\`. To do without, add --failover manual`,
+    hint: `See "Automatic failover" in docs/live-copies.md. To do without it, run \`kith volumes:replicate ${name} --failover manual -a ${app.name}\``,
   };
 }
 
@@ -124,7 +125,7 @@ function strandedProblems(
       id: 'live_copy_available',
       severity: 'warning',
       message: `The volume "${volume.name}" of "${app.name}" is on "${host}", which is not reachable. Its live copy on "${copy.peer?.name}" is ${formatDuration(copy.age_seconds * 1_000)} old`,
-      hint: `Start "${host}", which loses nothing. To go on with the copy, run \`kith volumes:recover ${volume.name} -a ${app.name}\``,
+      hint: `${copy.fails_over ? 'Unless the copy takes over within a minute, start' : 'Start'} "${host}", which loses nothing. To go on with the copy, run \`kith volumes:recover ${volume.name} -a ${app.name}\``,
     },
   ];
 }

@@ -1,29 +1,13 @@
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { View } from '../../ledger/view.ts';
 import { failsOver, writerOf } from '../../ledger/volumes/holders.ts';
-import type { MirrorWish } from '../../ledger/volumes/mirror-types.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { whyNoFailover, whyNoMirror, whyNotMirrorOn, whyNotRunOn } from '../../mirrors/mirror-hosts.ts';
 import { mirrorStatus, type MirrorStatus } from '../../mirrors/mirror-status.ts';
 import { peerRef } from '../peer-names.ts';
 import type { PeerId } from '../../ids.ts';
-
-export type LiveCopyResource = {
-  /** Only a `current` or `stale` copy is complete. A `waiting` one has no host yet. */
-  readonly state: 'waiting' | 'copying' | 'current' | 'stale' | 'unreachable';
-  readonly peer: { readonly id: string; readonly name: string } | null;
-  readonly failover: MirrorWish['failover'];
-  /** An upper bound. Null unless the copy is complete and its host is reachable. */
-  readonly age_seconds: number | null;
-  /** The progress of a long round. */
-  readonly sent_bytes: number | null;
-  /** Why no host takes the copy, or why the last round failed. */
-  readonly problem: string | null;
-  /** Whether the copy would take over by itself if the volume's host died now. */
-  readonly fails_over: boolean;
-  /** Why it would not, although `failover` is `auto`. */
-  readonly why_no_failover: string | null;
-};
+import { NOT_CONFIRMED } from './describe-live-copy.ts';
+import type { LiveCopyResource } from './live-copy-types.ts';
 
 /** The writer, the holder of the mirror, and a witness. */
 export const FAILOVER_HOSTS_MIN = 3;
@@ -87,5 +71,5 @@ function whyStays(
   if (others.length <= hosts / 2) return 'the other reachable hosts are not a majority';
   const roles = owned.volume.mirror?.roles;
   const hasWitness = roles?.isInSync === true && others.some(({ peer }) => peer === roles.witness);
-  return hasWitness ? null : 'no third host has confirmed the copy yet';
+  return hasWitness ? null : NOT_CONFIRMED;
 }

@@ -1,0 +1,18 @@
+import type { MirrorWish } from '../../ledger/volumes/mirror-types.ts';
+
+export type LiveCopyResource = {
+  /** Only a `current` or `stale` copy is complete. A `waiting` one has no host yet. */
+  readonly state: 'waiting' | 'copying' | 'current' | 'stale' | 'unreachable';
+  readonly peer: { readonly id: string; readonly name: string } | null;
+  readonly failover: MirrorWish['failover'];
+  /** An upper bound. Null unless the copy is complete and its host is reachable. */
+  readonly age_seconds: number | null;
+  /** The progress of a long round. */
+  readonly sent_bytes: number | null;
+  /** Why no host takes the copy, or why the last round failed. */
+  readonly problem: string | null;
+  /** Whether the copy would take over by itself if the volume's host died now. */
+  readonly fails_over: boolean;
+  /** Why it would not, although `failover` is `auto`. */
+  readonly why_no_failover: string | null;
+};
