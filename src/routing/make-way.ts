@@ -8,8 +8,10 @@ import type { ResponseHead } from './response-head.ts';
 import { READ_ONLY } from './reuse.ts';
 
 const EVENTS = /^(text\/event-stream|multipart\/x-mixed-replace)/i;
+const MEDIA = /^(video|audio)\//i;
 /** These types carry both single answers and endless streams. */
-const MESSAGES = /^application\/(grpc|connect\+|(x-)?ndjson|json-seq|stream\+json)/i;
+const CALLS = /^application\/(grpc|connect\+)/i;
+const JSON_LINES = /^application\/((x-)?ndjson|json-seq|stream\+json)/i;
 const QUIET_MS = 500;
 const STALLED_MS = 2_000;
 /** A response without a length is a stream if it stays this slow for this long. */
@@ -23,8 +25,9 @@ export type OpenRequest = {
   /** The client has sent its whole body. */
   readonly isSent: boolean;
   readonly response: (Head & Pick<ResponseHead, 'status' | 'body'>) | null;
-  readonly responseBytes: number;
-  /** The client reads more slowly than the dyno writes. */
+  /** Of both bodies. */
+  readonly bytes: number;
+  /** One side reads more slowly than the other writes. */
   readonly isBlocked: boolean;
   readonly ageMs: number;
   readonly quietMs: number;
@@ -37,9 +40,8 @@ export function makeWay(open: OpenRequest): 'wait' | 'repeat' | 'end' {
   if (ageMs < STALLED_MS) return 'wait';
   // A long poll looks like a slow page. Both get their answer this way.
   if (READ_ONLY.has(request.method) && request.body === 0) return 'repeat';
-  return !isSent && request.body === 'chunked' && /^application\/grpc/i.test(typeOf(request))
-    ? 'end'
-    : 'wait';
+  const isCallOpen = !isSent && request.body === 'chunked' && CALLS.test(typeOf(request));
+  return isCallOpen && hasTrickled(open, STALLED_MS) ? 'end' : 'wait';
 }
 
 /** Whether to close a TCP connection. If the client spoke last, it may be waiting for an answer. */
@@ -48,16 +50,19 @@ export function isIdleConnection(quietMs: number, hasClientSpokenLast: boolean):
 }
 
 function isStream(open: OpenRequest, response: NonNullable<OpenRequest['response']>): boolean {
-  const { request, responseBytes, isBlocked, ageMs, quietMs } = open;
-  // A video player stops reading once its buffer is full, and asks for the rest if the connection breaks.
-  if (response.status === 206) return isBlocked && quietMs >= STALLED_MS;
+  const { request, isBlocked, quietMs } = open;
+  const type = typeOf(response);
+  // A player stops reading once its buffer is full, and asks for the rest if the connection breaks.
+  if (response.status === 206) return MEDIA.test(type) && isBlocked && quietMs >= STALLED_MS;
   if (typeof response.body === 'number') return false;
-  if (EVENTS.test(typeOf(response))) return true;
-  if (isBlocked) return false;
-  const isSlow = responseBytes < ageMs * TRICKLE.bytesPerMs;
-  if (MESSAGES.test(typeOf(response))) return ageMs >= STALLED_MS && (isSlow || quietMs >= QUIET_MS);
-  const limitMs = READ_ONLY.has(request.method) ? TRICKLE.readMs : TRICKLE.writeMs;
-  return (isSlow ? ageMs : quietMs) >= limitMs;
+  if (CALLS.test(type)) return hasTrickled(open, STALLED_MS);
+  // Chat replies and progress reports end by themselves, and no browser asks for them again.
+  if (!READ_ONLY.has(request.method)) return hasTrickled(open, TRICKLE.writeMs);
+  return EVENTS.test(type) || hasTrickled(open, JSON_LINES.test(type) ? STALLED_MS : TRICKLE.readMs);
+}
+
+function hasTrickled({ bytes, isBlocked, ageMs, quietMs }: OpenRequest, limitMs: number): boolean {
+  return !isBlocked && (bytes < ageMs * TRICKLE.bytesPerMs ? ageMs : quietMs) >= limitMs;
 }
 
 function typeOf({ headers }: Head): string {

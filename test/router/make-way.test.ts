@@ -117,11 +117,42 @@ test.each<[string, string, Partial<OpenRequest>]>([
   ['an upload', 'wait', { request: post('image/png'), isSent: false }],
   ['a stalled download', 'wait', { response: answer('video/mp4', 1e9), isBlocked: true }],
   ['a paused video', 'end', { response: answer('video/mp4', 1e9, 206), isBlocked: true }],
+  [
+    'a resumed download on a slow link',
+    'wait',
+    { response: answer('application/zip', 1e9, 206), isBlocked: true },
+  ],
+  ['a gRPC upload', 'wait', { request: post('application/grpc'), isSent: false, bytes: 1e8, quietMs: 0 }],
+  [
+    'a gRPC upload to a busy dyno',
+    'wait',
+    { request: post('application/grpc'), isSent: false, isBlocked: true },
+  ],
+  [
+    'a chat reply in events',
+    'wait',
+    { request: post('application/json'), response: answer('text/event-stream'), quietMs: 100 },
+  ],
+  [
+    'a chat reply in JSON lines',
+    'wait',
+    { request: post('application/json'), response: answer('application/x-ndjson'), quietMs: 100 },
+  ],
+  [
+    'a subscription by POST',
+    'end',
+    { request: post('application/json'), response: answer('text/event-stream'), ageMs: 60_000 },
+  ],
+  [
+    'a JSON export between two queries',
+    'wait',
+    { response: answer('application/x-ndjson'), bytes: 1e8, quietMs: 900 },
+  ],
   ['a page that is sent in parts', 'wait', { response: answer('text/html') }],
   ['a followed log', 'end', { response: answer('text/plain'), ageMs: 60_000, quietMs: 0 }],
-  ['a long export', 'wait', { response: answer('text/csv'), ageMs: 60_000, responseBytes: 1e8 }],
+  ['a long export', 'wait', { response: answer('text/csv'), ageMs: 60_000, bytes: 1e8 }],
 ])('the rule for %s is to %s', (_name, way, fields) => {
   const request = { method: 'GET', headers: [], body: 0 };
-  const pace = { responseBytes: 100, isBlocked: false, ageMs: 5_000, quietMs: 5_000 };
+  const pace = { bytes: 100, isBlocked: false, ageMs: 5_000, quietMs: 5_000 };
   expect(makeWay({ request, response: null, isSent: true, ...pace, ...fields })).toBe(way);
 });

@@ -233,10 +233,10 @@ export class Exchange implements Responder, DispatchOwner, Timed {
       request: this.#head,
       isSent: this.#request.isDone,
       response: isResponding ? this.#response.head : null,
-      responseBytes: this.#response.bytes,
-      isBlocked: this.#response.isBlocked,
+      bytes: this.#request.bytes + this.#response.bytes,
+      isBlocked: this.#response.isBlocked || !(this.#request.isDone || this.#request.isWaiting),
       ageMs: now - (attempt.sentAt ?? now),
-      quietMs: isResponding ? now - (this.dueAt - this.#plan.idleMs) : 0,
+      quietMs: isResponding || !this.#request.isDone ? now - (this.dueAt - this.#plan.idleMs) : 0,
     });
     // After `no-such-dyno`, a near router of any version holds the request for the next dyno.
     if (way !== 'wait') this.fail(way === 'repeat' ? 'no-such-dyno' : 'interrupted');

@@ -17,6 +17,8 @@ export class RequestRelay {
   #isBlocked = false;
   /** The whole request has been received. */
   isDone: boolean;
+  /** Body bytes received. */
+  bytes = 0;
 
   constructor(inbound: Inbound, head: RequestHead, plan: Plan, replayBytesMax: number) {
     this.#inbound = inbound;
@@ -59,6 +61,7 @@ export class RequestRelay {
   }
 
   push(chunk: Buffer): void {
+    this.bytes += chunk.length;
     if (this.#isAccepted && !this.#plan.mayRepeat) this.#replay.forget();
     this.#replay.push(chunk);
     if (this.#isAccepted && this.#replay.isFull) this.#replay.forget();
