@@ -1,11 +1,12 @@
 import {
   closeSync,
   constants,
+  existsSync,
   fchmodSync,
-  lstatSync,
   mkdirSync,
   openSync,
   readFileSync,
+  rmSync,
   symlinkSync,
   writeFileSync,
   writeSync,
@@ -36,7 +37,7 @@ export class LeaseFiles {
 
   /** Overwrites the file in place, because it may be mounted into a container. */
   extend(dyno: DynoId, untilUptimeMs: number): void {
-    if (lstatSync(this.path(dyno), { throwIfNoEntry: false }) === undefined) this.#create(dyno);
+    if (!existsSync(this.path(dyno))) this.#create(dyno);
     const file = openSync(this.path(dyno), constants.O_WRONLY | constants.O_CREAT);
     try {
       const until = Math.floor(untilUptimeMs);
@@ -64,6 +65,8 @@ export class LeaseFiles {
 
   #create(dyno: DynoId): void {
     mkdirSync(this.#dir, { recursive: true, mode: 0o700 });
+    // systemd empties its folder when the service fails, which leaves a broken link.
+    rmSync(this.path(dyno), { force: true });
     if (this.#memoryDir === null) return;
     try {
       mkdirSync(this.#memoryDir, { recursive: true, mode: 0o700 });
@@ -75,8 +78,11 @@ export class LeaseFiles {
   }
 }
 
-/** An ordinary user has none: systemd empties their files in /run/user and /dev/shm when they log out. */
+/**
+ * An ordinary user has none: systemd empties their files in /run/user and /dev/shm when they log out. Without systemd,
+ * root may be in a container, whose /run the Docker Engine cannot see.
+ */
 function findMemoryDir(): string | null {
   if (process.env['RUNTIME_DIRECTORY'] === SERVICE_DIR) return `${SERVICE_DIR}/leases`;
-  return process.getuid?.() === 0 ? '/run/kith-leases' : null;
+  return process.getuid?.() === 0 && existsSync('/run/systemd/system') ? '/run/kith-leases' : null;
 }

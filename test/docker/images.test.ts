@@ -175,7 +175,7 @@ test('exec and copy work in dynos that run a container image', async () => {
 });
 
 test('kills an image dyno when its lease ends', async () => {
-  const leases = new LeaseFiles(join(dir.path, 'leases'));
+  const leases = new LeaseFiles(join(dir.path, 'leases'), join(dir.path, 'run'));
   const spec = dynoSpec(await makeImage({}), 'echo ready; kill -STOP $$');
   leases.extend(spec.dyno, (uptime() + 600) * 1_000);
   await runtime.start({ ...spec, leaseFile: leases.path(spec.dyno) });
