@@ -39,6 +39,7 @@ import { resticVersion } from '../lib/processes/restic-version.ts';
 import { localFiles } from './restic/open-files.ts';
 import { servePeerFiles } from './restic/peer-files.ts';
 import { repositoryOf, whyNoRestic } from './restic/restic-hosts.ts';
+import { dropLeftovers } from './temporary-blob.ts';
 import { freeSpace } from './restic/upkeep.ts';
 import { dispatchBackup, watchSchedule } from './dispatch-backup.ts';
 import type { SavedCopy } from '../../src/ledger/backups/copy-types.ts';
@@ -63,6 +64,9 @@ export class AgentBackups implements Backups {
 
   serve(): void {
     serveStream(this.#parts.mesh, backupService, (request) => this.#answer(request));
+    dropLeftovers(this.#parts).catch((err: unknown) =>
+      this.#parts.log.warn({ err }, 'failed to remove what a killed backup left'),
+    );
     servePeerFiles(this.#parts, (place) => localFiles(this.#parts, place));
   }
 

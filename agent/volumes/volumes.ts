@@ -192,7 +192,7 @@ export class AgentVolumes implements Volumes {
       case 'move':
         return this.#copying.move({ app, volume }, asked.to);
       case 'backup':
-        return this.#copying.backup({ app, volume });
+        return this.#backUpFor(from, { app, volume });
       case 'cancel':
         return this.#copying.cancelBackup(volume);
       case 'store':
@@ -210,6 +210,18 @@ export class AgentVolumes implements Volumes {
       default:
         return assertNever(asked);
     }
+  }
+
+  async #backUpFor(asker: PeerId, volume: VolumeRef): Promise<VolumeBackup> {
+    const { localPeer, blobs, tasks, closing } = this.#parts;
+    const made = await this.#copying.backup(volume);
+    const isOver = (): boolean =>
+      !blobs.has(made.archive) ||
+      localPeer.peers().some((each) => each.peer === asker && ['down', 'gone'].includes(each.verdict));
+    tasks.run('drop the archive of a dead peer', async () => {
+      if (await localPeer.when(isOver, { withinMs: COPY_MS, signal: closing })) await this.drop(made.archive);
+    });
+    return made;
   }
 
   async #ask<Reply>(

@@ -1,0 +1,58 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect, test } from 'vitest';
+import { BucketFiles } from '../../agent/backups/restic/bucket-files.ts';
+import { DirectoryFiles } from '../../agent/backups/restic/directory-files.ts';
+import { startRestServer } from '../../agent/backups/restic/rest-server.ts';
+import { nextCheck } from '../../src/backups/restic-rules.ts';
+import type { BackupRun } from '../../src/ledger/backups/backup-types.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
+
+const DAY_MS = 24 * 3_600_000;
+
+test('the server for restic needs its secret, and never shows an unmounted disk as empty', async () => {
+  await using dir = await tempDir();
+  const files = new DirectoryFiles(dir.path, () => Promise.reject(new Error('not mounted')));
+  using server = await startRestServer(files, () => undefined);
+  const { origin, username, password } = new URL(server.url.slice('rest:'.length));
+  const headers = { authorization: `Basic ${btoa(`${username}:${password}`)}` };
+  expect((await fetch(`${origin}/snapshots/`)).status).toBe(401);
+  expect((await fetch(`${origin}/snapshots/`, { headers })).status).toBe(500);
+  expect((await fetch(`${origin}/keys/other`, { headers })).status).toBe(404);
+});
+
+test('lists all pages of a bucket that is named in the host, and rejects a list that breaks off', async () => {
+  const entry = (digit: string): string =>
+    `<Contents><Key>home/r/data/${digit.repeat(64)}</Key><Size>${digit}</Size></Contents>`;
+  const more = '<IsTruncated>true</IsTruncated>';
+  const pages: Record<string, string> = {
+    'home/.kith-backups': '<Key>home/.kith-backups</Key>',
+    'home/r/data/': `${entry('1')}${more}<NextContinuationToken>a+b=</NextContinuationToken>`,
+    'a+b=': entry('2'),
+    'home/r/snapshots/': more,
+  };
+  await using server = createServer((request, response) => {
+    const query = new URLSearchParams(request.url?.split('?')[1]);
+    const page = pages[query.get('continuation-token') ?? query.get('prefix') ?? ''];
+    response.writeHead(page === undefined ? 404 : 200).end(`<ListBucketResult>${page}</ListBucketResult>`);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/home`;
+  const bucket = { url, region: 'home', keyId: 'id', secret: 'secret', signal: new AbortController().signal };
+  const files = new BucketFiles({ ...bucket, rules: { allowed: ['127.0.0.1'] } }, 'r');
+  expect(await files.list('data')).toMatchObject([{ size: 1 }, { size: 2 }]);
+  await expect(files.list('snapshots')).rejects.toThrow('incomplete list');
+});
+
+test.each([
+  ['waits for a week', 1, null, 3, null],
+  ['reads the next part', 1, null, 7, '2/3'],
+  ['starts over after the last part', 3, null, 7, '1/3'],
+  ['repeats a failed part at once', 1, 'damaged', 0, '2/3'],
+])('the check of a repository %s', (_name, passed, error, days, subset) => {
+  const run = { file: { name: 'r', bytes: 5 * 1024 ** 3, restic: {} } } as BackupRun;
+  const checks = new Map([['s', { schedule: 's', repository: 'r', at: 0, passed, error }]]);
+  const backups = { checks, runs: [run], schedules: new Map() };
+  expect(nextCheck({ backups }, 's', 'r', days * DAY_MS).subset).toBe(subset);
+});
