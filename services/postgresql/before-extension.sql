@@ -37,7 +37,8 @@ BEGIN
 
   -- PostGIS's script is too large for a check by names, so the app must have no code that a name could resolve to.
   -- Triggers, rules and defaults run only if the script uses their relation.
-  IF '@name@' = 'postgis' THEN
+  -- An admin's restore of a backup gets only the check by names.
+  IF '@name@' = 'postgis' AND '@asker@' <> 'admin' THEN
     SELECT pg_describe_object(catalog, id, 0) INTO obstacle FROM (
       SELECT tableoid, oid, proowner FROM pg_proc WHERE prorettype <> 'trigger'::regtype OR pronargs > 0
       UNION ALL SELECT tableoid, oid, oprowner FROM pg_operator

@@ -97,3 +97,17 @@ test(
     expect(await copy.sql('SELECT FROM spatial_ref_sys WHERE srid = 990001')).toHaveLength(1);
   },
 );
+
+test(
+  "creates PostGIS beside an app's functions for a backup, but not for an upload",
+  { tags: ['postgis'] },
+  async () => {
+    const [source, target] = [await newAddon(), await newAddon()];
+    await source.asAdmin('CREATE EXTENSION postgis');
+    await target.sql("CREATE FUNCTION mine() RETURNS int LANGUAGE sql AS 'SELECT 1'");
+    const dump = await source.dump();
+    await expect(target.restore(dump)).rejects.toThrow('beside your');
+    await target.refill(dump);
+    expect(await target.sql('SELECT mine(), postgis_version()')).toHaveLength(1);
+  },
+);

@@ -68,7 +68,9 @@ export async function restoreAddon(
       async () =>
         void (await admin.inside(database, AbortSignal.timeout(CLEAN_UP_MS), drop).catch(() => null)),
     );
-    await admin.inside(database, signal, (client) => makeCreator(client, creator, delegated));
+    // Only admins restore backups. An app's rollback resets, and the trash fills a database that no app can use yet.
+    const asker = isOwnDump && !resets ? 'admin' : 'app';
+    await admin.inside(database, signal, (client) => makeCreator(client, creator, delegated, asker));
   }
   await restoreDatabase(place, joined(contents.edited(edit), tail), signal, resets);
 }
@@ -79,11 +81,16 @@ async function isSuperuser(client: Client): Promise<boolean> {
   );
 }
 
-async function makeCreator(client: Client, creator: string, names: readonly string[]): Promise<void> {
+async function makeCreator(
+  client: Client,
+  creator: string,
+  names: readonly string[],
+  asker: 'admin' | 'app',
+): Promise<void> {
   const script = async (name: string) => client.escapeLiteral(await readFile(join(SCRIPTS, name), 'utf8'));
   const body = `BEGIN
     IF wanted IN (${names.map((name) => client.escapeLiteral(name)).join(', ')}) THEN
-      EXECUTE replace(${await script('before-extension.sql')}, '@name@', wanted);
+      EXECUTE replace(replace(${await script('before-extension.sql')}, '@asker@', '${asker}'), '@name@', wanted);
       EXECUTE format('CREATE EXTENSION IF NOT EXISTS %I SCHEMA %I', wanted, target);
       EXECUTE ${await script('after-extension.sql')};
     END IF;
