@@ -120,7 +120,7 @@ async function users(): Promise<number> {
 }
 
 test('plans without changing anything, and finds obstacles first', async () => {
-  expect((await kith.try(IMPORT)).stderr).toContain('kith providers:run kith-redis');
+  expect(await kith.run(`${IMPORT} --dry-run`)).toContain('Create kith-redis:mini');
   for (const [kind, url] of Object.entries(providers))
     await kith.run(`providers:set kith-${kind} server`, url);
   expect((await kith.try('import admin --from heroku')).stderr).toContain('belongs to "shop"');

@@ -35,7 +35,8 @@ export async function mustBePossible(move: Move, together: readonly string[]): P
   const providers = await move.context.api.get<readonly ProviderResource[]>('/kith/providers');
   for (const { name, data } of ownDatabases(app)) {
     const service = `kith-${data.kind}`;
-    if (providers.find(({ id }) => id === service)?.settings.some(({ set }) => !set) === true)
+    const provider = providers.find(({ id }) => id === service);
+    if (provider?.settings.some(({ set }) => !set) === true && provider.can_set_up !== true)
       refuse(move, `${service} has no server`, `As an admin, run: kith providers:run ${service}`);
     if (options.withData)
       move.warnings.push(...((await data.check?.()) ?? []).map((text) => `${name}: ${text}`));
