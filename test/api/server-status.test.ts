@@ -130,6 +130,7 @@ test.each<[Scene, string]>([
   [{ roles: { cause: 'forced' } }, 'up protected forced'],
   [{ off: ['ash'] }, 'down'],
   [{ roles: null }, 'up'],
+  [{ roles: { ...BEHIND, version: 1 }, ash: { state: 'unknown', isOpen: false } }, 'up unprotected'],
   [{ quantity: 0 }, ''],
 ])('notifications see %j as "%s"', (scene, events) => {
   const { view, server } = build(scene);

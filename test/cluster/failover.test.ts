@@ -61,7 +61,7 @@ test('pg:follow removes and adds the follower of a running server', async () => 
   await ash.kith(['volumes:backup', 'data', '--peer', 'birch', '-a', SERVER]);
   await until(ash, { accepts_writes: true });
   expect((await ash.tryKith(['pg:follow', '--peer', 'ash'])).stderr).toContain('"ash" has the primary');
-  expect(await ash.kith(['pg:follow'])).toMatch(/Follower: +birch \(in sync/);
+  expect(await ash.kith(['pg:follow', '-a', 'blog'])).toMatch(/Follower: +birch \(in sync/);
   await write(birch);
 });
 

@@ -7,11 +7,16 @@ import { targetShape } from './backups.ts';
 const settings = z.object({
   enabled: z.boolean().optional(),
   target: targetShape.nullish(),
-  days: z.number().int().min(1).max(365).nullish(),
+  days: z
+    .number()
+    .int()
+    .min(1, 'must be at least 1. To keep no history, run `kith pg:history:destroy`')
+    .max(365, 'must be at most 365')
+    .nullish(),
   budget_mb: z
     .number()
     .int()
-    .min(1)
+    .min(1, 'must be at least 1')
     .max(2 ** 30)
     .nullish(),
 });

@@ -37,7 +37,8 @@ export function serverStatus(view: View, peers: readonly PeerStatus[], server: S
       ? { peer: peerRef(view, roles.witness), alive: reachable(peers, roles.witness)?.verdict === 'alive' }
       : null,
   };
-  const isOpen = dyno?.phase === 'up' && (dyno.replica?.isOpen ?? roles === undefined);
+  const isOpen =
+    dyno?.phase === 'up' && ((dyno.replica?.isOpen ?? roles === undefined) || awaitsFirstOrder(volume, dyno));
   const follows = replication?.isOn === true;
   const obstacle = hosts.follower === null && follows ? whyNoFollower(view, peers, app, volume) : null;
   return {
@@ -57,6 +58,12 @@ export function serverStatus(view: View, peers: readonly PeerStatus[], server: S
 
 export function isScaledToZero({ app, volume: { mount } }: Server): boolean {
   return mount === null || (app.formation.get(mount.type)?.quantity ?? 0) === 0;
+}
+
+/** A server that ran alone keeps serving when its first follower is chosen, although its agent has not yet seen it lead. */
+function awaitsFirstOrder({ roles }: Volume, { replica }: DynoFact): boolean {
+  if (roles?.version !== 1) return false;
+  return replica === undefined || (replica.state === 'unknown' && replica.problem === undefined);
 }
 
 /** Dynos keep serving while their agent restarts. */

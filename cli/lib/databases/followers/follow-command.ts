@@ -7,6 +7,7 @@ import { poll } from '../../api/poll.ts';
 import { CliError, UsageError } from '../../line/cli-error.ts';
 import { defineCommand, type Command } from '../../line/command.ts';
 import { peerPath } from '../../peers.ts';
+import { SERVER_FLAGS } from '../server-flags.ts';
 import { mustStatus, providerPath } from './read-status.ts';
 import { describeFollower, showStatus } from './show-status.ts';
 
@@ -21,6 +22,7 @@ export function followCommand(engine: Engine): Command {
       peer: { kind: 'string', value: 'NAME', summary: 'host for the follower (default: Kith chooses)' },
       off: { kind: 'boolean', summary: 'remove the follower' },
       timeout: { kind: 'string', value: 'TIME', summary: 'stop waiting after this long (default: 1h)' },
+      ...SERVER_FLAGS,
     },
     details:
       'Copies the running server to a second host, and waits until that copy is in sync. A server that an older version of Kith started restarts once, and so may one whose follower you remove. Requires an admin.',
@@ -32,6 +34,7 @@ export function followCommand(engine: Engine): Command {
       if (seconds === null) throw new UsageError(`Invalid duration "${timeout}"`, 'Examples: 90s or 10m');
       const { app, needs_update: needsUpdate } = await mustStatus(api, engine);
       const peer = flags.peer === undefined ? null : (await api.get<PeerResource>(peerPath(flags.peer))).id;
+      if (flags.app !== undefined) screen.note(`This applies to every database on ${app.name}`);
       if (needsUpdate && !off)
         screen.note(`${app.name} has older scripts, so adding a follower restarts it once`);
       const label = `${off ? 'Removing the follower of' : 'Building a follower for'} ${screen.app(app.name)}`;
