@@ -1,14 +1,17 @@
+import { join } from 'node:path';
 import { REPLICATION_TYPE } from '../../src/databases/takes-orders.ts';
 import type { DynoId, ProcessType } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { ReplicaDriver, ReplicaDyno } from '../../src/interfaces/replicas.ts';
 import type { Engine } from '../../src/ledger/volumes/roles-types.ts';
+import { seatAt } from '../../src/ledger/volumes/roles.ts';
 import type { Replicated } from '../../src/peer/roles-world.ts';
 import { lifeEnvironment } from '../peer/environment.ts';
 import { AgentReplicas, SECRET_KEY } from '../replicas/replicas.ts';
 import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
 import { postgresReplica } from '../databases/postgres/replica/driver.ts';
+import { savingKeptData } from '../databases/postgres/replica/kept-data.ts';
 import { redisReplica } from '../databases/redis/replica/driver.ts';
 
 const DRIVERS: Readonly<Record<Engine, (dyno: ReplicaDyno) => ReplicaDriver>> = {
@@ -30,13 +33,13 @@ export function openReplicas(agent: AgentContext & HostServices, localPeer: Loca
 }
 
 function openDriver(
-  { loop, runtime, keys, view }: AgentContext & HostServices,
-  { app, volume: { replication } }: Replicated,
+  { loop, runtime, keys, view, dir, log }: AgentContext & HostServices,
+  { app, volume: { id, place, replication, roles } }: Replicated,
   dyno: DynoId,
 ): ReplicaDriver | null {
   const life = loop.state.dynos.get(dyno);
   if (life?.address == null || replication === undefined) return null;
-  return DRIVERS[replication.engine]({
+  const driver = DRIVERS[replication.engine]({
     address: () => loop.state.dynos.get(dyno)?.address ?? null,
     // The port opens after the first roles, and a split can renumber it.
     get upstream() {
@@ -50,4 +53,8 @@ function openDriver(
     secret: keys.open(app.id, SECRET_KEY, replication.secret),
     exec: (spec) => runtime.exec(dyno, spec),
   });
+  const seat = roles && seatAt(roles, loop.state.self);
+  // Before the first roles, only the primary has a dyno.
+  const folder = join(dir.path, 'volumes', `${id}.${(seat ?? place).copy}`);
+  return replication.engine === 'postgresql' ? savingKeptData(driver, folder, log) : driver;
 }

@@ -8,7 +8,7 @@ import { ownedVolumes } from '../../src/api/volume.ts';
 /** A peer may report 100 problems in all. */
 const COPIES_MAX = 10;
 
-/** Reports the copies that forced promotions left on this host, until the user deletes them. */
+/** Reports the copies that were set aside on this host, until the user deletes them. */
 export async function keptCopies(
   dataDir: string,
   host: string,
@@ -22,7 +22,7 @@ export async function keptCopies(
     return {
       id: 'database_copy_kept',
       severity: 'warning',
-      message: `"${host}" keeps the data that ${app ? `"${app.name}"` : 'a database server'} had there before a forced promotion. It may have writes that the server lacks: ${path}`,
+      message: `"${host}" keeps the data that ${app ? `"${app.name}"` : 'a database server'} had there before a forced promotion, or before the primary returned with older data. It may have writes that the server lacks: ${path}`,
       hint: `To read it, start a scratch server on a copy of that folder: see "Kept data" in docs/failover.md. To delete it, run on "${host}": sudo rm -r '${path.replaceAll("'", `'\\''`)}'`,
     };
   });

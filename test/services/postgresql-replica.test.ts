@@ -273,7 +273,12 @@ test('counts as empty after a kill during a rewind or a copy, and finishes later
   expect(await has(follower, 'diverged')).toBe(false);
 });
 
-test('keeps the data of a follower that is ahead of a restored primary', async () => {
+test.each([
+  ['is behind it', 0],
+  ['has written past it', 3],
+])("keeps a follower's data if a restored primary %s", async (_, segments) => {
+  const kept = () => readdirSync(pair.follower.service.volume).filter((name) => name.includes('-kept-'));
+  const before = kept().length;
   const inVolume = (script: string) =>
     execFileSync('sh', ['-c', script], { cwd: pair.primary.service.volume });
   await pair.primary.idlePosition();
@@ -285,10 +290,11 @@ test('keeps the data of a follower that is ahead of a restored primary', async (
   await pair.primary.idlePosition();
   inVolume('rm -r postgresql && mv image postgresql');
   await pair.primary.start();
+  await pair.primary.until(pair.lead({ waits: false }), { tag: 'leading' });
+  for (let count = 0; count < segments; count += 1)
+    await pair.primary.sql("SELECT pg_logical_emit_message(true, 'test', ''), pg_switch_wal()");
   await pair.sync();
-  expect(readdirSync(pair.follower.service.volume)).toContainEqual(
-    expect.stringContaining('postgresql-kept-'),
-  );
+  expect(kept()).toHaveLength(before + 1);
   expect(pair.follower.service.said).toContain('The primary has lost changes');
 });
 

@@ -1,9 +1,12 @@
+import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LabHost } from '../../host.ts';
 import { startBeside } from '../../servers.ts';
+import { until } from '../../until.ts';
 import type { DatabaseLab } from '../database-lab.ts';
 import type { DatabaseRounds } from './round.ts';
+import { mustKeep } from './two-hosts.ts';
 
 /** About 1 MB. */
 const BULK = `CREATE TABLE IF NOT EXISTS bulk (filler text);
@@ -41,6 +44,35 @@ export const DATA_ROUNDS: DatabaseRounds = {
       await db.written();
       await db.server.ready();
       await primary.kith(`${db.server.topic}:switch`);
+    },
+  },
+  'old-disk-first': {
+    about: 'The primary returns with an old image of its disk and writes, before its follower boots',
+    only: 'postgresql',
+    isFinal: true,
+    run: async (db, { primary, follower }) => {
+      const image = join(db.lab.dir, 'image');
+      await db.cutPower(...db.running);
+      primary.copyDisk(image);
+      await db.boot(primary);
+      await db.heal();
+      await db.check();
+      await db.cutPower(primary, follower);
+      primary.replaceDisk(image);
+      await db.boot(primary);
+      await db.written();
+      await (await loadBulk(db, primary))[Symbol.asyncDispose]();
+      await db.boot(follower);
+      const { lost } = await db.check();
+      assert(lost.length > 0, 'The old image lacked no rows');
+      await until('doctor to name the kept data', async () =>
+        JSON.stringify(await primary.api('GET', '/kith/doctor')).includes('.kept'),
+      );
+      await mustKeep(
+        follower,
+        lost.map(({ id }) => id),
+      );
+      return `The kept copy has the ${lost.length} rows that the image lacked`;
     },
   },
 };
