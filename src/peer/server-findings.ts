@@ -56,10 +56,11 @@ function outageFinding(server: WatchedServer): Finding {
 function protectionFinding({ app, engine, status }: WatchedServer): Finding {
   const subject = `follower/${app.id}`;
   const { title } = ENGINE_NAMES[engine];
-  if (!status.accepts_writes) return unclear(subject);
+  if (!status.accepts_writes && status.follower?.in_sync === true) return unclear(subject);
   if (status.survives !== 'no')
     return good(subject, 'database.protected', `The ${title} server has a follower in sync again`);
-  return bad(subject, UNPROTECTED_MS, {
+  // An outage has its own message, but must not restart the wait: a busy host often looks down for a moment.
+  return bad(subject, status.accepts_writes ? UNPROTECTED_MS : Infinity, {
     event: 'database.unprotected',
     title: `The ${title} server would not survive the loss of "${status.primary.peer.name}"`,
     text: `${status.reason}. See \`kith doctor\``,

@@ -9,6 +9,7 @@ import type { View } from '../../src/ledger/view.ts';
 import type { Roles } from '../../src/ledger/volumes/roles-types.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import { pastSubjects } from '../../src/peer/findings.ts';
+import { nextWatch, type Watch } from '../../src/notifications/watch.ts';
 import { promotionFindings, serverFindings } from '../../src/peer/server-findings.ts';
 import type { ReplicaFact } from '../../src/reports/replica.ts';
 import { bareApp } from '../helpers/bare-app.ts';
@@ -137,6 +138,15 @@ test.each<[Scene, string]>([
   const found = [...serverFindings(server), ...promotionFindings(view, server.app)];
   const names = found.flatMap((each) => (each.state === 'unclear' ? [] : each.notice.event));
   expect(names.join(' ').replaceAll('database.', '')).toBe(events);
+});
+
+test('a short outage does not delay the message that a server is unprotected', () => {
+  let watch: Watch = new Map();
+  for (let minute = 0; minute <= 10; minute += 1) {
+    const { server } = build({ roles: BEHIND, off: minute === 5 ? ['ash'] : [] });
+    watch = nextWatch(watch, serverFindings(server), [], minute * 60_000);
+  }
+  expect([...watch.values()].at(-1)).toMatchObject({ isSteady: true, finding: { state: 'bad' } });
 });
 
 test('a new channel is not told about an earlier failover', () => {
