@@ -4,7 +4,12 @@ import { isRefusal, SESSIONS, type Session, type Store } from './sessions.ts';
 import type { Attempt } from './verdict.ts';
 
 /** A connection that writes one row after another. Without a timeout, it waits until it is answered or closed. */
-export type Writer = { readonly name: string; readonly url: string; readonly timeoutMs: number | null };
+export type Writer = {
+  readonly name: string;
+  readonly url: string;
+  readonly timeoutMs: number | null;
+  readonly pauseMs?: number;
+};
 
 export type Job =
   | { readonly tag: 'prepare' | 'read'; readonly store: Store; readonly url: string }
@@ -26,7 +31,7 @@ if (job.tag === 'write') {
   session.destroy();
 }
 
-async function keepWriting({ name, url, timeoutMs }: Writer): Promise<never> {
+async function keepWriting({ name, url, timeoutMs, pauseMs = PAUSE_MS }: Writer): Promise<never> {
   let open: Session | null = null;
   for (;;) {
     const session: Session = open ?? (await SESSIONS[job.store](url));
@@ -46,7 +51,7 @@ async function keepWriting({ name, url, timeoutMs }: Writer): Promise<never> {
       }
     }
     clearTimeout(timer);
-    await sleep(PAUSE_MS);
+    await sleep(pauseMs);
   }
 }
 

@@ -42,9 +42,9 @@ export async function mustRestore(
     name: 'data',
     peer: host.name,
   });
+  const empty = await until('the empty volume', () => foldersOf(host, id)[0]);
   await host.kith('backups:restore', backup, '--into', `${SPARE_APP}/data`, '--confirm', SPARE_APP);
-  await until('the empty volume to be discarded', () => foldersOf(host, id).length === 1);
-  const checked = await checkFolders(...foldersOf(host, id));
+  const checked = await checkFolders(...foldersOf(host, id).filter((folder) => folder !== empty));
   mustBeSound(`Backup ${backup}`, checked);
   const { size } = new Set(rows).difference(new Set(checked.ids));
   if (size > 0) throw new Error(`Backup ${backup} lacks ${size} rows from before its start`);

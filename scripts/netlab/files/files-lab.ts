@@ -55,10 +55,10 @@ export class FilesLab extends FaultLab {
   }
 
   /** Starts one writer on each host. Disposing the result stops them. */
-  startWriters(): Disposable {
+  startWriters(pauseMs: number = 100): Disposable {
     const writers = new DisposableStack();
     for (const { name, network } of this.lab.hosts)
-      writers.use(this.clients.add(network, [{ name, url: ROUTER, timeoutMs: null }]));
+      writers.use(this.clients.add(network, [{ name, url: ROUTER, timeoutMs: null, pauseMs }]));
     return writers;
   }
 

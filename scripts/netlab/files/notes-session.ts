@@ -12,7 +12,7 @@ export function notesSession(url: string): Session {
   const ask = async <T>(path: string, ...args: readonly string[]): Promise<T> => {
     const { status, body } = await appRequest(url, APP, path, { method: 'POST', body: JSON.stringify(args) });
     if (status === 200) return JSON.parse(body) as T;
-    throw new Error(`${status} ${/\bH\d\d\b/.exec(body)?.[0] ?? body.slice(0, 100)}`);
+    throw new Error(`${status} ${/<title>(.*)</.exec(body)?.[1] ?? body.slice(0, 100)}`);
   };
   return {
     connect: async () => {},

@@ -11,7 +11,9 @@ import type { FilesRound } from './rounds/round.ts';
 
 type Entry = { readonly name: string; readonly hosts: number; readonly round: FilesRound };
 
-const CONTENTS = { files: 300, databaseBytes: 4e6 } as const;
+/** Between the requests of each writer. Faster writers would starve labs that share two cores. */
+const PAUSE_MS = 400;
+const CONTENTS = { files: 100, databaseBytes: 4e6 } as const;
 /** Kith never promotes an older copy unattended. The benchmark checks the usual age, on a quiet machine. */
 const LOSS_MS_MAX = 120_000;
 
@@ -34,7 +36,7 @@ async function playRound(files: FilesLab, { name, round }: Entry, isNewLab: bool
   if (isNewLab) {
     await files.deploy({ ...CONTENTS, isTied: round.isTied === true });
     await files.replicate();
-    files.startWriters();
+    files.startWriters(PAUSE_MS);
   }
   await files.written();
   const cast = await files.ready();

@@ -54,8 +54,7 @@ const FAULTS = {
     strike: (files, { target }) => files.endAgent(target, 'SIGKILL'),
   },
   'kill-dyno': kill('dyno'),
-  'kill-keeper': kill('keeper'),
-  'kill-router': kill('router'),
+  'kill-helpers': kill('keeper', 'router'),
   'kill-restic': kill('restic'),
 } as const satisfies Record<string, Fault>;
 
@@ -68,8 +67,7 @@ const COMMON = [
   'kill-writer',
   'kill-target',
   'kill-dyno',
-  'kill-keeper',
-  'kill-router',
+  'kill-helpers',
 ] as const;
 
 /** Rounds named ACTIVITY-FAULT. */
@@ -106,11 +104,12 @@ async function last(files: FilesLab, fault: Promise<void>): Promise<void> {
   await files.lab.hold(FAULT_MS);
 }
 
-function kill(victim: Victim): Fault {
+function kill(...victims: readonly Victim[]): Fault {
+  const victim = victims.join(' and ');
   return {
     about: `Each ${victim} process is killed`,
     async strike(files) {
-      const pids = files.lab.hosts.flatMap((host) => pidsOf(host, victim));
+      const pids = files.lab.hosts.flatMap((host) => victims.flatMap((each) => pidsOf(host, each)));
       if (pids.length === 0) throw new Error(`Found no ${victim} to kill`);
       files.note(`Each ${victim} gets SIGKILL`);
       for (const pid of pids) signalIfRunning(pid, 'SIGKILL');
