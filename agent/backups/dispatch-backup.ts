@@ -54,7 +54,8 @@ export async function dispatchBackup(
   const reader = await resticPeer(parts, schedule);
   const usesRestic = reader !== null;
   const peer = reader ?? (target.type === 's3' ? self : target.peer);
-  for (let asks = 0; asks < ASKS_MAX && peer !== self && isPeerAlive(parts, peer); asks += 1) {
+  const asksMax = peer === self ? 0 : ASKS_MAX;
+  for (let asks = 0; asks < asksMax && isPeerAlive(parts, peer); asks += 1) {
     try {
       const asked = { do: 'run', schedule: id, isManual, usesRestic } as const;
       return await askBackupPeer(

@@ -97,7 +97,10 @@ test('recovery prefers the latest backup to one that a wrong clock dated ahead',
     { ...GOOD, serial: 2 },
     { ...GOOD, at: AT + 9_000 * HOUR },
   ];
-  const view = { ...emptyFold().view, backups: { schedules: new Map([[schedule.id, schedule]]), runs } };
+  const view = {
+    ...emptyFold().view,
+    backups: { checks: new Map(), schedules: new Map([[schedule.id, schedule]]), runs },
+  };
   expect(storedBackups(view).map(({ run }) => run.serial)).toEqual([2, 1]);
 });
 

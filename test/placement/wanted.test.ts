@@ -61,7 +61,7 @@ function view(...apps: readonly App[]): View {
     invites: new Map(),
     tokens: new Map(),
     users: new Map(),
-    backups: { schedules: new Map(), runs: [] },
+    backups: { checks: new Map(), schedules: new Map(), runs: [] },
     histories: new Map(),
     dataKey: null,
     apps: new Map(apps.map((one) => [one.id, one])),

@@ -53,7 +53,7 @@ export function peerFiles(
     mustReachPeer(parts, peer);
     const head = { ...place, bytes: body.length, operation: asked };
     const { channel } = await openStream(parts.mesh, peer, service, head, { withinMs: OPEN_MS, signal });
-    using _late = setTimeout(() => channel.destroy(), TRANSFER_MS);
+    using _ = setTimeout(() => channel.destroy(), TRANSFER_MS);
     try {
       channel.end(body);
       const outcome = parseReply('wrapped', await readHead(channel, TRANSFER_MS));

@@ -26,7 +26,7 @@ const view: View = {
   invites: new Map(),
   tokens: new Map(),
   users: new Map(),
-  backups: { schedules: new Map(), runs: [] },
+  backups: { checks: new Map(), schedules: new Map(), runs: [] },
   histories: new Map(),
   dataKey: null,
   apps: new Map([[APP_ID, app()]]),
