@@ -12,10 +12,13 @@ import { STAGING_ATTEMPTS } from '../../src/backups/staging.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { Freezer } from '../../src/interfaces/freezer.ts';
 import type { StillReading } from '../../src/interfaces/still-trees.ts';
+import { PauseError } from '../../src/volumes/pause-error.ts';
+import { pause } from '../lib/waiting/pause.ts';
 import { TREE, type TreeSetup } from './protocol.ts';
 import { removeTree, TreeThread } from './tree-thread.ts';
 
 const PASSES_MAX = 5;
+const AGAIN_MS = 500;
 const QUICK_PASS_MS = 50;
 /** A freeze lasts only as long as its pass. One that reaches its limit is wasted. */
 const FREEZE_LIMITS_MS = [1_000, 4_000, 16_000, 60_000, 600_000] as const;
@@ -64,21 +67,23 @@ async function takeInstant(
   signal: AbortSignal,
 ): Promise<number> {
   for (const limitMs of FREEZE_LIMITS_MS) {
-    let passMs = Infinity;
-    for (let pass = 0; pass < PASSES_MAX && passMs > QUICK_PASS_MS; pass += 1) {
-      const mapped = await freezer.mapped([source]);
-      const began = performance.now();
-      await thread.ask({ tag: 'pass', mapped });
-      passMs = performance.now() - began;
-    }
-    signal.throwIfAborted();
     try {
+      let passMs = Infinity;
+      for (let pass = 0; pass < PASSES_MAX && passMs > QUICK_PASS_MS; pass += 1) {
+        const mapped = await freezer.mapped([source]);
+        const began = performance.now();
+        await thread.ask({ tag: 'pass', mapped });
+        passMs = performance.now() - began;
+      }
+      signal.throwIfAborted();
       await using freeze = await freezer.freeze([source], Math.max(limitMs, 3 * passMs));
       const at = Date.now();
       await thread.ask({ tag: 'pass', mapped: freeze.mapped });
       if (await freeze.thaw()) return at;
     } catch (error) {
-      if (!(error instanceof PlatformError) || error.code !== 'timeout') throw error;
+      // For example, AppArmor hides a process for a moment while Docker starts it in a container.
+      if (!(error instanceof PauseError) || limitMs === FREEZE_LIMITS_MS.at(-1)) throw error;
+      await pause(AGAIN_MS, signal);
     }
   }
   throw new PlatformError('timeout', 'Cannot read the volume: its dynos could not be paused for long enough');

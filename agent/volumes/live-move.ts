@@ -4,6 +4,8 @@ import type { PeerId } from '../../src/ids.ts';
 import type { MoveFeed } from '../../src/interfaces/mirrors.ts';
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import { mirrorOf } from '../../src/ledger/volumes/holders.ts';
+import { mustBeMovable } from '../../src/volumes/move-rules.ts';
+import { PauseError } from '../../src/volumes/pause-error.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import type { VolumeWork, VolumeWorkParts } from './volume-work.ts';
 
@@ -15,10 +17,15 @@ const SHRINK_MIN = 0.8;
 /** Failures in a row that sent nothing. A slow link may break many times during a large move. */
 const ATTEMPTS = 5;
 const ATTEMPTS_MAX = 100;
+/** The app is down meanwhile. */
+const STOPPED_ATTEMPTS = 3;
+const PAUSE_ATTEMPTS = 2;
 const AGAIN_MS = 2_000;
 const SAY_MS = 250;
 /** The author of commands that the agent issues itself. */
 const SELF = { user: 'kith', request: null } as const;
+
+type Rounds = Pick<MoveFeed, 'round' | 'sentBytes'>;
 
 /**
  * Copies volumes to `to` while their dynos run, then stops those for one last round and hands all volumes over.
@@ -52,13 +59,15 @@ export async function moveLive(
       () => say(`copying, ${Math.ceil(feed.sentBytes() / 1024 ** 2)} MB`),
       SAY_MS,
     );
-    await Promise.all([persist(feed, closing), ...refs.slice(0, 1).map((ref) => mirrors.prepare(ref, to))]);
-    await catchUp(feed, closing);
+    await copyAhead(feed, Promise.all(refs.slice(0, 1).map((ref) => mirrors.prepare(ref, to))), closing);
   }
+  // Mounts and formations may have changed during a long copy.
+  const along = refs.map(({ volume }) => volume);
+  for (const { app, volume } of refs.map((ref) => work.must(ref)))
+    mustBeMovable(localPeer.view(), app, volume, along);
   await work.heldTogether(refs, 'move', async (holdOf) => {
     say('sending the last changes');
-    // The link may have broken while the dynos stopped.
-    await feed.round(true).catch(() => feed.round(true));
+    await persist(feed, true, closing);
     const handed = parts.map((part) => ({
       ...part,
       hold: holdOf(part),
@@ -68,11 +77,26 @@ export async function moveLive(
   });
 }
 
-async function catchUp(feed: MoveFeed, closing: AbortSignal): Promise<void> {
+/** Sends all that it can while the dynos run. If they cannot be paused, the rest waits until they have stopped. */
+export async function copyAhead(
+  feed: Rounds,
+  prepared: Promise<unknown>,
+  closing: AbortSignal,
+): Promise<void> {
+  try {
+    await Promise.all([persist(feed, false, closing), prepared]);
+    await catchUp(feed, closing);
+  } catch (error) {
+    if (!(error instanceof PauseError)) throw error;
+    await prepared;
+  }
+}
+
+async function catchUp(feed: Rounds, closing: AbortSignal): Promise<void> {
   let lastMs = Infinity;
   for (let round = 0; round < ROUNDS_MAX; round += 1) {
     const startedAt = performance.now();
-    await persist(feed, closing);
+    await persist(feed, false, closing);
     const tookMs = performance.now() - startedAt;
     if (tookMs <= SHORT_MS || tookMs > lastMs * SHRINK_MIN) return;
     lastMs = tookMs;
@@ -80,15 +104,18 @@ async function catchUp(feed: MoveFeed, closing: AbortSignal): Promise<void> {
 }
 
 /** Sends one round, and resumes it after a broken link. */
-async function persist(feed: MoveFeed, closing: AbortSignal): Promise<void> {
-  let fruitless = 0;
+async function persist(feed: Rounds, isStopped: boolean, closing: AbortSignal): Promise<void> {
+  let [fruitless, unpaused] = [0, 0];
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return await feed.round(false);
+      return await feed.round(isStopped);
     } catch (error) {
       fruitless = feed.sentBytes() > 0 ? 0 : fruitless + 1;
-      const isBroken = error instanceof PlatformError && error.code === 'unavailable' && !closing.aborted;
-      if (!isBroken || fruitless === ATTEMPTS || attempt === ATTEMPTS_MAX) throw error;
+      unpaused = error instanceof PauseError ? unpaused + 1 : 0;
+      const isBroken = error instanceof PlatformError && error.code === 'unavailable';
+      const mayPass = unpaused > 0 ? unpaused < PAUSE_ATTEMPTS : isBroken && fruitless < ATTEMPTS;
+      if (!mayPass || closing.aborted || attempt === (isStopped ? STOPPED_ATTEMPTS : ATTEMPTS_MAX))
+        throw error;
     }
     await pause(AGAIN_MS, closing);
   }

@@ -8,7 +8,7 @@ export interface Freeze extends AsyncDisposable {
   thaw(): Promise<boolean>;
 }
 
-/** Pauses everything on this host that can write to some volumes, which are named by their folders. */
+/** Pauses everything on this host that can write to some volumes, which are named by their folders. Fails with `PauseError`. */
 export interface Freezer {
   /**
    * Resolves once no process of their dynos runs, including one-off dynos and `ps:exec`, and no write is half done.

@@ -1,4 +1,5 @@
 import { PlatformError } from '../errors.ts';
+import type { VolumeId } from '../ids.ts';
 import { quantityOf } from '../ledger/apps/placement-rules.ts';
 import type { View } from '../ledger/view.ts';
 import { writerOf } from '../ledger/volumes/holders.ts';
@@ -17,13 +18,24 @@ export function movedTogether(view: Pick<View, 'apps'>, owned: OwnedVolume): rea
   return areOwn ? running : [owned];
 }
 
-/** @throws PlatformError `conflict` if the move would separate the volumes of a process type that has dynos */
-export function mustBeMovable(view: Pick<View, 'apps'>, owner: App, volume: Volume): void {
+/**
+ * @param along the volumes that move with it
+ * @throws PlatformError `conflict` if the move would separate the volumes of a process type that has dynos
+ */
+export function mustBeMovable(
+  view: Pick<View, 'apps'>,
+  owner: App,
+  volume: Volume,
+  along: readonly VolumeId[] = [],
+): void {
   for (const { app, type } of usersOf(view, owner, volume)) {
     if (quantityOf(app, type) === 0) continue;
     const left = mountedBy(view, app, type)
       .flatMap((other) => other.volume ?? [])
-      .find((other) => other.id !== volume.id && writerOf(other) === writerOf(volume));
+      .find(
+        (other) =>
+          other.id !== volume.id && !along.includes(other.id) && writerOf(other) === writerOf(volume),
+      );
     if (left === undefined) continue;
     const of = app.id === owner.id ? '' : ` of "${app.name}"`;
     throw new PlatformError(

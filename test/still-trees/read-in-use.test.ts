@@ -56,7 +56,7 @@ async function volumeWith(script: string, parent?: string) {
     }));
     return child;
   };
-  return { path, source, dir, beforeFreeze, discarded, read, run };
+  return { path, source, dir, beforeFreeze, discarded, read, run, dynos };
 }
 
 test('has every kind of file as it was during the freeze, and copies only those that change', async () => {
@@ -130,6 +130,26 @@ test('copies a mapped file, however old it looks', { tags: ['python'] }, async (
   await untilCounting(join(source, 'count'));
   sh(source, `${AGE} count`);
   await read(({ folder }) => expectStill(join(folder, 'count')));
+});
+
+test('finds the mapped files of a process whose first thread has ended', { tags: ['python'] }, async () => {
+  const { source, run } = await volumeWith('');
+  const script = `import ctypes, sys, threading
+threading.Thread(target=exec, args=(sys.argv[2], {})).start()
+ctypes.CDLL(None).pthread_exit(None)`;
+  const { pid = NaN } = run('python3', '-c', script, 'count', COUNTER);
+  await untilCounting(join(source, 'count'));
+  expect(readMapped([pid])).toContain(statSync(join(source, 'count'), { bigint: true }).ino);
+});
+
+test('tries again if a process could not be inspected for a moment', async () => {
+  const { source, read, dynos } = await volumeWith('echo 1 >file');
+  const failures = [new Error('denied')];
+  dynos.add('dyno', [source], async () => ({
+    pausable: new SignalPause(() => []),
+    mapped: async () => (failures.length > 0 ? Promise.reject(failures.pop()) : []),
+  }));
+  expect(await read(({ folder }) => sh(folder, 'cat file'))).toBe('1\n');
 });
 
 test.each(['WAL', 'DELETE'])(

@@ -12,6 +12,7 @@
 import { resolve } from 'node:path';
 import { PlatformError } from '../../../src/errors.ts';
 import type { Freeze, Freezer } from '../../../src/interfaces/freezer.ts';
+import { throwPauseError } from '../../../src/volumes/pause-error.ts';
 import { within } from '../../lib/waiting/within.ts';
 import type { VolumeWriter } from './pausable.ts';
 import { startThawGuard } from './thaw-guard.ts';
@@ -19,6 +20,8 @@ import { Turns, type Turn } from './turns.ts';
 
 /** Signals wait behind a freeze that waits, so a start that hangs must not hold it for long. */
 const TURN_MS_MAX = 5_000;
+/** A process that hangs on a dead disk never pauses. The others must not stay frozen for all of a long limit. */
+const PAUSING_MS_MAX = 15_000;
 
 type Mounter = {
   readonly dyno: string;
@@ -70,10 +73,14 @@ export class DynoFreezer implements Freezer {
   }
 
   async mapped(folders: readonly string[]): Promise<ReadonlySet<bigint>> {
-    return await mappedBy(await Promise.all(this.#of(folders).map(writerOf)));
+    return await Promise.all(this.#of(folders).map(writerOf)).then(mappedBy).catch(throwPauseError);
   }
 
-  async freeze(folders: readonly string[], limitMs: number): Promise<Freeze> {
+  freeze(folders: readonly string[], limitMs: number): Promise<Freeze> {
+    return this.#freeze(folders, limitMs).catch(throwPauseError);
+  }
+
+  async #freeze(folders: readonly string[], limitMs: number): Promise<Freeze> {
     using turns = new DisposableStack();
     await untilReady(turns.use(this.#turns.take(keysOf(folders), 'alone')));
     const mounters = this.#of(folders);
@@ -86,7 +93,10 @@ export class DynoFreezer implements Freezer {
 
     const held = turns.move();
     const pausedAt = performance.now();
-    const order = { deadline: pausedAt + limitMs, undoWith: (command: string) => guard?.undoWith(command) };
+    const order = {
+      deadline: pausedAt + Math.min(limitMs, PAUSING_MS_MAX),
+      undoWith: (command: string) => guard?.undoWith(command),
+    };
     for (const mounter of mounters) mounter.pausedAt = pausedAt;
     const pauses = writers.map(({ pausable }) => pausable.pause(order));
     const resume = async (): Promise<boolean> => {

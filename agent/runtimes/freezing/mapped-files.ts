@@ -1,4 +1,5 @@
-import { readKernelFile } from './kernel-file.ts';
+import { readdirSync } from 'node:fs';
+import { readKernelFile, unlessEnded } from './kernel-file.ts';
 
 /** Address range, permissions, offset, device, inode and path. Shared memory has inodes too, which could match a file's. */
 const SHARED_AND_WRITABLE = /^\S+ .w.s \S+ \S+ (\d+) +\/(?!dev\/zero |SYSV|memfd:|\[aio\])/gm;
@@ -11,9 +12,18 @@ export function parseMapped(maps: string): bigint[] {
 /** Null if this agent may not inspect one of the processes. */
 export function readMapped(pids: readonly number[]): bigint[] | null {
   try {
-    return pids.flatMap((pid) => parseMapped(readKernelFile(`/proc/${pid}/maps`)));
+    return pids.flatMap((pid) => parseMapped(mapsOf(pid)));
   } catch (error) {
     if (['EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) return null;
     throw error;
   }
+}
+
+/** Once the first thread of a process has ended, only the others show its memory. */
+function mapsOf(pid: number): string {
+  let maps = readKernelFile(`/proc/${pid}/maps`);
+  if (maps !== '') return maps;
+  for (const thread of unlessEnded(() => readdirSync(`/proc/${pid}/task`), []))
+    maps ||= readKernelFile(`/proc/${pid}/task/${thread}/maps`);
+  return maps;
 }

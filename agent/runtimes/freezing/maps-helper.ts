@@ -19,7 +19,10 @@ cd /proc
 while read -r -t 600 id pids; do
   [ -n "$pids" ] || pids=$(grep -lsF "$id" [0-9]*/cgroup)
   files=
-  for pid in $pids; do files+=" \${pid%/*}/maps"; done
+  for pid in $pids; do
+    pid=\${pid%/*}
+    if read -r _ <$pid/maps; then files+=" $pid/maps"; else files+=" $pid/task/*/maps"; fi
+  done
   grep -aho '^[^ ]* .w.s [ -~]\\{0,80\\}' /dev/null $files 2>&1
   echo end
 done
