@@ -9,6 +9,7 @@ import type { ScratchFolder } from '../../src/interfaces/volumes.ts';
 const TRASH_KEPT_MS = 7 * 24 * 3_600_000;
 /** How long to keep a received copy whose sender never completed the move. */
 const ARRIVED_KEPT_MS = 24 * 3_600_000;
+const CLOCK_JUMP_MS = 3_600_000;
 const FOLLOWER = '.follower';
 const NAME = /^([0-9a-f-]{36})\.([0-9a-f]{16})$/;
 
@@ -20,6 +21,8 @@ const NAME = /^([0-9a-f-]{36})\.([0-9a-f]{16})$/;
 export class VolumeFolders {
   readonly #dir: string;
   readonly #held = new Map<string, HeldCopy>();
+  /** When this run put each name into the trash, by the monotonic clock. */
+  readonly #thrown = new Map<string, number>();
 
   private constructor(dir: string) {
     this.#dir = dir;
@@ -88,7 +91,9 @@ export class VolumeFolders {
     const held = this.#held.get(nameOf(volume, copy));
     if (held === undefined) return;
     const path = held.state === 'live' ? this.path(volume, copy) : this.#at('.arrived', volume, copy);
-    await rename(path, join(this.#dir, '.trash', `${Date.now()}-${nameOf(volume, copy)}${suffix}`));
+    const name = `${Date.now()}-${nameOf(volume, copy)}${suffix}`;
+    this.#thrown.set(name, performance.now());
+    await rename(path, join(this.#dir, '.trash', name));
     this.#held.delete(nameOf(volume, copy));
   }
 
@@ -127,7 +132,12 @@ export class VolumeFolders {
     const trash = join(this.#dir, '.trash');
     for (const name of await readdir(trash)) {
       const thrownAt = Number(name.slice(0, name.indexOf('-')));
-      if (now - thrownAt >= TRASH_KEPT_MS) await rm(join(trash, name), { recursive: true, force: true });
+      const sinceMs = performance.now() - (this.#thrown.get(name) ?? -Infinity);
+      const trueAt = Math.round(Date.now() - sinceMs);
+      // A host without a clock battery may return after weeks, and discard its folder before it learns the date.
+      if (trueAt - thrownAt > CLOCK_JUMP_MS)
+        await rename(join(trash, name), join(trash, name.replace(/^\d+/, String(trueAt))));
+      else if (now - thrownAt >= TRASH_KEPT_MS) await rm(join(trash, name), { recursive: true, force: true });
     }
   }
 

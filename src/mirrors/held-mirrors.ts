@@ -3,7 +3,7 @@ import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { HeldMirror, MirrorPart } from '../interfaces/mirrors.ts';
 import type { Command } from '../ledger/command.ts';
 import type { View } from '../ledger/view.ts';
-import { holdersOf, writerOf } from '../ledger/volumes/holders.ts';
+import { holdersOf, mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
 import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
 import type { Volume, VolumePlace } from '../ledger/volumes/volume-types.ts';
 import type { MirrorFact } from '../reports/mirror.ts';
@@ -53,7 +53,11 @@ export function needOf(
   if (writerOf(volume) === self) return 'spare';
   if (holdersOf(volume).some(({ peer }) => peer === self)) return 'needed';
   const successor = mirrorStatus(peers, volume);
-  const isReplaced = successor?.ageSeconds != null && successor.peer !== self;
+  // The successor may have begun with older files than these.
+  const isReplaced =
+    successor !== null &&
+    successor.peer === mirrorOf(volume)?.peer &&
+    (successor.ageSeconds ?? Infinity) * 1_000 <= (held.instant?.ageMs ?? 0);
   return volume.mirror?.isOn === true && held.instant !== null && !isReplaced ? 'needed' : 'spare';
 }
 

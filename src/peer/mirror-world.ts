@@ -76,7 +76,9 @@ function previousHolder(state: PeerState, { volume }: OwnedVolume): PeerId | nul
   const holder = livePeersIn(state).find(
     (peer) => state.facts.get(peer)?.mirrors?.[volume.id]?.ageSeconds !== undefined,
   );
-  return holder ?? seedOf(volume)?.peer ?? null;
+  // Without a wish at the time of the move, the previous writer has discarded its folder.
+  const seed = volume.mirror?.isAfterMove === true ? null : seedOf(volume);
+  return holder ?? seed?.peer ?? null;
 }
 
 function tiedHolder({ fold }: PeerState, owned: OwnedVolume): PeerId | null | undefined {
@@ -94,8 +96,13 @@ function heldAgeMs(tied: readonly OwnedVolume[], held: readonly HeldMirror[]): n
   return Math.max(...ages);
 }
 
-function claimOf({ self, fold: { view } }: PeerState, owned: OwnedVolume): ReturnType<MirrorWorld['claim']> {
+function claimOf(
+  { self, membership, fold: { view } }: PeerState,
+  owned: OwnedVolume,
+): ReturnType<MirrorWorld['claim']> {
   if (!failsOver(owned.volume) || whyNoFailover(view, owned) !== null) return 'barred';
+  // A planned stop must lose nothing, even if the writer left before its last vote was through.
+  if (membership.members.get(writerOf(owned.volume))?.status === 'left') return 'barred';
   const open = tiedVolumes(view, owned)
     .map(({ volume }) => volume.mirror?.roles)
     .filter((roles) => roles?.primary.peer !== self);

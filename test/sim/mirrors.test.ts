@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { needOf } from '../../src/mirrors/held-mirrors.ts';
+import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { MirrorStage, playMirrors } from './mirror-stage.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 8) }, (_, i) => i + 1);
@@ -17,6 +19,50 @@ describe('three hosts', () => {
     stage.untilSafe();
     expect(stage.files.losses[0]?.ms).toBeLessThan(4_000);
     expect(stage.files.trash.map(({ host }) => host.name)).toEqual([writer.name, writer.name]);
+  });
+
+  test('the holder waits for a writer that said goodbye before its vote was through', () => {
+    const stage = new MirrorStage(3);
+    const { writer } = stage.cast();
+    for (const voters of stage.mirrors.voters) voters.full = writer;
+    writer.dispatch({ tag: 'stopAll' });
+    stage.until('its dynos have stopped', () => writer.state.dynos.size === 0, 40_000);
+    writer.dispatch({ tag: 'leave' });
+    stage.run(100);
+    writer.crash('power-off');
+    stage.run(60_000);
+    expect(stage.cast().writer.name).toBe(writer.name);
+  });
+
+  test('a new mirror does not wait for a host that the volume left earlier', () => {
+    const stage = new MirrorStage(3);
+    const { writer, holder, witness } = stage.cast();
+    stage.mirrors.move(writer, holder.peer);
+    stage.until('the holder serves', () => stage.serves(holder), 10_000);
+    stage.wish(holder, { isOn: false });
+    writer.crash('power-off');
+    stage.run(30_000);
+    stage.wish(holder, { failover: 'manual' });
+    stage.run(5_000);
+    expect(stage.cast().holder.name).toBe(witness.name);
+  });
+
+  test('a replaced mirror stays while its successor has only old files', () => {
+    const stage = new MirrorStage(3);
+    const { writer, holder, witness } = stage.cast();
+    const needs = () =>
+      stage.files
+        .held(witness)
+        .map((held) => needOf(witness.state.fold.view, peerStatusesIn(witness.state), witness.peer, held));
+    stage.wish(writer, { peer: witness.peer });
+    stage.run(90_000);
+    stage.files.full.add(holder);
+    stage.wish(writer, { peer: holder.peer });
+    stage.run(10_000);
+    expect(needs()).toEqual(['needed', 'needed']);
+    stage.files.full.clear();
+    stage.run(10_000);
+    expect(needs()).toEqual(['spare', 'spare']);
   });
 
   test('a short split changes nothing', () => {

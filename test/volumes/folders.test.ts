@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { packVolume, unpackVolume } from '../../agent/volumes/volume-archive.ts';
 import { VolumeFolders } from '../../agent/volumes/volume-folders.ts';
 import type { VolumeId } from '../../src/ids.ts';
@@ -103,6 +103,19 @@ test('discarded copies stay in the trash for a week', async () => {
   expect(readdirSync(join(root, '.trash'))).toHaveLength(1);
   await folders.sweep(Date.now() + 8 * day);
   expect(readdirSync(join(root, '.trash'))).toEqual([]);
+});
+
+test('the week in the trash is not shortened when the clock is set after a boot', async () => {
+  await using dir = await tempDir('kith-volumes-');
+  const folders = await VolumeFolders.open(dir.path);
+  await folders.take(VOLUME, C1, true);
+  {
+    using _clock = vi.spyOn(Date, 'now').mockReturnValue(Date.UTC(2020, 0));
+    await folders.discard(VOLUME, C1);
+  }
+  await folders.sweep(Date.now());
+  await (await VolumeFolders.open(dir.path)).sweep(Date.now());
+  expect(readdirSync(join(dir.path, '.trash'))).toEqual([expect.stringContaining(C1)]);
 });
 
 test("the trash keeps one follower's copy of a volume, and a sweep leaves an overruled copy alone", async () => {

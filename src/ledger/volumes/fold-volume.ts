@@ -1,6 +1,7 @@
 import type { BackupId, VolumeId } from '../../ids.ts';
 import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
+import { compareStamps } from '../hlc.ts';
 import type { OpBodyOf } from '../op.ts';
 import { writeRegister } from '../register.ts';
 import type { Register } from '../register.ts';
@@ -130,6 +131,7 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
     const roles = newestRoles(state.mirrorRoles, base);
     if (state.destroyed || created === undefined) continue;
     const place = moved?.value.to ?? created.value.place;
+    const isAfterMove = mirror && moved && compareStamps(mirror, moved) > 0;
     const recovery = moved && unfinishedRecovery(state, moved.value);
     shown.set(id, {
       id,
@@ -143,7 +145,15 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
       heldBy: hold === undefined || hold.value === null ? null : hold.id,
       ...(recovery && { recovery }),
       ...(wish && { replication: { ...wish.value, base, by: wish.id } }),
-      ...(mirror && { mirror: { ...mirror.value, base, by: mirror.id, ...(roles && { roles }) } }),
+      ...(mirror && {
+        mirror: {
+          ...mirror.value,
+          base,
+          by: mirror.id,
+          ...(roles && { roles }),
+          ...(isAfterMove && { isAfterMove }),
+        },
+      }),
       ...(moved?.value.handover && { handover: { ...moved.value.handover, at: moved.hlc.ms } }),
       ...(state.silence[0]?.value === true && { isSilenced: true }),
       ...rolesView(state.roles, base, moved?.value.from),

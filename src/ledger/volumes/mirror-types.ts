@@ -14,6 +14,8 @@ export type Mirror = MirrorWish & {
   /** The latest move. Each move ends the roles, which then begin anew. */
   readonly base: string;
   readonly by: OpId;
+  /** The wish has changed since the latest move. */
+  readonly isAfterMove?: true;
   /** The follower has the mirror. `isInSync` means that it may take over unattended. */
   readonly roles?: Roles;
 };
