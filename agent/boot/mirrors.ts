@@ -39,6 +39,7 @@ export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): 
   const mirrors = new AgentMirrors({
     ...agent,
     engine: parts.use(engine),
+    countsDir: join(dir.path, 'volumes', '.mirrors', 'counts'),
     state: () => loop.state,
     abstainsForMs: () => abstainsForMs(loop.state, now()),
     folderOf: (volume, copy) => folders.path(volume, copy),

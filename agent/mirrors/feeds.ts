@@ -9,7 +9,7 @@ import { FeedLoop } from './feed-loop.ts';
 
 export type FeedsParts = {
   readonly localPeer: LocalPeer;
-  readonly engine: MirrorEngine;
+  readonly engine: Pick<MirrorEngine, 'feed'>;
   readonly folderOf: (volume: VolumeId, copy: string) => string;
   readonly closing: AbortSignal;
   readonly tasks: Tasks;

@@ -2,10 +2,17 @@ import { z } from 'zod';
 import { anyReply, type PeerService } from '../lib/peer-service/service.ts';
 import { refFields, voteRequest } from '../lib/roles/vote-shapes.ts';
 
+const feedCount = z.object({
+  volume: refFields.volume.refine((id) => /^[0-9a-f-]{36}$/.test(id)),
+  source: z.string(),
+  count: z.number().int().min(0),
+});
+
 const request = z.discriminatedUnion('do', [
   voteRequest,
   /** `refresh` goes to the writer, `promote` to the holder, and `prepare` to the target of a move. */
   z.object({ do: z.enum(['refresh', 'promote', 'prepare']), ...refFields }),
+  z.object({ do: z.literal('count'), counts: z.array(feedCount).readonly() }),
 ]);
 
 export type MirrorRequest = z.infer<typeof request>;

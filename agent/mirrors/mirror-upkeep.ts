@@ -1,5 +1,6 @@
 import { dequal } from 'dequal';
 import type { VolumeId } from '../../src/ids.ts';
+import type { MirrorEngine } from '../../src/interfaces/mirrors.ts';
 import { holdersOf, mirrorOf } from '../../src/ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
 import { heldFact, needOf, seedOf, volumesById } from '../../src/mirrors/held-mirrors.ts';
@@ -17,6 +18,7 @@ const AGAIN_MS = 30_000;
 type Facts = Readonly<Record<VolumeId, MirrorFact>>;
 
 export type MirrorUpkeepParts = FeedsParts & {
+  readonly engine: MirrorEngine;
   readonly report: (facts: Facts) => void;
   /** Fetches and unpacks the slot's slug. */
   readonly prepare: (slot: WantedSlot) => Promise<void>;

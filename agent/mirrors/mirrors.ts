@@ -15,6 +15,8 @@ import { isMadeFrom } from '../../src/peer/work.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import { every } from '../lib/waiting/timers.ts';
+import { rollbackError, tellCounts } from './feed-counts.ts';
+import { RollbackGuard } from './rollback-guard.ts';
 import { Feeds } from './feeds.ts';
 import { MirrorKeepers, type MirrorKeepersParts } from './mirror-keepers.ts';
 import { mirrorService, type MirrorRequest } from './mirror-service.ts';
@@ -29,10 +31,12 @@ const VOTE_MS = 15_000;
 /** The author of commands that the agent issues itself. */
 const SELF = { user: 'kith', request: null } as const;
 
-type Parts = MirrorKeepersParts & MirrorUpkeepParts & { readonly abstainsForMs: () => number };
+type Parts = MirrorKeepersParts &
+  MirrorUpkeepParts & { readonly countsDir: string; readonly abstainsForMs: () => number };
 
 export class AgentMirrors implements Mirrors, MirrorMoves {
   readonly #parts: Parts;
+  readonly #guard: RollbackGuard;
   readonly #feeds: Feeds;
   readonly #keepers: MirrorKeepers;
   readonly #upkeep: MirrorUpkeep;
@@ -40,7 +44,12 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    this.#feeds = new Feeds(parts);
+    this.#guard = new RollbackGuard({
+      ...parts,
+      dir: parts.countsDir,
+      tell: (to, counts, signal) => tellCounts(parts.mesh, to, counts, signal),
+    });
+    this.#feeds = new Feeds({ ...parts, engine: this.#guard });
     this.#keepers = new MirrorKeepers(parts, this.#feeds);
     this.#upkeep = new MirrorUpkeep(parts, this.#feeds);
   }
@@ -80,9 +89,16 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     await this.#ask(holder, { do: 'promote', app: ref.app, volume: ref.volume }, closing);
     const isReady = (): boolean =>
       writerOf(this.#must(ref).volume) === holder &&
-      tiedVolumes(localPeer.view(), this.#must(ref)).every(({ volume }) => volume.ready);
+      tiedVolumes(localPeer.view(), this.#must(ref)).every(
+        ({ volume }) => volume.ready || writerOf(volume) !== holder,
+      );
+    // A holder that finds its mirror damaged gives the volume back.
+    const isBack = ({ volume }: OwnedVolume): boolean =>
+      volume.mirror?.base !== before.mirror?.base && writerOf(volume) !== holder;
     const isOver = (): boolean =>
-      isReady() || localPeer.peers().every(({ peer, verdict }) => peer !== holder || verdict !== 'alive');
+      isReady() ||
+      isBack(this.#must(ref)) ||
+      localPeer.peers().every(({ peer, verdict }) => peer !== holder || verdict !== 'alive');
     await localPeer.when(isOver, { withinMs: WORK_MS, signal: closing });
     if (!isReady()) throw this.#failure(ref, 'the host of its live copy has not confirmed that it took over');
   }
@@ -120,6 +136,11 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
       return this.#keepers
         .of(request.volume, request.base)
         ?.dispatch({ tag: 'message', from, message: request.message });
+    if (request.do === 'count') {
+      const volume = await this.#guard.findRollback(from, request.counts);
+      if (volume === null) return;
+      throw rollbackError(this.#parts.localPeer.view(), from, volume);
+    }
     if (request.do === 'promote') return this.#promoteHere(request);
     if (request.do === 'refresh') return this.#refreshHere(request);
     await Promise.all(this.#upkeep.slotsOf(this.#must(request)).map((slot) => this.#parts.prepare(slot)));

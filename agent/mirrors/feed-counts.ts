@@ -1,0 +1,40 @@
+import { PlatformError } from '../../src/errors.ts';
+import type { PeerId, VolumeId } from '../../src/ids.ts';
+import type { Mesh } from '../../src/interfaces/mesh.ts';
+import type { View } from '../../src/ledger/view.ts';
+import { askPeer } from '../lib/peer-service/ask.ts';
+import { mirrorService } from './mirror-service.ts';
+import type { FeedCount } from './rollback-guard.ts';
+
+const TELL_MS = 12_000;
+
+export async function tellCounts(
+  mesh: Pick<Mesh, 'open'>,
+  to: PeerId,
+  counts: readonly FeedCount[],
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    await askPeer(
+      mesh,
+      to,
+      mirrorService,
+      { do: 'count', counts },
+      { withinMs: TELL_MS, signal: AbortSignal.any([signal]) },
+    );
+  } catch (cause) {
+    if (cause instanceof PlatformError && !['unavailable', 'timeout'].includes(cause.code)) throw cause;
+    throw new PlatformError('unavailable', 'The other host does not respond', { cause });
+  }
+}
+
+/** The message has the next steps, because a mirror's problem is reported without its hint. */
+export function rollbackError(view: View, writer: PeerId, id: VolumeId): PlatformError {
+  const app = view.apps.values().find(({ volumes }) => volumes.has(id));
+  const [name, appName] = [app?.volumes.get(id)?.name ?? 'NAME', app?.name ?? 'APP'];
+  const host = view.members.get(writer)?.name ?? writer;
+  return new PlatformError(
+    'conflict',
+    `The files on "${host}" are older than their live copy, as after restoring a disk image. To use the copy, stop Kith on that host and run \`kith volumes:recover ${name} -a ${appName}\`. To delete it, run \`kith volumes:replicate ${name} --off -a ${appName}\``,
+  );
+}

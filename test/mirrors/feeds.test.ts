@@ -1,0 +1,59 @@
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { expect, onTestFinished, test } from 'vitest';
+import { RollbackGuard } from '../../agent/mirrors/rollback-guard.ts';
+import { copyAhead } from '../../agent/volumes/live-move.ts';
+import type { PeerId } from '../../src/ids.ts';
+import { throwPauseError } from '../../src/volumes/pause-error.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
+import { Hosts, signal, treeOf, VOLUME } from '../mirror-engine/hosts.ts';
+
+async function twoHosts() {
+  const hosts = await new Hosts((await tempDir()).path).restart('a', 'b');
+  onTestFinished(() => hosts.close());
+  return hosts;
+}
+
+test('a writer that was restored from a disk image leaves its mirror alone, until that is deleted', async () => {
+  const hosts = await twoHosts();
+  const sh = (script: string) => execFileSync('sh', ['-ec', script], { cwd: hosts.dir });
+  const guard = (host: 'a' | 'b'): RollbackGuard =>
+    new RollbackGuard({
+      dir: join(hosts.dir, host, 'counts'),
+      engine: hosts[host],
+      async tell(_, counts) {
+        if ((await guard('b').findRollback('a' as PeerId, counts)) !== null) throw new Error('rolled back');
+      },
+      closing: signal,
+      log: pino({ level: 'silent' }),
+    });
+  const send = async (file: string) => {
+    const folder = hosts.folder('a');
+    writeFileSync(join(folder, file), file);
+    await using feed = guard('a').feed('b' as PeerId, [{ volume: VOLUME, source: 'a', copy: 'm', folder }]);
+    for (let round = 0; round < 2; round += 1) await feed.round({ signal });
+  };
+  await send('old');
+  sh('cp -a a image');
+  await send('new');
+  sh('rm -r a; mv image a');
+  for (const file of ['later', 'again']) await expect(send(file)).rejects.toThrow('rolled back');
+  expect(Object.keys(await hosts.mirrored())).toEqual(['.', './new', './old']);
+  await hosts.b.drop(VOLUME);
+  await send('last');
+  expect(await hosts.mirrored()).toEqual(treeOf(hosts.folder('a')));
+});
+
+test('a move goes on to stop dynos that cannot be paused', async () => {
+  const hosts = await twoHosts();
+  hosts.onFreeze = () => throwPauseError(new Error('this host forbids it'));
+  writeFileSync(join(hosts.folder('a'), 'file'), 'text');
+  await using feed = hosts.feed();
+  const round = async (isStopped: boolean) => void (await feed.round({ isStopped, signal }));
+  await copyAhead({ round, sentBytes: () => 0 }, Promise.resolve(), signal);
+  await round(true);
+  expect(hosts.freezes).toBeGreaterThan(0);
+  expect(await hosts.mirrored()).toEqual(treeOf(hosts.folder('a')));
+});
