@@ -20,6 +20,8 @@ export class FeedLink {
   readonly wire: Wire;
   /** Whether the holder's last instant may differ from the indexes. */
   hasChanges = true;
+  /** When `setOpened` last ran. Monotonic. */
+  openedAt = -Infinity;
   onSent: (bytes: number) => void = () => undefined;
   readonly #lanes: readonly Lane[];
   readonly #turns: Semaphore;
@@ -57,6 +59,11 @@ export class FeedLink {
 
   async tell(method: 'patrol' | 'suspectAll'): Promise<void> {
     for (const { files } of this.#lanes) await this.inTurn(() => files.call(method));
+  }
+
+  async setOpened(inodes: ReadonlySet<bigint>): Promise<void> {
+    for (const { files } of this.#lanes) await this.inTurn(() => files.call('setOpened', inodes));
+    this.openedAt = performance.now();
   }
 
   /** Runs a job in each source and sends its changes. Null finishes the jobs that were interrupted. */

@@ -25,6 +25,8 @@ export class HeldRecords {
   /** Without a readable file, no mirror has an instant. */
   async load(): Promise<void> {
     const text = await unlessMissing(readFile(this.#path, 'utf8'));
+    // The last agent may have died before it synced its rename. A broken disk must not keep this one from starting.
+    if (text !== null) await syncFolder(dirname(this.#path)).catch(() => undefined);
     try {
       this.#records = new Map(Object.entries(JSON.parse(text ?? '{}') as object) as [VolumeId, HeldRecord][]);
     } catch {

@@ -24,6 +24,8 @@ export type Feeder = { readonly wire: Wire; readonly ended: Promise<void> };
 
 /** These mean that the files differ from the index, so that a repeat cannot succeed. */
 const DAMAGE = ['DAMAGED', 'ENOENT', 'ENOTDIR', 'EISDIR', 'ENOTEMPTY', 'ELOOP'];
+/** Nor can it if this file system has tighter limits than the writer's. The batch would block all later ones. */
+const MISFIT = ['EFBIG', 'EMLINK', 'ENAMETOOLONG', 'EILSEQ', 'EINVAL'];
 const READERS_POLL_MS = 200;
 
 export function now(): Moment {
@@ -154,7 +156,7 @@ export class Mirror {
         await this.batches.remove(batch);
       }
     } catch (error) {
-      if (hasCode(error, DAMAGE)) await this.#giveUpInstant(error);
+      if (hasCode(error, [...DAMAGE, ...MISFIT])) await this.#giveUpInstant(error);
       throw error;
     }
   }

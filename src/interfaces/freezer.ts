@@ -18,4 +18,6 @@ export interface Freezer {
   freeze(folders: readonly string[], limitMs: number): Promise<Freeze>;
   /** Like `Freeze.mapped`, without a pause. Cheap enough to call every few seconds. */
   mapped(folders: readonly string[]): Promise<ReadonlySet<bigint>>;
+  /** Inode numbers of the files that are open for writing. Slower than `mapped`. May name too many; before Linux 5.14, none. */
+  opened(folders: readonly string[]): Promise<ReadonlySet<bigint>>;
 }

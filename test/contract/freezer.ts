@@ -75,6 +75,7 @@ export function freezerContract(name: string, makeRuntime: RuntimeMaker): void {
 
     test('names mapped files, and leaves the dynos of other volumes alone', async () => {
       expect(await runtime.freezer.mapped([folder])).toContain(statSync(at('main'), { bigint: true }).ino);
+      expect(await runtime.freezer.opened([folder])).toContain(statSync(at('main'), { bigint: true }).ino);
       await using other = await runtime.freezer.freeze([`${folder}-2`], LONG_MS);
       expect(other.mapped.size).toBe(0);
       await untilCounting(at('main'));

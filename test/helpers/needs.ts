@@ -37,6 +37,7 @@ export const NEEDS = {
   },
   chromium: { packages: { chromium: program('chromium'), 'fonts-inter': '/usr/share/fonts/*/inter' } },
   curl: { packages: { curl: program('curl') } },
+  disks: { packages: { e2fsprogs: program('mkfs.ext4') }, check: `${IS_ROOT} && losetup --find` },
   /** Also requires a running Engine with the stack image. The tests start further Engines and read firewall rules. */
   docker: {
     packages: {

@@ -7,6 +7,7 @@ import { pino } from 'pino';
 import { namesIn, openHandle, openRoot, pathOf, targetOf } from '../../agent/lib/volume-files/handles.ts';
 import { readXattrs } from '../../agent/lib/volume-files/xattrs.ts';
 import { openMirrorEngine } from '../../agent/mirror-engine/mirror-engine.ts';
+import { readOpened } from '../../agent/runtimes/freezing/opened-files.ts';
 import type { PeerId, VolumeId } from '../../src/ids.ts';
 import type { Freezer } from '../../src/interfaces/freezer.ts';
 import type { MirrorEngine } from '../../src/interfaces/mirrors.ts';
@@ -21,10 +22,11 @@ export class Hosts {
   b!: MirrorEngine;
   isAdmitted = true;
   freezes = 0;
+  pids: number[] = [];
   mapped = new Set<bigint>();
   /** Returns false to cut the link instead of delivering the bytes. */
   onWrite: (data: Buffer) => boolean = () => true;
-  onFreeze: () => unknown = () => undefined;
+  onFreeze: (limitMs: number) => unknown = () => undefined;
   onThaw: () => boolean = () => true;
   readonly #handlers = new Map<string, (channel: Duplex, from: PeerId) => unknown>();
 
@@ -55,9 +57,10 @@ export class Hosts {
   async restart(...hosts: ('a' | 'b')[]) {
     const freezer: Freezer = {
       mapped: async () => this.mapped,
-      freeze: async () => {
+      opened: async () => new Set(await readOpened(this.pids)),
+      freeze: async (_, limitMs) => {
         this.freezes += 1;
-        await this.onFreeze();
+        await this.onFreeze(limitMs);
         let wasStill: boolean | undefined;
         const thaw = async () => (wasStill ??= this.onThaw());
         return { mapped: this.mapped, thaw, [Symbol.asyncDispose]: async () => void (await thaw()) };

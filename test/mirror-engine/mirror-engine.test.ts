@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, onTestFinished, test } from 'vitest';
 import { writeXattrs } from '../../agent/lib/volume-files/xattrs.ts';
+import { PlatformError } from '../../src/errors.ts';
 import { Hosts, signal, treeOf, VOLUME } from './hosts.ts';
 
 const MIB = 1024 ** 2;
@@ -148,6 +149,40 @@ for line in sys.stdin:
   hosts.mapped = new Set();
   await round();
   await expectSame();
+});
+
+test('copies writes that cause no event, to a file that stays open', { tags: ['python'] }, async () => {
+  const { hosts, folder, sh, round, expectSame } = await start();
+  sh('yes | head -c 5000 > table');
+  const script = `import mmap, os, sys
+fd = os.open('table', os.O_RDWR)
+for line in sys.stdin:
+  with mmap.mmap(fd, 0) as memory: memory[7] += 1
+  open('log', 'a').write(line)
+  print(flush=True)`;
+  const app = spawn('python3', ['-c', script], { cwd: folder });
+  onTestFinished(() => void app.kill());
+  hosts.pids = [app.pid!];
+  const write = () => Promise.all([once(app.stdout, 'data'), app.stdin.write('\n')]);
+  hosts.onFreeze = write;
+  for (let count = 0; count < 2; count += 1) {
+    await write();
+    await round();
+    await expectSame();
+  }
+});
+
+test('gives a dyno more time to pause, but not for ever', async () => {
+  const { hosts, sh, round, expectSame } = await start();
+  let neededMs = 5_000;
+  hosts.onFreeze = (limitMs) => {
+    if (limitMs < neededMs) throw new PlatformError('timeout', 'A dyno did not pause in time');
+  };
+  await round();
+  await expectSame();
+  neededMs = Infinity;
+  sh('echo 1 > f');
+  await expect(round()).rejects.toThrow('did not pause');
 });
 
 test('survives a freeze that ended early, a flood of events and a large frozen change', async () => {

@@ -23,6 +23,7 @@ async function open(): Promise<VolumeWriter> {
 const freezer = new DynoFreezer();
 freezer.add('dyno', ['/data'], open);
 for await (const line of createInterface({ input: process.stdin })) {
+  const opened = await freezer.opened(['/data']);
   const { mapped } = await freezer.freeze(['/data'], Number(line));
-  process.stdout.write([...mapped].join(' ') + '\n');
+  process.stdout.write([...mapped].filter((inode) => opened.has(inode)).join(' ') + '\n');
 }

@@ -29,6 +29,7 @@ async function volumeWith(script: string, parent?: string) {
   const dynos = new DynoFreezer();
   const beforeFreeze: string[] = [];
   const freezer = {
+    opened: dynos.opened.bind(dynos),
     mapped: dynos.mapped.bind(dynos),
     freeze(folders: readonly string[], limitMs: number) {
       for (const change of beforeFreeze.splice(0)) sh(source, change);

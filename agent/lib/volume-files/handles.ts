@@ -40,9 +40,11 @@ export function openToRead(handle: number): number {
 }
 
 export function* namesIn(folder: number): Generator<string> {
-  const dir = opendirSync(pathOf(folder), { encoding: 'latin1', bufferSize: 256 });
+  // If a listing has no file types, Node calls `lstat` with each name, and would encode a string as UTF-8.
+  const dir = opendirSync(pathOf(folder), { encoding: 'buffer' as BufferEncoding, bufferSize: 256 });
   try {
-    for (let entry = dir.readSync(); entry !== null; entry = dir.readSync()) yield entry.name;
+    for (let entry = dir.readSync(); entry !== null; entry = dir.readSync())
+      yield Buffer.from(entry.name).toString('latin1');
   } finally {
     dir.closeSync();
   }

@@ -1,11 +1,13 @@
+import { statfsSync } from 'node:fs';
 import { pathOf } from './handles.ts';
-import { systemCall, unless } from './system-calls.ts';
+import { hasCode, systemCall, unless } from './system-calls.ts';
 
 /** Sorted pairs of a latin1 name and a base64 value. */
 export type Xattrs = readonly (readonly [string, string])[];
 
 /** The others grant privileges or belong to the host. */
 const COPIED = /^(?:user\.|system\.posix_acl_(?:access|default)$)/;
+const FULL_BYTES = 16 * 1024 ** 2;
 /** The kernel's limit for a value and for the list of names. */
 const scratch = Buffer.allocUnsafe(65_536);
 
@@ -25,10 +27,19 @@ export function writeXattrs(handle: number, xattrs: Xattrs): void {
   for (const [name, text] of xattrs) {
     if (!COPIED.test(name)) continue;
     const length = scratch.write(text, 'base64');
-    unless(['ENOTSUP', 'E2BIG', 'ERANGE'], () =>
-      systemCall('setxattr', pathOf(handle), terminated(name), scratch, length, 0),
-    );
+    try {
+      systemCall('setxattr', pathOf(handle), terminated(name), scratch, length, 0);
+    } catch (error) {
+      if (!isUnsupported(error, handle)) throw error;
+    }
   }
+}
+
+/** ext4 has one block for a file's attributes, and reports more as a full disk. EINVAL: an ACL names an unmapped user. */
+function isUnsupported(error: unknown, handle: number): boolean {
+  if (!hasCode(error, ['ENOSPC'])) return hasCode(error, ['ENOTSUP', 'E2BIG', 'ERANGE', 'EINVAL']);
+  const { bavail, bsize } = statfsSync(pathOf(handle));
+  return bavail * bsize > FULL_BYTES;
 }
 
 function namesOf(handle: number): string[] {

@@ -18,6 +18,8 @@ export class MirrorTree implements Disposable {
   readonly #stage: number;
   readonly #folders: OpenFolders;
   readonly #unsynced = new Map<number, number>();
+  /** Links and FIFOs cannot be synced singly, and btrfs does not sync them with their folder. */
+  #hasSpecialFiles = false;
 
   constructor(dir: string, index: FileIndex) {
     this.#index = index;
@@ -54,7 +56,7 @@ export class MirrorTree implements Disposable {
   }
 
   sync(): void {
-    if (this.#unsynced.size > SYNCED_SINGLY_MAX) systemCall('syncfs', this.#stage);
+    if (this.#hasSpecialFiles || this.#unsynced.size > SYNCED_SINGLY_MAX) systemCall('syncfs', this.#stage);
     else for (const fd of [...this.#unsynced.values(), this.#stage]) fsyncSync(fd);
   }
 
@@ -80,7 +82,10 @@ export class MirrorTree implements Disposable {
     const isNoted = this.#unsynced.has(id) || this.#unsynced.size > SYNCED_SINGLY_MAX;
     if (isNoted && mayChangeOwners()) return;
     const stat = statOf(handle);
-    if (!stat.isFile() && !stat.isDirectory()) return;
+    if (!stat.isFile() && !stat.isDirectory()) {
+      this.#hasSpecialFiles = true;
+      return;
+    }
     if (!mayChangeOwners() && (stat.mode & 0o600n) !== 0o600n) chmodSync(pathOf(handle), 0o700);
     if (!isNoted) this.#unsynced.set(id, openSync(pathOf(handle), 'r'));
   }

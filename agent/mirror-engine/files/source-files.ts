@@ -107,6 +107,12 @@ export class SourceFiles {
     return { state, workMs, bytes: this.#spool.bytes, newNodes: this.#newNodes, isFull: this.#isFull() };
   }
 
+  setOpened(inodes: ReadonlySet<bigint>): void {
+    this.#suspects.opened = new Set(
+      [...inodes].flatMap((inode) => this.#index.nodeWith(`${inode}`)?.id ?? []),
+    );
+  }
+
   suspectAll(): void {
     this.#suspects.addAll();
   }

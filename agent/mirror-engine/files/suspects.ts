@@ -34,6 +34,8 @@ export class Suspects implements Disposable {
   /** Folders whose entries are all suspect. */
   readonly listings = new Map<number, number>();
   hasSeenEvents = false;
+  /** Files that are open for writing. They can change without an event, so every pass looks at them. */
+  opened = new Set<number>();
   readonly #index: FileIndex;
   readonly #inotify: Inotify | null;
   readonly #watched = new Map<number, number>();
@@ -55,7 +57,7 @@ export class Suspects implements Disposable {
     const wasAll = this.#isAll;
     for (const id of wasAll ? this.#index.folders() : this.#unwatchedFolders)
       this.addListing(id, WHY.unknown);
-    for (const id of this.#polled) this.addNode(id, WHY.touched);
+    for (const id of [...this.#polled, ...this.opened]) this.addNode(id, WHY.touched);
     this.#isAll = false;
     this.#addedNames = 0;
     return wasAll;
@@ -83,7 +85,7 @@ export class Suspects implements Disposable {
     this.names.set(parent, names.add(name));
   }
 
-  /** Looks at a file in every pass. Databases such as MySQL write with `io_submit`, which causes no event. */
+  /** Looks at a file in every pass, in case `opened` lacks it. MySQL writes with `io_submit`, which causes no event. */
   poll(id: number, isActive: boolean): void {
     if (isActive) this.#polled.delete(id);
     if (isActive || this.#polled.size < POLLED_MAX) this.#polled.add(id);
@@ -113,7 +115,14 @@ export class Suspects implements Disposable {
   }
 
   forget(id: number): void {
-    for (const list of [this.nodes, this.names, this.listings, this.#unwatchedFolders, this.#polled])
+    for (const list of [
+      this.nodes,
+      this.names,
+      this.listings,
+      this.#unwatchedFolders,
+      this.#polled,
+      this.opened,
+    ])
       list.delete(id);
     const watch = this.#watches.get(id);
     if (watch === undefined) return;

@@ -6,6 +6,7 @@ import { CgroupPause } from './cgroup-pause.ts';
 import { pidsIn, readKernelFile } from './kernel-file.ts';
 import { readMapped } from './mapped-files.ts';
 import type { MapsHelper } from './maps-helper.ts';
+import { readOpened } from './opened-files.ts';
 import type { Pausable, PauseOrder, VolumeWriter } from './pausable.ts';
 
 const ASK_MS_MAX = 10_000;
@@ -24,6 +25,12 @@ export async function containerWriter(container: Container, helper: MapsHelper):
   const direct = dir === null || Paused ? null : CgroupPause.find(dir);
   return {
     pausable: direct ?? new EnginePause(container),
+    async opened() {
+      if (Pid === 0) return [];
+      if (dir === null) return await helper.opened(container.id, []);
+      const pids = pidsIn(dir);
+      return (await readOpened(pids)) ?? (await helper.opened(container.id, pids));
+    },
     async mapped() {
       if (Pid === 0) return [];
       if (dir === null) return await helper.mapped(container.id, []);

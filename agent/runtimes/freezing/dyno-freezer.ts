@@ -125,6 +125,13 @@ export class DynoFreezer implements Freezer {
     }
   }
 
+  async opened(folders: readonly string[]): Promise<ReadonlySet<bigint>> {
+    const lists = this.#of(folders).map(
+      async (mounter) => (await (await writerOf(mounter)).opened?.()) ?? [],
+    );
+    return new Set((await Promise.all(lists)).flat());
+  }
+
   #of(folders: readonly string[]): Mounter[] {
     const keys = keysOf(folders);
     return [...this.#mounters.values()].filter((mounter) =>

@@ -7,6 +7,7 @@ import { ownedBy } from '../docker/labels.ts';
 import { removeContainer } from '../docker/own-containers.ts';
 import type { DockerParts } from '../docker/parts.ts';
 import { parseMapped } from './mapped-files.ts';
+import { parseOpened } from './opened-files.ts';
 
 const ASK_MS_MAX = 30_000;
 
@@ -16,8 +17,13 @@ const ASK_MS_MAX = 30_000;
  */
 const SCRIPT = `
 cd /proc
-while read -r -t 600 id pids; do
+while read -r -t 600 what id pids; do
   [ -n "$pids" ] || pids=$(grep -lsF "$id" [0-9]*/cgroup)
+  if [ $what = fdinfo ]; then
+    for pid in $pids; do grep -rhsE '^(flags|ino):' \${pid%/*}/fdinfo; done
+    echo end
+    continue
+  fi
   files=
   for pid in $pids; do
     pid=\${pid%/*}
@@ -47,14 +53,22 @@ export class MapsHelper {
 
   /** @param pids if empty, the helper searches for the container's processes */
   async mapped(container: string, pids: readonly number[]): Promise<bigint[]> {
-    const request = `${container} ${pids.join(' ')}\n`;
+    return parseMapped(await this.#read('maps', container, pids));
+  }
+
+  async opened(container: string, pids: readonly number[]): Promise<bigint[]> {
+    return parseOpened(await this.#read('fdinfo', container, pids));
+  }
+
+  async #read(what: 'maps' | 'fdinfo', container: string, pids: readonly number[]): Promise<string> {
+    const request = `${what} ${container} ${pids.join(' ')}\n`;
     try {
       // The helper may have exited since the last request.
       const maps = await this.#turn.run(this.#closing.signal, () =>
         this.#ask(request).catch(() => this.#ask(request)),
       );
       if (/^grep: .*(?:denied|not permitted)$/m.test(maps)) throw new Error('this host forbids it');
-      return parseMapped(maps);
+      return maps;
     } catch (cause) {
       throw engineError('Cannot see which files a dyno writes', cause);
     }

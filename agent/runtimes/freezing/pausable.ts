@@ -21,6 +21,8 @@ export type VolumeWriter = {
   readonly pausable: Pausable;
   /** See `Freeze.mapped`. */
   mapped(): Promise<readonly bigint[]>;
+  /** See `Freezer.opened`. */
+  opened?(): Promise<readonly bigint[]>;
 };
 
 /** A process pauses only once it has finished its write to the disk. */

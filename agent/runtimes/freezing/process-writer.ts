@@ -8,6 +8,7 @@ import type { DynoFiles } from '../process/dyno-files.ts';
 import { CgroupPause } from './cgroup-pause.ts';
 import { pidsIn, readKernelFile } from './kernel-file.ts';
 import { readMapped } from './mapped-files.ts';
+import { readOpened } from './opened-files.ts';
 import type { VolumeWriter } from './pausable.ts';
 import { SignalPause } from './signal-pause.ts';
 
@@ -21,6 +22,9 @@ export function processWriter(record: DynoRecord, cgroup: CgroupFiles | null): V
   const pids = dir === undefined ? searcherOf(record) : (): number[] => pidsIn(dir);
   return {
     pausable: (dir === undefined ? null : CgroupPause.find(dir)) ?? new SignalPause(pids),
+    // A process that has exited refuses too. `mapped` reports those that forbid inspection.
+    opened: async () =>
+      (await Promise.all(pids().map((pid) => readOpened([pid])))).flatMap((each) => each ?? []),
     async mapped() {
       const mapped = readMapped(pids().filter((pid) => argvOf(pid)[0] !== 'bwrap'));
       if (mapped !== null) return mapped;
