@@ -91,8 +91,11 @@ export class Feed implements MirrorFeed {
   async #connect(signal: AbortSignal): Promise<FeedLink> {
     const { volumes, connect, thread, turns } = this.#options;
     const timeout = AbortSignal.timeout(CONNECT_MS);
-    const channel = await connect(AbortSignal.any([signal, timeout])).catch((error: unknown) => {
-      throw timeout.aborted ? new PlatformError('unavailable', 'The other host does not respond') : error;
+    const channel = await connect(AbortSignal.any([signal, timeout])).catch((cause: unknown) => {
+      const isAway = timeout.aborted || (cause instanceof PlatformError && cause.code === 'unavailable');
+      throw isAway && !signal.aborted
+        ? new PlatformError('unavailable', 'The other host does not respond', { cause })
+        : cause;
     });
     this.#sources = volumes.map(({ part, paths }, at) => {
       const source = this.#sources[at];

@@ -7,14 +7,13 @@ import { checkFolders, foldersOf, mustBeSound } from './folders.ts';
 
 const SPARE_APP = 'restored';
 
-/** Schedules restic backups of the volume, and waits for the first. Returns the schedule's id. */
+/** Schedules restic backups of the volume, and waits until the target has one. Returns the schedule's id. */
 export async function schedule(files: FilesLab, target: LabHost, withinMs?: number): Promise<string> {
   const list = (): Promise<readonly BackupResource[]> => files.sound.api('GET', '/kith/backups');
-  const known = new Set((await list()).map((backup) => backup.id));
   const args = ['volume', 'data', '--to', target.name, '--engine', 'restic', '--json'];
   const { id } = JSON.parse(await files.kith('backups:schedule', ...args)) as BackupScheduleResource;
   const find = async (): Promise<BackupResource | undefined> =>
-    (await list()).find((each) => !known.has(each.id));
+    (await list()).find((each) => each.schedule === id);
   const { error } = await until('the first backup', find, 500, withinMs);
   if (error !== null) throw new Error(`The first backup failed: ${error}`);
   return id;
