@@ -3,6 +3,7 @@
  * - The clock must have moved on since the file's ctime.
  * - A write through a mapping sets the times only if its page was clean. Large files are therefore flushed before they
  *   are read, so that an idle mapped database costs one `stat`. Other mapped files are read in every pass.
+ * - Asynchronous direct IO sets the times when it starts, and nothing tells when it ends. Such a file must have rested.
  */
 import type { BigIntStats } from 'node:fs';
 import { openToRead } from '../../lib/volume-files/handles.ts';
@@ -32,6 +33,8 @@ const TICK_MS = 15;
 const COARSE_TICK_MS = 2000;
 /** A write sets the times first and causes its event last. One this young may still have been under way. */
 const YOUNG_MS = 1000;
+/** How long a slow disk may take for an asynchronous write. */
+const IN_FLIGHT_MS = 5000;
 /** Until the kernel has written a file back, a power cut can undo its contents and keep its times. */
 const UNFLUSHED_MS = 40_000;
 /** Ends a stamp that holds only while no event is missed. */
@@ -46,6 +49,8 @@ export function* compareNode(pass: Pass, node: Node, handle: number, reason: num
   if (node.kind !== 'folder') suspects.watch(node, handle);
   const stat = statOf(handle);
   const isKept = node.kind !== 'file' || hasSameContents(pass, node, stat, why);
+  if (why & WHY.written || pass.mapped.has(stat.ino)) suspects.silent.delete(id);
+  else if (why === WHY.touched && !isKept && node.stamp !== null) suspects.silent.add(id);
   if (isPaged(stat)) suspects.poll(id, !isKept);
   if (isKept && node.stamp === stampOf(stat)) return;
   const attributes = attributesOf(handle, stat);
@@ -74,7 +79,8 @@ function* compareContents(
   const size = Number(stat.size);
   const fd = openToRead(handle);
   using _file = closing(fd);
-  const stamp = prepareStamp(pass, fd, stat);
+  const mayBeInFlight = pass.suspects.silent.has(id) && ageOf(stat) < IN_FLIGHT_MS;
+  const stamp = mayBeInFlight ? null : prepareStamp(pass, fd, stat);
   let hasStamp = node.stamp !== null;
   // A batch can end in the middle of a file.
   const emit: Emit = (change, data) => {

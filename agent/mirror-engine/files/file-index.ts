@@ -70,6 +70,14 @@ export class FileIndex extends IndexDatabase {
     return at === ancestor;
   }
 
+  /** For messages. */
+  pathTo(id: number): string {
+    const names: string[] = [];
+    for (let link = this.linkTo(id); link !== undefined; link = this.linkTo(link.parent))
+      names.unshift(link.name);
+    return Buffer.from(names.join('/') || '.', 'latin1').toString();
+  }
+
   folders(): number[] {
     return this.#ids("SELECT id FROM nodes WHERE kind = 'folder'");
   }

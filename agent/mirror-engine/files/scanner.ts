@@ -5,6 +5,7 @@ import { type Emit, type Link, ROOT } from './changes.ts';
 import { compareNode, type Pass } from './compare-node.ts';
 import type { FileIndex, Node } from './file-index.ts';
 import { closing, inodeOf, kindOf, statOf } from './inodes.ts';
+import { naming } from './naming.ts';
 import { OpenFolders } from './open-folders.ts';
 import { type Suspects, WHY } from './suspects.ts';
 
@@ -74,13 +75,13 @@ export class Scanner {
         if (handle !== null) {
           waiting.delete(id);
           hasAdvanced = true;
-          yield* this.#compareFolder(pass, id, handle, waiting);
+          yield* naming(index, id, this.#compareFolder(pass, id, handle, waiting));
         }
         yield;
       }
     }
     for (const id of nodes) {
-      if (suspects.nodes.has(id)) yield* this.#compareById(pass, folders, id);
+      if (suspects.nodes.has(id)) yield* naming(index, id, this.#compareById(pass, folders, id));
       yield;
     }
     if (!pass.isSettled || waiting.values().some((id) => index.isWithin(id, ROOT))) return false;
@@ -148,7 +149,7 @@ export class Scanner {
       pass.suspects.addListing(id, WHY.unknown);
       waiting.add(id);
     }
-    yield* compareNode(pass, node, handle, why);
+    yield* naming(this.#index, id, compareNode(pass, node, handle, why));
   }
 
   /** Finds or creates the node of an inode. Its `inode` is null if the two have not met before. */

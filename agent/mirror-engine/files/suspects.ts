@@ -36,6 +36,8 @@ export class Suspects implements Disposable {
   hasSeenEvents = false;
   /** Files that are open for writing. They can change without an event, so every pass looks at them. */
   opened = new Set<number>();
+  /** Files whose last write caused no event. */
+  readonly silent = new Set<number>();
   readonly #index: FileIndex;
   readonly #inotify: Inotify | null;
   readonly #watched = new Map<number, number>();
@@ -115,6 +117,7 @@ export class Suspects implements Disposable {
   }
 
   forget(id: number): void {
+    this.silent.delete(id);
     for (const list of [
       this.nodes,
       this.names,
