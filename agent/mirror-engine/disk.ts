@@ -1,9 +1,10 @@
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { mkdir, open, readdir, rename } from 'node:fs/promises';
+import { chmod, mkdir, open, readdir, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Logger } from 'pino';
+import { mayChangeOwners } from '../lib/processes/capabilities.ts';
 import { hasCode } from '../lib/volume-files/system-calls.ts';
 
 export async function syncFolder(path: string): Promise<void> {
@@ -30,6 +31,13 @@ export async function namesOf(dir: string): Promise<string[]> {
 
 export async function makeFolder(path: string): Promise<void> {
   await mkdir(path, { recursive: true, mode: 0o700 });
+}
+
+/** Without privileges, only a writable folder can move to another parent. */
+export async function moveFolder(from: string, to: string): Promise<void> {
+  const { mode } = await stat(from);
+  if ((mode & 0o200) === 0 && !mayChangeOwners()) await chmod(from, mode | 0o200);
+  await rename(from, to);
 }
 
 const DELETED = 'deleted-';

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { PlatformError } from '../../src/errors.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import type { HeldMirror, MirrorPart } from '../../src/interfaces/mirrors.ts';
-import { makeFolder, namesOf, syncFolder, syncFileSystem, unlessMissing } from './disk.ts';
+import { makeFolder, moveFolder, namesOf, syncFolder, syncFileSystem, unlessMissing } from './disk.ts';
 import { type Feeder, Mirror, type MirrorParts, now } from './mirror.ts';
 
 /** The mirrors on this peer. One exists if it has both a record and a folder of files. */
@@ -59,7 +59,7 @@ export class Holder implements AsyncDisposable {
       await mirror.apply();
       await mirror.closeFiles();
       mirror.mustHaveInstant();
-      await rename(join(mirror.dir, 'files'), folder);
+      await moveFolder(join(mirror.dir, 'files'), folder);
       try {
         for (const dir of [dirname(folder), mirror.dir]) await syncFolder(dir);
         // Without the index, the first feed only has more to read.
@@ -86,7 +86,7 @@ export class Holder implements AsyncDisposable {
       }
       try {
         await this.#parts.records.update([[volume, { instant: { source, at: moment.wall } }]]);
-        await rename(folder, join(mirror.dir, 'files'));
+        await moveFolder(folder, join(mirror.dir, 'files'));
       } catch (error) {
         await mirror.closeFiles();
         throw error;

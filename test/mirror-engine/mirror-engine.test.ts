@@ -163,7 +163,10 @@ for line in sys.stdin:
   const app = spawn('python3', ['-c', script], { cwd: folder });
   onTestFinished(() => void app.kill());
   hosts.pids = [app.pid!];
-  const write = () => Promise.all([once(app.stdout, 'data'), app.stdin.write('\n')]);
+  const write = () => {
+    app.stdin.write('\n');
+    return once(app.stdout, 'data');
+  };
   hosts.onFreeze = write;
   for (let count = 0; count < 2; count += 1) {
     await write();
