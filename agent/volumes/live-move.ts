@@ -55,10 +55,7 @@ export async function moveLive(
   };
   {
     say('copying');
-    using _progress = setInterval(
-      () => say(`copying, ${Math.ceil(feed.sentBytes() / 1024 ** 2)} MB`),
-      SAY_MS,
-    );
+    using _ = setInterval(() => say(`copying, ${Math.ceil(feed.sentBytes() / 1024 ** 2)} MB`), SAY_MS);
     await copyAhead(feed, Promise.all(refs.slice(0, 1).map((ref) => mirrors.prepare(ref, to))), closing);
   }
   // Mounts and formations may have changed during a long copy.

@@ -110,7 +110,7 @@ test('the week in the trash is not shortened when the clock is set after a boot'
   const folders = await VolumeFolders.open(dir.path);
   await folders.take(VOLUME, C1, true);
   {
-    using _clock = vi.spyOn(Date, 'now').mockReturnValue(Date.UTC(2020, 0));
+    using _ = vi.spyOn(Date, 'now').mockReturnValue(Date.UTC(2020, 0));
     await folders.discard(VOLUME, C1);
   }
   await folders.sweep(Date.now());

@@ -49,6 +49,8 @@ class Host {
     if (step === undefined) return;
     const at = { app: APP, volume: VOLUME, by: this.ledger.id } as const;
     switch (step.tag) {
+      case 'adopt':
+        throw new Error('This volume has no mirror');
       case 'take': {
         const content = this.disk.get(step.copy)?.content ?? (step.isNew ? 0 : Number.NaN);
         this.disk.set(step.copy, { state: 'live', content });
