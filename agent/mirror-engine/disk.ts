@@ -76,7 +76,10 @@ export class Bin {
     };
     this.#emptied = this.#emptied
       .then(() => run('rm', '-rf'))
-      .catch(() => run('chmod', '-Rf', 'u+rwX').finally(() => run('rm', '-rf')))
+      .catch(async () => {
+        await Promise.allSettled([run('chmod', '-Rf', 'u+rwX')]);
+        await run('rm', '-rf');
+      })
       .catch((err: unknown) => {
         if (!this.#closing.aborted) this.#log.warn({ err, path }, 'cannot delete the files of a live copy');
       });

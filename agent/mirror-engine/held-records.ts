@@ -41,17 +41,17 @@ export class HeldRecords {
   /** The changes count only once they are durable. Null deletes a record. */
   update(changes: readonly (readonly [VolumeId, Partial<HeldRecord> | null])[]): Promise<void> {
     const writing = this.#written.then(async () => {
-      const next = new Map(this.#records);
+      const records = new Map(this.#records);
       for (const [volume, change] of changes) {
-        if (change === null) next.delete(volume);
-        else next.set(volume, { copy: '', through: 0, instant: null, ...next.get(volume), ...change });
+        if (change === null) records.delete(volume);
+        else records.set(volume, { copy: '', through: 0, instant: null, ...records.get(volume), ...change });
       }
-      const text = JSON.stringify(Object.fromEntries(next));
+      const text = JSON.stringify(Object.fromEntries(records));
       if (text === JSON.stringify(Object.fromEntries(this.#records))) return;
       await writeFile(`${this.#path}.new`, text, { flush: true, mode: 0o600 });
       await rename(`${this.#path}.new`, this.#path);
       await syncFolder(dirname(this.#path));
-      this.#records = next;
+      this.#records = records;
     });
     this.#written = writing.catch(() => undefined);
     return writing;

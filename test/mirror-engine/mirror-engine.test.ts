@@ -135,7 +135,10 @@ for line in sys.stdin:
   print(flush=True)`;
   const app = spawn('python3', ['-c', script], { cwd: folder });
   onTestFinished(() => void app.kill());
-  const write = () => Promise.all([once(app.stdout, 'data'), app.stdin.write('\n')]);
+  const write = () => {
+    app.stdin.write('\n');
+    return once(app.stdout, 'data');
+  };
   hosts.mapped = new Set(['small', 'large'].map((name) => fs.statSync(at(name), { bigint: true }).ino));
   for (let count = 0; count < 4; count += 1) {
     if (count === 3) hosts.onFreeze = write;

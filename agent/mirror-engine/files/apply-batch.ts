@@ -40,7 +40,7 @@ const PUNCH_HOLE = 3;
 
 export function applyBatch(dir: string, index: FileIndex, path: string, token: string): void {
   const batch = openSync(path, 'r');
-  using _batch = closing(batch);
+  using _ = closing(batch);
   const isHalfDone = index.fact('token') === token;
   const changes = isHalfDone
     ? Array.from(readChanges(batch), ([change]) => change)
@@ -96,7 +96,7 @@ function putTogether(dir: string, index: FileIndex, changes: readonly Change[]):
     if (node === undefined || index.linkTo(id) !== undefined) unstage(tree.staged(id));
     if (node === undefined) continue;
     const handle = tree.openToChange(id);
-    using _handle = closing(handle);
+    using _ = closing(handle);
     setAttributes(handle, node);
     // With these, the folder need not be read again if it becomes the writer's.
     const stat = statOf(handle);
@@ -146,7 +146,7 @@ function removeName(path: Buffer): void {
 
 function openToWrite(tree: MirrorTree, id: number): number {
   const handle = tree.openToChange(id);
-  using _handle = closing(handle);
+  using _ = closing(handle);
   if (!statOf(handle).isFile()) throw damaged('a file was replaced');
   return openSync(pathOf(handle), 'r+');
 }

@@ -78,7 +78,7 @@ function* compareContents(
   const { id } = node;
   const size = Number(stat.size);
   const fd = openToRead(handle);
-  using _file = closing(fd);
+  using _ = closing(fd);
   const mayBeInFlight = pass.suspects.silent.has(id) && ageOf(stat) < IN_FLIGHT_MS;
   const stamp = mayBeInFlight ? null : prepareStamp(pass, fd, stat);
   let hasStamp = node.stamp !== null;

@@ -130,7 +130,7 @@ export class Scanner {
     yield;
     const old = this.#index.child(parent, name);
     const handle = openHandle(folder, name);
-    using _handle = handle === null ? null : closing(handle);
+    using _ = handle === null ? null : closing(handle);
     const node = handle === null ? null : this.#identify(handle, old);
     if (old !== undefined && old !== node?.id) this.#emit({ tag: 'unlink', id: old, parent, name });
     if (handle === null || node === null) return;
@@ -175,7 +175,7 @@ export class Scanner {
     const [node, links] = [this.#index.node(id), this.#index.linksTo(id)];
     let handle = id === ROOT ? openRoot(this.#folder) : null;
     for (const link of links) handle ??= this.#open(folders.get(link.parent), link);
-    using _handle = handle === null ? null : closing(handle);
+    using _ = handle === null ? null : closing(handle);
     if (handle !== null && node !== undefined) yield* compareNode(pass, node, handle, 0);
     else if (links.some(({ parent }) => this.#index.isWithin(parent, ROOT))) pass.isSettled = false;
   }

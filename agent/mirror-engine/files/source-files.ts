@@ -96,7 +96,8 @@ export class SourceFiles {
     const startedAt = performance.now();
     if (job !== null) this.#job = this.#run(job);
     let state: Progress['state'] = this.#job === null ? 'unsettled' : 'working';
-    while (this.#job !== null && (isFrozen || !this.#isFull())) {
+    while (this.#job !== null) {
+      if (!isFrozen && this.#isFull()) break;
       const { done, value } = this.#job.next();
       if (!done && performance.now() - startedAt >= limitMs) break;
       if (!done) continue;
