@@ -63,7 +63,8 @@ async function copiedTo(holder: Peer): Promise<void> {
   const since = performance.now() + 2_000;
   await volumesAre(
     holder,
-    ({ live_copy: copy }) => copy?.peer?.id === holder.id && (copy.age_seconds ?? Infinity) * 1_000 < performance.now() - since,
+    ({ live_copy: copy }) =>
+      copy?.peer?.id === holder.id && (copy.age_seconds ?? Infinity) * 1_000 < performance.now() - since,
   );
 }
 
@@ -92,7 +93,10 @@ test('a drain moves both volumes of a dyno to their live copies, and loses nothi
 
 test('a command promotes the live copies, and the old host puts its folders in the trash', TEST, async () => {
   birch.kill();
-  await eventually(async () => (await ash.peers()).some(({ id, state }) => id === birch.id && state !== 'alive'), WITHIN);
+  await eventually(
+    async () => (await ash.peers()).some(({ id, state }) => id === birch.id && state !== 'alive'),
+    WITHIN,
+  );
   await ash.kith(['volumes:recover', 'data', '-a', APP]);
   expect(await addOn(ash)).toBe(3);
   await birch.start();

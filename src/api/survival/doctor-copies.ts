@@ -62,7 +62,8 @@ export function liveCopyProblem(
       id: 'live_copy_failing',
       severity: 'warning',
       message: `${subject} is failing (${state}): ${copy.problem}`,
-      hint,
+      // A problem that names its own remedy may be a copy with newer files, which a change of host would delete.
+      hint: copy.problem.includes('`kith ') ? `See ${info}` : hint,
     };
   if (copy.state === 'stale' || copy.state === 'unreachable')
     return {
