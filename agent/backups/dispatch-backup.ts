@@ -6,7 +6,7 @@ import type { Duty } from '../../src/ledger/duty.ts';
 import { idShape } from '../lib/peer-service/shapes.ts';
 import type { BackupRunner } from './backup-runner.ts';
 import { askBackupPeer } from './backup-service.ts';
-import { type BackupParts, BACKUP_MS, isPeerAlive } from './parts.ts';
+import { type BackupParts, BACKUP_MS, RESTIC_MS, isPeerAlive } from './parts.ts';
 import { resticPeer } from './restic/restic-hosts.ts';
 
 /** Timers ignore suspends and clock changes, so the time is checked instead of awaited. */
@@ -14,8 +14,6 @@ const LOOK_MS = 30_000;
 /** A stall of the target can break the link that carries the first request. */
 const ASKS_MAX = 2;
 const SILENCE_MS = 15_000;
-/** The longest timer. A restic backup ends by itself when it stalls, and goes on if this wait ends. */
-const RESTIC_MS = 2 ** 31 - 1;
 
 /** Starts a schedule's backups when they are due. */
 export async function watchSchedule(

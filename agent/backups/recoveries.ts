@@ -8,7 +8,7 @@ import type { PeerId, VolumeId } from '../../src/ids.ts';
 import type { VolumeRecovery } from '../../src/interfaces/backups.ts';
 import { scheduledCopy } from '../../src/ledger/backups/copies.ts';
 import { askBackupPeer, mustReachPeer } from './backup-service.ts';
-import { type BackupParts, isPeerAlive, presentOf } from './parts.ts';
+import { type BackupParts, RESTIC_MS, isPeerAlive, presentOf } from './parts.ts';
 import { promoteFollower } from './promote-follower.ts';
 import { promoteMirror } from './promote-mirror.ts';
 import { hostedDatabases } from './recover-databases.ts';
@@ -67,7 +67,13 @@ export class Recoveries {
           hint: 'Choose another host, or run `sudo apt install restic` there',
         },
       );
-    const notes = await askBackupPeer(parts, peer, { do: 'recover', ...asked }, z.array(z.string()));
+    const notes = await askBackupPeer(
+      parts,
+      peer,
+      { do: 'recover', ...asked },
+      z.array(z.string()),
+      RESTIC_MS,
+    );
     return named === peer ? notes : [...notes, `The volume is now on "${peerRef(view, peer).name}"`];
   }
 

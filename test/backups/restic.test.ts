@@ -22,28 +22,37 @@ test('the server for restic needs its secret, and never shows an unmounted disk 
   expect((await fetch(`${origin}/keys/other`, { headers })).status).toBe(404);
 });
 
-test('lists all pages of a bucket that is named in the host, and rejects a list that breaks off', async () => {
-  const entry = (digit: string): string =>
-    `<Contents><Key>home/r/data/${digit.repeat(64)}</Key><Size>${digit}</Size></Contents>`;
-  const more = '<IsTruncated>true</IsTruncated>';
-  const pages: Record<string, string> = {
-    'home/.kith-backups': '<Key>home/.kith-backups</Key>',
-    'home/r/data/': `${entry('1')}${more}<NextContinuationToken>a+b=</NextContinuationToken>`,
-    'a+b=': entry('2'),
-    'home/r/snapshots/': more,
-  };
-  await using server = createServer((request, response) => {
-    const query = new URLSearchParams(request.url?.split('?')[1]);
-    const page = pages[query.get('continuation-token') ?? query.get('prefix') ?? ''];
-    response.writeHead(page === undefined ? 404 : 200).end(`<ListBucketResult>${page}</ListBucketResult>`);
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/home`;
-  const bucket = { url, region: 'home', keyId: 'id', secret: 'secret', signal: new AbortController().signal };
-  const files = new BucketFiles({ ...bucket, rules: { allowed: ['127.0.0.1'] } }, 'r');
-  expect(await files.list('data')).toMatchObject([{ size: 1 }, { size: 2 }]);
-  await expect(files.list('snapshots')).rejects.toThrow('incomplete list');
-});
+test.each(['.kith-backups', 'r/config'])(
+  'finds a bucket that is named in the host by %s, lists all pages, and rejects a list that breaks off',
+  async (known) => {
+    const entry = (digit: string): string =>
+      `<Contents><Key>home/r/data/${digit.repeat(64)}</Key><Size>${digit}</Size></Contents>`;
+    const more = '<IsTruncated>true</IsTruncated>';
+    const pages: Record<string, string> = {
+      [`home/${known}`]: `<Key>home/${known}</Key>`,
+      'home/r/data/': `${entry('1')}${more}<NextContinuationToken>a+b=</NextContinuationToken>`,
+      'a+b=': entry('2'),
+      'home/r/snapshots/': more,
+    };
+    await using server = createServer((request, response) => {
+      const query = new URLSearchParams(request.url?.split('?')[1]);
+      const page = pages[query.get('continuation-token') ?? query.get('prefix') ?? ''];
+      response.writeHead(page === undefined ? 404 : 200).end(`<ListBucketResult>${page}</ListBucketResult>`);
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/home`;
+    const bucket = {
+      url,
+      region: 'home',
+      keyId: 'id',
+      secret: 'secret',
+      signal: new AbortController().signal,
+    };
+    const files = new BucketFiles({ ...bucket, rules: { allowed: ['127.0.0.1'] } }, 'r');
+    expect(await files.list('data')).toMatchObject([{ size: 1 }, { size: 2 }]);
+    await expect(files.list('snapshots')).rejects.toThrow('incomplete list');
+  },
+);
 
 test.each([
   ['waits for a week', 1, null, 3, null],

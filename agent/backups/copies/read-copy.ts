@@ -65,7 +65,7 @@ async function* readMirror(parts: BackupParts, volume: VolumeId, holder: PeerId)
 
 async function* packedSnapshot(parts: BackupParts, backup: StoredBackup): Chunks {
   await using folder = await parts.volumes.restores.scratch();
-  await restoreSnapshot(parts, backup, { into: folder.path, path: null, signal: backupDeadline(parts) });
+  await restoreSnapshot(parts, backup, { into: folder.path, path: null });
   yield* packedFolder(folder.path);
 }
 

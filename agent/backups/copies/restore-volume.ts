@@ -8,7 +8,7 @@ import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { knowsMirrors } from '../../../src/mirrors/mirror-hosts.ts';
 import { anyReply } from '../../lib/peer-service/service.ts';
 import { askBackupPeer } from '../backup-service.ts';
-import { type BackupParts, isPeerAlive } from '../parts.ts';
+import { type BackupParts, RESTIC_MS, isPeerAlive } from '../parts.ts';
 import { spool } from '../temporary-blob.ts';
 import { readCopy } from './read-copy.ts';
 import { filesOf, pathOf } from './unpack-copy.ts';
@@ -42,7 +42,7 @@ export async function restoreVolume(
       source.kind === 'upload' || source.kind === 'manual'
         ? { blob: source.blob, peer: source.peer }
         : source.id;
-    await askBackupPeer(parts, writer, { do: 'restore', ...ref, from, path }, anyReply);
+    await askBackupPeer(parts, writer, { do: 'restore', ...ref, from, path }, anyReply, RESTIC_MS);
     return;
   }
   if (path !== null)

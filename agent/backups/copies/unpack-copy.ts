@@ -2,13 +2,12 @@ import { createReadStream } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { PlatformError } from '../../../src/errors.ts';
 import type { VolumeId } from '../../../src/ids.ts';
 import type { DataSource } from '../../../src/interfaces/backups.ts';
 import type { FillFolder } from '../../../src/interfaces/volumes.ts';
-import { notInBackup, unpackArchive } from '../../lib/archives/volume-tar.ts';
+import { notInBackup, PathAbsent, unpackArchive } from '../../lib/archives/volume-tar.ts';
 import { entryIn } from '../../lib/files/entry-in.ts';
-import { type BackupParts, backupDeadline } from '../parts.ts';
+import type { BackupParts } from '../parts.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';
 import { readCopy } from './read-copy.ts';
 
@@ -24,7 +23,7 @@ export function filesOf(
 ): FillFolder {
   return async (into, onBytes) => {
     if (source.kind === 'scheduled' && source.stored.file.restic !== undefined)
-      return restoreSnapshot(parts, source.stored, { into, path, signal: backupDeadline(parts), onBytes });
+      return restoreSnapshot(parts, source.stored, { into, path, onBytes });
     try {
       await unpackArchive(readCopy(parts, source, volume), into, onBytes, path);
     } catch (error) {
@@ -62,7 +61,7 @@ export function pathOf(
         volume,
         journal,
       )(extra.path, onBytes).catch((error: unknown) => {
-        if (!(error instanceof PlatformError) || error.code !== 'not_found') throw error;
+        if (!(error instanceof PathAbsent)) throw error;
       });
       if ((await entryIn(extra.path, journal)).tag === 'found')
         await rename(join(extra.path, journal), join(dir, journal));

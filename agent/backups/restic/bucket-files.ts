@@ -87,17 +87,20 @@ export class BucketFiles implements RepositoryFiles {
     return `${this.#name}/${storedPath(file)}`;
   }
 
-  /** The bucket's name is in the URL's path or in its host. The right reading lists the marker file. */
+  /** The bucket's name is in the URL's path or in its host. The right reading lists a file that is known to exist. */
   async #findRoot(): Promise<Root> {
     const { origin, pathname } = new URL(this.#bucket.url);
     const steps = pathname.split('/').slice(1).filter(Boolean);
     for (const depth of [1, 0]) {
       const prefix = decodeURIComponent([...steps.slice(depth), ''].join('/'));
       const root = { url: [origin, ...steps.slice(0, depth)].join('/'), prefix };
-      try {
-        if ((await this.#page(root, MARKER_NAME)).includes(`${MARKER_NAME}</Key>`)) return root;
-      } catch (error) {
-        if (!(error instanceof PlatformError) || error.code === 'unavailable') throw error;
+      // The marker may have been deleted, and a new repository has no config yet.
+      for (const known of [MARKER_NAME, this.#key('config')]) {
+        try {
+          if ((await this.#page(root, known)).includes(`${known}</Key>`)) return root;
+        } catch (error) {
+          if (!(error instanceof PlatformError) || error.code === 'unavailable') throw error;
+        }
       }
     }
     throw new PlatformError('invalid_params', `Cannot list the files in "${this.#bucket.url}"`, {

@@ -24,15 +24,19 @@ const OUTAGE_MS = 60_000;
 const STALE_LOCK_MS = 30 * 60_000;
 const RELEASE_MS = 15_000;
 const VERSION_WITH_REQUEST_TIMEOUT = 18;
+/** Gives up on a request after 5 minutes, which one file can take on a slow link. 0.17.0 has no flag to wait longer. */
+const IMPATIENT_VERSION = 17;
+/** Earlier versions can fail for as long as a damaged file is in their cache. */
+const VERSION_WITH_CACHE_REPAIR = 17;
 
 export type RunOptions = {
   readonly cwd?: string;
   readonly signal?: AbortSignal;
   /** Returns whether the line shows progress. */
   readonly onLine?: (line: string) => boolean;
-  /** Both may reject with `disk_full` to end the command. */
+  /** May reject with `disk_full` to end the command. */
   readonly beforeWrite?: (file: string, bytes: number) => Promise<void>;
-  readonly afterRead?: (bytes: number) => Promise<void>;
+  readonly afterRead?: (bytes: number) => void;
 };
 
 export async function withRestic<T>(
@@ -67,6 +71,7 @@ export class Restic {
 
   async run(args: readonly string[], options: RunOptions = {}): Promise<void> {
     await this.#removeOwnLocks();
+    if (this.version < VERSION_WITH_CACHE_REPAIR) await this.#parts.resticWorkspace.repairCache();
     try {
       await this.#runOnce(args, options);
     } catch (error) {
@@ -119,6 +124,7 @@ export class Restic {
           : localPeer.open('cluster', BACKUP_SECRETS.passphrase, passphrase),
       RESTIC_CACHE_DIR: resticWorkspace.cache,
       RESTIC_PROGRESS_FPS: '1',
+      ...(this.version === IMPATIENT_VERSION && { RESTIC_FEATURES: 'backend-error-redesign=false' }),
       TMPDIR: resticWorkspace.temporary,
     };
   }
@@ -132,7 +138,7 @@ export class Restic {
       size: (file) => files.size(file),
       async read(file, range) {
         const bytes = await files.read(file, range);
-        await afterRead?.(bytes.length);
+        afterRead?.(bytes.length);
         return bytes;
       },
       async write(file, bytes) {

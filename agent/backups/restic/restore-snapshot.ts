@@ -3,11 +3,11 @@ import { chmod, lstat, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { StoredBackup } from '../../../src/ledger/backups/stored-backups.ts';
-import { PlatformError } from '../../../src/errors.ts';
 import { disarm } from '../../lib/archives/folder-tar.ts';
+import { notInBackup } from '../../lib/archives/volume-tar.ts';
 import { RoomKeeper } from '../../lib/files/keep-room.ts';
 import type { BackupParts } from '../parts.ts';
-import { withRestic } from './restic.ts';
+import { type Restic, withRestic } from './restic.ts';
 
 const VERSION_WITH_SPARSE = 15;
 
@@ -16,28 +16,25 @@ export type SnapshotRestore = {
   readonly into: string;
   /** The only file or folder to restore, relative to the volume's root. */
   readonly path: string | null;
-  readonly signal: AbortSignal;
   /** Receives the total bytes fetched so far. */
   readonly onBytes?: ((bytes: number) => void) | undefined;
 };
 
-/** Restores a restic backup on this host, and syncs it to disk. */
+/** Restores a restic backup on this host, and syncs it to disk. It may take days, and fails only if it stalls. */
 export async function restoreSnapshot(
   parts: BackupParts,
   { schedule, file }: StoredBackup,
-  { into, path, signal, onBytes }: SnapshotRestore,
+  { into, path, onBytes }: SnapshotRestore,
 ): Promise<void> {
   const { name, passphrase, restic: snapshot } = file;
   if (name === null || snapshot === undefined) throw new Error('The backup is not a restic snapshot');
   const wanted = join('/', snapshot.folder, join('/', path ?? ''));
-  const room = new RoomKeeper(into);
   let fetched = 0;
-  const afterRead = (bytes: number): Promise<void> => {
+  const afterRead = (bytes: number): void => {
     fetched += bytes;
     onBytes?.(fetched);
-    return room.take(bytes);
   };
-  await withRestic(parts, { target: schedule.target, name, passphrase }, signal, async (restic) => {
+  const restore = async (restic: Restic, signal: AbortSignal): Promise<void> => {
     const args = ['restore', file.sha256, `--target=${into}`];
     if (path !== null) args.push(`--include=${wanted.replaceAll(/[\\*?[]/g, '\\$&')}`);
     if (restic.version >= VERSION_WITH_SPARSE) args.push('--sparse');
@@ -48,11 +45,15 @@ export async function restoreSnapshot(
       // A full, read-only or locked target must not prevent a restore. restic verifies all that it reads.
       await restic.run([...args, '--no-lock'], { afterRead });
     }
+  };
+  // Data is compressed and stored once, so the bytes fetched say little about the bytes written.
+  await new RoomKeeper(into).watch((full) => {
+    const signal = AbortSignal.any([parts.closing, full]);
+    return withRestic(parts, { target: schedule.target, name, passphrase }, signal, (restic) =>
+      restore(restic, signal),
+    );
   });
-  if (!(await exists(join(into, wanted))))
-    throw new PlatformError('not_found', `The backup does not contain "${path ?? '/'}"`, {
-      hint: "Give the path from the volume's root",
-    });
+  if (!(await exists(join(into, wanted)))) throw notInBackup(path ?? '/');
   await lift(into, snapshot.folder);
   await disarm(into);
   await promisify(execFile)('sync', ['-f', into]);

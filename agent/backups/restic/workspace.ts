@@ -1,7 +1,10 @@
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
 import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { freeBytesOf } from '../../lib/files/keep-room.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
+import { FILE_ID } from './repository-files.ts';
 
 const CACHE_BYTES_MAX = 1024 ** 3;
 /** Of the free space. */
@@ -18,6 +21,8 @@ export class ResticWorkspace {
   readonly heldLocks = new Set<string>();
   readonly #notes: string;
   readonly #turns = new Semaphore(1);
+  /** The change times of cached files that were found intact. */
+  #intact = new Map<string, number>();
   #users = 0;
 
   constructor(dataDir: string) {
@@ -36,6 +41,20 @@ export class ResticWorkspace {
       this.#users -= 1;
       if (this.#users === 0) await this.#turns.run(signal, () => this.#trim()).catch(() => undefined);
     }
+  }
+
+  /** Removes cached files that a kill or a power cut has damaged. Each is named by the SHA-256 of its content. */
+  async repairCache(): Promise<void> {
+    const intact = new Map<string, number>();
+    for (const name of await readdir(this.cache, { recursive: true }).catch(() => [])) {
+      const [path, id] = [join(this.cache, name), basename(name)];
+      const found = FILE_ID.test(id) ? await stat(path).catch(() => null) : null;
+      if (found?.isFile() !== true) continue;
+      if (this.#intact.get(name) === found.ctimeMs || (await sumOf(path).catch(() => null)) === id)
+        intact.set(name, found.ctimeMs);
+      else await rm(path, { force: true });
+    }
+    this.#intact = intact;
   }
 
   async note(repository: string, file: string): Promise<void> {
@@ -61,4 +80,10 @@ export class ResticWorkspace {
     if (bytes > Math.min(CACHE_BYTES_MAX, (await freeBytesOf(this.cache)) * CACHE_SHARE_MAX))
       await rm(this.cache, { recursive: true, force: true });
   }
+}
+
+async function sumOf(path: string): Promise<string> {
+  const sum = createHash('sha256');
+  for await (const chunk of createReadStream(path)) sum.update(chunk as Buffer);
+  return sum.digest('hex');
 }

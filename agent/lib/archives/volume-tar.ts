@@ -74,8 +74,11 @@ export async function unpackArchive(
   }
 }
 
-export function notInBackup(path: string): PlatformError {
-  return new PlatformError('not_found', `The backup has no file or folder "${path}"`, {
+/** The backup was read, and lacks the path. */
+export class PathAbsent extends PlatformError {}
+
+export function notInBackup(path: string): PathAbsent {
+  return new PathAbsent('not_found', `The backup has no file or folder "${path}"`, {
     hint: "Give the path from the volume's root, without its mount path and without symbolic links on the way",
   });
 }

@@ -8,6 +8,8 @@ const MIB = 1024 ** 2;
 export const UNPACK_RESERVE_MIB = 128;
 /** Enough to make the checks cheap, but far less than the reserve. */
 const CHECK_BYTES = 16 * MIB;
+/** A fast disk takes about the reserve in twice this time. */
+const WATCH_MS = 50;
 
 export async function freeBytesOf(dir: string): Promise<number> {
   const { bavail, bsize } = await statfs(dir);
@@ -30,6 +32,25 @@ export class RoomKeeper {
     this.#uncheckedBytes += bytes;
     if (this.#uncheckedBytes < CHECK_BYTES) return;
     this.#uncheckedBytes = 0;
+    await this.#mustFit(bytes);
+  }
+
+  /** For a program whose writes cannot be counted. Aborts it, and throws `disk_full`, once it has used the reserve. */
+  async watch(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    const full = new AbortController();
+    const freeBefore = await freeBytesOf(this.#dir);
+    const check = async (): Promise<void> => {
+      if (freeBefore - (await freeBytesOf(this.#dir)) >= CHECK_BYTES) await this.#mustFit(0);
+    };
+    using _ = setInterval(() => void check().catch((error: unknown) => full.abort(error)), WATCH_MS);
+    try {
+      await work(full.signal);
+    } finally {
+      await check();
+    }
+  }
+
+  async #mustFit(bytes: number): Promise<void> {
     if ((await freeBytesOf(this.#dir)) - bytes >= this.#reserveMiB * MIB) return;
     throw new PlatformError(
       'disk_full',

@@ -1,0 +1,79 @@
+// @module-tag restic
+import { execFileSync } from 'node:child_process';
+import { globSync } from 'node:fs';
+import { chmod, mkdir, mkdtemp, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { filesOf } from '../../agent/backups/copies/unpack-copy.ts';
+import type { BackupParts } from '../../agent/backups/parts.ts';
+import { withRestic } from '../../agent/backups/restic/restic.ts';
+import { ResticWorkspace } from '../../agent/backups/restic/workspace.ts';
+import { UNPACK_RESERVE_MIB } from '../../agent/lib/files/keep-room.ts';
+import type { PeerId } from '../../src/ids.ts';
+import type { DataSource } from '../../src/interfaces/backups.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
+
+const SLOW = { timeout: 120_000 };
+const ODD_NAME = 'a [1], *$HOME\\';
+const dir = await tempDir();
+const { signal } = new AbortController();
+const target = { type: 'peer', peer: 'self' as PeerId } as const;
+const parts = {
+  dir,
+  closing: signal,
+  localPeer: { self: target.peer },
+  resticWorkspace: new ResticWorkspace(dir.path),
+  log: pino({ enabled: false }),
+} as unknown as BackupParts;
+
+beforeAll(async () => {
+  await mkdir(join(dir.path, 'tree'));
+  await writeFile(join(dir.path, 'tree', ODD_NAME), 'hello');
+  for (let n = 0; n < 24; n += 1) await writeFile(join(dir.path, 'tree', `${n}`), 'a'.repeat(2 ** 20));
+  await withRestic(parts, { target, name: 'r', passphrase: null }, signal, async (restic) => {
+    await restic.run(['init']);
+    await restic.run(['backup', './tree'], { cwd: dir.path });
+  });
+}, SLOW.timeout);
+afterAll(() => dir[Symbol.asyncDispose]());
+
+async function restore(parent: string, path: string | null): Promise<string> {
+  const [sha256] = await readdir(join(dir.path, 'backups/r/snapshots'));
+  const file = { name: 'r', sha256, passphrase: null, restic: { folder: 'tree' } };
+  const into = await mkdtemp(join(parent, 'into'));
+  const source = { kind: 'scheduled', stored: { schedule: { target }, file } } as DataSource;
+  await filesOf(parts, source, null, path)(into, () => undefined);
+  return into;
+}
+
+test('a restore that makes progress has no time limit', SLOW, async () => {
+  using _ = vi
+    .spyOn(AbortSignal, 'timeout')
+    .mockImplementation((ms) => (ms > 3_600_000 ? AbortSignal.abort() : signal));
+  expect(await readdir(await restore(dir.path, '0'))).toEqual(['0']);
+});
+
+test('restic works after a crash has cut off the files in its cache', SLOW, async () => {
+  const cached = globSync(`${parts.resticWorkspace.cache}/*/{index,data,snapshots}/*/*`);
+  expect(cached).not.toEqual([]);
+  for (const path of cached) {
+    await chmod(path, 0o600);
+    await truncate(path, (await stat(path)).size >> 1);
+  }
+  expect(await readFile(join(await restore(dir.path, ODD_NAME), ODD_NAME), 'utf8')).toBe('hello');
+});
+
+test(
+  'a restore leaves the reserve free, however little it fetches',
+  { ...SLOW, tags: ['root'] },
+  async () => {
+    const disk = await mkdtemp(join(dir.path, 'disk'));
+    execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${UNPACK_RESERVE_MIB + 4}m`, 'tmpfs', disk]);
+    try {
+      await expect(restore(disk, null)).rejects.toMatchObject({ code: 'disk_full' });
+    } finally {
+      execFileSync('umount', ['--lazy', disk]);
+    }
+  },
+);
