@@ -2,7 +2,7 @@ import type { VolumeInfoResource } from '../../src/api/volume.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMoment } from '../lib/print/time.ts';
-import { formatMount, paintVolumeState, volumesPath } from '../lib/volumes.ts';
+import { formatMount, formatShare, paintVolumeState, readShares, volumesPath } from '../lib/volumes.ts';
 import { liveCopyFacts } from '../lib/live-copies.ts';
 
 export default defineCommand({
@@ -12,6 +12,9 @@ export default defineCommand({
     const { api, screen, args, world } = context;
     const volume = await api.get<VolumeInfoResource>(volumesPath(await context.app(), args.name));
     if (screen.isJson) return screen.json(volume);
+    const shares = (await readShares(api, volume.app.name))
+      .filter((share) => share.volume?.id === volume.id)
+      .map((share) => `${formatShare(share)} of ${share.app.name}`);
     const doing = volume.doing === null ? '' : ` (${volume.doing})`;
     screen.heading(volume.name);
     screen.line();
@@ -23,6 +26,7 @@ export default defineCommand({
       ...liveCopyFacts(volume),
       Settings: volume.warn === false ? 'warn=off' : undefined,
       'Mounted at': formatMount(volume) || undefined,
+      'Shared at': shares.join(', ') || undefined,
       Size: volume.bytes === null ? undefined : formatBytes(volume.bytes),
       Created: formatMoment(volume.created_at, world.now()),
     });

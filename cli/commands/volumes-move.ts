@@ -14,6 +14,10 @@ export default defineCommand({
     const { api, screen, args } = context;
     const app = await context.app();
     const path = volumesPath(app, args.name);
+    // These lists only feed a note, so their failure must not fail the move.
+    const list = (): Promise<readonly VolumeResource[]> =>
+      api.get<readonly VolumeResource[]>(volumesPath(app)).catch(() => []);
+    const before = await list();
     const moved = await screen.progress(
       `Moving ${screen.paintErr.cyan(args.name)} of ${screen.app(app)} to ${args.peer}`,
       (update) =>
@@ -21,6 +25,11 @@ export default defineCommand({
           api.post<VolumeResource>(`${path}/move`, { peer: args.peer }, { timeoutMs: COPY_MS }),
         ),
     );
+    for (const { id, name, peer } of await list()) {
+      const wasElsewhere = before.some((old) => old.id === id && old.peer.id !== peer.id);
+      if (wasElsewhere && id !== moved.id && peer.id === moved.peer.id)
+        screen.note(`The volume ${name} moved to ${peer.name} too`);
+    }
     if (screen.isJson) screen.json(moved);
   },
 });

@@ -1,7 +1,7 @@
 import { lostVolumeText } from '../../src/ledger/volumes/lost-volume.ts';
 import type { VolumeResource } from '../../src/api/volume.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { formatMount, paintVolumeState, readShares, volumesPath } from '../lib/volumes.ts';
+import { formatMount, formatShare, paintVolumeState, readShares, volumesPath } from '../lib/volumes.ts';
 import { describeLiveCopy } from '../../src/api/survival/describe-live-copy.ts';
 
 export default defineCommand({
@@ -29,11 +29,11 @@ export default defineCommand({
       screen.line();
       screen.table(
         ['SHARED VOLUME', 'OF APP', 'WITH APP', 'MOUNTED AT'],
-        shares.map(({ volume, app: user, type, path, read_only }) => [
-          volume?.name ?? '(destroyed)',
-          volume?.app.name ?? '',
-          user.name,
-          `${type}:${path}${read_only ? ' (read-only)' : ''}`,
+        shares.map((share) => [
+          share.volume?.name ?? '(destroyed)',
+          share.volume?.app.name ?? '',
+          share.app.name,
+          formatShare(share),
         ]),
       );
     }

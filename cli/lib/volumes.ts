@@ -45,6 +45,10 @@ export function formatMount({ mount }: VolumeResource): string {
   return mount === null ? '' : `${mount.type}:${mount.path}`;
 }
 
+export function formatShare({ type, path, read_only }: VolumeShareResource): string {
+  return `${type}:${path}${read_only ? ' (read-only)' : ''}`;
+}
+
 /** Parses `web:/app/data`. */
 export function parseMount(text: string): { readonly type: string; readonly path: string } {
   const colon = text.indexOf(':');

@@ -94,9 +94,11 @@ export function mustFindVolume(app: App, idOrName: string): Volume {
   const byName = volumesOf(app).filter(({ name }) => name === idOrName);
   const [found] = [...app.volumes.values()].filter(({ id }) => id === idOrName).concat(byName);
   if (found === undefined) {
+    const borrows = [...app.shares.values()].some(({ owner }) => owner !== app.id);
+    const shared = borrows ? '. For a shared volume, name the app that owns it' : '';
     throw new PlatformError('not_found', `Couldn't find the volume "${idOrName}" of "${app.name}".`, {
       resource: 'volume',
-      hint: 'List volumes with `kith volumes -a APP`',
+      hint: `List volumes with \`kith volumes -a APP\`${shared}`,
     });
   }
   if (byName.length > 1) {

@@ -63,7 +63,10 @@ function explainVolume(snapshot: ClusterSnapshot, slot: WantedSlot, volume: Slot
   const waits = `Waiting for its volume "${name}" on "${peer?.facts.name ?? id}"`;
   if (peer === undefined || obstacleOf(snapshot, peer, slot) === 'away') {
     if (slot.isSeat === true) return `${waits}, which is not reachable`;
-    return `${waits}, which is not reachable. If that host is dead, run \`${volumeCommand('recover', volume)}\``;
+    const when = slot.volumes.every(({ isLeased }) => isLeased === true)
+      ? 'that host is dead and the live copy does not take over within a minute'
+      : 'that host is dead';
+    return `${waits}, which is not reachable. If ${when}, run \`${volumeCommand('recover', volume)}\``;
   }
   return (
     explainHost(snapshot, slot, peer, waits) ??

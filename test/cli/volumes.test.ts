@@ -78,6 +78,29 @@ test('volumes:info shows the size, and volumes:move requests a move', async () =
   expect(stub.sent(`POST ${AT}/data/move`).body).toEqual({ peer: 'attic' });
 });
 
+test('volumes:info lists the shares of that volume', async () => {
+  await using stub = await StubApi.start();
+  const share = { app: { name: 'proxy' }, type: 'web', path: '/srv', read_only: true, volume: volumeOf() };
+  stub.on(`GET ${AT}/data`, volumeOf());
+  stub.on('GET /kith/apps/blog/volume-shares', [share, { ...share, volume: volumeOf({ id: 'other' }) }]);
+  expect((await kith(stub, 'volumes:info data')).stdout).toContain(
+    'Shared at:  web:/srv (read-only) of proxy\n',
+  );
+});
+
+test('volumes:move names the volumes that went along', async () => {
+  await using stub = await StubApi.start();
+  const peer = { id: 'attic', name: 'attic' };
+  const tied = [volumeOf(), volumeOf({ id: 'tied', name: 'tied' })];
+  const there = volumeOf({ id: 'there', name: 'there', peer });
+  stub.on(`GET ${AT}`, [...tied, there]).on(`POST ${AT}/data/move`, (_request, response) => {
+    stub.on(`GET ${AT}`, [...tied.map((volume) => ({ ...volume, peer })), there]);
+    response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(volumeOf({ peer })));
+  });
+  const { stderr } = await kith(stub, 'volumes:move data attic');
+  expect(stderr.match(/\w+ moved to .*/g)).toEqual(['tied moved to attic too']);
+});
+
 test('volumes:backup never leaves a partial file or overwrites an existing one', async () => {
   await using dir = await tempDir('kith-volumes-');
   await using stub = await StubApi.start();

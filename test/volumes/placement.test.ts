@@ -45,6 +45,13 @@ test('no peer takes over a slot whose volume’s peer is down, and the reason na
   expect(nextPlacementWake(plan.state)).toBe(Infinity);
 });
 
+test('the reason mentions an automatic failover before it suggests a recovery', () => {
+  const slot = { ...pinned, volumes: [volumeOn('pi', { isLeased: true })] };
+  const peers = [peerAt('ash'), peerAt('oak'), peerAt('pi', {}, 'down', 0)];
+  const { unplaced } = planFor('ash', [slot], peers, { at: 600_000, members: 3 });
+  expect(unplaced[0]?.reason).toContain('the live copy does not take over within a minute, run');
+});
+
 test('dynos stop and stay stopped while their volume is being copied', () => {
   const held = { ...pinned, volumes: [volumeOn('pi', { stopped: 'is being moved' })] };
   const running = dynoFact(pinned);

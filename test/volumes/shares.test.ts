@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { dynoProblems } from '../../src/api/doctor-dynos.ts';
+import { mustFindVolume } from '../../src/api/volume.ts';
+import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { PeerId, VolumeId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
@@ -68,6 +70,14 @@ test('a share ties the dynos of both apps to a Docker host, and restarts only th
   ]);
   a.run(share('/srv', null));
   expect([slotOf(a, BLOG), slotOf(a)]).toEqual([owner, user]);
+});
+
+test('asking the wrong app for a shared volume points to its owner', () => {
+  const [a] = twoApps();
+  a.run(share('/srv'));
+  expect(() => mustFindVolume(a.view.apps.get(PROXY) as App, 'data')).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining('name the app that owns it') }),
+  );
 });
 
 test("a restore stops the other app's dynos, and replaces them", () => {
