@@ -125,3 +125,27 @@ test('peers agree on backups and failures after a split, in any order of ops', (
   expect(backupProblems(view)).toHaveLength(1);
   expect(blobsInReach(view)).not.toContain(FILE.sha256);
 });
+
+test.each(['peer', 'directory'] as const)(
+  'doctor warns as soon as the host of a %s target is removed',
+  (type) => {
+    const [a, b] = cluster(2);
+    if (a === undefined || b === undefined) throw new Error('No peers');
+    const target = type === 'peer' ? { type, peer: b.id } : { type, peer: b.id, path: '/mnt/nas' };
+    const schedule = {
+      id: GOOD.schedule,
+      subject: { type: 'cluster' },
+      target,
+      ...NIGHTLY,
+      keep: 1,
+      passphrase: null,
+      isEnded: false,
+    } as const;
+    a.run({ type: 'backup.schedule', schedule });
+    expect(backupProblems(a.view)).toEqual([]);
+    a.run({ type: 'member.remove', peer: b.id });
+    expect(backupProblems(a.view)).toMatchObject([{ id: 'backup_target_removed' }]);
+    a.run({ type: 'backup.schedule', schedule: { ...schedule, isEnded: true } });
+    expect(backupProblems(a.view)).toEqual([]);
+  },
+);

@@ -22,6 +22,13 @@ function* problemsOf(view: View, schedule: BackupSchedule): Generator<Problem> {
   const [last] = backupRunsOf(view, id);
   const backup = `The backup of ${backupSubjectText(view, subject)} to ${backupTargetText(view, target)}`;
   const damage = failedCheck(view, schedule);
+  if (target.type !== 's3' && view.members.get(target.peer)?.state === 'removed')
+    yield {
+      id: 'backup_target_removed',
+      severity: 'warning',
+      message: `${backup} has lost its target, because that host was removed`,
+      hint: `Schedule it to another target, then run \`kith backups:unschedule ${id}\``,
+    };
   if (last?.error != null)
     yield {
       id: 'backup_failed',
