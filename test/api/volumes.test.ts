@@ -152,6 +152,6 @@ test('a live copy covers tied volumes, needs rights on their owners, and waits f
     tied: [waiting],
   });
   expect((await bob('GET', `${at}x`)).body).toMatchObject({
-    hint: 'List volumes with `kith volumes -a blog`',
+    hint: 'List volumes with `kith volumes -a blog`. For a shared volume, name the app that owns it',
   });
 });
