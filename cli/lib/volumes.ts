@@ -5,8 +5,8 @@ import type { Client } from './api/client.ts';
 import { ApiError, UsageError } from './line/cli-error.ts';
 import type { Paint } from './print/paint.ts';
 
-/** Generous, because copy times are unpredictable. Peers abort stalled transfers themselves. */
-export const COPY_MS = 6 * 3_600_000;
+/** Terabytes take days on a slow link. Peers abort stalled transfers themselves. */
+export const COPY_MS = 14 * 24 * 3_600_000;
 const LOOK_MS = 1_000;
 
 export function volumesPath(app: string, volume = ''): string {
