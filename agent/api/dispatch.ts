@@ -201,7 +201,8 @@ export class Dispatcher {
 function withAppOf(path: string, error: PlatformError): PlatformError {
   if (error.hint === undefined) return error;
   const app = (GIT_PATH.exec(path) ?? APP_PATH.exec(path))?.[1];
-  return PlatformError.fromRecord({ ...error.toRecord(), hint: nameApp(error.hint, app) });
+  // Keeps the class and fields of a registry error, and leaves the original alone, which other requests may share.
+  return Object.create(error, { hint: { value: nameApp(error.hint, app) } }) as PlatformError;
 }
 
 function isGone(error: unknown): boolean {

@@ -38,9 +38,7 @@ export const volumeRoutes = [
   route(volumeEndpoints.move, move),
   route(volumeEndpoints.backup, backup),
   route(volumeEndpoints.restore, (request) => restore(request, null)),
-  route(volumeEndpoints.restorePath, (request) =>
-    restore(request, parseParams(z.object({ path: volumePathShape }), queryOf(request)).path),
-  ),
+  route(volumeEndpoints.restorePath, restorePath),
   route(volumeEndpoints.backups, backups),
   route(volumeEndpoints.store, store),
   route(volumeEndpoints.restoreBackup, restoreBackup),
@@ -224,4 +222,10 @@ function mustBeAlive(request: ApiRequest, name: string): PeerId {
 
 function newCopy(): string {
   return randomBytes(8).toString('hex');
+}
+
+function restorePath(request: ApiRequest): Promise<Reply> {
+  // An unknown app is reported before a bad path.
+  request.app();
+  return restore(request, parseParams(z.object({ path: volumePathShape }), queryOf(request)).path);
 }
