@@ -54,6 +54,7 @@ export function askBackupPeer<Reply>(
   return askPeer(parts.mesh, peer, withReply(backupService, reply), asked, {
     withinMs,
     signal: parts.closing,
+    host: peerRef(parts.localPeer.view(), peer).name,
   });
 }
 

@@ -47,7 +47,9 @@ type Earlier = AgentContext & HostServices;
 
 export async function openDynoServices(parts: AsyncDisposableStack, agent: Earlier): Promise<DynoServices> {
   const { dir, loop, others, log } = agent;
-  const folders = await VolumeFolders.open(join(dir.path, 'volumes'));
+  const folders = await VolumeFolders.open(join(dir.path, 'volumes'), (err) =>
+    log.warn({ err }, 'failed to finish an interrupted restore'),
+  );
   const oneOffs = parts.use(createOneOffs(agent, folders));
   loop.perform('oneOffLease', ({ dyno, event }) => oneOffs.onLease(dyno, event));
   const jobs = await openJobs(agent, oneOffs);

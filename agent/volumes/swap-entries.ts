@@ -6,33 +6,77 @@ import { promisify } from 'node:util';
 import { PlatformError } from '../../src/errors.ts';
 import { entryIn, parentsOf } from '../lib/files/entry-in.ts';
 import { mayChangeOwners } from '../lib/processes/capabilities.ts';
-
-type Trees = { readonly staged: string; readonly live: string; readonly trash: string };
+import { dropSwap, readSwap, recordSwap, type Swap, swapRecordsIn, type Trees } from './swap-record.ts';
 
 /**
- * Moves `paths` from `live` to `trash`, and those that `staged` has to `live`. A failure undoes the moves. No dyno may
- * run meanwhile, because it could replace a checked folder with a link.
+ * Moves `paths` from `live` to `trash`, and those that `staged` has to `live`. A failure undoes the moves, and after a
+ * kill `finishSwaps` completes them. No dyno may run meanwhile, because it could replace a checked folder with a link.
  */
-export async function swapEntries({ staged, live, trash }: Trees, paths: readonly string[]): Promise<void> {
-  await mustHaveFolders(live, paths);
-  await using undo = new AsyncDisposableStack();
-  const move = async (path: string, from: string, to: string): Promise<void> => {
-    await rename(join(from, path), join(to, path));
-    undo.defer(() => rename(join(to, path), join(from, path)));
-  };
+export async function swapEntries(trees: Trees, paths: readonly string[]): Promise<void> {
+  await mustHaveFolders(trees.live, paths);
+  const incoming: string[] = [];
+  for (const path of paths) if (await has(trees.staged, path)) incoming.push(path);
+  const swap = { ...trees, paths, incoming };
+  try {
+    // The record takes a missing staged entry for a restored one, so all must be durable first.
+    await syncDisk(trees.staged);
+    await recordSwap(swap);
+    await finish(swap);
+  } finally {
+    await dropSwap(trees.staged);
+  }
+}
+
+/** Completes the interrupted swaps that were staged in `dir`. One that fails is undone, and never repeated. */
+export async function finishSwaps(dir: string, onFailure: (error: unknown) => void): Promise<void> {
+  for (const staged of await swapRecordsIn(dir)) {
+    await readSwap(staged).then(finish).catch(onFailure);
+    await dropSwap(staged);
+  }
+}
+
+async function finish(swap: Swap): Promise<void> {
+  await mustHaveFolders(swap.live, swap.paths);
+  try {
+    await moveIn(swap);
+    await syncDisk(swap.live);
+  } catch (error) {
+    await moveBack(swap);
+    await syncDisk(swap.live);
+    throw error;
+  }
+}
+
+async function moveIn({ staged, live, trash, paths, incoming }: Swap): Promise<void> {
   for (const path of paths) {
-    if ((await entryIn(live, path)).tag !== 'found') continue;
+    const isRestored = incoming.includes(path) && !(await has(staged, path));
+    if (isRestored || !(await has(live, path))) continue;
     await mkdir(dirname(join(trash, path)), { recursive: true, mode: 0o700 });
     await move(path, live, trash);
   }
-  for (const path of paths) {
+  for (const path of incoming) {
     const entry = await entryIn(staged, path);
     if (entry.tag !== 'found') continue;
     await makeParents(live, path, entry.stats);
     await move(path, staged, live);
   }
-  await promisify(execFile)('sync', ['-f', live]);
-  undo.move();
+}
+
+async function moveBack({ staged, live, trash, paths, incoming }: Swap): Promise<void> {
+  for (const path of incoming) if (!(await has(staged, path))) await move(path, live, staged);
+  for (const path of paths) if (await has(trash, path)) await move(path, trash, live);
+}
+
+function move(path: string, from: string, to: string): Promise<void> {
+  return rename(join(from, path), join(to, path));
+}
+
+async function has(root: string, path: string): Promise<boolean> {
+  return (await entryIn(root, path)).tag === 'found';
+}
+
+async function syncDisk(path: string): Promise<void> {
+  await promisify(execFile)('sync', ['-f', path]);
 }
 
 /** Gives the staged files to the owner of the live folder. */

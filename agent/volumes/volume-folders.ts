@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import type { VolumeId } from '../../src/ids.ts';
 import type { HeldCopy } from '../../src/volumes/plan-volumes.ts';
 import type { ScratchFolder } from '../../src/interfaces/volumes.ts';
+import { finishSwaps } from './swap-entries.ts';
 
 /** Discarded copies can be recovered manually for this long. */
 const TRASH_KEPT_MS = 7 * 24 * 3_600_000;
@@ -28,9 +29,15 @@ export class VolumeFolders {
     this.#dir = dir;
   }
 
-  static async open(dir: string): Promise<VolumeFolders> {
+  /** Call before any dyno starts, because it completes interrupted restores of single paths. */
+  static async open(
+    dir: string,
+    onFailedRestore: (error: unknown) => void = () => {},
+  ): Promise<VolumeFolders> {
     const folders = new VolumeFolders(dir);
-    await rm(join(dir, '.partial'), { recursive: true, force: true });
+    const partial = join(dir, '.partial');
+    if (existsSync(partial)) await finishSwaps(partial, onFailedRestore);
+    await rm(partial, { recursive: true, force: true });
     for (const name of ['.partial', '.arrived', '.trash']) {
       await mkdir(join(dir, name), { recursive: true, mode: 0o700 });
     }
@@ -91,9 +98,7 @@ export class VolumeFolders {
     const held = this.#held.get(nameOf(volume, copy));
     if (held === undefined) return;
     const path = held.state === 'live' ? this.path(volume, copy) : this.#at('.arrived', volume, copy);
-    const name = `${Date.now()}-${nameOf(volume, copy)}${suffix}`;
-    this.#thrown.set(name, performance.now());
-    await rename(path, join(this.#dir, '.trash', name));
+    await rename(path, this.#inTrash(nameOf(volume, copy) + suffix));
     this.#held.delete(nameOf(volume, copy));
   }
 
@@ -112,7 +117,7 @@ export class VolumeFolders {
 
   /** A new name in the trash, for single files that a restore replaces. */
   replacedPath(volume: VolumeId): string {
-    return join(this.#dir, '.trash', `${Date.now()}-${volume}.replaced`);
+    return this.#inTrash(`${volume}.replaced`);
   }
 
   /** Moves a live copy to `.kept`, which only the user empties. */
@@ -139,6 +144,12 @@ export class VolumeFolders {
         await rename(join(trash, name), join(trash, name.replace(/^\d+/, String(trueAt))));
       else if (now - thrownAt >= TRASH_KEPT_MS) await rm(join(trash, name), { recursive: true, force: true });
     }
+  }
+
+  #inTrash(what: string): string {
+    const name = `${Date.now()}-${what}`;
+    this.#thrown.set(name, performance.now());
+    return join(this.#dir, '.trash', name);
   }
 
   #at(stage: '.partial' | '.arrived', volume: VolumeId, copy: string): string {

@@ -27,6 +27,7 @@
  */
 import { addAbortListener } from 'node:events';
 import { z } from 'zod';
+import { peerRef } from '../../src/api/peer-names.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId, BackupId, BlobId, PeerId, VolumeId } from '../../src/ids.ts';
 import { assertNever } from '../../src/step.ts';
@@ -233,7 +234,8 @@ export class AgentVolumes implements Volumes {
     const { localPeer, mesh, closing } = this.#parts;
     // No other peer can answer, so wait for a link. If none comes, `askPeer` reports that.
     await localPeer.when(() => mesh.isConnected(owner), { withinMs: LINK_MS, signal: closing });
-    return askPeer(mesh, owner, withReply(volumeService, reply), request, { withinMs });
+    const host = peerRef(localPeer.view(), owner).name;
+    return askPeer(mesh, owner, withReply(volumeService, reply), request, { withinMs, host });
   }
 
   /** The peer that has the volume; null for this one. */

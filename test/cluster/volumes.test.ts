@@ -129,7 +129,7 @@ test(
     );
     const refused = await ash.tryKith(['volumes:move', 'data', 'ash', '-a', APP]);
     expect(refused.status).not.toBe(0);
-    expect(refused.stderr).toContain('Cannot reach peer');
+    expect(refused.stderr).toMatch(/Cannot reach the host "[a-z]+"/);
     await cedar.start();
     await cluster.allAlive();
     expect(await count(ash, 'two')).toBe(before + 1);

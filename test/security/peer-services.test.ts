@@ -92,6 +92,9 @@ test('gives up on a response that never ends or never arrives', async () => {
   await expect(askPeer(ash, birch.self, named('silence'), {}, { withinMs: 100 })).rejects.toThrow(
     'did not answer "silence"',
   );
+  await expect(
+    askPeer(ash, birch.self, named('silence'), {}, { withinMs: 100, host: 'attic' }),
+  ).rejects.toMatchObject({ code: 'unavailable', message: 'The host "attic" did not answer' });
 });
 
 test('rejects a request that is not JSON, and ignores a second request on a channel', async () => {

@@ -112,10 +112,11 @@ test('the week in the trash is not shortened when the clock is set after a boot'
   {
     using _ = vi.spyOn(Date, 'now').mockReturnValue(Date.UTC(2020, 0));
     await folders.discard(VOLUME, C1);
+    mkdirSync(folders.replacedPath(VOLUME));
   }
   await folders.sweep(Date.now());
   await (await VolumeFolders.open(dir.path)).sweep(Date.now());
-  expect(readdirSync(join(dir.path, '.trash'))).toEqual([expect.stringContaining(C1)]);
+  expect(readdirSync(join(dir.path, '.trash'))).toHaveLength(2);
 });
 
 test("the trash keeps one follower's copy of a volume, and a sweep leaves an overruled copy alone", async () => {

@@ -14,6 +14,8 @@ export type AskOptions = {
   readonly withinMs: number;
   /** Destroys the channel, also after the reply. */
   readonly signal?: AbortSignal;
+  /** The peer's name, for errors that users read. */
+  readonly host?: string;
 };
 
 /** The request was never sent, so it is safe to send it to another peer. */
@@ -53,7 +55,10 @@ export async function openStream<Request, Reply>(
   } catch (cause) {
     channel.destroy();
     if (cause instanceof PlatformError) throw cause;
-    throw new PlatformError('unavailable', `Peer "${peer}" did not answer "${name}"`, {
+    const { host } = options;
+    const message =
+      host === undefined ? `Peer "${peer}" did not answer "${name}"` : `The host "${host}" did not answer`;
+    throw new PlatformError('unavailable', message, {
       hint: 'Check its state and version with `kith peers`',
       cause,
     });
@@ -64,7 +69,7 @@ async function openChannel(
   mesh: Pick<Mesh, 'open'>,
   peer: PeerId,
   name: string,
-  { withinMs, signal }: AskOptions,
+  { withinMs, signal, host }: AskOptions,
 ): Promise<Duplex> {
   const late = AbortSignal.timeout(Math.min(withinMs, OPEN_MS_MAX));
   try {
@@ -77,7 +82,9 @@ async function openChannel(
     channel.on('error', () => undefined);
     return signal === undefined ? channel : addAbortSignal(signal, channel);
   } catch (cause) {
-    throw new PeerUnreachable('unavailable', `Cannot reach peer "${peer}" for "${name}"`, {
+    const message =
+      host === undefined ? `Cannot reach peer "${peer}" for "${name}"` : `Cannot reach the host "${host}"`;
+    throw new PeerUnreachable('unavailable', message, {
       hint: 'See `kith peers`, and try again in a moment',
       cause,
     });
