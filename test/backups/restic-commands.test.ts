@@ -1,13 +1,14 @@
 // @module-tag restic
 import { execFileSync } from 'node:child_process';
 import { globSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { filesOf } from '../../agent/backups/copies/unpack-copy.ts';
 import type { BackupParts } from '../../agent/backups/parts.ts';
 import { withRestic } from '../../agent/backups/restic/restic.ts';
+import { whenUnlocked } from '../../agent/backups/restic/when-unlocked.ts';
 import { ResticWorkspace } from '../../agent/backups/restic/workspace.ts';
 import { UNPACK_RESERVE_MIB } from '../../agent/lib/files/keep-room.ts';
 import type { PeerId } from '../../src/ids.ts';
@@ -75,5 +76,39 @@ test(
     } finally {
       execFileSync('umount', ['--lazy', disk]);
     }
+  },
+);
+
+test(
+  'a backup fails if its repository vanishes, and one in a new repository waits for a prune',
+  SLOW,
+  async () => {
+    await withRestic(parts, { target, name: 'gone', passphrase: null }, signal, async (restic) => {
+      const backup = ['backup', join(dir.path, 'tree', '0')];
+      const vanish = async (file: string): Promise<void> => {
+        if (file.startsWith('index/')) await rm(join(dir.path, 'backups/gone'), { recursive: true });
+      };
+      await restic.run(['init']);
+      await expect(restic.run(backup, { beforeWrite: vanish })).rejects.toThrow('vanished');
+      await restic.run(['init']);
+      await restic.run(['backup', join(dir.path, 'tree', ODD_NAME)]);
+      for (const { name } of await restic.files.list('snapshots'))
+        await restic.files.remove(`snapshots/${name}`);
+      // With data to keep and data to delete, the prune must write an index.
+      await restic.run(backup);
+      const [locked, refused] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+      const prune = restic.run(['prune'], {
+        async beforeWrite(file) {
+          if (!file.startsWith('index/')) return;
+          locked.resolve();
+          await refused.promise;
+        },
+      });
+      await Promise.race([locked.promise, prune]);
+      const attempt = vi.fn<() => Promise<void>>(() => restic.run(backup).finally(refused.resolve));
+      await Promise.all([whenUnlocked(restic.files, signal, attempt), prune]);
+      expect(attempt).toHaveBeenCalledTimes(2);
+      expect(await restic.files.list('snapshots')).toHaveLength(2);
+    });
   },
 );

@@ -13,6 +13,7 @@ import type { Repository } from './repository-files.ts';
 import { resticVersionOn } from './restic-hosts.ts';
 import { type Restic, withRestic } from './restic.ts';
 import { removeUnrecorded } from './upkeep.ts';
+import { whenUnlocked } from './when-unlocked.ts';
 
 /** What a backup leaves free, because a prune writes before it deletes. */
 const SPARE_BYTES = 32 * 1024 ** 2;
@@ -57,12 +58,14 @@ export function makeSnapshot(
         mustFit((await files.probe()).roomBytes, bytes + SPARE_BYTES);
     };
     const flags = [`--host=${parts.name}`, parent === null ? '--force' : `--parent=${parent.sha256}`];
-    const { id, bytes, tree } = await stillTrees.read(ref, {
-      since: parent?.restic?.treeAt ?? null,
-      work: (still) => backUp(restic, still, flags, job, beforeWrite),
-      discard: () => removeUnrecorded(parts, name, files),
-      signal: job.signal,
-    });
+    const { id, bytes, tree } = await whenUnlocked(files, job.signal, () =>
+      stillTrees.read(ref, {
+        since: parent?.restic?.treeAt ?? null,
+        work: (still) => backUp(restic, still, flags, job, beforeWrite),
+        discard: () => removeUnrecorded(parts, name, files),
+        signal: job.signal,
+      }),
+    );
     return {
       name,
       sha256: id,

@@ -143,6 +143,9 @@ export class Restic {
       },
       async write(file, bytes) {
         await beforeWrite?.(file, bytes.length);
+        // restic would report success, and leave files that no key opens. A later prune removes stray data.
+        if (/^(index|snapshots)\//.test(file) && (await files.size('config')) === null)
+          throw new PlatformError('conflict', `The repository "${name}" vanished while restic wrote to it`);
         if (file.startsWith('locks/')) {
           locks.push(file);
           workspace.heldLocks.add(file);
