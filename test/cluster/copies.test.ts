@@ -132,6 +132,8 @@ test('an id gives no right to the data behind it', SLOW, async () => {
 });
 
 test('recovers from restic on a host that does not have the only backups', SLOW, async () => {
+  // The next test promotes the live copy, which must have this restore.
+  await post(`${VOLUMES}/spare/restore`, { backup: await idOf('manual') });
   birch.kill();
   await cluster.allAlive([ash, cedar]);
   const { notes } = await post<RecoveryResource>(`${VOLUMES}/data/recover`, {});
@@ -148,6 +150,7 @@ test('promotes the live copy of a removed host, and says what is lost', SLOW, as
     stderr: expect.stringContaining('returns to its live copy'),
     stdout: expect.stringContaining('Any later writes are on the disk of "birch"'),
   });
+  expect(await inVolume(cedar, 'spare', 'cat db-wal')).toBe('saved');
   expect(await inVolume(cedar, 'spare', 'cat b/f')).toBe('one');
   expect(await ash.kith(['volumes:recover', 'spare', ...APP])).toContain('now uses its live copy');
 });

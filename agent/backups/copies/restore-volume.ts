@@ -6,6 +6,8 @@ import type { DataSource } from '../../../src/interfaces/backups.ts';
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { knowsMirrors } from '../../../src/mirrors/mirror-hosts.ts';
+import { type MirrorStatus, mirrorStatus } from '../../../src/mirrors/mirror-status.ts';
+import { pause } from '../../lib/waiting/pause.ts';
 import { anyReply } from '../../lib/peer-service/service.ts';
 import { askBackupPeer } from '../backup-service.ts';
 import { type BackupParts, RESTIC_MS, isPeerAlive } from '../parts.ts';
@@ -15,6 +17,8 @@ import { filesOf, pathOf } from './unpack-copy.ts';
 
 /** A peer whose agent has just restarted is redialled within this time. */
 const LINK_MS = 10_000;
+/** Short because a user is waiting, and a large volume can take hours. */
+const MIRRORED_MS = 30_000;
 
 /** Lets the volume's host read the copy itself. An older agent gets an archive. */
 export async function restoreVolume(
@@ -57,7 +61,7 @@ export async function restoreVolume(
   await volumes.restore(ref, archive.id);
 }
 
-export function restoreHere(
+export async function restoreHere(
   parts: BackupParts,
   source: DataSource,
   ref: VolumeRef,
@@ -65,7 +69,26 @@ export function restoreHere(
 ): Promise<void> {
   const { restores } = parts.volumes;
   const key = 'blob' in source ? source.blob : source.id;
-  return path === null
+  const hasMirror = mirrorNow(parts, ref)?.isReachable === true;
+  await (path === null
     ? restores.replaceAll(ref, key, filesOf(parts, source, ref.volume))
-    : restores.replacePaths(ref, `${key} ${path}`, pathOf(parts, source, ref.volume, path));
+    : restores.replacePaths(ref, `${key} ${path}`, pathOf(parts, source, ref.volume, path)));
+  if (hasMirror) await untilMirrored(parts, ref);
+}
+
+/** A promotion before the next round would undo the restore. If the round fails or is late, the restore still stands. */
+async function untilMirrored(parts: BackupParts, ref: VolumeRef): Promise<void> {
+  const { localPeer, mirrors, closing, log } = parts;
+  const late = pause(MIRRORED_MS, closing);
+  // A whole restore resets the mirror's roles.
+  const isPlaced = (): boolean => mirrorNow(parts, ref) !== null;
+  if (!(await localPeer.when(isPlaced, { withinMs: MIRRORED_MS, signal: closing }))) return;
+  await Promise.race([mirrors.refresh(ref, closing), late]).catch((err: unknown) =>
+    log.info({ volume: ref.volume, err }, 'failed to send a restore to the mirror'),
+  );
+}
+
+function mirrorNow({ localPeer }: BackupParts, ref: VolumeRef): MirrorStatus | null {
+  const volume = localPeer.view().apps.get(ref.app)?.volumes.get(ref.volume);
+  return volume === undefined ? null : mirrorStatus(localPeer.peers(), volume);
 }
