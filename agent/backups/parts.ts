@@ -52,7 +52,7 @@ export type BackupParts = {
   readonly stillTrees: StillTrees;
   readonly resticWorkspace: ResticWorkspace;
   readonly dir: { readonly path: string };
-  readonly mirrors: Pick<Mirrors, 'promote'>;
+  readonly mirrors: Mirrors;
   readonly mirrorEngine: Pick<MirrorEngine, 'holdStill'>;
   readonly holders: (blob: BlobId) => readonly PeerId[];
   /** This host's name and private key. */
