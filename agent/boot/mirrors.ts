@@ -4,6 +4,7 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { MirrorEngine } from '../../src/interfaces/mirrors.ts';
 import { admitsFeed } from '../../src/mirrors/held-mirrors.ts';
 import { openMirrorEngine } from '../mirror-engine/mirror-engine.ts';
+import { LostFolders } from '../mirrors/lost-folders.ts';
 import { AgentMirrors } from '../mirrors/mirrors.ts';
 import type { DynoManager } from '../peer/dyno-manager.ts';
 import type { VolumeFolders } from '../volumes/volume-folders.ts';
@@ -36,13 +37,21 @@ export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): 
     onChange: () => loop.changes.announce(),
     log,
   });
+  const folderOf = folders.path.bind(folders);
+  const lostFolders = new LostFolders({
+    dir: join(dir.path, 'volumes', '.mirrors', 'folders'),
+    folderOf,
+    log,
+  });
+  await lostFolders.load();
   const mirrors = new AgentMirrors({
     ...agent,
     engine: parts.use(engine),
     countsDir: join(dir.path, 'volumes', '.mirrors', 'counts'),
     state: () => loop.state,
     abstainsForMs: () => abstainsForMs(loop.state, now()),
-    folderOf: (volume, copy) => folders.path(volume, copy),
+    folderOf,
+    lostFolders: parts.use(lostFolders),
     report: (facts) => loop.dispatch({ tag: 'mirrors', facts }),
     prepare: (slot) => dynos.prefetch(slot),
     log,

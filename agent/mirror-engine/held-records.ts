@@ -1,7 +1,7 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { VolumeId } from '../../src/ids.ts';
-import { syncFolder, unlessMissing } from './disk.ts';
+import { syncFolder, unlessMissing } from '../lib/volume-files/disk.ts';
 
 export type HeldRecord = {
   readonly copy: string;

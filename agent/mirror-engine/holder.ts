@@ -1,10 +1,17 @@
 import { existsSync } from 'node:fs';
-import { rename } from 'node:fs/promises';
+import { rename, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { PlatformError } from '../../src/errors.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import type { HeldMirror, MirrorPart } from '../../src/interfaces/mirrors.ts';
-import { makeFolder, moveFolder, namesOf, syncFolder, syncFileSystem, unlessMissing } from './disk.ts';
+import {
+  makeFolder,
+  moveFolder,
+  namesOf,
+  syncFolder,
+  syncFileSystem,
+  unlessMissing,
+} from '../lib/volume-files/disk.ts';
 import { type Feeder, Mirror, type MirrorParts, now } from './mirror.ts';
 
 /** The mirrors on this peer. One exists if it has both a record and a folder of files. */
@@ -37,6 +44,7 @@ export class Holder implements AsyncDisposable {
   attach({ volume, copy }: MirrorPart, feeder: Feeder, mustAdmit: () => void): Promise<Mirror> {
     return this.#alone(volume, async () => {
       mustAdmit();
+      await this.#dropIfDeleted(volume);
       const mirror = this.#mirrors.get(volume) ?? (await this.#prepare(volume, copy));
       await mirror.endFeed();
       if (!this.#mirrors.has(volume)) await makeFolder(join(mirror.dir, 'files'));
@@ -51,12 +59,13 @@ export class Holder implements AsyncDisposable {
   take(volume: VolumeId, folder: string, index: string): Promise<void> {
     return this.#alone(volume, async () => {
       if (!this.#mirrors.has(volume) && existsSync(folder)) return;
+      await this.#dropIfDeleted(volume);
       const mirror = this.#must(volume);
       await mirror.endUse();
       mirror.mustHaveInstant();
       await mirror.batches.abandon();
       await mirror.batches.discardAfter(mirror.record.through);
-      await mirror.apply();
+      await mirror.apply('use');
       await mirror.closeFiles();
       mirror.mustHaveInstant();
       await moveFolder(join(mirror.dir, 'files'), folder);
@@ -161,6 +170,10 @@ export class Holder implements AsyncDisposable {
     await mirror.closeFiles();
     await this.#tidy(volume);
     this.#mirrors.delete(volume);
+  }
+
+  async #dropIfDeleted(volume: VolumeId): Promise<void> {
+    if ((await unlessMissing(stat(join(this.#dir, volume, 'files')))) === null) await this.#drop(volume);
   }
 
   /** Either step alone ends the mirror, and a full or read-only disk may refuse them. */

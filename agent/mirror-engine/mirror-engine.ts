@@ -17,7 +17,7 @@ import type { Freezer } from '../../src/interfaces/freezer.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { MirrorEngine, MirrorPart } from '../../src/interfaces/mirrors.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
-import { Bin, namesOf, unlessMissing } from './disk.ts';
+import { Bin, namesOf, unlessMissing } from '../lib/volume-files/disk.ts';
 import { Feed } from './feed.ts';
 import { FileThread } from './file-thread.ts';
 import type { SourcePaths } from './files/source-files.ts';

@@ -5,7 +5,7 @@ import type { HeldMirror } from '../../src/interfaces/mirrors.ts';
 import { hasCode } from '../lib/volume-files/system-calls.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { Batches } from './batches.ts';
-import { type Bin, makeFolder, syncFolder } from './disk.ts';
+import { type Bin, makeFolder, syncFolder } from '../lib/volume-files/disk.ts';
 import type { FileThread, Remote } from './file-thread.ts';
 import type { MirrorFiles } from './files/mirror-files.ts';
 import type { HeldRecord, HeldRecords } from './held-records.ts';
@@ -27,6 +27,8 @@ const DAMAGE = ['DAMAGED', 'ENOENT', 'ENOTDIR', 'EISDIR', 'ENOTEMPTY', 'ELOOP'];
 /** Nor can it if this file system has tighter limits than the writer's. The batch would block all later ones. */
 const MISFIT = ['EFBIG', 'EMLINK', 'ENAMETOOLONG', 'EILSEQ', 'EINVAL'];
 const READERS_POLL_MS = 200;
+/** How many names to look for, in case someone has deleted files. A whole walk would lengthen a move's downtime. */
+const PROBED = { round: 20, use: 2000 };
 
 export function now(): Moment {
   return { wall: Date.now(), monotonic: performance.now() };
@@ -95,14 +97,14 @@ export class Mirror {
   }
 
   /** Applies the batches that are due, unless the folder is being read. */
-  apply(): Promise<void> {
-    return this.#inOrder(() => this.#applyDue());
+  apply(purpose: keyof typeof PROBED = 'round'): Promise<void> {
+    return this.#inOrder(() => this.#applyDue(PROBED[purpose]));
   }
 
   /** Holds the folder still until the result is aborted. */
   addReader(): Promise<AbortController> {
     return this.#inOrder(async () => {
-      await this.#applyDue();
+      await this.#applyDue(PROBED.use);
       this.mustHaveInstant();
       const reader = new AbortController();
       this.#readers.add(reader);
@@ -146,7 +148,7 @@ export class Mirror {
     }
   }
 
-  async #applyDue(): Promise<void> {
+  async #applyDue(probed: number): Promise<void> {
     if (this.#readers.size > 0) return;
     const { through } = this.record;
     try {
@@ -155,6 +157,7 @@ export class Mirror {
         await this.files.call('apply', this.batches.path(batch), batch.token);
         await this.batches.remove(batch);
       }
+      if (this.record.instant !== null) await this.files.call('probe', probed);
     } catch (error) {
       if (hasCode(error, [...DAMAGE, ...MISFIT])) await this.#giveUpInstant(error);
       throw error;

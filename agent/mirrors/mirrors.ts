@@ -18,6 +18,7 @@ import { every } from '../lib/waiting/timers.ts';
 import { rollbackError, tellCounts } from './feed-counts.ts';
 import { RollbackGuard } from './rollback-guard.ts';
 import { Feeds } from './feeds.ts';
+import type { LostFolders } from './lost-folders.ts';
 import { MirrorKeepers, type MirrorKeepersParts } from './mirror-keepers.ts';
 import { mirrorService, type MirrorRequest } from './mirror-service.ts';
 import { MirrorUpkeep, type MirrorUpkeepParts } from './mirror-upkeep.ts';
@@ -32,7 +33,11 @@ const VOTE_MS = 15_000;
 const SELF = { user: 'kith', request: null } as const;
 
 type Parts = MirrorKeepersParts &
-  MirrorUpkeepParts & { readonly countsDir: string; readonly abstainsForMs: () => number };
+  MirrorUpkeepParts & {
+    readonly countsDir: string;
+    readonly lostFolders: LostFolders;
+    readonly abstainsForMs: () => number;
+  };
 
 export class AgentMirrors implements Mirrors, MirrorMoves {
   readonly #parts: Parts;

@@ -3,13 +3,15 @@
  *
  * The writer keeps a count on the volumes' disk, and raises it after changes. It tells the holder the count before each
  * round, but only once the count is durable. A lower count than the holder has seen therefore proves a rollback.
+ * A writer that has lost its folder tells 0.
  */
-import { mkdir, open, readFile, rename, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { PeerId, VolumeId } from '../../src/ids.ts';
 import type { MirrorEngine, MirrorFeed, MirrorPart } from '../../src/interfaces/mirrors.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
+import type { FedFolder, LostFolders } from './lost-folders.ts';
+import { readSmall, writeSmall } from './small-files.ts';
 
 /** Spares SD cards. A rollback by less than this may go unnoticed. */
 const RAISE_EVERY_MS = 60_000;
@@ -19,6 +21,7 @@ export type FeedCount = { readonly volume: VolumeId; readonly source: string; re
 type Parts = {
   readonly dir: string;
   readonly engine: Pick<MirrorEngine, 'feed' | 'held'>;
+  readonly lostFolders: LostFolders;
   /** Rejects unless the holder's `findRollback` finds none. */
   readonly tell: (to: PeerId, counts: readonly FeedCount[], signal: AbortSignal) => Promise<void>;
   readonly closing: AbortSignal;
@@ -36,24 +39,20 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
 
   feed(to: PeerId, parts: readonly (MirrorPart & { readonly folder: string })[]): MirrorFeed {
     const feed = this.#parts.engine.feed(to, parts);
+    const folders = parts.map(({ volume, source }) => ({ volume, source, to }));
     let [hasChanged, raisedAt] = [false, -Infinity];
     return {
       round: async (options) => {
         const isDue =
           hasChanged && options.isStopped !== true && performance.now() - raisedAt >= RAISE_EVERY_MS;
         if (isDue) [hasChanged, raisedAt] = [false, performance.now()];
-        const tell = async (step: number): Promise<void> => {
-          const counts = parts.map(async ({ volume, source }) => {
-            const count = await this.#update(`${volume}.to.${to}`, (known) => known + step);
-            return { volume, source, count };
-          });
-          await this.#parts.tell(to, await Promise.all(counts), options.signal);
-        };
         // Only an accepted count may rise. Otherwise a restored writer could catch up.
-        await tell(0);
-        if (isDue) await tell(1);
+        const counts = await this.#tell(to, folders, 0, options.signal);
+        if (isDue || counts.includes(0)) await this.#tell(to, folders, 1, options.signal);
         const result = await feed.round(options);
         hasChanged ||= result.sentBytes > 0;
+        // The round may have sent a folder's first files.
+        await Promise.allSettled(folders.map((folder) => this.#parts.lostFolders.isLost(folder)));
         return result;
       },
       [Symbol.asyncDispose]: () => feed[Symbol.asyncDispose](),
@@ -73,14 +72,36 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
     return null;
   }
 
+  /** Raises the counts by `step`, and returns them once the holder has accepted them. */
+  async #tell(
+    to: PeerId,
+    folders: readonly FedFolder[],
+    step: number,
+    signal: AbortSignal,
+  ): Promise<readonly number[]> {
+    const { lostFolders, tell } = this.#parts;
+    const lost: FedFolder[] = [];
+    const counts: FeedCount[] = [];
+    for (const folder of folders) {
+      const { volume, source } = folder;
+      const isLost = await lostFolders.isLost(folder);
+      if (isLost) lost.push(folder);
+      const count = isLost ? 0 : await this.#update(`${volume}.to.${to}`, (known) => known + step);
+      counts.push({ volume, source, count });
+    }
+    await tell(to, counts, signal);
+    for (const folder of lost) await lostFolders.accept(folder);
+    return counts.map(({ count }) => count);
+  }
+
   /** Returns the durable count. A full disk leaves it unchanged, because a move away from there must still work. */
   #update(name: string, change: (count: number) => number): Promise<number> {
     const { dir, closing, log } = this.#parts;
     return this.#turn.run(closing, async () => {
-      const known = this.#counts.get(name) ?? (await readCount(join(dir, name)));
+      const known = this.#counts.get(name) ?? (Number.parseInt(await readSmall(join(dir, name)), 10) || 0);
       let count = change(known);
       try {
-        if (count !== known) await writeCount(join(dir, name), count);
+        if (count !== known) await writeSmall(join(dir, name), String(count));
       } catch (err) {
         log.debug({ name, err }, 'failed to store the count of a feed');
         count = known;
@@ -88,25 +109,5 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
       this.#counts.set(name, count);
       return count;
     });
-  }
-}
-
-async function readCount(path: string): Promise<number> {
-  try {
-    return Number.parseInt(await readFile(path, 'utf8'), 10) || 0;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 0;
-    throw error;
-  }
-}
-
-async function writeCount(path: string, count: number): Promise<void> {
-  const dir = dirname(path);
-  await mkdir(dir, { recursive: true, mode: 0o700 });
-  await writeFile(`${path}.new`, String(count), { flush: true });
-  await rename(`${path}.new`, path);
-  for (const each of [dir, dirname(dir)]) {
-    await using handle = await open(each, 'r');
-    await handle.sync();
   }
 }

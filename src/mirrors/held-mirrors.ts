@@ -52,6 +52,9 @@ export function needOf(
   if (volume === undefined || held.isFed || !volume.ready || volume.hold === 'move') return 'needed';
   if (writerOf(volume) === self) return 'spare';
   if (holdersOf(volume).some(({ peer }) => peer === self)) return 'needed';
+  const hasWriter = peers.some(({ peer, verdict }) => peer === writerOf(volume) && verdict === 'alive');
+  // Even a damaged mirror may have the last files.
+  if (volume.mirror?.isOn === true && held.instant === null && !hasWriter) return 'needed';
   const successor = mirrorStatus(peers, volume);
   // The successor may have begun with older files than these.
   const isReplaced =

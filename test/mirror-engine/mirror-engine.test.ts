@@ -228,6 +228,21 @@ test('stores rounds while the mirror is read; take ends the reading and refused 
   expect(treeOf(`${folder}2`)).toEqual(stored);
 });
 
+test.for(['', 'held/data', 'held/data/files/*', 'held/data/files/in/f'])(
+  'rebuilds an idle mirror after the deletion of .mirrors/%s, and does not promote it',
+  async (path) => {
+    const { hosts, sh, round, expectSame } = await start();
+    sh('mkdir in; echo 1 > in/f');
+    await round();
+    sh(`rm -r ../../b/.mirrors/${path}`);
+    await round().catch(round).catch(round);
+    await expectSame();
+    sh(`rm -r ../../b/.mirrors/${path}`);
+    await expect(hosts.b.take(VOLUME, join(hosts.dir, 'taken'))).rejects.toThrow(/damaged|no live copy/);
+    expect(hosts.b.held()[0]?.instant ?? null).toBeNull();
+  },
+);
+
 test('repairs a mirror that lost a file, and corrupt indexes; then deletes all', async () => {
   const { hosts, sh, round, restart, expectSame } = await start();
   sh('echo 1 > f');

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
+import { LostFolders } from '../../agent/mirrors/lost-folders.ts';
 import { RollbackGuard } from '../../agent/mirrors/rollback-guard.ts';
 import { copyAhead } from '../../agent/volumes/live-move.ts';
 import type { PeerId } from '../../src/ids.ts';
@@ -16,25 +17,67 @@ async function twoHosts() {
   return hosts;
 }
 
-test('a writer that was restored from a disk image leaves its mirror alone, until that is deleted', async () => {
+async function guardedHosts() {
   const hosts = await twoHosts();
   const sh = (script: string) => execFileSync('sh', ['-ec', script], { cwd: hosts.dir });
-  const guard = (host: 'a' | 'b'): RollbackGuard =>
+  const [folder, log] = [hosts.folder('a'), pino({ level: 'silent' })];
+  const guard = (host: 'a' | 'b', lostFolders: LostFolders): RollbackGuard =>
     new RollbackGuard({
       dir: join(hosts.dir, host, 'counts'),
       engine: hosts[host],
       async tell(_, counts) {
-        if ((await guard('b').findRollback('a' as PeerId, counts)) !== null) throw new Error('rolled back');
+        if ((await guard('b', lostFolders).findRollback('a' as PeerId, counts)) !== null)
+          throw new Error('rolled back');
       },
       closing: signal,
-      log: pino({ level: 'silent' }),
+      lostFolders,
+      log,
     });
-  const send = async (file: string) => {
-    const folder = hosts.folder('a');
-    writeFileSync(join(folder, file), file);
-    await using feed = guard('a').feed('b' as PeerId, [{ volume: VOLUME, source: 'a', copy: 'm', folder }]);
+  /** One run of the writer's agent, in which the app writes a file. */
+  const send = async (file: string, atStop = '') => {
+    await using lostFolders = new LostFolders({
+      dir: join(hosts.dir, 'a', 'folders'),
+      folderOf: () => folder,
+      log,
+    });
+    await lostFolders.load();
+    writeFileSync(join(hosts.folder('a'), file), file);
+    await using feed = guard('a', lostFolders).feed('b' as PeerId, [
+      { volume: VOLUME, source: 'a', copy: 'm', folder },
+    ]);
     for (let round = 0; round < 2; round += 1) await feed.round({ signal });
+    sh(atStop);
   };
+  return { hosts, sh, send };
+}
+
+test.for(['rm a/data/*', 'rm -r a/data', 'rm -r a/data; mkdir -p a/data/lost+found', 'rm -r a'])(
+  'a writer leaves its mirror alone after `%s`, even once the app has made new files',
+  async (loss) => {
+    const { hosts, sh, send } = await guardedHosts();
+    await send('old');
+    sh(loss);
+    for (const file of ['new', 'again']) await expect(send(file)).rejects.toThrow('rolled back');
+    expect(Object.keys(await hosts.mirrored())).toEqual(['.', './old']);
+    await hosts.b.drop(VOLUME);
+    await send('last');
+    expect(await hosts.mirrored()).toEqual(treeOf(hosts.folder('a')));
+  },
+);
+
+test('copying goes on when a lost folder returns, and when the app deletes all its files', async () => {
+  const { hosts, sh, send } = await guardedHosts();
+  await send('old');
+  sh('mv a/data disk; mkdir a/data');
+  await expect(send('stray')).rejects.toThrow('rolled back');
+  sh('rm -r a/data; mv disk a/data');
+  await send('new', 'rm a/data/*');
+  await send('last');
+  expect(Object.keys(await hosts.mirrored())).toEqual(['.', './last']);
+});
+
+test('a writer that was restored from a disk image leaves its mirror alone, until that is deleted', async () => {
+  const { hosts, sh, send } = await guardedHosts();
   await send('old');
   sh('cp -a a image');
   await send('new');

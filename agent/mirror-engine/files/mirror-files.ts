@@ -1,8 +1,10 @@
+import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { applyBatch } from './apply-batch.ts';
-import { type Change, damaged } from './changes.ts';
+import { type Change, damaged, ROOT } from './changes.ts';
 import { FileIndex } from './file-index.ts';
 import { newToken } from './index-database.ts';
+import { MirrorTree } from './mirror-tree.ts';
 import { Scanner } from './scanner.ts';
 import { Suspects } from './suspects.ts';
 
@@ -62,6 +64,19 @@ export class MirrorFiles {
     this.#description?.return(undefined);
     if (!this.facts().isChecked) throw damaged('its index is lost');
     applyBatch(this.#dir, this.#index, path, token);
+  }
+
+  /** Throws if one of the `count` names nearest to the root is missing. */
+  probe(count: number): void {
+    if (!this.facts().isChecked) return;
+    using tree = new MirrorTree(this.#dir, this.#index);
+    const folders = [ROOT];
+    const links = folders.values().flatMap((id) => this.#index.children(id));
+    for (const link of links.take(count)) {
+      const stat = lstatSync(tree.path(link), { throwIfNoEntry: false });
+      if (stat === undefined) throw damaged('a file is missing');
+      if (stat.isDirectory()) folders.push(link.id);
+    }
   }
 
   close(): void {

@@ -4,8 +4,8 @@ import { chmod, mkdir, open, readdir, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Logger } from 'pino';
-import { mayChangeOwners } from '../lib/processes/capabilities.ts';
-import { hasCode } from '../lib/volume-files/system-calls.ts';
+import { mayChangeOwners } from '../processes/capabilities.ts';
+import { hasCode } from './system-calls.ts';
 
 export async function syncFolder(path: string): Promise<void> {
   await using handle = await open(path, 'r');
