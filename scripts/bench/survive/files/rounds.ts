@@ -97,8 +97,9 @@ export async function measureIdle(files: FilesLab, watchMs: number): Promise<rea
   const cpu = cpuShares(agents, cpuBefore, watchMs);
   const pauses = roundsOf(writer).filter(({ endedAt, pauseMs }) => endedAt > since && pauseMs > 0).length;
   const folders = [writer, holder].map(({ dir }) => join(dir, 'volumes'));
-  const changed = (await run('find', [...folders, '-newerct', `@${since / 1_000}`, '-printf', '.'])).stdout
-    .length;
+  const found = await run('find', [...folders, '-newerct', `@${since / 1_000}`]);
+  const changed = found.stdout.split('\n').length - 1;
+  if (changed > 0) process.stderr.write(`Written while idle:\n${found.stdout}`);
   return [
     {
       name: `Idle for ${watchMs / 1_000} s`,
