@@ -44,7 +44,14 @@ export class LostFolders implements AsyncDisposable {
   }
 
   async isLost(folder: FedFolder): Promise<boolean> {
-    return ['away', 'emptied'].includes((await this.#look(folder, true)).state);
+    return isLoss(await this.#look(folder, true));
+  }
+
+  /** The same folder's feeds to other peers, from before its loss. */
+  lostTowardsOthers({ volume, source, to }: FedFolder): readonly FedFolder[] {
+    return [...this.#notes.values()].filter(
+      (note) => note.volume === volume && note.source === source && note.to !== to && isLoss(note),
+    );
   }
 
   /** Takes the folder as it is now. */
@@ -87,6 +94,10 @@ export class LostFolders implements AsyncDisposable {
       log.debug({ name, err }, 'failed to store the state of a folder'),
     );
   }
+}
+
+function isLoss({ state }: Sight): boolean {
+  return state === 'away' || state === 'emptied';
 }
 
 function judge(known: Sight, found: Sight, wasWatched: boolean): Sight {

@@ -105,6 +105,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
       isBack(this.#must(ref)) ||
       localPeer.peers().every(({ peer, verdict }) => peer !== holder || verdict !== 'alive');
     await localPeer.when(isOver, { withinMs: WORK_MS, signal: closing });
+    if (isBack(this.#must(ref))) throw this.#failure(ref, 'its live copy is damaged');
     if (!isReady()) throw this.#failure(ref, 'the host of its live copy has not confirmed that it took over');
   }
 

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { PeerId, VolumeId } from '../../src/ids.ts';
 import type { MirrorEngine, MirrorFeed, MirrorPart } from '../../src/interfaces/mirrors.ts';
+import { hasCode } from '../lib/volume-files/system-calls.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
 import type { FedFolder, LostFolders } from './lost-folders.ts';
 import { readSmall, writeSmall } from './small-files.ts';
@@ -40,9 +41,11 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
   feed(to: PeerId, parts: readonly (MirrorPart & { readonly folder: string })[]): MirrorFeed {
     const feed = this.#parts.engine.feed(to, parts);
     const folders = parts.map(({ volume, source }) => ({ volume, source, to }));
-    let [hasChanged, raisedAt] = [false, -Infinity];
+    let [hasChanged, raisedAt, hasAsked] = [false, -Infinity, false];
     return {
       round: async (options) => {
+        if (!hasAsked) await this.#askEarlierHolders(folders, options.signal);
+        hasAsked = true;
         const isDue =
           hasChanged && options.isStopped !== true && performance.now() - raisedAt >= RAISE_EVERY_MS;
         if (isDue) [hasChanged, raisedAt] = [false, performance.now()];
@@ -70,6 +73,15 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
       if (isAtRisk && seen > count) return volume;
     }
     return null;
+  }
+
+  /** A lost folder could otherwise replace its mirror by way of a third host. A dead holder must not block a new one. */
+  async #askEarlierHolders(folders: readonly FedFolder[], signal: AbortSignal): Promise<void> {
+    for (const earlier of folders.flatMap((folder) => this.#parts.lostFolders.lostTowardsOthers(folder))) {
+      await this.#tell(earlier.to, [earlier], 0, signal).catch((error: unknown) => {
+        if (hasCode(error, ['conflict'])) throw error;
+      });
+    }
   }
 
   /** Raises the counts by `step`, and returns them once the holder has accepted them. */

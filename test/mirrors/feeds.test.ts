@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { LostFolders } from '../../agent/mirrors/lost-folders.ts';
 import { RollbackGuard } from '../../agent/mirrors/rollback-guard.ts';
 import { copyAhead } from '../../agent/volumes/live-move.ts';
+import { PlatformError } from '../../src/errors.ts';
 import type { PeerId } from '../../src/ids.ts';
 import { throwPauseError } from '../../src/volumes/pause-error.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
@@ -25,16 +26,17 @@ async function guardedHosts() {
     new RollbackGuard({
       dir: join(hosts.dir, host, 'counts'),
       engine: hosts[host],
-      async tell(_, counts) {
+      async tell(to, counts) {
+        if (to !== 'b') return;
         if ((await guard('b', lostFolders).findRollback('a' as PeerId, counts)) !== null)
-          throw new Error('rolled back');
+          throw new PlatformError('conflict', 'rolled back');
       },
       closing: signal,
       lostFolders,
       log,
     });
   /** One run of the writer's agent, in which the app writes a file. */
-  const send = async (file: string, atStop = '') => {
+  const send = async (file: string, atStop = '', to = 'b') => {
     await using lostFolders = new LostFolders({
       dir: join(hosts.dir, 'a', 'folders'),
       folderOf: () => folder,
@@ -42,7 +44,7 @@ async function guardedHosts() {
     });
     await lostFolders.load();
     writeFileSync(join(hosts.folder('a'), file), file);
-    await using feed = guard('a', lostFolders).feed('b' as PeerId, [
+    await using feed = guard('a', lostFolders).feed(to as PeerId, [
       { volume: VOLUME, source: 'a', copy: 'm', folder },
     ]);
     for (let round = 0; round < 2; round += 1) await feed.round({ signal });
@@ -70,6 +72,7 @@ test('copying goes on when a lost folder returns, and when the app deletes all i
   await send('old');
   sh('mv a/data disk; mkdir a/data');
   await expect(send('stray')).rejects.toThrow('rolled back');
+  await expect(send('stray', '', 'third')).rejects.toThrow('rolled back');
   sh('rm -r a/data; mv disk a/data');
   await send('new', 'rm a/data/*');
   await send('last');
