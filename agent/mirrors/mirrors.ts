@@ -3,6 +3,7 @@
  * writer feeds it in rounds (feeds.ts), and agent/mirror-engine carries the files. A move, a failover and a promotion
  * all end in a `volume.move` to the mirror's name, after which the holder takes it like any received copy.
  */
+import { peerRef } from '../../src/api/peer-names.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { OpId, PeerId, VolumeId } from '../../src/ids.ts';
 import type { MirrorMoves, MirrorPart, Mirrors, MoveFeed } from '../../src/interfaces/mirrors.ts';
@@ -133,6 +134,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     else
       await askPeer(mesh, peer, mirrorService, request, {
         withinMs: WORK_MS,
+        host: peerRef(localPeer.view(), peer).name,
         signal: AbortSignal.any([signal]),
       });
   }
