@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { PlatformError } from '../../src/errors.ts';
 import { entryIn, parentsOf } from '../lib/files/entry-in.ts';
 import { mayChangeOwners } from '../lib/processes/capabilities.ts';
+import { syncFileSystem } from '../lib/volume-files/disk.ts';
 import { dropSwap, readSwap, recordSwap, type Swap, swapRecordsIn, type Trees } from './swap-record.ts';
 
 /**
@@ -19,7 +20,7 @@ export async function swapEntries(trees: Trees, paths: readonly string[]): Promi
   const swap = { ...trees, paths, incoming };
   try {
     // The record takes a missing staged entry for a restored one, so all must be durable first.
-    await syncDisk(trees.staged);
+    await syncFileSystem(trees.staged);
     await recordSwap(swap);
     await finish(swap);
   } finally {
@@ -39,10 +40,10 @@ async function finish(swap: Swap): Promise<void> {
   await mustHaveFolders(swap.live, swap.paths);
   try {
     await moveIn(swap);
-    await syncDisk(swap.live);
+    await syncFileSystem(swap.live);
   } catch (error) {
     await moveBack(swap);
-    await syncDisk(swap.live);
+    await syncFileSystem(swap.live);
     throw error;
   }
 }
@@ -73,10 +74,6 @@ function move(path: string, from: string, to: string): Promise<void> {
 
 async function has(root: string, path: string): Promise<boolean> {
   return (await entryIn(root, path)).tag === 'found';
-}
-
-async function syncDisk(path: string): Promise<void> {
-  await promisify(execFile)('sync', ['-f', path]);
 }
 
 /** Gives the staged files to the owner of the live folder. */

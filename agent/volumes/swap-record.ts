@@ -2,9 +2,10 @@
  * The record of a swap lies next to its staged folder, where neither a dyno nor a backup chooses names. An older agent
  * deletes both at its start, so a record never applies to files that dynos have written since.
  */
-import { open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { z } from 'zod';
+import { syncFolder } from '../lib/volume-files/disk.ts';
 
 const SUFFIX = '.swap';
 
@@ -47,9 +48,4 @@ export async function dropSwap(staged: string): Promise<void> {
 export async function swapRecordsIn(dir: string): Promise<readonly string[]> {
   const names = (await readdir(dir)).filter((name) => name.endsWith(SUFFIX));
   return names.map((name) => join(dir, name.slice(0, -SUFFIX.length)));
-}
-
-async function syncFolder(path: string): Promise<void> {
-  await using folder = await open(path);
-  await folder.sync();
 }
