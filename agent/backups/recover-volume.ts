@@ -156,7 +156,7 @@ function mustBeDead(parts: BackupParts, { app, volume: { name, place, from, read
   if (holder === undefined) return;
   const host = peerRef(parts.localPeer.view(), holder.peer).name;
   throw new PlatformError('conflict', `Cannot recover volume "${name}": its host "${host}" is alive`, {
-    hint: `Move the volume with \`kith volumes:move ${name} HOST -a ${app.name}\`, or return to a backup with \`kith backups:restore BACKUP\`. If its disk is dead, stop Kith on "${host}" and try again`,
+    hint: `Move the volume with \`kith volumes:move ${name} HOST -a ${app.name}\`, or return to a backup with \`kith backups:restore BACKUP\`. If the volume's disk has failed, stop Kith on "${host}" and try again`,
   });
 }
 

@@ -35,6 +35,6 @@ export function rollbackError(view: View, writer: PeerId, id: VolumeId): Platfor
   const host = view.members.get(writer)?.name ?? writer;
   return new PlatformError(
     'conflict',
-    `The files on "${host}" are missing or older than their live copy, as after losing a disk or restoring its image. To use the copy, stop Kith on that host and run \`kith volumes:recover ${name} -a ${appName}\`. To delete it, run \`kith volumes:replicate ${name} --off -a ${appName}\``,
+    `The files on "${host}" are missing or older than their live copy, as after losing a disk or restoring its image. To use the copy, stop Kith on "${host}" and run \`kith volumes:recover ${name} -a ${appName}\`. To delete the copy and lose its newer files, run \`kith volumes:replicate ${name} --off -a ${appName}\``,
   );
 }
