@@ -1,6 +1,7 @@
 import type { ProcessType } from '../ids.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import type { ContainerSettings, FileAccess } from '../ledger/containers/container-types.ts';
+import type { Privilege } from '../ledger/containers/privileges.ts';
 
 /** What users have set for a process type. Null stands for the default. */
 export type ContainerResource = {
@@ -11,6 +12,8 @@ export type ContainerResource = {
   readonly user: string | null;
   /** The dynos may run as root, if the image or `user` asks for it. */
   readonly root: boolean;
+  /** Absent if there are none. */
+  readonly privileges?: readonly Privilege[];
   /** An empty list removes the image's entrypoint. */
   readonly entrypoint: readonly string[] | null;
   readonly working_dir: string | null;
@@ -50,6 +53,7 @@ export function containerResource(app: App, type: ProcessType): ContainerResourc
     app: { id: app.id, name: app.name },
     type,
     root: container?.mayBeRoot ?? false,
+    ...(container?.privileges && { privileges: container.privileges }),
     ...settings,
     files: [...(container?.files ?? [])].map(([path, { bytes, mode, uid, gid }]) => ({
       path,

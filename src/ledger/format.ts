@@ -1,5 +1,5 @@
 /** The version of the data that this agent writes: see `docs/formats.md`. */
-export const FORMAT = 9;
+export const FORMAT = 10;
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;
 /** The first version that deploys apps from connected repositories. */
@@ -39,3 +39,5 @@ export const FORMAT_WITH_WAYS_IN = 7;
 export const FORMAT_WITH_FOLLOWERS = 8;
 /** The first version that keeps mirrors of volumes and backs them up with restic. */
 export const FORMAT_WITH_MIRRORS = 9;
+/** The first version that gives containers privileges, host folders and memory without a size. */
+export const FORMAT_WITH_PRIVILEGES = 10;

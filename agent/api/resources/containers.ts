@@ -35,7 +35,20 @@ async function update(request: ApiRequest, change: ContainerChange): Promise<Rep
   const isSetting = [...Object.values(settings), ...Object.values(files)].some((value) => value !== null);
   if (isSetting || root.mayBeRoot === true)
     mustHaveNewDockerHosts(request.api.localPeer.peers(), 'change container settings');
-  await request.command({ type: 'container.update', app: app.id, process, settings, files, ...root });
+  const { privileges } = change;
+  if (privileges !== undefined) {
+    mustHaveRole(request.view(), request.caller, 'admin');
+    mustBeInScope(request.caller, { ...containerEndpoints.update, needs: 'admin' });
+  }
+  await request.command({
+    type: 'container.update',
+    app: app.id,
+    process,
+    settings,
+    files,
+    ...root,
+    ...(privileges && { privileges }),
+  });
   return ok(containerResource(request.app(), process));
 }
 

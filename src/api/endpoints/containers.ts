@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { isPlainPath, isReservedPath } from '../../limits/mount-paths.ts';
 import { FILE_BYTES_MAX } from '../../ledger/containers/container-types.ts';
 import { get, patch } from '../endpoint.ts';
+import { privilege } from '../../ledger/containers/privileges.ts';
 
 const SIGNAL = /^SIG(HUP|INT|QUIT|ABRT|KILL|USR[12]|ALRM|TERM|WINCH|PWR|RTMIN(\+([1-9]|1[0-5]))?)$/;
 const word = z
@@ -38,6 +39,8 @@ const change = z.object({
     .regex(/^\w[\w.-]{0,63}(:\w[\w.-]{0,63})?$/, 'must be USER or USER:GROUP')
     .nullish(),
   root: z.boolean().nullish(),
+  /** Replaces the whole list. */
+  privileges: z.array(privilege).max(200).optional(),
   entrypoint: z.array(word).max(100).nullish(),
   working_dir: z
     .string()

@@ -9,6 +9,11 @@ const fold: AppFold<ContainerBody> = (app, op, body) =>
 
 export const containerArea: Area<ContainerBody, ContainerCommand> = {
   bodies: containerBodies,
-  folds: { 'container.set': fold, 'container.root': fold, 'container.file': fold },
+  folds: {
+    'container.set': fold,
+    'container.root': fold,
+    'container.privileges': fold,
+    'container.file': fold,
+  },
   commands: { 'container.update': { home: atApp, decide: updateContainer } },
 };

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { app, bytes, count, processType, text, type BodySchemas } from '../body-fields.ts';
 import type { ContainerBody } from './container-types.ts';
+import { privilege } from './privileges.ts';
 
 const settings = z.object({
   port: count.exactOptional(),
@@ -19,5 +20,6 @@ const file = z.object({ content: bytes, bytes: count, mode: count.max(0o777), ui
 export const containerBodies: BodySchemas<ContainerBody> = {
   'container.set': z.object({ app, type: processType, settings }),
   'container.root': z.object({ app, type: processType, on: z.boolean() }),
+  'container.privileges': z.object({ app, type: processType, privileges: z.array(privilege) }),
   'container.file': z.object({ app, type: processType, path: text(1_024), file: file.nullable() }),
 };

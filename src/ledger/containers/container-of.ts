@@ -6,11 +6,13 @@ import { slugFor } from '../releases/type-images.ts';
 import type { SlugRef } from '../releases/release-types.ts';
 import type { Container, ContainerFile, ContainerSettings } from './container-types.ts';
 import { mountPaths } from '../volumes/shares.ts';
+import type { Privilege } from './privileges.ts';
 
 export type ContainerRules = ContainerSettings & {
   /** The image was not made for Kith, so Docker's conventions apply: `EXPOSE`, `STOPSIGNAL` and so on. */
   readonly isPulled: boolean;
   readonly mayBeRoot: boolean;
+  readonly privileges?: readonly Privilege[];
 };
 
 /** Null for a slug, and for an image from a Dockerfile that runs as it does on agents of every version. */
@@ -21,11 +23,13 @@ export function containerRulesOf(app: App, type: string, slug: SlugRef): Contain
   const hasSystemMount = mountPaths(app, type).some((path) => isReservedPath(path, 'slug'));
   if (!isPulled && sources.length === 0 && !hasSystemMount) return null;
   const [inherited, own] = sources;
+  const privileges = own?.privileges ?? inherited?.privileges;
   return {
     ...inherited?.settings,
     ...own?.settings,
     isPulled,
     mayBeRoot: sources.some(({ mayBeRoot }) => mayBeRoot),
+    ...(privileges && { privileges }),
   };
 }
 

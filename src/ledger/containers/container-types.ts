@@ -1,5 +1,6 @@
 import type { AppId, ProcessType } from '../../ids.ts';
 import type { Sealed } from '../values.ts';
+import type { Privilege } from './privileges.ts';
 
 /** In base64 and sealed, a file must fit into one op, and a type's files into one request. */
 export const FILE_BYTES_MAX = 128 * 1024;
@@ -27,6 +28,7 @@ export type ContainerFile = FileAccess & { readonly content: Sealed; readonly by
 export type Container = {
   readonly settings: ContainerSettings;
   readonly mayBeRoot: boolean;
+  readonly privileges?: readonly Privilege[];
   readonly files: ReadonlyMap<string, ContainerFile>;
   /** Changes with every write to the other fields. */
   readonly version: string;
@@ -38,6 +40,7 @@ export type ContainerBody =
   | (About & { readonly kind: 'container.set'; readonly settings: ContainerSettings })
   /** A separate op, so that a concurrent change of settings cannot restore a revoked permission. */
   | (About & { readonly kind: 'container.root'; readonly on: boolean })
+  | (About & { readonly kind: 'container.privileges'; readonly privileges: readonly Privilege[] })
   | (About & { readonly kind: 'container.file'; readonly path: string; readonly file: ContainerFile | null });
 
 /** Null removes a setting or a file. */
@@ -47,6 +50,8 @@ export type ContainerCommand = {
   readonly process: ProcessType;
   readonly settings: { readonly [Name in keyof ContainerSettings]?: ContainerSettings[Name] | null };
   readonly mayBeRoot?: boolean;
+  /** Replaces the whole list. */
+  readonly privileges?: readonly Privilege[];
   readonly files: Readonly<Record<string, ContainerFile | null>>;
 };
 

@@ -29,6 +29,12 @@ export function updateContainer(fold: Fold, command: ContainerCommand): readonly
   const on = command.mayBeRoot;
   if (on !== undefined && on !== (before?.mayBeRoot ?? false))
     drafts.push({ parents: headsOf(registers?.root), body: { kind: 'container.root', ...about, on } });
+  const { privileges } = command;
+  if (privileges !== undefined && JSON.stringify(privileges) !== JSON.stringify(before?.privileges ?? []))
+    drafts.push({
+      parents: headsOf(registers?.privileges),
+      body: { kind: 'container.privileges', ...about, privileges },
+    });
   for (const [path, file] of Object.entries(command.files)) {
     if (file === null && before?.files.has(path) !== true) continue;
     drafts.push({

@@ -4,10 +4,12 @@ import { digest } from '../codec.ts';
 import type { FoldOp } from '../fold-op.ts';
 import { writtenBy, type Register } from '../register.ts';
 import type { Container, ContainerBody, ContainerFile, ContainerSettings } from './container-types.ts';
+import type { Privilege } from './privileges.ts';
 
 export type ContainerState = {
   readonly settings: Register<ContainerSettings>;
   readonly root: Register<boolean>;
+  readonly privileges?: Register<readonly Privilege[]>;
   readonly files: ReadonlyMap<string, Register<ContainerFile | null>>;
 };
 
@@ -19,6 +21,8 @@ export function applyContainer(state: ContainerState = NEW, op: FoldOp, body: Co
       return { ...state, settings: writtenBy(op, state.settings, body.settings) };
     case 'container.root':
       return { ...state, root: writtenBy(op, state.root, body.on) };
+    case 'container.privileges':
+      return { ...state, privileges: writtenBy(op, state.privileges, body.privileges) };
     case 'container.file': {
       const file = writtenBy(op, state.files.get(body.path), body.file);
       return { ...state, files: new Map(state.files).set(body.path, file) };
@@ -35,14 +39,16 @@ export function toContainers(
   const shown = new Map<ProcessType, Container>();
   for (const [type, state] of states) {
     const container = toContainer(state);
-    const { settings, mayBeRoot, files } = container;
-    if (mayBeRoot || files.size > 0 || Object.keys(settings).length > 0) shown.set(type, container);
+    const { settings, mayBeRoot, privileges, files } = container;
+    if (mayBeRoot || privileges !== undefined || files.size > 0 || Object.keys(settings).length > 0)
+      shown.set(type, container);
   }
   return shown;
 }
 
-function toContainer({ settings, root, files }: ContainerState): Container {
-  const writes = [settings, root, ...files.values()].flatMap(([write]) => write?.id ?? []);
+function toContainer({ settings, root, privileges = [], files }: ContainerState): Container {
+  const granted = privileges[0]?.value ?? [];
+  const writes = [settings, root, privileges, ...files.values()].flatMap(([write]) => write?.id ?? []);
   const present = [...files.keys()].sort().flatMap((path) => {
     const file = files.get(path)?.[0]?.value ?? null;
     return file === null ? [] : [[path, file] as const];
@@ -50,6 +56,7 @@ function toContainer({ settings, root, files }: ContainerState): Container {
   return {
     settings: settings[0]?.value ?? {},
     mayBeRoot: root[0]?.value ?? false,
+    ...(granted.length > 0 && { privileges: granted }),
     files: new Map(present),
     version: digest(writes.sort().join(' ')).slice(0, 8),
   };

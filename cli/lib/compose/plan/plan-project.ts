@@ -9,14 +9,17 @@ import { planConfig } from './environment.ts';
 import { planMounts } from './mounts.ts';
 import { appNameOf, planHostnames } from './names.ts';
 import { activeServices, dependenciesOf, selectServices, type Selection } from './order.ts';
-import type { Note, Plan, Planning, ServicePlan } from './plan-types.ts';
+import type { Note, Plan, Planning, ServicePlan, Wish } from './plan-types.ts';
 import { mentionedPorts, planPorts, withMentionedPorts } from './ports.ts';
 import { planCheck, planFormation, planProcess } from './runtime.ts';
 import { planSealed } from './sealing.ts';
 import { findBuilders, planSource } from './source.ts';
 import { planStores, withVolumesFrom } from './stores.ts';
 
-export type PlanOptions = Partial<Selection>;
+export type PlanOptions = Partial<Selection> & {
+  readonly isLegacy?: boolean;
+  readonly allows?: (wish: Wish) => boolean;
+};
 
 /** What the plan of one service needs to know about all others. */
 type Survey = {
@@ -30,10 +33,14 @@ type Survey = {
 const [SERVICES_MAX, MOUNTS_MAX] = [1_000, 5_000];
 
 /** Loads and plans a project. An error names the unset variables, which are its usual cause. */
-export function planFiles(found: ProjectFiles, { services = [], profiles = [] }: PlanOptions): Plan {
+export function planFiles(found: ProjectFiles, { services = [], profiles = [], ...rest }: PlanOptions): Plan {
   const usual = found.variables.get('COMPOSE_PROFILES')?.split(/\s*,\s*/) ?? [];
   try {
-    return planProject(loadProject(found), { services, profiles: profiles.length > 0 ? profiles : usual });
+    return planProject(loadProject(found), {
+      ...rest,
+      services,
+      profiles: profiles.length > 0 ? profiles : usual,
+    });
   } catch (error) {
     if (!(error instanceof UsageError) || found.unset.size === 0) throw error;
     const unset = `These variables are not set: ${[...found.unset].join(', ')}. Is .env missing?`;
@@ -44,15 +51,21 @@ export function planFiles(found: ProjectFiles, { services = [], profiles = [] }:
 /** Describes the apps that a project becomes. It reads local files, but asks no peer. */
 export function planProject(
   project: Project,
-  { services: named = [], profiles = [] }: PlanOptions = {},
+  { services: named = [], profiles = [], isLegacy = true, allows }: PlanOptions = {},
 ): Plan {
   const notes: Note[] = [];
+  const wishes: Wish[] = [];
   const root = new Field(project.tree);
   const all = new Map(root.get('services').entries());
   const planning: Planning = {
     project,
     root,
     builders: findBuilders(all.values()),
+    isLegacy,
+    ask(wish) {
+      wishes.push(wish);
+      return allows?.(wish) === true;
+    },
     note: ({ at }, text) => void notes.push({ at, text, blocks: false }),
     block: ({ at }, text) => void notes.push({ at, text, blocks: true }),
   };
@@ -83,6 +96,7 @@ export function planProject(
     stores: planStores(services),
     declared: [...all.keys()],
     notes,
+    wishes: wishes.filter(({ service }) => wanted.has(service)),
   };
 }
 
@@ -107,6 +121,7 @@ function planService(
     ...planProcess(field, http, planning),
     ...planMounts(name, field, planning),
     ...planFormation(field, planning),
+    privileges: [],
     tmpfs: tmpfsPaths(field),
     names,
     ports,

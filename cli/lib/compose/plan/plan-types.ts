@@ -4,9 +4,22 @@ import type { CheckFields } from '../../../../src/ledger/health-checks/check-fie
 import type { ConfigVars } from '../../config-vars.ts';
 import type { Field } from '../file/field.ts';
 import type { Project } from '../file/project.ts';
+import type { Privilege } from '../../../../src/ledger/containers/privileges.ts';
 
 /** A part of the file that Kith ignores or handles differently. A blocking one stops `compose:up`. */
 export type Note = { readonly at: string; readonly text: string; readonly blocks: boolean };
+
+/** Something that a service asks for, and that needs an admin's consent. */
+export type Wish = {
+  readonly service: string;
+  /** The word for it in `--allow`. */
+  readonly kind: 'ports' | 'folders' | 'network' | 'privileges';
+  /** The same in every run, and different if the service wants more: `port 53/udp`. */
+  readonly key: string;
+  /** Continues "The service wants to". */
+  readonly text: string;
+  readonly equalsRoot: boolean;
+};
 
 export const CONDITIONS = ['service_started', 'service_healthy', 'service_completed_successfully'] as const;
 
@@ -61,7 +74,9 @@ export type ServicePlan = {
   /** Null keeps the image's command. */
   readonly command: readonly string[] | null;
   readonly config: ConfigVars;
-  readonly settings: Omit<ContainerChange, 'files' | 'root'>;
+  readonly settings: Omit<ContainerChange, 'files' | 'root' | 'privileges'>;
+  /** Those with consent. `network_of` names a service here, because its app may not exist yet. */
+  readonly privileges: readonly Privilege[];
   readonly mayBeRoot: boolean;
   readonly files: ContainerFiles;
   readonly volumes: readonly VolumePlan[];
@@ -91,6 +106,8 @@ export type Plan = {
   /** The names of all services in the file. */
   readonly declared: readonly string[];
   readonly notes: readonly Note[];
+  /** With or without consent. */
+  readonly wishes: readonly Wish[];
 };
 
 export type Planning = {
@@ -98,6 +115,10 @@ export type Planning = {
   readonly root: Field;
   /** See `findBuilders`. */
   readonly builders: ReadonlyMap<string, Field>;
+  /** True for a project from before format 10, and while the cluster has older agents. It keeps the earlier defaults. */
+  readonly isLegacy: boolean;
+  /** Records the wish, and returns whether it has consent. */
+  readonly ask: (wish: Wish) => boolean;
   readonly note: (field: Pick<Field, 'at'>, text: string) => void;
   readonly block: (field: Pick<Field, 'at'>, text: string) => void;
 };

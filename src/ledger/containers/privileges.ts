@@ -1,0 +1,35 @@
+import { z } from 'zod';
+
+const word = z.string().max(1_024);
+const mount = { path: word, readonly: z.boolean() };
+
+/** The stored form, which the API uses too. */
+export const privilege = z.discriminatedUnion('kind', [
+  /** Without the prefix `CAP_`. */
+  z.object({ kind: z.literal('capability'), name: word }),
+  z.object({ kind: z.literal('sysctl'), name: word, value: word }),
+  z.object({ kind: z.literal('privileged') }),
+  /** Such as `seccomp=unconfined`. */
+  z.object({ kind: z.literal('security_opt'), option: word }),
+  z.object({ kind: z.literal('host_namespace'), name: z.enum(['pid', 'ipc', 'uts', 'cgroup']) }),
+  /** A part of the system that every host has, such as `/proc` or the Docker socket. */
+  z.object({ kind: z.literal('system_path'), source: word, ...mount }),
+  /** `all`, a count, or `device=` and ids. */
+  z.object({ kind: z.literal('gpus'), which: word }),
+  z.object({ kind: z.literal('host_network') }),
+  /** Shares the network of another process type's dyno. `app` is an id. */
+  z.object({ kind: z.literal('network_of'), app: word, type: word }),
+  /** `subpath` is empty for the whole host folder. */
+  z.object({ kind: z.literal('folder'), name: word, subpath: word, ...mount }),
+]);
+
+/** Something beyond a dyno's own container, which only an admin can grant. */
+export type Privilege = Readonly<z.infer<typeof privilege>>;
+export type PrivilegeOf<Kind extends Privilege['kind']> = Extract<Privilege, { kind: Kind }>;
+
+export function privilegesOf<Kind extends Privilege['kind']>(
+  holder: { readonly privileges?: readonly Privilege[] } | null | undefined,
+  kind: Kind,
+): readonly PrivilegeOf<Kind>[] {
+  return (holder?.privileges ?? []).filter((each): each is PrivilegeOf<Kind> => each.kind === kind);
+}
