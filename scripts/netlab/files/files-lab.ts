@@ -21,6 +21,8 @@ export type Contents = { readonly files: number; readonly databaseBytes: number;
 
 const FILE_BYTES = 4_096;
 const CURRENT_SECONDS = 15;
+/** The large benchmark copies gigabytes. */
+const FIRST_COPY_MS = 1_800_000;
 
 /** A lab with an app that keeps SQLite and files in a volume. */
 export class FilesLab extends FaultLab {
@@ -50,7 +52,9 @@ export class FilesLab extends FaultLab {
   }
 
   async replicate(): Promise<void> {
-    await this.kith('volumes:replicate', 'data', '--failover', this.lab.hosts.length > 2 ? 'auto' : 'manual');
+    const failover = this.lab.hosts.length > 2 ? 'auto' : 'manual';
+    await this.kith('volumes:replicate', 'data', '--failover', failover, '--no-wait');
+    await this.ready(FIRST_COPY_MS);
     await this.kith('ps:wait');
   }
 
