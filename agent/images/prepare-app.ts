@@ -1,4 +1,5 @@
 import { mustFindApp } from '../../src/api/app.ts';
+import { mergePrivileges } from '../../src/containers/privilege-rules.ts';
 import { isRootUser } from '../../src/containers/users.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { ProcessType } from '../../src/ids.ts';
@@ -76,6 +77,7 @@ function containerFor(
     settings: port === undefined ? {} : { port },
     files: {},
     ...(mayBeRoot === undefined ? {} : { mayBeRoot }),
+    ...(request.privileges && { privileges: mergePrivileges(before?.privileges ?? [], request.privileges) }),
   };
 }
 

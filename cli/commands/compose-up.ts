@@ -4,6 +4,7 @@ import type { UpOptions } from '../lib/compose/apply/change.ts';
 import { comparePlan, stepsOf } from '../lib/compose/apply/compare.ts';
 import { projectApps } from '../lib/compose/apply/project-apps.ts';
 import { COPY_MIB_DEFAULT } from '../lib/compose/apply/fill-changes.ts';
+import { CONSENT_FLAGS, planWithConsent } from '../lib/compose/consent.ts';
 import { findProject, PROJECT_FLAGS } from '../lib/compose/file/project.ts';
 import { planFiles } from '../lib/compose/plan/plan-project.ts';
 import type { Plan } from '../lib/compose/plan/plan-types.ts';
@@ -21,6 +22,7 @@ export default defineCommand({
   flags: {
     ...PROJECT_FLAGS,
     ...OWNER_FLAGS,
+    ...CONSENT_FLAGS,
     profile: { kind: 'list', value: 'PROFILE', summary: 'also start the services of this profile' },
     'dry-run': { kind: 'boolean', summary: 'show the changes without making them' },
     pull: { kind: 'boolean', summary: 'deploy newer images of the same tags' },
@@ -38,10 +40,20 @@ export default defineCommand({
   },
   details:
     'Each service becomes an app. Prints what has no equivalent, does the rest, and waits until the services are up. Repeat the command to apply changes or to continue an interrupted run.',
-  examples: ['kith compose:up --dry-run', 'kith compose:up -f compose.yaml -f production.yaml -p shop'],
+  examples: [
+    'kith compose:up --dry-run',
+    'kith compose:up --allow ports,folders',
+    'kith compose:up -f compose.yaml -f production.yaml -p shop',
+  ],
   async run(context) {
     const { screen, flags, args, world } = context;
-    const plan = planFiles(findProject(world, flags), { services: args.services, profiles: flags.profile });
+    const found = findProject(world, flags);
+    const plan = await planWithConsent(
+      context,
+      found.name,
+      (consent) => planFiles(found, { ...consent, services: args.services, profiles: flags.profile }),
+      flags,
+    );
     printNotes(screen, plan.notes);
     const options: UpOptions = {
       peer: flags.peer,

@@ -1,6 +1,7 @@
-import { changeContainer, parseSetting, SETTINGS } from '../lib/containers.ts';
+import { changeContainer, parseSetting, SETTINGS, containerPath, granting } from '../lib/containers.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { isPrivilegePair, PRIVILEGE_SETTINGS } from '../lib/privilege-settings.ts';
 import { warnOfUnknownType } from '../lib/unknown-type.ts';
 
 export default defineCommand({
@@ -9,16 +10,21 @@ export default defineCommand({
     type: { is: 'required', summary: 'process type, such as web' },
     settings: { is: 'rest', summary: 'NAME=VALUE pairs' },
   },
-  details: `Settings: ${SETTINGS.join(', ')}. Timeouts are in seconds. Only an admin can set root=true. A change replaces the dynos of that type.`,
+  details: `Settings: ${SETTINGS.join(', ')}. Timeouts are in seconds. Only an admin can set root=true and the privileges: ${Object.keys(PRIVILEGE_SETTINGS).join(', ')}. A change replaces the dynos of that type.`,
   examples: [
     'kith containers:set web port=80 root=true',
     'kith containers:set db stop_signal=SIGINT stop_timeout=120 shm_mib=256',
+    'kith containers:set worker cap_add=NET_ADMIN sysctl=net.ipv4.ip_forward=1',
   ],
   async run(context) {
     const { type, settings } = context.args;
     if (settings.length === 0)
       throw new UsageError('Expected a process type and settings, such as: web port=80');
-    await changeContainer(context, await context.app(), type, Object.fromEntries(settings.map(parseSetting)));
+    const app = await context.app();
+    await changeContainer(context, app, type, {
+      ...Object.fromEntries(settings.filter((pair) => !isPrivilegePair(pair)).map(parseSetting)),
+      ...(await granting(context.api, containerPath(app, type), settings.filter(isPrivilegePair))),
+    });
     await warnOfUnknownType(context, type);
   },
 });

@@ -1,6 +1,7 @@
-import { changeContainer, mustBeSetting } from '../lib/containers.ts';
+import { changeContainer, mustBeSetting, containerPath, revoking } from '../lib/containers.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { isPrivilegePair } from '../lib/privilege-settings.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -8,14 +9,20 @@ export default defineCommand({
     type: { is: 'required', summary: 'process type, such as web' },
     names: { is: 'rest', summary: 'settings, or paths of mounted files' },
   },
-  examples: ['kith containers:unset web port /etc/nginx/nginx.conf'],
+  examples: [
+    'kith containers:unset web port /etc/nginx/nginx.conf',
+    'kith containers:unset worker privileged cap_add=NET_ADMIN',
+  ],
   async run(context) {
     const { type, names } = context.args;
     if (names.length === 0) throw new UsageError('Expected a process type and settings, such as: web port');
-    const { paths = [], settings = [] } = Object.groupBy(names, (name) =>
-      name.startsWith('/') ? 'paths' : 'settings',
+    const { paths = [], settings = [] } = Object.groupBy(
+      names.filter((name) => !isPrivilegePair(name)),
+      (name) => (name.startsWith('/') ? 'paths' : 'settings'),
     );
-    await changeContainer(context, await context.app(), type, {
+    const app = await context.app();
+    await changeContainer(context, app, type, {
+      ...(await revoking(context.api, containerPath(app, type), names.filter(isPrivilegePair))),
       ...Object.fromEntries(settings.map((name) => [mustBeSetting(name), null])),
       files: Object.fromEntries(paths.map((path) => [path, null])),
     });

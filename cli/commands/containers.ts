@@ -1,6 +1,7 @@
 import type { ContainerResource } from '../../src/api/container.ts';
 import { SETTINGS } from '../lib/containers.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { showPrivilege } from '../lib/privilege-settings.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -18,14 +19,15 @@ export default defineCommand({
 });
 
 function rowsOf(container: ContainerResource): readonly (readonly string[])[] {
-  const { type, files } = container;
+  const { type, files, privileges = [] } = container;
   const settings = SETTINGS.flatMap((name) => {
     const value = container[name];
-    if (value === null || (name === 'root' && value === false)) return [];
+    if (value == null || (name === 'root' && value === false)) return [];
     return [[type, name, typeof value === 'string' ? value : JSON.stringify(value)]];
   });
   return [
     ...settings,
+    ...privileges.map((each) => [type, ...showPrivilege(each)]),
     ...files.map(({ path, bytes, mode, uid, gid }) => [
       type,
       path,

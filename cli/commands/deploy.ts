@@ -1,4 +1,5 @@
 import type { ImageDeployBody } from '../../src/api/endpoints/images.ts';
+import { warnOfRoot } from '../lib/containers.ts';
 import { deployImage } from '../lib/deploy/deploy-image.ts';
 import { BACKUP_FLAGS, onOrOff } from '../lib/images.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
@@ -6,6 +7,7 @@ import type { HealthChecksResource } from '../../src/api/health-check.ts';
 import { waitForDynos } from '../lib/deploy/wait-for-dynos.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
+import { parsePrivileges, PRIVILEGE_FLAGS, privilegePairs } from '../lib/privilege-settings.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -38,9 +40,10 @@ export default defineCommand({
     'auto-update': { kind: 'boolean', summary: 'deploy each new image of this tag' },
     'no-auto-update': { kind: 'boolean', summary: 'stop updating automatically' },
     ...BACKUP_FLAGS,
+    ...PRIVILEGE_FLAGS,
   },
   details:
-    'One peer pulls the image and passes it on to the others. The release is pinned to its digest. Later deploys keep the process types and update settings.',
+    'One peer pulls the image and passes it on to the others. The release is pinned to its digest. Later deploys keep the process types, privileges and update settings. Only an admin can grant privileges.',
   examples: [
     'kith deploy nginx -a site',
     'kith deploy ghcr.io/me/wiki:2 --auto-update -a wiki',
@@ -54,8 +57,10 @@ export default defineCommand({
         'Run `kith deploy IMAGE -a APP`. For source code, use `git push kith` or `kith builds:create -a APP`',
       );
     }
+    const privileges = await parsePrivileges(context.api, privilegePairs(flags));
     const { build, release } = await deployImage(context, await context.appPath(), {
       image: args.image,
+      ...(privileges.length > 0 && { privileges }),
       ...processesOf(flags.type, [...args.command]),
       port: flags.port === undefined ? undefined : parseCount('port', flags.port, 0),
       size: flags.size,
@@ -64,6 +69,7 @@ export default defineCommand({
       auto_update: onOrOff(flags, 'auto-update'),
       back_up_first: onOrOff(flags, 'backup-first'),
     });
+    warnOfRoot(screen, privileges);
     const types = await context.api.get<readonly HealthChecksResource[]>(
       `/kith${await context.appPath('/health-checks')}`,
     );

@@ -1,10 +1,13 @@
 import { SETTING_NAMES, type ContainerResource } from '../../src/api/container.ts';
 import type { ContainerChange } from '../../src/api/endpoints/containers.ts';
+import { equalsRoot, mergePrivileges } from '../../src/containers/privilege-rules.ts';
+import type { Privilege } from '../../src/ledger/containers/privileges.ts';
 import type { Client } from './api/client.ts';
 import { UsageError } from './line/cli-error.ts';
 import type { Screen } from './print/screen.ts';
+import { namesPrivilege, parsePrivileges, PRIVILEGE_SETTINGS, showPrivilege } from './privilege-settings.ts';
 
-type Setting = Exclude<keyof ContainerChange, 'files'>;
+type Setting = Exclude<keyof ContainerChange, 'files' | 'privileges'>;
 type Tools = { readonly api: Client; readonly screen: Screen };
 
 export const SETTINGS = ['root', ...Object.keys(SETTING_NAMES)] as readonly Setting[];
@@ -22,13 +25,52 @@ export async function changeContainer(
   const reply = await screen.progress(`Updating the ${type} containers of ${screen.app(app)}`, () =>
     api.patch<ContainerResource>(containerPath(app, type), change),
   );
+  warnOfRoot(screen, change.privileges ?? []);
   if (screen.isJson) screen.json(reply);
+}
+
+export function warnOfRoot(screen: Screen, privileges: readonly Privilege[]): void {
+  const found = privileges.find((each) => equalsRoot(each, privileges));
+  if (found !== undefined)
+    screen.warn(
+      `${showPrivilege(found).join('=')} equals root on the host, so only admins can change this app`,
+    );
+}
+
+/** The change that adds privileges, given as `NAME=VALUE`. */
+export async function granting(
+  api: Client,
+  path: string,
+  pairs: readonly string[],
+): Promise<ContainerChange> {
+  if (pairs.length === 0) return {};
+  const added = await parsePrivileges(api, pairs);
+  const { privileges = [] } = await api.get<ContainerResource>(path);
+  return { privileges: mergePrivileges(privileges, added) };
+}
+
+/** The change that removes privileges, given as `NAME` or `NAME=VALUE`. */
+export async function revoking(
+  api: Client,
+  path: string,
+  pairs: readonly string[],
+): Promise<ContainerChange> {
+  if (pairs.length === 0) return {};
+  const { privileges = [] } = await api.get<ContainerResource>(path);
+  const unknown = pairs.find(
+    (pair) => pair.includes('=') && !privileges.some((each) => namesPrivilege(pair, each)),
+  );
+  if (unknown !== undefined)
+    throw new UsageError(`"${unknown}" is not set`, 'Use a value that `kith containers -a APP` shows');
+  return { privileges: privileges.filter((each) => !pairs.some((pair) => namesPrivilege(pair, each))) };
 }
 
 export function mustBeSetting(name: string): Setting {
   const found = SETTINGS.find((setting) => setting === name.replaceAll('-', '_'));
   if (found !== undefined) return found;
-  throw new UsageError(`Unknown setting "${name}". Available settings: ${SETTINGS.join(', ')}`);
+  throw new UsageError(
+    `Unknown setting "${name}". Available settings: ${[...SETTINGS, ...Object.keys(PRIVILEGE_SETTINGS)].join(', ')}`,
+  );
 }
 
 /** Parses `NAME=VALUE`. The API checks the ranges. */

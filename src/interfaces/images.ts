@@ -1,3 +1,4 @@
+import type { Privilege } from '../ledger/containers/privileges.ts';
 import type { ImageName } from '../names/image-name.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import type { ImageOrigin, ImageUpdates } from '../ledger/images/image-types.ts';
@@ -26,6 +27,8 @@ export type PullRequest = Pick<ImageBuild, 'build' | 'user' | 'request' | 'refus
   readonly port?: number | undefined;
   /** `auto` allows root if the image runs as root. */
   readonly root?: boolean | 'auto' | undefined;
+  /** Added to those of each process type. */
+  readonly privileges?: readonly Privilege[] | undefined;
   readonly size?: string | undefined;
   readonly quantity?: number | undefined;
   /** Replaces the app's update settings once the image is stored. */

@@ -13,6 +13,7 @@ import { mustHaveNewDockerHosts } from '../../../src/containers/new-hosts.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { changedPrivileges, stopRevokedDynos } from './privileges.ts';
 
 export const containerRoutes = [
   route(containerEndpoints.list, list),
@@ -35,11 +36,7 @@ async function update(request: ApiRequest, change: ContainerChange): Promise<Rep
   const isSetting = [...Object.values(settings), ...Object.values(files)].some((value) => value !== null);
   if (isSetting || root.mayBeRoot === true)
     mustHaveNewDockerHosts(request.api.localPeer.peers(), 'change container settings');
-  const { privileges } = change;
-  if (privileges !== undefined) {
-    mustHaveRole(request.view(), request.caller, 'admin');
-    mustBeInScope(request.caller, { ...containerEndpoints.update, needs: 'admin' });
-  }
+  const privileges = changedPrivileges(request, app.containers.get(process)?.privileges, change.privileges);
   await request.command({
     type: 'container.update',
     app: app.id,
@@ -47,8 +44,9 @@ async function update(request: ApiRequest, change: ContainerChange): Promise<Rep
     settings,
     files,
     ...root,
-    ...(privileges && { privileges }),
+    ...privileges,
   });
+  await stopRevokedDynos(request, app);
   return ok(containerResource(request.app(), process));
 }
 

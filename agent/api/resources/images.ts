@@ -15,6 +15,7 @@ import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { startBuild } from './builds.ts';
+import { mustBeGrantable } from './privileges.ts';
 import { askRegistry } from './registry-access.ts';
 
 export const imageRoutes = [
@@ -35,6 +36,7 @@ function deploy(request: ApiRequest, body: BodyOf<typeof imageEndpoints.deploy>)
   const app = request.app();
   const name = parseImageName(body.image);
   if (body.root === true) mustBeAdmin(request);
+  mustBeGrantable(request, body.privileges ?? []);
   const isAdmin = request.caller.role === 'admin' && request.caller.scopes.includes('global');
   // Only at first, so that a later deploy does not restore a permission that an admin has revoked.
   const isFirst = app.recent.slugs.every(({ slug }) => slug.format !== 'image');
@@ -45,6 +47,7 @@ function deploy(request: ApiRequest, body: BodyOf<typeof imageEndpoints.deploy>)
     port,
     size,
     quantity,
+    privileges: body.privileges,
     build: request.freshId('build'),
     root: body.root ?? (isAdmin && isFirst ? 'auto' : undefined),
     arch: architecture && nodeArch(architecture),

@@ -6,7 +6,7 @@ import type { Screen } from '../print/screen.ts';
 import { stepsOf, type ServiceChanges } from './apply/compare.ts';
 import { COMPLETED_VAR } from './apply/marker.ts';
 import { mustFindProjectApps, type ProjectApp } from './apply/project-apps.ts';
-import type { Note, Plan } from './plan/plan-types.ts';
+import type { Note, Plan, Wish } from './plan/plan-types.ts';
 
 export type ServiceStatus = {
   readonly service: string;
@@ -28,15 +28,30 @@ export type RunReport = {
     readonly changes: readonly string[];
   }[];
   readonly notes: readonly Note[];
+  /** What needs an admin's consent. */
+  readonly wishes: readonly (Pick<Wish, 'service' | 'kind' | 'text'> & {
+    readonly equals_root: boolean;
+    readonly granted: boolean;
+  })[];
 };
 
-export function runReport({ project, notes }: Plan, all: readonly ServiceChanges[]): RunReport {
+export function runReport(
+  { project, notes, wishes, granted }: Plan,
+  all: readonly ServiceChanges[],
+): RunReport {
   const services = all.map((each) => ({
     service: each.service.service,
     app: each.service.app,
     changes: stepsOf(each),
   }));
-  return { project, services, notes };
+  const shown = wishes.map((wish) => ({
+    service: wish.service,
+    kind: wish.kind,
+    text: wish.text,
+    equals_root: wish.equalsRoot,
+    granted: granted.includes(wish),
+  }));
+  return { project, services, notes, wishes: shown };
 }
 
 export function printNotes(screen: Screen, notes: readonly Note[]): void {

@@ -23,11 +23,18 @@ export async function confirm(
       `Add --confirm ${name} to proceed`,
     );
   }
-  const { createInterface } = await import('node:readline/promises');
-  using reader = createInterface({ input: world.stdin, output: world.stderr });
-  const typed = await reader.question(`${what}.\nType ${name} to confirm: `, {
-    signal: AbortSignal.timeout(ASK_MS_MAX),
-  });
+  const typed = await ask(world, `${what}.\nType ${name} to confirm: `);
   if (typed.trim() !== name)
     throw new CliError(`"${typed.trim()}" does not match "${name}". Nothing was changed`);
+}
+
+/** Only for a terminal. Every answer but yes means no. */
+export async function askYesOrNo(world: World, question: string): Promise<boolean> {
+  return /^y(?:es)?$/i.test((await ask(world, `${question} [y/N] `)).trim());
+}
+
+async function ask(world: World, question: string): Promise<string> {
+  const { createInterface } = await import('node:readline/promises');
+  using reader = createInterface({ input: world.stdin, output: world.stderr });
+  return await reader.question(question, { signal: AbortSignal.timeout(ASK_MS_MAX) });
 }

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { QUANTITY_MAX } from '../../ledger/apps/placement-rules.ts';
+import { privilege } from '../../ledger/containers/privileges.ts';
 import { del, get, patch, post, put } from '../endpoint.ts';
 import { dynoSize, envValue, label, processType } from '../fields.ts';
 
@@ -29,6 +30,8 @@ const deploy = updates.extend({
   command: command.optional(),
   /** Lets the dynos run as root. Only for admins, whose first deploy of an image to an app implies it. */
   root: z.boolean().optional(),
+  /** Added to those of each process type. Only for admins. */
+  privileges: z.array(privilege).max(200).optional(),
   /** The container's port, instead of one that the image exposes. */
   port: z.int().min(1).max(65_535).optional(),
   architecture: z.enum(['amd64', 'arm64']).optional(),

@@ -3,6 +3,9 @@ import { z } from 'zod';
 const word = z.string().max(1_024);
 const mount = { path: word, readonly: z.boolean() };
 
+/** The parts of NVIDIA's driver that a container can ask for. */
+export const GPU_CAPABILITIES = ['compute', 'compat32', 'graphics', 'utility', 'video', 'display'] as const;
+
 /** The stored form, which the API uses too. */
 export const privilege = z.discriminatedUnion('kind', [
   /** Without the prefix `CAP_`. */
@@ -15,7 +18,11 @@ export const privilege = z.discriminatedUnion('kind', [
   /** A part of the system that every host has, such as `/proc` or the Docker socket. */
   z.object({ kind: z.literal('system_path'), source: word, ...mount }),
   /** `all`, a count, or `device=` and ids. */
-  z.object({ kind: z.literal('gpus'), which: word }),
+  z.object({
+    kind: z.literal('gpus'),
+    which: word,
+    capabilities: z.array(z.enum(GPU_CAPABILITIES)).exactOptional(),
+  }),
   z.object({ kind: z.literal('host_network') }),
   /** Shares the network of another process type's dyno. `app` is an id. */
   z.object({ kind: z.literal('network_of'), app: word, type: word }),

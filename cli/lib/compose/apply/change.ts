@@ -3,7 +3,7 @@ import type { PeerResource } from '../../../../src/api/peer.ts';
 import type { VolumeResource } from '../../../../src/api/volume.ts';
 import type { ConfigVars } from '../../config-vars.ts';
 import type { Context } from '../../line/context.ts';
-import type { ServicePlan } from '../plan/plan-types.ts';
+import type { Plan, ServicePlan } from '../plan/plan-types.ts';
 import type { LiveApp } from './live-app.ts';
 import type { Installation, Marker } from './marker.ts';
 import type { Storage } from './storage.ts';
@@ -40,6 +40,8 @@ export type UpOptions = {
 export type Comparison = {
   readonly context: Context;
   readonly options: UpOptions;
+  /** With the names that its apps have in the cluster. */
+  readonly plan: Plan;
   readonly service: ServicePlan;
   /** `/apps/NAME` */
   readonly path: string;

@@ -9,6 +9,7 @@ import { fillChanges } from './fill-changes.ts';
 import { withImageVolumes } from './image-volumes.ts';
 import { readLiveApp, type LiveApp } from './live-app.ts';
 import { COMPLETED_VAR, newMarker, type Marker } from './marker.ts';
+import { editionOf, privilegeChanges } from './privilege-changes.ts';
 import { createOwnApp, findOwnApp, projectApps } from './project-apps.ts';
 import { mustOwnProject } from './project-owner.ts';
 import { newArgChanges, oldArgChanges, withSealedWords } from './sealed-changes.ts';
@@ -42,7 +43,7 @@ export async function comparePlan(
     });
   }
   const markerFor = ({ service, type }: ServicePlan): Marker =>
-    newMarker({ project: plan.project, service, type, catalogue: options.catalogue });
+    newMarker({ project: plan.project, service, type, catalogue: options.catalogue, ...editionOf(plan) });
   const services: ServicePlan[] = [];
   const found = [...apps];
   for (const planned of plan.services) {
@@ -73,6 +74,7 @@ export async function comparePlan(
       }),
       context,
       options,
+      plan: { ...plan, services },
       peers,
       service,
       storage,
@@ -100,9 +102,10 @@ async function compareService(
   const depth = Math.max(0, ...needed.map((other) => other.depth + 1));
   const volumes = volumeChanges(comparison);
   const { changes: fills, sources } = await fillChanges(comparison);
+  const privileges = await privilegeChanges(comparison);
   // A dyno must never run with only some of its volumes or settings.
   const mustStop =
-    (volumes.length > 0 || service.runsOnce || service.type !== marker.type) &&
+    (volumes.length > 0 || privileges.length > 0 || service.runsOnce || service.type !== marker.type) &&
     formation.some(({ quantity }) => quantity > 0);
   const early = [
     ...changeIf(isNew, 'create the app', () => createOwnApp(context.api, service.app, marker)),
@@ -114,6 +117,7 @@ async function compareService(
     ...(await formerTypeChanges(comparison)),
     ...unpinChanges(comparison),
     ...volumes,
+    ...privileges,
     ...newArgChanges(comparison),
     ...(await containerChanges(comparison)),
     ...(await checkChanges(comparison)),
@@ -152,9 +156,10 @@ async function formerTypeChanges(comparison: Comparison): Promise<readonly Chang
     );
   }
   const bare = { type, settings: {}, files: {}, mayBeRoot: false, check: null, peer: null, devices: [] };
-  const former = { ...comparison, service: { ...service, ...bare } };
+  const former = { ...comparison, service: { ...service, ...bare, privileges: [] } };
   const changes = [
     ...unpinChanges(former),
+    ...(await privilegeChanges(former)),
     ...(await containerChanges(former)),
     ...(await checkChanges(former)),
   ];

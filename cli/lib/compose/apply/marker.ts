@@ -30,6 +30,13 @@ const marker = z.object({
   service: z.string(),
   type: z.enum(['web', 'worker']),
   catalogue: installation.optional(),
+  /** The format whose defaults the project has. Absent before format 10. */
+  edition: z.number().optional(),
+  /** The keys of wishes. */
+  granted: z.array(z.string()).optional(),
+  declined: z.array(z.string()).optional(),
+  /** Fingerprints. */
+  privileges: z.array(z.string()).optional(),
   /** The position in the order of starting. */
   depth: z.number().default(0),
   /** Fingerprints of the values. */

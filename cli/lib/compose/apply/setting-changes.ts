@@ -6,6 +6,7 @@ import { ApiError } from '../../line/cli-error.ts';
 import { fingerprint } from '../plan/names.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 import { COPYING_VAR, MARKER_VAR, type Marker } from './marker.ts';
+import { withConsent } from './privilege-changes.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -101,7 +102,7 @@ export function configChanges(
     ),
     ...args.filter(([key, value]) => config[key] !== value),
   ]);
-  const next = { ...nextMarker(comparison), ...found };
+  const next = withConsent({ ...nextMarker(comparison), ...found }, comparison);
   const text = describePatch(patch);
   return changeIf(
     text !== '' || COPYING_VAR in config || !isDeepStrictEqual(next, marker),

@@ -97,6 +97,8 @@ export function planProject(
     declared: [...all.keys()],
     notes,
     wishes: wishes.filter(({ service }) => wanted.has(service)),
+    granted: wishes.filter((wish) => wanted.has(wish.service) && allows?.(wish) === true),
+    isLegacy,
   };
 }
 

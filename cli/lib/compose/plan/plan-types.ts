@@ -19,6 +19,8 @@ export type Wish = {
   /** Continues "The service wants to". */
   readonly text: string;
   readonly equalsRoot: boolean;
+  /** What the wish becomes. An earlier consent then lasts only while the app has this privilege. */
+  readonly privilege?: Privilege;
 };
 
 export const CONDITIONS = ['service_started', 'service_healthy', 'service_completed_successfully'] as const;
@@ -108,6 +110,10 @@ export type Plan = {
   readonly notes: readonly Note[];
   /** With or without consent. */
   readonly wishes: readonly Wish[];
+  readonly granted: readonly Wish[];
+  /** Those that the user has refused in this run. */
+  readonly declined?: readonly Wish[];
+  readonly isLegacy: boolean;
 };
 
 export type Planning = {

@@ -1,0 +1,45 @@
+import type { ContainerResource } from '../../../../src/api/container.ts';
+import { hasPrivilege } from '../../../../src/containers/privilege-rules.ts';
+import type { Privilege } from '../../../../src/ledger/containers/privileges.ts';
+import type { Client } from '../../api/client.ts';
+import { findOlderPeer } from '../../privilege-settings.ts';
+import type { Wish } from '../plan/plan-types.ts';
+import type { Marker } from './marker.ts';
+import { projectApps } from './project-apps.ts';
+
+export type EarlierConsent = {
+  readonly isLegacy: boolean;
+  readonly isGranted: (wish: Wish) => boolean;
+  readonly isDeclined: (wish: Wish) => boolean;
+};
+
+type Held = { readonly marker: Marker; readonly privileges: readonly Privilege[] };
+
+/** Reads the answers of a project's earlier runs. */
+export async function readEarlierConsent(api: Client, project: string): Promise<EarlierConsent> {
+  const apps = await projectApps(api, project);
+  const byService = new Map<string, Held>();
+  for (const { app, marker } of apps) {
+    const containers = await api.get<readonly ContainerResource[]>(`/kith/apps/${app}/containers`);
+    byService.set(marker.service, {
+      marker,
+      privileges: containers.flatMap(({ privileges = [] }) => privileges),
+    });
+  }
+  return {
+    // A project keeps its defaults if an older agent joins later.
+    isLegacy:
+      apps.length === 0
+        ? (await findOlderPeer(api)) !== undefined
+        : apps.every(({ marker }) => marker.edition === undefined),
+    isGranted: (wish) => isGranted(wish, byService.get(wish.service)),
+    isDeclined: ({ service, key }) => byService.get(service)?.marker.declined?.includes(key) === true,
+  };
+}
+
+/** The marker alone proves little: anyone who deploys can edit it, and an admin may have revoked a privilege since. */
+function isGranted({ key, privilege }: Wish, held: Held | undefined): boolean {
+  if (held === undefined) return false;
+  if (privilege !== undefined) return hasPrivilege(held.privileges, privilege);
+  return held.marker.granted?.includes(key) === true;
+}

@@ -1,0 +1,72 @@
+import type { AppResource } from '../../../../src/api/app.ts';
+import type { ContainerResource } from '../../../../src/api/container.ts';
+import { hasPrivilege, mergePrivileges, privilegeKey } from '../../../../src/containers/privilege-rules.ts';
+import type { Privilege } from '../../../../src/ledger/containers/privileges.ts';
+import { FORMAT_WITH_PRIVILEGES } from '../../../../src/ledger/format.ts';
+import { showPrivilege } from '../../privilege-settings.ts';
+import { fingerprint } from '../plan/names.ts';
+import type { Plan, Wish } from '../plan/plan-types.ts';
+import { changeIf, readLive, type Change, type Comparison } from './change.ts';
+import type { Marker } from './marker.ts';
+import { unlessAbsent } from './project-apps.ts';
+
+/** Privileges that the file never set are kept. */
+export async function privilegeChanges(comparison: Comparison): Promise<readonly Change[]> {
+  const { context, path, service, marker } = comparison;
+  if (service.privileges.length === 0 && marker.privileges === undefined) return [];
+  const rest = `/containers/${service.type}`;
+  const live = (await readLive<ContainerResource>(comparison, rest))?.privileges ?? [];
+  const kept = live.filter((each) => marker.privileges?.includes(markOf(each)) !== true);
+  const readWanted = async (): Promise<readonly Privilege[]> =>
+    mergePrivileges(kept, await Promise.all(service.privileges.map((each) => withAppId(each, comparison))));
+  const wanted = await readWanted();
+  const text = [...describe('grant', wanted, live), ...describe('revoke', live, wanted)].join('; ');
+  // By the time of this step, all apps of the project exist.
+  return changeIf(text !== '', text, async () =>
+    context.api.patch(`/kith${path}${rest}`, { privileges: await readWanted() }),
+  );
+}
+
+export function editionOf({ isLegacy }: Plan): Pick<Marker, 'edition'> {
+  return isLegacy ? {} : { edition: FORMAT_WITH_PRIVILEGES };
+}
+
+/** Records the answers. Empty lists are left out, so that the marker of an older project stays the same. */
+export function withConsent(marker: Marker, { plan, service }: Comparison): Marker {
+  const keysOf = (wishes: readonly Wish[] = []): readonly string[] =>
+    wishes.filter((wish) => wish.service === service.service).map(({ key }) => key);
+  const granted = keysOf(plan.granted);
+  const lists = {
+    granted,
+    declined: [...(marker.declined ?? []), ...keysOf(plan.declined)].filter((key) => !granted.includes(key)),
+    privileges: service.privileges.map(markOf),
+  };
+  const next = { ...marker, ...editionOf(plan) };
+  for (const name of ['granted', 'declined', 'privileges'] as const) {
+    if (lists[name].length === 0) delete next[name];
+    else next[name] = [...new Set(lists[name])].sort();
+  }
+  return next;
+}
+
+/** The same before and after `withAppId`. */
+function markOf(privilege: Privilege): string {
+  return fingerprint(privilege.kind === 'network_of' ? privilege.kind : privilegeKey(privilege));
+}
+
+/** Keeps the service's name while its app does not exist. */
+async function withAppId(privilege: Privilege, { context, plan, apps }: Comparison): Promise<Privilege> {
+  if (privilege.kind !== 'network_of') return privilege;
+  const known = [...plan.services, ...apps.map(({ app, marker }) => ({ ...marker, app }))];
+  const other = known.find(({ service }) => service === privilege.app);
+  if (other === undefined) return privilege;
+  const app = await unlessAbsent(context.api.get<AppResource>(`/apps/${other.app}`));
+  return { ...privilege, app: app?.id ?? privilege.app, type: other.type };
+}
+
+function describe(verb: string, all: readonly Privilege[], except: readonly Privilege[]): readonly string[] {
+  const texts = all
+    .filter((each) => !hasPrivilege(except, each))
+    .map((each) => showPrivilege(each).join('='));
+  return texts.length === 0 ? [] : [`${verb} ${texts.join(', ')}`];
+}

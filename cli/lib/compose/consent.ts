@@ -1,0 +1,113 @@
+import type { Role } from '../../../src/rights.ts';
+import { ApiError, CliError, UsageError } from '../line/cli-error.ts';
+import { askYesOrNo } from '../line/confirm.ts';
+import type { Context } from '../line/context.ts';
+import type { FlagSpecs } from '../line/specs.ts';
+import { mustKnowPrivileges } from '../privilege-settings.ts';
+import { readEarlierConsent } from './apply/earlier-consent.ts';
+import type { PlanOptions } from './plan/plan-project.ts';
+import type { Plan, Wish } from './plan/plan-types.ts';
+
+const KINDS: readonly Wish['kind'][] = ['ports', 'folders', 'network', 'privileges'];
+
+export const CONSENT_FLAGS = {
+  allow: { kind: 'list', value: 'KINDS', summary: `grant without asking: ${KINDS.join(', ')} or all` },
+} as const satisfies FlagSpecs;
+
+export type Consent = Pick<PlanOptions, 'isLegacy' | 'allows'>;
+
+export type ConsentOptions = {
+  readonly allow: readonly string[];
+  readonly 'dry-run'?: boolean;
+  /** An earlier plan of this run, whose answers apply again. */
+  readonly answered?: Plan;
+};
+
+/** Plans a project with what earlier runs and `--allow` have granted. If it wants more, asks an admin at a terminal. */
+export async function planWithConsent(
+  context: Context,
+  project: string,
+  planWith: (consent: Consent) => Plan,
+  { allow, answered, 'dry-run': isDry = false }: ConsentOptions,
+): Promise<Plan> {
+  const { api, screen, world } = context;
+  if (answered !== undefined) return planAgain(answered, planWith);
+  const kinds = parseKinds(allow);
+  const earlier = await readEarlierConsent(api, project).catch((error: unknown) => {
+    // The comparison explains whose project it is.
+    if (error instanceof ApiError && error.status === 403) return null;
+    // A mistake in the files is reported even without a cluster.
+    planWith({});
+    throw error;
+  });
+  if (earlier === null) return planWith({});
+  const { isLegacy, isGranted, isDeclined } = earlier;
+  const isNew = (wish: Wish): boolean => !isGranted(wish);
+  const plan = planWith({ isLegacy, allows: (wish) => kinds.includes(wish.kind) || isGranted(wish) });
+  if (plan.granted.some(isNew)) await mustBeAbleToGrant(context);
+  printWishes(context, 'Allowed by --allow:', plan.granted.filter(isNew));
+  const open = plan.wishes.filter((wish) => isNew(wish) && !kinds.includes(wish.kind));
+  if (isLegacy || open.every(isDeclined)) return plan;
+  const isAttended = world.stdin.isTTY === true && world.stderr.isTTY === true && !screen.isJson;
+  if (!isAttended || isDry || kinds.length > 0 || !(await isAdmin(context))) {
+    const wanted = KINDS.filter((kind) => kinds.includes(kind) || open.some((wish) => wish.kind === kind));
+    printWishes(context, `Not granted. An admin can add --allow ${wanted.join(',')}:`, open);
+    return plan;
+  }
+  const full = planWith({ isLegacy, allows: () => true });
+  const asked = full.wishes.filter(isNew);
+  printWishes(context, `The project "${project}" needs your consent:`, asked);
+  if (!(await askYesOrNo(world, 'Allow all of this? Otherwise the services start without it.')))
+    return { ...plan, declined: [...open, ...asked] };
+  await mustKnowPrivileges(api);
+  return full;
+}
+
+function planAgain({ isLegacy, granted, declined = [] }: Plan, planWith: (consent: Consent) => Plan): Plan {
+  const allows = (wish: Wish): boolean =>
+    granted.some(({ service, key }) => service === wish.service && key === wish.key);
+  return { ...planWith({ isLegacy, allows }), declined };
+}
+
+function parseKinds(texts: readonly string[]): readonly Wish['kind'][] {
+  return texts
+    .flatMap((text) => text.split(','))
+    .flatMap((word) => {
+      const found = KINDS.filter((kind) => word === kind || word === 'all');
+      if (found.length > 0) return found;
+      throw new UsageError(`Unknown kind "${word}" in --allow`, `Available kinds: ${KINDS.join(', ')}, all`);
+    });
+}
+
+/** The agent checks this too, but only halfway through the run. */
+async function mustBeAbleToGrant(context: Context): Promise<void> {
+  if (!(await isAdmin(context)))
+    throw new CliError(
+      'Only an admin can grant ports, folders, networks and privileges. Nothing was changed',
+      {
+        hint: 'Ask an admin to run the command, or omit --allow',
+      },
+    );
+  await mustKnowPrivileges(context.api);
+}
+
+async function isAdmin({ api }: Context): Promise<boolean> {
+  const teams = await api.get<readonly { readonly role: Role }[]>('/teams');
+  return teams.some(({ role }) => role === 'admin');
+}
+
+function printWishes({ screen }: Context, title: string, wishes: readonly Wish[]): void {
+  if (screen.isJson || wishes.length === 0) return;
+  screen.note(title);
+  const root = screen.paintErr.red(' [equals root on the host]');
+  for (const [service, own] of Map.groupBy(wishes, (wish) => wish.service)) {
+    screen.note(`  ${service} wants to`);
+    for (const line of new Set(own.map(({ text, equalsRoot }) => text + (equalsRoot ? root : ''))))
+      screen.note(`    - ${line}`);
+  }
+  if (wishes.some(({ equalsRoot }) => equalsRoot))
+    screen.note(
+      'Root on one host controls the whole cluster. Only admins can change an app with such a privilege.',
+    );
+  screen.note('');
+}

@@ -1,0 +1,174 @@
+import type { PeerResource } from '../../src/api/peer.ts';
+import { capabilityName } from '../../src/containers/capabilities.ts';
+import type { Privilege, PrivilegeOf } from '../../src/ledger/containers/privileges.ts';
+import { FORMAT_WITH_PRIVILEGES } from '../../src/ledger/format.ts';
+import type { Client } from './api/client.ts';
+import { CliError, UsageError } from './line/cli-error.ts';
+import type { FlagSpec, FlagValue } from './line/specs.ts';
+
+type PrivilegeSetting = {
+  /** The placeholder in help. Absent for a switch. */
+  readonly value?: string;
+  readonly summary: string;
+  readonly parse: (text: string, api: Client) => Privilege | Promise<Privilege>;
+  /** The text that `parse` takes. Null for a privilege of another setting. */
+  readonly show: (privilege: Privilege) => string | null;
+};
+
+/** Each is a setting of `containers:set`, and with dashes a flag of `deploy`, spelled as for `docker run`. */
+export const PRIVILEGE_SETTINGS: Readonly<Record<string, PrivilegeSetting>> = {
+  cap_add: {
+    value: 'NAME',
+    summary: 'add a Linux capability',
+    parse: (text) => ({ kind: 'capability', name: capabilityName(text) }),
+    show: (each) => (each.kind === 'capability' ? each.name : null),
+  },
+  sysctl: {
+    value: 'NAME=VALUE',
+    summary: 'set a kernel parameter in the container',
+    parse(text) {
+      const [name = '', value = ''] = text.split(/=(.*)/s);
+      return { kind: 'sysctl', name, value };
+    },
+    show: (each) => (each.kind === 'sysctl' ? `${each.name}=${each.value}` : null),
+  },
+  privileged: {
+    summary: 'give the container all capabilities and devices',
+    parse: onlyValue('privileged', 'true', { kind: 'privileged' }),
+    show: ({ kind }) => (kind === 'privileged' ? 'true' : null),
+  },
+  security_opt: {
+    value: 'OPTION',
+    summary: 'security option, such as seccomp=unconfined',
+    parse: parseSecurityOption,
+    show: (each) => (each.kind === 'security_opt' ? each.option : null),
+  },
+  pid: hostNamespace('pid'),
+  ipc: hostNamespace('ipc'),
+  uts: hostNamespace('uts'),
+  cgroupns: hostNamespace('cgroup', 'cgroupns'),
+  volume: {
+    value: 'SOURCE:PATH[:ro]',
+    summary: 'mount a system path, such as the Docker socket',
+    parse(text) {
+      const [, source, path, mode] = /^([^:]+?)\/?:([^:]+?)\/?(?::(r[ow]))?$/.exec(text) ?? [];
+      if (source === undefined || path === undefined)
+        throw new UsageError(`Expected a mount such as /proc:/host/proc:ro, got "${text}"`);
+      return { kind: 'system_path', source, path, readonly: mode === 'ro' };
+    },
+    show: (each) => (each.kind === 'system_path' ? mountText(each) : null),
+  },
+  gpus: {
+    value: 'GPUS',
+    summary: 'NVIDIA GPUs: all, a number, or device=ID',
+    parse: (which) => ({ kind: 'gpus', which }),
+    show: (each) => (each.kind === 'gpus' ? each.which : null),
+  },
+};
+
+export const PRIVILEGE_FLAGS: object = Object.fromEntries(
+  Object.entries(PRIVILEGE_SETTINGS).map(([name, { value, summary }]): [string, FlagSpec] => [
+    name.replaceAll('_', '-'),
+    value === undefined ? { kind: 'boolean', summary } : { kind: 'list', value, summary },
+  ]),
+);
+
+/** The values of `PRIVILEGE_FLAGS`, as `NAME=VALUE`. */
+export function privilegePairs(flags: Readonly<Record<string, FlagValue>>): readonly string[] {
+  return Object.keys(PRIVILEGE_FLAGS).flatMap((name) =>
+    [flags[name] || []].flat().map((text) => `${name}=${text}`),
+  );
+}
+
+/** @param pair `NAME` or `NAME=VALUE` */
+export function isPrivilegePair(pair: string): boolean {
+  return splitPair(pair).setting !== undefined;
+}
+
+/** Without a value, the pair names every privilege of its setting. */
+export function namesPrivilege(pair: string, privilege: Privilege): boolean {
+  const { setting, text } = splitPair(pair);
+  const shown = setting?.show(privilege) ?? null;
+  return shown !== null && (text ?? shown) === shown;
+}
+
+/** @throws CliError if an agent would ignore the privileges */
+export async function parsePrivileges(api: Client, pairs: readonly string[]): Promise<Privilege[]> {
+  const parsed: Privilege[] = [];
+  for (const pair of pairs) {
+    const { setting, text } = splitPair(pair);
+    if (setting === undefined || text === undefined)
+      throw new UsageError(`Expected NAME=VALUE, got "${pair}"`);
+    parsed.push(await setting.parse(text, api));
+  }
+  if (parsed.length > 0) await mustKnowPrivileges(api);
+  return parsed;
+}
+
+/** The setting's name and value. */
+export function showPrivilege(privilege: Privilege): readonly [string, string] {
+  for (const [name, { show }] of Object.entries(PRIVILEGE_SETTINGS)) {
+    const text = show(privilege);
+    if (text !== null) return [name, text];
+  }
+  return [privilege.kind, 'true'];
+}
+
+/** The name of a peer that knows no privileges. */
+export async function findOlderPeer(api: Client): Promise<string | undefined> {
+  const peers = await api.get<readonly PeerResource[]>('/kith/peers');
+  return peers.find(
+    ({ state, format }) => state !== 'removed' && format !== null && (format ?? 1) < FORMAT_WITH_PRIVILEGES,
+  )?.name;
+}
+
+export async function mustKnowPrivileges(api: Client): Promise<void> {
+  const older = await findOlderPeer(api);
+  if (older === undefined) return;
+  throw new CliError(
+    `"${older}" runs an older version of Kith, which ignores privileges. Nothing was changed`,
+    {
+      hint: 'Upgrade that host first: see `kith help upgrade`',
+    },
+  );
+}
+
+/** Docker also takes a colon after the name, and a switch without a value. */
+export function parseSecurityOption(text: string): PrivilegeOf<'security_opt'> {
+  return { kind: 'security_opt', option: /[:=]/.test(text) ? text.replace(/[:=]/, '=') : `${text}=true` };
+}
+
+export function mountText({ source, path, readonly }: PrivilegeOf<'system_path'>): string {
+  return `${source}:${path}${readonly ? ':ro' : ''}`;
+}
+
+function splitPair(pair: string): {
+  readonly setting: PrivilegeSetting | undefined;
+  readonly text: string | undefined;
+} {
+  const [written = '', text] = pair.split(/=(.*)/s);
+  const name = written.replaceAll('-', '_');
+  return { setting: Object.hasOwn(PRIVILEGE_SETTINGS, name) ? PRIVILEGE_SETTINGS[name] : undefined, text };
+}
+
+function hostNamespace(
+  name: PrivilegeOf<'host_namespace'>['name'],
+  setting: string = name,
+): PrivilegeSetting {
+  return {
+    value: 'host',
+    summary: `share the host's ${name} namespace`,
+    parse: onlyValue(setting, 'host', { kind: 'host_namespace', name }),
+    show: (each) => (each.kind === 'host_namespace' && each.name === name ? 'host' : null),
+  };
+}
+
+function onlyValue(name: string, value: string, privilege: Privilege): PrivilegeSetting['parse'] {
+  return (text) => {
+    if (text === value) return privilege;
+    throw new UsageError(
+      `Expected ${value} for ${name}, got "${text}"`,
+      `To remove it, run \`kith containers:unset TYPE ${name} -a APP\``,
+    );
+  };
+}

@@ -1,0 +1,92 @@
+import type { App } from '../ledger/apps/app-types.ts';
+import type { Privilege } from '../ledger/containers/privileges.ts';
+import { isPlainPath, isWithin } from '../limits/mount-paths.ts';
+import { assertNever } from '../step.ts';
+import { CONTAINED_CAPABILITIES, isCapability } from './capabilities.ts';
+import { isSafeToRead, isSystemPath } from './system-paths.ts';
+
+/** The kernel keeps these per namespace, and runc rejects all others. */
+const OWN_SYSCTL =
+  /^(?:(?:net|fs\.mqueue)\.[\w./-]+|kernel\.(?:msg(?:max|mnb|mni)|sem|shm(?:all|max|mni|_rmid_forced)|domainname))$/;
+const SECURITY_OPTION =
+  /^(?:(?:seccomp|systempaths)=unconfined|apparmor=[\w.-]+|label=(?:disable|(?:user|role|type|level):[\w.:,-]+)|no-new-privileges=(?:true|false))$/;
+const GPUS = /^(?:all|[1-9]\d?|device=[\w:-]+(?:,[\w:-]+)*)$/;
+
+/**
+ * Whether a program with this privilege could take over its host.
+ * @param others the container's other privileges
+ */
+export function equalsRoot(privilege: Privilege, others: readonly Privilege[] = []): boolean {
+  switch (privilege.kind) {
+    case 'privileged':
+      return true;
+    case 'capability':
+      // In the host's network, these reach the firewall and the agent's own connections.
+      if (/^NET_(?:ADMIN|RAW)$/.test(privilege.name))
+        return others.some(({ kind }) => kind === 'host_network');
+      return !CONTAINED_CAPABILITIES.has(privilege.name);
+    case 'security_opt':
+      return !privilege.option.startsWith('no-new-privileges=');
+    case 'host_namespace':
+      return privilege.name === 'pid' || privilege.name === 'ipc';
+    case 'system_path':
+      return !privilege.readonly || !isSafeToRead(privilege.source);
+    case 'sysctl':
+    case 'gpus':
+    case 'host_network':
+    case 'network_of':
+    case 'folder':
+      return false;
+    default:
+      return assertNever(privilege);
+  }
+}
+
+/** Whether anyone who changes what the app runs becomes root on its host. */
+export function isRootEquivalent({ containers }: Pick<App, 'containers'>): boolean {
+  return containers
+    .values()
+    .some(({ privileges = [] }) => privileges.some((each) => equalsRoot(each, privileges)));
+}
+
+/** Equal for equal privileges, in any order of their fields. */
+export function privilegeKey(privilege: Privilege): string {
+  return JSON.stringify(privilege, Object.keys(privilege).sort());
+}
+
+export function hasPrivilege(list: readonly Privilege[], privilege: Privilege): boolean {
+  const key = privilegeKey(privilege);
+  return list.some((each) => privilegeKey(each) === key);
+}
+
+/** Adds privileges. Each replaces one that it contradicts, such as another mount at its path. */
+export function mergePrivileges(before: readonly Privilege[], added: readonly Privilege[]): Privilege[] {
+  return [...new Map([...before, ...added].map((each) => [subjectOf(each), each])).values()];
+}
+
+/** Why no container can have the privilege, or null. */
+export function flawOf(privilege: Privilege): string | null {
+  if (privilege.kind === 'capability' && !isCapability(privilege.name))
+    return `Unknown capability "${privilege.name}"`;
+  if (privilege.kind === 'sysctl' && !OWN_SYSCTL.test(privilege.name))
+    return `A container cannot have its own "${privilege.name}". Set it on the host`;
+  if (privilege.kind === 'sysctl' && !/^[ -~]+$/.test(privilege.value))
+    return `Expected a value for "${privilege.name}"`;
+  if (privilege.kind === 'security_opt' && !SECURITY_OPTION.test(privilege.option))
+    return `Kith does not support the security option "${privilege.option}"`;
+  if (privilege.kind === 'gpus' && !GPUS.test(privilege.which))
+    return `Expected all, a number of GPUs or device=ID, got "${privilege.which}"`;
+  if (privilege.kind !== 'system_path') return null;
+  const { source, path } = privilege;
+  if (!isSystemPath(source) || (source !== '/' && !isPlainPath(source)))
+    return `"${source}" is not a system path, such as /proc. Mount it as a host folder or a volume`;
+  const isMountable = isPlainPath(path) && !isWithin('/proc', path) && !(source + path).includes(':');
+  return isMountable ? null : `Cannot mount "${source}" at "${path}"`;
+}
+
+function subjectOf(privilege: Privilege): string {
+  if ('path' in privilege) return privilege.path;
+  if (privilege.kind === 'host_network' || privilege.kind === 'network_of') return 'network';
+  if (privilege.kind === 'security_opt') return privilege.option.replace(/:.*|=[^:]*$/, '');
+  return 'name' in privilege ? `${privilege.kind} ${privilege.name}` : privilege.kind;
+}
