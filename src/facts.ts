@@ -103,6 +103,8 @@ export type PeerFacts = {
   readonly isolation: string;
   /** Non-default stacks that the peer can build and run. Absent if its agent knows none. */
   readonly stacks?: readonly string[];
+  /** The NVIDIA GPUs that containers can use. Absent if there are none. */
+  readonly gpus?: number;
   /** Why the runtime cannot start dynos now, e.g. because Docker is not responding. Absent while it can. */
   readonly runtimeDown?: string;
   /** The runtime has been down for too long, so this peer's dynos move to other peers. */

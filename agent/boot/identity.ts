@@ -4,6 +4,7 @@ import type { Runtime } from '../../src/interfaces/runtime.ts';
 import type { PeerIdentity } from '../../src/peer/state.ts';
 import { isOwnStack, STACKS } from '../../src/stacks.ts';
 import { VERSION } from '../lib/version.ts';
+import { countGpus } from '../runtimes/docker/gpus.ts';
 
 /** The identity of a peer that has no runtime and no open ports yet. `startLoop` adds both before others hear of it. */
 export function describePeer(
@@ -25,7 +26,8 @@ export function describePeer(
 export function describeRuntime({
   kind,
   isolation,
-}: Runtime): Pick<PeerIdentity, 'runtime' | 'isolation' | 'stacks'> {
+}: Runtime): Pick<PeerIdentity, 'runtime' | 'isolation' | 'stacks' | 'gpus'> {
   const stacks = kind === 'docker' ? STACKS.map(({ name }) => name).filter(isOwnStack) : [];
-  return { runtime: kind, isolation, stacks };
+  const gpus = kind === 'docker' ? countGpus() : 0;
+  return { runtime: kind, isolation, stacks, ...(gpus > 0 && { gpus }) };
 }

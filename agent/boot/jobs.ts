@@ -4,6 +4,7 @@ import type { OneOff, PeerStatus } from '../../src/interfaces/local-peer.ts';
 import { restoreJobs } from '../../src/jobs/jobs-state.ts';
 import type { JobRun } from '../../src/jobs/run-types.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
+import { containerRulesOf } from '../../src/ledger/containers/container-of.ts';
 import type { Job } from '../../src/ledger/jobs/job-types.ts';
 import { jobsIn } from '../../src/ledger/jobs/jobs-of.ts';
 import type { Release } from '../../src/ledger/releases/release-types.ts';
@@ -52,6 +53,7 @@ function runnersAmong(view: View, job: Job, among: readonly PeerStatus[]): reado
       size: job.size,
       volumes,
       isInGroup: app.group !== null,
+      container: release.slug && containerRulesOf(app, job.type, release.slug),
     });
   } catch (error) {
     if (error instanceof PlatformError) return error.message;

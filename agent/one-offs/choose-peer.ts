@@ -1,9 +1,11 @@
+import type { ContainerRules } from '../../src/ledger/containers/container-of.ts';
 import { diskNeedMiB, diskTrouble } from '../../src/limits/disk-need.ts';
 import { sizeOf } from '../../src/dyno-sizes.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { PeerFacts } from '../../src/facts.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
+import { unmetNeed } from '../../src/placement/host-needs.ts';
 import type { SlotVolume } from '../../src/placement/types.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import { runsStack } from '../../src/stacks.ts';
@@ -13,6 +15,7 @@ type Wanted = {
     | (Pick<SlugRef, 'id' | 'arch' | 'format' | 'bytes' | 'layers'> & Partial<Pick<SlugRef, 'stack'>>)
     | null;
   readonly isInGroup?: boolean;
+  readonly container?: ContainerRules | null;
   /** Name of a dyno size. */
   readonly size: string;
   /** The dyno can run only on a peer that has all of these. */
@@ -36,7 +39,7 @@ export function peersWithRoom(peers: readonly PeerStatus[], wanted: Wanted): rea
 }
 
 /** Why a live peer cannot run the dyno; null if it can. */
-function obstacleAt(facts: PeerFacts, { slug, size, volumes, isInGroup }: Wanted): string | null {
+function obstacleAt(facts: PeerFacts, { slug, size, volumes, isInGroup, container }: Wanted): string | null {
   const arch = slug?.arch ?? 'any';
   const far = volumes.find(({ peer }) => peer !== facts.peer);
   if (far !== undefined) return `does not have its volume "${far.name}"`;
@@ -49,6 +52,8 @@ function obstacleAt(facts: PeerFacts, { slug, size, volumes, isInGroup }: Wanted
   if (volumes.some(({ isShared }) => isShared) && facts.runtime !== 'docker')
     return 'cannot share a volume without Docker';
   if (!runsStack(facts, slug?.stack)) return `cannot run the stack ${slug?.stack}`;
+  const need = unmetNeed(facts, container);
+  if (need !== null) return need;
   const { disk, blobs } = facts;
   const trouble = diskTrouble(disk);
   if (trouble !== null) return `has a disk that ${trouble}`;

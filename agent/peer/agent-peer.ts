@@ -3,6 +3,7 @@ import type { Examination, Focus } from '../../src/examination.ts';
 import type { Duplex, Readable } from 'node:stream';
 import { PlatformError } from '../../src/errors.ts';
 import { versionOf } from '../../src/deltas/delta.ts';
+import { containerRulesOf } from '../../src/ledger/containers/container-of.ts';
 import type { DynoUsage } from '../../src/reports/dyno-usage.ts';
 import type { AddressCheck } from '../../src/floating/must-be-free.ts';
 import type { AppId, OpId, PeerId } from '../../src/ids.ts';
@@ -198,6 +199,7 @@ export class AgentPeer implements LocalPeer {
       size,
       volumes,
       isInGroup: app.group !== null,
+      container: release.slug && containerRulesOf(app, request.type ?? ONE_OFF_TYPE, release.slug),
     });
     const peers = request.peers?.filter((peer) => able.includes(peer)) ?? able;
     const remote = { app: app.id, release: release.id, size, request };

@@ -1,5 +1,6 @@
 import { SETTING_NAMES, type ContainerResource } from '../../src/api/container.ts';
 import type { ContainerChange } from '../../src/api/endpoints/containers.ts';
+import { capabilityName } from '../../src/containers/capabilities.ts';
 import { equalsRoot, mergePrivileges } from '../../src/containers/privilege-rules.ts';
 import type { Privilege } from '../../src/ledger/containers/privileges.ts';
 import type { Client } from './api/client.ts';
@@ -84,6 +85,7 @@ export function parseSetting(pair: string): readonly [Setting, unknown] {
 function parseValue(name: Setting, text: string): unknown {
   if (name === 'user' || name === 'working_dir') return text;
   if (name === 'stop_signal') return text.toUpperCase().replace(/^(SIG)?/, 'SIG');
+  if (name === 'cap_drop') return text.split(',').map(capabilityName);
   if (name === 'entrypoint') return parseEntrypoint(text);
   if (name === 'root' || name === 'init') {
     if (text === 'true' || text === 'false') return text === 'true';

@@ -16,6 +16,8 @@
  *    downloads and git requests. `agent/api/open-streams.ts` rechecks each grant and closes the stream, with the
  *    reason, when the caller loses access. A build that has already started continues.
  *
+ * On an app whose privileges equal root, `isAllowed` gives everyone but admins at most `view`.
+ *
  * Roles, permissions and scopes are defined in `src/rights.ts`. Users' rights and tokens are ledger registers
  * (`src/ledger/access/`) that any peer can write. Peers trust each other's ops, so all checks happen before the write.
  *
@@ -24,6 +26,7 @@
  */
 import { PlatformError } from '../errors.ts';
 import type { Token } from '../ledger/access/access-types.ts';
+import { isLockedFor, mustNotBeLocked } from '../ledger/access/admins-only.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import type { UserEmail } from '../ledger/values.ts';
 import type { View } from '../ledger/view.ts';
@@ -77,6 +80,7 @@ export function roleOf(view: View, user: UserEmail): Role | null {
 }
 
 export function isAllowed(caller: Pick<Caller, 'user' | 'role'>, permission: Permission, app: App): boolean {
+  if (permission !== 'view' && isLockedFor(caller, app)) return false;
   return permissionsOn(caller, app).includes(permission);
 }
 
@@ -84,6 +88,7 @@ export function isAllowed(caller: Pick<Caller, 'user' | 'role'>, permission: Per
 export function mustBeAllowed(caller: Caller, permission: Permission, app: App): void {
   if (isAllowed(caller, permission, app)) return;
   if (!isAllowed(caller, 'view', app)) throw noAccess(caller, app.name);
+  mustNotBeLocked(caller, app);
   throw new PlatformError(
     'forbidden',
     `You do not have permission to ${permission} the app ${app.name}. Your permissions: ${permissionsOn(caller, app).join(', ')}.`,

@@ -14,6 +14,7 @@ export type ContainerResource = {
   readonly root: boolean;
   /** Absent if there are none. */
   readonly privileges?: readonly Privilege[];
+  readonly cap_drop: readonly string[] | null;
   /** An empty list removes the image's entrypoint. */
   readonly entrypoint: readonly string[] | null;
   readonly working_dir: string | null;
@@ -35,6 +36,7 @@ export type ContainerFiles = Readonly<Record<string, FileAccess & { readonly con
 export const SETTING_NAMES = {
   port: 'port',
   user: 'user',
+  cap_drop: 'capDrop',
   entrypoint: 'entrypoint',
   working_dir: 'workingDir',
   init: 'hasInit',

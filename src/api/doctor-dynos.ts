@@ -12,9 +12,11 @@ import {
   FORMAT_WITH_REGISTRY,
   FORMAT_WITH_SEALED_WORDS,
   FORMAT_WITH_SHARES,
+  FORMAT_WITH_PRIVILEGES,
 } from '../ledger/format.ts';
 import { runningImage } from '../ledger/images/running-image.ts';
 import { PER_TYPE_ARCH } from '../ledger/releases/type-images.ts';
+import { hasPrivileges, privilegeProblems } from './doctor-privileges.ts';
 import { healthChecksOf } from './health-check.ts';
 import type { View } from '../ledger/view.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
@@ -72,6 +74,15 @@ export function dynoProblems(
     ...(liveApps(view).some(({ shares }) => shares.size > 0)
       ? olderAgents(view, statuses, 'shared volumes, and runs their dynos without them', FORMAT_WITH_SHARES)
       : []),
+    ...(liveApps(view).some(hasPrivileges)
+      ? olderAgents(
+          view,
+          statuses,
+          'privileges, and lets users other than admins change apps that have them',
+          FORMAT_WITH_PRIVILEGES,
+        )
+      : []),
+    ...privilegeProblems(view),
     ...(hasPlacementRules(view) ? olderAgents(view, statuses) : []),
     ...liveApps(view).flatMap((app) => fragileSingletons(view, app)),
     ...groupProblems(view, statuses),

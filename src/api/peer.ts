@@ -31,6 +31,8 @@ export type PeerResource = PeerMirrors & {
   readonly arch: string | null;
   readonly runtime: string | null;
   readonly isolation: string | null;
+  /** Absent if containers can use none. */
+  readonly gpus?: number;
   /** Why the peer cannot start dynos, or null if it can. */
   readonly runtime_down: string | null;
   readonly addresses: {
@@ -144,6 +146,7 @@ function peerResource(
     arch: facts?.arch ?? null,
     runtime: facts?.runtime ?? null,
     isolation: facts?.isolation ?? null,
+    ...(facts?.gpus !== undefined && { gpus: facts.gpus }),
     runtime_down: facts?.runtimeDown ?? null,
     addresses: {
       mesh: facts?.addrs.mesh ?? [],

@@ -16,6 +16,7 @@ export const FOR_ROOT = [
 /** Docker lets everyone bind low ports anyway, but a program marked with this capability cannot start without it. */
 export const FOR_ALL = ['NET_BIND_SERVICE'];
 export const USUAL_CAPABILITIES = [...FOR_ROOT, ...FOR_ALL];
+export const DOCKER_CAPABILITIES = [...USUAL_CAPABILITIES, 'AUDIT_WRITE', 'MKNOD', 'NET_RAW', 'SETFCAP'];
 
 /** The capabilities that give no control of the host, and what each lets a container do. */
 export const CONTAINED_CAPABILITIES: ReadonlyMap<string, string> = new Map([
@@ -50,11 +51,5 @@ export function isCapability(name: string): boolean {
 /** Nobody lists Docker's defaults in `cap_add`. A VPN still creates /dev/net/tun, and its iptables opens a raw socket. */
 export function impliedCapabilities(added: readonly string[]): readonly string[] {
   if (added.length === 0) return [];
-  return [
-    ...USUAL_CAPABILITIES,
-    'AUDIT_WRITE',
-    'MKNOD',
-    'SETFCAP',
-    ...(added.includes('NET_ADMIN') ? ['NET_RAW'] : []),
-  ];
+  return DOCKER_CAPABILITIES.filter((name) => name !== 'NET_RAW' || added.includes('NET_ADMIN'));
 }

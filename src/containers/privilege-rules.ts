@@ -49,6 +49,18 @@ export function isRootEquivalent({ containers }: Pick<App, 'containers'>): boole
     .some(({ privileges = [] }) => privileges.some((each) => equalsRoot(each, privileges)));
 }
 
+/**
+ * Whether Kith adds Docker's `no-new-privileges`. Images pass added capabilities to their own user with `setcap` or sudo,
+ * which could also make that user root.
+ */
+export function blocksSetuid(privileges: readonly Privilege[], mayBeRoot: boolean): boolean {
+  return !privileges.some((each) =>
+    each.kind === 'security_opt'
+      ? each.option.startsWith('no-new-privileges=')
+      : mayBeRoot && (each.kind === 'capability' || each.kind === 'privileged'),
+  );
+}
+
 /** Equal for equal privileges, in any order of their fields. */
 export function privilegeKey(privilege: Privilege): string {
   return JSON.stringify(privilege, Object.keys(privilege).sort());

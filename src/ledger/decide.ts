@@ -1,5 +1,6 @@
 import { PlatformError } from '../errors.ts';
 import type { OpId } from '../ids.ts';
+import { mustNotEndInLockedApp } from './access/admins-only.ts';
 import type { CommandEntry } from './area.ts';
 import { COMMANDS } from './areas.ts';
 import type { AuthorLogs } from './author-logs.ts';
@@ -29,6 +30,7 @@ export function decide(fold: Fold, logs: AuthorLogs, command: Command, context: 
     const stamp = by.request === null ? null : requestStamp(by.request, by.user, command);
     const written = stamp === null ? undefined : fold.state.writes.get(stamp);
     if (written !== undefined) return { ok: true, drafts: [], repeats: written };
+    mustNotEndInLockedApp(fold.view, command, by);
     const { decide: draftsFor } = COMMANDS[command.type] as CommandEntry<Command>;
     const drafts = draftsFor(fold, command, by, logs);
     for (const draft of drafts) mustBeReadable(draft);

@@ -13,6 +13,7 @@ export function firstFacts(identity: PeerIdentity): PeerFacts {
     runtime,
     isolation,
     ...(stacks === undefined ? {} : { stacks }),
+    ...(identity.gpus === undefined ? {} : { gpus: identity.gpus }),
     labels,
     ...reachOf(identity),
     capacity,

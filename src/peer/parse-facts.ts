@@ -84,6 +84,7 @@ const facts = z.looseObject({
   runtime: z.string().max(64),
   isolation: z.string().max(512),
   stacks: z.array(z.string().max(64)).max(32).exactOptional(),
+  gpus: z.number().int().min(0).exactOptional(),
   runtimeDown: z.string().max(512).exactOptional(),
   dynosLost: z.literal(true).exactOptional(),
   labels: z.record(z.string(), z.string()),

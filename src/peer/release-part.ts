@@ -2,11 +2,13 @@ import { DEFAULT_SIZE, sizeOf } from '../dyno-sizes.ts';
 import type { PeerFacts } from '../facts.ts';
 import type { AppId, PeerId, ProcessType } from '../ids.ts';
 import type { App } from '../ledger/apps/app-types.ts';
+import { containerRulesOf } from '../ledger/containers/container-of.ts';
 import { RELEASE_TYPE, dueReleases } from '../ledger/releases/release-status.ts';
 import type { SlugRef, Release } from '../ledger/releases/release-types.ts';
 import type { View } from '../ledger/view.ts';
 import { verdictOf } from '../membership/membership.ts';
 import { slugFor } from '../ledger/releases/type-images.ts';
+import { unmetNeed } from '../placement/host-needs.ts';
 import { volumeCommand, volumesOf } from '../placement/slot-volumes.ts';
 import { runsStack } from '../stacks.ts';
 import { write } from './commands-part.ts';
@@ -128,6 +130,7 @@ function roomiestFor(work: Work, app: App, slug: SlugRef): PeerId | null {
     .filter((facts) => volumes.every(({ peer, stopped }) => peer === facts.peer && stopped === null))
     .filter(({ runtime }) => (slug.format !== 'image' && app.group === null) || runtime === 'docker')
     .filter((facts) => runsStack(facts, slug.stack))
+    .filter((facts) => unmetNeed(facts, containerRulesOf(app, RELEASE_TYPE, slug)) === null)
     .map((facts) => ({
       peer: facts.peer,
       spare: spareOf(facts),

@@ -38,7 +38,10 @@ export type PeerIdentity = {
   /** A router of another version is still serving, and may not report activity. */
   readonly hasOldRouter?: boolean;
 } & Reach &
-  Pick<PeerFacts, 'name' | 'version' | 'arch' | 'runtime' | 'isolation' | 'stacks' | 'labels' | 'capacity'>;
+  Pick<
+    PeerFacts,
+    'name' | 'version' | 'arch' | 'runtime' | 'isolation' | 'stacks' | 'gpus' | 'labels' | 'capacity'
+  >;
 
 /** A write that could conflict with others of its key. `attempt` counts the requests for a turn that failed. */
 export type Write = {

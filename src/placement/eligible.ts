@@ -2,13 +2,14 @@ import { diskTrouble } from '../limits/disk-need.ts';
 import { runsStack } from '../stacks.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { loadAt } from './cluster-snapshot.ts';
+import { unmetNeed } from './host-needs.ts';
 import { volumeCommand } from './slot-volumes.ts';
 import type { PlacementPeer, SlotPin, SlotVolume, WantedSlot } from './types.ts';
 import { boundTo } from './wanted.ts';
 
 /** Why a peer cannot take a slot. */
 export type Obstacle = 'away' | 'draining' | 'runtime' | Misfit | 'room' | 'space';
-export type Misfit = 'pin' | 'volume' | 'arch' | 'format' | 'stack' | 'disk';
+export type Misfit = 'pin' | 'volume' | 'arch' | 'format' | 'stack' | 'need' | 'disk';
 
 /** Null if the peer can take the slot. Not checked when a peer replaces a dyno that it already runs. */
 export function obstacleOf(
@@ -38,6 +39,7 @@ export function misfitOf({ facts }: PlacementPeer, slot: WantedSlot): Misfit | n
   if (slot.arch !== 'any' && slot.arch !== facts.arch) return 'arch';
   if (facts.runtime !== 'docker' && dockerNeed(slot) !== null) return 'format';
   if (!runsStack(facts, slot.stack)) return 'stack';
+  if (unmetNeed(facts, slot.container) !== null) return 'need';
   // Disk trouble affects dynos too. A dyno with a volume or pin stays, because it cannot run anywhere else.
   return boundTo(slot) === undefined && diskTrouble(facts.disk) !== null ? 'disk' : null;
 }
@@ -103,6 +105,8 @@ function explainHost(
       return `${waits}, which needs Docker to ${dockerNeed(slot)}`;
     case 'stack':
       return `${waits}, which cannot run the stack ${slot.stack}`;
+    case 'need':
+      return `${waits}, which ${peer && unmetNeed(peer.facts, slot.container)}`;
     case 'space':
       return `${waits}, which has less than ${slot.diskMiB} MiB of free disk space`;
     case 'room':
@@ -134,6 +138,8 @@ export function explainUnplaced(snapshot: ClusterSnapshot, slot: WantedSlot): st
   if (withoutEngine > 0) parts.push(`${withoutEngine} cannot ${dockerNeed(slot)} without Docker`);
   const withoutStack = by.get('stack')?.length ?? 0;
   if (withoutStack > 0) parts.push(`${withoutStack} cannot run the stack ${slot.stack}`);
+  for (const { facts } of by.get('need') ?? [])
+    parts.push(`"${facts.name}" ${unmetNeed(facts, slot.container)}`);
   for (const { facts } of by.get('disk') ?? [])
     parts.push(`the disk of "${facts.name}" ${diskTrouble(facts.disk)}`);
   for (const { facts } of by.get('space') ?? [])

@@ -10,9 +10,11 @@ import {
   type ContainerFile,
 } from '../../../src/ledger/containers/container-types.ts';
 import { mustHaveNewDockerHosts } from '../../../src/containers/new-hosts.ts';
+import { FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { mustHaveNewAgents } from './formation.ts';
 import { changedPrivileges, stopRevokedDynos } from './privileges.ts';
 
 export const containerRoutes = [
@@ -36,6 +38,7 @@ async function update(request: ApiRequest, change: ContainerChange): Promise<Rep
   const isSetting = [...Object.values(settings), ...Object.values(files)].some((value) => value !== null);
   if (isSetting || root.mayBeRoot === true)
     mustHaveNewDockerHosts(request.api.localPeer.peers(), 'change container settings');
+  if (change.cap_drop != null) mustHaveNewAgents(request, 'cap_drop', FORMAT_WITH_PRIVILEGES);
   const privileges = changedPrivileges(request, app.containers.get(process)?.privileges, change.privileges);
   await request.command({
     type: 'container.update',

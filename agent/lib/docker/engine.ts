@@ -66,6 +66,10 @@ export async function findEngine(): Promise<Engine | null> {
   }
 }
 
+export function socketPathOf(engine: Engine): string {
+  return (engine.modem as { readonly socketPath?: string }).socketPath ?? DEFAULT_SOCKET;
+}
+
 function unreachable(socketPath: string, reason: string, cause?: unknown): PlatformError {
   return new PlatformError('unavailable', `Cannot reach a Docker Engine at "${socketPath}": ${reason}`, {
     hint: 'Start Docker, set DOCKER_HOST to its socket, or use --runtime process',

@@ -5,7 +5,7 @@ import { DYNO_UID } from '../../../src/containers/users.ts';
 import type { DynoRuntimeEvent, DynoSpec } from '../../../src/interfaces/runtime.ts';
 import type { ImageDefaults } from '../../../src/containers/image-defaults.ts';
 import { splitsOutput } from '../../lib/processes/splits-output.ts';
-import { within, type Engine } from '../../lib/docker/engine.ts';
+import { within, type Engine, socketPathOf } from '../../lib/docker/engine.ts';
 import { mustBeMountable, ownVolumes } from '../lib/volumes.ts';
 import type { NetworkHolder, NetworkHolders } from './network-holders.ts';
 import { containerOf, dynoEnv } from './container-spec.ts';
@@ -28,6 +28,7 @@ import { blankLabels } from './labels.ts';
 import { LOG_START } from './launch-files.ts';
 import { discardDyno } from './own-containers.ts';
 import type { DockerParts } from './parts.ts';
+import { hasOwnProfile, sharesWithHost, withPrivileges } from './privileges.ts';
 import type { SlugImages } from './slug-images.ts';
 import { launchText } from './wrapper.ts';
 import { findDevices } from '../lib/devices.ts';
@@ -84,8 +85,12 @@ export class DynoMaker {
   async #guardFiles(spec: DynoSpec, run: ImageRun | null): Promise<GuardFiles | undefined> {
     const { dyno, leaseFile } = spec;
     if (leaseFile === undefined) return undefined;
-    if (run === null || !isOwnInit(spec, run)) return { leaseFile };
-    return { leaseFile, idFile: await this.#options.parts.files.writeId(dyno, '') };
+    if (run === null || !(isOwnInit(spec, run) || sharesWithHost(run.settings, 'pid'))) return { leaseFile };
+    return {
+      leaseFile,
+      idFile: await this.#options.parts.files.writeId(dyno, ''),
+      isUnconfined: hasOwnProfile(run.settings),
+    };
   }
 
   async #imageFor({ slug, volumes, container }: DynoSpec): Promise<string> {
@@ -136,7 +141,11 @@ export class DynoMaker {
     return await within(
       MAKE_MS_MAX,
       'a request to create a container',
-      engine.createContainer(run === null ? plain : withImageRun(plain, spec, run)),
+      engine.createContainer(
+        run === null
+          ? plain
+          : withPrivileges(withImageRun(plain, spec, run), run.settings, socketPathOf(engine)),
+      ),
     );
   }
 

@@ -6,8 +6,10 @@ import { LABEL } from './labels.ts';
 
 export type GuardFiles = {
   readonly leaseFile: string;
-  /** Only for a dyno that must be process 1. Has the id of its container before that starts. */
+  /** Only for a dyno that must be process 1, or sees the host's processes. Has the id of its container before that starts. */
   readonly idFile?: string;
+  /** Docker's AppArmor profile lets the guard signal only processes with that same profile. */
+  readonly isUnconfined?: boolean;
 };
 
 /** Not the dyno's user, so that the dyno cannot signal or trace the guard. */
@@ -48,7 +50,7 @@ done
  */
 export function guardingHolder(
   holder: ContainerCreateOptions,
-  { leaseFile, idFile }: GuardFiles,
+  { leaseFile, idFile, isUnconfined }: GuardFiles,
 ): ContainerCreateOptions {
   const Mounts = [bind(leaseFile, LEASE, true), bind('/proc/uptime', UPTIME, true)];
   const guard = {
@@ -68,6 +70,7 @@ export function guardingHolder(
       ...holder.HostConfig,
       PidMode: 'host',
       CapAdd: ['KILL'],
+      ...(isUnconfined === true && { SecurityOpt: ['no-new-privileges', 'apparmor=unconfined'] }),
       Mounts: [...Mounts, bind(idFile, ID, true)],
     },
   };

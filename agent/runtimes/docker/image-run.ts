@@ -7,6 +7,7 @@ import {
   unkeptVolumes,
   type ImageDefaults,
 } from '../../../src/containers/image-defaults.ts';
+import { FOR_ALL, FOR_ROOT } from '../../../src/containers/capabilities.ts';
 import { imageCommand } from '../../../src/containers/image-command.ts';
 import { DYNO_UID, isRootUser, resolveUser, type Owner } from '../../../src/containers/users.ts';
 import { PlatformError } from '../../../src/errors.ts';
@@ -14,24 +15,6 @@ import type { DynoContainer, DynoSpec, VolumeMount } from '../../../src/interfac
 import { bind } from './bind.ts';
 import type { ImageFiles } from './image-files.ts';
 import { LABEL } from './labels.ts';
-
-/**
- * What entrypoints need to fix owners, switch users and stop their children, and sshd to confine its own. Of Docker's
- * defaults this omits NET_RAW (forged packets), MKNOD and SETFCAP (dangerous files on volumes) and AUDIT_WRITE.
- */
-const FOR_ROOT = [
-  'CHOWN',
-  'DAC_OVERRIDE',
-  'FOWNER',
-  'FSETID',
-  'KILL',
-  'SETGID',
-  'SETPCAP',
-  'SETUID',
-  'SYS_CHROOT',
-];
-/** Docker lets everyone bind low ports anyway, but a program marked with this capability cannot start without it. */
-const FOR_ALL = ['NET_BIND_SERVICE'];
 
 export type ImageUser = Owner & {
   /** For the Engine. Numeric, so that a mounted /etc/passwd cannot turn a name into root. */

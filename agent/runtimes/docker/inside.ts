@@ -35,7 +35,10 @@ async function pidsOnHost(container: Container): Promise<number[] | null> {
       .filter((pid) => pid !== State.Pid);
     const own = await Promise.all(pids.map((pid) => isIn(container.id, pid)));
     // A leased dyno runs without an init. Its wrapper must get the signal before the wrapper's children do.
-    const first = HostConfig.Init !== true && (await isIn(container.id, State.Pid)) ? [State.Pid] : [];
+    const first =
+      (HostConfig.Init !== true || HostConfig.PidMode === 'host') && (await isIn(container.id, State.Pid))
+        ? [State.Pid]
+        : [];
     return [...first, ...pids.filter((_, index) => own[index])];
   } catch (error) {
     const status = statusOf(error);
@@ -57,6 +60,8 @@ export async function isIn(containerId: string, pid: number): Promise<boolean> {
 async function signalFromInside(container: Container, signal: Signal): Promise<void> {
   const name = signal.slice('SIG'.length);
   const kill = async (): Promise<unknown> => {
+    // Among the host's processes, `kill -1` would signal them all.
+    if ((await container.inspect()).HostConfig.PidMode === 'host') return await container.kill({ signal });
     const exec = await container.exec({ Cmd: ['/bin/sh', '-c', `kill -${name} -1`] });
     return await exec.start({ Detach: true });
   };

@@ -3,7 +3,8 @@ import { isArg } from '../../../src/settings/sealed-words.ts';
 import { INTERNAL_HOST } from '../../../src/names/internal-host.ts';
 import { aliasOf, aliasUrl } from '../databases/url-alias.ts';
 import { composeText, literal } from './compose-text.ts';
-import { DYNO_USER, portOfProcess, processService, type Process } from './process-service.ts';
+import { systemMounts } from './privilege-keys.ts';
+import { DYNO_USER, portOfProcess, processService, type Process, settingsOf } from './process-service.ts';
 import type { ExportedApp } from './read-app.ts';
 import type { SavedDatabase, SavedFile } from './save-data.ts';
 
@@ -124,7 +125,7 @@ function appService({ app, databases, files }: Project, process: Process): objec
   return {
     extends: { file: 'config.yaml', service: base },
     ...open,
-    volumes: [...volumes, ...mounted],
+    volumes: [...volumes, ...mounted, ...systemMounts(settingsOf(app, process))],
     depends_on: {
       ...Object.fromEntries(databases.map(({ service }) => [service, { condition: 'service_healthy' }])),
       ...(volumes.length === 0 ? {} : { [RESTORE]: { condition: 'service_completed_successfully' } }),

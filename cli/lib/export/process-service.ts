@@ -14,6 +14,7 @@ import { EXIT_TIMEOUT_MS } from '../../../src/dynos/timeouts.ts';
 import { literal } from './compose-text.ts';
 import type { TypeImage } from './export-images.ts';
 import { healthCheckOf } from './health-check.ts';
+import { gpuResources, privilegeKeys } from './privilege-keys.ts';
 import type { ExportedApp } from './read-app.ts';
 
 export type Process = TypeImage & {
@@ -45,6 +46,7 @@ export function processService(app: ExportedApp, process: Process): object {
   const aliases = app.names.services.find((each) => each.type === type)?.names;
   const shell = defaults === null ? [...WITH_PROFILE, 'bash', '-c'] : ['/bin/sh', '-c'];
   const port = portOfProcess(app, process);
+  const gpus = gpuResources(settingsOf(app, process));
   const hostPorts = quantity > 1 ? `${WEB_PORT}-${WEB_PORT + quantity - 1}` : WEB_PORT;
   return {
     ...fields,
@@ -53,15 +55,15 @@ export function processService(app: ExportedApp, process: Process): object {
       : imageProgram(process, defaults, settingsOf(app, process), app.config)),
     environment: { DYNO: `${type}.1`, [MEMORY_VARIABLE]: String(memoryMiB), ...environmentOf(app, process) },
     ...(quantity === 0
-      ? { profiles: ['manual'] }
-      : { restart: 'unless-stopped', deploy: { replicas: quantity } }),
+      ? { profiles: ['manual'], deploy: gpus }
+      : { restart: 'unless-stopped', deploy: { replicas: quantity, ...gpus } }),
     ports: type === 'web' ? [`\${WEB_ADDRESS:-127.0.0.1:${hostPorts}}:${port}`] : undefined,
     networks: aliases && { default: { aliases } },
     devices: pin?.devices.length ? pin.devices.map(literal) : undefined,
     // Kith also kills a dyno at twice its quota.
     mem_limit: `${2 * memoryMiB}m`,
     stop_grace_period: `${settingsOf(app, process).stop_timeout ?? EXIT_TIMEOUT_MS / 1_000}s`,
-    security_opt: ['no-new-privileges:true'],
+    ...privilegeKeys(settingsOf(app, process)),
     healthcheck: healthCheckOf(checks, port, shell),
   };
 }
@@ -95,7 +97,10 @@ function environmentOf(app: ExportedApp, process: Process): object {
   };
 }
 
-function settingsOf({ containers }: ExportedApp, { type, defaults }: Process): Partial<ContainerResource> {
+export function settingsOf(
+  { containers }: ExportedApp,
+  { type, defaults }: Process,
+): Partial<ContainerResource> {
   return (defaults && containers.find((each) => each.type === type)) ?? {};
 }
 

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { isCapability } from '../../containers/capabilities.ts';
 import { isPlainPath, isReservedPath } from '../../limits/mount-paths.ts';
 import { FILE_BYTES_MAX } from '../../ledger/containers/container-types.ts';
 import { get, patch } from '../endpoint.ts';
@@ -39,6 +40,7 @@ const change = z.object({
     .regex(/^\w[\w.-]{0,63}(:\w[\w.-]{0,63})?$/, 'must be USER or USER:GROUP')
     .nullish(),
   root: z.boolean().nullish(),
+  cap_drop: z.array(z.string().refine(isCapability, 'must be a capability such as CHOWN')).max(64).nullish(),
   /** Replaces the whole list. */
   privileges: z.array(privilege).max(200).optional(),
   entrypoint: z.array(word).max(100).nullish(),

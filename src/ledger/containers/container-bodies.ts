@@ -5,6 +5,7 @@ import { privilege } from './privileges.ts';
 
 const settings = z.object({
   port: count.exactOptional(),
+  capDrop: z.array(text(64)).exactOptional(),
   user: text(200).exactOptional(),
   entrypoint: z.array(z.string()).exactOptional(),
   workingDir: text(1_024).exactOptional(),

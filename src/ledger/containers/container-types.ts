@@ -11,6 +11,7 @@ export const FILES_MAX = 50;
 export type ContainerSettings = {
   readonly port?: number;
   readonly user?: string;
+  readonly capDrop?: readonly string[];
   readonly entrypoint?: readonly string[];
   readonly workingDir?: string;
   readonly hasInit?: boolean;

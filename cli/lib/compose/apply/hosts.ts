@@ -1,4 +1,5 @@
 import type { PeerResource } from '../../../../src/api/peer.ts';
+import { gpusNeeded } from '../../../../src/placement/host-needs.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Comparison } from './change.ts';
 
@@ -12,7 +13,10 @@ export function hostOf({ service, storage, options, peers, image }: Comparison):
   }
   const asked = storage.pinned ?? options.peer;
   // A new volume must not land on a host that cannot run the deployed image.
-  const fitting = peers.filter(({ arch }) => asked !== undefined || image === null || arch === image.arch);
+  const fitting = peers.filter(
+    ({ arch, gpus = 0 }) =>
+      asked !== undefined || ((image === null || arch === image.arch) && gpus >= gpusNeeded(service)),
+  );
   return (
     stored ??
     dockerHost(

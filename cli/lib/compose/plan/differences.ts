@@ -3,11 +3,7 @@ import type { Planning } from './plan-types.ts';
 
 /** Why Kith ignores a key, by the end of its path. */
 const REASONS: readonly (readonly [RegExp, string])[] = [
-  [
-    /\.(privileged|cap_add|cap_drop|security_opt|sysctls|userns_mode|group_add)$/,
-    "Kith sets a dyno's privileges itself",
-  ],
-  [/\.(pid|ipc|uts)$/, 'A dyno shares no namespace with its host or with other dynos'],
+  [/\.(cap_drop|userns_mode|group_add)$/, "Kith sets a dyno's privileges itself"],
   [
     /\.(cpus|cpu_\w+|cpuset|pids|pids_limit|memswap_limit|ulimits)$/,
     'Limits follow the dyno size (x-kith.size)',
@@ -21,7 +17,6 @@ const REASONS: readonly (readonly [RegExp, string])[] = [
   [/\.logging$/, 'Use `kith logs -a APP` or `kith drains:add URL -a APP`'],
   [/\.(tty|stdin_open)$/, 'Use `kith run -a APP COMMAND` for a terminal'],
   [/\.(tmpfs|read_only)$/, "A dyno's own files are writable, and are deleted when it stops"],
-  [/\.(gpus|runtime|reservations\.devices)$/, 'Kith passes only plain devices, such as /dev/dri'],
   [/\.platform$/, "Kith uses the hosts' architecture"],
   [
     /^volumes\..*\.(external|name|driver|driver_opts)$/,

@@ -1,6 +1,7 @@
 import { statSync, type Stats } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { ContainerFiles } from '../../../../src/api/container.ts';
+import { hasPrivilege } from '../../../../src/containers/privilege-rules.ts';
 import { isPlainPath, isReservedPath, isWithin } from '../../../../src/limits/mount-paths.ts';
 import {
   FILE_BYTES_MAX,
@@ -13,6 +14,7 @@ import { variablesOf } from '../file/load-files.ts';
 import { readLocal } from '../file/read-local.ts';
 import { shortName } from './names.ts';
 import type { Planning, ServicePlan, VolumePlan } from './plan-types.ts';
+import { systemPathOf } from './privileges.ts';
 
 type MountedFile = ContainerFiles[string];
 
@@ -25,15 +27,22 @@ export function planMounts(
   name: string,
   service: Field,
   planning: Planning,
+  granted: ServicePlan['privileges'],
 ): Pick<ServicePlan, 'volumes' | 'files'> {
   const volumes = new Map<string, VolumePlan>();
   const files: Record<string, MountedFile> = {};
   for (const kind of ['volumes', 'configs', 'secrets']) {
     for (const item of service.get(kind).items()) {
       const path = item.get('target').mustText();
+      const [system] = systemPathOf(item);
+      if (system !== undefined && hasPrivilege(granted, system)) {
+        item.settle();
+        continue;
+      }
       const mount = mountOf(kind, item, name, planning);
       if (typeof mount === 'string') {
-        planning.note(item, `Nothing is mounted at ${path}: ${mount}`);
+        const reason = system === undefined ? mount : 'an admin can grant it with --allow privileges';
+        planning.note(item, `Nothing is mounted at ${path}: ${reason}`);
         item.settle();
       } else if ('content' in mount) files[path] = mount;
       else volumes.set(path, mount);

@@ -11,6 +11,7 @@ import { appNameOf, planHostnames } from './names.ts';
 import { activeServices, dependenciesOf, selectServices, type Selection } from './order.ts';
 import type { Note, Plan, Planning, ServicePlan, Wish } from './plan-types.ts';
 import { mentionedPorts, planPorts, withMentionedPorts } from './ports.ts';
+import { planPrivileges } from './privileges.ts';
 import { planCheck, planFormation, planProcess } from './runtime.ts';
 import { planSealed } from './sealing.ts';
 import { findBuilders, planSource } from './source.ts';
@@ -112,6 +113,7 @@ function planService(
   const app = appNameOf(planning.project.name, name, field);
   const runsOnce = field.get('x-kith').get('once').flag() === true || others.awaited.has(name);
   const { http, type, ports } = planPorts(field, { app, runsOnce }, planning);
+  const privileges = planPrivileges(name, field, planning);
   const clear: Omit<ServicePlan, 'sealed'> = {
     service: name,
     app,
@@ -121,9 +123,9 @@ function planService(
     source: planSource(field, planning),
     config: planConfig(field, planning),
     ...planProcess(field, http, planning),
-    ...planMounts(name, field, planning),
+    ...planMounts(name, field, planning, privileges),
     ...planFormation(field, planning),
-    privileges: [],
+    privileges: [...privileges],
     tmpfs: tmpfsPaths(field),
     names,
     ports,

@@ -6,6 +6,7 @@ import { DEVICE_PATTERN, QUANTITY_MAX } from '../../../../src/ledger/apps/placem
 import type { Field } from '../file/field.ts';
 import { splitWords } from '../file/words.ts';
 import type { Planning, ServicePlan } from './plan-types.ts';
+import { planDropped } from './privileges.ts';
 
 /** Compose has no limit, and a first start often migrates a database. */
 const BOOT_SECONDS = 600;
@@ -16,14 +17,17 @@ const SIZES = [sizeOf('Basic'), sizeOf('Standard-2X'), LARGEST_SIZE];
 export function planProcess(
   service: Field,
   port: number | null,
-  { note }: Planning,
+  planning: Planning,
 ): Pick<ServicePlan, 'command' | 'settings' | 'mayBeRoot'> {
   const words = (key: string): string[] | null => {
     const field = service.get(key);
     if (typeof field.value !== 'string') return field.value === null ? null : [...field.texts()];
     const split = splitWords(field);
     if (split.operator !== null)
-      note(field, `As in Compose, it ends before "${split.operator}". To use a shell, write sh -c "…"`);
+      planning.note(
+        field,
+        `As in Compose, it ends before "${split.operator}". To use a shell, write sh -c "…"`,
+      );
     return [...split.words];
   };
   const entrypoint = words('entrypoint');
@@ -43,7 +47,7 @@ export function planProcess(
   return {
     // Another entrypoint discards the image's command.
     command: words('command') ?? (entrypoint?.length ? [] : null),
-    settings,
+    settings: { ...settings, ...planDropped(service, planning) },
     mayBeRoot: service.get('x-kith').get('root').flag() ?? isRootUser(user ?? ''),
   };
 }

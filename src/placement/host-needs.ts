@@ -1,0 +1,25 @@
+import type { PeerFacts } from '../facts.ts';
+import type { ContainerRules } from '../ledger/containers/container-of.ts';
+import { privilegesOf } from '../ledger/containers/privileges.ts';
+import { FORMAT_WITH_PRIVILEGES } from '../ledger/format.ts';
+
+/** Why a host cannot give a container its privileges, as words that follow the host's name. Null if it can. */
+export function unmetNeed(
+  facts: PeerFacts,
+  container: Pick<ContainerRules, 'privileges'> | null | undefined,
+): string | null {
+  if (container?.privileges === undefined) return null;
+  if ((facts.format ?? 1) < FORMAT_WITH_PRIVILEGES) return 'runs an older agent, which ignores privileges';
+  const { gpus = 0 } = facts;
+  if (gpus >= gpusNeeded(container)) return null;
+  return gpus === 0 ? 'has no NVIDIA GPU that Docker can use' : 'has too few GPUs';
+}
+
+export function gpusNeeded(container: Pick<ContainerRules, 'privileges'>): number {
+  const [asked] = privilegesOf(container, 'gpus');
+  if (asked === undefined) return 0;
+  const [, ids] = asked.which.split('=');
+  if (ids === undefined) return Number(asked.which) || 1;
+  // An id is an index or a UUID.
+  return Math.max(...ids.split(',').map((id) => (Number(id) || 0) + 1));
+}
