@@ -8,6 +8,7 @@ import { benchDeploy } from './bench/deploy.ts';
 import { benchDynoStart } from './bench/dyno-start.ts';
 import { benchFailover } from './bench/failover.ts';
 import { benchFailoverSilent } from './bench/failover-silent.ts';
+import { benchIdle } from './bench/idle.ts';
 import { benchPorts } from './bench/ports.ts';
 import { benchRouterDetails } from './bench/router/details.ts';
 import { benchRouter } from './bench/router/router.ts';
@@ -51,6 +52,7 @@ const BENCHES: Readonly<Record<string, (options: Options) => Promise<Finding>>> 
   cli: benchCli,
   'dyno-start': benchDynoStart,
   wake: benchWake,
+  idle: benchIdle,
   ports: benchPorts,
   'scale-logs': benchScaleLogs,
   'scale-facts': benchScaleFacts,

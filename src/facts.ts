@@ -33,6 +33,9 @@ export type DynoFact = {
   readonly crashes: number;
   /** The dyno has been up for a day and is being replaced by a new one of the same generation. */
   readonly cycling?: true;
+  /** Only an unsized dyno has these two; see `src/limits/memory-use.ts`. */
+  readonly reservedMiB?: number;
+  readonly usedMiB?: number;
   readonly replica?: ReplicaFact;
 };
 

@@ -1,4 +1,6 @@
 import { loadavg } from 'node:os';
+import { availableMiB } from '../lib/processes/host-memory.ts';
+import { MemoryGuard } from '../peer/memory-guard.ts';
 import { join } from 'node:path';
 import { LOCAL_SUFFIX } from '../../src/names/local-name.ts';
 import { isOut } from '../../src/peer/membership-part.ts';
@@ -24,6 +26,8 @@ export async function startBackground(agent: AllServices): Promise<void> {
   const followers = createFollowers(agent);
   await noteStarted(agent.store);
   agent.usage.repeat(closing);
+  if (agent.runtime.kind === 'docker')
+    new MemoryGuard({ ...agent, availableMiB }).repeat(agent.tasks, closing);
   agent.disk.watch(loop, closing, (err) => log.error({ err }, 'disk check failed'));
   agent.collector.repeat(closing);
   agent.volumes.keeper.repeat(closing);

@@ -34,7 +34,12 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
   const { config, dir, loop, router, runtime, log } = agent;
   const { name } = config;
   const inside = new Inside(agent);
-  const usage = new UsageWatch({ ...agent, state: () => loop.state });
+  const usage = new UsageWatch({
+    ...agent,
+    state: () => loop.state,
+    onMeasured: (dyno, memoryMiB) =>
+      loop.dispatch({ tag: 'dyno', dyno, event: { tag: 'measured', memoryMiB } }),
+  });
   const disk = new DiskWatch(dir.path, name);
   const commands = new Commands(disk);
   loop.perform('answer', ({ id, result }) => commands.answer(id, result));

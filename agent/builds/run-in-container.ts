@@ -1,4 +1,5 @@
 import { PassThrough } from 'node:stream';
+import { UNRESERVED_SCORE } from '../../src/limits/out-of-memory.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
 import { PlatformError } from '../../src/errors.ts';
@@ -109,7 +110,7 @@ function containerOf(
       MemorySwap: memoryMiB * MIB,
       CpuShares: CPU_SHARES,
       PidsLimit: PIDS_MAX,
-      OomScoreAdj: 500,
+      OomScoreAdj: UNRESERVED_SCORE,
       Ulimits: [{ Name: 'core', Soft: 0, Hard: 0 }],
       Tmpfs: {
         '/tmp': `rw,exec,nosuid,nodev,mode=1777,size=${TMP_MIB}m`,

@@ -1,5 +1,7 @@
 import { mustFindApp } from '../../src/api/app.ts';
 import { mergePrivileges } from '../../src/containers/privilege-rules.ts';
+import { findSizingPeer } from '../../src/containers/limit-hosts.ts';
+import { hasLimitSettings } from '../../src/containers/own-limits.ts';
 import { isRootUser } from '../../src/containers/users.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { ProcessType } from '../../src/ids.ts';
@@ -15,7 +17,7 @@ import { sameUser } from '../../src/rights.ts';
 import type { Pulled, PullJob } from './pull-image.ts';
 
 export type PrepareParts = {
-  readonly localPeer: Pick<LocalPeer, 'view' | 'command' | 'when'>;
+  readonly localPeer: Pick<LocalPeer, 'view' | 'command' | 'when' | 'peers'>;
   readonly backups: Pick<Backups, 'run'>;
 };
 
@@ -43,9 +45,20 @@ export async function prepareApp(
   job.signal.throwIfAborted();
   // The request id belongs to the release.
   const by = { user: request.user, request: null };
-  for (const type of types) await parts.localPeer.command(containerFor(app, type, config, job), by);
+  const isUnsized = startsUnsized(app, job) && findSizingPeer(parts.localPeer.peers()) === undefined;
+  for (const type of types) {
+    const command = containerFor(app, type, config, job);
+    const isDefault = isUnsized && !hasLimitSettings(app.containers.get(type)?.settings ?? {});
+    const settings = { ...command.settings, ...(isDefault && { isSized: false }) };
+    await parts.localPeer.command({ ...command, settings }, by);
+  }
   if (request.updates !== undefined)
     await parts.localPeer.command({ type: 'image.updates', app: app.id, updates }, by);
+}
+
+/** Imports and Compose projects choose their own sizes. Every version of `compose:up` sends a quantity of 0. */
+function startsUnsized(app: App, { request: { size, quantity } }: PrepareJob): boolean {
+  return app.recent.slugs.length === 0 && app.imported === null && size === undefined && quantity !== 0;
 }
 
 /** Applies the deploy's port and root options, and tells the user about root. */

@@ -1,5 +1,6 @@
 import type { ContainerRules } from '../../src/ledger/containers/container-of.ts';
 import { diskNeedMiB, diskTrouble } from '../../src/limits/disk-need.ts';
+import { reservedBy, unreservedIn } from '../../src/limits/memory-use.ts';
 import { sizeOf } from '../../src/dyno-sizes.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { PeerFacts } from '../../src/facts.ts';
@@ -31,7 +32,8 @@ export function peersWithRoom(peers: readonly PeerStatus[], wanted: Wanted): rea
   const obstacles: string[] = [];
   for (const { peer, verdict, facts } of peers) {
     const obstacle = facts === null || verdict !== 'alive' ? `is ${verdict}` : obstacleAt(facts, wanted);
-    if (facts !== null && obstacle === null) able.push({ peer, freeMiB: freeMiB(facts) });
+    if (facts !== null && obstacle === null)
+      able.push({ peer, freeMiB: freeMiB(facts) - unreservedIn(facts.dynos) });
     else obstacles.push(`"${facts?.name ?? peer}" ${obstacle ?? ''}`);
   }
   if (able.length === 0) throw noCapacity(wanted, obstacles);
@@ -65,7 +67,7 @@ function obstacleAt(facts: PeerFacts, { slug, size, volumes, isInGroup, containe
 
 /** Memory not reserved for any dyno. */
 function freeMiB({ capacity, dynos, oneOffs }: PeerFacts): number {
-  const promised = [...dynos, ...oneOffs].reduce((sum, dyno) => sum + sizeOf(dyno.size).memoryMiB, 0);
+  const promised = [...dynos, ...oneOffs].reduce((sum, dyno) => sum + reservedBy(dyno), 0);
   return capacity.memoryMiB - promised;
 }
 

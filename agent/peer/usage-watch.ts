@@ -1,9 +1,13 @@
 import type { Logger } from 'pino';
+import { containerRulesOf, type ContainerRules } from '../../src/ledger/containers/container-of.ts';
+import { quotaMiBOf } from '../lib/processes/host-memory.ts';
+import { ownLimitsOf, type OwnLimits } from '../../src/containers/own-limits.ts';
 import { sizeOf } from '../../src/dyno-sizes.ts';
 import { memoryOf, type DynoUsage, type Load } from '../../src/reports/dyno-usage.ts';
 import { nextLoad, type CpuMark } from '../../src/dynos/load.ts';
 import { metricsLines, quotaLines } from '../../src/dynos/usage-lines.ts';
-import type { AppId, DynoId } from '../../src/ids.ts';
+import type { AppId, DynoId, ReleaseId } from '../../src/ids.ts';
+import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { Reading } from '../../src/metrics/reading.ts';
 import type { PeerState } from '../../src/peer/state.ts';
@@ -28,8 +32,14 @@ type Watched = {
   readonly app: AppId;
   readonly name: string;
   readonly size: string;
+  readonly limits: OwnLimits | null;
   /** Monotonic ms. */
   readonly launchedAt: number;
+};
+
+export type UnsizedUse = Pick<Watched, 'dyno' | 'app' | 'name'> & {
+  readonly usedMiB: number;
+  readonly reservedMiB: number;
 };
 
 type Look = CpuMark & { readonly load: Load; readonly usage: DynoUsage };
@@ -41,6 +51,8 @@ export type UsageWatchParts = {
   readonly log: Logger;
   readonly state: () => Pick<PeerState, 'dynos' | 'oneOffs'>;
   readonly view: () => View;
+  /** Receives the use of each unsized dyno, once per round. */
+  readonly onMeasured?: (dyno: DynoId, memoryMiB: number) => void;
 };
 
 /** Measures the resource usage of dynos: every 20 s for the app's log, and on request. */
@@ -56,6 +68,8 @@ export class UsageWatch {
   }
 
   repeat(signal: AbortSignal): void {
+    // Placement has only a guess for adopted dynos.
+    if (this.hasUnsized()) this.#parts.tasks.run('measure dynos', () => this.look());
     every(LOOK_EVERY_MS, signal, () => this.#parts.tasks.run('measure dynos', () => this.look()));
   }
 
@@ -82,6 +96,20 @@ export class UsageWatch {
       (_, usage) => found.push(usage),
     );
     return found;
+  }
+
+  hasUnsized(): boolean {
+    return this.#watched().some(({ limits }) => limits !== null);
+  }
+
+  /** The use of the unsized dynos. If the runtime is slow, their previous measurements count. */
+  async unsized(): Promise<readonly UnsizedUse[]> {
+    const uses = this.#watched().map(async (each) => {
+      if (each.limits === null) return [];
+      const usage = (await this.#inTime(each, ANSWER_MS)) ?? this.#looks.get(each.dyno)?.usage;
+      return usage ? [{ ...each, usedMiB: memoryOf(usage.stats), reservedMiB: each.limits.reservedMiB }] : [];
+    });
+    return (await Promise.all(uses)).flat();
   }
 
   /** Sums up the latest measurements by app. Asks the runtime only about dynos that have none yet. */
@@ -134,13 +162,13 @@ export class UsageWatch {
     return asked;
   }
 
-  async #measure({ dyno, name, app, size, launchedAt }: Watched): Promise<DynoUsage | null> {
+  async #measure({ dyno, name, app, size, limits, launchedAt }: Watched): Promise<DynoUsage | null> {
     try {
       const stats = await this.#parts.runtime.stats(dyno);
       if (stats === null) return null;
       const mark = { cpuSeconds: stats.cpuSeconds, at: performance.now() };
       const load = nextLoad(this.#looks.get(dyno) ?? { cpuSeconds: 0, at: launchedAt }, mark);
-      const usage = { dyno, stats, load, quotaMiB: sizeOf(size).memoryMiB };
+      const usage = { dyno, stats, load, quotaMiB: quotaMiBOf(limits, sizeOf(size)) };
       this.#looks.set(dyno, { ...mark, load, usage });
       return usage;
     } catch (err) {
@@ -149,7 +177,8 @@ export class UsageWatch {
     }
   }
 
-  #say({ app, name }: Watched, usage: DynoUsage): void {
+  #say({ dyno, app, name, limits }: Watched, usage: DynoUsage): void {
+    if (limits !== null) this.#parts.onMeasured?.(dyno, memoryOf(usage.stats));
     const wantsMetrics = this.#parts.view().apps.get(app)?.features.has('log-runtime-metrics') === true;
     const lines = [...quotaLines(usage), ...(wantsMetrics ? metricsLines(app, name, usage) : [])];
     for (const text of lines) this.#parts.logs.append({ app, source: 'heroku', process: name, text });
@@ -166,15 +195,22 @@ export class UsageWatch {
           app: slot.app,
           name: `${slot.type}.${slot.index}`,
           size: slot.size,
+          limits: ownLimitsOf(slot.container, slot.size),
           launchedAt: launchedAt.mono,
         })),
-      ...oneOffs.map(({ dyno, app, name, size, since }) => ({
+      ...oneOffs.map(({ dyno, app, name, size, since, release }) => ({
         dyno,
         app,
         name,
         size,
+        limits: ownLimitsOf(oneOffRules(this.#parts.view().apps.get(app), release, name), size),
         launchedAt: since + wallToMono,
       })),
     ];
   }
+}
+
+function oneOffRules(app: App | undefined, release: ReleaseId, name: string): ContainerRules | null {
+  const slug = app?.releases.get(release)?.slug;
+  return app && slug ? containerRulesOf(app, name.slice(0, name.lastIndexOf('.')), slug) : null;
 }

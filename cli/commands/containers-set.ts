@@ -1,4 +1,5 @@
 import { changeContainer, parseSetting, SETTINGS, containerPath, granting } from '../lib/containers.ts';
+import { warnOfUnusedLimits } from '../lib/limits.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { isPrivilegePair, PRIVILEGE_SETTINGS } from '../lib/privilege-settings.ts';
@@ -21,10 +22,12 @@ export default defineCommand({
     if (settings.length === 0)
       throw new UsageError('Expected a process type and settings, such as: web port=80');
     const app = await context.app();
+    const change = Object.fromEntries(settings.filter((pair) => !isPrivilegePair(pair)).map(parseSetting));
     await changeContainer(context, app, type, {
-      ...Object.fromEntries(settings.filter((pair) => !isPrivilegePair(pair)).map(parseSetting)),
+      ...change,
       ...(await granting(context.api, containerPath(app, type), settings.filter(isPrivilegePair))),
     });
     await warnOfUnknownType(context, type);
+    await warnOfUnusedLimits(context, type, change);
   },
 });

@@ -87,9 +87,13 @@ function parseValue(name: Setting, text: string): unknown {
   if (name === 'stop_signal') return text.toUpperCase().replace(/^(SIG)?/, 'SIG');
   if (name === 'cap_drop') return text.split(',').map(capabilityName);
   if (name === 'entrypoint') return parseEntrypoint(text);
-  if (name === 'root' || name === 'init') {
+  if (name === 'root' || name === 'init' || name === 'sized') {
     if (text === 'true' || text === 'false') return text === 'true';
     throw new UsageError(`Expected true or false for ${name}, got "${text}"`);
+  }
+  if (name === 'cpus') {
+    if (/^\d*\.?\d+$/.test(text)) return Number(text);
+    throw new UsageError(`Expected a number such as 1.5 for cpus, got "${text}"`);
   }
   if (/^\d+$/.test(text)) return Number(text);
   throw new UsageError(`Expected a whole number for ${name}, got "${text}"`);

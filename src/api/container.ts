@@ -25,6 +25,13 @@ export type ContainerResource = {
   readonly stop_timeout: number | null;
   /** In seconds. */
   readonly boot_timeout: number | null;
+  /** If false, a Basic dyno has only the four limits below. Each of them implies that. Older agents omit all five. */
+  readonly sized?: boolean | null;
+  readonly memory_mib?: number | null;
+  readonly reserved_mib?: number | null;
+  readonly cpus?: number | null;
+  /** Processes and threads. */
+  readonly pids?: number | null;
   readonly shm_mib: number | null;
   readonly files: readonly (FileAccess & { readonly path: string; readonly bytes: number })[];
 };
@@ -43,6 +50,11 @@ export const SETTING_NAMES = {
   stop_signal: 'stopSignal',
   stop_timeout: 'stopSeconds',
   boot_timeout: 'bootSeconds',
+  sized: 'isSized',
+  memory_mib: 'memoryMiB',
+  reserved_mib: 'reservedMiB',
+  cpus: 'cpus',
+  pids: 'pids',
   shm_mib: 'shmMiB',
 } as const satisfies Partial<Record<keyof ContainerResource, keyof ContainerSettings>>;
 

@@ -1,4 +1,5 @@
 import { CRASHES_FORGIVEN_MS } from '../limits/crashes.ts';
+import { hasLimitSettings } from '../containers/own-limits.ts';
 import type { Problem } from '../examination.ts';
 import type { PeerFacts } from '../facts.ts';
 import type { SlotKey } from '../ids.ts';
@@ -61,6 +62,16 @@ export function dynoProblems(
           statuses.filter(({ facts }) => facts?.runtime === 'docker'),
           'container settings, and runs pulled images wrongly',
           FORMAT_WITH_CONTAINERS,
+        )
+      : []),
+    ...(liveApps(view).some((app) =>
+      app.containers.values().some(({ settings }) => hasLimitSettings(settings)),
+    )
+      ? olderAgents(
+          view,
+          statuses,
+          'the limits of unsized dynos, and runs them as Basic',
+          FORMAT_WITH_PRIVILEGES,
         )
       : []),
     ...(liveApps(view).some(hasSealedWords)

@@ -1,4 +1,5 @@
 import { PlatformError } from '../errors.ts';
+import { reservedBy, unreservedIn } from '../limits/memory-use.ts';
 import type { PeerFacts, Verdict } from '../facts.ts';
 import type { AppId, PeerId } from '../ids.ts';
 import type { Member } from '../ledger/cluster/cluster-types.ts';
@@ -6,7 +7,6 @@ import type { View } from '../ledger/view.ts';
 import { mountedBy } from '../ledger/volumes/shares.ts';
 import { volumesAt } from '../ledger/volumes/volumes-at.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
-import { sizeOf } from '../dyno-sizes.ts';
 import { leavingAddresses } from './addresses/address.ts';
 import { isBareName, type PeerRef, peerRef } from './peer-names.ts';
 import { isoTime } from './time.ts';
@@ -46,8 +46,10 @@ export type PeerResource = PeerMirrors & {
   readonly load: number | null;
   readonly cpus: number | null;
   readonly memory_mib: number | null;
-  /** Memory reserved for its dynos, according to their sizes. */
+  /** Memory reserved for its dynos. */
   readonly memory_used_mib: number | null;
+  /** What its unsized dynos use beyond their reservations. Older agents omit it. */
+  readonly memory_unreserved_mib?: number | null;
   /** Memory in use by all processes on the host. Null for older agents. */
   readonly memory_in_use_mib: number | null;
   /** The disk of the data directory. Null for older agents. */
@@ -158,6 +160,7 @@ function peerResource(
     cpus: facts?.capacity.cpus ?? null,
     memory_mib: facts?.capacity.memoryMiB ?? null,
     memory_used_mib: current === null ? null : memoryUsedMiB(current),
+    memory_unreserved_mib: current === null ? null : unreservedIn(current.dynos),
     memory_in_use_mib: current?.memoryUsedMiB ?? null,
     disk: diskOf(current?.disk),
     dynos: current === null ? 0 : current.dynos.length + current.oneOffs.length,
@@ -217,5 +220,5 @@ function stateOf(
 }
 
 function memoryUsedMiB(facts: PeerFacts): number {
-  return [...facts.dynos, ...facts.oneOffs].reduce((sum, { size }) => sum + sizeOf(size).memoryMiB, 0);
+  return [...facts.dynos, ...facts.oneOffs].reduce((sum, dyno) => sum + reservedBy(dyno), 0);
 }

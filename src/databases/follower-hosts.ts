@@ -1,4 +1,5 @@
 import { sizeOf } from '../dyno-sizes.ts';
+import { reservedBy, unreservedIn } from '../limits/memory-use.ts';
 import type { PeerFacts } from '../facts.ts';
 import type { PeerId } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
@@ -54,7 +55,7 @@ export function followerHosts(
   return peers
     .flatMap(({ peer, facts }) => (peer === writerOf(volume) ? [] : (facts ?? [])))
     .filter(({ peer }) => whyNotOn(view, peers, { app, volume }, peer) === null)
-    .sort((a, b) => spareMiB(b, app) - spareMiB(a, app) || (a.peer < b.peer ? -1 : 1))
+    .sort((a, b) => unusedMiB(b, app) - unusedMiB(a, app) || (a.peer < b.peer ? -1 : 1))
     .map(({ peer }) => peer);
 }
 
@@ -106,10 +107,11 @@ function obstacle(host: PeerFacts, primary: PeerFacts, app: App, { mount }: Volu
 
 /** Leaves out the server's own dynos, so that a follower's host counts as suitable. */
 function spareMiB({ capacity, dynos }: PeerFacts, { id }: App): number {
-  return dynos.reduce(
-    (left, { app, size }) => (app === id ? left : left - sizeOf(size).memoryMiB),
-    capacity.memoryMiB,
-  );
+  return dynos.reduce((left, dyno) => (dyno.app === id ? left : left - reservedBy(dyno)), capacity.memoryMiB);
+}
+
+function unusedMiB(host: PeerFacts, app: App): number {
+  return spareMiB(host, app) - unreservedIn(host.dynos);
 }
 
 function knowsFollowers({ format = 1 }: PeerFacts): boolean {

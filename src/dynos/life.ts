@@ -2,7 +2,7 @@
  * The lifecycle of one dyno, as a pure reducer. While a dyno is up:
  *
  * - `agent/peer/usage-watch.ts` samples it every 20 s and logs R14 and, if enabled, metrics
- *   (`src/dynos/usage-lines.ts`). Usage is not published in facts, so `kith ps` requests it from each peer
+ *   (`src/dynos/usage-lines.ts`). Facts carry at most a rough figure, so `kith ps` asks each peer
  *   (`agent/peer/usage-calls.ts`).
  * - Its health checks go on (`src/health/watch.ts`), and may restart it (`src/dynos/health.ts`).
  * - It is due for replacement a day after launch, plus jitter (`src/dynos/cycling.ts`). Its labels preserve the launch
@@ -14,29 +14,27 @@
  */
 
 import type { DynoPhase } from '../facts.ts';
+import { killedLines, onMeasured } from './memory.ts';
 import type { DynoAddress, FoundDyno } from '../interfaces/runtime.ts';
 import type { Now } from '../step.ts';
 import { assertNever } from '../step.ts';
 import { bootMs, bootTimeout } from './boot-limit.ts';
 import { exitTimeoutLine } from './container-times.ts';
 import { exitStatus } from './exit-status.ts';
-import { R15, R99 } from './error-lines.ts';
+import { R99 } from './error-lines.ts';
 import { CHECKING, onCheckProblem, onHealthy, onUnhealthy } from './health.ts';
 import { leaveRoutes, makeWayFor, onDrained, onNextPrepared } from './leave-routes.ts';
 import type { LifeStep } from './life-step.ts';
 import { enter, log, signal, stay } from './life-step.ts';
 import { FETCH_TIMEOUT_MS, KILL_AGAIN_MS } from './timeouts.ts';
 import { backOff, crash, terminate, toUp } from './transitions.ts';
-import type { DynoEffect, DynoEvent, DynoLife, DynoState } from './types.ts';
+import type { DynoEvent, DynoLife, DynoState } from './types.ts';
 import { withReplica } from './replica-role.ts';
 import { needsLease } from '../limits/needs-lease.ts';
 
-/** Log lines for a dyno that the kernel killed for using twice its memory quota. */
-const MEMORY_KILLED: readonly DynoEffect[] = [log(R15), log('Stopping process with SIGKILL')];
-
 /** Creates a dyno for a slot and fetches its slug. `crashes` counts the consecutive crashes before this start. */
 export function beginLife(
-  start: Pick<DynoLife, 'dyno' | 'slot' | 'claimedAt' | 'crashes' | 'lastEnd'>,
+  start: Pick<DynoLife, 'dyno' | 'slot' | 'claimedAt' | 'crashes' | 'lastEnd' | 'usedMiB'>,
   now: Now,
 ): LifeStep {
   const state: DynoState = { tag: 'fetching', deadline: now.mono + FETCH_TIMEOUT_MS };
@@ -121,6 +119,8 @@ export function stepDyno(life: DynoLife, event: DynoEvent, now: Now): LifeStep {
       return onStop(life, event, now);
     case 'nextPrepared':
       return onNextPrepared(life, event.slug);
+    case 'measured':
+      return onMeasured(life, event.memoryMiB);
     case 'replica':
       return withReplica(life, event.fact);
     case 'cycle':
@@ -229,7 +229,7 @@ function onExited(life: DynoLife, end: DynoEvent & { tag: 'exited' }, now: Now):
     case 'starting':
     case 'up':
       return crash(life, now, end.outOfMemory ? 'used too much memory' : `exited with status ${status}`, [
-        ...(end.outOfMemory ? MEMORY_KILLED : []),
+        ...(end.outOfMemory ? killedLines(life) : []),
         exited,
       ]);
     case 'draining':

@@ -27,6 +27,8 @@ export type DynoLife = {
   readonly address: DynoAddress | null;
   /** A singleton's fencing token, once it has a lease. */
   readonly token?: number;
+  /** The published use of an unsized dyno. A new dyno starts with the figure of the one before. */
+  readonly usedMiB?: number;
   readonly replica?: ReplicaFact;
   readonly state: DynoState;
 };
@@ -85,6 +87,7 @@ export type DynoEvent =
   | { readonly tag: 'checkProblem'; readonly problem: string | null }
   | { readonly tag: 'healthy' }
   | { readonly tag: 'unhealthy'; readonly why: string }
+  | { readonly tag: 'measured'; readonly memoryMiB: number }
   | { readonly tag: 'replica'; readonly fact: ReplicaFact | null }
   | { readonly tag: 'stop'; readonly next?: Replacement }
   | { readonly tag: 'nextPrepared'; readonly slug: BlobId }

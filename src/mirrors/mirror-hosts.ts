@@ -1,4 +1,6 @@
-import { sizeOf } from '../dyno-sizes.ts';
+import { ownLimitsOf } from '../containers/own-limits.ts';
+import { containerRulesOf } from '../ledger/containers/container-of.ts';
+import { reservedBy } from '../limits/memory-use.ts';
 import type { PeerFacts } from '../facts.ts';
 import type { PeerId, ProcessType } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
@@ -125,12 +127,11 @@ export function misfitFor(users: readonly User[], host: PeerFacts, isShared: boo
       return `needs Docker to run "${app.name}"`;
     if (!runsStack(host, stack)) return `cannot run the stack ${stack}`;
     const size = app.formation.get(type)?.size;
-    if (size !== undefined) needMiB += quantityOf(app, type) * sizeOf(size).memoryMiB;
+    if (size === undefined) continue;
+    needMiB +=
+      quantityOf(app, type) * reservedBy({ size, ...ownLimitsOf(containerRulesOf(app, type, whole), size) });
   }
-  const spareMiB = host.dynos.reduce(
-    (left, { size }) => left - sizeOf(size).memoryMiB,
-    host.capacity.memoryMiB,
-  );
+  const spareMiB = host.dynos.reduce((left, dyno) => left - reservedBy(dyno), host.capacity.memoryMiB);
   return needMiB > 0 && spareMiB < needMiB ? `has less than ${needMiB} MiB of free memory` : null;
 }
 

@@ -1,4 +1,5 @@
 import { phaseOf } from '../dynos/life.ts';
+import { FIRST_GUESS_MIB } from '../limits/memory-use.ts';
 import type { DynoLife } from '../dynos/types.ts';
 import type { DynoFact, PeerFacts } from '../facts.ts';
 import { remembered } from '../collections/remembered.ts';
@@ -72,6 +73,10 @@ function dynoFact(life: DynoLife): DynoFact {
     port: life.address?.port ?? null,
     crashes: life.crashes,
     ...(life.isCycling ? { cycling: true as const } : {}),
+    ...(life.slot.isUnsized && {
+      reservedMiB: life.slot.memoryMiB,
+      usedMiB: life.usedMiB ?? FIRST_GUESS_MIB,
+    }),
     ...(life.replica && { replica: life.replica }),
   };
 }

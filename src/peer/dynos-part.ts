@@ -81,7 +81,10 @@ export function restartCrashed(work: Work): void {
   }
 }
 
-function begin(work: Work, start: Pick<DynoLife, 'slot' | 'claimedAt' | 'crashes' | 'lastEnd'>): DynoLife {
+function begin(
+  work: Work,
+  start: Pick<DynoLife, 'slot' | 'claimedAt' | 'crashes' | 'lastEnd' | 'usedMiB'>,
+): DynoLife {
   const { state, now } = work;
   const dyno = freshDynoId(work);
   const { state: life, effects } = beginLife({ ...start, dyno }, now);
@@ -110,10 +113,12 @@ export function act(work: Work, action: PlacementAction): void {
     case 'start': {
       const replaced = action.replaces === null ? undefined : state.dynos.get(action.replaces);
       if (replaced === undefined) state.hlc = nextHlc(state.hlc, now.wall);
+      const usedMiB = action.usedMiB ?? replaced?.usedMiB;
       const life = begin(work, {
         slot: action.slot,
         claimedAt: replaced?.claimedAt ?? state.hlc,
         crashes: 0,
+        ...(usedMiB !== undefined && { usedMiB }),
       });
       if (replaced === undefined && isWaking(work, life.slot.app)) say(work, life, UNIDLING);
       break;

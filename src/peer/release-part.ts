@@ -1,4 +1,5 @@
 import { DEFAULT_SIZE, sizeOf } from '../dyno-sizes.ts';
+import { reservedBy } from '../limits/memory-use.ts';
 import type { PeerFacts } from '../facts.ts';
 import type { AppId, PeerId, ProcessType } from '../ids.ts';
 import type { App } from '../ledger/apps/app-types.ts';
@@ -154,10 +155,7 @@ function isUp({ state }: Work, peer: PeerId): boolean {
 }
 
 function spareOf({ capacity, dynos, oneOffs }: PeerFacts): number {
-  return [...dynos, ...oneOffs].reduce(
-    (spare, { size }) => spare - sizeOf(size).memoryMiB,
-    capacity.memoryMiB,
-  );
+  return [...dynos, ...oneOffs].reduce((spare, dyno) => spare - reservedBy(dyno), capacity.memoryMiB);
 }
 
 function forgetSettled(work: Work): void {

@@ -7,6 +7,8 @@ export type Load = {
   reservedMiB: number;
   /** The part of `reservedMiB` that belongs to draining and stopping dynos. */
   exitingMiB: number;
+  /** What unsized dynos use beyond their reservations. */
+  unreservedMiB: number;
   /** The number of slots the peer claims. */
   slots: number;
   /** Slot counts by app and process type, used to spread dynos across peers. */
@@ -64,11 +66,12 @@ export function loadAt(snapshot: ClusterSnapshot, peer: PeerId): Load {
 }
 
 /** Adds a slot to the peer's load, so that later assignments take it into account. */
-export function assign(snapshot: ClusterSnapshot, peer: PeerId, slot: WantedSlot): void {
+export function assign(snapshot: ClusterSnapshot, peer: PeerId, slot: WantedSlot, usedMiB: number): void {
   const known = loadAt(snapshot, peer);
   const load = snapshot.predicted.get(peer) ?? { ...known, byKind: new Map(known.byKind) };
   snapshot.predicted.set(peer, load);
   load.reservedMiB += slot.memoryMiB;
+  load.unreservedMiB += usedMiB - slot.memoryMiB;
   load.slots += 1;
   load.byKind.set(kindOf(slot), (load.byKind.get(kindOf(slot)) ?? 0) + 1);
 }
@@ -78,5 +81,5 @@ export function kindOf(slot: Pick<WantedSlot, 'app' | 'type'>): string {
 }
 
 export function emptyLoad(): Load {
-  return { reservedMiB: 0, exitingMiB: 0, slots: 0, byKind: new Map() };
+  return { reservedMiB: 0, exitingMiB: 0, unreservedMiB: 0, slots: 0, byKind: new Map() };
 }

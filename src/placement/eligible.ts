@@ -1,8 +1,8 @@
 import { diskTrouble } from '../limits/disk-need.ts';
 import { runsStack } from '../stacks.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
-import { loadAt } from './cluster-snapshot.ts';
 import { unmetNeed } from './host-needs.ts';
+import { neededMiB, roomMiB } from './room.ts';
 import { volumeCommand } from './slot-volumes.ts';
 import type { PlacementPeer, SlotPin, SlotVolume, WantedSlot } from './types.ts';
 import { boundTo } from './wanted.ts';
@@ -24,7 +24,7 @@ export function obstacleOf(
   const misfit = misfitOf(peer, slot);
   if (misfit !== null) return misfit;
   if (lacksSpace(peer.facts, slot)) return 'space';
-  return spareMiB(snapshot, peer) < slot.memoryMiB ? 'room' : null;
+  return roomMiB(snapshot, peer, slot) < neededMiB(snapshot, slot) ? 'room' : null;
 }
 
 /** Whether the slug would not fit on the peer's disk. A peer that reports no disk usage is assumed to have space. */
@@ -42,11 +42,6 @@ export function misfitOf({ facts }: PlacementPeer, slot: WantedSlot): Misfit | n
   if (unmetNeed(facts, slot.container) !== null) return 'need';
   // Disk trouble affects dynos too. A dyno with a volume or pin stays, because it cannot run anywhere else.
   return boundTo(slot) === undefined && diskTrouble(facts.disk) !== null ? 'disk' : null;
-}
-
-/** Memory not reserved for any dyno. */
-export function spareMiB(snapshot: ClusterSnapshot, peer: PlacementPeer): number {
-  return peer.facts.capacity.memoryMiB - loadAt(snapshot, peer.facts.peer).reservedMiB;
 }
 
 /** The first of a slot's volumes whose dynos must not run now. */
@@ -127,7 +122,7 @@ export function explainUnplaced(snapshot: ClusterSnapshot, slot: WantedSlot): st
   const otherArch = by.get('arch') ?? [];
   if (noRoom.length > 0) {
     parts.push(
-      `${have(noRoom.length)} less than ${slot.memoryMiB} MiB of free memory (${mostRoom(snapshot, noRoom)})`,
+      `${have(noRoom.length)} less than ${neededMiB(snapshot, slot)} MiB of free memory (${mostRoom(snapshot, noRoom, slot)})`,
     );
   }
   if (otherArch.length > 0) {
@@ -162,8 +157,8 @@ function dockerNeed({ format, isInGroup, volumes }: WantedSlot): string | null {
   return volumes.some(({ isShared }) => isShared) ? 'share a volume' : null;
 }
 
-function mostRoom(snapshot: ClusterSnapshot, peers: readonly PlacementPeer[]): string {
-  const rooms = peers.map((peer) => ({ name: peer.facts.name, spare: spareMiB(snapshot, peer) }));
+function mostRoom(snapshot: ClusterSnapshot, peers: readonly PlacementPeer[], slot: WantedSlot): string {
+  const rooms = peers.map((peer) => ({ name: peer.facts.name, spare: roomMiB(snapshot, peer, slot) }));
   const best = rooms.reduce((a, b) => (b.spare > a.spare ? b : a));
   return `at most ${Math.max(0, best.spare)} MiB is free, on "${best.name}"`;
 }

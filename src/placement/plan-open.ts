@@ -1,4 +1,5 @@
 import type { SlotKey } from '../ids.ts';
+import { expectedMiB } from './room.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { assign } from './cluster-snapshot.ts';
 import { explainUnplaced, stoppedVolume } from './eligible.ts';
@@ -62,9 +63,11 @@ export function planOpen(
     const claimAt = since + ranks.rank * RANK_DELAY_MS;
     // The old dyno's exit changes our facts and triggers a new plan.
     if (claimAt <= now && isStillInUse(snapshot, slot)) continue;
-    if (claimAt <= now) actions.push({ tag: 'start', slot, replaces: null });
+    const usedMiB = expectedMiB(snapshot, slot);
+    if (claimAt <= now)
+      actions.push({ tag: 'start', slot, replaces: null, ...(slot.isUnsized && { usedMiB }) });
     else wakeAt = Math.min(wakeAt, claimAt);
-    assign(snapshot, claimAt <= now ? snapshot.me : ranks.first, slot);
+    assign(snapshot, claimAt <= now ? snapshot.me : ranks.first, slot, usedMiB);
   }
   return { openSince, actions, unplaced, wakeAt };
 }

@@ -1,6 +1,7 @@
 import type { BlobId } from '../ids.ts';
+import { spareMiB } from './room.ts';
 import { listChanges } from '../collections/list-changes.ts';
-import { obstacleOf, spareMiB } from './eligible.ts';
+import { obstacleOf } from './eligible.ts';
 import type { Context } from './plan-context.ts';
 import { meritsFor, outranks } from './rank.ts';
 import { hasStandbys, slotsNearby, standbysOf } from './standbys.ts';

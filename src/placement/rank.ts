@@ -1,10 +1,12 @@
 /*
- * Peers rank for a slot in this order: peers that do not avoid it, then its standbys (`src/placement/standbys.ts`), then
- * the fewest dynos of the same app and type, then the most free memory. Weighted rendezvous hashing breaks ties the same
- * way on every peer. Free memory is not measured: it is the host's total minus the sizes of its dynos.
+ * Peers rank for a slot in this order: peers that do not avoid it, then those that are not tight (`src/placement/room.ts`),
+ * then its standbys (`src/placement/standbys.ts`), then the fewest dynos of the same app and type, then the most free
+ * memory. Weighted rendezvous hashing breaks ties the same way on every peer. Free memory is the host's total minus what
+ * its dynos reserve, and what unsized ones use beyond that.
  */
 
 import type { PeerId } from '../ids.ts';
+import { isTight } from './room.ts';
 import { nextRandom, seedOf } from '../prng.ts';
 import { kindOf, loadAt } from './cluster-snapshot.ts';
 import { avoidsSlot, type Context } from './plan-context.ts';
@@ -14,6 +16,7 @@ import type { PlacementPeer, WantedSlot } from './types.ts';
 export type Merit = {
   readonly peer: PeerId;
   readonly avoids: number;
+  readonly tight: number;
   readonly alike: number;
   readonly spareMiB: number;
   readonly weight: number;
@@ -36,7 +39,7 @@ export function rankPeers(
 ): Ranks | null {
   const { snapshot } = context;
   const standbys = readyStandbys(snapshot, slot).filter(
-    (peer) => isCandidate(peer) && !avoidsSlot(context, peer, slot),
+    (peer) => isCandidate(peer) && !avoidsSlot(context, peer, slot) && !isTight(snapshot, peer, slot),
   );
   const ahead = rankAmong(context, slot, standbys);
   if (ahead !== null && ahead.rank < Infinity) return ahead;
@@ -66,8 +69,10 @@ export function meritsFor(context: Context, slot: WantedSlot): (peer: PlacementP
     return {
       peer: peer.facts.peer,
       avoids: avoidsSlot(context, peer, slot) ? 1 : 0,
+      tight: isTight(snapshot, peer, slot) ? 1 : 0,
       alike: load.byKind.get(kind) ?? 0,
-      spareMiB: weight - load.reservedMiB + (snapshot.hasSteadyRanks ? load.exitingMiB : 0),
+      spareMiB:
+        weight - load.reservedMiB - load.unreservedMiB + (snapshot.hasSteadyRanks ? load.exitingMiB : 0),
       weight,
       slotSeed,
       score: null,
@@ -77,7 +82,11 @@ export function meritsFor(context: Context, slot: WantedSlot): (peer: PlacementP
 
 export function outranks(a: Merit, b: Merit): boolean {
   const order =
-    a.avoids - b.avoids || a.alike - b.alike || b.spareMiB - a.spareMiB || scoreOf(b) - scoreOf(a);
+    a.avoids - b.avoids ||
+    a.tight - b.tight ||
+    a.alike - b.alike ||
+    b.spareMiB - a.spareMiB ||
+    scoreOf(b) - scoreOf(a);
   return order === 0 ? a.peer < b.peer : order < 0;
 }
 

@@ -1,4 +1,5 @@
 import type { SlotKey } from '../ids.ts';
+import { isTight } from './room.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { isLeaving, isWilling, kindOf, loadAt, runsAsWanted } from './cluster-snapshot.ts';
 import { obstacleOf } from './eligible.ts';
@@ -99,6 +100,7 @@ function takersOf(snapshot: ClusterSnapshot, slot: WantedSlot): readonly Placeme
   return snapshot.peers.filter(
     (peer) =>
       obstacleOf(snapshot, peer, slot) === null &&
+      !isTight(snapshot, peer, slot) &&
       isWilling(peer, slot.slot) &&
       own - loadAt(snapshot, peer.facts.peer).slots >= MOVE_DIFFERENCE,
   );

@@ -1,4 +1,5 @@
 import { sizeOf } from '../dyno-sizes.ts';
+import { reservedBy, unreservedBy } from '../limits/memory-use.ts';
 import type { DynoFact, PeerFacts } from '../facts.ts';
 import type { PeerId, SlotKey } from '../ids.ts';
 import { FORMAT_WITH_STEADY_RANKS } from '../ledger/format.ts';
@@ -103,7 +104,8 @@ export class SlotIndex {
 
   /** Adds a dyno (1) or removes it (-1). */
   #count(peer: PeerId, load: Load, fact: DynoFact, sign: 1 | -1): void {
-    const memoryMiB = sign * sizeOf(fact.size).memoryMiB;
+    const memoryMiB = sign * reservedBy(fact);
+    load.unreservedMiB += sign * unreservedBy(fact);
     load.reservedMiB += memoryMiB;
     const bySlot = isClaim(fact) ? this.#claims : this.#exiting;
     const others = bySlot.get(fact.slot)?.filter((each) => each.peer !== peer || each.fact !== fact) ?? [];

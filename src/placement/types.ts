@@ -19,7 +19,10 @@ export type WantedSlot = {
   readonly release: ReleaseId;
   readonly generation: string;
   readonly size: string;
+  /** What each dyno reserves. */
   readonly memoryMiB: number;
+  /** The size does not apply; see `room.ts`. */
+  readonly isUnsized?: true;
   /** The free disk space required on a peer that does not have the slug yet. */
   readonly diskMiB: number;
   readonly command: string;
@@ -87,7 +90,12 @@ export type PlacementInput = {
 /** What this peer should do now. */
 export type PlacementAction =
   /** Start a dyno here: for a free slot, a takeover, or (with `replaces`) the next generation of a local dyno. */
-  | { readonly tag: 'start'; readonly slot: WantedSlot; readonly replaces: DynoId | null }
+  | {
+      readonly tag: 'start';
+      readonly slot: WantedSlot;
+      readonly replaces: DynoId | null;
+      readonly usedMiB?: number;
+    }
   /** Stop a local dyno gracefully. */
   | {
       readonly tag: 'stop';

@@ -1,4 +1,5 @@
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
+import { isTight } from './room.ts';
 import { isLeaving, isWilling, loadAt } from './cluster-snapshot.ts';
 import { misfitOf, obstacleOf } from './eligible.ts';
 import type { Brake } from './takeover.ts';
@@ -71,5 +72,6 @@ function mayTakeFrom(
   if (isLeaving(giver) || misfitOf(giver, slot) !== null) return true;
   if (isAvoiding) return false;
   if (fact.phase === 'crashed') return true;
+  if (isTight(snapshot, taker, slot)) return false;
   return loadAt(snapshot, peer).slots - loadAt(snapshot, taker.facts.peer).slots >= MOVE_DIFFERENCE;
 }

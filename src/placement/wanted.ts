@@ -1,4 +1,5 @@
 import { diskNeedMiB } from '../limits/disk-need.ts';
+import { ownLimitsOf } from '../containers/own-limits.ts';
 import { containerRulesOf } from '../ledger/containers/container-of.ts';
 import { sizeOf } from '../dyno-sizes.ts';
 import { slotKey, type AppId, type PeerId } from '../ids.ts';
@@ -128,6 +129,7 @@ function slotsOf(
     const generation = generationOf(app, entry.type, index);
     if (generation === null) continue;
     const { name: size, memoryMiB } = sizeOf(entry.size);
+    const limits = ownLimitsOf(container, size);
     slots.push({
       slot: slotKey(app.id, entry.type, index),
       app: app.id,
@@ -140,7 +142,8 @@ function slotsOf(
       release: release.id,
       generation: generation + mark,
       size,
-      memoryMiB,
+      memoryMiB: limits?.reservedMiB ?? memoryMiB,
+      ...(limits && { isUnsized: true }),
       diskMiB: diskNeedMiB(slug),
       command,
       arch: slug.arch,

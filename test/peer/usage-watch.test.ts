@@ -31,7 +31,7 @@ function watchOf(
   features: readonly string[] = [],
 ): { watch: UsageWatch; lines: string[] } {
   const lines: string[] = [];
-  const app = { features: new Set(features) };
+  const app = { features: new Set(features), releases: new Map() };
   const watch = new UsageWatch({
     runtime: { stats },
     logs: { append: ({ process, text }) => lines.push(`${process}: ${text}`) },

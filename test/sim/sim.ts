@@ -1,4 +1,5 @@
 import type { ClusterId, PeerId } from '../../src/ids.ts';
+import { mustHaveRoom } from './memory-room.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { SYNC_EVERY_MS } from '../../src/peer/ledger-part.ts';
 import { wantedSlots } from '../../src/placement/wanted.ts';
@@ -93,6 +94,7 @@ export class Sim {
         onStep: (who, before, effects) => {
           this.trace?.add(who.name, this.clock.now, effects);
           this.#watch.onStep(who, before, effects);
+          mustHaveRoom(before, who.state, effects);
         },
       });
       byId.set(peer.peer, peer);

@@ -1,4 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
+import { mustKnowOwnLimits } from '../../../src/containers/limit-hosts.ts';
+import { hasLimitSettings } from '../../../src/containers/own-limits.ts';
 import { mustBeInScope, mustHaveRole } from '../../../src/api/access.ts';
 import { containerResource, SETTING_NAMES, type ContainerFiles } from '../../../src/api/container.ts';
 import { containerEndpoints, type ContainerChange } from '../../../src/api/endpoints/containers.ts';
@@ -33,6 +35,7 @@ async function update(request: ApiRequest, change: ContainerChange): Promise<Rep
   const app = request.app();
   const process = typeOf(request);
   const settings = settingsOf(change);
+  if (hasLimitSettings(settings)) mustKnowOwnLimits(request.api.localPeer.peers());
   const files = changedFiles(request, change);
   const root = rootOf(request, change);
   const isSetting = [...Object.values(settings), ...Object.values(files)].some((value) => value !== null);

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { UNRESERVED_SCORE } from '../../../src/limits/out-of-memory.ts';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { PlatformError } from '../../../src/errors.ts';
@@ -16,7 +17,7 @@ export class RepositoryLocked extends PlatformError {}
 /** Kills restic once stdin closes, so that it never outlives the agent. */
 const GUARDED = `exec 3<&0
 (read -r _ <&3; kill -KILL -$$) >/dev/null 2>&1 &
-echo 500 2>/dev/null >/proc/self/oom_score_adj
+echo ${UNRESERVED_SCORE} 2>/dev/null >/proc/self/oom_score_adj
 exec nice restic "$@" </dev/null 3<&-`;
 const SAID_LENGTH_MAX = 4_000;
 const SHOWN_LENGTH_MAX = 500;

@@ -1,4 +1,8 @@
 import type { ContainerCreateOptions } from 'dockerode';
+import { unsizedConfig } from './unsized-config.ts';
+import { quotaMiBOf } from '../../lib/processes/host-memory.ts';
+import { SIZED_SCORE } from '../../../src/limits/out-of-memory.ts';
+import { ownLimitsOf, type OwnLimits } from '../../../src/containers/own-limits.ts';
 import { MEMORY_VARIABLE } from '../../../src/dyno-sizes.ts';
 import { DYNO_UID, isRootUser } from '../../../src/containers/users.ts';
 import { imageCommand } from '../../../src/containers/image-command.ts';
@@ -18,8 +22,6 @@ const OPEN_FILES = 10_000;
 /** Size of /tmp as a share of the memory quota. Its contents count as dyno memory. */
 const TMP_SHARE = 0.5;
 const SHM_MIB = 64;
-/** Dynos are killed first when the host runs out of memory. */
-const OOM_SCORE = 500;
 /** Caps the output that can wait for the agent: at least 750,000 lines of 100 bytes. Each request scans all files. */
 const LOG_FILES = { 'max-size': '32m', 'max-file': '4' } as const;
 const NAME_CHARS_MAX = 63;
@@ -50,7 +52,7 @@ export function dynoEnv(spec: DynoSpec, port: number | null): Record<string, str
     ...(isSlug ? { HOME: '/app' } : {}),
     DYNO: spec.name,
     PS: spec.name,
-    [MEMORY_VARIABLE]: String(spec.size.memoryMiB),
+    [MEMORY_VARIABLE]: String(quotaMiBOf(limitsIn(spec), spec.size)),
     ...(port === null ? {} : { PORT: String(port) }),
   };
 }
@@ -59,6 +61,7 @@ export function dynoEnv(spec: DynoSpec, port: number | null): Record<string, str
 export function containerOf(spec: DynoSpec, place: Place): ContainerCreateOptions {
   const { peer, image, networkHolder, launchFile } = place;
   const isSlug = spec.slug.format === 'slug';
+  const limits = limitsIn(spec);
   return {
     name: `kith-${peer}-${spec.dyno}`.slice(0, NAME_CHARS_MAX + peer.length),
     Image: image,
@@ -75,6 +78,7 @@ export function containerOf(spec: DynoSpec, place: Place): ContainerCreateOption
       CapDrop: ['ALL'],
       SecurityOpt: ['no-new-privileges'],
       ...limitsOf(spec, place),
+      ...(limits && unsizedConfig(limits)),
       Tmpfs: { '/tmp': `rw,exec,nosuid,nodev,mode=1777,size=${tmpMib(spec)}m` },
       ShmSize: SHM_MIB * MIB,
       LogConfig:
@@ -108,7 +112,7 @@ function limitsOf({ size }: DynoSpec, { diskMiB }: Place): ContainerCreateOption
     MemoryReservation: size.memoryMiB * MIB,
     CpuShares: size.cpuShares,
     PidsLimit: size.processes,
-    OomScoreAdj: OOM_SCORE,
+    OomScoreAdj: SIZED_SCORE,
     Ulimits: [
       { Name: 'nofile', Soft: OPEN_FILES, Hard: OPEN_FILES },
       { Name: 'core', Soft: 0, Hard: 0 },
@@ -162,6 +166,10 @@ function stdioOf({ attach }: DynoSpec): ContainerCreateOptions {
   return { ...all, OpenStdin: true, StdinOnce: true, Tty: attach.tty !== null };
 }
 
-function tmpMib({ size }: DynoSpec): number {
-  return Math.round(size.memoryMiB * TMP_SHARE);
+function limitsIn({ container, size }: DynoSpec): OwnLimits | null {
+  return ownLimitsOf(container, size.name);
+}
+
+function tmpMib(spec: DynoSpec): number {
+  return Math.round(quotaMiBOf(limitsIn(spec), spec.size) * TMP_SHARE);
 }

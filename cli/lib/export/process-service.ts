@@ -1,4 +1,5 @@
 import type { ContainerResource } from '../../../src/api/container.ts';
+import { limitKeys } from './limit-keys.ts';
 import { fillCommand, imageCommand } from '../../../src/containers/image-command.ts';
 import {
   bringsInit,
@@ -9,7 +10,7 @@ import {
 } from '../../../src/containers/image-defaults.ts';
 import { fillWords, type Args } from '../../../src/settings/sealed-words.ts';
 import { DYNO_UID, isRootUser } from '../../../src/containers/users.ts';
-import { MEMORY_VARIABLE, sizeOf } from '../../../src/dyno-sizes.ts';
+import { MEMORY_VARIABLE } from '../../../src/dyno-sizes.ts';
 import { EXIT_TIMEOUT_MS } from '../../../src/dynos/timeouts.ts';
 import { literal } from './compose-text.ts';
 import type { TypeImage } from './export-images.ts';
@@ -38,7 +39,7 @@ const WITH_PROFILE = [
 export function processService(app: ExportedApp, process: Process): object {
   const { type, defaults, fields } = process;
   const { quantity = 0, size = '', pin } = app.formation.find((each) => each.type === type) ?? {};
-  const { memoryMiB } = sizeOf(size);
+  const limits = limitKeys(settingsOf(app, process), size);
   const stored = app.checks.find((each) => each.type === type)?.checks ?? [];
   const checks = stored.map((check) =>
     typeof check.command === 'object' ? { ...check, command: fillWords(check.command, app.config) } : check,
@@ -53,15 +54,18 @@ export function processService(app: ExportedApp, process: Process): object {
     ...(defaults === null
       ? slugProgram(process)
       : imageProgram(process, defaults, settingsOf(app, process), app.config)),
-    environment: { DYNO: `${type}.1`, [MEMORY_VARIABLE]: String(memoryMiB), ...environmentOf(app, process) },
+    environment: {
+      DYNO: `${type}.1`,
+      [MEMORY_VARIABLE]: limits.quotaMiB?.toString(),
+      ...environmentOf(app, process),
+    },
     ...(quantity === 0
       ? { profiles: ['manual'], deploy: gpus }
       : { restart: 'unless-stopped', deploy: { replicas: quantity, ...gpus } }),
     ports: type === 'web' ? [`\${WEB_ADDRESS:-127.0.0.1:${hostPorts}}:${port}`] : undefined,
     networks: aliases && { default: { aliases } },
     devices: pin?.devices.length ? pin.devices.map(literal) : undefined,
-    // Kith also kills a dyno at twice its quota.
-    mem_limit: `${2 * memoryMiB}m`,
+    ...limits.keys,
     stop_grace_period: `${settingsOf(app, process).stop_timeout ?? EXIT_TIMEOUT_MS / 1_000}s`,
     ...privilegeKeys(settingsOf(app, process)),
     healthcheck: healthCheckOf(checks, port, shell),

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { isCapability } from '../../containers/capabilities.ts';
+import { CPUS_MAX, CPUS_MIN, MEMORY_MIB_MAX, MEMORY_MIB_MIN, PIDS_MAX } from '../../containers/own-limits.ts';
 import { isPlainPath, isReservedPath } from '../../limits/mount-paths.ts';
 import { FILE_BYTES_MAX } from '../../ledger/containers/container-types.ts';
 import { get, patch } from '../endpoint.ts';
@@ -53,6 +54,11 @@ const change = z.object({
   stop_signal: z.string().regex(SIGNAL, 'must be a signal such as SIGINT').nullish(),
   stop_timeout: z.int().min(1).max(3_600).nullish(),
   boot_timeout: z.int().min(1).max(3_600).nullish(),
+  sized: z.boolean().nullish(),
+  memory_mib: z.int().min(MEMORY_MIB_MIN).max(MEMORY_MIB_MAX).nullish(),
+  reserved_mib: z.int().min(MEMORY_MIB_MIN).max(MEMORY_MIB_MAX).nullish(),
+  cpus: z.number().min(CPUS_MIN).max(CPUS_MAX).nullish(),
+  pids: z.int().min(1).max(PIDS_MAX).nullish(),
   shm_mib: z.int().min(1).max(65_536).nullish(),
   /** By path in the container. Null removes a file, and files that are not listed stay. */
   files: files.optional(),

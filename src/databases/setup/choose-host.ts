@@ -1,4 +1,5 @@
-import { DEFAULT_SIZE, sizeOf } from '../../dyno-sizes.ts';
+import { DEFAULT_SIZE } from '../../dyno-sizes.ts';
+import { reservedBy, unreservedIn } from '../../limits/memory-use.ts';
 import { PlatformError } from '../../errors.ts';
 import type { PeerFacts } from '../../facts.ts';
 import type { PeerId } from '../../ids.ts';
@@ -26,7 +27,7 @@ export function chooseHost(kind: ServerKind, hosts: readonly ServerHost[]): Peer
     .sort(
       (a, b) =>
         Number(b.hasPrograms) - Number(a.hasPrograms) ||
-        spareMiB(b) - spareMiB(a) ||
+        unusedMiB(b) - unusedMiB(a) ||
         (a.facts.peer < b.facts.peer ? -1 : 1),
     );
   if (best !== undefined) return best.facts.peer;
@@ -51,6 +52,10 @@ function obstacleOf({ engine }: ServerKind, host: ServerHost): string | null {
     : null;
 }
 
+function unusedMiB(host: ServerHost): number {
+  return spareMiB(host) - unreservedIn(host.facts.dynos);
+}
+
 function spareMiB({ facts }: ServerHost): number {
-  return facts.dynos.reduce((spare, { size }) => spare - sizeOf(size).memoryMiB, facts.capacity.memoryMiB);
+  return facts.dynos.reduce((spare, dyno) => spare - reservedBy(dyno), facts.capacity.memoryMiB);
 }

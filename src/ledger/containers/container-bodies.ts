@@ -13,6 +13,11 @@ const settings = z.object({
   stopSignal: text(20).exactOptional(),
   stopSeconds: count.exactOptional(),
   bootSeconds: count.exactOptional(),
+  isSized: z.boolean().exactOptional(),
+  memoryMiB: count.exactOptional(),
+  reservedMiB: count.exactOptional(),
+  cpus: z.number().positive().exactOptional(),
+  pids: count.exactOptional(),
   shmMiB: count.exactOptional(),
 });
 

@@ -18,6 +18,12 @@ export type ContainerSettings = {
   readonly stopSignal?: string;
   readonly stopSeconds?: number;
   readonly bootSeconds?: number;
+  /** See `ownLimitsOf` for these five. */
+  readonly isSized?: boolean;
+  readonly memoryMiB?: number;
+  readonly reservedMiB?: number;
+  readonly cpus?: number;
+  readonly pids?: number;
   readonly shmMiB?: number;
 };
 

@@ -1,4 +1,5 @@
 import type { PeerResource } from '../../../../src/api/peer.ts';
+import { demandsOf, fitWarnings, type Demand } from './fit.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import type { Plan, ServicePlan } from '../plan/plan-types.ts';
@@ -61,6 +62,7 @@ export async function comparePlan(
     options.splitsVolumes === true,
   );
   const all: ServiceChanges[] = [];
+  const demands: Demand[] = [];
   for (const { service, ...storage } of storages) {
     const own = live.find(({ app }) => app === service.app);
     const comparison: Comparison = {
@@ -86,7 +88,9 @@ export async function comparePlan(
       service.needs.some((need) => need.service === other.service.service),
     );
     all.push(await compareService({ ...comparison, service: await withSealedWords(comparison) }, needed));
+    demands.push(...(await demandsOf(comparison)));
   }
+  if (options.isRepeated !== true) for (const text of fitWarnings(demands, peers)) context.screen.warn(text);
   return all;
 }
 

@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
+import { describeMemory } from '../../limits.ts';
 import type { DynoResource } from '../../../../src/api/dyno.ts';
-import { DEFAULT_SIZE, sizeOf } from '../../../../src/dyno-sizes.ts';
+import type { FormationResource } from '../../../../src/api/formation.ts';
+import { DEFAULT_SIZE } from '../../../../src/dyno-sizes.ts';
 import { ONE_OFF_START_MS } from '../../../../src/dynos/timeouts.ts';
 import { CliError } from '../../line/cli-error.ts';
 import { terminalOf } from '../../line/terminal.ts';
@@ -17,21 +19,32 @@ export function unpinChanges({ context, path, service, formation, marker }: Comp
   );
 }
 
+type Scale = {
+  readonly live: FormationResource | undefined;
+  readonly running: number;
+  readonly quantity: number;
+  readonly size: string;
+};
+
+/** A service's formation now, and its quantity and size after the run. */
+export function scaleOf({ service, formation, options }: Comparison): Scale {
+  const live = formation.find((entry) => entry.type === service.type);
+  const running = live?.quantity ?? 0;
+  const quantity = options.staysStopped === true ? running : (service.quantity ?? (running || 1));
+  const keepsSize = options.catalogue !== undefined && (running > 0 || live?.size !== DEFAULT_SIZE.name);
+  const size = (keepsSize ? live?.size : null) ?? service.size ?? live?.size ?? DEFAULT_SIZE.name;
+  return { live, running, quantity, size };
+}
+
 /** @param isStopped an earlier step of this run stops the dynos */
 export function formationChanges(comparison: Comparison, isStopped: boolean): readonly Change[] {
   const {
     context: { api },
     path,
     service,
-    formation,
-    options,
   } = comparison;
   const { type } = service;
-  const live = formation.find((entry) => entry.type === type);
-  const running = live?.quantity ?? 0;
-  const quantity = options.staysStopped === true ? running : (service.quantity ?? (running || 1));
-  const keepsSize = options.catalogue !== undefined && (running > 0 || live?.size !== DEFAULT_SIZE.name);
-  const size = (keepsSize ? live?.size : null) ?? service.size ?? live?.size ?? DEFAULT_SIZE.name;
+  const { live, running, quantity, size } = scaleOf(comparison);
   const peer = hostOf(comparison);
   const devices = [...new Set(service.devices)].sort();
   const isPinned = live?.pin?.peer.name === peer && isDeepStrictEqual(live.pin.devices, devices);
@@ -43,7 +56,7 @@ export function formationChanges(comparison: Comparison, isStopped: boolean): re
     ),
     ...changeIf(
       isStopped || quantity !== running || size !== live?.size,
-      `scale to ${type}=${quantity}:${size} (${sizeOf(size).memoryMiB} MiB)`,
+      `scale to ${type}=${quantity}:${size} (${describeMemory(service.settings, size)})`,
       () => api.patch(`${path}/formation/${type}`, { quantity, size }),
     ),
   ];

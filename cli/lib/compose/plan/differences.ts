@@ -6,7 +6,7 @@ const REASONS: readonly (readonly [RegExp, string])[] = [
   [/\.(cap_drop|userns_mode|group_add)$/, "Kith sets a dyno's privileges itself"],
   [
     /\.(cpus|cpu_\w+|cpuset|pids|pids_limit|memswap_limit|ulimits)$/,
-    'Limits follow the dyno size (x-kith.size)',
+    'Limits follow the dyno size. A service without one can limit memory, cpus and pids',
   ],
   [/\.(dns|dns_search|dns_opt|extra_hosts)$/, "Dynos use their host's DNS servers"],
   [

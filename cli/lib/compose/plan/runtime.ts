@@ -1,6 +1,7 @@
 import { constants } from 'node:os';
+import { planLimits } from './limits.ts';
 import { isRootUser } from '../../../../src/containers/users.ts';
-import { DYNO_SIZES, parseSize, sizeOf } from '../../../../src/dyno-sizes.ts';
+import { DYNO_SIZES, parseSize, sizeOf, DEFAULT_SIZE } from '../../../../src/dyno-sizes.ts';
 import { SECONDS_MAX, SECONDS_MIN } from '../../../../src/ledger/health-checks/check-fields.ts';
 import { DEVICE_PATTERN, QUANTITY_MAX } from '../../../../src/ledger/apps/placement-rules.ts';
 import type { Field } from '../file/field.ts';
@@ -19,6 +20,7 @@ export function planProcess(
   port: number | null,
   planning: Planning,
 ): Pick<ServicePlan, 'command' | 'settings' | 'mayBeRoot'> {
+  const { note } = planning;
   const words = (key: string): string[] | null => {
     const field = service.get(key);
     if (typeof field.value !== 'string') return field.value === null ? null : [...field.texts()];
@@ -47,7 +49,7 @@ export function planProcess(
   return {
     // Another entrypoint discards the image's command.
     command: words('command') ?? (entrypoint?.length ? [] : null),
-    settings: { ...settings, ...planDropped(service, planning) },
+    settings: { ...settings, ...planDropped(service, planning), ...planLimits(service, planning) },
     mayBeRoot: service.get('x-kith').get('root').flag() ?? isRootUser(user ?? ''),
   };
 }
@@ -97,7 +99,7 @@ export function planFormation(
   };
 }
 
-function planSize(service: Field, { note }: Planning): string | null {
+function planSize(service: Field, { note, isLegacy }: Planning): string | null {
   const resources = service.get('deploy').get('resources');
   const fields = [
     service.get('mem_limit'),
@@ -116,6 +118,8 @@ function planSize(service: Field, { note }: Planning): string | null {
   }
   const neededMiB = Math.max(...fields.map((field) => field.mebibytes() ?? 0));
   if (neededMiB === 0) return null;
+  // Any other size would override the limits.
+  if (!isLegacy) return DEFAULT_SIZE.name;
   const size = SIZES.find(({ memoryMiB }) => memoryMiB >= neededMiB);
   if (size === undefined)
     note(

@@ -1,0 +1,70 @@
+import type { Logger } from 'pino';
+import { R15 } from '../../src/dynos/error-lines.ts';
+import type { Logs } from '../../src/interfaces/logs.ts';
+import type { Runtime } from '../../src/interfaces/runtime.ts';
+import { chooseVictim } from '../../src/limits/out-of-memory.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
+import { every } from '../lib/waiting/timers.ts';
+import type { UsageWatch } from './usage-watch.ts';
+
+const LOOK_EVERY_MS = 2_000;
+const AVAILABLE_MIB_MIN = 64;
+/** One low reading may pass by itself, for example while ZFS shrinks its cache. */
+const LOW_LOOKS = 2;
+/** Lets the memory of a killed dyno come back, and spares the runtime if there is no dyno to kill. */
+const PAUSE_LOOKS = 4;
+
+export type MemoryGuardParts = {
+  readonly usage: Pick<UsageWatch, 'hasUnsized' | 'unsized'>;
+  readonly runtime: Pick<Runtime, 'signal'>;
+  readonly logs: Pick<Logs, 'append'>;
+  readonly log: Logger;
+  readonly availableMiB: () => number;
+};
+
+/**
+ * Kills an unsized dyno shortly before the host runs out of memory. The kernel would first drop the code of all programs
+ * from its cache, which can stall a host with a slow disk until it has lost its leases.
+ */
+export class MemoryGuard {
+  readonly #parts: MemoryGuardParts;
+  #lowLooks = 0;
+  #isActing = false;
+
+  constructor(parts: MemoryGuardParts) {
+    this.#parts = parts;
+  }
+
+  repeat(tasks: Tasks, signal: AbortSignal): void {
+    every(LOOK_EVERY_MS, signal, () => tasks.run('guard memory', () => this.look()));
+  }
+
+  async look(): Promise<void> {
+    if (this.#isActing) return;
+    this.#lowLooks = this.#isLow() ? this.#lowLooks + 1 : 0;
+    if (this.#lowLooks < LOW_LOOKS) return;
+    this.#lowLooks = -PAUSE_LOOKS;
+    this.#isActing = true;
+    try {
+      await this.#killOne();
+    } finally {
+      this.#isActing = false;
+    }
+  }
+
+  #isLow(): boolean {
+    return this.#parts.usage.hasUnsized() && this.#parts.availableMiB() < AVAILABLE_MIB_MIN;
+  }
+
+  async #killOne(): Promise<void> {
+    const { usage, runtime, logs, log } = this.#parts;
+    const victim = chooseVictim(await usage.unsized());
+    // The kernel may have been faster.
+    if (victim === undefined || !this.#isLow()) return;
+    const { dyno, app, name, usedMiB } = victim;
+    const text = `${R15} -> The host ran out of memory, and this dyno used ${Math.round(usedMiB)} MiB`;
+    logs.append({ app, source: 'heroku', process: name, text });
+    log.warn({ app, dyno: name, usedMiB }, 'killing a dyno to free memory');
+    await runtime.signal(dyno, 'SIGKILL');
+  }
+}

@@ -1,0 +1,42 @@
+import { pino } from 'pino';
+import { expect, test } from 'vitest';
+import { availableMiB, hostMiB } from '../../agent/lib/processes/host-memory.ts';
+import { MemoryGuard } from '../../agent/peer/memory-guard.ts';
+import type { AppId, DynoId } from '../../src/ids.ts';
+
+/** Returns the dynos that are killed, given the use and reservation of each and the free memory at each look. */
+async function killed(dynos: Record<string, [number, number]>, readings: number[]): Promise<string[]> {
+  const uses = Object.entries(dynos).map(([name, [usedMiB, reservedMiB]]) => ({
+    dyno: name as DynoId,
+    app: 'a' as AppId,
+    name,
+    usedMiB,
+    reservedMiB,
+  }));
+  const names: string[] = [];
+  let freeMiB = hostMiB();
+  const guard = new MemoryGuard({
+    usage: { hasUnsized: () => true, unsized: async () => uses },
+    runtime: { signal: async (dyno) => void names.push(dyno) },
+    logs: { append: () => {} },
+    log: pino({ level: 'silent' }),
+    availableMiB: () => freeMiB,
+  });
+  for (freeMiB of readings) await guard.look();
+  return names;
+}
+
+test('kills only the dyno that is furthest above its reservation', async () => {
+  expect(await killed({ db: [2_000, 1_800], leak: [900, 0], idle: [200, 0] }, [9, 9, 9, 9])).toEqual([
+    'leak',
+  ]);
+});
+
+test('kills nothing after a short dip, or if no dyno is the cause', async () => {
+  expect(await killed({ large: [900, 0] }, [9, 500, 9, 500])).toEqual([]);
+  expect(await killed({ idle: [50, 0] }, [9, 9, 9])).toEqual([]);
+});
+
+test("reads the host's available memory", () => {
+  expect(availableMiB()).toBeLessThan(Infinity);
+});
