@@ -20,6 +20,7 @@ import { valuesWhere } from '../collections/from-values.ts';
 import { gateFields } from './route-gate.ts';
 import { hasOutdatedLogins } from '../ledger/volumes/recovery.ts';
 import { writerRoute } from './writer-route.ts';
+import { dynoPortFields } from './route-dyno-ports.ts';
 
 const WEB = 'web' as ProcessType;
 
@@ -80,6 +81,7 @@ export function nextRoutes(
     challenges: (last?.view === view ? last.table.challenges : null) ?? challengesOf(view),
     internalHost: settings.internalHost,
     localDynos: last?.index.dynos === state.dynos ? last.table.localDynos : localDynosOf(state),
+    ...dynoPortFields(state),
     ...membersOf(state),
     ...gateFields(state, settings.domain),
     dynoNetworks: settings.dynoNetworks ?? [],

@@ -23,6 +23,12 @@ export function matchedDomain(table: RouteTable, host: string): string | null {
   return [name, ...wildcards].find((domain) => get(table.hosts, domain) !== null) ?? null;
 }
 
+/** The port in this app's hostname `PORT-APP.<suffix>`. Null for every other hostname. */
+export function portOfHost(table: RouteTable, host: string, app: AppId): number | null {
+  const port = /^\d+(?=-)/.exec(host)?.[0];
+  return port !== undefined && byAppName(table, hostName(host)) === app ? Number(port) : null;
+}
+
 /** Whether the host is a default name that answers only to the home network. Custom domains are public. */
 export function isPrivateName(table: RouteTable, host: string): boolean {
   if (table.privateSuffixes === undefined) return false;
@@ -47,10 +53,17 @@ export function hostName(host: string): string {
 function byAppName(table: RouteTable, name: string): AppId | null {
   for (const suffix of table.suffixes) {
     if (!name.endsWith(suffix) || name[name.length - suffix.length - 1] !== '.') continue;
-    const app = get(table.names, name.slice(0, -suffix.length - 1));
+    const label = name.slice(0, -suffix.length - 1);
+    const app = get(table.names, label) ?? byPortName(table, label);
     if (app !== null) return app;
   }
   return null;
+}
+
+function byPortName({ names, apps }: RouteTable, label: string): AppId | null {
+  const [, port, name = ''] = /^([1-9]\d*)-(.+)$/.exec(label) ?? [];
+  const app = get(names, name);
+  return app !== null && apps[app]?.policy?.ports?.others[Number(port)] !== undefined ? app : null;
 }
 
 function byWildcard<T>(hosts: Hosts<T>, name: string): T | null {

@@ -10,7 +10,7 @@ const OWN_HSTS = /\r\nstrict-transport-security:/i;
 /** Whether a `RequestPolicy` would at most add the HSTS header. Keep this in step with each new rule. */
 export function addsOnlyHsts({ policy, up }: RouteApp, isSecure: boolean): boolean {
   if (policy === undefined) return true;
-  if (policy.gate !== undefined || policy.timeoutMs !== undefined) return false;
+  if (policy.gate !== undefined || policy.ports !== undefined) return false;
   // The dynos of an ended canary stay up for a while, with a share of 0.
   const prefersDynos = policy.hasAffinity || up.some(({ canary }) => canary);
   return !prefersDynos && (isSecure || policy.redirect === null);

@@ -11,6 +11,8 @@ import { rulesLine, type Timeouts } from './gate/rules-header.ts';
 
 /** Names the target dyno in a router-to-router request. */
 export const DYNO_HEADER = 'kith-dyno';
+/** Names the dyno's port in such a request, unless it is the main one. */
+export const WEB_PORT_HEADER = 'kith-web-port';
 /** Carries the failure in a far router's error response. */
 export const ERROR_HEADER = 'kith-error';
 const VIA = '1.1 kith';
@@ -31,6 +33,7 @@ export type ForwardedRequest = {
   readonly via: DynoId | null;
   /** For that router, if the app has rules. */
   readonly timeouts?: Timeouts | null;
+  readonly port?: number | null;
 };
 
 /** Builds the request head that the near router forwards, as latin1. */
@@ -47,6 +50,7 @@ export function forwardRequest(head: RequestHead, forwarded: ForwardedRequest): 
     routeLines(via, Math.round(forwarded.connectMs), Math.round(forwarded.routeMs));
   if (forwarded.via !== null) text += `${DYNO_HEADER}: ${forwarded.via}\r\n`;
   if (forwarded.via !== null && forwarded.timeouts) text += rulesLine(forwarded.timeouts);
+  if (forwarded.via !== null && forwarded.port) text += `${WEB_PORT_HEADER}: ${forwarded.port}\r\n`;
   return text + requestEnd(head, forwarded.close);
 }
 

@@ -3,7 +3,7 @@ import type { AcmeChallenge } from '../ledger/domains/acm-types.ts';
 import type { PortRange } from '../ledger/published-ports/published-types.ts';
 import type { Place } from '../place.ts';
 import type { Hosts } from './hosts.ts';
-import type { RoutingRules } from '../ledger/traffic/rule-types.ts';
+import type { DynoPorts, RoutingRules } from '../ledger/traffic/rule-types.ts';
 
 /**
  * Where to reach a dyno. `host` and `port` point to the dyno if it is local, and otherwise to its peer's proxy
@@ -126,6 +126,8 @@ export type RouteTable = {
   readonly dynoHosts?: readonly string[];
   /** The private networks in which an auth server may be. */
   readonly allowedNetworks?: readonly string[];
+  /** The local dynos that have TLS or several web ports. */
+  readonly dynoPorts?: Readonly<Record<string, DynoPorts & { readonly app: AppId }>>;
   /** The local dynos that expect cleartext HTTP/2. */
   readonly http2Dynos?: readonly DynoId[];
   /** The only peers that this router serves or connects to. */

@@ -12,7 +12,7 @@ import {
 import { routingResource } from '../../../src/api/routing/routing.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
-import { FORMAT_WITH_WAYS_IN } from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_PRIVILEGES, FORMAT_WITH_WAYS_IN } from '../../../src/ledger/format.ts';
 import { clusterDomain } from '../../../src/ledger/https/cluster-domain.ts';
 import { withoutApps } from '../../../src/ledger/traffic/routing-rules.ts';
 import { portOf } from '../../../src/outside/ip-address.ts';
@@ -22,6 +22,7 @@ import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { mustHaveNewAgents } from './formation.ts';
+import { isPortRule } from '../../../src/ledger/traffic/web-ports-of.ts';
 
 /** Each takes 50 ms to hash. */
 const PASSWORDS_AT_ONCE_MAX = 50;
@@ -60,6 +61,8 @@ async function update(
     });
   if (parsed.some(({ value }) => value !== null))
     mustHaveNewAgents(request, 'routing rules', FORMAT_WITH_WAYS_IN);
+  if (parsed.some(({ key, value }) => value !== null && isPortRule(key)))
+    mustHaveNewAgents(request, 'rules for web ports', FORMAT_WITH_PRIVILEGES);
   const passwords = parsed.filter(
     ({ key, value }) => key.startsWith('basic-auth:') && value !== null && !isPasswordHash(value),
   );

@@ -20,6 +20,8 @@ import { queueOf } from '../routes.ts';
 import { RequestPolicy } from '../../../src/routing/request-policy.ts';
 import { customPageFor } from '../../../src/routing/custom-pages.ts';
 import { IDEMPOTENT } from '../../../src/routing/reuse.ts';
+import type { Visit } from '../../../src/routing/entrance.ts';
+import { portOfHost } from '../../../src/routing/match-hostname.ts';
 
 /** What the gate adds to a request. `isAuthCheck` marks its own request to an auth server. */
 type Passage = { readonly cookies?: readonly string[]; readonly isAuthCheck?: true };
@@ -28,6 +30,7 @@ type Passage = { readonly cookies?: readonly string[]; readonly isAuthCheck?: tr
 export class NearPlan implements Plan {
   readonly isRelay = false;
   readonly asker: Asker;
+  readonly visit: Visit;
   readonly firstByteMs: number;
   readonly idleMs: number;
   readonly policy: RequestPolicy | null;
@@ -72,6 +75,10 @@ export class NearPlan implements Plan {
     this.#view = isUpgrade ? core.routes.upgradeView : core.routes.view;
     this.#requestId = start?.requestId ?? requestIdOf(head, newRequestId);
     const policy = start !== null ? start.policy : core.routes.table?.apps[app]?.policy;
+    const { table } = core.routes;
+    const mayNamePort = policy?.ports !== undefined && table !== null && passage?.isAuthCheck !== true;
+    const port = mayNamePort ? portOfHost(table, head.host, app) : null;
+    this.visit = { port, isSecure: client.protocol === 'https', host: head.host };
     this.firstByteMs = policy?.timeoutMs ?? core.settings.firstByteMs;
     this.idleMs = policy?.idleMs ?? core.settings.idleMs;
     // The browser must not get the auth app's redirect, cookie or HSTS header as if they were another app's.
@@ -144,6 +151,7 @@ export class NearPlan implements Plan {
       close: closes && target.local,
       via: target.local ? null : target.dyno,
       timeouts: this.policy === null ? null : this,
+      port: this.visit.port,
     });
   }
 

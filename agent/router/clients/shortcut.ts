@@ -100,7 +100,9 @@ export class Shortcut implements ShortcutResponder, Receiver {
   }
 
   onOverdue(): void {
-    this.#handOver().onDue();
+    const exchange = this.#handOver();
+    // With the app's own timeout, the exchange becomes due later.
+    if (this.#policy?.timeoutMs === undefined) exchange.onDue();
   }
 
   onMakeWay(dyno: DynoId): void {

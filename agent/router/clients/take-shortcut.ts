@@ -50,6 +50,8 @@ function start(
   const { client, protocol } = owner.caller;
   const route = core.routes.table?.apps[app];
   if (route === undefined || !addsOnlyHsts(route, protocol === 'https')) return null;
+  // A shortcut first looks at the clock after the default timeout.
+  if ((route.policy?.timeoutMs ?? Infinity) < core.settings.firstByteMs) return null;
   if (core.routes.isPrivate(lastHost) && !core.origins.isHome(owner.caller.address)) return null;
   const asker = { app, client, isUpgrade: false };
   const target = chooseLocal(core, route, asker);

@@ -18,6 +18,8 @@ const BUSY_IDLE_FACTOR = 10;
  * keeps many connections open rarely has all its threads taken, so its pause is longer.
  */
 const RETIRE_PAUSE_MS = { min: 100, perConnection: 25, max: 500 } as const;
+/** Under a wildcard domain, clients can make up any number of server names. */
+const LANES_MAX = 64;
 const MINUTE_MS = 60_000;
 /** Connections per second that `hearLast` closes. The limit keeps reuse for an app that mostly redirects. */
 const HEARD_PER_SECOND_MAX = 20;
@@ -60,6 +62,9 @@ export class DynoPools {
  */
 export class DynoPool implements Timed {
   readonly dueAt = 0;
+  /** See `Dialling`. */
+  readonly plainPorts = new Set<number>();
+  readonly #lanes = new Map<string, DynoPool>();
   readonly #ackDelays = new AckDelays();
   readonly #limits: Limits;
   readonly #ticks: Deadlines;
@@ -91,6 +96,17 @@ export class DynoPool implements Timed {
     this.#tellOfStrayBytes = tellOfStrayBytes;
     this.#limits = limits;
     this.#ticks = ticks;
+  }
+
+  /** A separate pool for another port or TLS server name of the dyno. It closes with this one. */
+  lane(key: string): DynoPool {
+    const known = this.#lanes.get(key);
+    if (known !== undefined) return known;
+    if (this.#lanes.size >= LANES_MAX) this.#closeLanes();
+    const lane = new DynoPool(this.#limits, this.#ticks, this.#tellOfStrayBytes);
+    if (this.#isClosed) lane.close();
+    this.#lanes.set(key, lane);
+    return lane;
   }
 
   isSharing(now: number): boolean {
@@ -147,12 +163,14 @@ export class DynoPool implements Timed {
   /** The other connections may be about to get such bytes too. */
   onStrayBytes(): void {
     while (this.#idle.length > 0) this.#closeOldest();
+    this.#closeLanes();
     this.#tellOfStrayBytes();
   }
 
   /** Keeps no more connections. Many servers wait for open connections before they exit. */
   close(): void {
     this.#isClosed = true;
+    this.#closeLanes();
     while (this.#idle.length > 0) this.#closeOldest();
   }
 
@@ -200,6 +218,11 @@ export class DynoPool implements Timed {
     const { min, perConnection, max } = RETIRE_PAUSE_MS;
     this.#mayRetireAt = now + Math.min(Math.max(min, perConnection * this.#widest), max);
     return true;
+  }
+
+  #closeLanes(): void {
+    for (const lane of this.#lanes.values()) lane.close();
+    this.#lanes.clear();
   }
 
   #closeOldest(): void {

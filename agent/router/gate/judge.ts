@@ -13,7 +13,7 @@ import { withIdentity } from '../../../src/routing/gate/identity.ts';
 import { isBelow } from '../../../src/routing/gate/paths.ts';
 import type { Visitor } from '../../../src/routing/gate/visitor.ts';
 import { httpsRedirect } from '../../../src/routing/https-redirect.ts';
-import { matchedDomain } from '../../../src/routing/match-hostname.ts';
+import { matchedDomain, portOfHost } from '../../../src/routing/match-hostname.ts';
 import type { RequestHead } from '../../../src/routing/request-head.ts';
 import { checkBasicAuth } from './basic-auth.ts';
 import { checkForwardAuth, isForOutpost } from './forward-auth.ts';
@@ -28,6 +28,10 @@ export function judge(arrival: Arrival, app: AppId): Verdict | Promise<Verdict> 
     return denial(app, 403, `private name: ${whyOutside(visitor)}`);
   const gate = table.apps[app]?.policy?.gate;
   if (gate === undefined) return pass(app, head);
+  const port = portOfHost(table, head.host, app);
+  const ofPort = port === null ? undefined : gate.allowAt?.[port];
+  if (ofPort !== undefined && !core.origins.admits(ofPort, visitor))
+    return denial(app, 403, `allow:${port}: ${whyNotAllowed(core.origins, visitor)}`);
   const domain = matchedDomain(table, head.host);
   const redirect = domainRedirect(gate, domain, head, client);
   if (redirect !== null) {

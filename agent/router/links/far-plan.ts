@@ -1,7 +1,7 @@
 import type { DynoId } from '../../../src/ids.ts';
 import type { RequestHead } from '../../../src/routing/request-head.ts';
 import { valueOf } from '../../../src/routing/http-syntax.ts';
-import { DYNO_HEADER, relayRequest } from '../../../src/routing/rewrite.ts';
+import { DYNO_HEADER, relayRequest, WEB_PORT_HEADER } from '../../../src/routing/rewrite.ts';
 import type { RouteTarget } from '../../../src/routing/table.ts';
 import type { Failure } from '../requests/failures.ts';
 import type { Asker } from '../requests/loads.ts';
@@ -9,12 +9,14 @@ import type { Plan, Refusal, Step } from '../requests/plan.ts';
 import { codeReply, farReply } from '../clients/reply.ts';
 import type { RouterCore } from '../router-core.ts';
 import { parseRulesHeader } from '../../../src/routing/gate/rules-header.ts';
+import type { Visit } from '../../../src/routing/entrance.ts';
 
 /** Plan for a request from another router. It goes only to the local dyno that it names, or to its replacement. */
 export class FarPlan implements Plan {
   readonly isRelay = true;
   readonly mayRepeat = false;
   readonly asker: Asker;
+  readonly visit: Visit;
   readonly firstByteMs: number;
   readonly idleMs: number;
   /** The near router has applied the app's rules. */
@@ -28,6 +30,11 @@ export class FarPlan implements Plan {
     this.#core = core;
     this.#head = head;
     this.asker = { app: null, client: '', isUpgrade: head.upgrade !== null };
+    this.visit = {
+      port: Number(valueOf(head.headers, WEB_PORT_HEADER)) || null,
+      isSecure: valueOf(head.headers, 'x-forwarded-proto') === 'https',
+      host: head.host,
+    };
     const timeouts = parseRulesHeader(head.headers);
     this.#isChecked = timeouts !== null;
     // Only backstops: the near router enforces the timeouts by closing the connection, and logs the cause.

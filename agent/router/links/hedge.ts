@@ -26,7 +26,7 @@ export class Hedge implements AttemptOwner {
     this.#onHeard = onHeard;
     this.#onEnd = onEnd;
     this.attempt = new Attempt(core, target, core.routes.reservation(target, plan.asker), this);
-    this.attempt.start();
+    this.attempt.start(plan.visit);
   }
 
   /** The request has been sent. */

@@ -12,6 +12,8 @@ import type { PeerLink } from '../links/peer-link.ts';
 import type { RouterCore } from '../router-core.ts';
 import type { Reservation } from './reservation.ts';
 import { wireOf, type Wire } from '../io/wire.ts';
+import type { Visit } from '../../../src/routing/entrance.ts';
+import { dynoWay, type DynoWay } from '../dynos/dyno-way.ts';
 
 /** Receives an attempt's events. An attempt can still fail after opening if the dyno's peer disappears. */
 export interface AttemptOwner {
@@ -44,6 +46,7 @@ export class Attempt implements Timed, Unanswered {
   #dynoLink: DynoLink | null = null;
   /** `new` and `kept` describe a connection to a local dyno that has not answered yet. */
   #local: 'none' | 'new' | 'kept' = 'none';
+  #way: DynoWay | null = null;
   #isEnded = false;
   #isGone = false;
   #stopConnecting: () => void = nothing;
@@ -63,12 +66,19 @@ export class Attempt implements Timed, Unanswered {
   }
 
   /** @param head without it, the request gets its own connection to a local dyno */
-  start(head: RequestHead | null = null): void {
+  start(visit: Visit, head: RequestHead | null = null): void {
     const { keepalives, links, routes, settings } = this.#core;
-    if (!this.isUpgrade && routes.table?.http2Dynos?.includes(this.target.dyno) === true)
+    const way = this.target.local ? dynoWay(this.#core, this.target, visit) : null;
+    if (way === 'no-such-port') return queueMicrotask(() => this.#fail('closed'));
+    this.#way = way;
+    if (
+      !this.isUpgrade &&
+      way?.isPlainMain !== false &&
+      routes.table?.http2Dynos?.includes(this.target.dyno) === true
+    )
       return this.#openStream();
     if (this.target.local) {
-      const pool = this.#core.pools.of(this.target.dyno);
+      const pool = way?.pool ?? this.#core.pools.of(this.target.dyno);
       const mayShare = head !== null && mayShareConnection(head, keepalives.ofDyno(this.target.dyno));
       this.isShared = mayShare && pool.isSharing(this.#startedAt);
       this.#dynoLink = this.isShared ? pool.take() : null;
@@ -163,13 +173,14 @@ export class Attempt implements Timed, Unanswered {
 
   #dialDyno(failure: Failure | null): void {
     const { pools, settings } = this.#core;
-    const pool = pools.of(this.target.dyno);
-    this.#stopConnecting = dialDyno(this.target, settings.connectMs, (result) => {
+    const pool = this.#way?.pool ?? pools.of(this.target.dyno);
+    const done = (result: Wire | Failure): void => {
       if (typeof result === 'string') return this.#fail(failure ?? result);
       this.#local = 'new';
       this.#dynoLink = pool.add(result, eventTime());
       this.#open(result);
-    });
+    };
+    this.#stopConnecting = this.#way?.dial(done) ?? dialDyno(this.target, settings.connectMs, done);
   }
 
   #open(wire: Wire): void {

@@ -161,7 +161,7 @@ export class Dispatch implements AttemptOwner {
     const reservation = this.#core.routes.reservation(target, this.#plan.asker);
     this.attempt = new Attempt(this.#core, target, reservation, this);
     this.attempt.isUpgrade = this.#head.upgrade !== null;
-    this.attempt.start(this.#head);
+    this.attempt.start(this.#plan.visit, this.#head);
   }
 
   #redial(attempt: Attempt): void {

@@ -4,6 +4,7 @@ import type { Failure } from './failures.ts';
 import type { Asker } from './loads.ts';
 import type { Awaited } from '../routes.ts';
 import type { RequestPolicy } from '../../../src/routing/request-policy.ts';
+import type { Visit } from '../../../src/routing/entrance.ts';
 
 /** What to do next with a request. */
 export type Step =
@@ -32,6 +33,7 @@ export type Outcome = {
  */
 export interface Plan {
   readonly asker: Asker;
+  readonly visit: Visit;
   /** Whether the request comes from another router. */
   readonly isRelay: boolean;
   readonly firstByteMs: number;

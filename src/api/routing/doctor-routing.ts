@@ -1,13 +1,14 @@
 import type { Problem } from '../../examination.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { FORMAT_WITH_WAYS_IN } from '../../ledger/format.ts';
+import { FORMAT_WITH_PRIVILEGES, FORMAT_WITH_WAYS_IN } from '../../ledger/format.ts';
 import { privateSuffixes } from '../../ledger/https/private-names.ts';
 import { hasBackDoor } from '../../ledger/traffic/decide-routing.ts';
 import { appOfRule, isGuarded } from '../../ledger/traffic/routing-rules.ts';
 import type { View } from '../../ledger/view.ts';
 import { liveApps } from '../app.ts';
 import { olderAgents, withDrainHint } from '../placement-rules.ts';
+import { isPortRule } from '../../ledger/traffic/web-ports-of.ts';
 
 const APPS_NAMED_MAX = 10;
 
@@ -24,6 +25,9 @@ export function routingProblems(
   const hasRules = apps.some(({ routing }) => routing.keys().some((key) => key !== 'keepalive'));
   return [
     ...(hasRules ? older('routing rules, and serves its own dynos without them').map(withDrainHint) : []),
+    ...(apps.some(({ routing }) => routing.keys().some(isPortRule))
+      ? olderAgents(view, statuses, 'rules for web ports', FORMAT_WITH_PRIVILEGES).map(withDrainHint)
+      : []),
     ...(view.safeguards.has('private-names')
       ? older('private names').map((problem): Problem => ({ ...problem, severity: 'warning' }))
       : exposedNames(view, apps, hostDomain)),

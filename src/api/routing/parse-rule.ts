@@ -1,12 +1,13 @@
 import { PlatformError } from '../../errors.ts';
 import { HOSTNAME_PATTERN } from '../../ledger/domains/decide-domain.ts';
 import { parseDuration } from '../../text/duration.ts';
+import { NO_TIMEOUT } from '../../ledger/traffic/image-timeouts.ts';
 
 /** Shown instead of a password. */
 export const HIDDEN = '(hidden)';
 
 const KEYS =
-  'allow, basic-auth:USER, forward-auth, auth-headers, exempt, timeout, idle, keepalive, redirect:DOMAIN, path:DOMAIN/PATH';
+  'allow, basic-auth:USER, forward-auth, auth-headers, exempt, timeout, idle, keepalive, redirect:DOMAIN, path:DOMAIN/PATH, protocol, https-port, port:PORT, allow:PORT';
 const SECONDS_MAX = 7 * 86_400;
 const LIST_MAX = 200;
 const PASSWORD_CHARS_MAX = 256;
@@ -22,7 +23,9 @@ export type RuleChecks = {
 
 /** Returns a rule's key as the ledger holds it. */
 export function parseRuleKey(key: string): string {
-  if (/^(?:allow|forward-auth|auth-headers|exempt|timeout|idle|keepalive)$/.test(key)) return key;
+  if (/^(?:allow|forward-auth|auth-headers|exempt|timeout|idle|keepalive|protocol|https-port)$/.test(key))
+    return key;
+  if (/^(?:port|allow):/.test(key)) return key.replace(/(?<=:).*/s, parsePort);
   const [, kind, name = ''] = /^(basic-auth|redirect|path)(?::(.*))?$/s.exec(key) ?? [];
   switch (kind) {
     case 'basic-auth':
@@ -79,10 +82,17 @@ export function parseRuleValue(key: string, value: string, checks: RuleChecks): 
       });
     case 'timeout':
     case 'idle': {
+      if (key === 'timeout' && value === 'none') return NO_TIMEOUT;
       const seconds = parseDuration(value) ?? 0;
       if (seconds > 0 && seconds <= SECONDS_MAX) return String(seconds);
       throw invalid(key, value, 'Use a time from 1s to 7d, such as 90s, 5m or 1h');
     }
+    case 'protocol':
+    case 'port':
+      if (/^(?:https?|auto)$/.test(value)) return value;
+      throw invalid('protocol', value, 'Use http, https or auto');
+    case 'https-port':
+      return parsePort(value);
     case 'keepalive':
       if (/^(?:safe|all|off)$/.test(value)) return value;
       throw invalid(key, value, 'Use safe, all or off');
@@ -114,6 +124,11 @@ export function parseAuthServer(value: string): URL | { readonly app: string; re
       hint: 'Examples: authelia/api/authz/forward-auth, http://192.168.1.5:9000/outpost.goauthentik.io/auth/caddy',
     },
   );
+}
+
+function parsePort(text: string): string {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= 65_535) return text;
+  throw invalid('port', text, 'Use a number from 1 to 65535');
 }
 
 function parseRedirect(value: string): string {

@@ -6,6 +6,7 @@ import type { View } from '../../ledger/view.ts';
 import { exactDuration } from '../../text/duration.ts';
 import { liveApps } from '../app.ts';
 import { HIDDEN } from './parse-rule.ts';
+import { NO_TIMEOUT } from '../../ledger/traffic/image-timeouts.ts';
 
 export type RoutingResource = {
   /** The rules that are set, as `PATCH` takes them. Passwords are hidden. */
@@ -42,6 +43,7 @@ export function routingResource(
 }
 
 function shownValue(view: View, key: string, value: string): string {
+  if (key === 'timeout' && value === NO_TIMEOUT) return 'none';
   if (key === 'timeout' || key === 'idle') return exactDuration(Number(value));
   if (key === 'keepalive' && value === STOPPED_REUSE) return 'off';
   const id = appOfRule(key, value);
@@ -50,8 +52,9 @@ function shownValue(view: View, key: string, value: string): string {
   return value.replace(id, other?.destroyed === false ? other.name : GONE_APP);
 }
 
-function notesOf(view: View, { name, routing, group }: App): readonly string[] {
+function notesOf(view: View, { name, routing, group, current, releases }: App): readonly string[] {
   const keys = [...routing.keys()];
+  const slug = current === null ? null : releases.get(current)?.slug;
   const hasLogin = keys.some((key) => /^(?:basic|forward)-auth/.test(key));
   const open = [...routing].flatMap(([key, value]) => {
     const id = key.startsWith('path:') ? appOfRule(key, value) : null;
@@ -66,6 +69,12 @@ function notesOf(view: View, { name, routing, group }: App): readonly string[] {
     ...(isGuarded(routing) && group !== null && group.services.length > 0
       ? [`Dynos of the group "${group.name}" reach ${name} by its service names, without these rules`]
       : []),
+    ...keys
+      .filter((key) => slug && slug.format !== 'image' && /^(?:port:|https-port)/.test(key))
+      .map((key) => `${key} has no effect, because ${name} does not run an image`),
+    ...keys
+      .filter((key) => key.startsWith('allow:') && !routing.has(key.replace('allow', 'port')))
+      .map((key) => `${key} has no effect without ${key.replace('allow', 'port')}`),
     ...(routing.has('exempt') && !hasLogin ? ['exempt has no effect without a login'] : []),
     ...(routing.has('auth-headers') && !routing.has('forward-auth')
       ? ['auth-headers has no effect without forward-auth']

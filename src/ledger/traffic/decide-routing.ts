@@ -10,6 +10,7 @@ import { headsOf } from '../register.ts';
 import type { View } from '../view.ts';
 import { domainOfRule, isGuarded, rulesOfKind } from './routing-rules.ts';
 import type { RuleChanges } from './traffic-types.ts';
+import { OTHER_PORTS_MAX, otherPorts } from './web-ports-of.ts';
 
 /** The router searches an app's rules for each of its requests. */
 const RULES_MAX = 500;
@@ -64,6 +65,8 @@ function mustFit(view: View, app: App, keys: readonly string[]): void {
   };
   if (routing.size > RULES_MAX)
     refuse(`an app can have ${RULES_MAX} rules`, 'Remove some with `kith routing:unset KEY -a APP`');
+  if (otherPorts(routing).length > OTHER_PORTS_MAX)
+    refuse(`an app can have ${OTHER_PORTS_MAX} more web ports`, `See \`kith routing -a ${name}\``);
   if (routing.has('forward-auth') && rulesOfKind(routing, 'basic-auth').length > 0)
     refuse('it would have both basic-auth and forward-auth', 'Set only one of them');
   if (hasBackDoor(app)) {

@@ -3,10 +3,12 @@
  *
  * | Key | Value |
  * |---|---|
- * | `allow`, `exempt`, `auth-headers` | A list with commas |
+ * | `allow`, `allow:PORT`, `exempt`, `auth-headers` | A list with commas |
  * | `basic-auth:USER` | The password's hash |
  * | `forward-auth` | A URL, or an app's id and a path |
  * | `timeout`, `idle` | Seconds |
+ * | `protocol`, `port:PORT` | `http`, `https` or `auto` |
+ * | `https-port` | A port |
  * | `keepalive` | `safe`, `all`, `off` or `STOPPED_REUSE` |
  * | `redirect:DOMAIN` | A hostname or a URL |
  * | `path:DOMAIN/PREFIX`, `path:/PREFIX` | An app's id |
@@ -15,6 +17,7 @@ import type { AppId } from '../../ids.ts';
 import type { AuthServer, Gate, Login, PathRule, RoutingRules } from './rule-types.ts';
 import type { RuleChanges } from './traffic-types.ts';
 import { STOPPED_REUSE } from './stopped-reuse.ts';
+import { webPortsOf } from './web-ports-of.ts';
 
 type Rules = ReadonlyMap<string, string>;
 
@@ -24,14 +27,18 @@ const NO_APP = '00000000-0000-0000-0000-000000000000';
 export function routingRules(rules: Rules): RoutingRules {
   const [timeout, idle] = [rules.get('timeout'), rules.get('idle')];
   const keepalive = rules.get('keepalive') === STOPPED_REUSE ? 'off' : rules.get('keepalive');
+  const ports = webPortsOf(rules);
+  const allowAt = rulesOfKind(rules, 'allow').map(([port, list]) => [port, list.split(',')] as const);
   const gate: Gate = {
     allow: rules.get('allow')?.split(',') ?? null,
+    ...(allowAt.length === 0 ? {} : { allowAt: Object.fromEntries(allowAt) }),
     login: loginOf(rules),
     redirects: rulesOfKind(rules, 'redirect').map(([domain, to]) => ({ domain, to })),
     paths: pathsOf(rules),
   };
   return {
-    ...(isGuarded(rules) || gate.redirects.length + gate.paths.length > 0 ? { gate } : {}),
+    ...(isGuarded(rules) || gate.redirects.length + gate.paths.length + allowAt.length > 0 ? { gate } : {}),
+    ...(ports === null ? {} : { ports }),
     ...(timeout === undefined ? {} : { timeoutMs: Number(timeout) * 1_000 }),
     ...(idle === undefined ? {} : { idleMs: Number(idle) * 1_000 }),
     ...(keepalive === 'all' || keepalive === 'off' ? { keepalive } : {}),

@@ -27,10 +27,24 @@ export type DomainRedirect = { readonly domain: string; readonly to: string };
 /** An empty `domain` stands for all hostnames of the app. */
 export type PathRule = { readonly domain: string; readonly prefix: string; readonly app: AppId };
 
+/** `auto` tries TLS, and then plain HTTP. */
+export type PortProtocol = 'http' | 'https' | 'auto';
+
+/** What the ports of a web dyno speak. */
+export type DynoPorts = {
+  readonly main: PortProtocol;
+  /** The TLS port for requests that arrive over HTTPS. */
+  readonly https: number | null;
+  /** The ports with the hostname `PORT-APP`. */
+  readonly others: Readonly<Record<number, PortProtocol>>;
+};
+
 /** The rules that decide whether a request reaches the app. */
 export type Gate = {
   /** Networks, and the words `home` and `dynos`. Null admits every address. */
   readonly allow: readonly string[] | null;
+  /** The networks of single ports. They apply in addition to `allow`. */
+  readonly allowAt?: Readonly<Record<string, readonly string[]>>;
   readonly login: Login | null;
   readonly redirects: readonly DomainRedirect[];
   /** Longest prefix first. */
@@ -40,6 +54,7 @@ export type Gate = {
 /** An app's routing rules. A field is absent while it has its default. */
 export type RoutingRules = {
   readonly gate?: Gate;
+  readonly ports?: DynoPorts;
   /** The longest wait for the response's first byte. */
   readonly timeoutMs?: number;
   /** The longest pause in a request, a response or a WebSocket. */

@@ -18,6 +18,7 @@ import { checkChanges, configChanges, containerChanges, nameChanges } from './se
 import { planStorage } from './storage.ts';
 import { volumeChanges } from './volume-changes.ts';
 import { stopApp } from './wait.ts';
+import { portChanges } from './port-changes.ts';
 
 export type ServiceChanges = {
   readonly service: ServicePlan;
@@ -87,7 +88,13 @@ export async function comparePlan(
     const needed = all.filter((other) =>
       service.needs.some((need) => need.service === other.service.service),
     );
-    all.push(await compareService({ ...comparison, service: await withSealedWords(comparison) }, needed));
+    all.push(
+      await compareService(
+        { ...comparison, service: await withSealedWords(comparison) },
+        needed,
+        plan.isLegacy,
+      ),
+    );
     demands.push(...(await demandsOf(comparison)));
   }
   if (options.isRepeated !== true) for (const text of fitWarnings(demands, peers)) context.screen.warn(text);
@@ -101,31 +108,39 @@ export function stepsOf({ early, late }: ServiceChanges): readonly string[] {
 async function compareService(
   comparison: Comparison,
   needed: readonly ServiceChanges[],
+  isLegacy: boolean,
 ): Promise<ServiceChanges> {
   const { context, service, marker, formation, config, options, isNew } = comparison;
   const depth = Math.max(0, ...needed.map((other) => other.depth + 1));
   const volumes = volumeChanges(comparison);
   const { changes: fills, sources } = await fillChanges(comparison);
   const privileges = await privilegeChanges(comparison);
+  const ports = await portChanges(comparison, isLegacy);
   // A dyno must never run with only some of its volumes or settings.
   const mustStop =
-    (volumes.length > 0 || privileges.length > 0 || service.runsOnce || service.type !== marker.type) &&
+    (volumes.length > 0 ||
+      ports.mustStop ||
+      privileges.length > 0 ||
+      service.runsOnce ||
+      service.type !== marker.type) &&
     formation.some(({ quantity }) => quantity > 0);
   const early = [
     ...changeIf(isNew, 'create the app', () => createOwnApp(context.api, service.app, marker)),
     ...(await nameChanges(comparison)),
     ...fills,
+    ...ports.early,
   ];
   const late = [
     ...changeIf(mustStop, 'stop its dynos', () => stopApp(context, service.app)),
     ...(await formerTypeChanges(comparison)),
+    ...ports.late,
     ...unpinChanges(comparison),
     ...volumes,
     ...privileges,
     ...newArgChanges(comparison),
     ...(await containerChanges(comparison)),
     ...(await checkChanges(comparison)),
-    ...configChanges(comparison, { depth, sources }),
+    ...configChanges(comparison, { ...ports.record, depth, sources }),
     ...(await deployChanges(comparison)),
     ...oldArgChanges(comparison),
   ];

@@ -49,6 +49,8 @@ const marker = z.object({
   /** What each of the app's volumes stands for, by name. */
   sources: z.record(z.string(), volumeRecord).default({}),
   images: names,
+  published: z.array(z.string()).optional(),
+  rules: z.record(z.string(), z.string()).optional(),
   check: z.string().nullable().default(null),
   pinned: z.boolean().default(false),
   /** Changes with the container and its mounts, so that such a change has a release to wait for. */

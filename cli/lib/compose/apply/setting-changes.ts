@@ -90,7 +90,7 @@ export async function checkChanges(comparison: Comparison): Promise<readonly Cha
 /** Also writes the marker, so it must follow every step that removes what the old marker lists. */
 export function configChanges(
   comparison: Comparison,
-  found: Pick<Marker, 'depth' | 'sources'>,
+  found: Pick<Marker, 'depth' | 'sources' | 'published' | 'rules'>,
 ): readonly Change[] {
   const { context, path, service, marker, config, options } = comparison;
   const isEdited = (key: string): boolean =>

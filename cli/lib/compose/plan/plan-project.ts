@@ -112,7 +112,11 @@ function planService(
 ): ServicePlan {
   const app = appNameOf(planning.project.name, name, field);
   const runsOnce = field.get('x-kith').get('once').flag() === true || others.awaited.has(name);
-  const { http, type, ports } = planPorts(field, { app, runsOnce }, planning);
+  const { http, type, ports, published, rules } = planPorts(
+    field,
+    { service: name, app, runsOnce },
+    planning,
+  );
   const privileges = planPrivileges(name, field, planning);
   const clear: Omit<ServicePlan, 'sealed'> = {
     service: name,
@@ -129,6 +133,8 @@ function planService(
     tmpfs: tmpfsPaths(field),
     names,
     ports,
+    published,
+    rules,
     check: planCheck(field.get('healthcheck')),
     needs: dependenciesOf(field),
   };

@@ -5,6 +5,7 @@ import type { ConfigVars } from '../../config-vars.ts';
 import type { Field } from '../file/field.ts';
 import type { Project } from '../file/project.ts';
 import type { Privilege } from '../../../../src/ledger/containers/privileges.ts';
+import type { PortRange } from '../../../../src/ledger/published-ports/published-types.ts';
 
 /** A part of the file that Kith ignores or handles differently. A blocking one stops `compose:up`. */
 export type Note = { readonly at: string; readonly text: string; readonly blocks: boolean };
@@ -51,6 +52,9 @@ export type Store = Pick<VolumePlan, 'key' | 'name' | 'source' | 'seed'> & {
   readonly inner: readonly { readonly key: string; readonly at: string }[];
 };
 
+/** `hasUrl`: the router serves the port too. */
+export type PublishedPlan = PortRange & { readonly inside: number; readonly hasUrl: boolean };
+
 export type BuildSource = {
   readonly tag: 'build';
   readonly context: string;
@@ -86,6 +90,10 @@ export type ServicePlan = {
   readonly tmpfs: readonly string[];
   readonly names: readonly string[];
   readonly ports: readonly number[];
+  /** Those with consent. */
+  readonly published: readonly PublishedPlan[];
+  /** Routing rules. */
+  readonly rules: Readonly<Record<string, string>>;
   readonly check: (CheckFields & { readonly enabled?: false }) | null;
   /** The fields whose words refer to the config vars in `args`. Null if no variable is filled into them. */
   readonly sealed:
