@@ -4,6 +4,7 @@ import { allAlive, doctorSays, lostDeploys, settle, verifyReleases } from './net
 import type { Answer } from './netlab/askers.ts';
 import { DATABASE_ROUNDS, playDatabases } from './netlab/databases/play.ts';
 import { FILES_ROUNDS, playFiles } from './netlab/files/play.ts';
+import { HOMELAB_ROUNDS, playHomelab } from './netlab/homelab/play.ts';
 import { findRounds } from './netlab/share-rounds.ts';
 import { Lab } from './netlab/lab.ts';
 import { ADDRESS_ROUNDS } from './netlab/rounds/addresses.ts';
@@ -27,6 +28,7 @@ import type { Round, Rounds } from './netlab/rounds/round.ts';
  *
  * Database rounds run only by name, or by the start of their names: `npm run netlab -- pg redis-two --labs 3`. They
  * also require PostgreSQL or Redis. The `files` rounds run likewise, and require Python, curl, restic and xfsprogs.
+ * The `homelab` rounds require Docker with the stack, and the programs that `netlab/homelab/programs` names.
  */
 const ROUNDS: Rounds = {
   ...LINK_ROUNDS,
@@ -42,7 +44,7 @@ const ROUNDS: Rounds = {
   ...PUSH_ROUNDS,
   ...RESTART_ROUNDS,
 };
-const DATA_ROUNDS = [...DATABASE_ROUNDS, ...FILES_ROUNDS];
+const DATA_ROUNDS = [...DATABASE_ROUNDS, ...FILES_ROUNDS, ...HOMELAB_ROUNDS];
 const SETTLE_MS = 90_000;
 /** How long `kith doctor` may keep reporting recent events, such as crashes. */
 const DOCTOR_MS = 60_000;
@@ -70,7 +72,7 @@ if (values.list) {
     process.stdout.write(`${name.padEnd(24)} ${round.about} (${hosts} hosts)\n`);
 } else if (unknown.length > 0) {
   process.stderr.write(
-    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis, files. See --list\n`,
+    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis, files, homelab. See --list\n`,
   );
   process.exitCode = 2;
 } else if (!/^[1-9]\d*$/.test(values.labs)) {
@@ -87,11 +89,15 @@ if (values.list) {
 async function playNamedData(): Promise<number> {
   const databases = positionals.flatMap((word) => findRounds(DATABASE_ROUNDS, word));
   const files = positionals.flatMap((word) => findRounds(FILES_ROUNDS, word));
-  const count = databases.length + files.length;
+  const programs = positionals.flatMap((word) => findRounds(HOMELAB_ROUNDS, word));
+  const count = databases.length + files.length + programs.length;
   if (count === 0) return 0;
   const options = { seed: Number(values.seed), labs: Number(values.labs), logs: values.logs };
   process.stdout.write(`Seed ${options.seed}, ${count} rounds\n`);
-  const failed = (await playDatabases(databases, options)) + (await playFiles(files, options));
+  const failed =
+    (await playDatabases(databases, options)) +
+    (await playFiles(files, options)) +
+    (await playHomelab(programs, options));
   process.stdout.write(`${count - failed} passed, ${failed} failed\n`);
   return failed === 0 ? 0 : 1;
 }

@@ -5,6 +5,7 @@ import { AgentProcess } from '../lib/agent-process.ts';
 import { hostProcesses, killHost } from '../lib/host-processes.ts';
 import { kith, must } from '../lib/kith.ts';
 import { askApi } from '../lib/peer-api.ts';
+import { LabEngine } from './engine.ts';
 import { dynoOf, partOf, type HostPart } from './process-parts.ts';
 
 const PORTS = ['--host', '::', '--http', '8001', '--api', '5001', '--mesh', '6001'];
@@ -15,28 +16,43 @@ export class LabHost {
   readonly name: string;
   readonly dir: string;
   readonly network: string;
+  /** Null under the process runtime. */
+  readonly engine: LabEngine | null;
   /** The running agent started from an old backup. */
   isRestored = false;
   readonly #env: Readonly<Record<string, string>>;
   #agent: AgentProcess | null = null;
 
-  constructor(index: number, root: string, network: string, env: Readonly<Record<string, string>> = {}) {
+  constructor(
+    index: number,
+    root: string,
+    network: string,
+    env: Readonly<Record<string, string>> = {},
+    hasDocker: boolean = false,
+  ) {
     this.#env = env;
     this.index = index;
     this.name = `host${index + 1}`;
     this.dir = join(root, this.name);
     this.network = network;
+    this.engine = hasDocker ? new LabEngine(join(root, `docker${index + 1}`), network) : null;
   }
 
   /** Starts the agent and waits until it is ready. */
   async start(args: readonly string[] = [], env: Readonly<Record<string, string>> = {}): Promise<void> {
     this.isRestored = false;
+    const { engine } = this;
+    await engine?.boot();
+    const runtime = engine
+      ? { KITH_RUNTIME: 'docker', DOCKER_HOST: engine.host }
+      : { KITH_RUNTIME: 'process' };
     this.#agent = await AgentProcess.start({
       dir: this.dir,
       name: this.name,
       network: this.network,
       args: [...PORTS, ...args],
-      env: { KITH_RUNTIME: 'process', ...this.#env, ...env },
+      env: { ...runtime, ...this.#env, ...env },
+      ...(engine && { program: engine.launcher }),
     });
   }
 
@@ -48,6 +64,7 @@ export class LabHost {
   /** Kills all of the host's processes at once, as a power cut would. */
   powerOff(): void {
     killHost(this.dir);
+    this.engine?.powerOff();
   }
 
   /** Sends a signal to the agent, router or keeper, or by default to all of the host's processes. */

@@ -18,6 +18,8 @@ export type LabOptions = {
   readonly seed: number;
   /** Whether the last host, or each, keeps its data on a `SmallDisk`. */
   readonly hasDisk: boolean | 'each';
+  /** Each host has a Docker Engine of its own. */
+  readonly hasDocker?: true;
   /** Settings for all agents. */
   readonly env?: Readonly<Record<string, string>>;
   /** Only the agents run, without apps, requests or writes. */
@@ -36,11 +38,11 @@ export class Lab implements AsyncDisposable {
   readonly disks: Map<LabHost, SmallDisk> = new Map();
   #random: number;
 
-  private constructor(network: LabNetwork, { hosts, seed, env }: LabOptions) {
+  private constructor(network: LabNetwork, { hosts, seed, env, hasDocker }: LabOptions) {
     this.network = network;
     this.hosts = Array.from(
       { length: hosts },
-      (_, index) => new LabHost(index, this.dir, network.namespace(index), env),
+      (_, index) => new LabHost(index, this.dir, network.namespace(index), env, hasDocker),
     );
     this.writers = new Writers(this.hosts, seed, join(this.dir, 'source'));
     this.#random = seed;
@@ -136,6 +138,7 @@ export class Lab implements AsyncDisposable {
     await this.writers[Symbol.asyncDispose]();
     await this.askers[Symbol.asyncDispose]();
     for (const host of this.hosts) host.powerOff();
+    for (const { engine } of this.hosts) await engine?.removeCgroups();
     for (const disk of this.disks.values()) await disk[Symbol.asyncDispose]();
     await this.network[Symbol.asyncDispose]();
     rmSync(this.dir, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 });

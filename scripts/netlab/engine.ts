@@ -1,0 +1,76 @@
+import { spawn } from 'node:child_process';
+import { globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { DEFAULT_STACK } from '../../src/stacks.ts';
+import { inNetwork, KITH } from '../lib/agent-process.ts';
+import { killHost } from '../lib/host-processes.ts';
+import { must, run } from '../lib/kith.ts';
+import { until } from './until.ts';
+
+const LOAD_MS = 900_000;
+const BOOT = `
+  cd "$0" && exec >>log 2>&1
+  mount --make-rshared /
+  printf 'version = 2\\ndisabled_plugins = ["io.containerd.grpc.v1.cri"]\\n' >containerd.toml
+  containerd --config containerd.toml --root "$0/containerd" --state "$0/run/state" --address "$0/run/containerd.sock" &
+  dockerd --data-root "$0/data" --exec-root "$0/run/exec" --pidfile "$0/run/pid" --containerd "$0/run/containerd.sock" \\
+    -H "unix://$0/run/docker.sock" --exec-opt native.cgroupdriver=cgroupfs --cgroup-parent "/$1" &
+  wait`;
+
+/** The Docker Engine of one lab host. It shares a mount namespace with the host's agent, which ends with a power cut. */
+export class LabEngine {
+  readonly host: string;
+  /** Starts Kith in the Engine's mount namespace. */
+  readonly launcher: string;
+  readonly #dir: string;
+  readonly #network: string;
+  readonly #cgroup: string;
+  #mounts: string | null = null;
+
+  constructor(dir: string, network: string) {
+    this.host = `unix://${dir}/run/docker.sock`;
+    this.launcher = join(dir, 'kith');
+    this.#dir = dir;
+    this.#network = network;
+    this.#cgroup = `${basename(dirname(dir))}-${basename(dir)}`;
+  }
+
+  /** Does nothing if the Engine runs. The stack comes from the real host's Engine. */
+  async boot(): Promise<void> {
+    if (this.#mounts !== null) return;
+    rmSync(join(this.#dir, 'run'), { recursive: true, force: true });
+    mkdirSync(join(this.#dir, 'run'), { recursive: true });
+    const [command, ...front] = inNetwork(this.#network, 'unshare');
+    const child = spawn(command, [...front, '--mount', 'sh', '-c', BOOT, this.#dir, this.#cgroup], {
+      stdio: 'ignore',
+    });
+    this.#mounts = `--mount=/proc/${child.pid}/ns/mnt`;
+    writeFileSync(this.launcher, `#!/bin/sh\nexec nsenter ${this.#mounts} '${KITH}' "$@"\n`, { mode: 0o755 });
+    await until('the Docker Engine', () => this.docker('version'), 500);
+    const load = 'docker -H "$0" inspect "$1" || docker save "$1" | docker -H "$0" load';
+    must(await run('sh', ['-c', load, this.host, DEFAULT_STACK.image], { withinMs: LOAD_MS }));
+  }
+
+  async docker(...args: readonly string[]): Promise<string> {
+    return must(await run('docker', ['-H', this.host, ...args])).stdout.trim();
+  }
+
+  /** Runs a program, such as `mount`, that only this host should notice. */
+  async inside(...command: readonly string[]): Promise<void> {
+    if (this.#mounts === null) throw new Error('The host is off');
+    must(await run('nsenter', [this.#mounts, ...command]));
+  }
+
+  powerOff(): void {
+    this.#mounts = null;
+    // With cgroup v1, a paused process cannot die.
+    for (const file of globSync(`/sys/fs/cgroup/freezer/${this.#cgroup}/*/freezer.state`))
+      writeFileSync(file, 'THAWED');
+    killHost(this.#dir);
+  }
+
+  async removeCgroups(): Promise<void> {
+    const folders = globSync(`/sys/fs/cgroup/{,*/}${this.#cgroup}`);
+    if (folders.length > 0) await run('find', [...folders, '-type', 'd', '-delete']);
+  }
+}
