@@ -1,6 +1,7 @@
 import { defineCommand } from '../lib/line/command.ts';
 import type { ConfigVars } from '../lib/config-vars.ts';
 import { shellLine } from '../lib/env-file.ts';
+import { storedName } from '../../src/settings/dotted-names.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -9,7 +10,8 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags } = context;
     const vars = await api.get<ConfigVars>(await context.appPath('/config-vars'));
-    const valueOf = (key: string): string | null => (Object.hasOwn(vars, key) ? (vars[key] ?? '') : null);
+    const valueOf = (key: string): string | null =>
+      Object.hasOwn(vars, storedName(key)) ? (vars[storedName(key)] ?? '') : null;
     const keys = [args.key, ...args.more];
     if (screen.isJson) {
       const all = Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
@@ -17,7 +19,7 @@ export default defineCommand({
     }
     for (const key of keys) {
       const value = valueOf(key) ?? '';
-      screen.raw(flags.shell ? shellLine(key, value) : value);
+      screen.raw(flags.shell ? shellLine(storedName(key), value) : value);
     }
   },
 });

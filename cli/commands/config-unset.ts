@@ -1,6 +1,7 @@
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { patchConfig } from '../lib/config-vars.ts';
+import { storedName } from '../../src/settings/dotted-names.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -13,7 +14,7 @@ export default defineCommand({
     }
     const vars = await patchConfig(
       context,
-      Object.fromEntries(args.keys.map((key) => [key, null])),
+      Object.fromEntries(args.keys.map((key) => [storedName(key), null])),
       'Unsetting',
     );
     if (screen.isJson) screen.json(vars);

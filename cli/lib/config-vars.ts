@@ -4,6 +4,7 @@ import { noteChange } from './config-notes.ts';
 import { UsageError } from './line/cli-error.ts';
 import type { Context } from './line/context.ts';
 import { newestReleases } from './releases.ts';
+import { isDotted, realName, storedName, withRealNames } from '../../src/settings/dotted-names.ts';
 
 export type ConfigVars = Readonly<Record<string, string>>;
 
@@ -22,7 +23,7 @@ export async function patchConfig(
   if (fault !== null) throw new UsageError(fault.message, fault.hint);
   const app = await context.app();
   const appPath = await context.appPath();
-  const names = Object.keys(patch).join(', ');
+  const names = Object.keys(patch).map(realName).join(', ');
   const { vars, made } = await screen.progress(
     `${verb} ${names} and restarting ${screen.app(app)}`,
     async () => ({
@@ -38,6 +39,8 @@ export async function patchConfig(
   }
   if (made?.canary !== undefined)
     screen.warn('Only the canary has this change until you run `kith ps:canary --promote -a APP`');
+  if (verb === 'Setting' && Object.keys(patch).some(isDotted))
+    screen.note('Names with dots or dashes reach only dynos that run an image');
   await noteChange(context, patch);
   return vars;
 }
@@ -47,7 +50,7 @@ export function parsePairs(words: readonly string[], hint: string): ConfigVars {
   const pairs = words.map((word): [string, string] => {
     const equals = word.indexOf('=');
     if (equals < 1) throw new UsageError(`Expected KEY=value, got "${word}"`, hint);
-    const key = word.slice(0, equals);
+    const key = storedName(word.slice(0, equals));
     if (!CONFIG_KEY_PATTERN.test(key)) {
       throw new UsageError(
         `"${key}" is not a valid config var name`,
@@ -60,7 +63,8 @@ export function parsePairs(words: readonly string[], hint: string): ConfigVars {
 }
 
 /** Prints aligned `KEY: value` lines. */
-export function showVars(context: Context, vars: ConfigVars): void {
+export function showVars(context: Context, stored: ConfigVars): void {
+  const vars = withRealNames(stored);
   const { screen } = context;
   const width = Math.max(0, ...Object.keys(vars).map((key) => key.length)) + 1;
   for (const [key, value] of Object.entries(vars)) {

@@ -7,6 +7,7 @@ import { systemMounts } from './privilege-keys.ts';
 import { DYNO_USER, portOfProcess, processService, type Process, settingsOf } from './process-service.ts';
 import type { ExportedApp } from './read-app.ts';
 import type { SavedDatabase, SavedFile } from './save-data.ts';
+import { realName } from '../../../src/settings/dotted-names.ts';
 
 export type Project = {
   readonly app: ExportedApp;
@@ -102,7 +103,7 @@ export function configOf({ app, commit, databases, processes }: Project): Config
     ...Object.fromEntries([
       ...Object.entries(app.config)
         .filter(([key]) => !isArg(key))
-        .map(([key, value]) => [key, move(value)]),
+        .map(([key, value]) => [realName(key), move(value)]),
       ...platform,
     ]),
     HEROKU_RELEASE_CREATED_AT: app.release.created_at,

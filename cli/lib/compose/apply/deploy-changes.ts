@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { createGzip } from 'node:zlib';
 import type { BuildResource } from '../../../../src/api/build.ts';
@@ -13,6 +14,9 @@ import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 import { digestEntries, listFolder, textEntry, withArchive, type Entry } from './folder-archive.ts';
 import { hostOf } from './hosts.ts';
 import { unlistedVolumes } from './image-volumes.ts';
+import { shownUrl } from '../../../../src/names/secret-url.ts';
+import type { GitSource } from '../plan/git-source.ts';
+import { withGitContext } from './git-context.ts';
 
 const CONTEXT_MIB_MAX = 1_024;
 const DOCKERFILE = 'context/.kith.Dockerfile';
@@ -20,6 +24,7 @@ const DOCKERFILE = 'context/.kith.Dockerfile';
 /** A first deploy starts no dyno, because size and devices can be set only afterwards. */
 export function deployChanges(comparison: Comparison): Promise<readonly Change[]> {
   const { source } = comparison.service;
+  if (source.tag === 'git') return gitChanges(comparison, source);
   return source.tag === 'build'
     ? buildChanges(comparison, source)
     : imageChanges(comparison, source.image, source.pullsAlways);
@@ -87,21 +92,48 @@ function architectureOf(comparison: Comparison): { readonly architecture?: 'arm6
 }
 
 async function buildChanges(comparison: Comparison, source: BuildSource): Promise<readonly Change[]> {
-  const { context, path, service, isNew } = comparison;
+  const { service, isNew } = comparison;
   const entries = buildEntries(service, source);
   const version = await digestEntries(entries);
-  return changeIf(isNew || !(await runsVersion(comparison, version)), `build ${source.context}`, async () => {
-    const url = await withArchive(entries, createGzip(), (file) => uploadSource(context, file));
-    await deploySource(context, path, { url, version });
-  });
+  return changeIf(isNew || !(await runsVersion(comparison, version)), `build ${source.context}`, () =>
+    build(comparison, entries, version),
+  );
 }
 
+/** Like an image's tag, a branch is followed only with `--pull`. The version's first half stands for the settings. */
+async function gitChanges(comparison: Comparison, source: GitSource): Promise<readonly Change[]> {
+  const { service, isNew, options } = comparison;
+  const url = shownUrl(source.url);
+  const start = hash('sha256', JSON.stringify([{ ...source, url }, service.type, service.command])).slice(
+    0,
+    20,
+  );
+  const versionAt = (commit: string): string => start + commit.slice(0, 20);
+  const wanted =
+    options.pulls === true && !isNew ? await withGitContext(source, (_, commit) => versionAt(commit)) : start;
+  return changeIf(isNew || !(await runsVersion(comparison, wanted)), `build ${url}`, () =>
+    withGitContext(source, (local, commit) =>
+      build(comparison, buildEntries(service, local), versionAt(commit)),
+    ),
+  );
+}
+
+async function build(
+  { context, path }: Comparison,
+  entries: readonly Entry[],
+  version: string,
+): Promise<void> {
+  const url = await withArchive(entries, createGzip(), (file) => uploadSource(context, file));
+  await deploySource(context, path, { url, version });
+}
+
+/** Also takes the start of a version. */
 async function runsVersion({ context: { api }, path }: Comparison, version: string): Promise<boolean> {
   const [release] = await newestReleases(api, path, 1);
   const builds = await api.get<readonly BuildResource[]>(`${path}/builds`);
   return builds.some(
     ({ slug, source_blob }) =>
-      slug !== null && slug.id === release?.slug?.id && source_blob.version === version,
+      slug !== null && slug.id === release?.slug?.id && source_blob.version?.startsWith(version) === true,
   );
 }
 

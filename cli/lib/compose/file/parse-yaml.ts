@@ -23,11 +23,10 @@ export function parseYaml(text: string, file: string): readonly Document[] {
   let first: YAMLError | undefined;
   let lines: string | null = written;
   for (let repairs = 0; lines !== null && repairs <= repairsMax; repairs += 1) {
-    const documents = parse(lines);
+    const parsed: string = lines;
+    const documents = parse(parsed);
     const error =
-      documents
-        .flatMap(({ errors }) => errors)
-        .find(({ message }) => !message.startsWith('Comments must be separated')) ??
+      documents.flatMap(({ errors }) => errors).find((each) => !isTolerated(each, parsed)) ??
       documents.values().map(repeatedKey).find(Boolean);
     if (error === undefined) return documents;
     first ??= error;
@@ -39,6 +38,12 @@ export function parseYaml(text: string, file: string): readonly Document[] {
   const quote = /^Missing closing (.)quote/.exec(first?.message ?? '')?.[1];
   const line = (quote === undefined ? before : before.slice(0, before.lastIndexOf(quote))).split('\n').length;
   throw new UsageError(`Cannot read line ${line} of ${file}: ${first?.message}`);
+}
+
+function isTolerated({ code, message, pos: [offset] }: YAMLError, text: string): boolean {
+  // yq writes merge keys with their tag.
+  if (code === 'NON_STRING_KEY') return /^!!merge +(["']?)<<\1 *:/.test(text.slice(offset));
+  return message.startsWith('Comments must be separated');
 }
 
 function parse(text: string): readonly Document[] {

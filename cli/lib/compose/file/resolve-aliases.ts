@@ -5,6 +5,7 @@ import { mustBeShallow, type Budget } from './budget.ts';
 import type { Tree } from './tree.ts';
 
 export const TAGS = ['!reset', '!override'];
+const MERGE_TAG = 'tag:yaml.org,2002:merge';
 const NULL = /^(?:~|null|Null|NULL|)$/;
 
 /**
@@ -54,7 +55,8 @@ export function resolveAliases(document: Document, file: string, budget: Budget)
       const key = convert(pair.key, 'a key', depth + 1) ?? '';
       if (typeof key !== 'string') throw refuse('a key is not text');
       const value = convert(pair.value, key, depth + 1);
-      if (key === '<<' && isScalar(pair.key) && pair.key.type === 'PLAIN') mergeInto(map, value);
+      if (key === '<<' && isScalar(pair.key) && (pair.key.type === 'PLAIN' || pair.key.tag === MERGE_TAG))
+        mergeInto(map, value);
       else map.set(key, value);
     }
     return Object.fromEntries(map);

@@ -1,5 +1,6 @@
 import type { Field } from '../file/field.ts';
 import type { Planning } from './plan-types.ts';
+import { kithKeyReason } from './kith-keys.ts';
 
 /** Why Kith ignores a key, by the end of its path. */
 const REASONS: readonly (readonly [RegExp, string])[] = [
@@ -30,7 +31,7 @@ export function noteUnread({ root, note }: Planning): void {
   for (const field of root.unread()) {
     if (field.value === null) continue;
     const [, reason = 'Kith has no equivalent'] = REASONS.find(([pattern]) => pattern.test(field.at)) ?? [];
-    note(field, `Ignored. ${reason}`);
+    note(field, `Ignored. ${kithKeyReason(field) ?? reason}`);
   }
 }
 

@@ -6,6 +6,7 @@ import type { Field } from '../file/field.ts';
 import { variablesOf } from '../file/load-files.ts';
 import { readLocalText } from '../file/read-local.ts';
 import type { Planning } from './plan-types.ts';
+import { storedName } from '../../../../src/settings/dotted-names.ts';
 
 /** `environment` wins over `env_file`, and a later file over an earlier one. */
 export function planConfig(service: Field, planning: Planning): ConfigVars {
@@ -25,16 +26,19 @@ export function planConfig(service: Field, planning: Planning): ConfigVars {
   for (const [key] of environment.entries()) vars.delete(key);
   for (const [key, value] of given) vars.set(key, value);
   for (const key of vars.keys()) {
-    if (CONFIG_KEY_PATTERN.test(key) && !key.startsWith('KITH_COMPOSE')) continue;
+    const stored = planning.isLegacy ? key : storedName(key);
+    if (CONFIG_KEY_PATTERN.test(stored) && !key.startsWith('KITH_COMPOSE')) continue;
     vars.delete(key);
     // A mistyped `KEY:value` may hold a secret.
     const shown = key.replace(/[^\w.-].*/s, '…');
     planning.note(
       environment,
-      `"${shown}" is not set. Names have only letters, digits and _, and KITH_COMPOSE is reserved`,
+      stored === storedName(key)
+        ? `"${shown}" is not set. Names have only letters, digits, dots, dashes and _, and KITH_COMPOSE is reserved`
+        : `"${shown}" is not set, because the project or an agent is older than such names. Set it with \`kith config:set KEY=value -a APP\``,
     );
   }
-  return Object.fromEntries(vars);
+  return Object.fromEntries([...vars].map(([key, value]) => [storedName(key), value]));
 }
 
 /** Reads pairs in which a key without a value takes the project's variable, if there is one. */

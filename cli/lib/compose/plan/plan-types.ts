@@ -6,6 +6,7 @@ import type { Field } from '../file/field.ts';
 import type { Project } from '../file/project.ts';
 import type { Privilege } from '../../../../src/ledger/containers/privileges.ts';
 import type { PortRange } from '../../../../src/ledger/published-ports/published-types.ts';
+import type { GitSource } from './git-source.ts';
 
 /** A part of the file that Kith ignores or handles differently. A blocking one stops `compose:up`. */
 export type Note = { readonly at: string; readonly text: string; readonly blocks: boolean };
@@ -66,7 +67,8 @@ export type BuildSource = {
 
 export type Source =
   | { readonly tag: 'image'; readonly image: string; readonly pullsAlways: boolean }
-  | BuildSource;
+  | BuildSource
+  | GitSource;
 
 export type ServicePlan = {
   readonly service: string;

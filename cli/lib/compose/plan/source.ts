@@ -2,11 +2,12 @@ import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { PlatformError } from '../../../../src/errors.ts';
 import { parseImageName } from '../../../../src/names/image-name.ts';
-import type { Field } from '../file/field.ts';
+import { Field } from '../file/field.ts';
 import { variablesOf } from '../file/load-files.ts';
 import { readLocalText } from '../file/read-local.ts';
 import { inherited } from './environment.ts';
 import type { BuildSource, Planning, Source } from './plan-types.ts';
+import { planGitSource, type Recipe } from './git-source.ts';
 
 const STAGE = /^[ \t]*FROM[ \t]+(?:--\S+[ \t]+)*\S+(?:[ \t]+AS[ \t]+(\S+))?[ \t\r]*$/gim;
 
@@ -41,20 +42,28 @@ function imageName(field: Field): string {
   }
 }
 
-function planBuild(service: Field, planning: Planning): BuildSource {
+function planBuild(service: Field, planning: Planning): Source {
   const build = service.get('build');
   const context = build.get('context').text() ?? planning.project.dir;
-  if (!isAbsolute(context))
-    throw build.invalid('Kith builds only local folders', 'Clone the repository, and use its path');
-  const path = resolve(context, build.get('dockerfile').text() ?? 'Dockerfile');
-  const text = build.get('dockerfile_inline').text() ?? readLocalText(path);
+  const recipe: Recipe = {
+    file: build.get('dockerfile').text() ?? 'Dockerfile',
+    inline: build.get('dockerfile_inline').text(),
+    target: { at: build.get('target').at, value: build.get('target').text() },
+    args: Object.fromEntries(inherited(build.get('args'), variablesOf(service, planning.project))),
+  };
+  return isAbsolute(context) ? readContext(context, recipe) : planGitSource(build.get('context'), recipe);
+}
+
+export function readContext(context: string, { file, inline, target, args }: Recipe): BuildSource {
+  const path = resolve(context, file);
+  const text = inline ?? readLocalText(path);
   const ignoreFile = [`${path}.dockerignore`, resolve(context, '.dockerignore')].find(existsSync);
   return {
     tag: 'build',
     context,
-    dockerfile: upToStage(text, build.get('target')),
+    dockerfile: upToStage(text, new Field(target.value, target.at)),
     dockerignore: ignoreFile === undefined ? '' : readLocalText(ignoreFile),
-    args: Object.fromEntries(inherited(build.get('args'), variablesOf(service, planning.project))),
+    args,
   };
 }
 

@@ -1,0 +1,58 @@
+import { execFileSync } from 'node:child_process';
+import { readdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { assert, expect, test } from 'vitest';
+import { withGitContext } from '../../cli/lib/compose/apply/git-context.ts';
+import { CONFIG_KEY_PATTERN } from '../../src/ids.ts';
+import { realName, withRealNames } from '../../src/settings/dotted-names.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
+import { writeFiles } from './folder.ts';
+import { plan } from './plan.ts';
+
+const one = (keys: object): string => JSON.stringify({ services: { box: { image: 'nginx', ...keys } } });
+
+test.each(['!!merge <<', '!!merge "<<"'])('merges at the key %s', async (key) => {
+  const { services } = await plan(
+    `x-a: &a { image: nginx, user: a }\nservices:\n  box:\n    user: b\n    ${key}: *a`,
+  );
+  expect(services).toMatchObject([{ source: { tag: 'image' }, settings: { user: 'b' } }]);
+});
+
+test.each([
+  ['httpPort', 'Did you mean http_port?'],
+  ['timeout', 'Did you mean boot_timeout?'],
+  ['colour', 'Available keys: app, '],
+])('warns of x-kith.%s', async (key, text) => {
+  const { notes } = await plan(one({ 'x-kith': { [key]: 1 } }));
+  expect(notes).toMatchObject([{ text: expect.stringContaining(text), blocks: false }]);
+});
+
+test('escapes dotted names in new projects, and skips them in older ones', async () => {
+  const environment = { 'a.b': '1', 'a-b': '2', 'a_2Eb.c[0]': '3', a_2Eb: '4' };
+  const config = (await plan(one({ environment }), {}, { isLegacy: false })).services[0]?.config ?? {};
+  for (const key of Object.keys(config)) expect(key).toMatch(CONFIG_KEY_PATTERN);
+  expect(withRealNames(config)).toEqual(environment);
+  expect((await plan(one({ environment }))).services[0]?.config).toEqual({ a_2Eb: '4' });
+});
+
+test.each(['KITH_DOTTED_PORT', 'KITH_DOTTED_PORT_3D1_2E'])('does not unescape %s', (key) => {
+  expect(realName(key)).toBe(key);
+});
+
+test('fetches a git context, and follows no link out of it', async () => {
+  await using dir = await tempDir();
+  const git = (...args: string[]): unknown =>
+    execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@example.com', ...args], { cwd: dir.path });
+  writeFiles(dir.path, { Dockerfile: 'FROM top', 'site/Dockerfile': 'FROM site' });
+  symlinkSync(join(dir.path, 'site'), join(dir.path, 'out'));
+  for (const line of ['init -q', 'add .', 'commit -qm one', 'tag v1']) git(...line.split(' '));
+  const read = async (fragment: string): Promise<readonly string[]> => {
+    const source = (await plan(one({ build: `file://${dir.path}${fragment}` }))).services[0]?.source;
+    assert(source?.tag === 'git');
+    return withGitContext(source, ({ dockerfile, context }) => [dockerfile, ...readdirSync(context).sort()]);
+  };
+  expect(await read('')).toEqual(['FROM top', 'Dockerfile', 'out', 'site']);
+  expect(await read('#v1:site')).toEqual(['FROM site', 'Dockerfile']);
+  await expect(read('#:out')).rejects.toThrow('"out" is not in the repository');
+  await expect(read('#v2')).rejects.toThrow('Cannot fetch v2 of');
+});
