@@ -11,6 +11,7 @@ import { OwnCertificates, type Issue } from './own-certificates.ts';
 import { fromValues } from '../../src/collections/from-values.ts';
 import { remembered } from '../../src/collections/remembered.ts';
 import { isMadeFrom } from '../../src/peer/work.ts';
+import { otherPorts } from '../../src/ledger/traffic/web-ports-of.ts';
 
 /** A new router holds all handshakes until its first table. Issuing for more apps than this is a noticeable wait on a slow host. */
 const AWAITED_APPS_MAX = 50;
@@ -28,10 +29,10 @@ const assignedDomains = fromValues(
 
 /** Fingerprints the parts of each live app that affect the table. */
 const marksOfApps = fromValues(
-  remembered(({ id, name, destroyed, certs }: App) => {
+  remembered(({ id, name, destroyed, certs, routing }: App) => {
     if (destroyed) return [];
     const pairs = [...certs.values()].map((cert) => [cert.id, digest(cert.chain), digest(cert.key)]);
-    return [digest(JSON.stringify([id, name, pairs]))];
+    return [digest(JSON.stringify([id, name, pairs, otherPorts(routing)]))];
   }),
 );
 

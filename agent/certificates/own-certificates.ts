@@ -2,6 +2,7 @@ import type { AppId } from '../../src/ids.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { DASHBOARD_NAME } from '../../src/names/local-name.ts';
 import type { CertTable, TlsPair } from '../../src/routing/choose-certificate.ts';
+import { portNames } from '../../src/ledger/traffic/web-ports-of.ts';
 
 /** Issues a certificate for these hostnames from the cluster's CA. */
 export type Issue = (names: readonly string[]) => Promise<TlsPair>;
@@ -12,7 +13,7 @@ export type Issue = (names: readonly string[]) => Promise<TlsPair>;
  */
 export class OwnCertificates {
   readonly #suffixes: readonly string[];
-  readonly #ofApps = new Map<AppId, { readonly name: string; readonly pair: TlsPair }>();
+  readonly #ofApps = new Map<AppId, { readonly names: string; readonly pair: TlsPair }>();
   #fallback: TlsPair | null = null;
   #addresses: readonly string[] = [];
 
@@ -38,10 +39,13 @@ export class OwnCertificates {
     ]);
     const live = new Set(apps.map(({ id }) => id));
     for (const id of this.#ofApps.keys()) if (!live.has(id)) this.#ofApps.delete(id);
-    for (const { id, name } of apps) {
-      if (this.#ofApps.get(id)?.name === name) continue;
-      const pair = await issue(this.#suffixes.map((suffix) => `${name}.${suffix}`));
-      this.#ofApps.set(id, { name, pair });
+    for (const { id, name, routing } of apps) {
+      const labels = [name, ...portNames({ name, routing })];
+      if (this.#ofApps.get(id)?.names === labels.join()) continue;
+      const pair = await issue(
+        labels.flatMap((label) => this.#suffixes.map((suffix) => `${label}.${suffix}`)),
+      );
+      this.#ofApps.set(id, { names: labels.join(), pair });
     }
     const ofApps = Object.fromEntries([...this.#ofApps].map(([id, { pair }]) => [id, pair]));
     return { ofApps, fallback: this.#fallback };

@@ -1,17 +1,20 @@
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
-import { connect, type Socket } from 'node:net';
+import { connect, isIP, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import type { Readable } from 'node:stream';
 import type { DynoAddress } from '../../src/interfaces/runtime.ts';
 import type { HttpProbe, Outcome } from '../../src/ledger/health-checks/check-types.ts';
 import { isShortage } from '../lib/processes/is-shortage.ts';
 import { failed, unknown } from './outcomes.ts';
 import { unlessLate } from './unless-late.ts';
+import type { PortProtocol } from '../../src/ledger/traffic/rule-types.ts';
+import { hostName } from '../../src/routing/match-hostname.ts';
 
 const BODY_LENGTH_MAX = 1024 * 1024;
 const PATH_SHOWN_MAX = 40;
 
-export type HttpTarget = DynoAddress & { readonly isHttp2: boolean };
+export type HttpTarget = DynoAddress & { readonly isHttp2: boolean; readonly protocol?: PortProtocol };
 
 type Answer = { readonly status: number; readonly body: Readable };
 type Headers = Readonly<Record<string, string>>;
@@ -30,16 +33,24 @@ export async function probeHttp(
     'user-agent': 'kith-health-check',
     ...Object.fromEntries(probe.headers.map(([name, value]) => [name.toLowerCase(), value])),
   };
-  const socket = connect({ host: target.host, port: target.port }).on('error', () => {});
+  const { host, port, protocol = 'http' } = target;
+  const isTls = protocol !== 'http';
+  const name = hostName(headers['host'] ?? '');
+  const socket: Socket = isTls
+    ? connectTls({ host, port, rejectUnauthorized: false, ...(isIP(name) === 0 && { servername: name }) })
+    : connect({ host, port });
+  socket.on('error', () => {});
   const close = (): void => void socket.destroy(new Error('the agent is stopping'));
   closing.addEventListener('abort', close);
   try {
-    const judged = once(socket, 'connect')
-      .then(() => (target.isHttp2 ? askHttp2 : askHttp1)(socket, probe.path, headers))
+    const judged = once(socket, isTls ? 'secureConnect' : 'connect')
+      .then(() => (target.isHttp2 && !isTls ? askHttp2 : askHttp1)(socket, probe.path, headers))
       .then((answer) => judge(what, probe, answer));
     const outcome = await unlessLate(judged, timeoutMs);
     return outcome === 'late' ? failed(`${what} timed out after ${timeoutMs / 1_000} s`) : outcome;
   } catch (error) {
+    if (protocol === 'auto' && !closing.aborted)
+      return await probeHttp(probe, { ...target, protocol: 'http' }, timeoutMs, closing);
     const cause = error as NodeJS.ErrnoException;
     return isShortage(cause) ? unknown(cause.message) : failed(`${what} failed`, cause.message);
   } finally {

@@ -6,11 +6,13 @@ import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { CommandProber } from './command-prober.ts';
 import { unknown } from './outcomes.ts';
 import { probeHttp } from './probe-http.ts';
+import type { PortProtocol } from '../../src/ledger/traffic/rule-types.ts';
 
 export type ProberParts = {
   readonly runtime: Pick<Runtime, 'exec' | 'pausedMs'>;
   readonly closing: AbortSignal;
   readonly speaksHttp2: (life: DynoLife) => boolean;
+  readonly protocolOf?: (life: DynoLife) => PortProtocol | undefined;
   readonly environment: (life: DynoLife) => Args;
 };
 
@@ -39,7 +41,7 @@ export class Prober {
 
   async #probe(life: DynoLife, { index, check }: DynoEffect & { tag: 'probe' }): Promise<Outcome> {
     const { probe, timeoutMs } = check;
-    const { speaksHttp2, closing, environment } = this.#parts;
+    const { speaksHttp2, protocolOf, closing, environment } = this.#parts;
     try {
       closing.throwIfAborted();
       if (probe.tag === 'uptime') return { tag: 'passed' };
@@ -51,7 +53,7 @@ export class Prober {
       // A derived signal, because Node warns about many listeners on one.
       return await probeHttp(
         probe,
-        { ...life.address, isHttp2: speaksHttp2(life) },
+        { ...life.address, isHttp2: speaksHttp2(life), protocol: protocolOf?.(life) ?? 'http' },
         timeoutMs,
         AbortSignal.any([closing]),
       );

@@ -15,9 +15,12 @@ import type { BackupRun } from '../../src/ledger/backups/backup-types.ts';
 import { runningImage } from '../../src/ledger/images/running-image.ts';
 import { sameUser } from '../../src/rights.ts';
 import type { Pulled, PullJob } from './pull-image.ts';
+import { STORED_IMAGE_TIMEOUTS } from '../../src/ledger/traffic/image-timeouts.ts';
+import { olderAgents } from '../../src/api/placement-rules.ts';
+import { FORMAT_WITH_WAYS_IN } from '../../src/ledger/format.ts';
 
 export type PrepareParts = {
-  readonly localPeer: Pick<LocalPeer, 'view' | 'command' | 'when' | 'peers'>;
+  readonly localPeer: Pick<LocalPeer, 'view' | 'command' | 'when' | 'peers' | 'peers'>;
   readonly backups: Pick<Backups, 'run'>;
 };
 
@@ -52,6 +55,13 @@ export async function prepareApp(
     const settings = { ...command.settings, ...(isDefault && { isSized: false }) };
     await parts.localPeer.command({ ...command, settings }, by);
   }
+  if (types.includes('web' as ProcessType) && getsImageTimeouts(parts, app)) {
+    const unset = Object.entries(STORED_IMAGE_TIMEOUTS).filter(([key]) => !app.routing.has(key));
+    await parts.localPeer.command(
+      { type: 'routing.set', app: app.id, changes: Object.fromEntries(unset) },
+      by,
+    );
+  }
   if (request.updates !== undefined)
     await parts.localPeer.command({ type: 'image.updates', app: app.id, updates }, by);
 }
@@ -59,6 +69,12 @@ export async function prepareApp(
 /** Imports and Compose projects choose their own sizes. Every version of `compose:up` sends a quantity of 0. */
 function startsUnsized(app: App, { request: { size, quantity } }: PrepareJob): boolean {
   return app.recent.slugs.length === 0 && app.imported === null && size === undefined && quantity !== 0;
+}
+
+/** Only at the first deploy, so that an existing app keeps its timeouts. */
+function getsImageTimeouts({ localPeer }: PrepareParts, app: App): boolean {
+  const older = olderAgents(localPeer.view(), localPeer.peers(), 'routing rules', FORMAT_WITH_WAYS_IN);
+  return app.recent.slugs.length === 0 && older.length === 0;
 }
 
 /** Applies the deploy's port and root options, and tells the user about root. */

@@ -4,7 +4,7 @@ import { dequal } from 'dequal';
 import type { Problem } from '../../src/examination.ts';
 import { silentLink, takenNames } from '../../src/local-names/name-problems.ts';
 import { NO_WISH } from '../../src/local-names/responder-state.ts';
-import { wishOn, type World } from '../../src/peer/local-wish.ts';
+import { portNamesOfApps, wishOn, type World } from '../../src/peer/local-wish.ts';
 import { isOut } from '../../src/peer/membership-part.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import type { PeerState } from '../../src/peer/state.ts';
@@ -128,10 +128,11 @@ export class LocalNames implements AsyncDisposable {
     const told = peers.map(({ peer, verdict, facts: of }) =>
       JSON.stringify([peer, verdict, of?.name, of?.hosts, of?.webPorts, of?.draining, of?.floating]),
     );
-    const from = [view.names, view.addresses, told.join()];
+    const portNames = portNamesOfApps(view.apps);
+    const from = [view.names, view.addresses, told.join(), portNames.join()];
     if (isMadeFrom(this.#wishesFrom, from)) return;
     this.#wishesFrom = from;
-    const world: World = { view, self: state.self, peers, hostname: hostname() };
+    const world: World = { view, portNames, self: state.self, peers, hostname: hostname() };
     for (const responder of this.#responders)
       if (responder.sockets.isOpen) responder.step({ tag: 'wish', wish: wishOn(responder.link, world) });
   }

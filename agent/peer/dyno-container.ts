@@ -6,8 +6,9 @@ import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { WantedSlot } from '../../src/placement/types.ts';
 import type { DataKeys } from '../keys/data-keys.ts';
+import { otherPorts } from '../../src/ledger/traffic/web-ports-of.ts';
 
-type Part = Pick<DynoSpec, 'container'>;
+type Part = Pick<DynoSpec, 'container' | 'otherPorts'>;
 
 /** A dyno's container settings and decrypted files. */
 export function dynoContainer(app: App, type: string, slug: SlugRef, keys: DataKeys): Part {
@@ -18,7 +19,8 @@ export function dynoContainer(app: App, type: string, slug: SlugRef, keys: DataK
     path,
     content: Buffer.from(keys.open(app.id, fileKey(path), file.content), 'base64'),
   }));
-  return { container: { ...rules, files } };
+  const others = type === 'web' ? otherPorts(app.routing) : [];
+  return { ...(others.length > 0 && { otherPorts: others }), container: { ...rules, files } };
 }
 
 /** Reads the view instead of the slot, so that no dyno starts with a revoked permission. */

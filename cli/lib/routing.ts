@@ -1,5 +1,6 @@
 import type { RoutingResource } from '../../src/api/routing/routing.ts';
 import type { Screen } from './print/screen.ts';
+import { otherPorts } from '../../src/ledger/traffic/web-ports-of.ts';
 
 const DEFAULTS = { allow: 'anyone', timeout: '30s', idle: '55s', keepalive: 'safe' };
 
@@ -24,5 +25,7 @@ export function printRouting(screen: Screen, app: string, routing: RoutingResour
       ? `All hostnames ${reach}. To keep the default ones at home, an admin runs \`kith cluster:set private-names=on\`.`
       : `Only for the home network: ${names.join(', ')}. Other hostnames ${reach}.`,
   );
+  for (const port of otherPorts(new Map(Object.entries(routing.rules))))
+    screen.line(`Port ${port} has the default hostnames that start with ${port}-${app}.`);
   for (const note of routing.notes) screen.warn(note);
 }

@@ -23,6 +23,8 @@ export type DynoSpec = {
   readonly web: boolean;
   /** $PORT accepts no connections, so the runtime reports `listening` once the dyno has run briefly. */
   readonly isUdpOnly?: true;
+  /** Further web ports of an image. A dyno that opens only one of these is up too. */
+  readonly otherPorts?: readonly number[];
   /** Determines the memory, CPU and process limits. */
   readonly size: DynoSize;
   /** Set for an image that was pulled or has container settings. */

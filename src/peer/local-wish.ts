@@ -7,6 +7,9 @@ import { isInNetwork } from '../outside/ip-address.ts';
 import { DASHBOARD_NAME, localNameOf } from '../names/local-name.ts';
 import { typeOf } from '../local-names/messages.ts';
 import { NO_WISH, type Wish } from '../local-names/responder-state.ts';
+import { portNames } from '../ledger/traffic/web-ports-of.ts';
+import { fromValues } from '../collections/from-values.ts';
+import type { App } from '../ledger/apps/app-types.ts';
 
 /** A network interface. */
 export type Link = {
@@ -17,11 +20,18 @@ export type Link = {
 
 export type World = {
   readonly view: Pick<View, 'names' | 'addresses'>;
+  /** See `portNamesOfApps`. */
+  readonly portNames?: readonly (readonly [string, AppId])[];
   readonly self: PeerId;
   readonly peers: readonly PeerStatus[];
   /** This host's name in its operating system. */
   readonly hostname: string;
 };
+
+/** The names `PORT-APP` of further web ports, each with its app. */
+export const portNamesOfApps = fromValues((app: App) =>
+  app.destroyed ? [] : portNames(app).map((name) => [name, app.id] as const),
+);
 
 type Host = { readonly facts: PeerFacts; readonly addresses: readonly string[] };
 
@@ -36,7 +46,7 @@ export function wishOn(link: Link, world: World): Wish {
   const floating = heldOn(link, world);
   const shared = preferring(floating.get(null), best.addresses);
   const names = new Map([[DASHBOARD_NAME, shared]]);
-  for (const [app, id] of world.view.names) {
+  for (const [app, id] of [...world.view.names, ...(world.portNames ?? [])]) {
     const name = localNameOf(app);
     if (name !== null) names.set(name, preferring(floating.get(id), shared));
   }

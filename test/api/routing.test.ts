@@ -127,3 +127,26 @@ test('refuses rules and private names while an agent is older, but still removes
   expect((await admin('PATCH', '/kith/cluster', { safeguards: { 'private-names': true } })).status).toBe(409);
   expect((await set(admin, 'blog', { allow: null })).status).toBe(200);
 });
+
+test('takes rules for web ports only if they are valid and every agent applies them', async () => {
+  await using api = await startApi();
+  const { admin } = await stage(api);
+  const rules = {
+    protocol: 'https',
+    'https-port': '443',
+    'port:81': 'auto',
+    'allow:81': 'home',
+    timeout: 'none',
+  };
+  await set(admin, 'blog', rules);
+  expect(await rulesOf(api, 'blog/routing')).toEqual(rules);
+  for (const [key, value] of Object.entries({
+    'port:081': 'http',
+    'port:82': 'ftp',
+    'https-port': '65536',
+    'allow:81': 'all',
+  }))
+    expect((await set(admin, 'blog', { [key]: value })).status).toBe(422);
+  api.localPeer.announce({ format: 9 });
+  expect((await set(admin, 'blog', rules)).status).toBe(409);
+});

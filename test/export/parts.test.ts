@@ -14,6 +14,7 @@ import { ImageFolder } from '../../cli/lib/export/image-folder.ts';
 import { processService } from '../../cli/lib/export/process-service.ts';
 import { leftBehind } from '../../cli/lib/export/readme.ts';
 import { DEFAULT_STACK } from '../../src/stacks.ts';
+import { servicePorts } from '../../cli/lib/export/service-ports.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 test.each([
@@ -62,6 +63,20 @@ test('lists published ports as Compose writes them, and gives their process its 
     ),
   ]);
   expect(processService(project.app, project.processes[0]!)).toMatchObject({ environment: { PORT: '5000' } });
+});
+
+test("opens an image's published ports, and moves its web ports out of their way", () => {
+  const published = [
+    { type: 'web', protocol: 'tcp', port: 8081, count: 1, inside: 22, proxy_protocol: false },
+  ];
+  const rules = { 'https-port': '443', 'port:81': 'auto' };
+  const app = { published, rules, formation: [] } as unknown as Project['app'];
+  expect(servicePorts(app, { type: 'web', defaults: {} }, 80)).toEqual([
+    '${WEB_ADDRESS:-127.0.0.1:8082}:80',
+    '127.0.0.1:8083:443',
+    '127.0.0.1:8084:81',
+    '8081:22/tcp',
+  ]);
 });
 
 test('Ctrl-C deletes the unfinished folder', async () => {

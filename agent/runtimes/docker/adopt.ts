@@ -48,6 +48,7 @@ async function adoptDyno(
   const id = dynoIdOf(Labels);
   const toldSeq = lastSeq(id);
   const port = Labels[LABEL.port] ? Number(Labels[LABEL.port]) : null;
+  const otherPorts = Labels[LABEL.otherPorts]?.match(/\d+/g)?.map(Number);
   const container = parts.engine.getContainer(Id);
   const { State } = await within(ASK_MS_MAX, 'a request to inspect a container', container.inspect());
   const hosts = networkHolder?.hosts ?? [];
@@ -58,6 +59,7 @@ async function adoptDyno(
     networkHolder: Labels[LABEL.networkHolder] ?? '',
     hosts,
     port,
+    otherPorts,
     isSlug: Labels[LABEL.format] === 'slug',
     labels: JSON.parse(Labels[LABEL.labels] ?? '{}') as Record<string, string>,
     stopSignal: Labels[LABEL.stopSignal] || undefined,
@@ -69,7 +71,8 @@ async function adoptDyno(
   });
   const outOfMemory = State.OOMKilled && State.ExitCode !== 0;
   dyno.found({
-    listening: State.Running && port !== null ? await acceptingAddress(hosts, port, ACCEPT_MS_MAX) : null,
+    listening:
+      State.Running && port !== null ? await acceptingAddress(hosts, port, ACCEPT_MS_MAX, otherPorts) : null,
     alive: State.Running && port === null && Date.now() - Date.parse(State.StartedAt) > ALIVE_MS,
     exited: State.Running ? null : { status: State.ExitCode, signal: null, outOfMemory },
   });

@@ -132,6 +132,7 @@ function labelsOf(spec: DynoSpec, { peer, networkHolder, port }: Place): Record<
     [LABEL.slug]: spec.slug.id,
     [LABEL.format]: spec.slug.format,
     ...(port === null ? {} : { [LABEL.port]: String(port) }),
+    ...(spec.otherPorts && { [LABEL.otherPorts]: spec.otherPorts.join() }),
     ...(spec.attach === null ? {} : { [LABEL.attached]: 'yes' }),
   };
 }

@@ -30,6 +30,7 @@ export type DockerDynoParts = {
   readonly networkHolder: string;
   readonly hosts: readonly string[];
   readonly port: number | null;
+  readonly otherPorts?: readonly number[] | undefined;
   /** `port` is not polled. */
   readonly isUdpOnly?: boolean;
   readonly isSlug: boolean;
@@ -170,7 +171,7 @@ export class DockerDyno {
       const timer = setTimeout(() => found({ host: hosts[0] ?? '', port: port ?? 0 }), ALIVE_MS);
       this.#stopWatch = () => clearTimeout(timer);
     } else {
-      this.#stopWatch = watchAddress(hosts, port, found);
+      this.#stopWatch = watchAddress(hosts, port, found, this.parts.otherPorts);
     }
   }
 

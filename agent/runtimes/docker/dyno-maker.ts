@@ -168,6 +168,7 @@ export class DynoMaker {
       networkHolder: networkHolder.id,
       hosts: networkHolder.hosts,
       port,
+      otherPorts: spec.otherPorts,
       isUdpOnly: spec.isUdpOnly === true,
       isSlug: slug.format === 'slug',
       labels,

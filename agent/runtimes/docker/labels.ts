@@ -20,6 +20,8 @@ export const LABEL = {
   labels: 'kith.labels',
   /** $PORT of a web dyno. */
   port: 'kith.port',
+  /** `DynoSpec.otherPorts`, with commas. */
+  otherPorts: 'kith.other-ports',
   /** `yes` if stdio goes to a client instead of the log. */
   attached: 'kith.attached',
   /** Container id of the dyno's network holder. */

@@ -7,6 +7,7 @@ import { stepsOf, type ServiceChanges } from './apply/compare.ts';
 import { COMPLETED_VAR } from './apply/marker.ts';
 import { mustFindProjectApps, type ProjectApp } from './apply/project-apps.ts';
 import type { Note, Plan, Wish } from './plan/plan-types.ts';
+import { serviceUrls } from './service-urls.ts';
 
 export type ServiceStatus = {
   readonly service: string;
@@ -17,6 +18,8 @@ export type ServiceStatus = {
   readonly quantity: number;
   readonly peers: readonly string[];
   readonly url: string | null;
+  /** Those of further web ports. Absent if there are none. */
+  readonly other_urls?: readonly string[];
 };
 
 /** What `--json` prints for a run. */
@@ -81,13 +84,13 @@ export async function projectStatus(api: Client, project: string): Promise<reado
 export function printStatus(screen: Screen, statuses: readonly ServiceStatus[]): void {
   screen.table(
     ['Service', 'App', 'State', 'Dynos', 'Hosts', 'URL'],
-    statuses.map(({ service, app, state, up, quantity, peers, url }) => [
+    statuses.map(({ service, app, state, up, quantity, peers, url, other_urls = [] }) => [
       service,
       app,
       state,
       `${up}/${quantity}`,
       peers.join(', '),
-      url ?? '',
+      [url ?? '', ...other_urls].join(' '),
     ]),
   );
 }
@@ -103,6 +106,7 @@ async function statusOf(api: Client, { app, marker, config }: ProjectApp): Promi
   );
   const quantity = formation.reduce((sum, entry) => sum + entry.quantity, 0);
   const running = [...new Set(dynos.map(({ state }) => state))].join(', ') || 'waiting';
+  const [url = web_url, ...others] = serviceUrls(web_url, marker.rules);
   const resting = COMPLETED_VAR in config ? 'completed' : 'stopped';
   return {
     service: marker.service,
@@ -111,6 +115,7 @@ async function statusOf(api: Client, { app, marker, config }: ProjectApp): Promi
     up: new Set(dynos.filter(({ state }) => state === 'up').map(({ name }) => name)).size,
     quantity,
     peers: [...new Set(dynos.map(({ peer }) => peer.name))],
-    url: marker.type === 'web' ? (marker.catalogue?.url ?? web_url) : null,
+    url: marker.type === 'web' ? (marker.catalogue?.url ?? url) : null,
+    ...(others.length === 0 ? {} : { other_urls: others }),
   };
 }

@@ -17,6 +17,7 @@ import type { TypeImage } from './export-images.ts';
 import { healthCheckOf } from './health-check.ts';
 import { gpuResources, privilegeKeys } from './privilege-keys.ts';
 import type { ExportedApp } from './read-app.ts';
+import { servicePorts } from './service-ports.ts';
 
 export type Process = TypeImage & {
   readonly type: string;
@@ -25,7 +26,6 @@ export type Process = TypeImage & {
 };
 
 export const DYNO_USER = `${DYNO_UID}:${DYNO_UID}`;
-export const WEB_PORT = 8080;
 const ANY_PORT = 5000;
 /** The function keeps the profile scripts from seeing or changing the command. */
 const WITH_PROFILE = [
@@ -48,7 +48,6 @@ export function processService(app: ExportedApp, process: Process): object {
   const shell = defaults === null ? [...WITH_PROFILE, 'bash', '-c'] : ['/bin/sh', '-c'];
   const port = portOfProcess(app, process);
   const gpus = gpuResources(settingsOf(app, process));
-  const hostPorts = quantity > 1 ? `${WEB_PORT}-${WEB_PORT + quantity - 1}` : WEB_PORT;
   return {
     ...fields,
     ...(defaults === null
@@ -62,7 +61,7 @@ export function processService(app: ExportedApp, process: Process): object {
     ...(quantity === 0
       ? { profiles: ['manual'], deploy: gpus }
       : { restart: 'unless-stopped', deploy: { replicas: quantity, ...gpus } }),
-    ports: type === 'web' ? [`\${WEB_ADDRESS:-127.0.0.1:${hostPorts}}:${port}`] : undefined,
+    ports: servicePorts(app, process, port),
     networks: aliases && { default: { aliases } },
     devices: pin?.devices.length ? pin.devices.map(literal) : undefined,
     ...limits.keys,

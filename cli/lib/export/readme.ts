@@ -1,9 +1,10 @@
 import type { PublishedPortResource } from '../../../src/api/published-port.ts';
-import { numbersText } from '../../../src/ledger/published-ports/port-range.ts';
 import { INTERNAL_HOST } from '../../../src/names/internal-host.ts';
 import { configOf, type Project } from './compose-files.ts';
 import { dockerArch } from './image-folder.ts';
-import { portOfProcess, WEB_PORT } from './process-service.ts';
+import { portOfProcess } from './process-service.ts';
+import { firstWebPort, isOpened, publishedEntry } from './service-ports.ts';
+import { IMAGE_TIMEOUTS } from '../../../src/ledger/traffic/image-timeouts.ts';
 
 type Facts = {
   readonly arch: string;
@@ -33,9 +34,9 @@ export function leftBehind(project: Project): readonly string[] {
     'These add-ons were not copied, and the config vars still point to them': otherAddons,
     'These volumes were left out': skippedVolumes,
     'The other apps of this group were not exported': names.group === null ? [] : [names.group],
-    'These routing rules no longer apply, and need a reverse proxy': Object.entries(rules).map(
-      ([key, value]) => `${key}=${value}`,
-    ),
+    'These routing rules no longer apply, and need a reverse proxy': Object.entries(rules)
+      .filter(needsProxy)
+      .map(([key, value]) => `${key}=${value}`),
     "These published ports are closed. To open one, add it to its service's `ports` in compose.yaml":
       project.app.published.flatMap((port) => portEntry(project, port)),
     'These domains need a reverse proxy and certificates': domains.flatMap(({ kind, hostname }) =>
@@ -57,14 +58,17 @@ export function leftBehind(project: Project): readonly string[] {
   ];
 }
 
+function needsProxy([key, value]: readonly [string, string]): boolean {
+  return !/^(?:protocol|https-port|port:)/.test(key) && IMAGE_TIMEOUTS[key] !== value;
+}
+
 /** A published port in Compose's notation. */
 function portEntry({ app, processes }: Project, published: PublishedPortResource): readonly string[] {
-  const { type, protocol, port, count, inside, proxy_protocol } = published;
+  const { type, proxy_protocol } = published;
   const process = processes.find((each) => each.type === type);
-  if (process === undefined) return [];
-  const to = numbersText(inside ?? portOfProcess(app, process), count);
+  if (process === undefined || isOpened(app, process, published)) return [];
   const caveat = proxy_protocol ? ' (Docker sends no PROXY header)' : '';
-  return [`"${numbersText(port, count)}:${to}/${protocol}" for ${type}${caveat}`];
+  return [`"${publishedEntry(published, portOfProcess(app, process))}" for ${type}${caveat}`];
 }
 
 export function readme({ app, processes }: Project, { arch, hasImages, entries, notes }: Facts): string {
@@ -75,7 +79,7 @@ export function readme({ app, processes }: Project, { arch, hasImages, entries, 
     `Run it with Docker${arch === 'any' ? '' : ` for linux/${dockerArch(arch)}`} and Compose 1.29 or newer:`,
     `${hasImages ? '    tar -cf - -C images . | docker load\n' : ''}    docker compose up -d    # or: docker-compose up -d`,
     processes.some(({ type }) => type === 'web')
-      ? `Open http://127.0.0.1:${WEB_PORT}. Further web containers take the next ports. For another address, write a line such as\n\`WEB_ADDRESS=0.0.0.0:80\` (or \`0.0.0.0:80-81\` for two containers) to the file \`.env\`.`
+      ? `Open ${(app.rules['protocol'] ?? 'http') === 'http' ? 'http' : 'https'}://127.0.0.1:${firstWebPort(app)}. Further web containers and ports take the next ports. For another address, write a line such as\n\`WEB_ADDRESS=0.0.0.0:80\` (or \`0.0.0.0:80-81\` for two containers) to the file \`.env\`.`
       : [],
     'The first start restores any databases and volumes into Docker volumes; `docker compose logs` shows the progress.\nLater starts keep that data, and `docker compose down --volumes` deletes it.',
     'Process types without dynos, such as `release`, run only on request: `docker compose run --rm TYPE`.',

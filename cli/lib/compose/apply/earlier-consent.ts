@@ -6,6 +6,8 @@ import { findOlderPeer } from '../../privilege-settings.ts';
 import type { Wish } from '../plan/plan-types.ts';
 import type { Marker } from './marker.ts';
 import { projectApps } from './project-apps.ts';
+import type { PublishedPortResource } from '../../../../src/api/published-port.ts';
+import { overlaps } from '../../../../src/ledger/published-ports/port-range.ts';
 
 export type EarlierConsent = {
   readonly isLegacy: boolean;
@@ -26,13 +28,18 @@ export async function readEarlierConsent(api: Client, project: string): Promise<
       privileges: containers.flatMap(({ privileges = [] }) => privileges),
     });
   }
+  const hasPorts = apps.some(({ marker }) => marker.published !== undefined);
+  const ports = hasPorts ? await api.get<readonly PublishedPortResource[]>('/kith/published-ports') : [];
+  // A port that an admin has unpublished needs consent again.
+  const isWithdrawn = ({ range }: Wish): boolean =>
+    range !== undefined && !ports.some((port) => overlaps({ ...port, first: port.port }, range));
   return {
     // A project keeps its defaults if an older agent joins later.
     isLegacy:
       apps.length === 0
         ? (await findOlderPeer(api)) !== undefined
         : apps.every(({ marker }) => marker.edition === undefined),
-    isGranted: (wish) => isGranted(wish, byService.get(wish.service)),
+    isGranted: (wish) => !isWithdrawn(wish) && isGranted(wish, byService.get(wish.service)),
     isDeclined: ({ service, key }) => byService.get(service)?.marker.declined?.includes(key) === true,
   };
 }

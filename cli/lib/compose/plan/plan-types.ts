@@ -21,6 +21,8 @@ export type Wish = {
   /** Continues "The service wants to". */
   readonly text: string;
   readonly equalsRoot: boolean;
+  /** The hosts' ports, for the kind `ports`. */
+  readonly range?: PortRange;
   /** What the wish becomes. An earlier consent then lasts only while the app has this privilege. */
   readonly privilege?: Privilege;
 };

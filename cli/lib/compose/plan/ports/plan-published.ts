@@ -41,7 +41,7 @@ export function planPublished(
     seen.add(key);
     const where = reach.tag === 'any' ? '' : `, not only at ${reach.address}`;
     const text = `open port ${rangeText(range)} on every host${where}`;
-    if (!planning.ask({ service: service.service, kind: 'ports', key, text, equalsRoot: false }))
+    if (!planning.ask({ service: service.service, kind: 'ports', key, text, equalsRoot: false, range }))
       planning.note(
         field,
         `${closed}. To open it to the network, an admin adds --allow ports, or runs ${command}`,
@@ -77,7 +77,7 @@ function closedNote(mapping: Mapping, { isLegacy }: Planning): string {
 }
 
 function obstacleOf(
-  { transport, outside, count, reach }: Mapping,
+  { transport, first, outside, count, reach }: Mapping,
   command: string,
   { isLegacy }: Planning,
 ): string | null {
@@ -85,6 +85,8 @@ function obstacleOf(
   if (transport !== 'tcp' && transport !== 'udp') return 'Kith carries only TCP and UDP';
   if (reach.tag === 'loopback')
     return `It is bound to loopback, so the router serves it only if you set ${isLegacy ? 'x-kith.http_port' : 'app_protocol: http'}`;
+  if (isLegacy && outside === 443 && first === 443)
+    return 'The router takes HTTPS, and passes it on with the routing rule https-port=443';
   if (outside < 1 || last > PORT_MAX || count > PUBLISHED_PORTS_MAX)
     return `A cluster can publish ${PUBLISHED_PORTS_MAX} ports, from 1 to ${PORT_MAX}`;
   if (transport === 'tcp' && outside <= PORT_NUMBER_MAX && last >= PORT_NUMBER_MIN)
