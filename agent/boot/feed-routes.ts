@@ -13,6 +13,7 @@ import type { ForwardKeeper } from '../published-ports/forward-keeper.ts';
 import type { AgentContext } from './context.ts';
 import { wantedWebPorts } from './web-ports.ts';
 import { urlPorts } from './web-url.ts';
+import { openRoutes } from '../../src/peer/open-routes.ts';
 
 /** Gives the router a new table whenever a route changes. Most changes of state affect none. */
 export function feedRoutes(
@@ -36,7 +37,11 @@ export function feedRoutes(
     if (httpsPort !== settings.httpsPort) [settings, built] = [{ ...settings, httpsPort }, null];
     const webPorts = wantedWebPorts(config, loop.state);
     built = nextRoutes(built, loop.state, 0, settings);
-    const groups = groupRoutes(loop.state, built.index, localGroups(loop.state, network?.dynos() ?? []));
+    const local = localGroups(loop.state, network?.dynos() ?? []);
+    const groups = {
+      ...groupRoutes(loop.state, built.index, local),
+      ...openRoutes(loop.state, local, network),
+    };
     const published = publishedRoutes(loop.state, built.index, network?.dynos() ?? null);
     const table = {
       ...built.table,

@@ -7,6 +7,8 @@ import type { PeerState } from '../../src/peer/state.ts';
 import type { RouteTable } from '../../src/routing/table.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
+import type { AppId } from '../../src/ids.ts';
+import { OPEN_SOCKETS } from '../../src/routing/open-services.ts';
 
 const RETRY_MS = 3_000;
 const ADMIT_MS_MAX = 30_000;
@@ -45,6 +47,10 @@ export class GroupKeeper implements GroupWatcher {
     this.#linkSoon();
   }
 
+  isOpen(app: AppId): boolean {
+    return this.#parts.loop.state.fold.view.apps.get(app)?.group?.isOpen === true;
+  }
+
   refresh(): void {
     this.#parts.refresh();
   }
@@ -70,14 +76,17 @@ export class GroupKeeper implements GroupWatcher {
   }
 
   #isRouted(dyno: NetworkedDyno): boolean {
-    const { groupAt = {}, services = {} } = this.#table ?? {};
+    const { groupAt = {}, services = {}, open } = this.#table ?? {};
     const id = this.#groupOf(dyno);
-    return (
-      groupAt[dyno.host] === id &&
-      Object.entries(services).every(
-        ([key, { group }]) => group !== id || this.#listeners?.[key] !== undefined,
-      )
+    const client = open?.clients[dyno.host];
+    const reached = Object.entries(services).filter(
+      ([, { group, app }]) => group === id || client?.neighbours.includes(app) === true,
     );
+    const keys = [
+      ...reached.map(([key]) => key),
+      ...(this.isOpen(dyno.app) ? Object.values(OPEN_SOCKETS) : []),
+    ];
+    return groupAt[dyno.host] === id && keys.every((key) => this.#listeners?.[key] !== undefined);
   }
 
   #linkSoon(): void {

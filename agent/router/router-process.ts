@@ -173,7 +173,9 @@ export class RouterProcess {
         else if (name.isForApps === true) this.#apps?.adopt(Number(name.number), server);
         else ports.adopt(name, server);
       },
-      onPublished: (name, socket) => published.adopt(name, socket),
+      onPublished: (name, socket) => {
+        if (!ports.openSockets.adopt(name, socket)) published.adopt(name, socket);
+      },
       onMessage: (message) => this.#relay(message),
     });
   }
@@ -210,7 +212,7 @@ export class RouterProcess {
           [...this.#appListeners(), ...this.#servers, ...(this.#ports?.listeners ?? [])].filter(
             ([, server]) => server.listening,
           ),
-        published: () => this.#published?.sockets ?? [],
+        published: () => [...(this.#published?.sockets ?? []), ...(this.#ports?.openSockets.sockets ?? [])],
         onMessage: (message) => this.#onMessage(message),
       });
       this.#control.relayThrough(successor);

@@ -15,17 +15,27 @@ export default defineCommand({
     if (screen.isJson) return screen.json(members);
     if (members.length === 0)
       return screen.line(own === null ? 'No groups' : `${screen.app(own.app.name)} is not in a group`);
-    screen.table(['GROUP', 'APP', 'TYPE', 'NAMES', 'PORTS'], members.flatMap(rowsOf));
+    const heads = ['GROUP', 'APP', 'TYPE', 'NAMES', 'PORTS'];
+    if (members.every(({ networks }) => networks === undefined))
+      return screen.table(heads, members.flatMap(rowsOf));
+    screen.table(
+      [...heads, 'NETWORKS'],
+      members.flatMap((member) => rowsOf(member).map((row) => [...row, networksText(member)])),
+    );
   },
 });
 
-function rowsOf({ group, app, services }: ServiceNamesResource): string[][] {
+function networksText({ networks = [] }: ServiceNamesResource): string {
+  return networks.map(({ name, user }) => (user === null ? name : `${name} (${user})`)).join(', ');
+}
+
+function rowsOf({ group, app, services, open }: ServiceNamesResource): string[][] {
   const member = [group ?? '', app.name];
   if (services.length === 0) return [[...member, '', '', '']];
   return services.map(({ type, names, open_ports: ports }) => [
     ...member,
     type,
     names.join(', '),
-    ports.join(', ') || 'none',
+    open === true ? 'all' : ports.join(', ') || 'none',
   ]);
 }

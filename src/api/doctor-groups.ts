@@ -3,14 +3,17 @@ import type { App } from '../ledger/apps/app-types.ts';
 import { groupsOf, serviceAddress } from '../ledger/groups/groups-of.ts';
 import type { View } from '../ledger/view.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
-import { FORMAT_WITH_GROUPS } from '../ledger/format.ts';
+import { FORMAT_WITH_GROUPS, FORMAT_WITH_PRIVILEGES } from '../ledger/format.ts';
 import { olderAgents } from './placement-rules.ts';
 
 export function groupProblems(view: View, statuses: readonly PeerStatus[]): readonly Problem[] {
   const apps = [...groupsOf(view).values()].flatMap((group) => group.apps);
   if (apps.length === 0) return [];
+  const needsNewAgents = apps.some(({ group }) => group?.isOpen === true || group?.networks !== undefined);
   return [
-    ...olderAgents(view, statuses, 'service names', FORMAT_WITH_GROUPS),
+    ...(needsNewAgents
+      ? olderAgents(view, statuses, 'open apps and shared networks', FORMAT_WITH_PRIVILEGES)
+      : olderAgents(view, statuses, 'service names', FORMAT_WITH_GROUPS)),
     ...apps.flatMap((app) => lostServiceNames(view, app)),
   ];
 }

@@ -7,6 +7,8 @@ import type { View } from '../ledger/view.ts';
 import { isAllowed, type Caller } from './access.ts';
 import { appRef, type AppRef } from './app.ts';
 import { sameUser } from '../rights.ts';
+import type { SharedNetwork } from '../ledger/groups/group-types.ts';
+import { networksOf } from '../ledger/groups/networks-of.ts';
 
 export type ServiceNamesResource = {
   readonly app: AppRef;
@@ -20,9 +22,14 @@ export type ServiceNamesResource = {
     /** Every port that the group can reach, including those that the image exposes. */
     readonly open_ports: readonly number[];
   }[];
+  /** Present if every TCP and UDP port is open, and the app's dynos find service names in DNS. */
+  readonly open?: true;
+  /** Absent if there are none. `user` is null for a network of the admins. */
+  readonly networks?: readonly SharedNetwork[];
 };
 
-export function serviceNamesResource(app: App): ServiceNamesResource {
+export function serviceNamesResource(view: View, app: App): ServiceNamesResource {
+  const networks = networksOf(view, app);
   return {
     app: appRef(app),
     group: app.group?.name ?? null,
@@ -30,6 +37,8 @@ export function serviceNamesResource(app: App): ServiceNamesResource {
       ...service,
       open_ports: servicePorts(app, service.type).map(({ port }) => port),
     })),
+    ...(app.group?.isOpen === true ? { open: true } : {}),
+    ...(networks.length === 0 ? {} : { networks }),
   };
 }
 

@@ -71,8 +71,25 @@ export type InternalPortRoute = {
   readonly up: readonly RouteTarget[];
 };
 
-/** One port of a named service. Only dynos of `group` may connect. */
+/** One port of a named service. Only dynos of `group`, and the app's neighbours, may connect. */
 export type ServiceRoute = InternalPortRoute & { readonly group: string; readonly port: number };
+
+/** What a local dyno can reach besides the listed ports of its group. */
+export type OpenClient = {
+  /** The apps of other groups that share a network with it. */
+  readonly neighbours: readonly AppId[];
+  /** Addresses by lower-case service name. */
+  readonly names: Readonly<Record<string, string>>;
+  /** The key of the route for any port, by the service's address. */
+  readonly routes: Readonly<Record<string, string>>;
+};
+
+export type OpenLookups = {
+  /** The Unix socket that tells where a UDP flow was going. */
+  readonly flowLookups: string;
+  /** The host's name server, if dynos cannot reach it themselves. */
+  readonly nameServer: Place | null;
+};
 
 /** A range of published ports. The `port` of a local target belongs to `first`. */
 export type PublishedRoute = InternalPortRoute &
@@ -116,6 +133,8 @@ export type RouteTable = {
   readonly floating?: readonly string[];
   /** The group of each local dyno that has one, by the dyno's address. */
   readonly groupAt?: Readonly<Record<string, string>>;
+  /** `clients` is by the dyno's address. Absent if there are none. See open-services.ts. */
+  readonly open?: OpenLookups & { readonly clients: Readonly<Record<string, OpenClient>> };
   /** Addresses of the local dynos that other routers may request, by dyno id. Includes draining dynos. */
   readonly localDynos: Readonly<Record<string, { readonly port: number; readonly host: string }>>;
   /** The local dynos whose app has allowed networks or a login. */

@@ -4,12 +4,14 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { serviceNameEndpoints } from '../../../src/api/endpoints/service-names.ts';
 import { mustJoinableGroup, ownsGroupOf, serviceNamesResource } from '../../../src/api/service-names.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { FORMAT_WITH_GROUPS } from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_GROUPS, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import type { AppGroup } from '../../../src/ledger/groups/group-types.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { mustHaveNewAgents } from './formation.ts';
+import { mustNotAddNamesAsGuest, networkNamed } from '../../../src/api/shared-networks.ts';
+import { networksOf } from '../../../src/ledger/groups/networks-of.ts';
 
 export const serviceNameRoutes = [
   route(serviceNameEndpoints.listAll, (request) => {
@@ -17,9 +19,9 @@ export const serviceNameRoutes = [
     const apps = liveApps(view).filter(
       (app) => app.group !== null && (isAllowed(caller, 'view', app) || ownsGroupOf(view, caller, app)),
     );
-    return ok(apps.map(serviceNamesResource));
+    return ok(apps.map((app) => serviceNamesResource(view, app)));
   }),
-  route(serviceNameEndpoints.info, (request) => ok(serviceNamesResource(request.app()))),
+  route(serviceNameEndpoints.info, (request) => ok(serviceNamesResource(request.view(), request.app()))),
   route(serviceNameEndpoints.set, join),
   route(serviceNameEndpoints.leave, leave),
 ];
@@ -33,7 +35,22 @@ async function join(request: ApiRequest, body: BodyOf<typeof serviceNameEndpoint
     names: [...new Set(names)],
     ports: [...new Set(ports)],
   }));
-  return await write(request, { id, name: body.group, services });
+  const group = { id, name: body.group, services, ...reachOf(request, body) };
+  mustNotAddNamesAsGuest(request.view(), request.caller, request.app(), group);
+  return await write(request, group);
+}
+
+function reachOf(
+  request: ApiRequest,
+  body: BodyOf<typeof serviceNameEndpoints.set>,
+): Pick<AppGroup, 'isOpen' | 'networks'> {
+  const [view, app] = [request.view(), request.app()];
+  const [wasOpen, joined] = [app.group?.isOpen === true, networksOf(view, app).map(({ name }) => name)];
+  const { open: isOpen = wasOpen, networks: names = joined } = body;
+  if ((isOpen && !wasOpen) || names.some((name) => !joined.includes(name)))
+    mustHaveNewAgents(request, 'open apps and shared networks', FORMAT_WITH_PRIVILEGES);
+  const networks = [...new Set(names)].sort().map((name) => networkNamed(view, request.caller, app, name));
+  return { ...(isOpen ? { isOpen } : {}), ...(networks.length === 0 ? {} : { networks }) };
 }
 
 async function leave(request: ApiRequest): Promise<Reply> {
@@ -54,5 +71,5 @@ function mustKeepRunning(request: ApiRequest): void {
 
 async function write(request: ApiRequest, group: AppGroup | null): Promise<Reply> {
   await request.command({ type: 'group.set', app: request.app().id, group });
-  return ok(serviceNamesResource(request.app()));
+  return ok(serviceNamesResource(request.view(), request.app()));
 }

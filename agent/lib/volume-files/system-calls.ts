@@ -9,6 +9,7 @@ type Koffi = { load(name: string): { func(signature: string): Call }; errno(): n
 const SIGNATURES = {
   close: 'int close(int)',
   fallocate: 'int fallocate(int, int, int64_t, int64_t)',
+  getsockopt: 'int getsockopt(int, int, int, void *, void *)',
   getxattr: 'long getxattr(const char *, void *, void *, size_t)',
   inotifyAdd: 'int inotify_add_watch(int, const char *, uint32_t)',
   inotifyInit: 'int inotify_init1(int)',

@@ -11,6 +11,7 @@ import { PROBE_AFTER_MS } from './port-connection.ts';
 import { serveFarDatagrams } from './published/far-datagrams.ts';
 import { farReply } from '../clients/reply.ts';
 import type { RouterCore } from '../router-core.ts';
+import { isForDatagrams } from '../../../src/routing/open-services.ts';
 
 /**
  * Handles another router's request for a port. Connects only to a local dyno that our own table lists as up
@@ -25,8 +26,7 @@ export function serveFarPort(
 ): Responder | null {
   const target = core.ports.localTarget(request);
   const { key } = request;
-  if (target !== null && key.tag === 'published' && key.protocol === 'udp')
-    return serveFarDatagrams(core, inbound, peer, key, target);
+  if (target !== null && isForDatagrams(key)) return serveFarDatagrams(core, inbound, peer, key, target);
   if (target !== null)
     return new FarPort(core, inbound, peer, target, core.ports.reservation(target, request.key));
   inbound.write(farReply('no-such-dyno', true));

@@ -16,7 +16,8 @@ export class PortComplaints {
     this.#key = key;
   }
 
-  add(desc: string): void {
+  /** @param key the port that was asked for, if the listener serves several */
+  add(desc: string, key: PortKey = this.#key): void {
     const app = this.#core.ports.get(this.#key)?.app;
     if (app === undefined) return;
     const now = performance.now();
@@ -27,7 +28,7 @@ export class PortComplaints {
     }
     const more = last === undefined || last.leftOut === 0 ? '' : ` more=${last.leftOut}`;
     this.#said.set(desc, { atMs: now, leftOut: 0 });
-    const port = this.#core.ports.service(this.#key)?.port ?? writePortKey(this.#key);
+    const port = this.#core.ports.service(key)?.port ?? writePortKey(key);
     const text = `at=error desc="${desc}" port=${port}${more}`;
     this.#core.logs.write(app, Date.now(), text);
   }

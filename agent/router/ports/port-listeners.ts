@@ -35,9 +35,13 @@ import type { Roster } from '../io/roster.ts';
 import type { Connection, RouterCore } from '../router-core.ts';
 import { cut } from '../io/splice.ts';
 import type { NamedListener, PortListenerName } from '../control/succession.ts';
+import { isForAnyPort, OPEN_SOCKETS, openPortKey } from '../../../src/routing/open-services.ts';
+import { dialledPort } from './open/dialled-port.ts';
+import { OpenSockets } from './open/open-sockets.ts';
 
 /** Keeps one listener for each internal port in the route table, on the address that local dynos can reach. */
 export class PortListeners {
+  readonly openSockets: OpenSockets;
   readonly #core: RouterCore;
   readonly #connections: Roster<Connection>;
   readonly #onReport: (report: PortReport) => void;
@@ -50,6 +54,7 @@ export class PortListeners {
 
   /** @param onReport called whenever a listener's status changes */
   constructor(core: RouterCore, connections: Roster<Connection>, onReport: (report: PortReport) => void) {
+    this.openSockets = new OpenSockets(core, () => onReport(this.report));
     this.#core = core;
     this.#connections = connections;
     this.#onReport = onReport;
@@ -63,6 +68,7 @@ export class PortListeners {
     const services = all.flatMap(({ key, listener }) =>
       key.tag === 'service' && listener.isListening ? [[key.name, listener.port] as const] : [],
     );
+    services.push(...this.openSockets.ports);
     return {
       listening: ports.flatMap(([number, { isListening }]) => (isListening ? [number] : [])),
       failed: ports.flatMap(([number, { failure }]) =>
@@ -87,9 +93,11 @@ export class PortListeners {
   }
 
   /** Opens and closes listeners to match the table. Older agents send neither `internalHost` nor `ports`. */
-  follow({ internalHost = null, ports = {}, services = {} }: Partial<RouteTable>): void {
+  follow({ internalHost = null, ports = {}, services = {}, open }: Partial<RouteTable>): void {
     if (this.#isClosed) return;
     const keys = new Set(internalHost === null ? [] : [...Object.keys(ports), ...Object.keys(services)]);
+    if (open !== undefined) keys.add(OPEN_SOCKETS.dnsOverTcp);
+    this.openSockets.follow(open === undefined ? null : internalHost);
     const isElsewhere = internalHost !== this.#host;
     this.#host = internalHost;
     const leaving = this.#listeners
@@ -103,6 +111,7 @@ export class PortListeners {
   /** Stops accepting connections. Existing ones stay open. */
   close(): void {
     this.#isClosed = true;
+    this.openSockets.follow(null);
     this.#drop(this.#listeners.keys().toArray());
   }
 
@@ -134,15 +143,24 @@ export class PortListeners {
   }
 
   #accept(key: PortKey, socket: Socket, complaints: PortComplaints): void {
+    if (writePortKey(key) === OPEN_SOCKETS.dnsOverTcp) return this.openSockets.nameServer.accept(socket);
+    if (!isForAnyPort(key)) return this.#connect(key, socket, complaints);
+    const port = dialledPort(socket);
+    if (port !== null) return this.#connect(openPortKey(key.name, 'tcp', port), socket, complaints);
+    complaints.add('Port not known');
+    cut(socket.on('error', () => {}));
+  }
+
+  #connect(key: PortKey, socket: Socket, complaints: PortComplaints): void {
     const isAdmitted = this.#core.ports.admits(key, socket.remoteAddress);
     if (!isAdmitted || this.#count >= this.#core.settings.portConnectionsMax) {
-      complaints.add(isAdmitted ? TOO_MANY : 'Client is not in the group');
+      complaints.add(isAdmitted ? TOO_MANY : 'Client is not in the group', key);
       socket.on('error', () => {});
       return cut(socket);
     }
     this.#count += 1;
     const connection = new PortConnection(this.#core, key, socket, {
-      onFailure: (desc) => complaints.add(desc),
+      onFailure: (desc) => complaints.add(desc, key),
       onClose: () => {
         this.#count -= 1;
         this.#connections.delete(connection);

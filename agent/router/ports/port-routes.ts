@@ -14,6 +14,7 @@ import { Ejections } from '../dynos/ejections.ts';
 import type { Reservation } from '../requests/reservation.ts';
 import { PortSplices } from './port-splices.ts';
 import { isAmong, type Routes } from '../routes.ts';
+import { serviceRoute } from '../../../src/routing/open-services.ts';
 
 /** Routing state for traffic that is not HTTP: the latest table and each dyno's connection count. */
 export class PortRoutes {
@@ -67,14 +68,18 @@ export class PortRoutes {
 
   service(key: PortKey): ServiceRoute | undefined {
     const services = this.#routes.table?.services ?? {};
-    return key.tag === 'service' && Object.hasOwn(services, key.name) ? services[key.name] : undefined;
+    return key.tag === 'service' ? serviceRoute(services, key.name) : undefined;
   }
 
   /** Whether the client at this address may connect. The firewall stops only dynos, not the host's other programs. */
   admits(key: PortKey, client: string = ''): boolean {
     if (key.tag !== 'service') return true;
-    const group = this.#routes.table?.groupAt?.[client];
-    return group !== undefined && group === this.service(key)?.group;
+    const { groupAt, open } = this.#routes.table ?? {};
+    const route = this.service(key);
+    if (route === undefined) return false;
+    return (
+      groupAt?.[client] === route.group || open?.clients[client]?.neighbours.includes(route.app) === true
+    );
   }
 
   /**

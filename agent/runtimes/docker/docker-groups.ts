@@ -14,6 +14,10 @@ import type { HostsFile, HostsFiles, NamedDyno } from './hosts-files.ts';
 import { LABEL } from './labels.ts';
 import { networkHolderIdOf, networkHolderOf } from './network-holders.ts';
 import type { DynoNetwork } from './network.ts';
+import { NAME_SERVER } from '../../../src/routing/open-services.ts';
+import type { OpenLookups } from '../../../src/routing/table.ts';
+import type { FlowLookups } from './flow-lookups.ts';
+import { upstreamServers } from './name-servers.ts';
 
 type LocalDyno = NetworkedDyno & { readonly ipv6: string | undefined };
 
@@ -22,6 +26,7 @@ export class DockerGroups implements GroupNetwork {
   readonly #network: DynoNetwork;
   readonly #helper: HostHelper;
   readonly #files: HostsFiles;
+  readonly #flows: FlowLookups;
   readonly #dynos = new Map<string, LocalDyno>();
   #watcher: GroupWatcher | null = null;
   #wanted: readonly GroupLinks[] | null = null;
@@ -29,16 +34,32 @@ export class DockerGroups implements GroupNetwork {
   #applied: string | null;
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(network: DynoNetwork, helper: HostHelper, files: HostsFiles) {
+  constructor(network: DynoNetwork, helper: HostHelper, files: HostsFiles, flows: FlowLookups) {
     this.#network = network;
     this.#helper = helper;
     this.#files = files;
+    this.#flows = flows;
     // Files are written before rules and removed after them, so a peer without files has no rules.
     this.#applied = files.isEmpty ? '' : null;
   }
 
   dynos(): readonly NetworkedDyno[] {
     return [...this.#dynos.values()];
+  }
+
+  lookups(): OpenLookups {
+    const { onHost: host } = upstreamServers();
+    return { flowLookups: this.#flows.path, nameServer: host === null ? null : { host, port: 53 } };
+  }
+
+  /** The servers that Docker's DNS must ask for a dyno of this app. Undefined for the usual ones. */
+  nameServersFor(app: AppId): readonly string[] | undefined {
+    return this.#watcher?.isOpen(app) === true ? [NAME_SERVER, ...upstreamServers().reachable] : undefined;
+  }
+
+  /** Leaves the rules and files for the next agent. */
+  close(): void {
+    this.#flows.close();
   }
 
   watch(watcher: GroupWatcher): void {
@@ -114,6 +135,7 @@ export class DockerGroups implements GroupNetwork {
   async #apply(): Promise<void> {
     const groups = this.#wanted;
     if (groups === null) return;
+    if (groups.some(({ forwards }) => forwards.some(({ isUdp }) => isUdp))) await this.#flows.listen();
     const named = groups.flatMap(({ dynos }) => dynos);
     for (const dyno of named) await this.#files.write(dyno);
     const inGroups = new Set<string>(named.map(({ dyno }) => dyno));

@@ -294,6 +294,7 @@ class DockerRuntime implements Runtime {
     this.#housekeeping.close();
     this.#maps.close();
     this.#firewall.close();
+    this.#parts.groups.close();
     this.#quotaWatch?.close();
     await Promise.all([this.#watch.close(), this.#networkHolders.close()]);
     for (const dyno of this.#dynos.all()) dyno.close();

@@ -70,7 +70,11 @@ export class DynoMaker {
       );
       const fixedPort = run === null ? null : fixedPortOf(spec, run);
       const guard = await this.#guardFiles(spec, run);
-      networkHolder = await networkHolders.take(guard);
+      const dns = parts.groups.nameServersFor(spec.app);
+      networkHolder = await networkHolders.take(
+        guard,
+        dns && ((plain) => ({ ...plain, HostConfig: { ...plain.HostConfig, Dns: [...dns] } })),
+      );
       const port = spec.web ? (fixedPort ?? randomInt(PORT_MIN, PORT_MAX)) : null;
       container = await this.#create(spec, image, networkHolder, port, run);
       if (guard?.idFile !== undefined) await parts.files.writeId(spec.dyno, container.id);

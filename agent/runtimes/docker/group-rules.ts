@@ -4,6 +4,7 @@ import { SERVICE_NETWORK } from '../../../src/ledger/groups/groups-of.ts';
 import { reasonOf } from '../../lib/docker/engine.ts';
 import type { ExpectedRule } from './firewall-check/ruleset.ts';
 import { runHostScript, type HostHelper } from './host-script.ts';
+import { ANY_PORT } from '../../../src/routing/open-services.ts';
 
 /**
  * Forwards the addresses of service names to the router, and rejects all else that is sent to them. The peer's chain is
@@ -39,8 +40,8 @@ export function groupRules({ dynos, forwards }: GroupLinks, gateway: string): re
   return [...batches.values()].flatMap((batch) => {
     const sources = batch.map(({ host }) => host).join(',');
     return forwards.map(
-      ({ address, port, listener }) =>
-        `-s ${sources} -d ${address} -p tcp --dport ${port} -j DNAT --to-destination ${gateway}:${listener}`,
+      ({ address, port, isUdp, listener }) =>
+        `-s ${sources} -d ${address} -p ${isUdp === true ? 'udp' : 'tcp'}${port === ANY_PORT ? '' : ` --dport ${port}`} -j DNAT --to-destination ${gateway}:${listener}`,
     );
   });
 }

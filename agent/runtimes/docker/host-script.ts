@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import type { ContainerCreateOptions } from 'dockerode';
@@ -63,5 +64,26 @@ async function runInHelper(argv: readonly string[], helper: HostHelper): Promise
     throw new Error((await text(said)).trim() || `the helper container exited with status ${StatusCode}`);
   } finally {
     await unlessGone(container.remove({ force: true }));
+  }
+}
+
+/** Starts a helper that reads its input, and is removed when the returned connection ends. Its output is in frames. */
+export async function startAttached(engine: Engine, plain: ContainerCreateOptions): Promise<Duplex> {
+  const container = await engine.createContainer({
+    ...plain,
+    OpenStdin: true,
+    StdinOnce: true,
+    StopSignal: 'SIGKILL',
+    HostConfig: { ...plain.HostConfig, AutoRemove: true, LogConfig: { Type: 'none', Config: {} } },
+  });
+  try {
+    const streams = { stream: true, stdin: true, stdout: true, hijack: true };
+    const connection = (await container.attach(streams)) as Duplex;
+    connection.on('error', () => {}).on('end', () => connection.destroy());
+    await container.start();
+    return connection;
+  } catch (error) {
+    await unlessGone(container.remove({ force: true }));
+    throw error;
   }
 }

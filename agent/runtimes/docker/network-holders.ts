@@ -24,6 +24,9 @@ export type NetworkHolder = {
   readonly hosts: readonly string[];
 };
 
+/** Adapts a holder to one dyno. */
+export type HolderShape = (plain: ContainerCreateOptions) => ContainerCreateOptions;
+
 type Options = {
   readonly engine: Engine;
   readonly peer: string;
@@ -48,8 +51,8 @@ export class NetworkHolders {
   }
 
   /** Takes a holder from the pool or creates one. The caller is responsible for removing it. */
-  async take(guard?: GuardFiles): Promise<NetworkHolder> {
-    if (guard !== undefined) return await this.#make(guard);
+  async take(guard?: GuardFiles, shape?: HolderShape): Promise<NetworkHolder> {
+    if (guard !== undefined || shape !== undefined) return await this.#make(guard, shape);
     for (;;) {
       const spare = this.#spare.shift();
       this.#refillSoon();
@@ -120,7 +123,7 @@ export class NetworkHolders {
     tasks.run('create spare network holders', () => making);
   }
 
-  async #make(guard?: GuardFiles): Promise<NetworkHolder> {
+  async #make(guard?: GuardFiles, shape: HolderShape = (plain) => plain): Promise<NetworkHolder> {
     const { engine, peer, stackImage, network } = this.#options;
     const plain: ContainerCreateOptions = {
       Image: stackImage,
@@ -142,7 +145,7 @@ export class NetworkHolders {
       },
     };
     const container = await engine.createContainer(
-      guard === undefined ? plain : guardingHolder(plain, guard),
+      shape(guard === undefined ? plain : guardingHolder(plain, guard)),
     );
     try {
       await within(MADE_MS_MAX, 'a request to start a network holder', container.start());

@@ -11,6 +11,7 @@ import { peerHash } from './labels.ts';
 import { LaunchFiles } from './launch-files.ts';
 import { ensureNetwork, type DynoNetwork } from './network.ts';
 import { PortGate } from './port-gate.ts';
+import { FlowLookups } from './flow-lookups.ts';
 
 export type DockerRuntimeOptions = {
   /** The peer's data directory. */
@@ -63,7 +64,12 @@ export async function openParts(options: DockerRuntimeOptions): Promise<DockerPa
     throw remapsUsers(facts) ? cannotRunDynos(facts, cause) : cause;
   }
   const portGate = new PortGate(network, helper);
-  const groups = new DockerGroups(network, helper, await HostsFiles.open(dir));
+  const groups = new DockerGroups(
+    network,
+    helper,
+    await HostsFiles.open(dir),
+    new FlowLookups(dir, helper, log),
+  );
   const asked = { peer, image: stackImage, dynoDiskMiB, log };
   const isolation = await isolationOf(engine, network, asked);
   const files = await LaunchFiles.open(dir, peer);

@@ -5,6 +5,7 @@ import { aliasOf, aliasUrl } from '../databases/url-alias.ts';
 import { composeText, literal } from './compose-text.ts';
 import { systemMounts } from './privilege-keys.ts';
 import { DYNO_USER, portOfProcess, processService, type Process, settingsOf } from './process-service.ts';
+import { projectNetworks } from './networks.ts';
 import type { ExportedApp } from './read-app.ts';
 import type { SavedDatabase, SavedFile } from './save-data.ts';
 import { realName } from '../../../src/settings/dotted-names.ts';
@@ -52,7 +53,11 @@ export function composeFile(project: Project): string {
     ...(tarImage === null ? [] : [RESTORE]),
   ];
   const volumes = Object.fromEntries(names.map((name) => [name, { name: `${app.name}-${stamp}-${name}` }]));
-  return composeText(`${app.name} v${app.release.version}. See README.md.`, { services, volumes });
+  return composeText(`${app.name} v${app.release.version}. See README.md.`, {
+    services,
+    volumes,
+    networks: projectNetworks(app.names),
+  });
 }
 
 /** Holds the secrets. Compose's versions disagree on the quoting of `env_file`, so the services extend this file. */

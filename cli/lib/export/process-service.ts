@@ -16,6 +16,7 @@ import { literal } from './compose-text.ts';
 import type { TypeImage } from './export-images.ts';
 import { healthCheckOf } from './health-check.ts';
 import { gpuResources, privilegeKeys } from './privilege-keys.ts';
+import { serviceNetworks } from './networks.ts';
 import type { ExportedApp } from './read-app.ts';
 import { servicePorts } from './service-ports.ts';
 
@@ -44,7 +45,6 @@ export function processService(app: ExportedApp, process: Process): object {
   const checks = stored.map((check) =>
     typeof check.command === 'object' ? { ...check, command: fillWords(check.command, app.config) } : check,
   );
-  const aliases = app.names.services.find((each) => each.type === type)?.names;
   const shell = defaults === null ? [...WITH_PROFILE, 'bash', '-c'] : ['/bin/sh', '-c'];
   const port = portOfProcess(app, process);
   const gpus = gpuResources(settingsOf(app, process));
@@ -62,7 +62,7 @@ export function processService(app: ExportedApp, process: Process): object {
       ? { profiles: ['manual'], deploy: gpus }
       : { restart: 'unless-stopped', deploy: { replicas: quantity, ...gpus } }),
     ports: servicePorts(app, process, port),
-    networks: aliases && { default: { aliases } },
+    networks: serviceNetworks(app.names, type),
     devices: pin?.devices.length ? pin.devices.map(literal) : undefined,
     ...limits.keys,
     stop_grace_period: `${settingsOf(app, process).stop_timeout ?? EXIT_TIMEOUT_MS / 1_000}s`,

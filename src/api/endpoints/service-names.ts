@@ -1,9 +1,15 @@
 import { z } from 'zod';
-import { groupName, namedServices } from '../../ledger/groups/group-bodies.ts';
+import { groupName, namedServices, networkName, NETWORKS_MAX } from '../../ledger/groups/group-bodies.ts';
 import { del, get, put } from '../endpoint.ts';
 
 /** For example `{ group: 'shop', services: [{ type: 'worker', names: ['db'], ports: [5432] }] }`. */
-const set = z.object({ group: groupName, services: namedServices.default([]) });
+const set = z.object({
+  group: groupName,
+  services: namedServices.default([]),
+  /** If one of these two is absent, it stays as it is. */
+  open: z.boolean().optional(),
+  networks: z.array(networkName).max(NETWORKS_MAX).optional(),
+});
 
 /** The dynos of a group's apps reach each other by service name. The resource is in `src/api/service-names.ts`. */
 export const serviceNameEndpoints = {

@@ -112,7 +112,9 @@ function groupDrafts(fold: Fold, ended: readonly Link[]): readonly OpDraft[] {
     const id = digest(`${name} ${first.owner.toLowerCase()}`);
     taken.add(name);
     return leaving.map((app): OpDraft => {
-      const next = leaving.length === 1 ? null : { id, name, services: app.group?.services ?? [] };
+      const { services = [], isOpen = false } = app.group ?? {};
+      // The group's owner may have added the app's networks, so it leaves those too.
+      const next = leaving.length === 1 ? null : { id, name, services, ...(isOpen ? { isOpen } : {}) };
       return {
         parents: headsOf(mustApp(fold, app.id).state.group.writes),
         body: { kind: 'group.set', app: app.id, group: next },

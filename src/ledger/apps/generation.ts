@@ -23,7 +23,7 @@ export function generationOf(app: App, type: ProcessType, index: number): string
     ...addonMarks(app, release),
     ...restarts,
     ...containerOf(app, type, release),
-    ...(app.group === null ? [] : ['group']),
+    ...(app.group === null ? [] : [app.group.isOpen === true ? 'dns' : 'group']),
     ...mountsOf(app, type),
     ...checkOf(app, type),
     ...openOf(app, type),

@@ -32,7 +32,12 @@ function placeIn(view: View, app: App, { id }: AppGroup): number {
 }
 
 function textOf(group: AppGroup | null): string {
-  return JSON.stringify([group?.id, group?.services.map(({ type, names, ports }) => [type, names, ports])]);
+  return JSON.stringify([
+    group?.id,
+    group?.services.map(({ type, names, ports }) => [type, names, ports]),
+    group?.isOpen,
+    group?.networks?.map(({ name, user }) => [name, user]),
+  ]);
 }
 
 function mustHaveSoundTypes({ services }: AppGroup): void {

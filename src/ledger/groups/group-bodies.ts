@@ -5,12 +5,17 @@ import { SERVICE_PORTS_MAX, type GroupBody } from './group-types.ts';
 
 const NAMES_MAX = 16;
 const SERVICES_MAX = 20;
+export const NETWORKS_MAX = 64;
 /** Names that every container already has, and those that resolvers read as an address. */
 const RESERVED = /^(localhost|ip6-localhost|ip6-loopback|dyno|kith\.internal|[\d.]+)$/i;
 
 export const groupName = z
   .string()
   .regex(/^[a-z0-9][a-z0-9_-]{0,62}$/, 'must be up to 63 lower-case letters, digits, dashes and underscores');
+
+export const networkName = z
+  .string()
+  .regex(/^\w[\w.-]{0,127}$/, 'must be up to 128 letters, digits, dots, dashes and underscores');
 
 const serviceName = z
   .string()
@@ -35,7 +40,17 @@ export const groupBodies: BodySchemas<GroupBody> = {
   'group.set': z.object({
     app,
     group: z
-      .object({ id: name, name: groupName, services: namedServices, place: count.optional() })
+      .object({
+        id: name,
+        name: groupName,
+        services: namedServices,
+        place: count.optional(),
+        isOpen: z.boolean().optional(),
+        networks: z
+          .array(z.object({ name: networkName, user: z.string().nullable() }))
+          .max(NETWORKS_MAX)
+          .optional(),
+      })
       .nullable(),
   }),
 };

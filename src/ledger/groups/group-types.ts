@@ -12,6 +12,9 @@ export type NamedService = {
   readonly ports: readonly number[];
 };
 
+/** See networks-of.ts. `user` is in lower case, or null for the admins. */
+export type SharedNetwork = { readonly name: string; readonly user: string | null };
+
 /** An app's place in a group. A group exists while it has an app. */
 export type AppGroup = {
   /** Keeps apart the groups that different users gave one name during a split. */
@@ -21,6 +24,10 @@ export type AppGroup = {
   readonly services: readonly NamedService[];
   /** Higher than that of every app that was in the group when this one joined. Absent before version 6. */
   readonly place?: number | undefined;
+  /** The app's services accept every TCP and UDP port, and its dynos find service names in DNS. */
+  readonly isOpen?: boolean | undefined;
+  /** Sorted by name. */
+  readonly networks?: readonly SharedNetwork[] | undefined;
 };
 
 /** `joinedAt` is the app's earliest write to this group. It orders apps with the same `place`. */

@@ -57,7 +57,8 @@ function earlierMember(a: App, b: App): App {
   return order <= 0 ? a : b;
 }
 
-function holdersAmong(apps: readonly App[]): Group['holders'] {
+/** Of two apps with the same name, the first in the list has it. */
+export function holdersAmong(apps: readonly App[]): Group['holders'] {
   const claims = apps.flatMap((app) =>
     (app.group?.services ?? []).flatMap(({ type, names }) => names.map((name) => ({ name, app, type }))),
   );

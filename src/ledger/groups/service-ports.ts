@@ -2,6 +2,7 @@ import type { ProcessType } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import { slugFor } from '../releases/type-images.ts';
 import { listens } from '../apps/generation.ts';
+import { ANY_PORT } from '../../routing/open-services.ts';
 
 const HTTP_PORT = 80;
 
@@ -20,6 +21,14 @@ export function servicePorts(app: App, type: ProcessType): readonly ServicePort[
   return [...new Set([...own, ...(listens(app, type) ? [HTTP_PORT] : [])])]
     .sort((a, b) => a - b)
     .map((port) => ({ key: `${app.id}/${type}/${port}`, port, isAlias: !own.has(port) }));
+}
+
+/** Stands for all other ports. Empty unless the app is open. */
+export function anyPortOf(app: App, type: ProcessType): readonly ServicePort[] {
+  // All ports of such a dyno would include those of the host's other programs.
+  const isOnHost = app.containers.get(type)?.privileges?.some(({ kind }) => kind === 'host_network') === true;
+  if (app.group?.isOpen !== true || isOnHost) return [];
+  return [{ key: `${app.id}/${type}/${ANY_PORT}`, port: ANY_PORT, isAlias: false }];
 }
 
 function imagePorts(app: App, type: ProcessType): readonly number[] {

@@ -1,3 +1,4 @@
+import type { RemoteInfo, Socket } from 'node:dgram';
 import type { Duplex } from 'node:stream';
 
 /** Takes the UDP flows of one port to one dyno. A flow is known by its number. */
@@ -19,4 +20,12 @@ export const QUEUED_BYTES_MAX = 256 * 1024;
 
 export function writeOrDrop(link: Duplex, frame: Buffer): void {
   if (link.writable && link.writableLength < QUEUED_BYTES_MAX) link.write(frame);
+}
+
+export function sendOrDrop(socket: Socket, data: Buffer, { address, port }: RemoteInfo): void {
+  try {
+    if (socket.getSendQueueSize() <= QUEUED_BYTES_MAX) socket.send(data, port, address);
+  } catch {
+    // The socket is closed.
+  }
 }

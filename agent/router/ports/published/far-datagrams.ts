@@ -2,7 +2,7 @@ import { Socket } from 'node:net';
 import type { PeerId } from '../../../../src/ids.ts';
 import { FRAME, FrameReader, writeFrame } from '../../../../src/routing/published/datagram-frames.ts';
 import { PORT_ACCEPTED } from '../../../../src/routing/internal-port-request.ts';
-import type { PublishedKey } from '../../../../src/routing/port-key.ts';
+import type { PortKey } from '../../../../src/routing/port-key.ts';
 import type { RouteTarget } from '../../../../src/routing/table.ts';
 import type { Inbound } from '../../clients/inbound.ts';
 import type { Responder } from '../../clients/responder.ts';
@@ -16,7 +16,7 @@ export function serveFarDatagrams(
   core: RouterCore,
   inbound: Inbound,
   peer: PeerId,
-  key: PublishedKey,
+  key: PortKey,
   target: RouteTarget,
 ): Responder {
   // The link can be detached only after its request has been read.
@@ -34,13 +34,7 @@ export function serveFarDatagrams(
   };
 }
 
-function join(
-  core: RouterCore,
-  inbound: Inbound,
-  peer: PeerId,
-  key: PublishedKey,
-  target: RouteTarget,
-): void {
+function join(core: RouterCore, inbound: Inbound, peer: PeerId, key: PortKey, target: RouteTarget): void {
   const { routes, ports, settings } = core;
   inbound.write(PORT_ACCEPTED);
   const { socket: link, rest } = inbound.detach();

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { FRAME, FrameReader, writeFrame } from '../../../../src/routing/published/datagram-frames.ts';
-import type { PublishedKey } from '../../../../src/routing/port-key.ts';
+import type { PortKey } from '../../../../src/routing/port-key.ts';
 import type { RouteTarget } from '../../../../src/routing/table.ts';
 import type { Wire } from '../../io/wire.ts';
 import { Attempt, type AttemptOwner } from '../../requests/attempt.ts';
@@ -17,7 +17,7 @@ const PONG_WITHIN_MS = 5_000;
 /** Carries flows over a link to the router of a remote dyno, where far-datagrams.ts serves it. */
 export class LinkCarrier implements Carrier, AttemptOwner {
   readonly #core: RouterCore;
-  readonly #key: PublishedKey;
+  readonly #key: PortKey;
   readonly #target: RouteTarget;
   readonly #owner: CarrierOwner;
   readonly #reader = new FrameReader();
@@ -31,7 +31,7 @@ export class LinkCarrier implements Carrier, AttemptOwner {
   #pongTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
-  constructor(core: RouterCore, key: PublishedKey, target: RouteTarget, owner: CarrierOwner) {
+  constructor(core: RouterCore, key: PortKey, target: RouteTarget, owner: CarrierOwner) {
     this.#core = core;
     this.#key = key;
     this.#target = target;

@@ -12,7 +12,7 @@ import { Counter } from '../../requests/counter.ts';
 import type { Connection, RouterCore } from '../../router-core.ts';
 import { PortComplaints } from '../port-complaints.ts';
 import { PortConnection } from '../port-connection.ts';
-import { QUEUED_BYTES_MAX } from './carrier.ts';
+import { sendOrDrop } from './carrier.ts';
 import type { FlowTable, KnownFlow } from './flow-table.ts';
 import { UdpPort } from './udp-port.ts';
 
@@ -96,12 +96,7 @@ export class RangeTraffic {
     const open = (name: string, client: string, from: RemoteInfo, now: number): KnownFlow => {
       const reply = (data: Buffer): void => {
         flow.activeAt = performance.now();
-        if (!isOpen || socket.getSendQueueSize() > QUEUED_BYTES_MAX) return;
-        try {
-          socket.send(data, from.port, from.address);
-        } catch {
-          // The socket is closing.
-        }
+        if (isOpen) sendOrDrop(socket, data, from);
       };
       const flow = flows.add({ name, client, port: this.#udpPort(number), activeAt: now, reply });
       return flow;

@@ -1,6 +1,6 @@
 import type { DynoId } from '../../../../src/ids.ts';
 import { decideInternalPort } from '../../../../src/routing/decide-internal-port.ts';
-import { writePortKey, type PublishedKey } from '../../../../src/routing/port-key.ts';
+import { writePortKey, type PortKey } from '../../../../src/routing/port-key.ts';
 import type { RouteTarget } from '../../../../src/routing/table.ts';
 import type { RouterCore } from '../../router-core.ts';
 import type { PortComplaints } from '../port-complaints.ts';
@@ -27,10 +27,10 @@ const HOLD_MS = 5_000;
 const HELD_MAX = 32;
 const RETRY_MS = 500;
 
-/** Keeps each flow of one published UDP port on one dyno. When that dyno leaves, the next datagram picks another. */
+/** Keeps each flow of one UDP port on one dyno. When that dyno leaves, the next datagram picks another. */
 export class UdpPort {
   readonly #core: RouterCore;
-  readonly #key: PublishedKey;
+  readonly #key: PortKey;
   readonly #complaints: PortComplaints;
   readonly #ways = new Map<DynoId, Way>();
   readonly #wayOf = new Map<number, Way>();
@@ -38,7 +38,7 @@ export class UdpPort {
   #held: { readonly flow: Flow; readonly data: Buffer; readonly at: number }[] = [];
   #stopHolding: (() => void) | null = null;
 
-  constructor(core: RouterCore, key: PublishedKey, complaints: PortComplaints) {
+  constructor(core: RouterCore, key: PortKey, complaints: PortComplaints) {
     this.#core = core;
     this.#key = key;
     this.#complaints = complaints;

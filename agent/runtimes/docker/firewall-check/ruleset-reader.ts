@@ -1,9 +1,9 @@
 import type { Duplex } from 'node:stream';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { unlessGone, within } from '../../../lib/docker/engine.ts';
+import { within } from '../../../lib/docker/engine.ts';
 import { Frames } from '../frames.ts';
-import { hostContainer, type HostHelper } from '../host-script.ts';
+import { hostContainer, startAttached, type HostHelper } from '../host-script.ts';
 import { END_OF_RULESET, parseRuleset, PRINT_RULESET, type Ruleset } from './ruleset.ts';
 
 const READ_MS_MAX = 30_000;
@@ -67,22 +67,6 @@ export class RulesetReader {
 
   async #start(): Promise<Duplex> {
     const plain = hostContainer(['-c', `while read -r _; do ${PRINT_RULESET} done`], this.#helper, 'ro');
-    const container = await this.#helper.engine.createContainer({
-      ...plain,
-      OpenStdin: true,
-      StdinOnce: true,
-      StopSignal: 'SIGKILL',
-      HostConfig: { ...plain.HostConfig, AutoRemove: true, LogConfig: { Type: 'none', Config: {} } },
-    });
-    try {
-      const streams = { stream: true, stdin: true, stdout: true, hijack: true };
-      const connection = (await container.attach(streams)) as Duplex;
-      connection.on('error', () => {}).on('end', () => connection.destroy());
-      await container.start();
-      return connection;
-    } catch (error) {
-      await unlessGone(container.remove({ force: true }));
-      throw error;
-    }
+    return await startAttached(this.#helper.engine, plain);
   }
 }

@@ -43,6 +43,7 @@ const marker = z.object({
   config: z.record(z.string(), z.string()).default({}),
   settings: names,
   files: names,
+  networks: z.array(z.string()).optional(),
   volumes: names,
   /** The paths of shared mounts. */
   shares: names,

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ContainerFiles, ContainerResource } from '../../../../src/api/container.ts';
 import type { HealthChecksResource } from '../../../../src/api/health-check.ts';
-import type { ServiceNamesResource } from '../../../../src/api/service-names.ts';
 import { ApiError } from '../../line/cli-error.ts';
 import { fingerprint } from '../plan/names.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
@@ -12,23 +11,6 @@ type Values = Readonly<Record<string, unknown>>;
 
 /** A few, because a run may stop before it deploys the image that it recorded. */
 const IMAGES_REMEMBERED = 5;
-
-export async function nameChanges(comparison: Comparison): Promise<readonly Change[]> {
-  const {
-    context,
-    path,
-    marker,
-    service: { type, names, ports },
-  } = comparison;
-  const live = await readLive<ServiceNamesResource>(comparison, '/service-names');
-  const services = names.length === 0 ? [] : [{ type, names, ports }];
-  const before = live?.services.map((each) => ({ type: each.type, names: each.names, ports: each.ports }));
-  return changeIf(
-    live?.group !== marker.project || !isDeepStrictEqual(before, services),
-    `let the project reach it as ${names.join(', ')}${ports.length === 0 ? '' : ` at port ${ports.join(', ')}`}`,
-    () => context.api.put(`/kith${path}/service-names`, { group: marker.project, services }),
-  );
-}
 
 export async function containerChanges(comparison: Comparison): Promise<readonly Change[]> {
   const {
@@ -131,6 +113,7 @@ function nextMarker({ service, storage, marker, config: live, options: { catalog
     config: Object.fromEntries(Object.keys(config).map((key) => [key, recorded(key)])),
     settings: Object.keys(settings),
     files: Object.keys(files),
+    ...(service.networks && { networks: [...service.networks] }),
     volumes: storage.mounts.map(({ home }) => home.name).sort(),
     shares: storage.shares.map(({ path }) => path).sort(),
     images:

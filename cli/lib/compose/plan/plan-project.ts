@@ -8,6 +8,7 @@ import { noteNetworkMode, noteNetworks, noteUnread } from './differences.ts';
 import { planConfig } from './environment.ts';
 import { planMounts } from './mounts.ts';
 import { appNameOf, planHostnames } from './names.ts';
+import { planNetworks } from './networks.ts';
 import { activeServices, dependenciesOf, selectServices, type Selection } from './order.ts';
 import type { Note, Plan, Planning, ServicePlan, Wish } from './plan-types.ts';
 import { mentionedPorts, planPorts, withMentionedPorts } from './ports.ts';
@@ -131,7 +132,7 @@ function planService(
     ...planFormation(field, planning),
     privileges: [...privileges],
     tmpfs: tmpfsPaths(field),
-    names,
+    ...planNetworks(name, field, names, planning),
     ports,
     published,
     rules,

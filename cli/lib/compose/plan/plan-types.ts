@@ -93,6 +93,8 @@ export type ServicePlan = {
   /** Paths whose files need not last, even if the image declares them as volumes. */
   readonly tmpfs: readonly string[];
   readonly names: readonly string[];
+  /** As Docker would name them. Absent in a legacy project, whose services also keep their unlisted ports closed. */
+  readonly networks?: readonly string[];
   readonly ports: readonly number[];
   /** Those with consent. */
   readonly published: readonly PublishedPlan[];

@@ -18,6 +18,8 @@ const checks = ofType.extend({
 const serviceNames = z.object({
   group: z.string().nullable(),
   services: z.object({ type: z.string(), names: z.string().array(), ports: z.int().array() }).array(),
+  open: z.boolean().optional(),
+  networks: z.object({ name: z.string() }).array().optional(),
 });
 
 /** The settings that Kith has and Heroku lacks. */
@@ -87,8 +89,12 @@ async function* networkSettings(read: Read): Found {
       ...setting(`internal port ${port.number} of ${port.type}`, 'ports', port, 'post'),
       isOptional: true,
     };
-  const names = await read('service-names', serviceNames);
+  const { networks = [], ...names } = await read('service-names', serviceNames);
   if (names.group !== null) yield setting('service names', 'service-names', names);
+  // A network with the same name may have other apps here.
+  for (const { name } of networks)
+    if (name !== `${names.group}_default`)
+      yield `Join the network again with \`kith names:set --network ${name} -a APP\``;
   const { redirect, hsts, canary } = await read('traffic', fields);
   if (redirect !== null) yield 'Run `kith https:redirect on -a APP` once the certificates here work';
   if (hsts !== null) yield { ...setting('HSTS header', 'hsts', hsts), isOptional: true };
