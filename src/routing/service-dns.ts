@@ -3,6 +3,7 @@ import dnsPacket, { type Packet } from 'dns-packet';
 /** The address of a name never changes, but the name may be removed. */
 const TTL_SECONDS = 30;
 const HEADER_BYTES = 12;
+const RESPONSE = 0x8000;
 const REFUSED = 5;
 
 /**
@@ -28,10 +29,15 @@ export function answerQuery(query: Buffer, names: Readonly<Record<string, string
   });
 }
 
+/** A server that answered responses could exchange them with another for ever. */
+export function isQuery(message: Buffer): boolean {
+  return message.length >= HEADER_BYTES && (message.readUInt16BE(2) & RESPONSE) === 0;
+}
+
 /** The response that makes Docker ask its next name server. */
 export function refuseQuery(query: Buffer): Buffer {
   const response = Buffer.concat([query], Math.max(query.length, HEADER_BYTES));
-  response.writeUInt16BE(0x8000 | (response.readUInt16BE(2) & dnsPacket.RECURSION_DESIRED) | REFUSED, 2);
+  response.writeUInt16BE(RESPONSE | (response.readUInt16BE(2) & dnsPacket.RECURSION_DESIRED) | REFUSED, 2);
   return response;
 }
 

@@ -1,6 +1,10 @@
 import { rename, writeFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
-import { hostNameServers, watchNameServers } from '../../agent/runtimes/docker/name-servers.ts';
+import {
+  hostNameServers,
+  upstreamServers,
+  watchNameServers,
+} from '../../agent/runtimes/docker/name-servers.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 test('reads name servers from all files, excluding loopback addresses', async () => {
@@ -37,4 +41,15 @@ test('reports changed name servers and ignores other file changes', async () => 
   await told.promise;
   stop();
   expect(changes).toBe(1);
+});
+
+test.each([
+  ['192.0.2.2 192.0.2.1', {}, { onHost: null, reachable: ['192.0.2.2', '192.0.2.1'] }],
+  ['127.0.0.53 192.0.2.1', {}, { onHost: '127.0.0.53', reachable: ['192.0.2.1'] }],
+  ['127.0.0.53', { dns: ['192.0.2.9'] }, { onHost: null, reachable: ['192.0.2.9'] }],
+])("finds Docker's upstream servers from %s and the settings %j", async (servers, settings, found) => {
+  await using dir = await tempDir('kith-dns-');
+  await writeFile(`${dir.path}/resolv.conf`, servers.replaceAll(/(\S+) ?/g, 'nameserver $1\n'));
+  await writeFile(`${dir.path}/daemon.json`, JSON.stringify(settings));
+  expect(upstreamServers([`${dir.path}/resolv.conf`], `${dir.path}/daemon.json`)).toEqual(found);
 });
