@@ -28,6 +28,7 @@ import type { AgentReplicas } from '../replicas/replicas.ts';
 import { openReplicas } from './replicas.ts';
 import { onlineBackup } from '../databases/online-backup.ts';
 import { openMirrors, type MirrorServices } from './mirrors.ts';
+import { withLocalLender } from '../../src/peer/local-lender.ts';
 
 /** The parts that run dynos on this host. */
 export type DynoServices = LocalPeerServices &
@@ -115,7 +116,7 @@ function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {
     ...agent,
     self: mesh.self,
     environment: (app, release, name) => dynoEnvironment(app, release, name, keys),
-    container: (app, type, slug) => dynoContainer(app, type, slug, keys),
+    container: (app, type, slug) => withLocalLender(loop.state, dynoContainer(app, type, slug, keys)),
     volumesOf(id, type) {
       const app = view().apps.get(id);
       return app === undefined ? [] : volumesOf(view(), app, type);
@@ -144,7 +145,7 @@ function createDynoManager(
     onUnmounted: () => loop.changes.announce(),
     appName: (app) => view().apps.get(app)?.name,
     makeCopy: (volume, copy) => folders.take(volume, copy, true),
-    container: (slot) => slotContainer(slot, view(), keys),
+    container: (slot) => withLocalLender(loop.state, slotContainer(slot, view(), keys)),
     leaseFiles: new LeaseFiles(agent.dir.leases),
     report: (dyno, event) => loop.dispatch({ tag: 'dyno', dyno, event }),
     environment: (life) => lifeEnvironment(life, view(), keys),

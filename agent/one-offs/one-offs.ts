@@ -55,7 +55,7 @@ export type OneOffsParts = {
   readonly self: PeerId;
   readonly runtime: Runtime;
   readonly blobs: Blobs;
-  readonly container: (app: App, type: string, slug: SlugRef) => Pick<DynoSpec, 'container'>;
+  readonly container: (app: App, type: string, slug: SlugRef) => Pick<DynoSpec, 'container' | 'lender'>;
   readonly logs: Logs;
   /** How far each dyno's output has been logged. The next agent resumes there. */
   readonly positions: { advance(dyno: DynoId, seq: number): number; forget(dyno: DynoId): void };

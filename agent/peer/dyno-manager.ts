@@ -50,7 +50,7 @@ export type DynoManagerParts = {
   readonly report: (dyno: DynoId, event: DynoEvent) => void;
   /** Config vars and platform vars of a dyno; throws PlatformError when a data key has not arrived. */
   readonly environment: (life: DynoLife) => Record<string, string>;
-  readonly container: (slot: WantedSlot) => Pick<DynoSpec, 'container'>;
+  readonly container: (slot: WantedSlot) => Pick<DynoSpec, 'container' | 'lender'>;
   /** Receives events of dynos that this manager does not own: one-off dynos and release commands. */
   readonly onForeign: (event: DynoRuntimeEvent) => void;
   /** Live peers that hold a blob. */
@@ -253,6 +253,7 @@ export class DynoManager {
       ...(slot.pin === undefined ? {} : { devices: slot.pin.devices }),
       web: slot.listens || slot.hasUdpPort === true,
       ...(!slot.listens && slot.hasUdpPort === true ? { isUdpOnly: true } : {}),
+      ...(slot.network?.tag === 'lender' && { isLender: true }),
       size: sizeOf(slot.size),
       ...(slot.container === undefined ? {} : this.#parts.container(slot)),
       volumes: slot.volumes.map((volume) => this.#parts.mountOf(volume, slot)),

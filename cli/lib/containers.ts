@@ -83,11 +83,11 @@ export function parseSetting(pair: string): readonly [Setting, unknown] {
 }
 
 function parseValue(name: Setting, text: string): unknown {
-  if (name === 'user' || name === 'working_dir') return text;
+  if (['user', 'working_dir', 'hostname', 'domainname'].includes(name)) return text;
   if (name === 'stop_signal') return text.toUpperCase().replace(/^(SIG)?/, 'SIG');
   if (name === 'cap_drop') return text.split(',').map(capabilityName);
   if (name === 'entrypoint') return parseEntrypoint(text);
-  if (name === 'root' || name === 'init' || name === 'sized') {
+  if (name === 'root' || name === 'init' || name === 'offline' || name === 'sized') {
     if (text === 'true' || text === 'false') return text === 'true';
     throw new UsageError(`Expected true or false for ${name}, got "${text}"`);
   }

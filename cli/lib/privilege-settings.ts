@@ -5,6 +5,7 @@ import { FORMAT_WITH_PRIVILEGES } from '../../src/ledger/format.ts';
 import type { Client } from './api/client.ts';
 import { CliError, UsageError } from './line/cli-error.ts';
 import type { FlagSpec, FlagValue } from './line/specs.ts';
+import { parseNetwork, showNetwork } from './network-setting.ts';
 
 type PrivilegeSetting = {
   /** The placeholder in help. Absent for a switch. */
@@ -42,6 +43,12 @@ export const PRIVILEGE_SETTINGS: Readonly<Record<string, PrivilegeSetting>> = {
     summary: 'security option, such as seccomp=unconfined',
     parse: parseSecurityOption,
     show: (each) => (each.kind === 'security_opt' ? each.option : null),
+  },
+  network: {
+    value: 'host|APP',
+    summary: 'use the network of the host, or of an app such as a VPN',
+    parse: parseNetwork,
+    show: showNetwork,
   },
   pid: hostNamespace('pid'),
   ipc: hostNamespace('ipc'),

@@ -18,6 +18,10 @@ export type ContainerResource = {
   /** An empty list removes the image's entrypoint. */
   readonly entrypoint: readonly string[] | null;
   readonly working_dir: string | null;
+  readonly hostname: string | null;
+  readonly domainname: string | null;
+  /** The dynos have only a loopback interface. */
+  readonly offline: boolean | null;
   /** If false, the image's program is process 1. */
   readonly init: boolean | null;
   readonly stop_signal: string | null;
@@ -46,6 +50,9 @@ export const SETTING_NAMES = {
   cap_drop: 'capDrop',
   entrypoint: 'entrypoint',
   working_dir: 'workingDir',
+  hostname: 'hostname',
+  domainname: 'domainname',
+  offline: 'isOffline',
   init: 'hasInit',
   stop_signal: 'stopSignal',
   stop_timeout: 'stopSeconds',

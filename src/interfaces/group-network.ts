@@ -1,8 +1,16 @@
 import type { AppId, DynoId } from '../ids.ts';
 import type { OpenLookups } from '../routing/table.ts';
 
-/** A dyno with its own network. `host` is its IPv4 address. */
-export type NetworkedDyno = { readonly dyno: DynoId; readonly app: AppId; readonly host: string };
+/** A dyno in a container. `host` is its IPv4 address. */
+export type NetworkedDyno = {
+  readonly dyno: DynoId;
+  readonly app: AppId;
+  readonly host: string;
+  /** The address belongs to the host or to another dyno. The group can reach this dyno, but gives it no names. */
+  readonly isGuest?: true;
+  /** The dyno's hostnames, as in /etc/hosts. */
+  readonly ownNames?: string;
+};
 
 /** What the local dynos of one group may reach. */
 export type GroupLinks = {

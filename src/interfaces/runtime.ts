@@ -29,6 +29,10 @@ export type DynoSpec = {
   readonly size: DynoSize;
   /** Set for an image that was pulled or has container settings. */
   readonly container?: DynoContainer;
+  /** Sidecars may join the dyno's network. One of them may be what opens $PORT, so the runtime does not wait for that. */
+  readonly isLender?: true;
+  /** The dyno whose network this sidecar joins, and whether it has passed a health check. */
+  readonly lender?: { readonly dyno: DynoId; readonly isChecked: boolean };
   /** Folders that outlive the dyno. */
   readonly volumes: readonly VolumeMount[];
   /** Devices of the host, or folders of them, that the dyno may open under the same paths. */

@@ -56,7 +56,7 @@ export function groupRoutes(
   const groupAt: Record<string, string> = {};
   const local = groups.flatMap(({ dynos }) => dynos);
   for (const { id, apps, holders, dynos } of groups) {
-    for (const { host } of dynos) groupAt[host] = id;
+    for (const { host, isGuest } of dynos) if (isGuest !== true) groupAt[host] = id;
     const candidates = candidatesOf(index, state.self, new Set(apps.map((app) => app.id)));
     for (const { app, type } of holders.values()) {
       for (const port of [...servicePorts(app, type), ...anyPortOf(app, type)]) {
@@ -103,7 +103,9 @@ export function groupLinks(
   ]);
   const hasDns = apps.some(({ group }) => group?.isOpen === true);
   return {
-    dynos: dynos.map((dyno) => ({ ...dyno, names: namesFor(state, dyno, holders) })),
+    dynos: dynos
+      .filter(({ isGuest }) => isGuest !== true)
+      .map((dyno) => ({ ...dyno, names: namesFor(state, dyno, holders) })),
     forwards: [...(hasDns ? toNameServer : []), ...toServices].flatMap(({ key, ...forward }) => {
       const listener = listeners[key];
       return listener === undefined ? [] : [{ ...forward, listener }];

@@ -6,10 +6,16 @@ import { neededMiB, roomMiB } from './room.ts';
 import { volumeCommand } from './slot-volumes.ts';
 import type { PlacementPeer, SlotPin, SlotVolume, WantedSlot } from './types.ts';
 import { boundTo } from './wanted.ts';
+import { hasPortsTaken, sidecarsOf } from './shared-networks.ts';
 
 /** Why a peer cannot take a slot. */
-export type Obstacle = 'away' | 'draining' | 'runtime' | Misfit | 'room' | 'space';
-export type Misfit = 'pin' | 'volume' | 'arch' | 'format' | 'stack' | 'need' | 'disk';
+export type Obstacle = 'away' | 'draining' | 'runtime' | Misfit | 'ports' | 'room' | 'space';
+export type Misfit = 'pin' | 'volume' | 'arch' | 'format' | 'stack' | 'need' | 'sidecar' | 'disk';
+
+const NETWORK_OBSTACLES = {
+  ports: 'already runs a dyno of this type on the same ports',
+  sidecar: 'cannot run a dyno that shares its network (check the volumes, folders and pin of that dyno)',
+};
 
 /** Null if the peer can take the slot. Not checked when a peer replaces a dyno that it already runs. */
 export function obstacleOf(
@@ -23,6 +29,7 @@ export function obstacleOf(
   if (peer.facts.runtimeDown !== undefined) return 'runtime';
   const misfit = misfitOf(peer, slot);
   if (misfit !== null) return misfit;
+  if (hasPortsTaken(snapshot, peer, slot)) return 'ports';
   if (lacksSpace(peer.facts, slot)) return 'space';
   return roomMiB(snapshot, peer, slot) < neededMiB(snapshot, slot) ? 'room' : null;
 }
@@ -33,13 +40,14 @@ function lacksSpace({ disk, blobs }: PlacementPeer['facts'], { slug, diskMiB }: 
 }
 
 /** Why the peer cannot run the slot's current release at all, even if it runs an earlier one; null if it can. */
-export function misfitOf({ facts }: PlacementPeer, slot: WantedSlot): Misfit | null {
+export function misfitOf({ facts }: Pick<PlacementPeer, 'facts'>, slot: WantedSlot): Misfit | null {
   if (slot.pin !== undefined && slot.pin.peer !== facts.peer) return 'pin';
   if (slot.volumes.some(({ peer }) => peer !== facts.peer)) return 'volume';
   if (slot.arch !== 'any' && slot.arch !== facts.arch) return 'arch';
   if (facts.runtime !== 'docker' && dockerNeed(slot) !== null) return 'format';
   if (!runsStack(facts, slot.stack)) return 'stack';
   if (unmetNeed(facts, slot.container) !== null) return 'need';
+  if (sidecarsOf(slot).some((sidecar) => misfitOf({ facts }, sidecar) !== null)) return 'sidecar';
   // Disk trouble affects dynos too. A dyno with a volume or pin stays, because it cannot run anywhere else.
   return boundTo(slot) === undefined && diskTrouble(facts.disk) !== null ? 'disk' : null;
 }
@@ -100,6 +108,9 @@ function explainHost(
       return `${waits}, which needs Docker to ${dockerNeed(slot)}`;
     case 'stack':
       return `${waits}, which cannot run the stack ${slot.stack}`;
+    case 'ports':
+    case 'sidecar':
+      return `${waits}, which ${NETWORK_OBSTACLES[obstacle]}`;
     case 'need':
       return `${waits}, which ${peer && unmetNeed(peer.facts, slot.container)}`;
     case 'space':
@@ -133,6 +144,9 @@ export function explainUnplaced(snapshot: ClusterSnapshot, slot: WantedSlot): st
   if (withoutEngine > 0) parts.push(`${withoutEngine} cannot ${dockerNeed(slot)} without Docker`);
   const withoutStack = by.get('stack')?.length ?? 0;
   if (withoutStack > 0) parts.push(`${withoutStack} cannot run the stack ${slot.stack}`);
+  for (const obstacle of ['ports', 'sidecar'] as const)
+    for (const { facts } of by.get(obstacle) ?? [])
+      parts.push(`"${facts.name}" ${NETWORK_OBSTACLES[obstacle]}`);
   for (const { facts } of by.get('need') ?? [])
     parts.push(`"${facts.name}" ${unmetNeed(facts, slot.container)}`);
   for (const { facts } of by.get('disk') ?? [])

@@ -2,14 +2,16 @@ import type { PeerFacts } from '../facts.ts';
 import type { ContainerRules } from '../ledger/containers/container-of.ts';
 import { privilegesOf } from '../ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../ledger/format.ts';
+import { lacksLender } from './shared-networks.ts';
 
 /** Why a host cannot give a container its privileges, as words that follow the host's name. Null if it can. */
 export function unmetNeed(
   facts: PeerFacts,
-  container: Pick<ContainerRules, 'privileges'> | null | undefined,
+  container: Pick<ContainerRules, 'privileges' | 'isOffline'> | null | undefined,
 ): string | null {
-  if (container?.privileges === undefined) return null;
+  if (!container || (container.privileges === undefined && container.isOffline !== true)) return null;
   if ((facts.format ?? 1) < FORMAT_WITH_PRIVILEGES) return 'runs an older agent, which ignores privileges';
+  if (lacksLender(facts, container)) return 'does not have the dyno up whose network it shares';
   const { gpus = 0 } = facts;
   if (gpus >= gpusNeeded(container)) return null;
   return gpus === 0 ? 'has no NVIDIA GPU that Docker can use' : 'has too few GPUs';

@@ -10,6 +10,7 @@ import type { PlacementAction, PlacementInput, WantedSlot } from './types.ts';
 import { vacancyOf } from './vacancy.ts';
 import { stopsFirst } from './wanted.ts';
 import { awaitsSwitch } from './seat-slots.ts';
+import { lacksLender } from './shared-networks.ts';
 
 /** Plans this peer's dynos: stops those that are unwanted or have lost their slot, and updates the rest. */
 export function planOwn(
@@ -32,6 +33,7 @@ export function planOwn(
     if (facts.length === 0) continue;
     if (
       stoppedVolume(slot) !== undefined ||
+      (me !== undefined && lacksLender(me.facts, slot.container)) ||
       slot.volumes.some(
         ({ peer, left }) => peer !== snapshot.me && (slot.isSeat === true || left === snapshot.me),
       )

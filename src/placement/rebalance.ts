@@ -85,7 +85,7 @@ function slotToOffer(snapshot: ClusterSnapshot): WantedSlot | undefined {
     const runsHere = claims.every(({ peer, fact }) => {
       return peer === snapshot.me && fact.phase === 'up' && runsAsWanted(fact, slot);
     });
-    if (claims.length === 0 || !runsHere || slot.singleton === true) continue;
+    if (claims.length === 0 || !runsHere || slot.singleton === true || slot.network !== undefined) continue;
     const gains = takersOf(snapshot, slot).map(
       (peer) => alike(snapshot, snapshot.me, slot) - alike(snapshot, peer.facts.peer, slot),
     );

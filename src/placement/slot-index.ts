@@ -131,7 +131,7 @@ export class SlotIndex {
     const claims =
       this.#claims.get(key)?.filter(({ peer }) => !isLost(this.#byId.get(peer)?.verdict ?? 'gone')) ?? [];
     if (slot === undefined) return claims.length === 0;
-    if (claims.length === 0 || slot.singleton === true) return false;
+    if (claims.length === 0 || slot.singleton === true || slot.network?.tag === 'sidecar') return false;
     if (claims.length > 1 && !isOpenRace(claims)) return false;
     return claims.every(({ peer, fact }) => {
       if (stopsFirst(slot) && (fact.phase !== 'up' || stoppedVolume(slot) !== undefined)) return false;

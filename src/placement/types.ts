@@ -3,6 +3,7 @@ import type { ContainerRules } from '../ledger/containers/container-of.ts';
 import type { DynoFact, PeerFacts, Verdict } from '../facts.ts';
 import type { HealthCheck } from '../ledger/health-checks/check-types.ts';
 import type { Pin } from '../ledger/apps/app-types.ts';
+import type { SlotNetwork } from './shared-networks.ts';
 
 /** One dyno position that the formation requires, such as `web.1`, with the generation it should run. */
 export type WantedSlot = {
@@ -36,6 +37,8 @@ export type WantedSlot = {
   /** Absent for the default stack, and for container images, which have none. */
   readonly stack?: string;
   readonly container?: ContainerRules;
+  /** Absent if the dyno has a network to itself. */
+  readonly network?: SlotNetwork;
   /** The volumes to mount. The slot runs only on the peer that has them all, and only while none is `stopped`. */
   readonly volumes: readonly SlotVolume[];
   /** The dyno serves one copy of a volume that has roles; see `seat-slots.ts`. */

@@ -19,6 +19,8 @@ import { canaryIndexes, canaryRelease } from '../ledger/traffic/canary-dynos.ts'
 import { fromChunks, fromValues, joined } from '../collections/from-values.ts';
 import { replicatedFor } from '../ledger/volumes/roles.ts';
 import { seatSlots } from './seat-slots.ts';
+import { sidecarsOf, withNetwork } from './shared-networks.ts';
+import { sidecarTypes } from '../ledger/containers/network-mode.ts';
 
 type Made = { readonly members: View['members']; readonly slots: readonly WantedSlot[] };
 type Chunk = { readonly apps: readonly App[]; readonly ids: ReadonlySet<AppId>; made?: Made };
@@ -41,10 +43,13 @@ const appsThatShare = fromValues(({ id, shares }: App) =>
 export function wantedSlots(view: View): readonly WantedSlot[] {
   const known = ofView.get(view);
   if (known !== undefined) return known;
-  const sharing = new Set(appsThatShare(view.apps));
+  const sharing = new Set([
+    ...appsThatShare(view.apps),
+    ...sidecarTypes(view.apps).map(({ lender }) => lender.app),
+  ]);
   const lists = chunksOf(view.apps).map((chunk) => {
     const slotsOfChunk = (): readonly WantedSlot[] => chunk.apps.flatMap((app) => knownSlots(view, app));
-    // Only shares make the slots of one app depend on another.
+    // Only shares and sidecars make the slots of one app depend on another.
     if (!sharing.isDisjointFrom(chunk.ids)) return slotsOfChunk();
     if (chunk.made?.members !== view.members) chunk.made = { members: view.members, slots: slotsOfChunk() };
     return chunk.made.slots;
@@ -57,9 +62,14 @@ export function wantedSlots(view: View): readonly WantedSlot[] {
 /** The wanted slots of one app. */
 export function knownSlots(view: View, app: App): readonly WantedSlot[] {
   let made = ofApp.get(app);
-  const sharing = sharingOf(view, app);
+  const sidecars = sidecarTypes(view.apps).flatMap((each) =>
+    each.lender.app === app.id ? (view.apps.get(each.app) ?? []) : [],
+  );
+  const sharing = sharingOf(view, app).concat(sidecars, ...sidecars.map((each) => sharingOf(view, each)));
   if (made?.members !== view.members || !isSameList(made.sharing, sharing)) {
-    made = { members: view.members, sharing, slots: slotsOfApp(view, app) };
+    const ofSidecars = sidecars.flatMap((each) => slotsOfApp(view, each));
+    const slots = slotsOfApp(view, app).map((slot) => withNetwork(view, slot, ofSidecars));
+    made = { members: view.members, sharing, slots };
     ofApp.set(app, made);
   }
   return made.slots;
@@ -137,7 +147,7 @@ function slotsOf(
       index,
       listens: listens(app, entry.type) || checks.some(({ probe }) => probe.tag === 'http'),
       ...(publishesOwnPort(app, entry.type, 'udp') ? { hasUdpPort: true } : {}),
-      // Images never share the host's network.
+      // For images, see `withNetwork`.
       ...(slug.format !== 'image' && hasFixedPort(app, entry.type) ? { hasFixedPort: true } : {}),
       release: release.id,
       generation: generation + mark,
@@ -170,11 +180,17 @@ function pinOf(view: View, app: App, { type }: FormationEntry): Pick<WantedSlot,
 }
 
 /** Whether a dyno must exit before its replacement starts, because they cannot share a volume, device, lease or port. */
-export function stopsFirst({ volumes, pin, singleton, hasFixedPort: isFixed }: WantedSlot): boolean {
-  return isFixed === true || volumes.length > 0 || (pin?.devices.length ?? 0) > 0 || singleton === true;
+export function stopsFirst({ volumes, pin, singleton, network, hasFixedPort: isFixed }: WantedSlot): boolean {
+  return (
+    isFixed === true ||
+    network !== undefined ||
+    volumes.length > 0 ||
+    (pin?.devices.length ?? 0) > 0 ||
+    singleton === true
+  );
 }
 
-/** The only peer that can run the slot, because of a pin or a volume. */
-export function boundTo({ pin, volumes }: WantedSlot): PeerId | undefined {
-  return pin?.peer ?? volumes[0]?.peer;
+/** The only peer that can run the slot, because of a pin or a volume, also of a sidecar. */
+export function boundTo(slot: WantedSlot): PeerId | undefined {
+  return slot.pin?.peer ?? slot.volumes[0]?.peer ?? sidecarsOf(slot).map(boundTo).find(Boolean);
 }

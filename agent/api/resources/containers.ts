@@ -41,7 +41,8 @@ async function update(request: ApiRequest, change: ContainerChange): Promise<Rep
   const isSetting = [...Object.values(settings), ...Object.values(files)].some((value) => value !== null);
   if (isSetting || root.mayBeRoot === true)
     mustHaveNewDockerHosts(request.api.localPeer.peers(), 'change container settings');
-  if (change.cap_drop != null) mustHaveNewAgents(request, 'cap_drop', FORMAT_WITH_PRIVILEGES);
+  for (const name of ['cap_drop', 'hostname', 'domainname', 'offline'] as const)
+    if (change[name] != null) mustHaveNewAgents(request, name, FORMAT_WITH_PRIVILEGES);
   const privileges = changedPrivileges(request, app.containers.get(process)?.privileges, change.privileges);
   await request.command({
     type: 'container.update',

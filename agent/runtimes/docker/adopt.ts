@@ -52,6 +52,7 @@ async function adoptDyno(
   const container = parts.engine.getContainer(Id);
   const { State } = await within(ASK_MS_MAX, 'a request to inspect a container', container.inspect());
   const hosts = networkHolder?.hosts ?? [];
+  const isLender = Labels[LABEL.lends] === 'yes';
   const dyno = new DockerDyno({
     dyno: id,
     name: Labels[LABEL.name] ?? '',
@@ -60,6 +61,7 @@ async function adoptDyno(
     hosts,
     port,
     otherPorts,
+    isLender,
     isSlug: Labels[LABEL.format] === 'slug',
     labels: JSON.parse(Labels[LABEL.labels] ?? '{}') as Record<string, string>,
     stopSignal: Labels[LABEL.stopSignal] || undefined,
@@ -73,7 +75,8 @@ async function adoptDyno(
   dyno.found({
     listening:
       State.Running && port !== null ? await acceptingAddress(hosts, port, ACCEPT_MS_MAX, otherPorts) : null,
-    alive: State.Running && port === null && Date.now() - Date.parse(State.StartedAt) > ALIVE_MS,
+    alive:
+      State.Running && (port === null || isLender) && Date.now() - Date.parse(State.StartedAt) > ALIVE_MS,
     exited: State.Running ? null : { status: State.ExitCode, signal: null, outOfMemory },
   });
   return dyno;

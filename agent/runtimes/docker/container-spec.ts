@@ -72,8 +72,10 @@ export function containerOf(spec: DynoSpec, place: Place): ContainerCreateOption
     ...stdioOf(spec),
     HostConfig: {
       NetworkMode: `container:${networkHolder.id}`,
-      // A leased dyno's init is its guard (guarding-holder.ts).
-      ...(spec.leaseFile === undefined ? { Init: true } : { PidMode: `container:${networkHolder.id}` }),
+      // A leased dyno's init is its guard (guarding-holder.ts). A sidecar's guard sees the host's processes.
+      ...(spec.leaseFile === undefined || spec.lender !== undefined
+        ? { Init: true }
+        : { PidMode: `container:${networkHolder.id}` }),
       ...devicesOf(place),
       CapDrop: ['ALL'],
       SecurityOpt: ['no-new-privileges'],
@@ -129,6 +131,7 @@ function labelsOf(spec: DynoSpec, { peer, networkHolder, port }: Place): Record<
     [LABEL.name]: spec.name,
     [LABEL.labels]: JSON.stringify(spec.labels),
     [LABEL.networkHolder]: networkHolder.id,
+    ...(spec.isLender && { [LABEL.lends]: 'yes' }),
     [LABEL.slug]: spec.slug.id,
     [LABEL.format]: spec.slug.format,
     ...(port === null ? {} : { [LABEL.port]: String(port) }),

@@ -33,6 +33,8 @@ export type DockerDynoParts = {
   readonly otherPorts?: readonly number[] | undefined;
   /** `port` is not polled. */
   readonly isUdpOnly?: boolean;
+  /** `port` is not polled either. */
+  readonly isLender?: boolean;
   readonly isSlug: boolean;
   readonly labels: Readonly<Record<string, string>>;
   /** See `stopSignalOf`. */
@@ -167,7 +169,7 @@ export class DockerDyno {
       else this.#listening = address;
       emit({ tag: 'listening', dyno, address });
     };
-    if (port === null || this.parts.isUdpOnly === true) {
+    if (port === null || this.parts.isUdpOnly === true || this.parts.isLender === true) {
       const timer = setTimeout(() => found({ host: hosts[0] ?? '', port: port ?? 0 }), ALIVE_MS);
       this.#stopWatch = () => clearTimeout(timer);
     } else {

@@ -12,7 +12,7 @@ import { expectedGroupRules, groupRules, setGroupRules } from './group-rules.ts'
 import type { HostHelper } from './host-script.ts';
 import type { HostsFile, HostsFiles, NamedDyno } from './hosts-files.ts';
 import { LABEL } from './labels.ts';
-import { networkHolderIdOf, networkHolderOf } from './network-holders.ts';
+import { networkHolderIdOf, networkHolderOf, type NetworkHolder } from './network-holders.ts';
 import type { DynoNetwork } from './network.ts';
 import { NAME_SERVER } from '../../../src/routing/open-services.ts';
 import type { OpenLookups } from '../../../src/routing/table.ts';
@@ -70,15 +70,19 @@ export class DockerGroups implements GroupNetwork {
   adopt(infos: readonly ContainerInfo[]): void {
     const holders = new Map(infos.map((info) => [info.Id, networkHolderOf(info, this.#network.name)]));
     for (const { Labels, State } of infos) {
-      const [host, ipv6] = holders.get(networkHolderIdOf(Labels))?.hosts ?? [];
-      if (Labels[LABEL.role] !== 'dyno' || !isAlive(State) || host === undefined) continue;
+      const holder = holders.get(networkHolderIdOf(Labels));
+      if (Labels[LABEL.role] !== 'dyno' || !isAlive(State) || holder?.hosts[0] === undefined) continue;
       const dyno = Labels[LABEL.dyno] as DynoId;
-      this.#dynos.set(dyno, { dyno, app: Labels[LABEL.app] as AppId, host, ipv6 });
+      this.#dynos.set(dyno, localDynoOf({ dyno, app: Labels[LABEL.app] as AppId }, holder));
     }
   }
 
-  /** Adds a dyno that is about to start. Root may edit its hosts file, unless that must follow a group. */
-  async enter(entering: LocalDyno, isRoot: boolean): Promise<HostsFile> {
+  /** Adds a dyno that is about to start. Root may edit its hosts file, unless that must follow a group. A guest gets none. */
+  async enter(entering: LocalDyno, isRoot: boolean): Promise<HostsFile | null> {
+    if (entering.isGuest === true) {
+      if (entering.host !== '') this.#dynos.set(entering.dyno, entering);
+      return null;
+    }
     for (const { dyno, host } of this.#dynos.values()) if (host === entering.host) this.leave(dyno);
     this.#dynos.set(entering.dyno, entering);
     await this.#watcher?.admit(entering);
@@ -151,6 +155,14 @@ export class DockerGroups implements GroupNetwork {
     }
     await this.#files.removeOthers((id) => this.#dynos.has(id) || inGroups.has(id));
   }
+}
+
+export function localDynoOf(
+  { dyno, app }: Pick<NetworkedDyno, 'dyno' | 'app'>,
+  holder: NetworkHolder,
+): LocalDyno {
+  const { id: _id, hosts, ...traits } = holder;
+  return { dyno, app, host: hosts[0] ?? '', ipv6: hosts[1], ...traits };
 }
 
 /** The hostname has both addresses, as in Docker's own file. Docker's DNS would answer with those of all dynos. */

@@ -62,6 +62,7 @@ import { QuotaWatch } from './quota-watch.ts';
 import { SlugImages } from './slug-images.ts';
 import { measure } from './stats.ts';
 import { tryDyno } from './trial.ts';
+import { Sidecars } from './networks/sidecars.ts';
 
 const START_MS_MAX = 60_000;
 /** Longer than the agent takes to record the lines it received, so a saved position never skips unsaved lines. */
@@ -87,6 +88,7 @@ class DockerRuntime implements Runtime {
   readonly #dynos = new KnownDynos();
   readonly #images: SlugImages;
   readonly #networkHolders: NetworkHolders;
+  readonly #sidecars: Sidecars;
   readonly #maker: DynoMaker;
   readonly #housekeeping: Housekeeping;
   readonly #firewall: FirewallWatch;
@@ -106,7 +108,14 @@ class DockerRuntime implements Runtime {
     this.#tasks = tasks;
     this.#images = images;
     this.#networkHolders = networkHolders;
-    this.#maker = new DynoMaker({ parts, images, networkHolders, emit: this.#emit });
+    this.#sidecars = new Sidecars(parts, this.#dynos);
+    this.#maker = new DynoMaker({
+      sidecars: this.#sidecars,
+      parts,
+      images,
+      networkHolders,
+      emit: this.#emit,
+    });
     this.#housekeeping = new Housekeeping({ parts, dynos: this.#dynos, images, networkHolders, tasks });
     this.#firewall = new FirewallWatch({ parts, networkHolders, tasks });
     this.#watch = new EngineWatch({
@@ -223,6 +232,7 @@ class DockerRuntime implements Runtime {
     const running = this.#dynos.running(dyno);
     if (running === null) return;
     const { container, stopSignal } = running.parts;
+    await this.#sidecars.stopAll(dyno, signal === 'SIGKILL' ? 'now' : 'gently');
     await this.freezer.whileThawed(dyno, () =>
       signal === 'SIGTERM' && stopSignal !== undefined
         ? unlessGone(container.kill({ signal: stopSignal }))
@@ -304,6 +314,8 @@ class DockerRuntime implements Runtime {
 
   readonly #emit = (event: DynoRuntimeEvent): void => {
     if (event.tag === 'exited') {
+      const stopping = this.#sidecars.stopAll(event.dyno, 'gently');
+      this.#tasks.run('stop sidecars', () => stopping);
       this.#parts.groups.leave(event.dyno);
       this.freezer.forget(event.dyno);
     }

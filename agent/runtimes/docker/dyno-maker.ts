@@ -33,6 +33,13 @@ import type { SlugImages } from './slug-images.ts';
 import { launchText } from './wrapper.ts';
 import { findDevices } from '../lib/devices.ts';
 import type { GuardFiles } from './guarding-holder.ts';
+import { holderShapeOf } from './networks/holder-shapes.ts';
+import { withHostname } from './networks/hostname.ts';
+import { sidecarGuard, type Lending } from './networks/sidecar-guard.ts';
+import { withTunDevice } from './networks/tun-device.ts';
+import { mustHaveUsablePort } from './networks/usable-port.ts';
+import type { Sidecars } from './networks/sidecars.ts';
+import { localDynoOf } from './docker-groups.ts';
 
 const MAKE_MS_MAX = 60_000;
 const ASK_MS_MAX = 15_000;
@@ -43,6 +50,7 @@ type Options = {
   readonly parts: DockerParts;
   readonly images: SlugImages;
   readonly networkHolders: NetworkHolders;
+  readonly sidecars: Sidecars;
   readonly emit: (event: DynoRuntimeEvent) => void;
 };
 
@@ -56,8 +64,10 @@ export class DynoMaker {
   }
 
   /** Returns a dyno whose container is created but not started. Cleans up on failure. */
-  async make(spec: DynoSpec): Promise<DockerDyno> {
-    const { parts, networkHolders } = this.#options;
+  async make(asked: DynoSpec): Promise<DockerDyno> {
+    const { parts, networkHolders, sidecars } = this.#options;
+    const lending = await sidecars.lendingFor(asked);
+    const spec = withHostname(asked, lending?.hostname ?? asked.container?.hostname);
     const image = await this.#imageFor(spec);
     let networkHolder: NetworkHolder | undefined;
     let container: Container | undefined;
@@ -70,13 +80,14 @@ export class DynoMaker {
       );
       const fixedPort = run === null ? null : fixedPortOf(spec, run);
       const guard = await this.#guardFiles(spec, run);
-      const dns = parts.groups.nameServersFor(spec.app);
+      const port = spec.web ? (fixedPort ?? randomInt(PORT_MIN, PORT_MAX)) : null;
+      await mustHaveUsablePort(spec, port, parts.network.gateway);
       networkHolder = await networkHolders.take(
         guard,
-        dns && ((plain) => ({ ...plain, HostConfig: { ...plain.HostConfig, Dns: [...dns] } })),
+        lending === null ? holderShapeOf(spec, parts) : (plain) => sidecarGuard(plain, lending),
       );
-      const port = spec.web ? (fixedPort ?? randomInt(PORT_MIN, PORT_MAX)) : null;
-      container = await this.#create(spec, image, networkHolder, port, run);
+      if (lending !== null) await sidecars.untilArmed(spec, networkHolder.id);
+      container = await this.#create(spec, image, networkHolder, port, run, lending);
       if (guard?.idFile !== undefined) await parts.files.writeId(spec.dyno, container.id);
       const stdio = spec.attach === null ? null : await attachTo(container, spec.attach);
       return this.#dynoOf(spec, { container, networkHolder, port, stdio, run });
@@ -89,7 +100,11 @@ export class DynoMaker {
   async #guardFiles(spec: DynoSpec, run: ImageRun | null): Promise<GuardFiles | undefined> {
     const { dyno, leaseFile } = spec;
     if (leaseFile === undefined) return undefined;
-    if (run === null || !(isOwnInit(spec, run) || sharesWithHost(run.settings, 'pid'))) return { leaseFile };
+    if (
+      run === null ||
+      !(isOwnInit(spec, run) || spec.lender !== undefined || sharesWithHost(run.settings, 'pid'))
+    )
+      return { leaseFile };
     return {
       leaseFile,
       idFile: await this.#options.parts.files.writeId(dyno, ''),
@@ -127,6 +142,7 @@ export class DynoMaker {
     networkHolder: NetworkHolder,
     port: number | null,
     run: ImageRun | null,
+    lending: Lending | null,
   ): Promise<Container> {
     const { engine, peer, files, groups, isolation } = this.#options.parts;
     const isSlug = spec.slug.format === 'slug';
@@ -138,9 +154,11 @@ export class DynoMaker {
     const { diskMiB } = isolation.disk;
     const devices = await findDevices(spec.devices ?? [], 'own');
     const place = { devices, peer, image, imageUser, networkHolder, port, launchFile, diskMiB };
-    const [host = '', ipv6] = networkHolder.hosts;
-    const hostsFile = await groups.enter({ dyno: spec.dyno, app: spec.app, host, ipv6 }, run?.user.uid === 0);
-    const own = withHostsFile(containerOf(spec, place), hostsFile);
+    const hostsFile = await groups.enter(localDynoOf(spec, networkHolder), run?.user.uid === 0);
+    const own = withHostsFile(
+      containerOf(spec, place),
+      lending === null ? hostsFile : { path: lending.hostsFile, isReadOnly: true },
+    );
     const plain = { ...own, Labels: { ...blankLabels(defaults.Labels ?? {}), ...own.Labels } };
     return await within(
       MAKE_MS_MAX,
@@ -148,7 +166,7 @@ export class DynoMaker {
       engine.createContainer(
         run === null
           ? plain
-          : withPrivileges(withImageRun(plain, spec, run), run.settings, socketPathOf(engine)),
+          : withTunDevice(withPrivileges(withImageRun(plain, spec, run), run.settings, socketPathOf(engine))),
       ),
     );
   }
@@ -174,6 +192,7 @@ export class DynoMaker {
       port,
       otherPorts: spec.otherPorts,
       isUdpOnly: spec.isUdpOnly === true,
+      isLender: spec.isLender === true,
       isSlug: slug.format === 'slug',
       labels,
       stdio,

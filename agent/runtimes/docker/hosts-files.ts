@@ -79,18 +79,20 @@ export class HostsFiles {
 
 export function withHostsFile(
   options: ContainerCreateOptions,
-  { path, isReadOnly }: HostsFile,
+  file: HostsFile | null,
 ): ContainerCreateOptions {
+  if (file === null) return options;
+  const { path, isReadOnly } = file;
   const Mounts = [...(options.HostConfig?.Mounts ?? []), bind(path, '/etc/hosts', isReadOnly)];
   return { ...options, HostConfig: { ...options.HostConfig, Mounts } };
 }
 
-function hostsText({ host, names }: NamedDyno): string {
+function hostsText({ host, names, ownNames = 'dyno' }: NamedDyno): string {
   // musl compares names exactly, and URL parsers change them to lower case.
   const lines = names.flatMap(({ name, address }) => [
     `${address}\t${name}`,
     `${address}\t${name.toLowerCase()}`,
   ]);
-  const usual = ['127.0.0.1\tlocalhost', '::1\tlocalhost ip6-localhost ip6-loopback', `${host}\tdyno`];
+  const usual = ['127.0.0.1\tlocalhost', '::1\tlocalhost ip6-localhost ip6-loopback', `${host}\t${ownNames}`];
   return `${[...usual, ...new Set(lines)].join('\n')}\n`;
 }

@@ -26,8 +26,16 @@ export const LABEL = {
   attached: 'kith.attached',
   /** Container id of the dyno's network holder. */
   networkHolder: 'kith.berth',
-  /** `yes` on a network holder that guards a lease. No other dyno may use it. */
+  /** `yes` on a network holder that guards a lease or has special settings. No other dyno may use it. */
   guard: 'kith.guard',
+  /** On a network holder without an address of its own: where its dyno is reached. Empty without a network. */
+  guestAt: 'kith.guest-at',
+  /** On a network holder: the names of its dyno for /etc/hosts. */
+  ownNames: 'kith.own-names',
+  /** On a sidecar's network holder: the id of the dyno whose network it shares. */
+  lender: 'kith.lender',
+  /** `yes` on a dyno whose network is made for sidecars. */
+  lends: 'kith.lends',
   /** The signal that stops a dyno through its main process. */
   stopSignal: 'kith.stop-signal',
   slug: 'kith.slug',

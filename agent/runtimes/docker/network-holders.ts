@@ -22,6 +22,10 @@ export type NetworkHolder = {
   readonly id: string;
   /** Addresses at which the host reaches the namespace, IPv4 first. */
   readonly hosts: readonly string[];
+  /** The addresses belong to the host or to another dyno. */
+  readonly isGuest?: true;
+  /** The dyno's hostnames, as in /etc/hosts. */
+  readonly ownNames?: string;
 };
 
 /** Adapts a holder to one dyno. */
@@ -123,7 +127,7 @@ export class NetworkHolders {
     tasks.run('create spare network holders', () => making);
   }
 
-  async #make(guard?: GuardFiles, shape: HolderShape = (plain) => plain): Promise<NetworkHolder> {
+  async #make(guard?: GuardFiles, shape?: HolderShape): Promise<NetworkHolder> {
     const { engine, peer, stackImage, network } = this.#options;
     const plain: ContainerCreateOptions = {
       Image: stackImage,
@@ -144,14 +148,14 @@ export class NetworkHolders {
         LogConfig: { Type: 'none', Config: {} },
       },
     };
-    const container = await engine.createContainer(
-      shape(guard === undefined ? plain : guardingHolder(plain, guard)),
-    );
+    const usual = guard === undefined ? plain : guardingHolder(plain, guard);
+    const options = shape?.({ ...usual, Labels: { ...usual.Labels, [LABEL.guard]: 'yes' } }) ?? usual;
+    const container = await engine.createContainer(options);
     try {
       await within(MADE_MS_MAX, 'a request to start a network holder', container.start());
       const { NetworkSettings } = await container.inspect();
       const own = NetworkSettings.Networks[network.name];
-      return { id: container.id, hosts: hostsOf(own) };
+      return holderOf(container.id, options.Labels ?? {}, hostsOf(own));
     } catch (error) {
       // Report the original error. A leftover container is removed the next time the runtime opens.
       await unlessGone(container.remove({ force: true })).catch((err: unknown) =>
@@ -173,11 +177,22 @@ export class NetworkHolders {
 /** Reads a holder from an entry of the Engine's container list. Null if it is not running. */
 export function networkHolderOf(info: ContainerInfo, network: string): NetworkHolder | null {
   const own = info.NetworkSettings?.Networks[network];
-  return info.State === 'running' && own !== undefined ? { id: info.Id, hosts: hostsOf(own) } : null;
+  const isConnected = own !== undefined || LABEL.guestAt in info.Labels;
+  return info.State === 'running' && isConnected ? holderOf(info.Id, info.Labels, hostsOf(own)) : null;
 }
 
 export function networkHolderIdOf(labels: Readonly<Record<string, string>>): string {
   return labels[LABEL.networkHolder] ?? '';
+}
+
+function holderOf(
+  id: string,
+  labels: Readonly<Record<string, string>>,
+  hosts: readonly string[],
+): NetworkHolder {
+  const { [LABEL.guestAt]: address, [LABEL.ownNames]: ownNames } = labels;
+  if (address !== undefined) return { id, hosts: address === '' ? [] : [address], isGuest: true };
+  return { id, hosts, ...(ownNames !== undefined && { ownNames }) };
 }
 
 function hostsOf(network: { IPAddress: string; GlobalIPv6Address: string } | undefined): string[] {

@@ -19,6 +19,7 @@ import { gpuResources, privilegeKeys } from './privilege-keys.ts';
 import { serviceNetworks } from './networks.ts';
 import type { ExportedApp } from './read-app.ts';
 import { servicePorts } from './service-ports.ts';
+import { networkKeys } from './network-keys.ts';
 
 export type Process = TypeImage & {
   readonly type: string;
@@ -67,6 +68,7 @@ export function processService(app: ExportedApp, process: Process): object {
     ...limits.keys,
     stop_grace_period: `${settingsOf(app, process).stop_timeout ?? EXIT_TIMEOUT_MS / 1_000}s`,
     ...privilegeKeys(settingsOf(app, process)),
+    ...networkKeys(settingsOf(app, process), pin?.devices),
     healthcheck: healthCheckOf(checks, port, shell),
   };
 }

@@ -11,6 +11,7 @@ const word = z
   .string()
   .max(16_384)
   .refine((text) => !text.includes('\0'), 'must not contain NUL');
+const hostname = z.string().regex(/^\w[\w.-]{0,62}$/, 'must be a hostname of up to 63 characters');
 const id = z
   .int()
   .min(0)
@@ -50,6 +51,9 @@ const change = z.object({
     .max(1_024)
     .regex(/^\/\P{Cc}*$/u, 'must be an absolute path')
     .nullish(),
+  hostname: hostname.nullish(),
+  domainname: hostname.nullish(),
+  offline: z.boolean().nullish(),
   init: z.boolean().nullish(),
   stop_signal: z.string().regex(SIGNAL, 'must be a signal such as SIGINT').nullish(),
   stop_timeout: z.int().min(1).max(3_600).nullish(),

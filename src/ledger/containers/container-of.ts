@@ -7,6 +7,7 @@ import type { SlugRef } from '../releases/release-types.ts';
 import type { Container, ContainerFile, ContainerSettings } from './container-types.ts';
 import { mountPaths } from '../volumes/shares.ts';
 import type { Privilege } from './privileges.ts';
+import { withInheritedNetwork } from './network-mode.ts';
 
 export type ContainerRules = ContainerSettings & {
   /** The image was not made for Kith, so Docker's conventions apply: `EXPOSE`, `STOPSIGNAL` and so on. */
@@ -23,7 +24,7 @@ export function containerRulesOf(app: App, type: string, slug: SlugRef): Contain
   const hasSystemMount = mountPaths(app, type).some((path) => isReservedPath(path, 'slug'));
   if (!isPulled && sources.length === 0 && !hasSystemMount) return null;
   const [inherited, own] = sources;
-  const privileges = own?.privileges ?? inherited?.privileges;
+  const privileges = withInheritedNetwork(own, inherited);
   return {
     ...inherited?.settings,
     ...own?.settings,

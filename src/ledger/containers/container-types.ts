@@ -14,6 +14,9 @@ export type ContainerSettings = {
   readonly capDrop?: readonly string[];
   readonly entrypoint?: readonly string[];
   readonly workingDir?: string;
+  readonly hostname?: string;
+  readonly domainname?: string;
+  readonly isOffline?: boolean;
   readonly hasInit?: boolean;
   readonly stopSignal?: string;
   readonly stopSeconds?: number;

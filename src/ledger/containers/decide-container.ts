@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { isWithin } from '../../limits/mount-paths.ts';
 import { PlatformError } from '../../errors.ts';
 import type { App } from '../apps/app-types.ts';
@@ -12,6 +13,7 @@ import {
   type ContainerCommand,
   type ContainerSettings,
 } from './container-types.ts';
+import { markedForOlderAgents } from './older-agents.ts';
 
 export function updateContainer(fold: Fold, command: ContainerCommand): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
@@ -20,8 +22,11 @@ export function updateContainer(fold: Fold, command: ContainerCommand): readonly
   const before = app.containers.get(about.type);
   mustHaveRoomForFiles(app, command);
   const drafts: OpDraft[] = [];
-  const settings = withoutNulls({ ...before?.settings, ...command.settings });
-  if (JSON.stringify(settings) !== JSON.stringify(before?.settings ?? {}))
+  const settings = markedForOlderAgents(
+    withoutNulls({ ...before?.settings, ...command.settings }),
+    command.privileges ?? before?.privileges,
+  );
+  if (!isDeepStrictEqual(settings, { ...registers?.settings[0]?.value }))
     drafts.push({
       parents: headsOf(registers?.settings),
       body: { kind: 'container.set', ...about, settings },

@@ -5,6 +5,7 @@ import type { FoldOp } from '../fold-op.ts';
 import { writtenBy, type Register } from '../register.ts';
 import type { Container, ContainerBody, ContainerFile, ContainerSettings } from './container-types.ts';
 import type { Privilege } from './privileges.ts';
+import { unmarked } from './older-agents.ts';
 
 export type ContainerState = {
   readonly settings: Register<ContainerSettings>;
@@ -54,7 +55,7 @@ function toContainer({ settings, root, privileges = [], files }: ContainerState)
     return file === null ? [] : [[path, file] as const];
   });
   return {
-    settings: settings[0]?.value ?? {},
+    settings: unmarked(settings[0]?.value ?? {}),
     mayBeRoot: root[0]?.value ?? false,
     ...(granted.length > 0 && { privileges: granted }),
     files: new Map(present),

@@ -10,7 +10,7 @@ import { fillChanges } from './fill-changes.ts';
 import { withImageVolumes } from './image-volumes.ts';
 import { readLiveApp, type LiveApp } from './live-app.ts';
 import { COMPLETED_VAR, newMarker, type Marker } from './marker.ts';
-import { editionOf, privilegeChanges } from './privilege-changes.ts';
+import { editionOf, privilegeChanges, sidecarChanges } from './privilege-changes.ts';
 import { nameChanges } from './name-changes.ts';
 import { createOwnApp, findOwnApp, projectApps } from './project-apps.ts';
 import { mustOwnProject } from './project-owner.ts';
@@ -128,6 +128,7 @@ async function compareService(
   const early = [
     ...changeIf(isNew, 'create the app', () => createOwnApp(context.api, service.app, marker)),
     ...(await nameChanges(comparison)),
+    ...(await sidecarChanges(comparison)),
     ...fills,
     ...ports.early,
   ];

@@ -1,7 +1,7 @@
 import type { AppResource } from '../../../../src/api/app.ts';
 import type { ContainerResource } from '../../../../src/api/container.ts';
 import { hasPrivilege, mergePrivileges, privilegeKey } from '../../../../src/containers/privilege-rules.ts';
-import type { Privilege } from '../../../../src/ledger/containers/privileges.ts';
+import { privilegesOf, type Privilege } from '../../../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../../../../src/ledger/format.ts';
 import { showPrivilege } from '../../privilege-settings.ts';
 import { fingerprint } from '../plan/names.ts';
@@ -25,6 +25,19 @@ export async function privilegeChanges(comparison: Comparison): Promise<readonly
   return changeIf(text !== '', text, async () =>
     context.api.patch(`/kith${path}${rest}`, { privileges: await readWanted() }),
   );
+}
+
+/** Comes before the lender starts, which would otherwise wait for a port that only its sidecar opens. */
+export async function sidecarChanges(comparison: Comparison): Promise<readonly Change[]> {
+  const { service, marker } = comparison;
+  const privileges = privilegesOf(service, 'network_of');
+  if (privileges.length === 0) return [];
+  const changes = await privilegeChanges({
+    ...comparison,
+    service: { ...service, privileges },
+    marker: { ...marker, privileges: [] },
+  });
+  return changes.map((change) => ({ ...change, text: `make it a sidecar of ${privileges[0]?.app}` }));
 }
 
 export function editionOf({ isLegacy }: Plan): Pick<Marker, 'edition'> {

@@ -70,7 +70,7 @@ function kindsOf({ service, all }: User): Pick<Storage, 'mounts' | 'shares'> {
   return { mounts, shares: all.filter((mount) => !mounts.includes(mount)) };
 }
 
-/** The services that shared volumes connect with this one, itself included. */
+/** The services that shared volumes or networks connect with this one, itself included. */
 function circleOf(
   first: User,
   users: readonly User[],
@@ -78,13 +78,19 @@ function circleOf(
 ): readonly User[] {
   const circle = new Set([first]);
   const seen = new Set<string>();
-  for (const { all } of circle) {
+  for (const { all, service } of circle) {
+    for (const other of users)
+      if (joins(service, other.service) || joins(other.service, service)) circle.add(other);
     for (const { home } of all) {
       if (!seen.has(idOf(home))) for (const other of sharers(home)) circle.add(other);
       seen.add(idOf(home));
     }
   }
   return users.filter((user) => circle.has(user));
+}
+
+function joins({ privileges }: ServicePlan, lender: ServicePlan): boolean {
+  return privileges.some((each) => each.kind === 'network_of' && each.app === lender.service);
 }
 
 function hostsOf(circle: readonly User[], apps: readonly LiveApp[]): Pick<Storage, 'stored' | 'pinned'> {

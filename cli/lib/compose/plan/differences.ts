@@ -47,15 +47,3 @@ export function noteNetworks(services: ReadonlyMap<string, Field>, { root, note 
   if (new Set(memberships).size > 1)
     note(root.get('networks'), 'Networks do not separate services. Each can reach all others');
 }
-
-export function noteNetworkMode(service: Field, { note, block }: Planning): void {
-  const field = service.get('network_mode');
-  const mode = field.text() ?? '';
-  // Such a service usually sends its traffic through a VPN, and must not bypass it unnoticed.
-  if (/^(?:service|container):/.test(mode))
-    block(field, `A dyno cannot use the network of ${mode}. To let it connect directly, remove this key`);
-  else if (mode === 'host')
-    note(field, "Ignored. A dyno cannot use its host's network. To serve a port, set x-kith.http_port");
-  else if (!['', 'bridge', 'default'].includes(mode))
-    note(field, "Ignored. The service can reach the project's other services and the internet");
-}

@@ -54,10 +54,18 @@ export function dependenciesOf(service: Field): readonly Dependency[] {
     .texts()
     .map((link) => link.replace(/:.*/, ''))
     .filter((name) => !Object.hasOwn(service.get('depends_on').map(), name));
+  const lenders = [lendingServiceOf(service) ?? []].flat();
   return [
     ...declared,
+    // `planNetworkMode` reports one that is missing.
+    ...lenders.map((name) => ({ service: name, condition: CONDITIONS[0], isRequired: false })),
     ...linked.map((name) => ({ service: name, condition: CONDITIONS[0], isRequired: true })),
   ];
+}
+
+/** The name in `network_mode: service:NAME` or `container:NAME`. */
+export function lendingServiceOf(service: Field): string | null {
+  return /^(?:service|container):(.*)/s.exec(service.get('network_mode').text() ?? '')?.[1] ?? null;
 }
 
 export function activeServices(

@@ -4,7 +4,7 @@ import { checkFields } from '../../../../src/ledger/health-checks/check-fields.t
 import { UsageError } from '../../line/cli-error.ts';
 import { Field } from '../file/field.ts';
 import { loadProject, type Project, type ProjectFiles } from '../file/project.ts';
-import { noteNetworkMode, noteNetworks, noteUnread } from './differences.ts';
+import { noteNetworks, noteUnread } from './differences.ts';
 import { planConfig } from './environment.ts';
 import { planMounts } from './mounts.ts';
 import { appNameOf, planHostnames } from './names.ts';
@@ -17,6 +17,7 @@ import { planCheck, planFormation, planProcess } from './runtime.ts';
 import { planSealed } from './sealing.ts';
 import { findBuilders, planSource } from './source.ts';
 import { planStores, withVolumesFrom } from './stores.ts';
+import { planNetworkMode, withNetworkPlan } from './network-mode.ts';
 
 export type PlanOptions = Partial<Selection> & {
   readonly isLegacy?: boolean;
@@ -113,13 +114,14 @@ function planService(
 ): ServicePlan {
   const app = appNameOf(planning.project.name, name, field);
   const runsOnce = field.get('x-kith').get('once').flag() === true || others.awaited.has(name);
+  const network = planNetworkMode(name, field, planning);
   const { http, type, ports, published, rules } = planPorts(
     field,
-    { service: name, app, runsOnce },
+    { service: name, app, runsOnce, isOnHost: network?.kind === 'host_network' },
     planning,
   );
   const privileges = planPrivileges(name, field, planning);
-  const clear: Omit<ServicePlan, 'sealed'> = {
+  const basic: Omit<ServicePlan, 'sealed'> = {
     service: name,
     app,
     type,
@@ -139,10 +141,10 @@ function planService(
     check: planCheck(field.get('healthcheck')),
     needs: dependenciesOf(field),
   };
+  const clear = withNetworkPlan(basic, network, field, planning);
   const service = { ...clear, sealed: planSealed(clear, field, planning.project) };
   planning.project.budget.spendOn(field.at, [service.source, service.config, service.files]);
   noteSurprises(service, field, others, planning);
-  noteNetworkMode(field, planning);
   mustSuitApi(service, field);
   return service;
 }
