@@ -150,6 +150,8 @@ export type PeerFacts = {
   readonly floating?: Readonly<Record<string, FloatingFact>>;
   /** By volume id. */
   readonly mirrors?: Readonly<Record<string, MirrorFact>>;
+  /** The `FolderState` of each host folder, by name. Absent while the agent starts, or the cluster has none. */
+  readonly folders?: Readonly<Record<string, string>>;
   /** Identifies the members that this peer knows; see `src/leases/electorate.ts`. */
   readonly electorate?: string;
   /** Members that this peer can reach only through a relay, mapped to that relay. */

@@ -9,6 +9,7 @@ import { LocalNames } from '../local-names/local-names.ts';
 import { openLogs } from '../logs/logs.ts';
 import { OutputPositions } from '../peer/output-positions.ts';
 import { listenAddress } from '../peer/router-for-dynos.ts';
+import { openFolders, type FolderServices } from './host-folders.ts';
 import { ForwardKeeper } from '../published-ports/forward-keeper.ts';
 import { openRouter } from '../router/agent-side/handle.ts';
 import { openRuntime } from '../runtimes/choose.ts';
@@ -28,6 +29,7 @@ export type HostServices = {
   readonly networkHelper: NetworkHelper;
   readonly forwards: ForwardKeeper;
   readonly floating: Floating;
+  readonly hostFolders: FolderServices;
   readonly localNames: LocalNames;
   /** The address that the router listens on. */
   readonly routerHost: string;
@@ -43,12 +45,19 @@ export async function openHostServices(
   const { config, dir, mesh, holders, others, log } = context;
   const { stackImage: image, dynoDiskMiB } = config;
   const blobs = parts.use(await openBlobs({ dir: dir.blobs, mesh, log: log.child({ component: 'blobs' }) }));
+  const hostFolders = await openFolders(parts, context);
   const stackLog = log.child({ component: 'stack' });
   const stack = parts.use(new StackKeeper({ image, arch: process.arch, blobs, holders, log: stackLog }));
   if (config.runtime !== 'process') await stack.prepare(context.view().stacks.get(process.arch) ?? null);
   const runtimeLog = log.child({ component: 'runtime' });
   const runtime = parts.use(
-    await openRuntime(config.runtime, { dir: dir.path, log: runtimeLog, stackImage: image, dynoDiskMiB }),
+    await openRuntime(config.runtime, {
+      dir: dir.path,
+      log: runtimeLog,
+      stackImage: image,
+      dynoDiskMiB,
+      folders: hostFolders.watch,
+    }),
   );
   const router = parts.use(await openConfiguredRouter(context));
   const networkHelper = parts.use(new NetworkHelper(dir.path));
@@ -77,6 +86,7 @@ export async function openHostServices(
     networkHelper,
     forwards,
     floating,
+    hostFolders,
     localNames,
     logs,
     positions,

@@ -81,6 +81,7 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
     usage,
     examine,
     checkAddress: (address) => agent.floating.checker.checkEverywhere(address, agent.others()),
+    checkFolder: agent.hostFolders.check,
     collect: () => collector.collect(),
     join: (token) => rejoinWith(token, { ...agent, localPeer, name }),
   });

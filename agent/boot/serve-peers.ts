@@ -19,6 +19,7 @@ export async function servePeers(parts: AsyncDisposableStack, agent: AllServices
   serveInside(mesh, agent.inside);
   agent.jobs.serve();
   agent.floating.checker.serve();
+  agent.hostFolders.serve(localPeer);
   serveUsage(mesh, agent.usage);
   serveExaminations(mesh, agent.examine);
   serveUpkeep(mesh, {

@@ -6,6 +6,7 @@ import { PlatformError } from '../../src/errors.ts';
 import { BUILD_LABEL, networkSettings, removeContainer, type BuildEngine } from './build-engine.ts';
 import { BUILD_MS_MAX } from './build-timer.ts';
 import { eachLine } from './each-line.ts';
+import { withSelinuxLabels } from '../lib/docker/selinux.ts';
 import type { Ended, OnLine } from './sandbox.ts';
 import type { SandboxCommand } from './sandbox.ts';
 import { createWithVisible } from './visible-mounts.ts';
@@ -35,8 +36,10 @@ export async function runInContainer(
   signal: AbortSignal,
 ): Promise<Ended> {
   signal.throwIfAborted();
-  const container = await createWithVisible(networkSettings(command.env), (settings) =>
-    engine.docker.createContainer(containerOf(engine, uid, command, settings)),
+  const container = await createWithVisible(networkSettings(command.env), async (settings) =>
+    engine.docker.createContainer(
+      await withSelinuxLabels(engine.docker, containerOf(engine, uid, command, settings)),
+    ),
   );
   const onAbort = (): void => {
     // Fails if the container is not running. A survivor is removed below, or by the next agent.

@@ -6,7 +6,7 @@ import { PlatformError } from '../../src/errors.ts';
 import type { PeerFacts } from '../../src/facts.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
-import { unmetNeed } from '../../src/placement/host-needs.ts';
+import { whyNoStart } from '../../src/placement/host-needs.ts';
 import type { SlotVolume } from '../../src/placement/types.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import { runsStack } from '../../src/stacks.ts';
@@ -54,7 +54,7 @@ function obstacleAt(facts: PeerFacts, { slug, size, volumes, isInGroup, containe
   if (volumes.some(({ isShared }) => isShared) && facts.runtime !== 'docker')
     return 'cannot share a volume without Docker';
   if (!runsStack(facts, slug?.stack)) return `cannot run the stack ${slug?.stack}`;
-  const need = unmetNeed(facts, container);
+  const need = whyNoStart(facts, container);
   if (need !== null) return need;
   const { disk, blobs } = facts;
   const trouble = diskTrouble(disk);

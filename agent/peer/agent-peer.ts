@@ -3,7 +3,6 @@ import type { Examination, Focus } from '../../src/examination.ts';
 import type { Duplex, Readable } from 'node:stream';
 import { PlatformError } from '../../src/errors.ts';
 import { versionOf } from '../../src/deltas/delta.ts';
-import { containerRulesOf } from '../../src/ledger/containers/container-of.ts';
 import type { DynoUsage } from '../../src/reports/dyno-usage.ts';
 import type { AddressCheck } from '../../src/floating/must-be-free.ts';
 import type { AppId, OpId, PeerId } from '../../src/ids.ts';
@@ -33,6 +32,8 @@ import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { ExecSpec } from '../../src/interfaces/runtime.ts';
 import type { Store } from '../../src/interfaces/store.ts';
 import { slugForCommand } from '../../src/ledger/releases/type-images.ts';
+import { containerRulesOf } from '../../src/ledger/containers/container-of.ts';
+import type { FolderCheck } from '../../src/interfaces/host-folders.ts';
 import { DEFAULT_SIZE, parseSize } from '../../src/dyno-sizes.ts';
 import type { DataKeys } from '../keys/data-keys.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
@@ -78,6 +79,7 @@ export type AgentPeerParts = {
   readonly collect: () => Promise<Collected>;
   readonly examine: Examine;
   readonly checkAddress: LocalPeer['checkAddress'];
+  readonly checkFolder: LocalPeer['checkFolder'];
   readonly closing: AbortSignal;
 };
 
@@ -286,6 +288,10 @@ export class AgentPeer implements LocalPeer {
 
   examine(focus: Focus = {}): Promise<readonly Examination[]> {
     return examineAll(this.#parts.mesh, livePeersIn(this.#parts.loop.state), this.#parts.examine, focus);
+  }
+
+  checkFolder(peer: PeerId, path: string): Promise<FolderCheck> {
+    return this.#parts.checkFolder(peer, path);
   }
 
   checkAddress(address: string): Promise<readonly AddressCheck[]> {

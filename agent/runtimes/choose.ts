@@ -4,6 +4,7 @@ import { PlatformError } from '../../src/errors.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { findEngine } from '../lib/docker/engine.ts';
+import type { HostFolders } from '../../src/interfaces/host-folders.ts';
 import { lastRuntime, noteRuntime } from './last-runtime.ts';
 import { countLeftRunning } from './process/left-running.ts';
 import { openProcessRuntime } from './process/process-runtime.ts';
@@ -20,6 +21,7 @@ export type RuntimeOptions = {
   readonly stackImage?: string;
   /** Disk limit per dyno, if the Engine can enforce one. 0 or absent means unlimited. */
   readonly dynoDiskMiB?: number;
+  readonly folders?: HostFolders;
   /** How long `auto` waits for the Engine if this peer last used Docker. */
   readonly engineWaitMs?: number;
 };

@@ -35,6 +35,12 @@ export const hosts: CommandGroup = {
       () => import('../commands/addresses-add.ts'),
     ),
     'addresses:remove': entry('remove a floating address', () => import('../commands/addresses-remove.ts')),
+    folders: entry('list host folders and where they are mounted', () => import('../commands/folders.ts')),
+    'folders:add': entry(
+      'name a folder of some hosts, such as a NAS',
+      () => import('../commands/folders-add.ts'),
+    ),
+    'folders:remove': entry('forget a host folder', () => import('../commands/folders-remove.ts')),
     upgrade: entry('upgrade Kith on all hosts, one at a time', () => import('../commands/upgrade.ts')),
     'upgrade:status': entry(
       'show the version and upgrade progress of each host',

@@ -59,6 +59,7 @@ export default defineCommand({
       peer: flags.peer,
       owners: flags.owner,
       pulls: flags.pull,
+      isDryRun: flags['dry-run'],
       staysStopped: flags['no-start'],
       splitsVolumes: flags['split-volumes'],
       copyMiBMax: parseCount('copy-limit', flags['copy-limit'], COPY_MIB_DEFAULT),

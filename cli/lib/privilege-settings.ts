@@ -65,6 +65,21 @@ export const PRIVILEGE_SETTINGS: Readonly<Record<string, PrivilegeSetting>> = {
     },
     show: (each) => (each.kind === 'system_path' ? mountText(each) : null),
   },
+  folder: {
+    value: 'NAME:PATH[:ro]',
+    summary: 'mount a host folder that `kith folders` lists',
+    parse(text) {
+      const [, name, path, mode] = /^([^:/]+):(\/[^:]*?)\/?(?::(r[ow]))?$/.exec(text) ?? [];
+      if (name !== undefined && path !== undefined)
+        return { kind: 'folder', name, path, readonly: mode === 'ro' };
+      throw new UsageError(
+        `Expected a mount such as films:/media:ro, got "${text}"`,
+        'First name the folder with `kith folders:add NAME PATH`',
+      );
+    },
+    show: (each) =>
+      each.kind === 'folder' ? `${each.name}:${each.path}${each.readonly ? ':ro' : ''}` : null,
+  },
   gpus: {
     value: 'GPUS',
     summary: 'NVIDIA GPUs: all, a number, or device=ID',

@@ -8,6 +8,7 @@ import {
 } from './image-defaults.ts';
 import type { ProcessType } from '../ids.ts';
 import type { App } from '../ledger/apps/app-types.ts';
+import { grantedPaths } from '../ledger/containers/privileges.ts';
 import { mountPaths } from '../ledger/volumes/shares.ts';
 import { plainLine } from '../text/plain-text.ts';
 
@@ -20,7 +21,10 @@ const SHOWN_MAX = 10;
  * @param port the deploy's `--port`
  */
 export function imageWarnings(app: App, type: ProcessType, image: Image, port?: number): readonly string[] {
-  const unmounted = unkeptVolumes(image.config, mountPaths(app, type))
+  const unmounted = unkeptVolumes(image.config, [
+    ...mountPaths(app, type),
+    ...grantedPaths(app.containers.get(type)),
+  ])
     .slice(0, SHOWN_MAX)
     .map((path) => plainLine(path, 200))
     .map(

@@ -1,6 +1,6 @@
 import type { App } from '../ledger/apps/app-types.ts';
 import type { Privilege } from '../ledger/containers/privileges.ts';
-import { isPlainPath, isWithin } from '../limits/mount-paths.ts';
+import { isPlainPath, isReservedPath, isWithin } from '../limits/mount-paths.ts';
 import { assertNever } from '../step.ts';
 import { CONTAINED_CAPABILITIES, isCapability } from './capabilities.ts';
 import { isSafeToRead, isSystemPath } from './system-paths.ts';
@@ -88,6 +88,11 @@ export function flawOf(privilege: Privilege): string | null {
     return `Kith does not support the security option "${privilege.option}"`;
   if (privilege.kind === 'gpus' && !GPUS.test(privilege.which))
     return `Expected all, a number of GPUs or device=ID, got "${privilege.which}"`;
+  if (
+    privilege.kind === 'folder' &&
+    (!isPlainPath(privilege.path) || isReservedPath(privilege.path, 'image'))
+  )
+    return `Cannot mount a folder at "${privilege.path}"`;
   if (privilege.kind !== 'system_path') return null;
   const { source, path } = privilege;
   if (!isSystemPath(source) || (source !== '/' && !isPlainPath(source)))

@@ -5,6 +5,7 @@ import type { DynoUsage } from '../reports/dyno-usage.ts';
 import type { Examination, Focus } from '../examination.ts';
 import type { PeerFacts, Verdict } from '../facts.ts';
 import type { AddressCheck } from '../floating/must-be-free.ts';
+import type { FolderCheck } from './host-folders.ts';
 import type { Command, CommandContext } from '../ledger/command.ts';
 import type { Op } from '../ledger/op.ts';
 import type { View } from '../ledger/view.ts';
@@ -115,6 +116,8 @@ export interface LocalPeer {
   examine(focus?: Focus): Promise<readonly Examination[]>;
   /** Asks all live hosts whether they could hold an address, and whether it is in use. Omits peers that time out. */
   checkAddress(address: string): Promise<readonly AddressCheck[]>;
+  /** Asks a host what it has at a path. */
+  checkFolder(peer: PeerId, path: string): Promise<FolderCheck>;
   /** Frees a peer's disk of blobs that no release within rollback range needs. */
   collect(peer: PeerId): Promise<Collected>;
   /**

@@ -15,6 +15,7 @@ import type { LogDrainBody, LogDrainCommand } from './log-drains/drain-types.ts'
 import type { ImageBody, ImageCommand } from './images/image-types.ts';
 import type { GroupBody, GroupCommand } from './groups/group-types.ts';
 import type { CheckBody, CheckCommand } from './health-checks/check-types.ts';
+import type { FolderBody, FolderCommand } from './folders/folder-types.ts';
 import type { RegistryBody, RegistryCommand } from './registry/registry-types.ts';
 import type { ImportBody, ImportCommand } from './imports/import-types.ts';
 import type { JobBody, JobCommand } from './jobs/job-types.ts';
@@ -63,6 +64,7 @@ export type Areas = {
   readonly webPorts: Area<WebPortsBody, WebPortsCommand>;
   readonly zones: Area<ZoneBody, ZoneCommand>;
   readonly addresses: Area<AddressBody, AddressCommand>;
+  readonly folders: Area<FolderBody, FolderCommand>;
 };
 
 type Area<Body, Command> = { readonly body: Body; readonly command: Command };

@@ -16,6 +16,7 @@ import { importArea } from './imports/import-area.ts';
 import { jobArea } from './jobs/job-area.ts';
 import { imageArea } from './images/image-area.ts';
 import { groupArea } from './groups/group-area.ts';
+import { folderArea } from './folders/folder-area.ts';
 import { checkArea } from './health-checks/check-area.ts';
 import { registryArea } from './registry/registry-area.ts';
 import type { Duty } from './duty.ts';
@@ -65,6 +66,7 @@ const AREAS: { readonly [Name in keyof Areas]: Area<Areas[Name]['body'], Areas[N
   webPorts: webPortArea,
   zones: zoneArea,
   addresses: addressArea,
+  folders: folderArea,
 };
 
 const all = Object.values(AREAS);

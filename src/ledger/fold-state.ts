@@ -15,6 +15,7 @@ import { toStacks } from './cluster/fold-stacks.ts';
 import type { StacksState } from './cluster/fold-stacks.ts';
 import { toRegistries, type RegistriesState } from './images/registries.ts';
 import { toAcme } from './domains/fold-acm.ts';
+import { toFolders, type FoldersState } from './folders/fold-folders.ts';
 import type { AcmeState } from './domains/fold-acm.ts';
 import type { FoldOp, OpGraph } from './fold-op.ts';
 import { LayeredMap } from './layered-map.ts';
@@ -82,6 +83,7 @@ export type ClusterState = {
   readonly stacks: StacksState;
   readonly networks: NetworksState;
   readonly addresses: AddressesState;
+  readonly folders: FoldersState;
   readonly https: HttpsState;
   readonly safeguards: SafeguardsState;
   readonly webPorts: Register<WebPorts | null>;
@@ -108,6 +110,7 @@ export function emptyState(): FoldState {
     stacks: new Map(),
     networks: new Map(),
     addresses: new Map(),
+    folders: new Map(),
     https: NO_HTTPS,
     safeguards: new Map(),
     webPorts: [],
@@ -156,6 +159,7 @@ export function toView(
     domains: state.domains,
     ports: state.ports.holders,
     addresses: toAddresses(state.addresses, state.shown, previous?.view.addresses),
+    folders: previous?.state.folders === state.folders ? previous.view.folders : toFolders(state.folders),
     pipelines:
       previous?.state.pipelines === state.pipelines ? previous.view.pipelines : toPipelines(state.pipelines),
     promotions: state.pipelines.promotions,

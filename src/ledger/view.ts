@@ -8,6 +8,7 @@ import type { Member, Stack } from './cluster/cluster-types.ts';
 import type { Acme } from './domains/acm-types.ts';
 import type { KnownRegistry } from './images/image-types.ts';
 import type { Channel } from './notifications/notify-types.ts';
+import type { Folders } from './folders/folder-types.ts';
 import type { Sealed, UserEmail } from './values.ts';
 import type { Pipeline, Promotion } from './pipelines/pipeline-types.ts';
 import type { InternalPortHolder } from './internal-ports/port-numbers.ts';
@@ -42,6 +43,7 @@ export type View = {
   /** Open internal ports by number. */
   readonly ports: ReadonlyMap<number, InternalPortHolder>;
   readonly addresses: FloatingAddresses;
+  readonly folders: Folders;
   readonly backups: BackupsView;
   /** By the app of the PostgreSQL server. */
   readonly histories: ReadonlyMap<AppId, History>;

@@ -8,6 +8,7 @@ import type { App } from '../ledger/apps/app-types.ts';
 import { quantityOf } from '../ledger/apps/placement-rules.ts';
 import { FORMAT_WITH_MIRRORS } from '../ledger/format.ts';
 import { slugFor } from '../ledger/releases/type-images.ts';
+import { folderObstacle } from '../folders/folder-state.ts';
 import type { View } from '../ledger/view.ts';
 import { failsOver, writerOf } from '../ledger/volumes/holders.ts';
 import { sharesFrom, usersOf } from '../ledger/volumes/shares.ts';
@@ -126,6 +127,8 @@ export function misfitFor(users: readonly User[], host: PeerFacts, isShared: boo
     if (host.runtime !== 'docker' && (isShared || format === 'image' || app.group !== null))
       return `needs Docker to run "${app.name}"`;
     if (!runsStack(host, stack)) return `cannot run the stack ${stack}`;
+    const lack = folderObstacle(host, containerRulesOf(app, type, whole));
+    if (lack !== null) return lack;
     const size = app.formation.get(type)?.size;
     if (size === undefined) continue;
     needMiB +=

@@ -117,6 +117,7 @@ export function restorePeer(
     storage: null,
     resources: null,
     mirrors: undefined,
+    folders: undefined,
     stopping: false,
     pending: new Map(),
     turns: new Map(),

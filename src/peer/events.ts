@@ -68,6 +68,7 @@ export type PeerEvent =
   /** One sentence that describes how this peer isolates dynos. */
   | { readonly tag: 'isolation'; readonly sentence: string }
   | { readonly tag: 'mirrors'; readonly facts: Readonly<Record<string, MirrorFact>> }
+  | { readonly tag: 'folders'; readonly states: Readonly<Record<string, string>> }
   /** `lasts` is set if a user requested the change, which then persists across agent restarts. */
   | { readonly tag: 'draining'; readonly on: boolean; readonly lasts?: boolean }
   /** Stop every dyno here, whether or not another peer has taken over. */

@@ -29,6 +29,7 @@ export function publishIfDue(work: Work): void {
     state.sleep.facts,
     state.floating.facts,
     state.mirrors,
+    state.folders,
     load,
     draining,
     stopping,
@@ -74,6 +75,7 @@ export function ownFacts(work: Work): PeerFacts {
     ...(state.identity.hasOldRouter === true ? {} : { sleep: state.sleep.facts }),
     ...(state.floating.seats.size === 0 ? {} : { floating: state.floating.facts }),
     ...(state.mirrors && { mirrors: state.mirrors }),
+    ...(state.folders && { folders: state.folders }),
     electorate: state.electorate.id,
     ...(state.elders.length === 0 ? {} : { elders: state.elders }),
   };
@@ -107,6 +109,7 @@ function saysMore(said: PeerFacts, next: PeerFacts): boolean {
         'floating',
         'portTally',
         'mirrors',
+        'folders',
       ] as const
     ).some((key) => !isEqual(said[key], next[key]))
   );

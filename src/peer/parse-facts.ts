@@ -109,6 +109,7 @@ const facts = z.looseObject({
   portTally: z.object({ tried: z.number().int().min(0), closed: z.number().int().min(0) }).exactOptional(),
   floating: z.record(z.string().max(64), floating).exactOptional(),
   mirrors: z.record(z.string().max(64), mirror).exactOptional(),
+  folders: z.record(z.string().max(64), z.string().max(64)).exactOptional(),
   electorate: z.string().max(64).exactOptional(),
   relayed: z.record(z.string().max(128), z.string().max(128)).exactOptional(),
   run: z.string().max(64).exactOptional(),

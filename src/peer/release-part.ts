@@ -9,7 +9,7 @@ import type { SlugRef, Release } from '../ledger/releases/release-types.ts';
 import type { View } from '../ledger/view.ts';
 import { verdictOf } from '../membership/membership.ts';
 import { slugFor } from '../ledger/releases/type-images.ts';
-import { unmetNeed } from '../placement/host-needs.ts';
+import { whyNoStart } from '../placement/host-needs.ts';
 import { volumeCommand, volumesOf } from '../placement/slot-volumes.ts';
 import { runsStack } from '../stacks.ts';
 import { write } from './commands-part.ts';
@@ -131,7 +131,7 @@ function roomiestFor(work: Work, app: App, slug: SlugRef): PeerId | null {
     .filter((facts) => volumes.every(({ peer, stopped }) => peer === facts.peer && stopped === null))
     .filter(({ runtime }) => (slug.format !== 'image' && app.group === null) || runtime === 'docker')
     .filter((facts) => runsStack(facts, slug.stack))
-    .filter((facts) => unmetNeed(facts, containerRulesOf(app, RELEASE_TYPE, slug)) === null)
+    .filter((facts) => whyNoStart(facts, containerRulesOf(app, RELEASE_TYPE, slug)) === null)
     .map((facts) => ({
       peer: facts.peer,
       spare: spareOf(facts),

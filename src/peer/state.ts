@@ -195,6 +195,7 @@ export type PeerState = {
   /** The host's disk and memory as last measured; null before that. */
   readonly resources: { readonly disk: DiskFact; readonly memoryUsedMiB: number } | null;
   readonly mirrors: PeerFacts['mirrors'];
+  readonly folders: PeerFacts['folders'];
   readonly draining: boolean;
   /** The current runtime outage: its start (mono ms), its cause, and whether the dynos count as lost. Null if none. */
   readonly runtimeDown: {

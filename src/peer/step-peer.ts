@@ -146,6 +146,10 @@ function take(work: Work, event: PeerEvent): void {
     case 'mirrors':
       state.mirrors = Object.keys(event.facts).length === 0 ? undefined : event.facts;
       break;
+    case 'folders':
+      state.folders = event.states;
+      work.replan = true;
+      break;
     case 'isolation':
       state.identity = { ...state.identity, isolation: event.sentence };
       break;

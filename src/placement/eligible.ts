@@ -3,6 +3,7 @@ import { runsStack } from '../stacks.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { unmetNeed } from './host-needs.ts';
 import { neededMiB, roomMiB } from './room.ts';
+import { folderObstacle, hasLostFolder } from '../folders/folder-state.ts';
 import { volumeCommand } from './slot-volumes.ts';
 import type { PlacementPeer, SlotPin, SlotVolume, WantedSlot } from './types.ts';
 import { boundTo } from './wanted.ts';
@@ -10,7 +11,7 @@ import { hasPortsTaken, sidecarsOf } from './shared-networks.ts';
 
 /** Why a peer cannot take a slot. */
 export type Obstacle = 'away' | 'draining' | 'runtime' | Misfit | 'ports' | 'room' | 'space';
-export type Misfit = 'pin' | 'volume' | 'arch' | 'format' | 'stack' | 'need' | 'sidecar' | 'disk';
+export type Misfit = 'pin' | 'volume' | 'arch' | 'format' | 'stack' | 'need' | 'folder' | 'sidecar' | 'disk';
 
 const NETWORK_OBSTACLES = {
   ports: 'already runs a dyno of this type on the same ports',
@@ -30,6 +31,7 @@ export function obstacleOf(
   const misfit = misfitOf(peer, slot);
   if (misfit !== null) return misfit;
   if (hasPortsTaken(snapshot, peer, slot)) return 'ports';
+  if (folderObstacle(peer.facts, slot.container) !== null) return 'folder';
   if (lacksSpace(peer.facts, slot)) return 'space';
   return roomMiB(snapshot, peer, slot) < neededMiB(snapshot, slot) ? 'room' : null;
 }
@@ -48,6 +50,7 @@ export function misfitOf({ facts }: Pick<PlacementPeer, 'facts'>, slot: WantedSl
   if (!runsStack(facts, slot.stack)) return 'stack';
   if (unmetNeed(facts, slot.container) !== null) return 'need';
   if (sidecarsOf(slot).some((sidecar) => misfitOf({ facts }, sidecar) !== null)) return 'sidecar';
+  if (hasLostFolder(facts, slot.container)) return 'folder';
   // Disk trouble affects dynos too. A dyno with a volume or pin stays, because it cannot run anywhere else.
   return boundTo(slot) === undefined && diskTrouble(facts.disk) !== null ? 'disk' : null;
 }
@@ -113,6 +116,8 @@ function explainHost(
       return `${waits}, which ${NETWORK_OBSTACLES[obstacle]}`;
     case 'need':
       return `${waits}, which ${peer && unmetNeed(peer.facts, slot.container)}`;
+    case 'folder':
+      return `${waits}, which ${folderObstacle(peer?.facts ?? {}, slot.container) ?? 'lacks a folder'}`;
     case 'space':
       return `${waits}, which has less than ${slot.diskMiB} MiB of free disk space`;
     case 'room':
@@ -155,6 +160,8 @@ export function explainUnplaced(snapshot: ClusterSnapshot, slot: WantedSlot): st
     parts.push(
       `the disk of "${facts.name}" has ${facts.disk?.freeMiB} MiB free, and ${slot.diskMiB} MiB are needed`,
     );
+  for (const { facts } of by.get('folder') ?? [])
+    parts.push(`"${facts.name}" ${folderObstacle(facts, slot.container) ?? 'lacks a folder'}`);
   for (const { facts } of by.get('runtime') ?? [])
     parts.push(`"${facts.name}" cannot start dynos: ${facts.runtimeDown}`);
   const draining = by.get('draining')?.length ?? 0;

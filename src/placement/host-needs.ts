@@ -1,5 +1,6 @@
 import type { PeerFacts } from '../facts.ts';
 import type { ContainerRules } from '../ledger/containers/container-of.ts';
+import { folderObstacle } from '../folders/folder-state.ts';
 import { privilegesOf } from '../ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../ledger/format.ts';
 import { lacksLender } from './shared-networks.ts';
@@ -15,6 +16,14 @@ export function unmetNeed(
   const { gpus = 0 } = facts;
   if (gpus >= gpusNeeded(container)) return null;
   return gpus === 0 ? 'has no NVIDIA GPU that Docker can use' : 'has too few GPUs';
+}
+
+/** Like `unmetNeed`, for a new dyno. It also needs its host folders to be ready. */
+export function whyNoStart(
+  facts: PeerFacts,
+  container: Pick<ContainerRules, 'privileges'> | null | undefined,
+): string | null {
+  return unmetNeed(facts, container) ?? folderObstacle(facts, container);
 }
 
 export function gpusNeeded(container: Pick<ContainerRules, 'privileges'>): number {

@@ -4,6 +4,7 @@ import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { isClaim, isLeaving, isWilling } from './cluster-snapshot.ts';
 import { settleDuplicate } from './duplicates.ts';
 import { misfitOf, stoppedVolume } from './eligible.ts';
+import { hasLostFolder } from '../folders/folder-state.ts';
 import type { Context } from './plan-context.ts';
 import { ROLLING_MAX, isRolling, renewSlot, renewStopFirst } from './renew.ts';
 import type { PlacementAction, PlacementInput, WantedSlot } from './types.ts';
@@ -34,6 +35,7 @@ export function planOwn(
     if (
       stoppedVolume(slot) !== undefined ||
       (me !== undefined && lacksLender(me.facts, slot.container)) ||
+      (me !== undefined && hasLostFolder(me.facts, slot.container)) ||
       slot.volumes.some(
         ({ peer, left }) => peer !== snapshot.me && (slot.isSeat === true || left === snapshot.me),
       )

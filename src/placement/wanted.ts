@@ -10,6 +10,7 @@ import type { Release } from '../ledger/releases/release-types.ts';
 import { checksOf } from '../ledger/health-checks/checks-of.ts';
 import { slugFor } from '../ledger/releases/type-images.ts';
 import { hasFixedPort, publishesOwnPort } from '../ledger/published-ports/inside-port.ts';
+import { privilegesOf } from '../ledger/containers/privileges.ts';
 import type { View } from '../ledger/view.ts';
 import { sharesFrom } from '../ledger/volumes/shares.ts';
 import { sharesMark, volumesOf } from './slot-volumes.ts';
@@ -179,12 +180,20 @@ function pinOf(view: View, app: App, { type }: FormationEntry): Pick<WantedSlot,
   return { pin: { ...pin, name: member?.name ?? pin.peer, isRemoved: member?.state === 'removed' } };
 }
 
-/** Whether a dyno must exit before its replacement starts, because they cannot share a volume, device, lease or port. */
-export function stopsFirst({ volumes, pin, singleton, network, hasFixedPort: isFixed }: WantedSlot): boolean {
+/** Whether a dyno must exit before its replacement starts, because they cannot share files, a device, lease or port. */
+export function stopsFirst({
+  volumes,
+  pin,
+  singleton,
+  network,
+  container,
+  hasFixedPort: isFixed,
+}: WantedSlot): boolean {
   return (
     isFixed === true ||
     network !== undefined ||
     volumes.length > 0 ||
+    privilegesOf(container, 'folder').some(({ readonly }) => !readonly) ||
     (pin?.devices.length ?? 0) > 0 ||
     singleton === true
   );

@@ -9,6 +9,7 @@ import type { AddressCheck } from '../../src/floating/must-be-free.ts';
 import type { AppId, ClusterId, DynoId, Epoch, OpId, PeerId, SlotKey } from '../../src/ids.ts';
 import { appendDrafts, emptyLogs } from '../../src/ledger/author-logs.ts';
 import type { Command, CommandContext } from '../../src/ledger/command.ts';
+import type { FolderCheck } from '../../src/interfaces/host-folders.ts';
 import { decide } from '../../src/ledger/decide.ts';
 import { applyOps, emptyFold } from '../../src/ledger/fold.ts';
 import type { Op, StoredOp } from '../../src/ledger/op.ts';
@@ -113,6 +114,10 @@ export class LedgerPeer implements LocalPeer {
 
   async command(command: Command, context: CommandContext): Promise<readonly OpId[]> {
     return this.write(command, context);
+  }
+
+  async checkFolder(): Promise<FolderCheck> {
+    return { state: 'missing' };
   }
 
   async checkAddress(): Promise<readonly AddressCheck[]> {

@@ -266,6 +266,11 @@ admin          global          PATCH  /kith/cluster
 viewer         read            GET    /kith/addresses
 admin          global          POST   /kith/addresses
 admin          global          DELETE /kith/addresses/:address
+viewer         read            GET    /kith/folders
+admin          global          POST   /kith/folder-checks
+admin          global          POST   /kith/folders
+admin          global          DELETE /kith/folders/:folder
+admin          global          DELETE /kith/folders/:folder/peers/:peer
 user           read            GET    /kith/zones
 admin          global          POST   /kith/zones
 admin          global          DELETE /kith/zones/:zone

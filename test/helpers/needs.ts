@@ -58,6 +58,7 @@ export const NEEDS = {
     },
     check: IS_ROOT,
   },
+  fuse: { check: `${IS_ROOT} && test -c /dev/fuse && unshare --mount true` },
   go: { packages: { 'golang-go': '/usr/bin/go' } },
   netlab: {
     packages: { iproute2: program('ip'), nftables: program('nft'), nodejs: program('node') },

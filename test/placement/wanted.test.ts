@@ -79,6 +79,7 @@ function view(...apps: readonly App[]): View {
     safeguards: new Set(),
     webPorts: null,
     zones: new Map(),
+    folders: new Map(),
     pipelines: new Map(),
     ports: new Map(),
     promotions: new Map(),

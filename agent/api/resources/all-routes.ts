@@ -72,6 +72,7 @@ import { volumeShareRoutes } from './volume-shares.ts';
 import { volumeRoutes } from './volumes.ts';
 import { trafficRoutes } from './traffic.ts';
 import { addressRoutes } from './kith-addresses.ts';
+import { folderRoutes } from './kith-folders.ts';
 import { zoneRoutes } from './kith-zones.ts';
 import { routingRoutes } from './routing.ts';
 
@@ -121,6 +122,7 @@ const RESOURCES: readonly Route[] = [
   ...networkRoutes,
   ...zoneRoutes,
   ...addressRoutes,
+  ...folderRoutes,
   ...tokenRoutes,
   ...kithAppRoutes,
   ...trafficRoutes,

@@ -10,6 +10,7 @@ import { jobProblems } from '../../../src/jobs/job-problems.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
+import { folderProblems } from '../../../src/api/folder.ts';
 import { route } from '../router.ts';
 import { FORMAT_WITH_SAFEGUARDS, FORMAT_WITH_WAYS_IN } from '../../../src/ledger/format.ts';
 import { reservedNameProblems } from '../../../src/api/doctor-names.ts';
@@ -97,6 +98,7 @@ async function doctor({ api: { localPeer, addons, jobs, hostDomain } }: ApiReque
       ...liveApps(localPeer.view()).flatMap((app) => jobProblems(app, jobs.runsOf)),
       ...serverProblems(localPeer.view(), localPeer.peers(), servers),
       ...copyProblems(localPeer.view(), localPeer.peers(), servers, losses),
+      ...folderProblems(localPeer.view(), localPeer.peers()),
       ...differingWebPorts(localPeer.view(), localPeer.peers()),
       ...reservedNameProblems(localPeer.view(), localPeer.peers(), hostDomain),
       ...routingProblems(localPeer.view(), localPeer.peers(), hostDomain),

@@ -8,6 +8,7 @@ import {
 } from '../../../src/containers/privilege-rules.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
+import { mustBeUsableFolders } from '../../../src/folders/mount-rules.ts';
 import type { ContainerCommand } from '../../../src/ledger/containers/container-types.ts';
 import type { Privilege } from '../../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
@@ -24,6 +25,7 @@ export function mustBeGrantable(request: ApiRequest, added: readonly Privilege[]
     if (flaw !== null) throw new PlatformError('invalid_params', flaw);
   }
   mustHaveNewAgents(request, 'privileges', FORMAT_WITH_PRIVILEGES);
+  mustBeUsableFolders(request.view(), added);
 }
 
 /** Anyone who deploys may give up privileges. A repeated list is not written, so it cannot undo a concurrent revocation. */

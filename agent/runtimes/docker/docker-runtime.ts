@@ -45,6 +45,7 @@ import { NetworkHolders } from './network-holders.ts';
 import { copyOutOf } from './copy-out.ts';
 import type { DockerDyno } from './docker-dyno.ts';
 import { DynoMaker } from './dyno-maker.ts';
+import { mustHaveItsFolders, stopOutdated } from './folder-mounts.ts';
 import { filledSpec } from './filled-spec.ts';
 import { EngineWatch, type ContainerEvent } from './engine-watch.ts';
 import { FirewallWatch } from './firewall-check/firewall-watch.ts';
@@ -138,6 +139,7 @@ class DockerRuntime implements Runtime {
     try {
       await within(START_MS_MAX, 'a request for events', runtime.#watch.connected());
       await runtime.#adoptWriters();
+      parts.folders?.onFound((name, found) => stopOutdated(parts, name, found));
       if (!isTried) await tryDyno(parts, dir, runtime.#networkHolders);
       return runtime;
     } catch (error) {
@@ -206,6 +208,7 @@ class DockerRuntime implements Runtime {
         .map(({ source }) => source);
       await this.freezer.starting(folders, async () => {
         await within(START_MS_MAX, 'a request to start a dyno', container.start());
+        await mustHaveItsFolders(container, spec);
         this.freezer.add(dyno, folders, () => containerWriter(container, this.#maps));
       });
       const { warnings = [] } = made.parts;

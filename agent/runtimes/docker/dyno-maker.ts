@@ -13,6 +13,9 @@ import { withHostsFile } from './hosts-files.ts';
 import { holdStdio, type HeldStdio } from './container-stdio.ts';
 import { DockerDyno } from './docker-dyno.ts';
 import { mustHaveMountPoints } from './mount-points.ts';
+import { withSelinuxLabels } from '../../lib/docker/selinux.ts';
+import { withFolders } from './folder-mounts.ts';
+import { grantedPaths } from '../../../src/ledger/containers/privileges.ts';
 import { ImageFiles } from './image-files.ts';
 import {
   fixedPortOf,
@@ -133,7 +136,11 @@ export class DynoMaker {
     await using content = new ImageFiles(parts, image);
     const user = await imageUserOf(settings, defaults, content);
     for (const volume of volumes) await this.#volumes.prepare(volume, content, user);
-    return { settings, defaults, user, files: await parts.files.writeMounted(dyno, settings.files) };
+    // The user that replaces root must be able to read what root could.
+    const files = settings.files.map((file) =>
+      user.isRootDenied && (file.mode & 0o004) === 0 ? { ...file, uid: user.uid } : file,
+    );
+    return { settings, defaults, user, files: await parts.files.writeMounted(dyno, files) };
   }
 
   async #create(
@@ -160,15 +167,13 @@ export class DynoMaker {
       lending === null ? hostsFile : { path: lending.hostsFile, isReadOnly: true },
     );
     const plain = { ...own, Labels: { ...blankLabels(defaults.Labels ?? {}), ...own.Labels } };
-    return await within(
-      MAKE_MS_MAX,
-      'a request to create a container',
-      engine.createContainer(
-        run === null
-          ? plain
-          : withTunDevice(withPrivileges(withImageRun(plain, spec, run), run.settings, socketPathOf(engine))),
-      ),
-    );
+    const whole =
+      run === null
+        ? plain
+        : withTunDevice(withPrivileges(withImageRun(plain, spec, run), run.settings, socketPathOf(engine)));
+    const labelled = await withSelinuxLabels(engine, whole, grantedPaths(spec.container).length > 0);
+    const request = await withFolders(labelled, spec, this.#options.parts);
+    return await within(MAKE_MS_MAX, 'a request to create a container', engine.createContainer(request));
   }
 
   #dynoOf(

@@ -50,6 +50,7 @@ export function hostContainer(
       Binds: [`/:/host:${files}`],
       CapDrop: ['ALL'],
       CapAdd: ['NET_ADMIN', 'NET_RAW', 'SYS_CHROOT'],
+      SecurityOpt: ['label=disable'],
     },
   };
 }

@@ -11,6 +11,7 @@ import { FOR_ALL, FOR_ROOT } from '../../../src/containers/capabilities.ts';
 import { imageCommand } from '../../../src/containers/image-command.ts';
 import { DYNO_UID, isRootUser, resolveUser, type Owner } from '../../../src/containers/users.ts';
 import { PlatformError } from '../../../src/errors.ts';
+import { grantedPaths } from '../../../src/ledger/containers/privileges.ts';
 import type { DynoContainer, DynoSpec, VolumeMount } from '../../../src/interfaces/runtime.ts';
 import { bind } from './bind.ts';
 import type { ImageFiles } from './image-files.ts';
@@ -76,10 +77,10 @@ export function isOwnInit({ command }: DynoSpec, { settings, defaults }: ImageRu
 /** Warnings for the app's log. */
 export function warningsOf(spec: DynoSpec, { settings, defaults, user }: ImageRun): readonly string[] {
   const type = typeOf(spec);
-  const lost = unkeptVolumes(
-    defaults,
-    spec.volumes.map(({ path }) => path),
-  ).map(
+  const lost = unkeptVolumes(defaults, [
+    ...spec.volumes.map(({ path }) => path),
+    ...grantedPaths(settings),
+  ]).map(
     (path) =>
       `Warning: data in ${JSON.stringify(path)} is lost when this dyno stops. To keep it, mount a volume at exactly that path: see \`kith help volumes:mount\``,
   );

@@ -38,6 +38,8 @@ export const LABEL = {
   lends: 'kith.lends',
   /** The signal that stops a dyno through its main process. */
   stopSignal: 'kith.stop-signal',
+  /** JSON of a dyno's host folders, as they were at its start. */
+  folders: 'kith.folders',
   slug: 'kith.slug',
   /** `slug` or `image`. */
   format: 'kith.format',

@@ -4,6 +4,7 @@ import type { Logger } from 'pino';
 import { DYNO_UID } from '../../../src/containers/users.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { unlessGone, within, type Engine } from '../../lib/docker/engine.ts';
+import { withSelinuxLabels } from '../../lib/docker/selinux.ts';
 import { LABEL, ownedBy } from './labels.ts';
 import type { DynoNetwork } from './network.ts';
 import { guardingHolder, type GuardFiles } from './guarding-holder.ts';
@@ -150,7 +151,7 @@ export class NetworkHolders {
     };
     const usual = guard === undefined ? plain : guardingHolder(plain, guard);
     const options = shape?.({ ...usual, Labels: { ...usual.Labels, [LABEL.guard]: 'yes' } }) ?? usual;
-    const container = await engine.createContainer(options);
+    const container = await engine.createContainer(await withSelinuxLabels(engine, options));
     try {
       await within(MADE_MS_MAX, 'a request to start a network holder', container.start());
       const { NetworkSettings } = await container.inspect();

@@ -6,6 +6,7 @@ import { cannotRunDynos, factsOf, remapsUsers } from './engine-facts.ts';
 import { guardBridge } from './firewall.ts';
 import { DockerGroups } from './docker-groups.ts';
 import { HostsFiles } from './hosts-files.ts';
+import type { HostFolders } from '../../../src/interfaces/host-folders.ts';
 import { isolationOf, type Isolation } from './isolation.ts';
 import { peerHash } from './labels.ts';
 import { LaunchFiles } from './launch-files.ts';
@@ -27,6 +28,7 @@ export type DockerRuntimeOptions = {
   readonly isTried?: boolean;
   /** Disk limit per dyno, if the Engine can enforce one. 0 or absent means unlimited. */
   readonly dynoDiskMiB?: number;
+  readonly folders?: HostFolders;
 };
 
 /** Dependencies shared across the Docker runtime. */
@@ -40,6 +42,7 @@ export type DockerParts = {
   readonly groups: DockerGroups;
   readonly isolation: Isolation;
   readonly files: LaunchFiles;
+  readonly folders?: HostFolders | undefined;
   readonly log: Logger;
 };
 
@@ -73,7 +76,18 @@ export async function openParts(options: DockerRuntimeOptions): Promise<DockerPa
   const asked = { peer, image: stackImage, dynoDiskMiB, log };
   const isolation = await isolationOf(engine, network, asked);
   const files = await LaunchFiles.open(dir, peer);
-  return { engine, peer, stackImage, network, portGate, groups, isolation, files, log };
+  return {
+    engine,
+    peer,
+    stackImage,
+    network,
+    portGate,
+    groups,
+    isolation,
+    files,
+    folders: options.folders,
+    log,
+  };
 }
 
 async function mustHaveImage(engine: Engine, image: string): Promise<void> {

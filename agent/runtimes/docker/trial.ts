@@ -7,6 +7,7 @@ import type { AppId, BlobId, DynoId } from '../../../src/ids.ts';
 import { unlessGone, within } from '../../lib/docker/engine.ts';
 import type { NetworkHolder, NetworkHolders } from './network-holders.ts';
 import { containerOf } from './container-spec.ts';
+import { withSelinuxLabels } from '../../lib/docker/selinux.ts';
 import { cannotRunDynos, factsOf, setupOf } from './engine-facts.ts';
 import { ownedBy } from './labels.ts';
 import type { DockerParts } from './parts.ts';
@@ -70,7 +71,10 @@ async function runOne(
   const { diskMiB } = isolation.disk;
   const place = { peer, image: stackImage, imageUser: '', networkHolder, port: null, launchFile, diskMiB };
   // With the `image` role, a leftover container is removed at the next start instead of being adopted as a dyno.
-  const made = { ...containerOf(spec, place), Labels: ownedBy(peer, 'image') };
+  const made = await withSelinuxLabels(engine, {
+    ...containerOf(spec, place),
+    Labels: ownedBy(peer, 'image'),
+  });
   const container = await within(RUN_MS_MAX, 'a request to create a container', engine.createContainer(made));
   try {
     await within(RUN_MS_MAX, 'a request to start a container', container.start());

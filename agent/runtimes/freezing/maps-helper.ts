@@ -1,10 +1,8 @@
-import { createInterface } from 'node:readline';
-import { PassThrough, type Duplex } from 'node:stream';
 import type { ContainerCreateOptions } from 'dockerode';
 import { engineError, within } from '../../lib/docker/engine.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { ownedBy } from '../docker/labels.ts';
-import { removeContainer } from '../docker/own-containers.ts';
+import { startLineHelper, type LineHelper } from '../../lib/docker/line-helper.ts';
 import type { DockerParts } from '../docker/parts.ts';
 import { parseMapped } from './mapped-files.ts';
 import { parseOpened } from './opened-files.ts';
@@ -35,7 +33,6 @@ done
 `;
 
 type Parts = Pick<DockerParts, 'engine' | 'peer' | 'stackImage'>;
-type Link = { readonly input: Duplex; readonly lines: AsyncIterator<string> };
 
 /**
  * Reads the memory maps of containers for an agent that is not root. That takes CAP_SYS_PTRACE, which the installed
@@ -45,7 +42,7 @@ export class MapsHelper {
   readonly #parts: Parts;
   readonly #turn = new Semaphore(1);
   readonly #closing = new AbortController();
-  #link: Link | null = null;
+  #link: LineHelper | null = null;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -81,7 +78,10 @@ export class MapsHelper {
 
   async #ask(request: string): Promise<string> {
     this.#closing.signal.throwIfAborted();
-    const { input, lines } = (this.#link ??= await this.#start());
+    const { input, lines } = (this.#link ??= await startLineHelper(
+      this.#parts.engine,
+      helperOf(this.#parts),
+    ));
     try {
       this.#closing.signal.throwIfAborted();
       input.write(request);
@@ -89,29 +89,6 @@ export class MapsHelper {
     } catch (error) {
       input.destroy();
       this.#link = null;
-      throw error;
-    }
-  }
-
-  async #start(): Promise<Link> {
-    const { engine } = this.#parts;
-    const ask = <T>(request: Promise<T>): Promise<T> =>
-      within(ASK_MS_MAX, 'a request to start a helper', request);
-    const container = await ask(engine.createContainer(helperOf(this.#parts)));
-    try {
-      const input = (await ask(
-        container.attach({ stream: true, stdin: true, stdout: true, hijack: true }),
-      )) as Duplex;
-      const output = new PassThrough();
-      engine.modem.demuxStream(input, output, output);
-      input.on('error', () => {});
-      input.once('end', () => input.destroy());
-      input.once('close', () => output.end());
-      const lines = createInterface({ input: output })[Symbol.asyncIterator]();
-      await ask(container.start());
-      return { input, lines };
-    } catch (error) {
-      await ask(removeContainer(engine, container.id));
       throw error;
     }
   }
@@ -131,24 +108,8 @@ function helperOf({ stackImage, peer }: Parts): ContainerCreateOptions {
   return {
     Image: stackImage,
     Entrypoint: ['/bin/bash', '-c', SCRIPT],
-    Cmd: [],
     Env: ['LC_ALL=C'],
-    User: '0:0',
     Labels: ownedBy(peer, 'image'),
-    AttachStdin: true,
-    AttachStdout: true,
-    OpenStdin: true,
-    StdinOnce: true,
-    HostConfig: {
-      AutoRemove: true,
-      PidMode: 'host',
-      UsernsMode: 'host',
-      NetworkMode: 'none',
-      ReadonlyRootfs: true,
-      CapDrop: ['ALL'],
-      CapAdd: ['SYS_PTRACE'],
-      SecurityOpt: ['no-new-privileges'],
-      LogConfig: { Type: 'none', Config: {} },
-    },
+    HostConfig: { PidMode: 'host', CapAdd: ['SYS_PTRACE'] },
   };
 }

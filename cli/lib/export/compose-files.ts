@@ -3,6 +3,7 @@ import { isArg } from '../../../src/settings/sealed-words.ts';
 import { INTERNAL_HOST } from '../../../src/names/internal-host.ts';
 import { aliasOf, aliasUrl } from '../databases/url-alias.ts';
 import { composeText, literal } from './compose-text.ts';
+import { folderMounts } from './host-folders.ts';
 import { systemMounts } from './privilege-keys.ts';
 import { DYNO_USER, portOfProcess, processService, type Process, settingsOf } from './process-service.ts';
 import { projectNetworks } from './networks.ts';
@@ -131,7 +132,12 @@ function appService({ app, databases, files }: Project, process: Process): objec
   return {
     extends: { file: 'config.yaml', service: base },
     ...open,
-    volumes: [...volumes, ...mounted, ...systemMounts(settingsOf(app, process))],
+    volumes: [
+      ...volumes,
+      ...mounted,
+      ...folderMounts(app, process.type),
+      ...systemMounts(settingsOf(app, process)),
+    ],
     depends_on: {
       ...Object.fromEntries(databases.map(({ service }) => [service, { condition: 'service_healthy' }])),
       ...(volumes.length === 0 ? {} : { [RESTORE]: { condition: 'service_completed_successfully' } }),

@@ -8,6 +8,7 @@ import type { HealthChecksResource } from '../../../src/api/health-check.ts';
 import type { InternalPortResource } from '../../../src/api/internal-port.ts';
 import type { JobResource } from '../../../src/api/job.ts';
 import type { PublishedPortResource } from '../../../src/api/published-port.ts';
+import type { FolderResource } from '../../../src/api/folder.ts';
 import type { ReleaseResource } from '../../../src/api/release.ts';
 import type { ServiceNamesResource } from '../../../src/api/service-names.ts';
 import type { VolumeResource } from '../../../src/api/volume.ts';
@@ -41,6 +42,7 @@ export type ExportedApp = {
   readonly config: ConfigVars;
   readonly formation: readonly FormationResource[];
   readonly containers: readonly ContainerResource[];
+  readonly folders?: readonly FolderResource[];
   readonly checks: readonly HealthChecksResource[];
   readonly ports: readonly InternalPortResource[];
   readonly published: readonly PublishedPortResource[];
@@ -85,6 +87,7 @@ export async function readApp(api: Client, wanted: string, skip: readonly string
     names: await api.get(`/kith${path}/service-names`),
     jobs: await api.get(`/kith${path}/jobs`),
     // An older agent has no such endpoints.
+    folders: (await orAbsent(api.get<FolderResource[]>('/kith/folders'))) ?? [],
     published: (await orAbsent(api.get<PublishedPortResource[]>(`/kith${path}/published-ports`))) ?? [],
     rules: (await orAbsent(api.get<RoutingResource>(`/kith${path}/routing`)))?.rules ?? {},
     ...(await readData(api, id, skip)),

@@ -1,5 +1,6 @@
 import type { PublishedPortResource } from '../../../src/api/published-port.ts';
 import { INTERNAL_HOST } from '../../../src/names/internal-host.ts';
+import { folderPaths } from './host-folders.ts';
 import { configOf, type Project } from './compose-files.ts';
 import { dockerArch } from './image-folder.ts';
 import { portOfProcess } from './process-service.ts';
@@ -33,6 +34,7 @@ export function leftBehind(project: Project): readonly string[] {
     'These config vars point into the cluster. Change them in config.yaml': inCluster.map(([key]) => key),
     'These add-ons were not copied, and the config vars still point to them': otherAddons,
     'These volumes were left out': skippedVolumes,
+    'These host folders were not copied, and must exist on the new host': folderPaths(project.app),
     'The other apps of this group were not exported': names.group === null ? [] : [names.group],
     'These routing rules no longer apply, and need a reverse proxy': Object.entries(rules)
       .filter(needsProxy)

@@ -26,13 +26,19 @@ export const privilege = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('host_network') }),
   /** Shares the network of another process type's dyno. `app` is an id. */
   z.object({ kind: z.literal('network_of'), app: word, type: word }),
-  /** `subpath` is empty for the whole host folder. */
-  z.object({ kind: z.literal('folder'), name: word, subpath: word, ...mount }),
+  z.object({ kind: z.literal('folder'), name: word, ...mount }),
 ]);
 
 /** Something beyond a dyno's own container, which only an admin can grant. */
 export type Privilege = Readonly<z.infer<typeof privilege>>;
 export type PrivilegeOf<Kind extends Privilege['kind']> = Extract<Privilege, { kind: Kind }>;
+
+/** The paths in the container at which privileges mount something. */
+export function grantedPaths(
+  holder: { readonly privileges?: readonly Privilege[] } | null | undefined,
+): readonly string[] {
+  return (holder?.privileges ?? []).flatMap((each) => ('path' in each ? each.path : []));
+}
 
 export function privilegesOf<Kind extends Privilege['kind']>(
   holder: { readonly privileges?: readonly Privilege[] } | null | undefined,

@@ -44,6 +44,7 @@ const view: View = {
   safeguards: new Set(),
   webPorts: null,
   zones: new Map(),
+  folders: new Map(),
   pipelines: new Map(),
   ports: new Map(),
   promotions: new Map(),

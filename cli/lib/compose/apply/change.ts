@@ -23,6 +23,7 @@ export type UpOptions = {
   /** Other users whose apps the run may take. */
   readonly owners?: readonly string[];
   readonly pulls?: boolean;
+  readonly isDryRun?: boolean;
   /** Never replaces a deployed image, for runs that make no backup first. */
   readonly keepsImages?: boolean;
   readonly staysStopped?: boolean;

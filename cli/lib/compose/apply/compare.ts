@@ -8,6 +8,7 @@ import { deployChanges } from './deploy-changes.ts';
 import { formationChanges, runOnce, setCompleted, unpinChanges } from './dyno-changes.ts';
 import { fillChanges } from './fill-changes.ts';
 import { withImageVolumes } from './image-volumes.ts';
+import { withHostFolders } from './folder-changes.ts';
 import { readLiveApp, type LiveApp } from './live-app.ts';
 import { COMPLETED_VAR, newMarker, type Marker } from './marker.ts';
 import { editionOf, privilegeChanges, sidecarChanges } from './privilege-changes.ts';
@@ -65,7 +66,12 @@ export async function comparePlan(
   );
   const all: ServiceChanges[] = [];
   const demands: Demand[] = [];
-  for (const { service, ...storage } of storages) {
+  for (const { service, folderChanges = [], ...storage } of await withHostFolders(
+    context,
+    storages,
+    peers,
+    options,
+  )) {
     const own = live.find(({ app }) => app === service.app);
     const comparison: Comparison = {
       ...(own ?? {
@@ -89,14 +95,13 @@ export async function comparePlan(
     const needed = all.filter((other) =>
       service.needs.some((need) => need.service === other.service.service),
     );
-    all.push(
-      await compareService(
-        { ...comparison, service: await withSealedWords(comparison) },
-        needed,
-        plan.isLegacy,
-      ),
-    );
     demands.push(...(await demandsOf(comparison)));
+    const changes = await compareService(
+      { ...comparison, service: await withSealedWords(comparison) },
+      needed,
+      plan.isLegacy,
+    );
+    all.push({ ...changes, early: [...folderChanges, ...changes.early] });
   }
   if (options.isRepeated !== true) for (const text of fitWarnings(demands, peers)) context.screen.warn(text);
   return all;

@@ -2,6 +2,8 @@ import type { ContainerResource } from '../../../../src/api/container.ts';
 import { hasPrivilege } from '../../../../src/containers/privilege-rules.ts';
 import type { Privilege } from '../../../../src/ledger/containers/privileges.ts';
 import type { Client } from '../../api/client.ts';
+import { holdsFolder } from './folder-consent.ts';
+import type { FolderResource } from '../../../../src/api/folder.ts';
 import { findOlderPeer } from '../../privilege-settings.ts';
 import type { Wish } from '../plan/plan-types.ts';
 import type { Marker } from './marker.ts';
@@ -33,20 +35,29 @@ export async function readEarlierConsent(api: Client, project: string): Promise<
   // A port that an admin has unpublished needs consent again.
   const isWithdrawn = ({ range }: Wish): boolean =>
     range !== undefined && !ports.some((port) => overlaps({ ...port, first: port.port }, range));
+  const hasFolders = byService
+    .values()
+    .some(({ privileges }) => privileges.some(({ kind }) => kind === 'folder'));
+  const folders = hasFolders ? await api.get<readonly FolderResource[]>('/kith/folders') : [];
   return {
     // A project keeps its defaults if an older agent joins later.
     isLegacy:
       apps.length === 0
         ? (await findOlderPeer(api)) !== undefined
         : apps.every(({ marker }) => marker.edition === undefined),
-    isGranted: (wish) => !isWithdrawn(wish) && isGranted(wish, byService.get(wish.service)),
+    isGranted: (wish) => !isWithdrawn(wish) && isGranted(wish, byService.get(wish.service), folders),
     isDeclined: ({ service, key }) => byService.get(service)?.marker.declined?.includes(key) === true,
   };
 }
 
 /** The marker alone proves little: anyone who deploys can edit it, and an admin may have revoked a privilege since. */
-function isGranted({ key, privilege }: Wish, held: Held | undefined): boolean {
+function isGranted(
+  { key, privilege }: Wish,
+  held: Held | undefined,
+  folders: readonly FolderResource[],
+): boolean {
   if (held === undefined) return false;
+  if (privilege?.kind === 'folder') return holdsFolder(held.privileges, privilege, folders);
   if (privilege !== undefined) return hasPrivilege(held.privileges, privilege);
   return held.marker.granted?.includes(key) === true;
 }

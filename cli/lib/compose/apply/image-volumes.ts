@@ -1,6 +1,7 @@
 import { isPlainPath, isReservedPath } from '../../../../src/limits/mount-paths.ts';
 import { anonymousVolume } from '../plan/mounts.ts';
 import type { Plan, ServicePlan } from '../plan/plan-types.ts';
+import { grantedPaths } from '../../../../src/ledger/containers/privileges.ts';
 import { planStores } from '../plan/stores.ts';
 import type { LiveApp } from './live-app.ts';
 
@@ -39,6 +40,7 @@ export function unlistedVolumes(service: ServicePlan, live: Omit<Deployed, 'app'
     ...service.volumes.map(({ path }) => path),
     ...Object.keys(service.files),
     ...service.tmpfs,
+    ...grantedPaths(service),
     ...byHand,
   ];
   return (image?.volumes ?? []).filter(

@@ -4,6 +4,7 @@ import { hasPrivilege, mergePrivileges, privilegeKey } from '../../../../src/con
 import { privilegesOf, type Privilege } from '../../../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../../../../src/ledger/format.ts';
 import { showPrivilege } from '../../privilege-settings.ts';
+import { mustKeepFolders } from './folder-consent.ts';
 import { fingerprint } from '../plan/names.ts';
 import type { Plan, Wish } from '../plan/plan-types.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
@@ -16,6 +17,7 @@ export async function privilegeChanges(comparison: Comparison): Promise<readonly
   if (service.privileges.length === 0 && marker.privileges === undefined) return [];
   const rest = `/containers/${service.type}`;
   const live = (await readLive<ContainerResource>(comparison, rest))?.privileges ?? [];
+  mustKeepFolders(comparison, live);
   const kept = live.filter((each) => marker.privileges?.includes(markOf(each)) !== true);
   const readWanted = async (): Promise<readonly Privilege[]> =>
     mergePrivileges(kept, await Promise.all(service.privileges.map((each) => withAppId(each, comparison))));

@@ -17,6 +17,8 @@ export type Storage = {
   readonly stored: string | null;
   /** The host that one of these services is pinned to, or is about to be. */
   readonly pinned: string | null;
+  /** The names of these services. */
+  readonly circle: readonly string[];
 };
 
 type User = { readonly service: ServicePlan; readonly all: readonly Mount[] };
@@ -41,8 +43,8 @@ export function planStorage(
   const sharers = (home: Home): readonly User[] => usersOf.get(idOf(home))?.map(({ user }) => user) ?? [];
   const byApp = new Map(users.map((user) => [user.service.app, user]));
   const tended = Map.groupBy(homes, (home) => byApp.get(home.app) ?? sharers(home)[0]);
-  const hosts = new Map<User, Pick<Storage, 'stored' | 'pinned'>>();
-  const hostsFor = (user: User): Pick<Storage, 'stored' | 'pinned'> => {
+  const hosts = new Map<User, Pick<Storage, 'stored' | 'pinned' | 'circle'>>();
+  const hostsFor = (user: User): Pick<Storage, 'stored' | 'pinned' | 'circle'> => {
     const circle = circleOf(user, users, sharers);
     const shared = hostsOf(circle, apps);
     for (const member of circle) hosts.set(member, shared);
@@ -93,7 +95,10 @@ function joins({ privileges }: ServicePlan, lender: ServicePlan): boolean {
   return privileges.some((each) => each.kind === 'network_of' && each.app === lender.service);
 }
 
-function hostsOf(circle: readonly User[], apps: readonly LiveApp[]): Pick<Storage, 'stored' | 'pinned'> {
+function hostsOf(
+  circle: readonly User[],
+  apps: readonly LiveApp[],
+): Pick<Storage, 'stored' | 'pinned' | 'circle'> {
   const members = circle.map(({ service, all }) => {
     const live = apps.find(({ app }) => app === service.app);
     const byHand = live?.volumes.filter(({ name, mount }) => mount && !live.marker.volumes.includes(name));
@@ -120,6 +125,7 @@ function hostsOf(circle: readonly User[], apps: readonly LiveApp[]): Pick<Storag
   return {
     stored: first?.peer.name ?? null,
     pinned: wanted[0] ?? members.find(({ pin }) => pin)?.pin ?? null,
+    circle: circle.map(({ service }) => service.service),
   };
 }
 

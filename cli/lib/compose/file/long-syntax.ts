@@ -5,6 +5,9 @@ import { isMap, mapValues, type Tree, type TreeMap } from './tree.ts';
 /** The folders that relative paths and `~` start from. */
 export type Origin = { readonly dir: string; readonly home: string };
 
+/** Marks a bind mount whose source was written as an absolute path, or with `~`. */
+export const ABSOLUTE = 'x-absolute';
+
 const PORT = /^(?:(?:(.*):)?(\d*(?:-\d+)?):)?(\d+(?:-\d+)?)(?:\/(\w+))?$/;
 const VOLUME = /^(?:((?:[A-Za-z]:(?=\\|\/.*:\/))?[^:]+):(?!(?:r[ow]|[zZ])(?:,|$)))?([^:]+)(?::([\w,]*))?$/;
 
@@ -93,7 +96,7 @@ function volume(item: Field, origin: Origin): TreeMap {
     return {
       ...item.value,
       target: posix.resolve('/', item.get('target').mustText()),
-      ...(isBind && { source: localPath(item.get('source').mustText(), origin) }),
+      ...(isBind && boundSource(item.get('source').mustText(), origin)),
     };
   }
   const text = item.mustText();
@@ -104,11 +107,15 @@ function volume(item: Field, origin: Origin): TreeMap {
   const options = mode.split(',');
   return {
     type: isBind ? 'bind' : 'volume',
-    source: isBind ? localPath(source, origin) : source,
+    ...(isBind ? boundSource(source, origin) : { source }),
     target: posix.resolve('/', target),
     read_only: String(options.includes('ro')),
     ...Object.fromEntries(options.filter((name) => !/^(?:r[ow])?$/.test(name)).map((name) => [name, 'true'])),
   };
+}
+
+function boundSource(source: string, origin: Origin): TreeMap {
+  return { source: localPath(source, origin), [ABSOLUTE]: String(/^[/~]/.test(source)) };
 }
 
 function device(item: Field): TreeMap {

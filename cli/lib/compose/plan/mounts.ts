@@ -10,6 +10,8 @@ import {
 } from '../../../../src/ledger/containers/container-types.ts';
 import { fileError } from '../../line/file-error.ts';
 import type { Field } from '../file/field.ts';
+import { folderAdvice } from './host-folders.ts';
+import { privilegesOf } from '../../../../src/ledger/containers/privileges.ts';
 import { variablesOf } from '../file/load-files.ts';
 import { readLocal } from '../file/read-local.ts';
 import { shortName } from './names.ts';
@@ -31,9 +33,11 @@ export function planMounts(
 ): Pick<ServicePlan, 'volumes' | 'files'> {
   const volumes = new Map<string, VolumePlan>();
   const files: Record<string, MountedFile> = {};
+  const folders = privilegesOf({ privileges: granted }, 'folder');
   for (const kind of ['volumes', 'configs', 'secrets']) {
     for (const item of service.get(kind).items()) {
       const path = item.get('target').mustText();
+      if (folders.some((folder) => folder.path === path)) continue;
       const [system] = systemPathOf(item);
       if (system !== undefined && hasPrivilege(granted, system)) {
         item.settle();
@@ -45,7 +49,11 @@ export function planMounts(
         planning.note(item, `Nothing is mounted at ${path}: ${reason}`);
         item.settle();
       } else if ('content' in mount) files[path] = mount;
-      else volumes.set(path, mount);
+      else {
+        volumes.set(path, mount);
+        if (item.get('type').text() === 'bind')
+          planning.note(item, copyText(mount) + folderAdvice(item, service, planning));
+      }
     }
   }
   const sizes = Object.values(files).map(({ content }) => Buffer.byteLength(content, 'base64'));
@@ -55,6 +63,13 @@ export function planMounts(
       `A service can mount ${FILES_MAX} files of ${FILES_BYTES_MAX / 1_024} KiB in all. Mount their folder instead`,
     );
   return { volumes: [...volumes.values()], files };
+}
+
+function copyText({ source, seed, isReadOnly }: VolumePlan): string {
+  if (seed === null) return `${source} does not exist on this computer, so a new volume starts empty`;
+  return isReadOnly
+    ? `${source} is copied into a volume, so the service does not see changes as they happen`
+    : `${source} is copied into a volume once. Later changes on either side do not reach the other`;
 }
 
 /** Returns the reason if nothing can be mounted. */
@@ -88,7 +103,7 @@ export function anonymousVolume(service: string, path: string): VolumePlan {
 }
 
 function bound(item: Field, path: string, planning: Planning): VolumePlan | MountedFile | string {
-  const { project, note } = planning;
+  const { project } = planning;
   const source = item.get('source').mustText();
   const unreachable = `dynos cannot reach ${source} on their host`;
   if (OF_THE_HOST.test(source)) return unreachable;
@@ -97,8 +112,6 @@ function bound(item: Field, path: string, planning: Planning): VolumePlan | Moun
   if (found !== undefined && !found.isDirectory()) return unreachable;
   if (found === undefined && /^\/etc\/(?:localtime|timezone)$/.test(source))
     return 'this computer lacks the file. Set TZ instead';
-  if (found === undefined)
-    note(item, `${source} does not exist on this computer, so a new volume starts empty`);
   // The name must survive a move of the project, and a run by another user.
   const home = project.variables.get('HOME') ?? project.dir;
   const bases = [
@@ -116,16 +129,21 @@ function bound(item: Field, path: string, planning: Planning): VolumePlan | Moun
   };
 }
 
-function boundFile(item: Field, source: string, { size }: Stats, { note, block }: Planning): MountedFile {
+function boundFile(
+  item: Field,
+  source: string,
+  { size }: Stats,
+  { note, block, isLegacy }: Planning,
+): MountedFile {
   const isTooLarge = size > FILE_BYTES_MAX;
   if (isTooLarge)
     block(item, `${source} is larger than ${FILE_BYTES_MAX / 1_024} KiB. Mount its folder instead`);
   if (item.get('read_only').flag() !== true)
     note(item, 'A single file is mounted read-only. To write to it, mount its folder');
-  return isTooLarge ? { content: '', mode: 0o444, uid: 0, gid: 0 } : localFile(source);
+  return isTooLarge ? { content: '', mode: 0o444, uid: 0, gid: 0 } : localFile(source, isLegacy);
 }
 
-function grantedFile(item: Field, definition: Field, { project }: Planning): MountedFile | string {
+function grantedFile(item: Field, definition: Field, { project, isLegacy }: Planning): MountedFile | string {
   const file = definition.get('file').text();
   const variable = definition.get('environment').text();
   const text =
@@ -140,7 +158,7 @@ function grantedFile(item: Field, definition: Field, { project }: Planning): Mou
   };
   if (file === null) return { content: Buffer.from(text ?? '').toString('base64'), ...access };
   // Compose mounts such a file as it is, and ignores the mode and owner that the service asks for.
-  return localFile(file);
+  return localFile(file, isLegacy);
 }
 
 /** YAML's numbers are decimal unless they start with 0, but Compose reads a quoted mode as octal. */
@@ -151,9 +169,13 @@ function modeOf(field: Field): number {
   throw field.invalid(`expected a mode such as 0440, got "${text}"`);
 }
 
-function localFile(path: string): MountedFile {
+function localFile(path: string, isLegacy: boolean): MountedFile {
   const content = readLocal(path).toString('base64');
-  return { content, mode: (statSync(path).mode & 0o111) === 0 ? 0o444 : 0o555, uid: 0, gid: 0 };
+  const found = statSync(path);
+  const { mode, uid, gid } = found;
+  if (!isLegacy && found.isFile() && process.platform !== 'win32')
+    return { content, mode: mode & 0o777, uid, gid };
+  return { content, mode: (mode & 0o111) === 0 ? 0o444 : 0o555, uid: 0, gid: 0 };
 }
 
 function declared(kind: string, item: Field, { root }: Planning): Field {

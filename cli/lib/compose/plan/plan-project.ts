@@ -7,6 +7,7 @@ import { loadProject, type Project, type ProjectFiles } from '../file/project.ts
 import { noteNetworks, noteUnread } from './differences.ts';
 import { planConfig } from './environment.ts';
 import { planMounts } from './mounts.ts';
+import { planFolders } from './host-folders.ts';
 import { appNameOf, planHostnames } from './names.ts';
 import { planNetworks } from './networks.ts';
 import { activeServices, dependenciesOf, selectServices, type Selection } from './order.ts';
@@ -120,7 +121,7 @@ function planService(
     { service: name, app, runsOnce, isOnHost: network?.kind === 'host_network' },
     planning,
   );
-  const privileges = planPrivileges(name, field, planning);
+  const privileges = [...planPrivileges(name, field, planning), ...planFolders(name, field, planning)];
   const basic: Omit<ServicePlan, 'sealed'> = {
     service: name,
     app,

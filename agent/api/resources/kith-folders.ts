@@ -1,0 +1,134 @@
+import { visibleApps } from '../../../src/api/access.ts';
+import type { BodyOf } from '../../../src/api/endpoint.ts';
+import { folderEndpoints } from '../../../src/api/endpoints/kith-folders.ts';
+import { folderResource, type FolderResource } from '../../../src/api/folder.ts';
+import { peerRef } from '../../../src/api/peer-names.ts';
+import { mustFindPeer, peerResources } from '../../../src/api/peer.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import { emptyWarnings, mustAllHave, onlyHosts, type HostCheck } from '../../../src/folders/choose-hosts.ts';
+import { mustFindFolder } from '../../../src/folders/mount-rules.ts';
+import type { PeerId } from '../../../src/ids.ts';
+import type { FolderCheck } from '../../../src/interfaces/host-folders.ts';
+import { FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
+import { created, ok, type ApiRequest } from '../api.ts';
+import type { Reply } from '../reply.ts';
+import { route } from '../router.ts';
+
+/** How long a response waits for the hosts to report a new folder. */
+const SETTLE_MS = 10_000;
+
+export const folderRoutes = [
+  route(folderEndpoints.list, list),
+  route(folderEndpoints.check, async (request, { path }) => {
+    const checks = await checkOn(request, ableHosts(request), path);
+    return ok(checks.map(({ peer, state, share, empty }) => ({ peer, state, share, empty })));
+  }),
+  route(folderEndpoints.add, add),
+  route(folderEndpoints.remove, (request) => remove(request, null)),
+  route(folderEndpoints.removeHost, (request) => remove(request, idOf(request, request.param('peer')))),
+];
+
+function list(request: ApiRequest): Reply {
+  const visible = new Set<string>(visibleApps(request.view(), request.caller).map(({ id }) => id));
+  const folders = [...request.view().folders.keys()]
+    .map((name) => present(request, name))
+    .map((folder) => ({ ...folder, apps: folder.apps.filter(({ id }) => visible.has(id)) }));
+  return ok(folders.filter(({ apps }) => apps.length > 0 || request.caller.role === 'admin'));
+}
+
+async function add(
+  request: ApiRequest,
+  { name, path, peers = [] }: BodyOf<typeof folderEndpoints.add>,
+): Promise<Reply> {
+  const able = ableHosts(request);
+  const unable = peers.find((peer) => !able.includes(idOf(request, peer)));
+  if (unable !== undefined || able.length === 0) {
+    const found = unable === undefined ? 'there is none' : `"${unable}" is not one`;
+    throw new PlatformError(
+      'conflict',
+      `A folder needs a running host with Docker and a current Kith, and ${found}`,
+      {
+        hint: 'See `kith peers`',
+      },
+    );
+  }
+  const named = peers.map((peer) => idOf(request, peer));
+  const checks =
+    named.length > 0
+      ? await checkOn(request, named, path)
+      : onlyHosts(await checkOn(request, able, path), path);
+  const others = [...(request.view().folders.get(name) ?? [])].filter(([host]) =>
+    checks.every(({ peer }) => peer.id !== host),
+  );
+  mustAllHave(
+    checks,
+    path,
+    others.map(([, place]) => place),
+  );
+  for (const { peer, place } of checks)
+    await request.command({ type: 'folder.set', name, host: peer.id as PeerId, place });
+  const isSettled = (): boolean =>
+    present(request, name).hosts.every(
+      ({ peer, state }) => state === 'ready' || others.some(([host]) => host === peer.id),
+    );
+  await request.api.localPeer.when(isSettled, { withinMs: SETTLE_MS, signal: request.api.closing });
+  return created({ ...present(request, name), warnings: emptyWarnings(checks, path) });
+}
+
+async function remove(request: ApiRequest, only: PeerId | null): Promise<Reply> {
+  const name = request.param('folder');
+  const hosts = [...mustFindFolder(request.view(), name).keys()].filter(
+    (host) => only === null || host === only,
+  );
+  const before = present(request, name);
+  if (hosts.length === 0)
+    throw new PlatformError('not_found', `That host does not have the folder "${name}"`, {
+      resource: 'folder',
+      hint: 'See `kith folders`',
+    });
+  const [app] = before.apps;
+  if (app !== undefined && before.hosts.every(({ peer }) => hosts.includes(peer.id as PeerId))) {
+    throw new PlatformError(
+      'conflict',
+      `Cannot remove the folder "${name}": the app "${app.name}" mounts it`,
+      {
+        hint: `See \`kith containers -a ${app.name}\``,
+      },
+    );
+  }
+  for (const host of hosts) await request.command({ type: 'folder.set', name, host, place: null });
+  return ok(before);
+}
+
+function checkOn(request: ApiRequest, hosts: readonly PeerId[], path: string): Promise<readonly HostCheck[]> {
+  const check = async (host: PeerId): Promise<HostCheck> => {
+    const {
+      state,
+      place = null,
+      share = null,
+      isEmpty = false,
+    } = await request.api.localPeer
+      .checkFolder(host, path)
+      .catch((): FolderCheck => ({ state: 'unreachable' }));
+    return { peer: peerRef(request.view(), host), state, place, share, empty: isEmpty };
+  };
+  return Promise.all(hosts.map(check));
+}
+
+function ableHosts({ api }: ApiRequest): readonly PeerId[] {
+  return api.localPeer
+    .peers()
+    .filter(
+      ({ verdict, facts }) =>
+        verdict === 'alive' && facts?.runtime === 'docker' && (facts.format ?? 1) >= FORMAT_WITH_PRIVILEGES,
+    )
+    .map(({ peer }) => peer);
+}
+
+function idOf({ api: { localPeer } }: ApiRequest, name: string): PeerId {
+  return mustFindPeer(peerResources(localPeer.view(), localPeer.peers(), localPeer.self), name).id as PeerId;
+}
+
+function present(request: ApiRequest, name: string): FolderResource {
+  return folderResource(request.view(), request.api.localPeer.peers(), name);
+}

@@ -1,0 +1,15 @@
+import type { FolderResource } from '../../src/api/folder.ts';
+import { defineCommand } from '../lib/line/command.ts';
+
+export default defineCommand({
+  args: { name: { is: 'required', summary: 'folder that `kith folders` lists' } },
+  flags: { peer: { kind: 'string', value: 'PEER', summary: 'only on this host, whose dynos then move' } },
+  details: 'The files stay where they are.',
+  async run({ api, args, flags, screen }) {
+    const host = flags.peer === undefined ? '' : `/peers/${encodeURIComponent(flags.peer)}`;
+    const removed = await screen.progress(`Removing ${args.name}`, () =>
+      api.delete<FolderResource>(`/kith/folders/${encodeURIComponent(args.name)}${host}`),
+    );
+    if (screen.isJson) screen.json(removed);
+  },
+});

@@ -1,0 +1,34 @@
+import { z } from 'zod';
+import { FOLDER_NAME_PATTERN } from '../../ledger/folders/folder-types.ts';
+import { isPlainPath } from '../../limits/mount-paths.ts';
+import { del, get, post } from '../endpoint.ts';
+
+const path = z.string().max(1_024).refine(isPlainPath, 'must be an absolute path such as /mnt/films');
+
+/** The resources are in `src/api/folder.ts`. */
+export const folderEndpoints = {
+  list: get('/kith/folders', {
+    title: 'List the host folders; only admins see unused ones',
+    needs: 'viewer',
+  }),
+  check: post('/kith/folder-checks', {
+    title: 'Show what each Docker host has at a path',
+    needs: 'admin',
+    body: z.object({ path }),
+  }),
+  add: post('/kith/folders', {
+    title: 'Name a host folder, or add hosts to it',
+    needs: 'admin',
+    body: z.object({
+      name: z.string().regex(FOLDER_NAME_PATTERN, 'must be up to 63 lowercase letters, digits and dashes'),
+      path,
+      peers: z.array(z.string().max(256)).max(100).optional(),
+    }),
+    status: 201,
+  }),
+  remove: del('/kith/folders/:folder', { title: 'Forget a host folder', needs: 'admin' }),
+  removeHost: del('/kith/folders/:folder/peers/:peer', {
+    title: 'Forget a folder on one host',
+    needs: 'admin',
+  }),
+};
