@@ -93,7 +93,7 @@ export function lookAtLaunch(
 }
 
 /** A changed setting replaces a dyno without a new release. The old one stays up, which says nothing about the new. */
-function isReplaced(old: LaunchDyno, dynos: readonly LaunchDyno[]): boolean {
+export function isReplaced(old: LaunchDyno, dynos: readonly LaunchDyno[]): boolean {
   return (
     old.state === 'up' &&
     dynos.some(

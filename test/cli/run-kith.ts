@@ -21,7 +21,13 @@ export function fakeWorld(options: RunOptions = {}): World & { text: (of: 'stdou
   const stdout = new PassThrough();
   const stderr = new PassThrough();
   return {
-    env: { HOME: NOWHERE, PATH: process.env['PATH'], GIT_CONFIG_NOSYSTEM: '1', ...options.env },
+    env: {
+      HOME: NOWHERE,
+      PATH: process.env['PATH'],
+      GIT_CONFIG_NOSYSTEM: '1',
+      KITH_STEADY_SECONDS: '0',
+      ...options.env,
+    },
     cwd: options.cwd ?? '/',
     stdin,
     stdout,

@@ -211,3 +211,17 @@ test('installs a catalogue entry with backups, and keeps its secrets and edits i
   expect(await ash.call('/kith/apps/feeds-db/volume-backups')).toHaveLength(1);
   await answers(ash, 'feeds', /two/);
 });
+
+test('fails with the log of a service that never comes up', async () => {
+  const cwd = join(cluster.dir, 'sick');
+  const sick = {
+    image: await registry.push('sick', webImage('unused')),
+    command: ['sh', '-c', 'echo error $$((6 * 7)); exec sleep 600'],
+    healthcheck: { test: 'false', interval: '1s', retries: 2 },
+  };
+  writeFiles(cwd, { 'compose.yaml': JSON.stringify({ services: { sick } }) });
+  await expect(ash.json(['compose:up'], { cwd })).rejects.toThrow(
+    /last log lines of sick.*error 42.*never passed/s,
+  );
+  await ash.kith(['compose:down'], { cwd });
+});

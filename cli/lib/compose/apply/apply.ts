@@ -3,10 +3,10 @@ import type { Context } from '../../line/context.ts';
 import type { Dependency, ServicePlan } from '../plan/plan-types.ts';
 import type { Change } from './change.ts';
 import type { ServiceChanges } from './compare.ts';
-import { waitForApp } from './wait.ts';
+import { waitForApp, waitUntilSteady } from './wait.ts';
 
 /**
- * Applies the changes in the order of `depends_on`, and waits until every service is up.
+ * Applies the changes in the order of `depends_on`, and waits until every service is up and stays up.
  * @returns `outdated` if it stopped early, and the caller must compare again
  */
 export async function applyChanges(
@@ -24,7 +24,14 @@ export async function applyChanges(
       if ((await change.outdatesPlan?.()) === true) return 'outdated';
     }
   }
-  for (const { service } of all) await waitForApp(context, service.app, 'up', service.mayEnd);
+  await waitUntilSteady(
+    context,
+    all.map(({ service: { app, mayEnd }, early, late }) => ({
+      app,
+      mayEnd,
+      isUnchanged: early.length + late.length === 0,
+    })),
+  );
   return 'done';
 }
 

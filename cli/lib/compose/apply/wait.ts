@@ -1,73 +1,109 @@
 import type { DynoResource } from '../../../../src/api/dyno.ts';
 import type { FormationResource } from '../../../../src/api/formation.ts';
-import { describeCrash, hopelessDynos } from '../../../../src/api/launch.ts';
-import { NEVER_PASSED } from '../../../../src/ledger/health-checks/start-limit.ts';
+import { describeCrash } from '../../../../src/api/launch.ts';
+import { fillsGoal, STEADY_MS } from '../../../../src/api/steadiness.ts';
 import { poll } from '../../api/poll.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
-import type { UpdateProgress } from '../../print/screen.ts';
-import { newestReleases } from '../../releases.ts';
+import {
+  describeWait,
+  hasFinished,
+  lookAgain,
+  printLastLines,
+  startWatch,
+  SUCCESS,
+  type AwaitedService,
+  type ServiceWatch,
+} from './service-watch.ts';
 
 const WAIT_MS = 15 * 60_000;
-/** About a minute of restarts. Many programs exit until their database has set itself up. */
-const CRASHES_MAX = 8;
-const SUCCESS = 'exited with status 0';
 
-/**
- * Waits for all dynos of the newest release. A dyno is `up` only after its health check has passed.
- * @param mayEnd stops the app if its dynos exit with status 0, instead of letting them restart
- */
-export async function waitForApp(
+type Goal = 'up' | 'starting';
+
+/** Waits for all dynos of the newest release. A dyno is `up` only after its health check has passed. */
+export function waitForApp(context: Context, app: string, goal: Goal = 'up', mayEnd = false): Promise<void> {
+  return waitForAll(context, [{ app, mayEnd }], goal, 0);
+}
+
+/** Waits until all services have stayed up at the same time. */
+export function waitUntilSteady(context: Context, services: readonly AwaitedService[]): Promise<void> {
+  const seconds = context.world.env['KITH_STEADY_SECONDS'] ?? '';
+  const isValid = /^\d+$/.test(seconds);
+  if (!isValid && seconds !== '')
+    context.screen.warn(`Ignored KITH_STEADY_SECONDS: expected a whole number, got "${seconds}"`);
+  return waitForAll(context, services, 'up', isValid ? Number(seconds) * 1_000 : STEADY_MS);
+}
+
+async function waitForAll(
   context: Context,
-  app: string,
-  goal: 'up' | 'starting' = 'up',
-  mayEnd = false,
+  services: readonly AwaitedService[],
+  goal: Goal,
+  steadyMs: number,
 ): Promise<void> {
-  const { api, screen, world } = context;
-  const path = `/apps/${app}`;
-  const hint = `See \`kith ps -a ${app}\` and \`kith logs -a ${app}\`, then repeat the command`;
-  const [release] = await newestReleases(api, path, 1);
-  const formation = await api.get<readonly FormationResource[]>(`${path}/formation`);
-  const wanted = formation.reduce((sum, { quantity }) => sum + quantity, 0);
-  const look = async (update: UpdateProgress): Promise<string | null> => {
-    const dynos = (await api.get<readonly DynoResource[]>(`${path}/dynos`)).filter(
-      (dyno) => dyno.release.id === release?.id,
-    );
-    if (dynos.filter(({ state }) => ['up', 'idle', goal].includes(state)).length >= wanted) return goal;
-    const ended = dynos.filter(({ state, last_end }) => state === 'crashed' && last_end === SUCCESS);
-    if (mayEnd && ended.length >= wanted) return SUCCESS;
-    const failed = hopelessDynos(dynos, release?.id ?? '').find(
-      ({ crashes = 0, last_end }) => crashes >= CRASHES_MAX || last_end?.startsWith(NEVER_PASSED) === true,
-    );
-    if (failed !== undefined) {
-      const ends = failed.last_end === SUCCESS;
-      throw new CliError(`${app}: ${describeCrash(failed)}`, {
-        hint: ends ? 'For a task that ends, set x-kith.once' : hint,
-      });
+  const { screen, world } = context;
+  const watches = new Map<string, ServiceWatch>();
+  for (const service of services) watches.set(service.app, await startWatch(context, service, steadyMs));
+  const late = (): readonly ServiceWatch[] => [...watches.values()].filter((each) => !hasReached(each, goal));
+  const look = async (): Promise<void> => {
+    for (const [app, before] of watches) {
+      const watch = await lookAgain(context, before);
+      watches.set(app, watch);
+      if (!hasFinished(watch)) continue;
+      await stopApp(context, app);
+      watches.delete(app);
     }
-    const [unplaced] = await api.get<readonly { readonly reason: string }[]>(`/kith${path}/unplaced`);
-    update(
-      unplaced?.reason ?? dynos.map((dyno) => dyno.check_problem ?? dyno.last_end ?? dyno.state).join(', '),
-      { isLogged: true },
-    );
-    return null;
+    for (const watch of late()) mustNotHaveFailed(watch);
   };
-  const limits = {
-    everyMs: world.pollMs,
-    withinMs: WAIT_MS,
-    lateMessage: `Timed out waiting for "${app}"`,
-    hint,
-  };
-  const outcome =
-    (await look(() => {})) ??
-    (await screen.progress(
-      `Waiting for ${screen.app(app)}`,
-      (update) => poll(() => look(update), limits),
-      (state) => state,
-    ));
-  if (outcome !== SUCCESS) return;
-  await stopApp(context, app);
-  screen.note(`${screen.app(app)} has finished, so it stays stopped until the next run`);
+  // Each service has its own time limit. It spans all its turns, so services that crash in turn cannot prolong it.
+  const deadlines = new Map<string, number>();
+  try {
+    await look();
+    for (let [first] = late(); first !== undefined; [first] = late()) {
+      const { app } = first;
+      const deadline = deadlines.get(app) ?? performance.now() + WAIT_MS + steadyMs;
+      deadlines.set(app, deadline);
+      const limits = {
+        everyMs: world.pollMs,
+        withinMs: deadline - performance.now(),
+        lateMessage: `Timed out waiting for "${app}"`,
+        hint: hintFor(app),
+      };
+      await screen.progress(
+        `Waiting for ${screen.app(app)}`,
+        (update) =>
+          poll(async () => {
+            await look();
+            const watch = late().find((each) => each.app === app);
+            if (watch === undefined) return watches.has(app) ? goal : SUCCESS;
+            update(await describeWait(context, watch), { isLogged: true });
+            return null;
+          }, limits),
+        (state) => state,
+      );
+    }
+  } catch (error) {
+    for (const watch of late()) if (watch.dynos.length > 0) await printLastLines(context, watch);
+    throw error;
+  }
+  for (const { app } of services)
+    if (!watches.has(app))
+      screen.note(`${screen.app(app)} has finished, so it stays stopped until the next run`);
+}
+
+function hasReached(watch: ServiceWatch, goal: Goal): boolean {
+  const started = watch.dynos.filter(({ state }) => state !== 'crashed');
+  return goal === 'up' ? watch.steadiness.tag === 'steady' : fillsGoal(started, watch.goal);
+}
+
+function mustNotHaveFailed({ app, steadiness }: ServiceWatch): void {
+  if (steadiness.tag !== 'failed') return;
+  throw new CliError(`${app}: ${describeCrash(steadiness.dyno)}`, {
+    hint: steadiness.dyno.last_end === SUCCESS ? 'For a task that ends, set x-kith.once' : hintFor(app),
+  });
+}
+
+function hintFor(app: string): string {
+  return `See \`kith ps -a ${app}\` and \`kith logs -a ${app}\`, then repeat the command`;
 }
 
 export async function stopApp({ api, world }: Context, app: string): Promise<void> {

@@ -1,0 +1,82 @@
+import type { DynoResource } from '../../../../src/api/dyno.ts';
+import type { FormationResource } from '../../../../src/api/formation.ts';
+import {
+  dynosOfGoal,
+  fillsGoal,
+  stepSteadiness,
+  type Steadiness,
+  type SteadyGoal,
+} from '../../../../src/api/steadiness.ts';
+import { plainLine } from '../../../../src/text/plain-text.ts';
+import type { Context } from '../../line/context.ts';
+import { newestReleases } from '../../releases.ts';
+import { streamLog } from '../../run/log-stream.ts';
+
+export const SUCCESS = 'exited with status 0';
+const LOG_LINES = 20;
+const LINE_CHARS_MAX = 500;
+
+export type AwaitedService = {
+  readonly app: string;
+  /** Stops the app if its dynos exit with status 0, instead of letting them restart. */
+  readonly mayEnd: boolean;
+  /** This run has not touched the app, so the time that its dynos have already been up counts. */
+  readonly isUnchanged?: boolean;
+};
+
+/** The latest look at the dynos of a service's newest release. */
+export type ServiceWatch = AwaitedService & {
+  readonly goal: SteadyGoal;
+  readonly dynos: readonly DynoResource[];
+  readonly steadiness: Steadiness;
+};
+
+export async function startWatch(
+  { api, world }: Context,
+  service: AwaitedService,
+  steadyMs: number,
+): Promise<ServiceWatch> {
+  const path = `/apps/${service.app}`;
+  const [release] = await newestReleases(api, path, 1);
+  const formation = await api.get<readonly FormationResource[]>(`${path}/formation`);
+  const dynos = service.isUnchanged === true ? await api.get<readonly DynoResource[]>(`${path}/dynos`) : [];
+  const ageMs = ({ updated_at: at }: DynoResource): number => Math.max(0, world.now() - Date.parse(at));
+  const upSince = new Map(
+    dynos.filter(({ state }) => state === 'up').map((dyno) => [dyno.id, performance.now() - ageMs(dyno)]),
+  );
+  const goal = { release: release?.id ?? '', formation, steadyMs };
+  return { ...service, goal, dynos: [], steadiness: { tag: 'starting', upSince } };
+}
+
+export async function lookAgain({ api }: Context, watch: ServiceWatch): Promise<ServiceWatch> {
+  const { app, goal, steadiness } = watch;
+  const dynos = dynosOfGoal(await api.get<readonly DynoResource[]>(`/apps/${app}/dynos`), goal);
+  return { ...watch, dynos, steadiness: stepSteadiness(steadiness.upSince, dynos, goal, performance.now()) };
+}
+
+export function hasFinished({ mayEnd, dynos, goal, steadiness }: ServiceWatch): boolean {
+  const ended = dynos.filter(({ state, last_end: end }) => state === 'crashed' && end === SUCCESS);
+  return mayEnd && steadiness.tag !== 'steady' && fillsGoal(ended, goal);
+}
+
+export async function describeWait(
+  { api }: Context,
+  { app, dynos, steadiness }: ServiceWatch,
+): Promise<string> {
+  if (steadiness.tag === 'up') return 'checking that it stays up';
+  const [unplaced] = await api.get<readonly { readonly reason: string }[]>(`/kith/apps/${app}/unplaced`);
+  return (
+    unplaced?.reason ??
+    (dynos.map((dyno) => dyno.check_problem ?? dyno.last_end ?? dyno.state).join(', ') || 'starting')
+  );
+}
+
+/** Prints the end of the dynos' log on stderr. */
+export async function printLastLines({ api, screen }: Context, { app, dynos }: ServiceWatch): Promise<void> {
+  const query = { lines: LOG_LINES, tail: false, dyno: dynos[0]?.type };
+  // The failure of the service matters more than that of this request.
+  const batches = await Array.fromAsync(streamLog(api, `/apps/${app}`, query, () => {})).catch(() => []);
+  const lines = batches.flat().map((line) => plainLine(line, LINE_CHARS_MAX));
+  if (lines.length > 0) screen.warn(`The last log lines of ${app}:`);
+  for (const line of lines) screen.note(`    ${line}`);
+}
