@@ -8,6 +8,7 @@ import { followAnswer, isGone } from '../lib/docker/docker.ts';
 import { buildImageName, type BuildEngine } from './build-engine.ts';
 import { buildByBuildKit, trimCache } from './buildkit.ts';
 import { readTraces, TRACE_ID } from './buildkit-log.ts';
+import { keepOnlySteps, keepSteps, removeUnlessUsed } from './cached-steps.ts';
 
 const MIB = 2 ** 20;
 const CPU_SHARES = 256;
@@ -43,7 +44,7 @@ export async function buildImage(job: ImageJob): Promise<BuiltImage> {
   const name = buildImageName(owner, app);
   const before = await idOf(docker, name);
   const proxies = NETWORK_KEYS.flatMap((key) => (env[key] === undefined ? [] : [[key, env[key]] as const]));
-  const steps: Steps = { built: null, last: null };
+  const steps: Steps = { stages: [], last: null };
   try {
     const what = { t: name, dockerfile, buildargs: { ...Object.fromEntries(proxies), ...args } };
     const answer = await (needs.buildKit === null
@@ -51,7 +52,7 @@ export async function buildImage(job: ImageJob): Promise<BuiltImage> {
       : buildByBuildKit(docker, context, what, signal));
     await followBuild(answer, steps, print);
   } catch (cause) {
-    await keepSteps(docker, steps.last, `${name}${UNFINISHED}`);
+    await keepSteps(docker, steps.stages.concat(steps.last ?? []), name);
     signal.throwIfAborted();
     throw await refusal(docker, needs, cause);
   } finally {
@@ -59,19 +60,18 @@ export async function buildImage(job: ImageJob): Promise<BuiltImage> {
     if (needs.buildKit !== null) await trimCache(docker);
   }
   signal.throwIfAborted();
-  const { built } = steps;
-  if (built === null) {
+  const built = steps.stages.at(-1);
+  if (built === undefined) {
     throw new PlatformError('build_failed', 'the connection to the Docker Engine was lost during the build');
   }
   const info = await docker.getImage(built).inspect();
-  for (const old of [`${name}${UNFINISHED}`, before]) {
-    // Docker keeps an image that a container or another image still uses.
-    if (old !== null && old !== info.Id)
-      await docker
-        .getImage(old)
-        .remove()
-        .catch(() => undefined);
-  }
+  await keepOnlySteps(
+    docker,
+    steps.stages.filter((id) => id !== built),
+    name,
+  );
+  if (before !== null && before !== info.Id && !steps.stages.includes(before))
+    await removeUnlessUsed(docker, before);
   return { name, info };
 }
 
@@ -101,14 +101,12 @@ async function hintOn(docker: Docker, reason: string, hasSyntax: boolean): Promi
   return `This peer uses ${await engine()}. If the Dockerfile needs newer syntax, add this first line: # syntax=docker/dockerfile:1`;
 }
 
-/** Tag suffix for the last completed step of a failed build, so that the next build can reuse the cache. */
-const UNFINISHED = '.unfinished';
 // A step may print progress dots indefinitely without a newline.
 const LINE_CHARS_MAX = 16 * 1024;
 
 type Steps = {
-  /** The image id, or null if the response was cut short. */
-  built: string | null;
+  /** The image id of each finished stage. BuildKit reports only the last. */
+  readonly stages: string[];
   /** The image id of the last completed step. */
   last: string | null;
 };
@@ -122,7 +120,7 @@ async function followBuild(
   let rest = '';
   const textOf = await readTraces();
   await followAnswer(answer, ({ stream: line, status, id, aux }) => {
-    if (typeof aux === 'object') steps.built = aux.ID ?? steps.built;
+    if (typeof aux === 'object' && aux.ID !== undefined) steps.stages.push(aux.ID);
     const stream = typeof aux === 'string' && id === TRACE_ID ? textOf(aux) : line;
     steps.last = /^ ---> ([0-9a-f]{12,64})\s*$/m.exec(stream ?? '')?.[1] ?? steps.last;
     // Report layers that finished downloading, but not download progress.
@@ -134,20 +132,6 @@ async function followBuild(
     for (const line of lines) print(`       ${line.replace(/\r$/, '').replace(/^.*\r/, '')}`);
   });
   if (rest !== '') print(`       ${rest}`);
-}
-
-/** Tags an intermediate image, unless it already has a tag or digest and so belongs to someone else. */
-async function keepSteps(docker: Docker, id: string | null, name: string): Promise<void> {
-  if (id === null) return;
-  try {
-    const { RepoTags, RepoDigests } = await docker.getImage(id).inspect();
-    if ((RepoTags ?? []).length > 0 || (RepoDigests ?? []).length > 0) return;
-    const [repo = '', tag = ''] = name.split(':');
-    await docker.getImage(id).tag({ repo, tag });
-  } catch {
-    // The Engine is unreachable. Only cached steps are lost, and the caller reports the build failure.
-    return;
-  }
 }
 
 async function idOf(docker: Docker, name: string): Promise<string | null> {

@@ -9,6 +9,7 @@ import type { Blobs } from '../../src/interfaces/blobs.ts';
 import { exposedBy } from '../../src/containers/image-defaults.ts';
 import { CONTAINER_STACK } from '../../src/stacks.ts';
 import { imageChecks } from '../../src/health/image-checks.ts';
+import { nodeArch } from '../../src/images/manifest.ts';
 import type { BuildRequest } from '../../src/interfaces/builds.ts';
 import { readAppFile } from './app-tree.ts';
 import { buildContext } from './build-context.ts';
@@ -18,8 +19,6 @@ import { storeImage } from './image-blobs.ts';
 import type { ImagePlan } from './image-plan.ts';
 
 const NAME = 'Dockerfile';
-/** Maps Docker's architecture names to Node's. */
-const ARCHITECTURES: Readonly<Record<string, string>> = { amd64: 'x64', arm64: 'arm64' };
 
 export type MakeImageJob = {
   readonly engine: BuildEngine | null;
@@ -72,7 +71,7 @@ export async function makeImage(job: MakeImageJob): Promise<SlugRef> {
   print(`       Done: ${(bytes / 1024 ** 2).toFixed(1)}M in ${layers.length} layers`);
   return {
     ...config,
-    arch: ARCHITECTURES[info.Architecture] ?? info.Architecture,
+    arch: nodeArch(info.Architecture),
     stack: CONTAINER_STACK,
     processTypes: types.all,
     commit: request.version,

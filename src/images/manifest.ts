@@ -102,7 +102,7 @@ export function sizeOfLayers({ layers }: ImageManifest): number {
 export function chooseManifest({ manifests }: ImageIndex, archs: readonly string[]): Descriptor {
   const linux = manifests.filter((entry) => entry.platform?.os === 'linux');
   const fitting = archs.flatMap((arch) =>
-    linux.filter((entry) => entry.platform?.architecture === dockerArch(arch)),
+    linux.filter((entry) => nodeArch(entry.platform?.architecture ?? '') === arch),
   );
   const found =
     fitting.find((entry) => BASE_VARIANTS.includes(entry.platform?.variant ?? '')) ??
@@ -128,8 +128,10 @@ export function dockerArch(arch: string): string {
   return arch === 'x64' ? 'amd64' : arch;
 }
 
+/** Some tools write the kernel's name of an architecture, which Docker also accepts. */
 export function nodeArch(architecture: string): string {
-  return architecture === 'amd64' ? 'x64' : architecture;
+  if (['amd64', 'x86_64', 'x86-64'].includes(architecture)) return 'x64';
+  return architecture === 'aarch64' ? 'arm64' : architecture;
 }
 
 export function unusableImage(found: string): PlatformError {

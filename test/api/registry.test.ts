@@ -201,3 +201,10 @@ test('rejects bad names, digests and manifests', async () => {
   for (const body of ['{', '{"schemaVersion":1}'])
     expect(await failure(send('PUT', `${WEB}/manifests/latest`, body))).toBe('400 MANIFEST_INVALID');
 });
+
+test('sends clients to the referrers tag, unless the app is unknown', async () => {
+  const { send } = await start();
+  const path = `referrers/sha256:${'0'.repeat(64)}`;
+  expect(await failure(send('GET', `${WEB}/${path}`))).toBe('404 UNSUPPORTED');
+  expect(await failure(send('GET', `/v2/other/web/${path}`))).toBe('404 NAME_UNKNOWN');
+});

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { createZstdDecompress } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { openBuildEngine, type BuildEngine } from '../../agent/builds/build-engine.ts';
+import { openBuildEngine, removeOldImages, type BuildEngine } from '../../agent/builds/build-engine.ts';
 import { planByDockerfile, planByHerokuYaml } from '../../agent/builds/image-plan.ts';
 import { makeImage } from '../../agent/builds/make-image.ts';
 import { imageArchive } from '../../agent/runtimes/docker/image-archive.ts';
@@ -143,7 +143,7 @@ test('the same source produces the same image and reuses stored layers', async (
 
 test('keeps the completed steps of a failed build until a build succeeds', async () => {
   await using dir = await tempDir('kith-image-');
-  const name = `kith/build:${engine.owner}.${APP}.unfinished`;
+  const name = `kith/build:${engine.owner}.${APP}.*`;
   const tags = async (): Promise<readonly string[]> =>
     (await engine.docker.listImages({ filters: { reference: [name] } })).flatMap(
       ({ RepoTags }) => RepoTags ?? [],
@@ -151,7 +151,7 @@ test('keeps the completed steps of a failed build until a build succeeds', async
   const hello = { hello: randomUUID() };
   const first = 'FROM scratch\nCOPY hello /hello\n';
   await build(dir.path, { ...hello, Dockerfile: `${first}COPY missing /x\n` }).catch(() => undefined);
-  expect(await tags()).toEqual([name]);
+  expect(await tags()).toHaveLength(1);
   const { output } = await build(dir.path, { ...hello, Dockerfile: `${first}CMD ["/hello"]\n` });
   expect(output).toContain('Using cache');
   expect(await tags()).toEqual([]);
@@ -252,4 +252,15 @@ test('rejects a heroku.yml that names a symlink or a file outside the app', asyn
     await writeFile(join(dir.path, 'heroku.yml'), `build:\n  docker:\n    web: ${file}\n`);
     await expect(planByHerokuYaml(dir.path), file).rejects.toThrow('there is no such file in the app');
   }
+});
+
+test('keeps only the stages of the latest build, as its cache', async () => {
+  await using dir = await tempDir('kith-image-');
+  const Dockerfile = `FROM scratch AS make\nLABEL stage=${APP}\nCOPY hello /\nFROM scratch\nCOPY --from=make /hello /\n`;
+  const stages = (): Promise<unknown[]> => engine.docker.listImages({ filters: { label: [`stage=${APP}`] } });
+  await build(dir.path, { Dockerfile, hello: 'one' });
+  expect((await build(dir.path, { Dockerfile, hello: 'two' })).output).toContain('Using cache');
+  expect(await stages()).toHaveLength(1);
+  await removeOldImages(engine, () => false);
+  expect(await stages()).toEqual([]);
 });

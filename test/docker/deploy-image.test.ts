@@ -1,4 +1,5 @@
 // @module-tag docker
+import { machine } from 'node:os';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import type { ImageCheckResource } from '../../src/api/image.ts';
@@ -37,7 +38,11 @@ test('a peer without Docker pulls an image, and another runs it as root on its o
   await dock.start({ args: ['--join', token], env: { KITH_RUNTIME: 'docker' } });
   await cluster.allAlive([ash, dock]);
   await registry.allow(ash);
-  const forRoot = { ...webImage(''), files: { 'www/index.html': { content: 'one', mode: 0o600 } } };
+  const forRoot = {
+    ...webImage(''),
+    architecture: machine(),
+    files: { 'www/index.html': { content: 'one', mode: 0o600 } },
+  };
   const image = await registry.push('site', [otherPlatform('unknown'), otherPlatform('s390x'), forRoot]);
   expect(await site('deploy', image)).toContain('Downloaded 2 of 2 layers');
   await answers(ash, 'site', /^one$/);

@@ -13,11 +13,12 @@ import type { Reply } from '../reply.ts';
 import { route, type Route } from '../router.ts';
 import { blobRoutes } from './blob-routes.ts';
 import { manifestRoutes } from './manifest-routes.ts';
-import { parseType, queryOf, VERSION_HEADER } from './protocol.ts';
+import { parseType, queryOf, RegistryError, VERSION_HEADER } from './protocol.ts';
 
 export const DISTRIBUTION_ROUTES: readonly Route[] = [
   route(endpoints.ping, () => ({ ...ok({}), headers: VERSION_HEADER })),
   route(endpoints.tags, listTags),
+  route(endpoints.referrers, declineReferrers),
   ...blobRoutes,
   ...manifestRoutes,
 ];
@@ -37,4 +38,10 @@ function listTags(request: ApiRequest): Reply {
     ...ok({ name, tags }),
     headers: { Link: `</v2/${name}/tags/list?n=${count}&last=${tags.at(-1)}>; rel="next"` },
   };
+}
+
+/** After a 404, clients keep the list under a tag themselves, unless the code says that the repository is unknown. */
+function declineReferrers(request: ApiRequest): never {
+  const name = `${request.app().name}/${parseType(request.param('type'))}`;
+  throw new RegistryError('UNSUPPORTED', `Cannot list referrers in "${name}"`, 'Use the tag sha256-DIGEST');
 }

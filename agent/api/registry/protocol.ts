@@ -15,6 +15,7 @@ const CODES = {
   MANIFEST_INVALID: 'bad_request',
   MANIFEST_UNKNOWN: 'not_found',
   NAME_INVALID: 'bad_request',
+  UNSUPPORTED: 'not_found',
 } as const satisfies Record<string, ErrorCode>;
 
 const GENERAL_CODES: Partial<Record<ErrorCode, string>> = {

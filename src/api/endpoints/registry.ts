@@ -29,6 +29,7 @@ const USE = { needs: 'deploy', isStream: true } as const;
 export const distributionEndpoints = {
   ping: get('/v2/', { title: 'Check a login', needs: 'user', scope: 'identity' }),
   tags: get(`${REPOSITORY}/tags/list`, { title: 'List tags', needs: 'view' }),
+  referrers: get(`${REPOSITORY}/referrers/:digest`, { title: 'Decline to list referrers', needs: 'view' }),
   getManifest: get(MANIFEST, { title: 'Pull a manifest', ...USE }),
   putManifest: put(MANIFEST, { title: 'Push a manifest', ...USE }),
   deleteManifest: del(MANIFEST, { title: 'Remove a tag, or all tags of a manifest', ...USE }),
