@@ -7,6 +7,7 @@ import { isOut } from '../../src/peer/membership-part.ts';
 import { suffixesOf } from '../../src/peer/route-table.ts';
 import { copyText, REMOVED } from '../../src/reports/removed.ts';
 import { CertFeed } from '../certificates/cert-feed.ts';
+import { recordServed } from '../images/record-served.ts';
 import { openKeyExchange } from '../keys/key-exchange.ts';
 import { every } from '../lib/waiting/timers.ts';
 import { followStack } from '../peer/follow-stack.ts';
@@ -68,6 +69,7 @@ function createFollowers(agent: AllServices): readonly (() => void)[] {
     () => agent.replicas.follow(),
     () => agent.mirrors.follow(),
     drainVolumes({ ...agent, state: () => agent.loop.state }),
+    recordServed(agent),
     logExclusion(agent),
   ];
 }

@@ -5,6 +5,7 @@ import { LastDumps } from '../addons/last-dumps.ts';
 import { AutoCertificates } from '../certificates/auto-certificates.ts';
 import { keepWildcard } from '../certificates/wildcard-worker.ts';
 import { tagFollower } from '../images/follow-tag.ts';
+import { undoFailedUpdate } from '../images/undo-update.ts';
 import { LogDrains } from '../log-drains/log-drains.ts';
 import { Duties, type DutyWorkers } from '../peer/duties.ts';
 import { pipelineWorkers } from '../pipelines/workers.ts';
@@ -26,6 +27,7 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
     drain: (duty, signal) => logDrains.work(duty, signal),
     history: (duty, signal) => agent.histories.work(duty, signal),
     image: tagFollower(agent),
+    trial: (duty, signal) => undoFailedUpdate(agent, duty, signal),
     repository: openFollower(loggingAs('repositories')),
   };
   const duties = new Duties(workers, agent.tasks, loggingAs('duties').log);

@@ -5,6 +5,7 @@ import { isAllowed, roleOf } from '../../src/api/access.ts';
 import { isLocalUser } from '../../src/ledger/access/permissions.ts';
 import { mustRunImage } from '../../src/api/image.ts';
 import { parseImageName } from '../../src/names/image-name.ts';
+import { canJudgeUpdates } from '../../src/images/judge-update.ts';
 import { mayUpdate } from '../../src/images/may-update.ts';
 import type { Builds, ClusterBuilds } from '../../src/interfaces/builds.ts';
 import type { Images } from '../../src/interfaces/images.ts';
@@ -84,6 +85,8 @@ export async function updateImage(
   const isOvertaken = (): boolean => localPeer.view().apps.get(app.id)?.current !== app.current;
   if (isOvertaken()) return;
   const { origin, arch } = mustRunImage(app);
+  // Two peers that both have the duty create one release.
+  const request = uuidOf('image update', `${app.current} ${digest}`);
   const build = images.pull({
     app,
     user,
@@ -91,8 +94,9 @@ export async function updateImage(
     digest,
     name: parseImageName(origin.image),
     build: randomUUID(),
-    // Two peers that both have the duty create one release.
-    request: uuidOf('image update', `${app.current} ${digest}`),
+    request,
+    ...(app.current !== null &&
+      canJudgeUpdates(localPeer.peers()) && { trial: { request, from: app.current } }),
     refuse: () => (isOvertaken() ? 'The app got another release during the update' : null),
   });
   signal.throwIfAborted();

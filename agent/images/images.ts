@@ -7,7 +7,7 @@
  * 4. `agent/builds/builder.ts` runs this as a build, and copies the slug to other peers.
  * 5. `agent/images/prepare-app.ts` makes backups and settings, and the builder releases the slug.
  *
- * `agent/images/follow-tag.ts` repeats these steps when a tag moves.
+ * `agent/images/follow-tag.ts` repeats these steps when a tag moves, and `agent/images/undo-update.ts` undoes a failed update.
  */
 import assert from 'node:assert/strict';
 import { mustRunImage, registriesOf } from '../../src/api/image.ts';

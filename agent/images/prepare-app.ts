@@ -4,7 +4,7 @@ import { findSizingPeer } from '../../src/containers/limit-hosts.ts';
 import { hasLimitSettings } from '../../src/containers/own-limits.ts';
 import { isRootUser } from '../../src/containers/users.ts';
 import { PlatformError } from '../../src/errors.ts';
-import type { ProcessType } from '../../src/ids.ts';
+import type { OpId, ProcessType } from '../../src/ids.ts';
 import type { ImageConfig } from '../../src/images/manifest.ts';
 import type { ContainerCommand } from '../../src/ledger/containers/container-types.ts';
 import type { Backups } from '../../src/interfaces/backups.ts';
@@ -18,6 +18,7 @@ import type { Pulled, PullJob } from './pull-image.ts';
 import { STORED_IMAGE_TIMEOUTS } from '../../src/ledger/traffic/image-timeouts.ts';
 import { olderAgents } from '../../src/api/placement-rules.ts';
 import { FORMAT_WITH_WAYS_IN } from '../../src/ledger/format.ts';
+import { saveTrial } from './undo-update.ts';
 
 export type PrepareParts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'command' | 'when' | 'peers' | 'peers'>;
@@ -44,8 +45,10 @@ export async function prepareApp(
   const types = Object.keys(slug.processTypes) as ProcessType[];
   const { updates = app.imageUpdates } = request;
   const isReplacement = app.recent.slugs.length > 0 && runningImage(app)?.id !== slug.id;
-  if (updates?.backsUp === true && isReplacement) await backUp(parts, app, job);
+  const backups = updates?.backsUp === true && isReplacement ? await backUp(parts, app, job) : [];
   job.signal.throwIfAborted();
+  if (request.trial !== undefined)
+    await saveTrial(parts.localPeer, app.id, { ...request.trial, backups, state: 'watching', notes: [] });
   // The request id belongs to the release.
   const by = { user: request.user, request: null };
   const isUnsized = startsUnsized(app, job) && findSizingPeer(parts.localPeer.peers()) === undefined;
@@ -114,7 +117,8 @@ async function backUp(
   { localPeer, backups }: PrepareParts,
   app: App,
   { print, signal }: PrepareJob,
-): Promise<void> {
+): Promise<readonly OpId[]> {
+  const runs: OpId[] = [];
   const schedules = activeBackupSchedules(localPeer.view()).filter(
     ({ subject }) => subject.type !== 'cluster' && subject.app === app.id,
   );
@@ -134,5 +138,7 @@ async function backUp(
       });
     }
     if (error !== null) print(` !     ${error}`);
+    runs.push(op);
   }
+  return runs;
 }

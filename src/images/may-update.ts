@@ -1,5 +1,6 @@
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { App } from '../ledger/apps/app-types.ts';
+import { isOnTrial, isRestoring } from '../ledger/images/image-trial.ts';
 import { runningImage } from '../ledger/images/running-image.ts';
 import type { View } from '../ledger/view.ts';
 import { boundHosts } from './image-hosts.ts';
@@ -9,13 +10,19 @@ import { boundHosts } from './image-hosts.ts';
  * may have missed a rollback, and its release would win the merge.
  */
 export function mayUpdate(view: Pick<View, 'apps'>, app: App, peers: readonly PeerStatus[]): boolean {
-  const alive = peers.filter(({ verdict }) => verdict === 'alive').map(({ peer }) => peer);
   return (
     app.imageUpdates?.isAutomatic === true &&
     app.imageUpdates.image === runningImage(app)?.origin.image &&
     app.canary === null &&
+    !isOnTrial(app) &&
+    !isRestoring(app) &&
     app.heads.every((head) => app.releases.get(head)?.status !== 'pending') &&
-    alive.length * 2 >= peers.length &&
-    boundHosts(view, app).every((peer) => alive.includes(peer))
+    isInTouch(view, app, peers)
   );
+}
+
+/** Whether this peer reaches half of the hosts, and those that the app is tied to. */
+export function isInTouch(view: Pick<View, 'apps'>, app: App, peers: readonly PeerStatus[]): boolean {
+  const alive = peers.filter(({ verdict }) => verdict === 'alive').map(({ peer }) => peer);
+  return alive.length * 2 >= peers.length && boundHosts(view, app).every((peer) => alive.includes(peer));
 }

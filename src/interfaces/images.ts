@@ -1,7 +1,7 @@
 import type { Privilege } from '../ledger/containers/privileges.ts';
 import type { ImageName } from '../names/image-name.ts';
 import type { App } from '../ledger/apps/app-types.ts';
-import type { ImageOrigin, ImageUpdates } from '../ledger/images/image-types.ts';
+import type { ImageOrigin, ImageTrial, ImageUpdates } from '../ledger/images/image-types.ts';
 import type { TagStatus } from '../ledger/images/running-image.ts';
 import type { SlugRef } from '../ledger/releases/release-types.ts';
 import type { UserEmail } from '../ledger/values.ts';
@@ -31,6 +31,8 @@ export type PullRequest = Pick<ImageBuild, 'build' | 'user' | 'request' | 'refus
   readonly privileges?: readonly Privilege[] | undefined;
   readonly size?: string | undefined;
   readonly quantity?: number | undefined;
+  /** Set by an automatic update, which goes back if it never comes up. */
+  readonly trial?: Pick<ImageTrial, 'request' | 'from'>;
   /** Replaces the app's update settings once the image is stored. */
   readonly updates?: ImageUpdates | null;
 };

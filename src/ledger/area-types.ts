@@ -76,6 +76,7 @@ export type DutyKind =
   | 'drain'
   | 'history'
   | 'image'
+  | 'trial'
   | 'promotion'
   | 'setup'
   | 'review'

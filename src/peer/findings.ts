@@ -46,6 +46,7 @@ export function findingsIn(
         .filter(({ wanted, idle }) => wanted + idle > 0)
         .map((health) => processFinding(view, app, health)),
       ...buildFindings(app),
+      ...updateFindings(app),
       ...promotionFindings(view, app),
       ...liveCopyFindings(view, statuses, app),
       ...takeoverFindings(view, app),
@@ -59,6 +60,7 @@ export function pastSubjects(view: View): readonly string[] {
   return liveApps(view)
     .flatMap((app) => [
       ...buildFindings(app),
+      ...updateFindings(app),
       ...promotionFindings(view, app),
       ...takeoverFindings(view, app),
     ])
@@ -120,6 +122,16 @@ function buildFindings(app: App): readonly Finding[] {
       text: `${user} started it. See \`kith builds:output ${build} -a ${app.name}\``,
     },
   }));
+}
+
+function updateFindings({ name, imageTrial: trial }: App): readonly Finding[] {
+  if (trial?.state !== 'undone') return [];
+  const notice = {
+    event: 'update.undone',
+    title: `An automatic update of "${name}" failed and was undone`,
+    text: [...trial.notes, `See \`kith logs -a ${name}\``].join('. '),
+  };
+  return [{ subject: `update/${trial.request}`, state: 'once', notice }];
 }
 
 /** These are single events, so that senders whose clocks disagree cannot undo each other's messages. */

@@ -8,6 +8,7 @@ import type { App, FormationEntry } from '../ledger/apps/app-types.ts';
 import { generationOf, listens } from '../ledger/apps/generation.ts';
 import type { Release } from '../ledger/releases/release-types.ts';
 import { checksOf } from '../ledger/health-checks/checks-of.ts';
+import { isRestoring } from '../ledger/images/image-trial.ts';
 import { slugFor } from '../ledger/releases/type-images.ts';
 import { hasFixedPort, publishesOwnPort } from '../ledger/published-ports/inside-port.ts';
 import { privilegesOf } from '../ledger/containers/privileges.ts';
@@ -91,7 +92,7 @@ function isSameList(a: readonly unknown[], b: readonly unknown[]): boolean {
 
 function slotsOfApp(view: View, app: App): readonly WantedSlot[] {
   const release = app.current === null ? undefined : app.releases.get(app.current);
-  if (app.destroyed || release === undefined) return [];
+  if (app.destroyed || release === undefined || isRestoring(app)) return [];
   const canary = canaryRelease(app);
   const slots: WantedSlot[] = [];
   for (const entry of app.formation.values()) {

@@ -57,6 +57,7 @@ export function bareApp(fields: Partial<App> = {}): App {
     setup: null,
     imageTags: new Map(),
     uploads: new Map(),
+    imageTrial: null,
     imageUpdates: null,
     repository: null,
     ...indexesOf(fields),

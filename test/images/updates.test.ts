@@ -1,13 +1,20 @@
+import { randomUUID } from 'node:crypto';
 import { rmSync, statSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { zstdCompressSync } from 'node:zlib';
-import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
 import { updateImage } from '../../agent/images/follow-tag.ts';
 import { AgentImages } from '../../agent/images/images.ts';
+import { saveTrial, undoFailedUpdate } from '../../agent/images/undo-update.ts';
 import { mustFindApp } from '../../src/api/app.ts';
 import { dynoProblems } from '../../src/api/doctor-dynos.ts';
-import type { BlobId, PeerId, ProcessType, ReleaseId } from '../../src/ids.ts';
+import type { BlobId, OpId, PeerId, ProcessType, ReleaseId, VolumeId } from '../../src/ids.ts';
+import { hasServed, judgeUpdate, TRIAL_MS } from '../../src/images/judge-update.ts';
+import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
+import type { ImageTrial } from '../../src/ledger/images/image-types.ts';
+import { wantedSlots } from '../../src/placement/wanted.ts';
+import { pastSubjects } from '../../src/peer/findings.ts';
 import { mayUpdate } from '../../src/images/may-update.ts';
 import type { AnyBuildRequest, BuildOutcome, ImageBuild } from '../../src/interfaces/builds.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
@@ -41,7 +48,7 @@ beforeEach(async () => {
   localPeer.announce({ runtime: 'docker', arch: process.arch, format: FORMAT });
   blobs = new FileBlobs(dir.path);
   const store = { blobs, holders: () => [], recordPath: RECORD };
-  images = new AgentImages({ ...store, localPeer, backups: { run: vi.fn<() => never>() } });
+  images = new AgentImages({ ...store, localPeer, backups: { run: recordBackup } });
   api = await startApi({ localPeer, images });
   api.builds.run = (request) => (built = build(request));
   duringPull = () => {};
@@ -208,4 +215,96 @@ test('rejects a deploy while a Docker host runs an older agent, which the doctor
   expect(dynoProblems({ ...view, members }, api.localPeer.peers(), [], 0)).toMatchObject([
     { message: expect.stringContaining('ignores container settings') as string },
   ]);
+});
+
+/** This host, with one dyno of the current release. */
+function hostWith(dyno: object, format = FORMAT): PeerStatus {
+  const [own] = api.localPeer.peers();
+  const base = { app: app().id, release: app().current, type: 'web', index: 1, since: 0, phase: 'crashed' };
+  return {
+    ...own,
+    facts: { ...own?.facts, format, dynos: [{ ...base, crashes: 8, ...dyno }] },
+  } as unknown as PeerStatus;
+}
+
+const judge = (host = hostWith({}), wallMs = 0): ImageTrial | null =>
+  judgeUpdate(api.localPeer.view(), app(), [host], wallMs);
+
+/** Makes an automatic update, and returns the verdict if it keeps crashing. */
+async function failingUpdate(): Promise<ImageTrial> {
+  await deploy({ auto_update: true });
+  await publish('two');
+  await check();
+  return judge() as ImageTrial;
+}
+
+test('undoes an update that keeps crashing once, reports it, and skips its image', async () => {
+  const verdict = await failingUpdate();
+  expect(judge(hostWith({ crashes: 7 }))).toBeNull();
+  await saveTrial(api.localPeer, app().id, verdict);
+  const { current } = app();
+  await saveTrial(api.localPeer, app().id, verdict);
+  await check();
+  expect([running(), app().current]).toEqual(['["one"]', current]);
+  expect(pastSubjects(api.localPeer.view())).toEqual([`update/${verdict.request}`]);
+});
+
+test('never undoes an update that has served', async () => {
+  const verdict = await failingUpdate();
+  const worker = hostWith({ phase: 'up', type: 'worker' });
+  expect(hasServed(app(), hostWith({ phase: 'up' }), 0)).toBe(true);
+  expect([1_000, 10_000].map((wallMs) => hasServed(app(), worker, wallMs))).toEqual([false, true]);
+  await saveTrial(api.localPeer, app().id, { ...verdict, state: 'kept' });
+  await saveTrial(api.localPeer, app().id, verdict);
+  expect([running(), judge()]).toEqual(['["two"]', null]);
+});
+
+test("keeps an update after a day, on an older host, and after a user's release", async () => {
+  const verdict = await failingUpdate();
+  expect(judge(hostWith({}), Date.now() + 2 * TRIAL_MS)?.state).toBe('kept');
+  expect(judge(hostWith({}, 9))?.state).toBe('kept');
+  await api.call('PATCH', '/apps/wiki/config-vars', { FIX: '1' });
+  await saveTrial(api.localPeer, app().id, verdict);
+  expect(running()).toBe('["two"]');
+});
+
+async function recordBackup(schedule: string): Promise<OpId> {
+  const file = { name: null, sha256: 'a'.repeat(64) as BlobId, bytes: 1, passphrase: null };
+  const outcome = { schedule, attempts: 1, peer: api.localPeer.self, at: 1, file, error: null };
+  return (await api.localPeer.command({ type: 'backup.run', outcome }, ANN))[0] as OpId;
+}
+
+function addBackedUpVolume(name: string, path: string | null): VolumeId {
+  const { localPeer } = api;
+  const [ref, peer] = [{ app: app().id, volume: randomUUID() as VolumeId }, localPeer.self];
+  localPeer.write({ type: 'volume.create', ...ref, name, place: { peer, copy: 'a'.repeat(16) } }, ANN);
+  if (path !== null) localPeer.write({ type: 'volume.mount', ...ref, mount: { process: 'web', path } }, ANN);
+  const rest = { cron: '0 0 * * *', zone: 'UTC', keep: 1, passphrase: null, isEnded: false };
+  const about = { subject: { type: 'volume', app: ref.app, name }, target: { type: 'peer', peer } } as const;
+  localPeer.write({ type: 'backup.schedule', schedule: { id: randomUUID(), ...about, ...rest } }, ANN);
+  return ref.volume;
+}
+
+test('restores mounted volumes while the app is stopped, and continues after an interruption', async () => {
+  const mounted = [addBackedUpVolume('first', '/app/a'), addBackedUpVolume('second', '/app/b')];
+  addBackedUpVolume('unused', null);
+  await deploy({ back_up_first: true });
+  const verdict = await failingUpdate();
+  await saveTrial(api.localPeer, app().id, verdict);
+  const killed = new AbortController();
+  const restored: VolumeId[] = [];
+  const restoreVolume = async (_: unknown, { volume }: { volume: VolumeId }): Promise<void> => {
+    if (restored.push(volume) === 2) killed.abort();
+  };
+  const work = (signal: AbortSignal): Promise<void> =>
+    undoFailedUpdate(
+      { ...api, backups: { restoreVolume } },
+      { kind: 'trial', key: `trial/${app().id}` },
+      signal,
+    );
+  await expect(work(killed.signal)).rejects.toThrow(/abort/);
+  expect([running(), wantedSlots(api.localPeer.view())]).toEqual(['["two"]', []]);
+  await work(NEVER);
+  expect([new Set(restored), restored.length]).toEqual([new Set(mounted), 3]);
+  expect([running(), wantedSlots(api.localPeer.view()).length]).toEqual(['["one"]', 1]);
 });

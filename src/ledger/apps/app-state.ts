@@ -20,7 +20,8 @@ import type { OpBody } from '../op.ts';
 import { NO_SETUP, toSetup } from '../pipelines/fold-setup.ts';
 import type { SetupState } from '../pipelines/fold-setup.ts';
 import type { CouplingPlace } from '../pipelines/pipeline-types.ts';
-import type { ImageUpdatesSet } from '../images/image-types.ts';
+import { toImageTrial } from '../images/image-trial.ts';
+import type { ImageTrial, ImageUpdatesSet } from '../images/image-types.ts';
 import type { CheckSetting } from '../health-checks/check-types.ts';
 import type { TagState } from '../registry/registry-types.ts';
 import { toInternalPorts } from '../internal-ports/fold-port.ts';
@@ -102,6 +103,7 @@ export type AppState = {
   readonly ports: ReadonlyMap<ProcessType, InternalPortState>;
   readonly published: ReadonlyMap<string, Register<PublishedPort | null>>;
   readonly addons: ReadonlyMap<AddonId, AddonRegisters>;
+  readonly imageTrial: Register<ImageTrial>;
   readonly imageUpdates: Register<ImageUpdatesSet | null>;
   readonly repository: RepositoryState;
 };
@@ -157,6 +159,7 @@ export function newApp(id: AppId): AppState {
     ports: new Map(),
     published: new Map(),
     addons: new Map(),
+    imageTrial: [],
     imageUpdates: [],
     repository: NO_REPOSITORY,
   };
@@ -231,6 +234,7 @@ export function toApp(
     importedReleases: state.importedReleases,
     ports: toInternalPorts(state.ports, ports),
     published: latest(state.published, ({ value }) => value),
+    imageTrial: toImageTrial(state.imageTrial),
     imageUpdates: state.imageUpdates[0]?.value ?? null,
     repository: toRepository(state.repository),
   };

@@ -25,7 +25,7 @@ import type { Job, JobPause } from '../jobs/job-types.ts';
 import type { UserEmail } from '../values.ts';
 import type { JoinedGroup } from '../groups/group-types.ts';
 import type { CheckSetting } from '../health-checks/check-types.ts';
-import type { ImageUpdatesSet } from '../images/image-types.ts';
+import type { ImageTrial, ImageUpdatesSet } from '../images/image-types.ts';
 import type { RegistryTag } from '../registry/registry-types.ts';
 import type { Coupling } from '../pipelines/pipeline-types.ts';
 import type { Setup } from '../pipelines/setup-types.ts';
@@ -207,6 +207,7 @@ export type App = Traffic & {
   readonly uploads: ReadonlyMap<string, SlugUpload>;
   /** How the app's image from a registry is updated. */
   readonly imageUpdates: ImageUpdatesSet | null;
+  readonly imageTrial: ImageTrial | null;
   /** Images pushed to the cluster's registry, by `TYPE:TAG`. */
   readonly imageTags: ReadonlyMap<string, RegistryTag>;
   /** The git repository that the app is automatically deployed from. */

@@ -21,3 +21,6 @@ export const foldRegistry: ClusterFold<BodyOf<'image.registry'>> = (
 
 export const foldUpdates: AppFold<BodyOf<'image.updates'>> = (app, op, { updates }) =>
   app.set({ imageUpdates: writtenBy(op, app.state.imageUpdates, updates && { ...updates, op: op.id }) });
+
+export const foldTrial: AppFold<BodyOf<'image.trial'>> = (app, op, { trial }) =>
+  app.set({ imageTrial: writtenBy(op, app.state.imageTrial, trial) });

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { app, bytes, processType, text, user, type BodySchemas } from '../body-fields.ts';
+import type { ReleaseId } from '../../ids.ts';
+import { app, bytes, matching, opId, processType, text, user, type BodySchemas } from '../body-fields.ts';
 import type { ImageBody, ImageOrigin } from './image-types.ts';
 
 const image = text(1_000);
@@ -22,6 +23,16 @@ export const imageBodies: BodySchemas<ImageBody> = {
         isPlainHttp: z.boolean(),
       })
       .nullable(),
+  }),
+  'image.trial': z.object({
+    app,
+    trial: z.object({
+      request: text(200),
+      from: matching<ReleaseId>(/^\w{1,200}$/),
+      backups: z.array(opId),
+      state: z.enum(['watching', 'kept', 'restoring', 'undone']),
+      notes: z.array(text(1_000)),
+    }),
   }),
   'image.updates': z.object({
     app,

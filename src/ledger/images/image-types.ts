@@ -1,4 +1,4 @@
-import type { AppId, OpId } from '../../ids.ts';
+import type { AppId, OpId, ReleaseId } from '../../ids.ts';
 import type { Sealed, UserEmail } from '../values.ts';
 
 /** Where an image slug was pulled from. */
@@ -24,6 +24,19 @@ export type ImageUpdates = {
 
 export type ImageUpdatesSet = ImageUpdates & { readonly op: OpId };
 
+/** An app's latest automatic update. `agent/images/undo-update.ts` explains the states. */
+export type ImageTrial = {
+  /** The request id of the update's release. */
+  readonly request: string;
+  /** The release to go back to. */
+  readonly from: ReleaseId;
+  /** The backup runs that preceded the update. While `restoring`, those that are left to restore. */
+  readonly backups: readonly OpId[];
+  readonly state: 'watching' | 'kept' | 'restoring' | 'undone';
+  /** Sentences for the user: why the update failed, and what became of the data. */
+  readonly notes: readonly string[];
+};
+
 export type RegistryAccess = {
   readonly login: { readonly username: string; readonly password: Sealed } | null;
   readonly ca: string | null;
@@ -36,11 +49,15 @@ export type KnownRegistry = RegistryName & RegistryAccess;
 
 type SetRegistry = RegistryName & { readonly access: RegistryAccess | null };
 type SetUpdates = { readonly app: AppId; readonly updates: ImageUpdates | null };
+type SetTrial = { readonly app: AppId; readonly trial: ImageTrial };
 
 export type ImageBody =
+  | ({ readonly kind: 'image.trial' } & SetTrial)
   | ({ readonly kind: 'image.registry' } & SetRegistry)
   | ({ readonly kind: 'image.updates' } & SetUpdates);
 
 export type ImageCommand =
+  /** Writes nothing if the trial has moved on. `undone` also rolls back, unless the app has a newer release. */
+  | ({ readonly type: 'image.trial' } & SetTrial)
   | ({ readonly type: 'image.registry' } & SetRegistry)
   | ({ readonly type: 'image.updates' } & SetUpdates);

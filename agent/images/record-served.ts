@@ -1,0 +1,45 @@
+import { valuesWhere } from '../../src/collections/from-values.ts';
+import type { AppId } from '../../src/ids.ts';
+import { hasServed } from '../../src/images/judge-update.ts';
+import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
+import { isOnTrial } from '../../src/ledger/images/image-trial.ts';
+import type { Tasks } from '../lib/waiting/tasks.ts';
+import { every } from '../lib/waiting/timers.ts';
+import { saveTrial } from './undo-update.ts';
+
+/** A dyno that merely stays up causes no change of state. */
+const LOOK_EVERY_MS = 2_000;
+
+type Parts = {
+  readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers' | 'command'>;
+  readonly tasks: Tasks;
+  readonly closing: AbortSignal;
+};
+
+const appsOnTrial = valuesWhere(isOnTrial);
+
+/**
+ * Records that an automatic update has served on this host. Another peer could miss a dyno that is up only briefly.
+ * @returns a function to call on every change
+ */
+export function recordServed({ localPeer, tasks, closing }: Parts): () => void {
+  /** Outlives the dyno, in case the first write fails. */
+  const served = new Map<AppId, string>();
+  const tried = new Set<AppId>();
+  const look = (): void => {
+    for (const app of appsOnTrial(localPeer.view().apps)) {
+      const { id, imageTrial: trial } = app;
+      const host = localPeer.peers().find(({ peer }) => peer === localPeer.self);
+      if (trial === null || host === undefined) continue;
+      if (hasServed(app, host, Date.now())) served.set(id, trial.request);
+      if (served.get(id) !== trial.request || tried.has(id)) continue;
+      tried.add(id);
+      tasks.run('keep an update', () => saveTrial(localPeer, id, { ...trial, state: 'kept' }));
+    }
+  };
+  every(LOOK_EVERY_MS, closing, () => {
+    tried.clear();
+    look();
+  });
+  return look;
+}

@@ -1,0 +1,109 @@
+import { dynoResource, runningDynos } from '../api/dyno.ts';
+import { releaseUuid } from '../api/ids.ts';
+import { describeCrash } from '../api/launch.ts';
+import { failedDynos, STEADY_MS } from '../api/steadiness.ts';
+import type { OpId, ProcessType } from '../ids.ts';
+import type { PeerStatus } from '../interfaces/local-peer.ts';
+import type { App } from '../ledger/apps/app-types.ts';
+import { listens } from '../ledger/apps/generation.ts';
+import { shortBackupId } from '../ledger/backups/describe-backup.ts';
+import { storedBackups, type StoredBackup } from '../ledger/backups/stored-backups.ts';
+import { FORMAT_WITH_PRIVILEGES } from '../ledger/format.ts';
+import { checksOf } from '../ledger/health-checks/checks-of.ts';
+import { isOnTrial, releaseOfTrial } from '../ledger/images/image-trial.ts';
+import type { ImageTrial } from '../ledger/images/image-types.ts';
+import { RELEASE_TYPE } from '../ledger/releases/release-status.ts';
+import type { View } from '../ledger/view.ts';
+import { usersOf } from '../ledger/volumes/shares.ts';
+import type { Volume } from '../ledger/volumes/volume-types.ts';
+import { isInTouch } from './may-update.ts';
+
+/** An update of an app that sleeps or is stopped stays after this time, because its backups grow stale. */
+export const TRIAL_MS = 24 * 3_600_000;
+
+/** An older agent would neither record that the image has served, nor stop it for a restore. */
+export function canJudgeUpdates(peers: readonly PeerStatus[]): boolean {
+  return peers.every(
+    ({ facts }) => facts?.runtime !== 'docker' || (facts.format ?? 1) >= FORMAT_WITH_PRIVILEGES,
+  );
+}
+
+/**
+ * Whether the update may have accepted writes on this host. A dyno with neither a port nor a check is up as soon as it
+ * runs, so it must also stay up.
+ * @param wallMs by that host's clock
+ */
+export function hasServed(app: App, host: PeerStatus, wallMs: number): boolean {
+  const release = releaseOfTrial(app);
+  return runningDynos(app, [host]).some((dyno) => {
+    const type = dyno.type as ProcessType;
+    if (dyno.release !== release?.id || dyno.state !== 'up' || type === RELEASE_TYPE) return false;
+    return (
+      listens(app, type) ||
+      checksOf(app, release.slug, type).checks.length > 0 ||
+      wallMs - dyno.since >= STEADY_MS
+    );
+  });
+}
+
+/** The next state of an update that has not served, or null to keep watching. */
+export function judgeUpdate(
+  view: View,
+  app: App,
+  peers: readonly PeerStatus[],
+  wallMs: number,
+): ImageTrial | null {
+  const [trial, release] = [app.imageTrial, releaseOfTrial(app)];
+  if (trial === null || release === null || !isOnTrial(app)) return null;
+  if (!canJudgeUpdates(peers) || wallMs - release.createdAt > TRIAL_MS) return { ...trial, state: 'kept' };
+  const running = runningDynos(app, peers);
+  const dynos = running
+    .filter((dyno) => dyno.release === release.id)
+    .map((dyno) => dynoResource(view, app, dyno));
+  const failed = failedDynos(dynos, releaseUuid(release.id));
+  const haveAllFailed = dynos.every(({ name }) => failed.some((dyno) => dyno.name === name));
+  if (failed[0] === undefined || !haveAllFailed || !isInTouch(view, app, peers)) return null;
+
+  const notes = [`${release.label} never came up: ${describeCrash(failed[0])}`];
+  const oldTypes = running.filter((dyno) => dyno.release !== release.id).map(({ type }) => type);
+  const backups = new Map<Volume, OpId>();
+  for (const id of trial.backups) {
+    const { stored, volume } = backupOf(view, app, id);
+    const users = volume === undefined ? [] : usersOf(view, app, volume);
+    if (volume !== undefined && users.length === 0) continue;
+    if (stored === undefined) notes.push('A backup from before the update no longer exists');
+    else if (
+      volume !== undefined &&
+      users.every((user) => user.app.id === app.id && !oldTypes.includes(user.type))
+    )
+      backups.set(volume, id);
+    else
+      notes.push(
+        `Other dynos may have written to the ${volume === undefined ? stored.schedule.subject.type : `volume "${volume.name}"`}, so it was not restored. ${restoreHint(stored)}`,
+      );
+  }
+  return {
+    ...trial,
+    state: backups.size > 0 ? 'restoring' : 'undone',
+    backups: [...backups.values()],
+    notes,
+  };
+}
+
+/** A backup run's file and volume, as far as they exist. */
+export function backupOf(
+  view: View,
+  app: App,
+  id: OpId,
+): { readonly stored: StoredBackup | undefined; readonly volume: Volume | undefined } {
+  const stored = storedBackups(view).find(({ run }) => run.id === id);
+  const subject = stored?.schedule.subject;
+  return {
+    stored,
+    volume: app.volumes.values().find(({ name }) => subject?.type === 'volume' && subject.name === name),
+  };
+}
+
+export function restoreHint({ run }: StoredBackup): string {
+  return `To restore it: \`kith backups:restore ${shortBackupId(run)}\``;
+}

@@ -1,0 +1,32 @@
+import type { App } from '../apps/app-types.ts';
+import type { Register } from '../register.ts';
+import type { Release } from '../releases/release-types.ts';
+import type { ImageTrial } from './image-types.ts';
+
+/** A host that saw the image serve overrules a peer that gave up on it at the same time. */
+export function toImageTrial(register: Register<ImageTrial>): ImageTrial | null {
+  const trials = register.map(({ value }) => value);
+  const same = trials.filter(({ request }) => request === trials[0]?.request);
+  return (
+    same.find(({ state }) => state === 'undone') ??
+    same.find(({ state }) => state === 'kept') ??
+    same[0] ??
+    null
+  );
+}
+
+/** The release of the latest automatic update, while it is current and has no successor. */
+export function releaseOfTrial({ imageTrial, current, heads, releases }: App): Release | null {
+  if (imageTrial === null || current === null || heads.some((head) => head !== current)) return null;
+  const release = releases.get(current);
+  return release?.request === imageTrial.request ? release : null;
+}
+
+export function isOnTrial(app: App): boolean {
+  return !app.destroyed && app.imageTrial?.state === 'watching' && releaseOfTrial(app) !== null;
+}
+
+/** No dyno may run then: the new image would change restored files again, and the old one may not read the others. */
+export function isRestoring({ destroyed, imageTrial }: App): boolean {
+  return !destroyed && imageTrial?.state === 'restoring';
+}
