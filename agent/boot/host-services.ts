@@ -13,12 +13,14 @@ import { openFolders, type FolderServices } from './host-folders.ts';
 import { ForwardKeeper } from '../published-ports/forward-keeper.ts';
 import { openRouter } from '../router/agent-side/handle.ts';
 import { openRuntime } from '../runtimes/choose.ts';
+import { waitingRuntime } from '../runtimes/waiting-runtime.ts';
 import { openBlobs, type BlobStore } from '../blobs/blob-store.ts';
 import { StackKeeper } from '../stack/stack-keeper.ts';
 import type { AgentContext } from './context.ts';
 import { feedRoutes } from './feed-routes.ts';
 import { openFloating, type Floating } from './floating-addresses.ts';
 import { pickPort } from './ports.ts';
+import { prepareStack } from './prepare-stack.ts';
 
 /** The parts that use this host: its disk, its runtime for dynos, and its HTTP ports. */
 export type HostServices = {
@@ -48,16 +50,18 @@ export async function openHostServices(
   const hostFolders = await openFolders(parts, context);
   const stackLog = log.child({ component: 'stack' });
   const stack = parts.use(new StackKeeper({ image, arch: process.arch, blobs, holders, log: stackLog }));
-  if (config.runtime !== 'process') await stack.prepare(context.view().stacks.get(process.arch) ?? null);
+  const isImporting = (await prepareStack(context, stack)) === 'importing';
   const runtimeLog = log.child({ component: 'runtime' });
   const runtime = parts.use(
-    await openRuntime(config.runtime, {
-      dir: dir.path,
-      log: runtimeLog,
-      stackImage: image,
-      dynoDiskMiB,
-      folders: hostFolders.watch,
-    }),
+    isImporting
+      ? waitingRuntime()
+      : await openRuntime(config.runtime, {
+          dir: dir.path,
+          log: runtimeLog,
+          stackImage: image,
+          dynoDiskMiB,
+          folders: hostFolders.watch,
+        }),
   );
   const router = parts.use(await openConfiguredRouter(context));
   const networkHelper = parts.use(new NetworkHelper(dir.path));

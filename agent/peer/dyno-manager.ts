@@ -214,6 +214,7 @@ export class DynoManager {
       download: isHere ? null : (signal) => fetchSlug(this.#parts, slug, signal),
       unpack: () =>
         runtime.prepare(slugFiles(blobs, slug)).catch(async (error: unknown) => {
+          this.#parts.closing.throwIfAborted();
           // The next attempt then fetches a good copy.
           for (const blob of parts) await removeIfDamaged(blobs, blob);
           throw error;

@@ -6,7 +6,7 @@
  *    other peers and records it for its architecture with a `stack.set` op (src/ledger/cluster/fold-stacks.ts).
  * 2. On every peer with an Engine, `StackKeeper` fetches and imports the blob (ensure-stack.ts). The image's
  *    `kith.stack` label names the blob, which reveals an outdated image. At startup, a blob already on this host is
- *    imported before the runtime is chosen.
+ *    imported if dynos cannot run without it (agent/boot/prepare-stack.ts).
  * 3. When the image arrives, an idle agent that uses processes restarts with Docker (agent/peer/follow-stack.ts).
  * 4. An image that exists only in an Engine is shared with the cluster, so that pruning the Engine cannot lose it
  *    (agent/peer/share-stack.ts).
@@ -64,12 +64,13 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
   /** Runs before the runtime is chosen. Installs the image from a local blob or a registry, without other peers. */
   async prepare(stack: Pick<Stack, 'blob'> | null): Promise<void> {
     this.#lookAt = performance.now() + AGAIN_MS;
-    try {
-      await this.#ensure(stack?.blob ?? null, () => []);
-    } catch (err) {
+    this.#running = this.#ensure(stack?.blob ?? null, () => []).then(
+      () => {},
       // The Engine may have died, which `openRuntime` will detect.
-      this.#parts.log.info({ err }, 'could not prepare the stack image');
-    }
+      (err: unknown) => this.#parts.log.info({ err }, 'could not prepare the stack image'),
+    );
+    await this.#running;
+    this.#running = null;
   }
 
   /**

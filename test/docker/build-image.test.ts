@@ -9,8 +9,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { openBuildEngine, removeOldImages, type BuildEngine } from '../../agent/builds/build-engine.ts';
 import { planByDockerfile, planByHerokuYaml } from '../../agent/builds/image-plan.ts';
 import { makeImage } from '../../agent/builds/make-image.ts';
-import { imageArchive } from '../../agent/runtimes/docker/image-archive.ts';
-import { measureLayer } from '../../agent/runtimes/docker/image-room.ts';
+import { loadImage } from '../../agent/runtimes/docker/load-image.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId, BlobId } from '../../src/ids.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
@@ -107,7 +106,7 @@ test('stores a Dockerfile build as blobs: the configuration and one .tar.zst per
   expect(tar).not.toContain('app/secret');
 });
 
-test('a stored image loads back into the Engine unchanged', async () => {
+test('a stored image loads back into the Engine unchanged, without the layers that it has', async () => {
   await using dir = await tempDir('kith-image-');
   const blobs = new FileBlobs(dir.path);
   const { ref } = await build(dir.path, { Dockerfile: SCRATCH, hello: '#!hi' }, blobs);
@@ -118,8 +117,7 @@ test('a stored image loads back into the Engine unchanged', async () => {
     layers: (ref.layers ?? []).map(({ id }) => file(id)),
     format: 'image' as const,
   };
-  const sizes = await Promise.all(slug.layers.map(({ path }) => measureLayer(path)));
-  await buffer(await engine.docker.loadImage(imageArchive(slug, sizes, tag)));
+  expect(await loadImage({ engine: engine.docker, slug, tag, signal: new AbortController().signal })).toBe(2);
   const loaded = engine.docker.getImage(tag);
   const { RootFS } = await loaded.inspect();
   await loaded.remove();

@@ -7,7 +7,7 @@
  *    host (firewall.ts). Internal ports and the router are the exception (port-gate.ts), as are service names
  *    (docker-groups.ts). firewall-check/ restores these rules, and finds other firewalls that are in the way.
  * 3. slug-images.ts builds an image from the stack, the shared layers and the slug, once per Engine. A release that
- *    is already an image is loaded unchanged (image-archive.ts).
+ *    is already an image is loaded unchanged (load-image.ts).
  * 4. dyno-maker.ts takes a spare network (network-holders.ts) and creates the container (container-spec.ts), with a
  *    disk limit if the Engine supports one (disk-quota.ts, quota-watch.ts). Slugs read config vars from a file, hidden
  *    from `docker inspect` (wrapper.ts). Images have no wrapper and get them from the Engine.
@@ -304,6 +304,7 @@ class DockerRuntime implements Runtime {
     if (this.#isClosed) return;
     this.#isClosed = true;
     clearInterval(this.#positionTimer);
+    this.#images.close();
     this.#housekeeping.close();
     this.#maps.close();
     this.#firewall.close();

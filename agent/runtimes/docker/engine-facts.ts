@@ -26,6 +26,10 @@ export function remapsUsers({ SecurityOptions }: EngineFacts): boolean {
   return hasOption(SecurityOptions, 'rootless') || hasOption(SecurityOptions, 'userns');
 }
 
+export function usesContainerdStore({ DriverStatus }: EngineFacts): boolean {
+  return DriverStatus?.some(([, value]) => value?.startsWith('io.containerd.snapshotter')) === true;
+}
+
 export function cannotRunDynos(facts: EngineFacts, cause: unknown): PlatformError {
   const remedy = hasOption(facts.SecurityOptions, 'userns')
     ? 'remove "userns-remap" from /etc/docker/daemon.json'

@@ -1,21 +1,19 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { access, readFile } from 'node:fs/promises';
+import { access } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
-import { text } from 'node:stream/consumers';
 import { createZstdDecompress } from 'node:zlib';
 import type { ImageInspectInfo } from 'dockerode';
 import { PlatformError } from '../../../src/errors.ts';
-import { parseImageConfig } from '../../../src/images/manifest.ts';
 import type { SlugFile, SlugFiles } from '../../../src/interfaces/slug-files.ts';
 import { STACKS } from '../../../src/stacks.ts';
 import { followAnswer } from '../../lib/docker/docker.ts';
 import { STACK_LABEL } from '../../lib/docker/stack-engine.ts';
 import { appTar, folderTar } from '../../../src/containers/app-tar.ts';
 import { engineError, statusOf, unlessGone, within, type Engine } from '../../lib/docker/engine.ts';
-import { imageArchive } from './image-archive.ts';
-import { measureLayer, mustFitEngine, type LayerSize } from './image-room.ts';
+import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
 import { LABEL, ownedBy } from './labels.ts';
+import { loadImage } from './load-image.ts';
 import { sendArchive, STALL_MS } from './send-archive.ts';
 
 type Kind = 'slug' | 'layer' | 'image';
@@ -33,6 +31,7 @@ export class SlugImages {
   readonly #peer: string;
   readonly #stackImage: string;
   readonly #making = new Map<string, Promise<string>>();
+  readonly #closing = new AbortController();
 
   constructor({ engine, peer, stackImage }: Options) {
     this.#engine = engine;
@@ -50,12 +49,17 @@ export class SlugImages {
     const running = this.#making.get(slug.id) ?? this.#make(slug);
     this.#making.set(slug.id, running);
     try {
-      return await running;
+      return await unlessAborted(running, this.#closing.signal);
     } catch (cause) {
       throw slugError(slug, cause);
     } finally {
       this.#making.delete(slug.id);
     }
+  }
+
+  /** Gives up on images in progress, which can take many minutes. The next agent makes them again. */
+  close(): void {
+    this.#closing.abort();
   }
 
   /** Derives an image with a mount point for a volume at each path, regardless of what the slug has there. */
@@ -186,14 +190,9 @@ export class SlugImages {
     const found = await this.#idOf(tag);
     if (found !== null) return found;
     await Promise.all([slug, ...slug.layers].map(({ path }) => access(path)));
-    const sizes: LayerSize[] = [];
-    for (const { path } of slug.layers) sizes.push(await measureLayer(path));
-    await mustFitEngine(this.#engine, await diffsOf(slug), sizes);
-    const said = await sendArchive(imageArchive(slug, sizes, tag), async (body) =>
-      text(await this.#engine.loadImage(body)),
-    );
+    await loadImage({ engine: this.#engine, slug, tag, signal: AbortSignal.any([this.#closing.signal]) });
     const loaded = await this.#idOf(tag);
-    if (loaded === null) throw new Error(failureIn(said));
+    if (loaded === null) throw new Error('the image is missing after it was loaded');
     return loaded;
   }
 
@@ -227,18 +226,6 @@ export class SlugImages {
 /** Blob ids of a slug's root file system and layers, lowest first. */
 function layersOf({ root, layers }: SlugFiles): readonly string[] {
   return [...(root === undefined ? [] : [root]), ...layers].map(({ id }) => id);
-}
-
-/** The digests of an image's layers. The Engine reports an invalid configuration. */
-async function diffsOf({ path }: SlugFiles): Promise<readonly string[]> {
-  return await readFile(path, 'utf8')
-    .then((config) => parseImageConfig(config).rootfs.diff_ids)
-    .catch(() => []);
-}
-
-function failureIn(answer: string): string {
-  const quoted = /"(?:error|message)":("(?:[^"\\]|\\.)*")/.exec(answer)?.[1];
-  return quoted === undefined ? answer.trim().slice(-200) : (JSON.parse(quoted) as string);
 }
 
 function hashOf(parts: readonly string[]): string {
