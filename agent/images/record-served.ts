@@ -1,6 +1,6 @@
 import { valuesWhere } from '../../src/collections/from-values.ts';
 import type { AppId } from '../../src/ids.ts';
-import { hasServed } from '../../src/images/judge-update.ts';
+import { hasServed } from '../../src/peer/judge-update.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { isOnTrial } from '../../src/ledger/images/image-trial.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';

@@ -3,14 +3,14 @@
  *
  * 1. `watching`: `agent/images/prepare-app.ts` records the current release and the backups, before the new release.
  * 2. `kept`: the host of a dyno saw it serve (`agent/images/record-served.ts`). This is final.
- * 3. `restoring`: all new dynos have failed (`src/images/judge-update.ts`). Placement stops the app, so a restore that
+ * 3. `restoring`: all new dynos have failed (`src/peer/judge-update.ts`). Placement stops the app, so a restore that
  *    is repeated loses nothing. Each finished volume leaves the list.
  * 4. `undone`: written together with the rollback. It causes the notification, and `tagStatus` holds the image back.
  */
 import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import { runningDynos } from '../../src/api/dyno.ts';
 import type { AppId, OpId } from '../../src/ids.ts';
-import { backupOf, judgeUpdate, restoreHint, TRIAL_MS } from '../../src/images/judge-update.ts';
+import { backupOf, judgeUpdate, restoreHint, TRIAL_MS } from '../../src/peer/judge-update.ts';
 import { boundHosts } from '../../src/images/image-hosts.ts';
 import type { Backups } from '../../src/interfaces/backups.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';

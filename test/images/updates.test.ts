@@ -10,7 +10,7 @@ import { saveTrial, undoFailedUpdate } from '../../agent/images/undo-update.ts';
 import { mustFindApp } from '../../src/api/app.ts';
 import { dynoProblems } from '../../src/api/doctor-dynos.ts';
 import type { BlobId, OpId, PeerId, ProcessType, ReleaseId, VolumeId } from '../../src/ids.ts';
-import { hasServed, judgeUpdate, TRIAL_MS } from '../../src/images/judge-update.ts';
+import { hasServed, judgeUpdate, TRIAL_MS } from '../../src/peer/judge-update.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { ImageTrial } from '../../src/ledger/images/image-types.ts';
 import { wantedSlots } from '../../src/placement/wanted.ts';
@@ -278,6 +278,7 @@ function addBackedUpVolume(name: string, path: string | null): VolumeId {
   const { localPeer } = api;
   const [ref, peer] = [{ app: app().id, volume: randomUUID() as VolumeId }, localPeer.self];
   localPeer.write({ type: 'volume.create', ...ref, name, place: { peer, copy: 'a'.repeat(16) } }, ANN);
+  localPeer.write({ type: 'volume.ready', ...ref, by: peer, copy: 'a'.repeat(16) }, ANN);
   if (path !== null) localPeer.write({ type: 'volume.mount', ...ref, mount: { process: 'web', path } }, ANN);
   const rest = { cron: '0 0 * * *', zone: 'UTC', keep: 1, passphrase: null, isEnded: false };
   const about = { subject: { type: 'volume', app: ref.app, name }, target: { type: 'peer', peer } } as const;

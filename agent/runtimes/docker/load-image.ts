@@ -67,7 +67,7 @@ async function send(
   }
 }
 
-/** The containerd store may hold a layer only in compressed form. Engines that cannot use such an image hide it. */
+/** If the containerd store has a layer only in compressed form, Engine 26 hides the image. It would never be collected. */
 async function mustBeListed(engine: Engine, tag: string): Promise<void> {
   const listing = engine.listImages({ filters: { reference: [tag] } });
   if ((await within(STALL_MS, 'a request to list images', listing)).length === 0)

@@ -16,7 +16,7 @@ import { RELEASE_TYPE } from '../ledger/releases/release-status.ts';
 import type { View } from '../ledger/view.ts';
 import { usersOf } from '../ledger/volumes/shares.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
-import { isInTouch } from './may-update.ts';
+import { isInTouch } from '../images/may-update.ts';
 
 /** An update of an app that sleeps or is stopped stays after this time, because its backups grow stale. */
 export const TRIAL_MS = 24 * 3_600_000;
