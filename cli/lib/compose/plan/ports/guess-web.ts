@@ -39,7 +39,6 @@ const PAGES_OF_IMAGES = [
 
 /** The ports that probably serve web pages, the main one first. */
 export function guessWebPorts(mappings: readonly Mapping[], image: string): readonly Port[] {
-  const udp = mappings.filter(({ transport }) => transport === 'udp');
   const known = PAGES_OF_IMAGES.find(([name]) => name.test(image))?.[1];
   // The main port's networks also limit the others, so it must have the widest reach.
   const merits: readonly ((port: Port) => boolean)[] = [
@@ -55,7 +54,7 @@ export function guessWebPorts(mappings: readonly Mapping[], image: string): read
   const rank = (port: Port): number => merits.reduce((sum, has) => 2 * sum + Number(has(port)), 0);
   return mappings
     .flatMap(portsOf)
-    .filter((port) => isWeb(port, udp))
+    .filter((port) => isWeb(port, mappings))
     .sort((a, b) => rank(b) - rank(a));
 }
 
@@ -75,11 +74,14 @@ export function guessLegacyPort(ports: readonly Port[]): number | null {
   );
 }
 
-function isWeb({ number, outside, count, protocol }: Port, udp: readonly Mapping[]): boolean {
+function isWeb({ number, outside, count, protocol }: Port, all: readonly Mapping[]): boolean {
   if (protocol !== null) return protocol === 'http' || protocol === 'https';
   if (USUAL_HTTP.includes(number)) return true;
   if (count > WEB_RANGE_MAX || NOT_WEB_OUTSIDE.has(outside)) return false;
   if (USUAL_TLS.has(number)) return true;
+  // Files list Mosquitto's WebSocket port, which is closed by default. A web dyno would wait for it.
+  if (number === 9001 && all.some(({ first }) => first === 1883 || first === 8883)) return false;
+  const udp = all.filter(({ transport }) => transport === 'udp');
   // Games, DNS and file sharing use one number for TCP and UDP.
   if (udp.some((each) => number >= each.first && number < each.first + each.count)) return false;
   if (number < 1_024) return number > 80 && number < 88;
