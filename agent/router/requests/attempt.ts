@@ -65,10 +65,13 @@ export class Attempt implements Timed, Unanswered {
     return this.link?.isReused ?? false;
   }
 
-  /** @param head without it, the request gets its own connection to a local dyno */
-  start(visit: Visit, head: RequestHead | null = null): void {
+  /**
+   * @param visit null for a TCP connection, which goes to the target's port as it is
+   * @param head without it, the request gets its own connection to a local dyno
+   */
+  start(visit: Visit | null = null, head: RequestHead | null = null): void {
     const { keepalives, links, routes, settings } = this.#core;
-    const way = this.target.local ? dynoWay(this.#core, this.target, visit) : null;
+    const way = this.target.local && visit !== null ? dynoWay(this.#core, this.target, visit) : null;
     if (way === 'no-such-port') return queueMicrotask(() => this.#fail('closed'));
     this.#way = way;
     if (
