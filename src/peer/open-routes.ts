@@ -19,7 +19,7 @@ export function openRoutes(
         anyPortOf(app, type).map(({ key }) => [address, key]),
       ),
     );
-    for (const dyno of dynos) {
+    for (const dyno of dynos.filter(({ isGuest }) => isGuest !== true)) {
       const names = namesFor(state, dyno, holders).map(({ name, address }) => [name.toLowerCase(), address]);
       clients[dyno.host] = { neighbours, routes, names: Object.fromEntries(names) };
     }

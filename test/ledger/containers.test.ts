@@ -43,3 +43,14 @@ test('one-off dynos inherit the settings of web, but other process types do not'
   });
   expect(containerRulesOf(a.app(), 'worker', IMAGE)).toBeNull();
 });
+
+test("a sidecar's one-off dynos stay in its network, even with their own privileges", () => {
+  const [a] = twoPeers();
+  const network = { kind: 'network_of', app: 'vpn', type: 'web' } as const;
+  a.run(update({ privileges: [network], settings: { workingDir: '/srv' } }));
+  a.run(update({ process: 'run' as ProcessType, privileges: [{ kind: 'privileged' }] }));
+  expect(containerRulesOf(a.app(), 'run', IMAGE)).toMatchObject({
+    workingDir: '/srv',
+    privileges: [{}, network],
+  });
+});

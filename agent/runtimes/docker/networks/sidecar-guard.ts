@@ -55,8 +55,8 @@ $SIG{TERM} = sub { cut(); exit };
 if ($needs_tunnel) {
   until (tunnelled()) { alive() or exit 1; pause() }
   sleep 1;
-  back_up_routes();
 }
+back_up_routes() if tunnelled();
 sub safe { alive() && (!$needs_tunnel || tunnelled()) }
 syswrite STDOUT, "${ARMED}\n" if safe();
 pause() while safe();
