@@ -1,15 +1,20 @@
 import { DEFAULT_SIZE, sizeOf } from '../../src/dyno-sizes.ts';
-import { planEntry, readEntry } from '../lib/catalogue/entries.ts';
+import { AS_INSTALLED, planEntry, readEntry } from '../lib/catalogue/entries.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { describeQuestion } from '../lib/catalogue/questions.ts';
 
 export default defineCommand({
   args: { service: { is: 'required', summary: 'name from `kith services`' } },
   async run({ screen, args }) {
     const entry = readEntry(args.service);
-    const apps = planEntry(entry).services.map(({ app, source, ports, volumes, config, size }) => ({
+    const { services, wishes } = planEntry(entry, AS_INSTALLED);
+    const sized = planEntry(entry).services;
+    const apps = services.map(({ app, source, ports, volumes, config, settings }, index) => ({
       name: app,
       image: source.tag === 'image' ? source.image : '',
-      memory_mib: sizeOf(size ?? DEFAULT_SIZE.name).memoryMiB,
+      reserved_mib: settings.reserved_mib ?? 0,
+      // The quota in a cluster with older agents.
+      memory_mib: sizeOf(sized[index]?.size ?? DEFAULT_SIZE.name).memoryMiB,
       ports,
       volumes: volumes.map(({ name, path }) => `${name}:${path}`),
       config: Object.keys(config),
@@ -18,6 +23,8 @@ export default defineCommand({
     screen.heading(`${entry.name}: ${entry.summary}`);
     screen.facts({
       Source: entry.source,
+      Settings: entry.asks.map(describeQuestion).join('; ') || undefined,
+      'Needs consent to': wishes.map(({ text }) => text).join('; ') || undefined,
       Generated: entry.secrets.join(', ') || undefined,
       'Once installed': entry.notes.join(' '),
     });
@@ -26,9 +33,12 @@ export default defineCommand({
       screen.heading(`⬢ ${app.name}`);
       screen.facts({
         Image: app.image,
-        Memory: `${app.memory_mib} MiB`,
+        Memory: app.reserved_mib > 0 ? `no limit, ${app.reserved_mib} MiB reserved` : 'no limit',
         Ports: app.ports.join(', '),
-        'Backed up': app.volumes.join(', ') || undefined,
+        'Backed up':
+          app.volumes
+            .filter((each) => !entry.caches.some((name) => each.startsWith(`${name}:`)))
+            .join(', ') || undefined,
         Config: app.config.join(', '),
       });
     }

@@ -1,5 +1,5 @@
 import { APP_NAME_PATTERN } from '../../src/ids.ts';
-import { scheduleBackups } from '../lib/catalogue/backups.ts';
+import { replicateIfPossible, scheduleBackups } from '../lib/catalogue/backups.ts';
 import { readEntry } from '../lib/catalogue/entries.ts';
 import { compareEntry, INSTALLATION_FLAGS } from '../lib/catalogue/installation.ts';
 import { applyChanges, applyEarlyChanges } from '../lib/compose/apply/apply.ts';
@@ -15,12 +15,14 @@ export default defineCommand({
     ...INSTALLATION_FLAGS,
     peer: { kind: 'string', value: 'PEER', summary: 'host for the volumes' },
     ...REPLICATE_FLAGS,
+    'no-replicate': { kind: 'boolean', summary: 'make no live copies, even with several hosts' },
     'no-backup': { kind: 'boolean', summary: 'do not schedule backups' },
   },
   details:
-    'Generates passwords, starts the program and its database, and schedules nightly backups. Repeat the command to continue an interrupted installation or to start a stopped one.',
+    'Generates passwords, starts the program and its database, and sets up nightly backups and live copies. Repeat the command to continue an interrupted installation or to start a stopped one.',
   examples: [
     'kith services:install miniflux',
+    'kith services:install jellyfin --set media=/mnt/media --allow folders',
     'kith services:install gitea --name git --url https://git.example.com',
   ],
   async run(context) {
@@ -34,23 +36,22 @@ export default defineCommand({
       );
     const asked = { ...flags, project, keepsImages: true };
     // The app's URL is known only once the app exists.
-    await applyEarlyChanges(context, (await compareEntry(context, entry, asked)).changes);
-    const { changes, app } = await compareEntry(context, entry, { ...asked, isRepeated: true });
+    const first = await compareEntry(context, entry, asked);
+    await applyEarlyChanges(context, first.changes);
+    const { plan, changes, app } = await compareEntry(context, entry, { ...asked, first, isRepeated: true });
     await applyChanges(context, changes);
-    if (!flags['no-backup'])
-      await scheduleBackups(
-        context,
-        changes.map(({ service }) => service.app),
-      );
-    if (flags.replicate)
-      await replicateVolumes(
-        context,
-        changes.map(({ service }) => service.app),
-      );
+    const apps = changes.map(({ service }) => service.app);
+    if (!flags['no-backup']) await scheduleBackups(context, apps, entry.caches);
+    if (flags.replicate) await replicateVolumes(context, apps);
+    else if (!flags['no-replicate'] && !plan.isLegacy) await replicateIfPossible(context, apps);
     const statuses = await projectStatus(context.api, project);
     if (screen.isJson) return screen.json(statuses);
     printStatus(screen, statuses);
     screen.lines(['', ...entry.notes]);
+    if (entry.private)
+      screen.line(
+        `A new installation answers only at home. To admit everyone: kith routing:unset allow -a ${app}`,
+      );
     if (entry.password !== null)
       screen.line(`To see the password: kith config:get ${entry.password} -a ${app}`);
   },

@@ -63,7 +63,7 @@ async function prepareUndo(
   owners: readonly string[],
 ): Promise<void> {
   const { api, screen } = context;
-  const restores = await backUpNow(context, apps);
+  const restores = await backUpNow(context, apps, readEntry(entry).caches);
   screen.note('To undo this update:');
   // Otherwise the old program would run on the new data, and write between the restores.
   screen.note(`    kith compose:down -p ${project}`);
@@ -73,5 +73,5 @@ async function prepareUndo(
   }
   for (const command of restores) screen.note(`    ${command}`);
   const accepted = owners.map((owner) => ` --owner ${shellQuote(owner)}`).join('');
-  screen.note(`    kith services:install ${entry} --name ${project} --no-backup${accepted}`);
+  screen.note(`    kith services:install ${entry} --name ${project} --no-backup --no-replicate${accepted}`);
 }

@@ -40,7 +40,7 @@ export async function patchConfig(
   if (made?.canary !== undefined)
     screen.warn('Only the canary has this change until you run `kith ps:canary --promote -a APP`');
   if (verb === 'Setting' && Object.keys(patch).some(isDotted))
-    screen.note('Names with dots or dashes reach only dynos that run an image');
+    screen.note('Names with dots or dashes reach only dynos that run an image, on agents with format 10');
   await noteChange(context, patch);
   return vars;
 }

@@ -3,7 +3,8 @@ x-kith:
   source: https://github.com/go-gitea/gitea
   notes:
     - Open it now, because the first visitor creates the administrator.
-    - Clone and push over HTTP or HTTPS. SSH is off.
+    - Clone and push over HTTP or HTTPS. For SSH, run `kith ports:publish web 2222:22 -a ${COMPOSE_PROJECT_NAME}` and `kith config:set GITEA__server__DISABLE_SSH=false GITEA__server__SSH_PORT=2222 -a ${COMPOSE_PROJECT_NAME}`.
+    - Its users' webhooks can reach your home network, so turn off registration before you open it to strangers.
 
 services:
   app:
@@ -11,12 +12,16 @@ services:
       app: ${COMPOSE_PROJECT_NAME}
     image: docker.gitea.com/gitea:latest
     ports: [3000]
-    mem_limit: 1g
+    mem_reservation: 640m
     environment:
       TZ: ${TZ}
       GITEA__server__ROOT_URL: ${URL}/
       GITEA__server__DOMAIN: ${URL_HOSTNAME}
       GITEA__server__DISABLE_SSH: 'true'
+      # Version 28 replaces `external` by the lax mode, and versions before 1.27 read only the section `webhook`.
+      GITEA__security__EGRESS_MODE: lax
+      GITEA__security__ALLOWED_HOST_LIST: external,private
+      GITEA__webhook__ALLOWED_HOST_LIST: external,private
     volumes:
       - data:/data
 

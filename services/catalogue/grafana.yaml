@@ -13,7 +13,7 @@ services:
       root: false
     image: grafana/grafana:latest
     ports: [3000]
-    mem_limit: 1g
+    mem_reservation: 640m
     environment:
       TZ: ${TZ}
       GF_SERVER_ROOT_URL: ${URL}/

@@ -9,7 +9,7 @@ services:
   app:
     x-kith:
       app: ${COMPOSE_PROJECT_NAME}
-    image: quay.io/hedgedoc/hedgedoc:1.11.0
+    image: quay.io/hedgedoc/hedgedoc:1.12.0
     ports: [3000]
     environment:
       TZ: ${TZ}

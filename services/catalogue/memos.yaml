@@ -3,7 +3,7 @@ x-kith:
   source: https://github.com/usememos/memos
   notes:
     - Open it now, because the first visitor creates the administrator.
-    - It is private. To allow public notes, set the config var MEMOS_INSTANCE_URL to its address.
+    - It is private. To allow public notes, use "Access and policies" in its settings. Version 0.30 needs the config var MEMOS_INSTANCE_URL instead.
 
 services:
   app:

@@ -6,7 +6,7 @@ x-kith:
   notes:
     - Sign in as admin.
     - Under Administration, Basic settings, check that background jobs use Cron.
-    - Large uploads need longer timeouts. Run `kith routing:set timeout=1h idle=1h -a ${COMPOSE_PROJECT_NAME}`.
+    - An installation from before format 10 has timeouts that cut large uploads. There, run `kith routing:set timeout=1h idle=1h -a ${COMPOSE_PROJECT_NAME}`.
 
 services:
   app:
@@ -14,7 +14,7 @@ services:
       app: ${COMPOSE_PROJECT_NAME}
     image: nextcloud:34-apache
     ports: [80]
-    mem_limit: 1g
+    mem_reservation: 640m
     environment:
       TZ: ${TZ}
       POSTGRES_HOST: db

@@ -26,6 +26,7 @@ import { peerRef } from './peer-names.ts';
 import { fragileSingletons, hasPlacementRules, olderAgents } from './placement-rules.ts';
 import { slotDyno } from './slot-dyno.ts';
 import { nameApp } from '../text/name-app.ts';
+import { isDotted } from '../settings/dotted-names.ts';
 
 const SLOW_START_MS = 60_000;
 /** A peer may report 100 problems in all. */
@@ -71,6 +72,16 @@ export function dynoProblems(
           view,
           statuses,
           'the limits of unsized dynos, and runs them as Basic',
+          FORMAT_WITH_PRIVILEGES,
+        )
+      : []),
+    ...(liveApps(view).some(
+      ({ current, releases }) => current !== null && releases.get(current)?.config.keys().some(isDotted),
+    )
+      ? olderAgents(
+          view,
+          statuses,
+          'config vars with dots, and runs dynos without them',
           FORMAT_WITH_PRIVILEGES,
         )
       : []),

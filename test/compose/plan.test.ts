@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { entryNames, planEntry, readEntry } from '../../cli/lib/catalogue/entries.ts';
 import { parseDotenv } from '../../cli/lib/compose/file/dotenv.ts';
 import { interpolate, type Scope } from '../../cli/lib/compose/file/interpolate.ts';
 import { APP_NAME_PATTERN } from '../../src/ids.ts';
@@ -253,12 +252,4 @@ test('names the unset variables behind an invalid value', async () => {
     message: expect.stringContaining('services.a.image'),
     hint: expect.stringContaining('not set: TAG'),
   });
-});
-
-test.each(entryNames())('the catalogue entry %s runs as written, and finds its secrets again', (name) => {
-  const first = planEntry(readEntry(name));
-  expect(first.notes).toEqual([]);
-  expect(first.services.filter(({ type }) => type === 'web')).toMatchObject([{ app: name }]);
-  const known = Object.fromEntries(first.services.flatMap(({ config }) => Object.entries(config)));
-  expect(planEntry(readEntry(name), { known })).toEqual(first);
 });

@@ -8,6 +8,7 @@ import { realName, withRealNames } from '../../src/settings/dotted-names.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { writeFiles } from './folder.ts';
 import { plan } from './plan.ts';
+import { classOf } from '../../scripts/lib/compose-class.ts';
 
 const one = (keys: object): string => JSON.stringify({ services: { box: { image: 'nginx', ...keys } } });
 
@@ -55,4 +56,13 @@ test('fetches a git context, and follows no link out of it', async () => {
   expect(await read('#v1:site')).toEqual(['FROM site', 'Dockerfile']);
   await expect(read('#:out')).rejects.toThrow('"out" is not in the repository');
   await expect(read('#v2')).rejects.toThrow('Cannot fetch v2 of');
+});
+
+test.each([
+  [{ ports: ['53:53/udp'], volumes: ['./data:/data'] }, 'works as written'],
+  [{ volumes: ['./in:/inbox'] }, 'needs an x-kith line'],
+  [{ credential_spec: { file: 'a' } }, 'blocked'],
+])('classifies %j as "%s"', async (keys, expected) => {
+  const planned = await plan(one(keys), {}, { isLegacy: false, allows: () => true });
+  expect(classOf(planned, () => undefined).class).toBe(expected);
 });

@@ -8,14 +8,19 @@ import { ApiError, CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { localZone } from '../local-zone.ts';
 import { COPY_MS, volumesPath } from '../volumes.ts';
+import { replicateVolumes } from '../compose/apply/replicate.ts';
 
 const FIRST_BACKUP_MS = 15 * 60_000;
 
 /** Schedules nightly backups of each volume that has none, and waits for the first, which may restart the dynos. */
-export async function scheduleBackups(context: Context, apps: readonly string[]): Promise<void> {
+export async function scheduleBackups(
+  context: Context,
+  apps: readonly string[],
+  caches: readonly string[],
+): Promise<void> {
   const { api, screen } = context;
   const schedules = await api.get<readonly BackupScheduleResource[]>('/kith/backup-schedules');
-  const all = await mountedVolumes(context, apps);
+  const all = await mountedVolumes(context, apps, caches);
   const volumes = all.filter(
     ({ name, app }) => !schedules.some(({ subject }) => subject === `volume ${name} of ${app.name}`),
   );
@@ -32,10 +37,14 @@ export async function scheduleBackups(context: Context, apps: readonly string[])
  * Stores a backup of each volume. Unlike a run of its schedule, this needs no admin, and nightly backups do not expire it.
  * @returns the commands that restore them
  */
-export async function backUpNow(context: Context, apps: readonly string[]): Promise<readonly string[]> {
+export async function backUpNow(
+  context: Context,
+  apps: readonly string[],
+  caches: readonly string[],
+): Promise<readonly string[]> {
   const { api, screen } = context;
   const commands: string[] = [];
-  for (const volume of await mountedVolumes(context, apps)) {
+  for (const volume of await mountedVolumes(context, apps, caches)) {
     const { name, app } = volume;
     const peer = await backupHost(context, volume);
     const { id } = await screen
@@ -56,6 +65,16 @@ export async function backUpNow(context: Context, apps: readonly string[]): Prom
     commands.push(`kith volumes:restore ${name} --from ${id} -a ${app.name}`);
   }
   return commands;
+}
+
+/** Asks for live copies if another host could run the apps. The installation works without them. */
+export async function replicateIfPossible(context: Context, apps: readonly string[]): Promise<void> {
+  const peers = await context.api.get<readonly PeerResource[]>('/kith/peers');
+  if (peers.filter(({ runtime }) => runtime === 'docker').length < 2) return;
+  await replicateVolumes(context, apps).catch((error: unknown) => {
+    if (!(error instanceof ApiError)) throw error;
+    context.screen.warn(`Not every volume has a live copy: ${error.message}`);
+  });
 }
 
 async function schedule(context: Context, volume: VolumeResource): Promise<void> {
@@ -100,7 +119,11 @@ async function backupHost({ api }: Context, volume: VolumeResource): Promise<str
   return (other ?? volume.peer).name;
 }
 
-async function mountedVolumes({ api }: Context, apps: readonly string[]): Promise<readonly VolumeResource[]> {
+async function mountedVolumes(
+  { api }: Context,
+  apps: readonly string[],
+  caches: readonly string[],
+): Promise<readonly VolumeResource[]> {
   const volumes = await Promise.all(apps.map((app) => api.get<readonly VolumeResource[]>(volumesPath(app))));
-  return volumes.flat().filter(({ mount }) => mount !== null);
+  return volumes.flat().filter(({ name, mount }) => mount !== null && !caches.includes(name));
 }

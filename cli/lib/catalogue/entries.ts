@@ -11,6 +11,8 @@ import type { Plan, ServicePlan } from '../compose/plan/plan-types.ts';
 import type { ConfigVars } from '../config-vars.ts';
 import { UsageError } from '../line/cli-error.ts';
 import { localZone } from '../local-zone.ts';
+import type { Consent } from '../compose/consent.ts';
+import { exampleFor, readQuestions, type Answers, type Question } from './questions.ts';
 
 /** The `x-kith` block of a Compose file in `services/catalogue/`. */
 export type CatalogueEntry = {
@@ -22,9 +24,16 @@ export type CatalogueEntry = {
   /** The secret that the administrator signs in with. */
   readonly password: string | null;
   readonly notes: readonly string[];
+  readonly asks: readonly Question[];
+  /** Volumes whose files the program can make again. They get no backups. */
+  readonly caches: readonly string[];
+  /** Starts with the rule `allow=home`, which also covers custom domains. */
+  readonly private: boolean;
 };
 
-export type EntrySettings = {
+export type EntrySettings = Consent & {
+  /** A missing answer is replaced by an example. */
+  readonly answers?: Answers;
   readonly project?: string;
   readonly url?: string | null;
   readonly mirror?: string | null;
@@ -34,6 +43,8 @@ export type EntrySettings = {
 
 /** The service that users open. Its app has the project's name. */
 export const MAIN_SERVICE = 'app';
+/** Plans an entry as a new installation with consent. */
+export const AS_INSTALLED: Consent = { isLegacy: false, allows: () => true };
 const FOLDER = join(import.meta.dirname, '..', '..', '..', 'services', 'catalogue');
 const SECRET_BYTES = 20;
 
@@ -54,6 +65,9 @@ export function readEntry(name: string, project = name): CatalogueEntry {
     source: about.get('source').mustText(),
     secrets: about.get('secrets').texts(),
     password: about.get('password').text(),
+    asks: readQuestions(about.get('asks')),
+    caches: about.get('caches').texts(),
+    private: about.get('private').flag() === true,
     notes: about
       .get('notes')
       .texts()
@@ -62,8 +76,8 @@ export function readEntry(name: string, project = name): CatalogueEntry {
 }
 
 export function planEntry(
-  { name, secrets }: CatalogueEntry,
-  { project = name, url, mirror, known = {} }: EntrySettings = {},
+  { name, secrets, asks, private: isPrivate }: CatalogueEntry,
+  { project = name, url, mirror, known = {}, answers = {}, ...consent }: EntrySettings = {},
 ): Plan {
   const { origin, host, hostname, protocol } = new URL(url ?? `http://${project}.localhost`);
   const variables = new Map([
@@ -73,12 +87,23 @@ export function planEntry(
     ['URL_HOSTNAME', hostname],
     ['URL_SCHEME', protocol.slice(0, -1)],
     ['URL_IS_HTTPS', String(protocol === 'https:')],
+    ['URL_IS_HTTP', String(protocol === 'http:')],
+    ...asks.map((ask) => [ask.name.toUpperCase(), answers[ask.name] ?? exampleFor(ask)] as const),
     ...secrets.map((key) => [key, known[key] ?? randomBytes(SECRET_BYTES).toString('hex')] as const),
   ]);
   const plan = planProject(
     loadProject({ name: project, dir: FOLDER, files: [fileOf(name)], variables, unset: new Set() }),
+    consent,
   );
-  return mirror ? { ...plan, services: plan.services.map((service) => fromMirror(service, mirror)) } : plan;
+  const services = plan.services
+    .map((service) => (mirror ? fromMirror(service, mirror) : service))
+    .map((service) => (isPrivate ? keptAtHome(service) : service));
+  return { ...plan, services };
+}
+
+/** Dynos are admitted, because such programs call each other. */
+function keptAtHome(service: ServicePlan): ServicePlan {
+  return service.type === 'web' ? { ...service, rules: { ...service.rules, allow: 'home,dynos' } } : service;
 }
 
 /** Replaces the registry and keeps the path, as pull-through caches expect. */

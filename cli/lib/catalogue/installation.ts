@@ -7,32 +7,47 @@ import type { Installation } from '../compose/apply/marker.ts';
 import { projectApps, unlessAbsent } from '../compose/apply/project-apps.ts';
 import type { Plan } from '../compose/plan/plan-types.ts';
 import { OWNER_FLAGS } from '../foreign-apps.ts';
-import { UsageError } from '../line/cli-error.ts';
+import { CliError, UsageError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import type { FlagSpecs, FlagValues } from '../line/specs.ts';
 import { MAIN_SERVICE, planEntry, type CatalogueEntry } from './entries.ts';
+import { CONSENT_FLAGS, planWithConsent } from '../compose/consent.ts';
+import { answerQuestions, type Answers } from './questions.ts';
 
 export const INSTALLATION_FLAGS = {
   url: { kind: 'string', value: 'URL', summary: "address that users open (default: the app's URL)" },
   mirror: { kind: 'string', value: 'REGISTRY', summary: 'pull all images from this registry' },
+  set: { kind: 'list', value: 'KEY=VALUE', summary: 'answer a question that `kith services:info` lists' },
+  ...CONSENT_FLAGS,
   ...OWNER_FLAGS,
 } as const satisfies FlagSpecs;
 
-export type Asked = FlagValues<typeof INSTALLATION_FLAGS> & UpOptions & { readonly project: string };
+export type Asked = FlagValues<typeof INSTALLATION_FLAGS> &
+  UpOptions & {
+    readonly project: string;
+    readonly 'dry-run'?: boolean;
+    /** An earlier comparison of this run, whose answers apply again. */
+    readonly first?: Compared;
+  };
 export type Compared = {
   readonly plan: Plan;
   readonly changes: readonly ServiceChanges[];
   readonly app: string;
+  readonly answers: Answers;
 };
 
 /** Compares an entry with its apps. Secrets and options of earlier runs are kept. */
 export async function compareEntry(context: Context, entry: CatalogueEntry, asked: Asked): Promise<Compared> {
-  const { api } = context;
-  const { project } = asked;
+  const { api, world, screen } = context;
+  const { project, first } = asked;
   const apps = await projectApps(api, project);
   const main = apps.find(({ marker }) => marker.service === MAIN_SERVICE);
   const before = main?.marker.catalogue;
+  const terminal = world.stdin.isTTY === true && !screen.isJson ? world : null;
+  const answers =
+    first?.answers ?? (await answerQuestions(entry.asks, asked.set, before?.answers ?? {}, terminal));
   const catalogue: Installation = {
+    ...(entry.asks.length > 0 && { answers }),
     entry: entry.name,
     url: asked.url === undefined ? (before?.url ?? null) : parseUrl(asked.url),
     mirror: asked.mirror === undefined ? (before?.mirror ?? null) : parseMirror(asked.mirror),
@@ -40,14 +55,26 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
   const app = main?.app ?? project;
   const usualUrl = (await unlessAbsent(api.get<AppResource>(`/apps/${app}`)))?.web_url;
   const known = Object.fromEntries(apps.flatMap(({ config }) => Object.entries(config)));
-  const plan = planEntry(entry, {
+  const settings = {
     project,
     known,
+    answers,
     mirror: catalogue.mirror,
     url: catalogue.url ?? usualUrl ?? null,
-  });
+  };
+  const plan = await planWithConsent(
+    context,
+    project,
+    (consent) => planEntry(entry, { ...settings, ...consent }),
+    {
+      ...asked,
+      isRequired: true,
+      ...(first && { answered: first.plan }),
+    },
+  );
+  mustBeComplete(entry, plan);
   const changes = await comparePlan(context, plan, { ...asked, owners: asked.owner, catalogue });
-  if (catalogue.url === null || usualUrl === undefined) return { plan, changes, app };
+  if (catalogue.url === null || usualUrl === undefined) return { plan, changes, app, answers };
   const { hostname } = new URL(catalogue.url);
   const domains = await api.get<readonly DomainResource[]>(`/apps/${app}/domains`);
   const isServed =
@@ -58,10 +85,23 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
   return {
     plan,
     app,
+    answers,
     changes: changes.map((each) =>
       each.service.app === app ? { ...each, early: [...each.early, ...domain] } : each,
     ),
   };
+}
+
+/** An entry asks only for what it needs. Without its folder, for example, a library would look empty. */
+function mustBeComplete(entry: CatalogueEntry, { isLegacy, wishes, granted }: Plan): void {
+  if (isLegacy && (entry.private || wishes.length > 0))
+    throw new CliError(`Cannot set up ${entry.name} with an older agent or project. Nothing was changed`, {
+      hint: 'Upgrade Kith on every host. If a project already has this name, choose another with --name',
+    });
+  if (granted.length === wishes.length) return;
+  throw new CliError(`${entry.name} cannot work without an admin's consent. Nothing was changed`, {
+    hint: `As an admin, add --allow ${[...new Set(wishes.map(({ kind }) => kind))].join(',')}`,
+  });
 }
 
 /** An empty value restores the default. */

@@ -21,6 +21,8 @@ export type ConsentOptions = {
   readonly 'dry-run'?: boolean;
   /** An earlier plan of this run, whose answers apply again. */
   readonly answered?: Plan;
+  /** The caller stops without consent. */
+  readonly isRequired?: boolean;
 };
 
 /** Plans a project with what earlier runs and `--allow` have granted. If it wants more, asks an admin at a terminal. */
@@ -28,7 +30,7 @@ export async function planWithConsent(
   context: Context,
   project: string,
   planWith: (consent: Consent) => Plan,
-  { allow, answered, 'dry-run': isDry = false }: ConsentOptions,
+  { allow, answered, isRequired = false, 'dry-run': isDry = false }: ConsentOptions,
 ): Promise<Plan> {
   const { api, screen, world } = context;
   if (answered !== undefined) return planAgain(answered, planWith);
@@ -57,7 +59,8 @@ export async function planWithConsent(
   const full = planWith({ isLegacy, allows: () => true });
   const asked = full.wishes.filter(isNew);
   printWishes(context, `The project "${project}" needs your consent:`, asked);
-  if (!(await askYesOrNo(world, 'Allow all of this? Otherwise the services start without it.')))
+  const otherwise = isRequired ? 'nothing is changed' : 'the services start without it';
+  if (!(await askYesOrNo(world, `Allow all of this? Otherwise ${otherwise}.`)))
     return { ...plan, declined: [...open, ...asked] };
   await mustKnowPrivileges(api);
   return full;

@@ -33,7 +33,7 @@ export async function askYesOrNo(world: World, question: string): Promise<boolea
   return /^y(?:es)?$/i.test((await ask(world, `${question} [y/N] `)).trim());
 }
 
-async function ask(world: World, question: string): Promise<string> {
+export async function ask(world: World, question: string): Promise<string> {
   const { createInterface } = await import('node:readline/promises');
   using reader = createInterface({ input: world.stdin, output: world.stderr });
   return await reader.question(question, { signal: AbortSignal.timeout(ASK_MS_MAX) });

@@ -13,6 +13,7 @@ const installation = z.object({
   entry: z.string(),
   url: z.string().nullable(),
   mirror: z.string().nullable(),
+  answers: z.record(z.string(), z.string()).optional(),
 });
 
 const volumeRecord = z.object({

@@ -6,6 +6,7 @@ import { fingerprint } from '../plan/names.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 import { COPYING_VAR, MARKER_VAR, type Marker } from './marker.ts';
 import { withConsent } from './privilege-changes.ts';
+import { realName } from '../../../../src/settings/dotted-names.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -134,5 +135,5 @@ function patchOf(live: Values, wanted: Values, own: readonly string[]): Values {
 
 function describePatch(patch: Values): string {
   const byVerb = Map.groupBy(Object.keys(patch), (key) => (patch[key] === null ? 'remove' : 'set'));
-  return [...byVerb].map(([verb, keys]) => `${verb} ${keys.join(', ')}`).join('; ');
+  return [...byVerb].map(([verb, keys]) => `${verb} ${keys.map(realName).join(', ')}`).join('; ');
 }

@@ -1,0 +1,47 @@
+import { readdirSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { Field } from '../cli/lib/compose/file/field.ts';
+import { findProject, loadProject } from '../cli/lib/compose/file/project.ts';
+import { planFiles } from '../cli/lib/compose/plan/plan-project.ts';
+import { CliError } from '../cli/lib/line/cli-error.ts';
+import { CLASSES, classOf, type Verdict } from './lib/compose-class.ts';
+
+/**
+ * `npm run compose-classes -- FOLDER [--all]` plans each subfolder as a new Compose project with every consent, and
+ * prints its class. It asks no cluster and runs no image. `--all` also lists the harmless differences.
+ */
+const { values, positionals } = parseArgs({ allowPositionals: true, options: { all: { type: 'boolean' } } });
+const folder = resolve(process.env['INIT_CWD'] ?? '.', positionals[0] ?? '.');
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+const classes = readdirSync(folder, { withFileTypes: true })
+  .filter((entry) => entry.isDirectory() && !entry.name.startsWith('.'))
+  .map(({ name }) => {
+    const { class: found, allow, reasons, differences } = judge(resolve(folder, name));
+    print(`${name}: ${found}${allow.length > 0 ? ` (--allow ${allow.join(',')})` : ''}`);
+    for (const reason of reasons) print(`  ! ${reason}`);
+    for (const difference of values.all === true ? differences : []) print(`  - ${difference}`);
+    return found;
+  });
+print(`\n${CLASSES.map((name) => `${name}: ${classes.filter((each) => each === name).length}`).join(', ')}`);
+if (classes.length === 0 || classes.includes('blocked')) process.exitCode = 1;
+
+function judge(cwd: string): Verdict {
+  try {
+    const found = findProject(
+      { cwd, env: { HOME: homedir(), PWD: cwd } },
+      { file: [], 'env-file': [], 'project-name': undefined },
+    );
+    const plan = planFiles(found, { isLegacy: false, allows: () => true });
+    const drivers = new Field(loadProject(found).tree)
+      .get('networks')
+      .entries()
+      .map(([, each]) => each.get('driver'));
+    return classOf(plan, (at) => drivers.find((driver) => driver.at === at)?.text() ?? undefined);
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    return { class: 'blocked', reasons: [error.message], differences: [], allow: [] };
+  }
+}

@@ -1,0 +1,60 @@
+x-kith:
+  summary: Photos and videos from your phones
+  source: https://github.com/immich-app/immich
+  private: true
+  caches: [models]
+  secrets: [POSTGRES_PASSWORD]
+  notes:
+    - Open it now, because the first visitor creates the administrator.
+    - Photos go into the volume library. Its backups and its live copy need as much room again on another host.
+
+services:
+  app:
+    x-kith:
+      app: ${COMPOSE_PROJECT_NAME}
+      http_port: 2283
+    image: ghcr.io/immich-app/immich-server:v3
+    ports: [2283]
+    environment:
+      TZ: ${TZ}
+      DB_HOSTNAME: db
+      DB_USERNAME: immich
+      DB_DATABASE_NAME: immich
+      DB_PASSWORD: ${POSTGRES_PASSWORD}
+      REDIS_HOSTNAME: cache
+    volumes:
+      - library:/data
+    depends_on:
+      db: { condition: service_healthy }
+      cache: { condition: service_started }
+  ml:
+    image: ghcr.io/immich-app/immich-machine-learning:v3
+    # The server looks for this name.
+    container_name: immich-machine-learning
+    expose: [3003]
+    volumes:
+      - models:/cache
+  cache:
+    image: valkey/valkey:9
+    expose: [6379]
+  db:
+    image: ghcr.io/immich-app/postgres:14-vectorchord0.4.3-pgvectors0.2.0
+    expose: [5432]
+    mem_reservation: 256m
+    shm_size: 128m
+    environment:
+      POSTGRES_USER: immich
+      POSTGRES_INITDB_ARGS: --data-checksums
+      POSTGRES_DB: immich
+      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD}
+    volumes:
+      - database:/var/lib/postgresql/data
+    healthcheck:
+      test: [CMD, pg_isready, -h, 127.0.0.1, -U, immich]
+      interval: 10s
+      start_period: 5m
+
+volumes:
+  library:
+  models:
+  database:

@@ -1,0 +1,27 @@
+x-kith:
+  summary: Workflow automation
+  source: https://github.com/n8n-io/n8n-hosting
+  private: true
+  notes:
+    - Open it now, because the first visitor creates the administrator.
+
+services:
+  app:
+    x-kith:
+      app: ${COMPOSE_PROJECT_NAME}
+      http_port: 5678
+      root: false
+    image: docker.n8n.io/n8nio/n8n:stable
+    ports: [5678]
+    environment:
+      TZ: ${TZ}
+      GENERIC_TIMEZONE: ${TZ}
+      WEBHOOK_URL: ${URL}/
+      N8N_EDITOR_BASE_URL: ${URL}
+      N8N_SECURE_COOKIE: ${URL_IS_HTTPS}
+      N8N_PROXY_HOPS: 1
+    volumes:
+      - data:/home/node/.n8n
+
+volumes:
+  data:

@@ -1,0 +1,31 @@
+x-kith:
+  summary: DNS server that blocks ads
+  source: https://github.com/pi-hole/docker-pi-hole
+  private: true
+  secrets: [FTLCONF_webserver_api_password]
+  password: FTLCONF_webserver_api_password
+  notes:
+    - Sign in at /admin.
+    - Give it an address that follows it, with `kith addresses:add ADDRESS -a ${COMPOSE_PROJECT_NAME}`.
+    - Enter that address as the DNS server in your router. Keep another DNS server for Kith's hosts.
+    - It answers everyone who reaches port 53, so keep that port closed to the internet.
+
+services:
+  app:
+    x-kith:
+      app: ${COMPOSE_PROJECT_NAME}
+      http_port: 80
+    image: pihole/pihole:latest
+    ports: [80, '53:53', '53:53/udp']
+    environment:
+      TZ: ${TZ}
+      FTLCONF_webserver_api_password: ${FTLCONF_webserver_api_password}
+      # Clients are outside the container's own network.
+      FTLCONF_dns_listeningMode: ALL
+    volumes:
+      - data:/etc/pihole
+    # The entrypoint exits if `setcap` fails.
+    cap_add: [SETFCAP]
+
+volumes:
+  data:

@@ -1,0 +1,39 @@
+x-kith:
+  summary: Collects series
+  source: https://github.com/linuxserver/docker-sonarr
+  private: true
+  asks:
+    media: { kind: folder, question: Folder that holds both downloads and media }
+    uid: { kind: number, question: User id for the files, default: 1000 }
+    gid: { kind: number, question: Group id for the files, default: 1000 }
+  notes:
+    - Open it now, because the first visitor sets the password.
+    - Choose a root folder below /data.
+    - The catalogue's qBittorrent is at qbittorrent:8080. Give it the same folder, so that hard links work.
+
+services:
+  app:
+    x-kith:
+      app: ${COMPOSE_PROJECT_NAME}
+      http_port: 8989
+      folders:
+        /data: ${MEDIA}
+    image: lscr.io/linuxserver/sonarr:latest
+    ports: [8989]
+    environment:
+      TZ: ${TZ}
+      PUID: ${UID}
+      PGID: ${GID}
+    volumes:
+      - config:/config
+      - /media:/data
+    networks:
+      downloads:
+        aliases:
+          - ${COMPOSE_PROJECT_NAME}
+
+volumes:
+  config:
+
+networks:
+  downloads: { external: true }

@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import { AS_INSTALLED, entryNames, planEntry, readEntry } from '../../cli/lib/catalogue/entries.ts';
+import { answerQuestions } from '../../cli/lib/catalogue/questions.ts';
+import { shapeOf } from './stand-ins.ts';
+
+test.each(entryNames())('the entry %s fits its images, and finds its secrets again', (name) => {
+  const first = planEntry(readEntry(name), AS_INSTALLED);
+  expect(first.notes.filter(({ at }) => !/network_mode$|devices/.test(at))).toEqual([]);
+  expect(first.wishes.filter(({ equalsRoot }) => equalsRoot)).toEqual([]);
+  for (const service of first.services) {
+    const shape = shapeOf(service);
+    expect(service.volumes.map(({ path }) => path)).toEqual(shape?.data);
+    if (service.type === 'web') expect(service).toMatchObject({ app: name, settings: { port: shape?.port } });
+  }
+  const known = Object.fromEntries(first.services.flatMap(({ config }) => Object.entries(config)));
+  expect(planEntry(readEntry(name), { ...AS_INSTALLED, known })).toEqual(first);
+});
+
+test('keeps a private entry at home, and mounts the folder of the answer', () => {
+  expect(
+    planEntry(readEntry('jellyfin'), { ...AS_INSTALLED, answers: { media: 'films' } }).services,
+  ).toMatchObject([
+    { rules: { allow: 'home,dynos' }, published: [], privileges: [{ name: 'films', readonly: true }] },
+  ]);
+});
+
+test('prefers --set to earlier answers, and those to defaults', async () => {
+  expect(
+    await answerQuestions(readEntry('plex').asks, ['media=/b'], { media: '/a', uid: '7' }, null),
+  ).toEqual({ media: '/b', uid: '7', gid: '1000' });
+});
+
+test.each([
+  ['minecraft', [], {}, 'Missing eula and players'],
+  ['minecraft', ['eula=no'], {}, 'expected yes'],
+  ['jellyfin', ['media=./films'], {}, 'expected an absolute path'],
+  ['jellyfin', ['films=/a'], {}, 'Unknown setting'],
+  ['zigbee2mqtt', [], { adapter: '/dev/sda' }, 'expected a serial device'],
+])('does not install %s with %j after %j', async (name, pairs, earlier, message) => {
+  await expect(answerQuestions(readEntry(name).asks, pairs, earlier, null)).rejects.toThrow(message);
+});
