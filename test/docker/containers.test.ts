@@ -119,3 +119,14 @@ while :; do sleep 1 & wait; done
   );
   await logged('within 2 seconds of the stop signal');
 });
+
+test('a dyno gets the capabilities and sysctls that an admin has granted', SLOW, async () => {
+  const settings = 'root=true cap_drop=ALL cap_add=NET_ADMIN sysctl=net.ipv4.ip_default_ttl=77';
+  await kith('containers:set', 'run', ...settings.split(' '));
+  const said = await kith(
+    'run',
+    '--',
+    'grep CapEff /proc/self/status; cat /proc/sys/net/ipv4/ip_default_ttl',
+  );
+  expect(said).toMatch(/CapEff:\s+0+1000\s+77/);
+});

@@ -1,0 +1,144 @@
+import { expect, test } from 'vitest';
+import { mustFindApp } from '../../src/api/app.ts';
+import { privilegeProblems } from '../../src/api/doctor-privileges.ts';
+import { mustStillDeploy } from '../../src/api/repository.ts';
+import type { AppId, VolumeId } from '../../src/ids.ts';
+import { FORMAT } from '../../src/ledger/format.ts';
+import { runKith } from '../cli/run-kith.ts';
+import { as, letIn, tokenFor } from './callers.ts';
+import { at, startApi, type Harness } from './harness.ts';
+import { RIGHTS } from './rights-table.ts';
+
+const WEB = '/kith/apps/blog/containers/web';
+const BOB = 'bob@example.com';
+const NICE = { kind: 'capability', name: 'SYS_NICE' };
+const ROOT = { privileges: [{ kind: 'privileged' }] };
+
+/** Bob has every permission on the app. */
+async function setUp() {
+  const api = await startApi();
+  api.localPeer.announce({ runtime: 'docker', format: FORMAT });
+  const app = await api.deployedApp();
+  const bob = as(api, tokenFor(api, BOB, { role: 'member' }));
+  letIn(api, app, BOB, ['deploy', 'operate', 'manage']);
+  return { api, app, bob, [Symbol.asyncDispose]: () => api[Symbol.asyncDispose]() };
+}
+
+function createVolume({ localPeer }: Harness, app: AppId): void {
+  const volume = '00000000-0000-4000-8000-000000000001' as VolumeId;
+  const place = { peer: localPeer.self, copy: '00000000000000c1' };
+  localPeer.write(
+    { type: 'volume.create', app, volume, name: 'data', place },
+    { user: 'kith', request: null },
+  );
+}
+
+test('only an admin with a global token grants, and anyone who deploys revokes', async () => {
+  await using stage = await setUp();
+  const { api, bob } = stage;
+  const privileges = [NICE];
+  for (const call of [bob, as(api, tokenFor(api, 'ann@example.com', { scopes: ['write-protected'] }))]) {
+    expect((await call('PATCH', WEB, { privileges })).status).toBe(403);
+    expect(
+      (await call('POST', '/kith/apps/blog/image/deploys', { image: '127.0.0.1:1/a', privileges })).status,
+    ).toBe(403);
+    expect((await api.call('PATCH', WEB, { privileges })).body).toMatchObject({ privileges });
+    expect((await call('PATCH', WEB, { privileges: [] })).status).toBe(200);
+  }
+  api.localPeer.announce({ runtime: 'docker', format: 9 });
+  expect((await api.call('PATCH', WEB, { privileges })).status).toBe(409);
+});
+
+test('others can only view an app that equals root, on every route', async () => {
+  await using stage = await setUp();
+  const { api, app, bob } = stage;
+  const staging = await api.deployedApp('staging');
+  letIn(api, staging, BOB, ['deploy', 'operate']);
+  createVolume(api, staging);
+  const pipeline = at((await bob('POST', '/pipelines', { name: 'site' })).body, 'id');
+  await api.call('PATCH', WEB, ROOT);
+  const named = RIGHTS.filter(
+    ({ path, needs }) => path.includes(':app') && !/view|nothing|admin/.test(needs.join()),
+  );
+  const requests: (readonly [string, string, object?])[] = [
+    ...named.map(
+      ({ method, path }) => [method, path.replace(':app', 'blog').replaceAll(/:\w+/g, 'x')] as const,
+    ),
+    ['GET', '/blog.git/info/refs?service=git-receive-pack'],
+    ['POST', '/v2/blog/web/blobs/uploads/'],
+    ['PUT', '/v2/blog/web/manifests/latest'],
+    ['POST', '/pipeline-couplings', { app: 'blog', pipeline, stage: 'production' }],
+    [
+      'POST',
+      '/pipeline-promotions',
+      { pipeline: { id: pipeline }, source: { app: { id: staging } }, targets: [{ app: { id: app } }] },
+    ],
+    ['POST', '/addon-attachments', { app: 'blog', addon: 'x' }],
+    ['POST', '/account/app-transfers', { app: 'blog', recipient: BOB }],
+    ['POST', '/kith/apps/staging/volumes/data/shares', { app: 'blog', type: 'web', path: '/data' }],
+  ];
+  for (const [method, path, body] of requests) {
+    const answer = await bob(method, path, body);
+    expect
+      .soft([method, path, answer.status, JSON.stringify(answer.body)])
+      .toEqual([method, path, 403, expect.stringContaining('equal root')]);
+  }
+  expect((await bob('GET', WEB)).body).toMatchObject(ROOT);
+  await api.call('PATCH', WEB, { privileges: [NICE] });
+  expect((await bob('PATCH', '/apps/blog/config-vars', { A: 'b' })).status).toBe(200);
+});
+
+test('builds and automatic deploys from before the grant are not released', async () => {
+  await using stage = await setUp();
+  const { api, app } = stage;
+  await api.call('PATCH', WEB, ROOT);
+  const view = api.localPeer.view();
+  const locked = mustFindApp(view, app);
+  const slug = locked.recent.slugs[0]?.slug ?? expect.unreachable();
+  expect(() => mustStillDeploy(view, locked, { user: BOB })).toThrow('no longer');
+  expect(() =>
+    api.localPeer.write({ type: 'release.deploy', app, slug, description: '' }, { user: BOB, request: null }),
+  ).toThrow('equal root');
+});
+
+test('the doctor names users who can write to its volume through another app', async () => {
+  await using stage = await setUp();
+  const { api } = stage;
+  const other = await api.deployedApp('other');
+  await api.call('PATCH', WEB, ROOT);
+  createVolume(api, other);
+  await api.call('POST', '/kith/apps/other/volumes/data/shares', { app: 'blog', type: 'web', path: '/data' });
+  expect(privilegeProblems(api.localPeer.view())).toEqual([]);
+  letIn(api, other, BOB, ['deploy']);
+  expect(privilegeProblems(api.localPeer.view())).toMatchObject([{ message: expect.stringContaining(BOB) }]);
+});
+
+test('commands add, replace, list and remove privileges, and reject invalid ones', async () => {
+  await using stage = await setUp();
+  const env = {
+    KITH_HOST: stage.api.url,
+    KITH_TOKEN: tokenFor(stage.api, 'ann@example.com'),
+    KITH_APP: 'blog',
+  };
+  const kith = (line: string) => runKith(line.split(' '), { env });
+  expect(
+    (await kith('containers:set web cap_add=cap_net_admin cap-add=SYS_NICE sysctl=net.a=1 pid=host')).stderr,
+  ).toContain('pid=host equals root');
+  await kith('containers:set web sysctl=net.a=2 volume=/:/host:ro');
+  await kith('containers:unset web pid cap_add=SYS_NICE');
+  for (const wrong of [
+    'cap_add=FLY',
+    'sysctl=vm.swappiness=1',
+    'volume=/srv:/srv',
+    'volume=/proc/../root:/a',
+    'gpus=0',
+    'pid=1',
+    'privileged',
+  ])
+    expect([wrong, (await kith(`containers:set web ${wrong}`)).status]).not.toEqual([wrong, 0]);
+  expect((await kith('containers')).stdout.match(/(?<=web +)\S.*/g)?.map((row) => row.split(/ +/))).toEqual([
+    ['cap_add', 'NET_ADMIN'],
+    ['sysctl', 'net.a=2'],
+    ['volume', '/:/host:ro'],
+  ]);
+});

@@ -1,0 +1,112 @@
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { runCli } from '../../cli/lib/line/run-cli.ts';
+import type { ContainerResource } from '../../src/api/container.ts';
+import { FORMAT } from '../../src/ledger/format.ts';
+import { tokenFor } from '../api/callers.ts';
+import { startApi, type Harness } from '../api/harness.ts';
+import { fakeWorld } from '../cli/run-kith.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
+import { writeFiles } from './folder.ts';
+
+const WORKER = '/kith/apps/shop-vpn/containers/worker';
+const NET = 'cap_add: [NET_ADMIN]';
+const MORE = `${NET}, privileged: true`;
+
+let api: Harness;
+let dir: Awaited<ReturnType<typeof tempDir>>;
+
+beforeEach(async () => {
+  [api, dir] = await Promise.all([startApi(), tempDir()]);
+  runAgentOf(FORMAT);
+});
+afterEach(async () => {
+  await api[Symbol.asyncDispose]();
+  await dir[Symbol.asyncDispose]();
+});
+
+function runAgentOf(format: number): void {
+  api.localPeer.statuses.length = 0;
+  api.localPeer.announce({ runtime: 'docker', format });
+}
+
+type Run = {
+  readonly answer?: string;
+  readonly flags?: readonly string[];
+  readonly role?: 'admin' | 'member';
+};
+
+/** Has a terminal if there is an answer. The run ends at the pull, which follows all settings. */
+async function up(keys: string, { answer, flags = [], role = 'admin' }: Run = {}) {
+  const cwd = join(dir.path, 'shop');
+  writeFiles(cwd, { 'compose.yaml': `services: { vpn: { image: "127.0.0.1:1/vpn", ${keys} } }` });
+  const env = {
+    KITH_HOST: api.url,
+    KITH_TOKEN: tokenFor(api, `${role}@example.com`, { role }),
+    NO_COLOR: '1',
+  };
+  const world = fakeWorld({ env, cwd, stdin: `${answer}\n` });
+  for (const stream of [world.stdin, world.stderr]) Object.assign(stream, { isTTY: answer !== undefined });
+  await runCli(['compose:up', ...flags], world);
+  const said = world.text('stderr');
+  const { privileges = [] } = (await api.call('GET', WORKER)).body as ContainerResource;
+  return { said, asked: said.includes('[y/N]'), has: privileges.map(({ kind }) => kind) };
+}
+
+test('asks once, and again only for more', async () => {
+  expect(await up(NET, { answer: 'y' })).toMatchObject({ asked: true, has: ['capability'] });
+  expect(await up(NET, { answer: 'n' })).toMatchObject({ asked: false, has: ['capability'] });
+  const more = await up(MORE, { answer: '' });
+  expect(more).toMatchObject({ asked: true, has: ['capability'] });
+  expect(more.said).toMatch(/vpn wants to\n +- run privileged.*equals root/);
+  expect(more.said).not.toContain('NET_ADMIN');
+  expect(await up(MORE, { answer: 'y' })).toMatchObject({ asked: false, has: ['capability'] });
+  expect((await up(MORE, { flags: ['--allow', 'ports,privileges'] })).has).toHaveLength(2);
+});
+
+test.each<Run>([
+  {},
+  { answer: 'y', flags: ['--allow', 'ports'] },
+  { answer: 'y', flags: ['--json'] },
+  { answer: 'y', flags: ['--dry-run'] },
+  { answer: 'y', role: 'member' },
+])('neither asks nor grants with %j', async (run) => {
+  expect(await up(NET, run)).toMatchObject({ asked: false, has: [] });
+});
+
+test('changes nothing if --allow cannot be granted', async () => {
+  expect((await up(NET, { flags: ['--allow=all'], role: 'member' })).said).toContain('Only an admin');
+  expect((await up(NET, { flags: ['--allow=root'] })).said).toContain('Unknown kind');
+  runAgentOf(9);
+  expect((await up(NET, { flags: ['--allow=all'] })).said).toContain('older version');
+  expect((await api.call('GET', '/apps')).body).toEqual([]);
+});
+
+test('revokes what leaves the file, keeps other privileges, and never restores a revoked one', async () => {
+  await up(MORE, { answer: 'yes' });
+  expect((await up(NET)).has).toEqual(['capability']);
+  await api.call('PATCH', WORKER, { privileges: [{ kind: 'gpus', which: 'all' }] });
+  expect((await up(NET)).has).toEqual(['gpus']);
+});
+
+test('an older project stays the same until --allow', async () => {
+  runAgentOf(9);
+  const keys = `${NET}, cap_drop: [ALL]`;
+  await up(keys);
+  const before = api.localPeer
+    .view()
+    .apps.values()
+    .toArray()
+    .map(({ current }) => current);
+  runAgentOf(FORMAT);
+  expect(await up(keys, { answer: 'y' })).toMatchObject({ asked: false, has: [] });
+  expect(
+    api.localPeer
+      .view()
+      .apps.values()
+      .toArray()
+      .map(({ current }) => current),
+  ).toEqual(before);
+  await up(keys, { flags: ['--allow=all'] });
+  expect((await up(keys)).has).toEqual(['capability']);
+});
