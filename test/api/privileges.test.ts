@@ -31,6 +31,10 @@ function createVolume({ localPeer }: Harness, app: AppId): void {
     { type: 'volume.create', app, volume, name: 'data', place },
     { user: 'kith', request: null },
   );
+  localPeer.write(
+    { type: 'volume.ready', app, volume, by: place.peer, copy: place.copy },
+    { user: 'kith', request: null },
+  );
 }
 
 test('only an admin with a global token grants, and anyone who deploys revokes', async () => {
@@ -75,7 +79,7 @@ test('others can only view an app that equals root, on every route', async () =>
     ],
     ['POST', '/addon-attachments', { app: 'blog', addon: 'x' }],
     ['POST', '/account/app-transfers', { app: 'blog', recipient: BOB }],
-    ['POST', '/kith/apps/staging/volumes/data/shares', { app: 'blog', type: 'web', path: '/data' }],
+    ['POST', '/kith/apps/staging/volumes/data/shares', { app: 'blog', type: 'web', path: '/app/data' }],
   ];
   for (const [method, path, body] of requests) {
     const answer = await bob(method, path, body);
@@ -107,7 +111,11 @@ test('the doctor names users who can write to its volume through another app', a
   const other = await api.deployedApp('other');
   await api.call('PATCH', WEB, ROOT);
   createVolume(api, other);
-  await api.call('POST', '/kith/apps/other/volumes/data/shares', { app: 'blog', type: 'web', path: '/data' });
+  await api.call('POST', '/kith/apps/other/volumes/data/shares', {
+    app: 'blog',
+    type: 'web',
+    path: '/app/data',
+  });
   expect(privilegeProblems(api.localPeer.view())).toEqual([]);
   letIn(api, other, BOB, ['deploy']);
   expect(privilegeProblems(api.localPeer.view())).toMatchObject([{ message: expect.stringContaining(BOB) }]);

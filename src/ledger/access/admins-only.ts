@@ -28,6 +28,7 @@ export function mustNotEndInLockedApp(view: View, command: Command, { user }: Co
   if (
     command.type !== 'release.deploy' &&
     command.type !== 'release.promote' &&
+    command.type !== 'registry.release' &&
     command.type !== 'container.update'
   )
     return;
