@@ -21,7 +21,7 @@ import { FORMAT_WITH_WAYS_IN } from '../../src/ledger/format.ts';
 import { saveTrial } from './undo-update.ts';
 
 export type PrepareParts = {
-  readonly localPeer: Pick<LocalPeer, 'view' | 'command' | 'when' | 'peers' | 'peers'>;
+  readonly localPeer: Pick<LocalPeer, 'view' | 'command' | 'when' | 'peers'>;
   readonly backups: Pick<Backups, 'run'>;
 };
 

@@ -71,7 +71,7 @@ export function planWeb(
     rules['https-port'] = String(twin.number);
     planning.note(
       twin.field,
-      `HTTPS reaches this port through the router, which shows its own certificate. For each domain that the service answers, run \`kith domains:add DOMAIN -a ${app}\`, then \`kith certs:auto:enable -a ${app}\``,
+      `HTTPS reaches this port through the router, which shows its own certificate. A proxy may answer only its own domains. For each, run \`kith domains:add DOMAIN -a ${app}\`, then \`kith certs:auto:enable -a ${app}\``,
     );
   }
   return { ...none, http, https: twin?.number ?? null, others, rules };
