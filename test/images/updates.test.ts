@@ -282,7 +282,10 @@ function addBackedUpVolume(name: string, path: string | null): VolumeId {
   if (path !== null) localPeer.write({ type: 'volume.mount', ...ref, mount: { process: 'web', path } }, ANN);
   const rest = { cron: '0 0 * * *', zone: 'UTC', keep: 1, passphrase: null, isEnded: false };
   const about = { subject: { type: 'volume', app: ref.app, name }, target: { type: 'peer', peer } } as const;
-  localPeer.write({ type: 'backup.schedule', schedule: { id: randomUUID(), ...about, ...rest } }, ANN);
+  localPeer.write(
+    { type: 'backup.schedule', schedule: { id: ref.volume.slice(0, 8), ...about, ...rest } },
+    ANN,
+  );
   return ref.volume;
 }
 
