@@ -8,8 +8,10 @@ import { lacksLender } from './shared-networks.ts';
 /** Why a host cannot give a container its privileges, as words that follow the host's name. Null if it can. */
 export function unmetNeed(
   facts: PeerFacts,
-  container: Pick<ContainerRules, 'privileges' | 'isOffline'> | null | undefined,
+  container: Pick<ContainerRules, 'privileges' | 'isOffline' | 'isNetworked'> | null | undefined,
 ): string | null {
+  if (container?.isNetworked === true && (facts.format ?? 1) < FORMAT_WITH_PRIVILEGES)
+    return 'runs an older agent, which ignores open apps and shared networks';
   if (!container || (container.privileges === undefined && container.isOffline !== true)) return null;
   if ((facts.format ?? 1) < FORMAT_WITH_PRIVILEGES) return 'runs an older agent, which ignores privileges';
   if (lacksLender(facts, container)) return 'does not have the dyno up whose network it shares';

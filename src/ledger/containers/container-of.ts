@@ -13,6 +13,8 @@ export type ContainerRules = ContainerSettings & {
   /** The image was not made for Kith, so Docker's conventions apply: `EXPOSE`, `STOPSIGNAL` and so on. */
   readonly isPulled: boolean;
   readonly mayBeRoot: boolean;
+  /** The app is open or in a shared network. */
+  readonly isNetworked?: true;
   readonly privileges?: readonly Privilege[];
 };
 
@@ -30,6 +32,7 @@ export function containerRulesOf(app: App, type: string, slug: SlugRef): Contain
     ...own?.settings,
     isPulled,
     mayBeRoot: sources.some(({ mayBeRoot }) => mayBeRoot),
+    ...(app.group?.isOpen === true || app.group?.networks !== undefined ? { isNetworked: true } : {}),
     ...(privileges && { privileges }),
   };
 }
