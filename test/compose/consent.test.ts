@@ -110,3 +110,12 @@ test('an older project stays the same until --allow', async () => {
   await up(keys, { flags: ['--allow=all'] });
   expect((await up(keys)).has).toEqual(['capability']);
 });
+
+test("the host's network equals root with NET_ADMIN, and stays revoked", async () => {
+  const keys = `${NET}, network_mode: host`;
+  await up(NET, { answer: 'y' });
+  expect((await up(keys, { answer: 'y' })).said).toMatch(/host's network.*equals root/);
+  expect((await up(keys)).has).toContain('host_network');
+  await api.call('PATCH', WORKER, { privileges: [] });
+  expect((await up(keys)).has).toEqual([]);
+});

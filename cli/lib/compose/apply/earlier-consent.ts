@@ -58,6 +58,9 @@ function isGranted(
 ): boolean {
   if (held === undefined) return false;
   if (privilege?.kind === 'folder') return holdsFolder(held.privileges, privilege, folders);
-  if (privilege !== undefined) return hasPrivilege(held.privileges, privilege);
-  return held.marker.granted?.includes(key) === true;
+  const isRecorded = held.marker.granted?.includes(key) === true;
+  // The wish names a service, and the privilege an app's id.
+  if (privilege?.kind === 'network_of')
+    return isRecorded && held.privileges.some(({ kind }) => kind === 'network_of');
+  return privilege === undefined ? isRecorded : hasPrivilege(held.privileges, privilege);
 }

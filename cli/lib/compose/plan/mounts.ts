@@ -2,6 +2,7 @@ import { statSync, type Stats } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { ContainerFiles } from '../../../../src/api/container.ts';
 import { hasPrivilege } from '../../../../src/containers/privilege-rules.ts';
+import { isSystemPath } from '../../../../src/containers/system-paths.ts';
 import { isPlainPath, isReservedPath, isWithin } from '../../../../src/limits/mount-paths.ts';
 import {
   FILE_BYTES_MAX,
@@ -20,9 +21,8 @@ import { systemPathOf } from './privileges.ts';
 
 type MountedFile = ContainerFiles[string];
 
-/** Paths that a service mounts to watch or control its host. A copy would be useless, and could expose the host's secrets. */
-const OF_THE_HOST =
-  /^\/(?:(?:proc|sys|dev|boot|run(?!\/media)|var\/run|(?:usr\/)?lib\/modules)(?:\/|$)|(?:etc|usr|var|tmp|var\/log|var\/lib\/docker(?:\/\w+)?)?$)|\.sock$/;
+/** The system paths that are copied without consent. Other copies would be useless, and could expose the host's secrets. */
+const COPIED = /^\/(?:etc\/(?:machine-id|os-release)$|cgroup(?:\/|$))/;
 
 /** Turns `volumes`, `configs` and `secrets` into volumes and mounted files. */
 export function planMounts(
@@ -106,7 +106,7 @@ function bound(item: Field, path: string, planning: Planning): VolumePlan | Moun
   const { project } = planning;
   const source = item.get('source').mustText();
   const unreachable = `dynos cannot reach ${source} on their host`;
-  if (OF_THE_HOST.test(source)) return unreachable;
+  if (isSystemPath(source) && !COPIED.test(source)) return unreachable;
   const found = statOf(source);
   if (found?.isFile() === true) return boundFile(item, source, found, planning);
   if (found !== undefined && !found.isDirectory()) return unreachable;

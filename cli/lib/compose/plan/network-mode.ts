@@ -11,13 +11,23 @@ const USUAL_MODES = ['', 'bridge', 'default'];
 /** The privilege that `network_mode` asks for. Null without consent, and for the modes that need none. */
 export function planNetworkMode(name: string, service: Field, planning: Planning): Privilege | null {
   const field = service.get('network_mode');
-  const ask = (key: string, text: string): boolean =>
-    planning.ask({ service: name, kind: 'network', key, text, equalsRoot: false });
+  // An earlier run may have granted these capabilities, which did not equal root then.
+  const isRaw = /NET_(?:ADMIN|RAW)/i.test(JSON.stringify(service.get('cap_add').value));
+  const ask = (key: string, text: string, privilege: Privilege): boolean =>
+    planning.ask({
+      service: name,
+      kind: 'network',
+      key,
+      text,
+      equalsRoot: isRaw && privilege.kind === 'host_network',
+      privilege,
+    });
   if (field.text() === 'host') {
     if (
       ask(
         'network host',
         "use its host's network, where it can open any port and reach all that the host can",
+        { kind: 'host_network' },
       )
     )
       return { kind: 'host_network' };
@@ -30,8 +40,8 @@ export function planNetworkMode(name: string, service: Field, planning: Planning
   const lender = lendingServiceOf(service);
   if (lender === null) return null;
   const flaw = flawOfLender(lender, field, planning);
-  if (flaw === null && ask(`network of ${lender}`, `use the network of ${lender}`))
-    return { kind: 'network_of', app: lender, type: '' };
+  const shared = { kind: 'network_of', app: lender, type: '' } as const;
+  if (flaw === null && ask(`network of ${lender}`, `use the network of ${lender}`, shared)) return shared;
   // Such a service usually sends its traffic through a VPN, and must not bypass it unnoticed.
   planning.block(
     field,
