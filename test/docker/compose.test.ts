@@ -218,6 +218,7 @@ test('fails with the log of a service that never comes up', async () => {
     image: await registry.push('sick', webImage('unused')),
     command: ['sh', '-c', 'echo error $$((6 * 7)); exec sleep 600'],
     healthcheck: { test: 'false', interval: '1s', retries: 2 },
+    stop_signal: 'SIGKILL',
   };
   writeFiles(cwd, { 'compose.yaml': JSON.stringify({ services: { sick } }) });
   await expect(ash.json(['compose:up'], { cwd })).rejects.toThrow(
