@@ -20,7 +20,6 @@ export function planProcess(
   port: number | null,
   planning: Planning,
 ): Pick<ServicePlan, 'command' | 'settings' | 'mayBeRoot'> {
-  const { note } = planning;
   const words = (key: string): string[] | null => {
     const field = service.get(key);
     if (typeof field.value !== 'string') return field.value === null ? null : [...field.texts()];
