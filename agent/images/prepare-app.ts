@@ -1,7 +1,7 @@
 import { mustFindApp } from '../../src/api/app.ts';
 import { mergePrivileges } from '../../src/containers/privilege-rules.ts';
 import { findSizingPeer } from '../../src/containers/limit-hosts.ts';
-import { hasLimitSettings } from '../../src/containers/own-limits.ts';
+import { hasLimitSettings } from '../../src/limits/own-limits.ts';
 import { isRootUser } from '../../src/containers/users.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { OpId, ProcessType } from '../../src/ids.ts';

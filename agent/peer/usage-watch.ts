@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { containerRulesOf, type ContainerRules } from '../../src/ledger/containers/container-of.ts';
 import { quotaMiBOf } from '../lib/processes/host-memory.ts';
-import { ownLimitsOf, type OwnLimits } from '../../src/containers/own-limits.ts';
+import { ownLimitsOf, type OwnLimits } from '../../src/limits/own-limits.ts';
 import { sizeOf } from '../../src/dyno-sizes.ts';
 import { memoryOf, type DynoUsage, type Load } from '../../src/reports/dyno-usage.ts';
 import { nextLoad, type CpuMark } from '../../src/dynos/load.ts';

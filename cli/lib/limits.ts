@@ -1,7 +1,7 @@
 import { SETTING_NAMES } from '../../src/api/container.ts';
 import type { ContainerChange } from '../../src/api/endpoints/containers.ts';
 import type { FormationResource } from '../../src/api/formation.ts';
-import { ownLimitsOf, type OwnLimits } from '../../src/containers/own-limits.ts';
+import { ownLimitsOf, type OwnLimits } from '../../src/limits/own-limits.ts';
 import { DEFAULT_SIZE, sizeOf } from '../../src/dyno-sizes.ts';
 import type { Context } from './line/context.ts';
 

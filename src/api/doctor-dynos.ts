@@ -1,5 +1,5 @@
 import { CRASHES_FORGIVEN_MS } from '../limits/crashes.ts';
-import { hasLimitSettings } from '../containers/own-limits.ts';
+import { hasLimitSettings } from '../limits/own-limits.ts';
 import type { Problem } from '../examination.ts';
 import type { PeerFacts } from '../facts.ts';
 import type { SlotKey } from '../ids.ts';

@@ -1,4 +1,4 @@
-import { ownLimitsOf } from '../containers/own-limits.ts';
+import { ownLimitsOf } from '../limits/own-limits.ts';
 import { FIRST_GUESS_MIB, nextUsedMiB } from '../limits/memory-use.ts';
 import { R15 } from './error-lines.ts';
 import { log, stay, type LifeStep } from './life-step.ts';

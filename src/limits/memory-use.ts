@@ -1,5 +1,5 @@
 /*
- * A sized dyno reserves its quota. An unsized one (`src/containers/own-limits.ts`) reserves only what it asks for, and its
+ * A sized dyno reserves its quota. An unsized one (`src/limits/own-limits.ts`) reserves only what it asks for, and its
  * peer publishes what it uses. `src/placement/room.ts` explains what follows from each figure.
  */
 

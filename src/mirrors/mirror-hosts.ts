@@ -1,4 +1,4 @@
-import { ownLimitsOf } from '../containers/own-limits.ts';
+import { ownLimitsOf } from '../limits/own-limits.ts';
 import { containerRulesOf } from '../ledger/containers/container-of.ts';
 import { reservedBy } from '../limits/memory-use.ts';
 import type { PeerFacts } from '../facts.ts';

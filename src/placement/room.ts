@@ -10,7 +10,7 @@
  */
 
 import { FIRST_GUESS_MIB, HOST_MIB } from '../limits/memory-use.ts';
-import { ownLimitsOf } from '../containers/own-limits.ts';
+import { ownLimitsOf } from '../limits/own-limits.ts';
 import { loadAt, type ClusterSnapshot } from './cluster-snapshot.ts';
 import type { PlacementPeer, WantedSlot } from './types.ts';
 import { boundTo } from './wanted.ts';

@@ -1,5 +1,5 @@
 import { diskNeedMiB } from '../limits/disk-need.ts';
-import { ownLimitsOf } from '../containers/own-limits.ts';
+import { ownLimitsOf } from '../limits/own-limits.ts';
 import { containerRulesOf } from '../ledger/containers/container-of.ts';
 import { sizeOf } from '../dyno-sizes.ts';
 import { slotKey, type AppId, type PeerId } from '../ids.ts';

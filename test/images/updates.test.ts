@@ -214,6 +214,7 @@ test('rejects a deploy while a Docker host runs an older agent, which the doctor
   const members = new Map(view.members).set('old' as PeerId, { state: 'member', name: 'old' } as never);
   expect(dynoProblems({ ...view, members }, api.localPeer.peers(), [], 0)).toMatchObject([
     { message: expect.stringContaining('ignores container settings') as string },
+    { message: expect.stringContaining('unsized dynos') as string },
   ]);
 });
 

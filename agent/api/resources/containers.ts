@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { mustKnowOwnLimits } from '../../../src/containers/limit-hosts.ts';
-import { hasLimitSettings } from '../../../src/containers/own-limits.ts';
+import { hasLimitSettings } from '../../../src/limits/own-limits.ts';
 import { mustBeInScope, mustHaveRole } from '../../../src/api/access.ts';
 import { containerResource, SETTING_NAMES, type ContainerFiles } from '../../../src/api/container.ts';
 import { containerEndpoints, type ContainerChange } from '../../../src/api/endpoints/containers.ts';

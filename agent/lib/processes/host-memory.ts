@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
-import type { OwnLimits } from '../../../src/containers/own-limits.ts';
+import type { OwnLimits } from '../../../src/limits/own-limits.ts';
 import type { DynoSize } from '../../../src/dyno-sizes.ts';
 
 export function hostMiB(): number {

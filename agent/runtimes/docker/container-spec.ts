@@ -2,7 +2,7 @@ import type { ContainerCreateOptions } from 'dockerode';
 import { unsizedConfig } from './unsized-config.ts';
 import { quotaMiBOf } from '../../lib/processes/host-memory.ts';
 import { SIZED_SCORE } from '../../../src/limits/out-of-memory.ts';
-import { ownLimitsOf, type OwnLimits } from '../../../src/containers/own-limits.ts';
+import { ownLimitsOf, type OwnLimits } from '../../../src/limits/own-limits.ts';
 import { MEMORY_VARIABLE } from '../../../src/dyno-sizes.ts';
 import { DYNO_UID, isRootUser } from '../../../src/containers/users.ts';
 import { imageCommand } from '../../../src/containers/image-command.ts';

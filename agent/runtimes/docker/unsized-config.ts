@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { HostConfig } from 'dockerode';
-import type { OwnLimits } from '../../../src/containers/own-limits.ts';
+import type { OwnLimits } from '../../../src/limits/own-limits.ts';
 import { unsizedScore } from '../../../src/limits/out-of-memory.ts';
 import { hostMiB } from '../../lib/processes/host-memory.ts';
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { isCapability } from '../../containers/capabilities.ts';
-import { CPUS_MAX, CPUS_MIN, MEMORY_MIB_MAX, MEMORY_MIB_MIN, PIDS_MAX } from '../../containers/own-limits.ts';
+import { CPUS_MAX, CPUS_MIN, MEMORY_MIB_MAX, MEMORY_MIB_MIN, PIDS_MAX } from '../../limits/own-limits.ts';
 import { isPlainPath, isReservedPath } from '../../limits/mount-paths.ts';
 import { FILE_BYTES_MAX } from '../../ledger/containers/container-types.ts';
 import { get, patch } from '../endpoint.ts';

@@ -4,7 +4,7 @@ import {
   MEMORY_MIB_MAX,
   MEMORY_MIB_MIN,
   PIDS_MAX,
-} from '../../../../src/containers/own-limits.ts';
+} from '../../../../src/limits/own-limits.ts';
 import type { LimitFields } from '../../limits.ts';
 import type { Field } from '../file/field.ts';
 import type { Planning } from './plan-types.ts';
