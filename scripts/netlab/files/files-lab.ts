@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { VolumeResource } from '../../../src/api/volume.ts';
 import { inNetwork } from '../../lib/agent-process.ts';
-import { run } from '../../lib/kith.ts';
+import { kith, must, run } from '../../lib/kith.ts';
 import { Clients } from '../databases/clients.ts';
 import type { Verdict } from '../databases/verdict.ts';
 import { FaultLab } from '../fault-lab.ts';
@@ -22,7 +22,7 @@ export type Contents = { readonly files: number; readonly databaseBytes: number;
 const FILE_BYTES = 4_096;
 const CURRENT_SECONDS = 15;
 /** The large benchmark copies gigabytes. */
-const FIRST_COPY_MS = 1_800_000;
+const COMMAND_MS = 1_800_000;
 
 /** A lab with an app that keeps SQLite and files in a volume. */
 export class FilesLab extends FaultLab {
@@ -53,8 +53,7 @@ export class FilesLab extends FaultLab {
 
   async replicate(): Promise<void> {
     const failover = this.lab.hosts.length > 2 ? 'auto' : 'manual';
-    await this.kith('volumes:replicate', 'data', '--failover', failover, '--no-wait');
-    await this.ready(FIRST_COPY_MS);
+    await this.kith('volumes:replicate', 'data', '--failover', failover);
     await this.kith('ps:wait');
   }
 
@@ -67,9 +66,9 @@ export class FilesLab extends FaultLab {
   }
 
   /** Runs a command of the app. */
-  kith(...args: readonly string[]): Promise<string> {
+  async kith(...args: readonly string[]): Promise<string> {
     this.note(`kith ${args.join(' ')}`);
-    return this.sound.kith(...args, '-a', APP);
+    return must(await kith(this.sound.dir, [...args, '-a', APP], { withinMs: COMMAND_MS })).stdout.trim();
   }
 
   /** Calls an action of `app/notes.py`. */
