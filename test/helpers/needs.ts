@@ -60,6 +60,13 @@ export const NEEDS = {
   },
   fuse: { check: `${IS_ROOT} && test -c /dev/fuse && unshare --mount true` },
   go: { packages: { 'golang-go': '/usr/bin/go' } },
+  homelab: {
+    packages: {
+      'dnsmasq-base': program('dnsmasq'),
+      mosquitto: program('mosquitto'),
+      'mosquitto-clients': program('mosquitto_sub'),
+    },
+  },
   netlab: {
     packages: { iproute2: program('ip'), nftables: program('nft'), nodejs: program('node') },
     check: IS_ROOT,
