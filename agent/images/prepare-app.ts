@@ -1,5 +1,5 @@
 import { mustFindApp } from '../../src/api/app.ts';
-import { mergePrivileges } from '../../src/containers/privilege-rules.ts';
+import { mergePrivileges } from '../../src/ledger/containers/privilege-rules.ts';
 import { findSizingPeer } from '../../src/containers/limit-hosts.ts';
 import { hasLimitSettings } from '../../src/limits/own-limits.ts';
 import { isRootUser } from '../../src/containers/users.ts';

@@ -1,7 +1,7 @@
 import { SETTING_NAMES, type ContainerResource } from '../../src/api/container.ts';
 import type { ContainerChange } from '../../src/api/endpoints/containers.ts';
-import { capabilityName } from '../../src/containers/capabilities.ts';
-import { equalsRoot, mergePrivileges } from '../../src/containers/privilege-rules.ts';
+import { capabilityName } from '../../src/ledger/containers/capabilities.ts';
+import { equalsRoot, mergePrivileges } from '../../src/ledger/containers/privilege-rules.ts';
 import type { Privilege } from '../../src/ledger/containers/privileges.ts';
 import type { Client } from './api/client.ts';
 import { UsageError } from './line/cli-error.ts';

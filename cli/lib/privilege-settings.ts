@@ -1,5 +1,5 @@
 import type { PeerResource } from '../../src/api/peer.ts';
-import { capabilityName } from '../../src/containers/capabilities.ts';
+import { capabilityName } from '../../src/ledger/containers/capabilities.ts';
 import type { Privilege, PrivilegeOf } from '../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../../src/ledger/format.ts';
 import type { Client } from './api/client.ts';

@@ -1,4 +1,4 @@
-import { isRootEquivalent } from '../containers/privilege-rules.ts';
+import { isRootEquivalent } from '../ledger/containers/privilege-rules.ts';
 import type { Problem } from '../examination.ts';
 import { actorOf } from '../ledger/access/permissions.ts';
 import type { App } from '../ledger/apps/app-types.ts';

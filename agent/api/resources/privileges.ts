@@ -5,7 +5,7 @@ import {
   hasPrivilege,
   isRootEquivalent,
   mergePrivileges,
-} from '../../../src/containers/privilege-rules.ts';
+} from '../../../src/ledger/containers/privilege-rules.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { mustBeUsableFolders } from '../../../src/folders/mount-rules.ts';

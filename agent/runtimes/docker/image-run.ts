@@ -7,7 +7,7 @@ import {
   unkeptVolumes,
   type ImageDefaults,
 } from '../../../src/containers/image-defaults.ts';
-import { FOR_ALL, FOR_ROOT } from '../../../src/containers/capabilities.ts';
+import { FOR_ALL, FOR_ROOT } from '../../../src/ledger/containers/capabilities.ts';
 import { imageCommand } from '../../../src/containers/image-command.ts';
 import { DYNO_UID, isRootUser, resolveUser, type Owner } from '../../../src/containers/users.ts';
 import { PlatformError } from '../../../src/errors.ts';

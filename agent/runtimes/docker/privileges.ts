@@ -1,7 +1,7 @@
 import type { ContainerCreateOptions, DeviceRequest, HostConfig } from 'dockerode';
-import { impliedCapabilities } from '../../../src/containers/capabilities.ts';
-import { blocksSetuid } from '../../../src/containers/privilege-rules.ts';
-import { isDockerSocket } from '../../../src/containers/system-paths.ts';
+import { impliedCapabilities } from '../../../src/ledger/containers/capabilities.ts';
+import { blocksSetuid } from '../../../src/ledger/containers/privilege-rules.ts';
+import { isDockerSocket } from '../../../src/ledger/containers/system-paths.ts';
 import type { ContainerRules } from '../../../src/ledger/containers/container-of.ts';
 import { privilegesOf, type PrivilegeOf } from '../../../src/ledger/containers/privileges.ts';
 import { bind } from './bind.ts';

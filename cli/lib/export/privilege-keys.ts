@@ -1,5 +1,5 @@
 import type { ContainerResource } from '../../../src/api/container.ts';
-import { blocksSetuid } from '../../../src/containers/privilege-rules.ts';
+import { blocksSetuid } from '../../../src/ledger/containers/privilege-rules.ts';
 import { privilegesOf, type PrivilegeOf } from '../../../src/ledger/containers/privileges.ts';
 import { mountText } from '../privilege-settings.ts';
 import { literal } from './compose-text.ts';

@@ -1,4 +1,4 @@
-import { isRootEquivalent } from '../../containers/privilege-rules.ts';
+import { isRootEquivalent } from '../containers/privilege-rules.ts';
 import { PlatformError } from '../../errors.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Command, CommandContext } from '../command.ts';

@@ -1,5 +1,5 @@
 import type { ContainerResource } from '../../../../src/api/container.ts';
-import { hasPrivilege } from '../../../../src/containers/privilege-rules.ts';
+import { hasPrivilege } from '../../../../src/ledger/containers/privilege-rules.ts';
 import type { Privilege } from '../../../../src/ledger/containers/privileges.ts';
 import type { Client } from '../../api/client.ts';
 import { holdsFolder } from './folder-consent.ts';

@@ -1,6 +1,10 @@
 import type { AppResource } from '../../../../src/api/app.ts';
 import type { ContainerResource } from '../../../../src/api/container.ts';
-import { hasPrivilege, mergePrivileges, privilegeKey } from '../../../../src/containers/privilege-rules.ts';
+import {
+  hasPrivilege,
+  mergePrivileges,
+  privilegeKey,
+} from '../../../../src/ledger/containers/privilege-rules.ts';
 import { privilegesOf, type Privilege } from '../../../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../../../../src/ledger/format.ts';
 import { showPrivilege } from '../../privilege-settings.ts';

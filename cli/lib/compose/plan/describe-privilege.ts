@@ -1,5 +1,5 @@
-import { CONTAINED_CAPABILITIES } from '../../../../src/containers/capabilities.ts';
-import { isDockerSocket } from '../../../../src/containers/system-paths.ts';
+import { CONTAINED_CAPABILITIES } from '../../../../src/ledger/containers/capabilities.ts';
+import { isDockerSocket } from '../../../../src/ledger/containers/system-paths.ts';
 import type { Privilege } from '../../../../src/ledger/containers/privileges.ts';
 import { showPrivilege } from '../../privilege-settings.ts';
 

@@ -3,7 +3,7 @@ import { resolve } from 'node:path/posix';
 import { mayBeFolder } from '../../../../src/folders/folder-paths.ts';
 import type { PrivilegeOf } from '../../../../src/ledger/containers/privileges.ts';
 import { isPlainPath, isReservedPath } from '../../../../src/limits/mount-paths.ts';
-import { isSystemPath } from '../../../../src/containers/system-paths.ts';
+import { isSystemPath } from '../../../../src/ledger/containers/system-paths.ts';
 import { Field } from '../file/field.ts';
 import { ABSOLUTE } from '../file/long-syntax.ts';
 import type { Planning } from './plan-types.ts';

@@ -1,8 +1,8 @@
 import { statSync, type Stats } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { ContainerFiles } from '../../../../src/api/container.ts';
-import { hasPrivilege } from '../../../../src/containers/privilege-rules.ts';
-import { isSystemPath } from '../../../../src/containers/system-paths.ts';
+import { hasPrivilege } from '../../../../src/ledger/containers/privilege-rules.ts';
+import { isSystemPath } from '../../../../src/ledger/containers/system-paths.ts';
 import { isPlainPath, isReservedPath, isWithin } from '../../../../src/limits/mount-paths.ts';
 import {
   FILE_BYTES_MAX,

@@ -3,9 +3,9 @@ import {
   DOCKER_CAPABILITIES,
   isCapability,
   USUAL_CAPABILITIES,
-} from '../../../../src/containers/capabilities.ts';
-import { equalsRoot, flawOf } from '../../../../src/containers/privilege-rules.ts';
-import { isSystemPath } from '../../../../src/containers/system-paths.ts';
+} from '../../../../src/ledger/containers/capabilities.ts';
+import { equalsRoot, flawOf } from '../../../../src/ledger/containers/privilege-rules.ts';
+import { isSystemPath } from '../../../../src/ledger/containers/system-paths.ts';
 import { GPU_CAPABILITIES, type Privilege } from '../../../../src/ledger/containers/privileges.ts';
 import { UsageError } from '../../line/cli-error.ts';
 import { parseSecurityOption, showPrivilege } from '../../privilege-settings.ts';

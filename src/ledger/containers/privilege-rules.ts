@@ -1,7 +1,7 @@
-import type { App } from '../ledger/apps/app-types.ts';
-import type { Privilege } from '../ledger/containers/privileges.ts';
-import { isPlainPath, isReservedPath, isWithin } from '../limits/mount-paths.ts';
-import { assertNever } from '../step.ts';
+import type { App } from '../apps/app-types.ts';
+import type { Privilege } from './privileges.ts';
+import { isPlainPath, isReservedPath, isWithin } from '../../limits/mount-paths.ts';
+import { assertNever } from '../../step.ts';
 import { CONTAINED_CAPABILITIES, isCapability } from './capabilities.ts';
 import { isSafeToRead, isSystemPath } from './system-paths.ts';
 
