@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { readEntry } from '../../cli/lib/catalogue/entries.ts';
 import { parseDotenv } from '../../cli/lib/compose/file/dotenv.ts';
 import { interpolate, type Scope } from '../../cli/lib/compose/file/interpolate.ts';
 import { APP_NAME_PATTERN } from '../../src/ids.ts';
