@@ -14,7 +14,7 @@ export function unmetNeed(
     return 'runs an older agent, which ignores open apps and shared networks';
   if (!container || (container.privileges === undefined && container.isOffline !== true)) return null;
   if ((facts.format ?? 1) < FORMAT_WITH_PRIVILEGES) return 'runs an older agent, which ignores privileges';
-  if (lacksLender(facts, container)) return 'does not have the dyno up whose network it shares';
+  if (lacksLender(facts, container)) return 'is not running the dyno whose network it shares';
   const { gpus = 0 } = facts;
   if (gpus >= gpusNeeded(container)) return null;
   return gpus === 0 ? 'has no NVIDIA GPU that Docker can use' : 'has too few GPUs';

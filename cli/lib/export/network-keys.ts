@@ -23,3 +23,16 @@ export function networkKeys(settings: Partial<ContainerResource>, pinned: readon
     network_mode: mode.lender.app === settings.app?.id ? `service:${mode.lender.type}` : OUTSIDE,
   };
 }
+
+/** For the README. Empty for a type that has a network to itself. */
+export function networkNotes(settings: ContainerResource): readonly string[] {
+  const { type, app } = settings;
+  const mode = networkModeOf(settings);
+  if (mode.tag === 'host') return [`\`${type}\` opens its ports directly on the host.`];
+  if (mode.tag !== 'sidecar') return [];
+  const step =
+    mode.lender.app === app.id
+      ? ''
+      : ' Start that first, and write `NETWORK_CONTAINER=NAME` to the file `.env`.';
+  return [`\`${type}\` uses the network and ports of another container.${step}`];
+}

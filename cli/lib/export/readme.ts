@@ -6,6 +6,7 @@ import { dockerArch } from './image-folder.ts';
 import { portOfProcess } from './process-service.ts';
 import { firstWebPort, isOpened, publishedEntry } from './service-ports.ts';
 import { IMAGE_TIMEOUTS } from '../../../src/ledger/traffic/image-timeouts.ts';
+import { networkNotes } from './network-keys.ts';
 
 type Facts = {
   readonly arch: string;
@@ -80,7 +81,9 @@ export function readme({ app, processes }: Project, { arch, hasImages, entries, 
     `Release v${app.release.version}, exported from Kith. **This folder contains secrets and is not encrypted.**`,
     `Run it with Docker${arch === 'any' ? '' : ` for linux/${dockerArch(arch)}`} and Compose 1.29 or newer:`,
     `${hasImages ? '    tar -cf - -C images . | docker load\n' : ''}    docker compose up -d    # or: docker-compose up -d`,
-    processes.some(({ type }) => type === 'web')
+    ...app.containers.flatMap(networkNotes),
+    processes.some(({ type }) => type === 'web') &&
+    !app.containers.some((each) => each.type === 'web' && networkNotes(each).length > 0)
       ? `Open ${(app.rules['protocol'] ?? 'http') === 'http' ? 'http' : 'https'}://127.0.0.1:${firstWebPort(app)}. Further web containers and ports take the next ports. For another address, write a line such as\n\`WEB_ADDRESS=0.0.0.0:80\` (or \`0.0.0.0:80-81\` for two containers) to the file \`.env\`.`
       : [],
     'The first start restores any databases and volumes into Docker volumes; `docker compose logs` shows the progress.\nLater starts keep that data, and `docker compose down --volumes` deletes it.',

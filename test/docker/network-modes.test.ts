@@ -1,0 +1,93 @@
+// @module-tag docker
+import { hash } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { BlobId, DynoId } from '../../src/ids.ts';
+import type { DynoContainer, DynoSpec } from '../../src/interfaces/runtime.ts';
+import type { SlugFiles } from '../../src/interfaces/slug-files.ts';
+import { makeImage } from '../helpers/images.ts';
+import { dynoSpec } from '../runtimes/dyno-spec.ts';
+import { keepBlob } from '../runtimes/slug.ts';
+import { EngineStage } from './engine-stage.ts';
+
+/** Sets up late, and has no firewall. On USR1 it loses its tunnel. */
+const VPN = `trap 'busybox tunctl -d tun0' USR1; trap 'echo stopping; exit' TERM; sleep 1; busybox tunctl -t tun0
+for step in 'addr add 10.8.0.2/24' 'link set up' 'route add 0.0.0.0/1' 'route add 128.0.0.0/1'; do busybox ip $step dev tun0; done
+while :; do sleep 0.1; done`;
+/** Sends no packet. */
+const SHOW_ROUTE = 'while :; do busybox ip route get 203.0.113.9; sleep 0.01; done';
+const SIDECAR = { privileges: [{ kind: 'network_of', app: 'vpn', type: 'worker' }] } as const;
+
+let stage: EngineStage;
+let image: SlugFiles;
+
+beforeAll(async () => {
+  stage = await EngineStage.open();
+  const { config, layers } = await makeImage({});
+  const blobs = await Promise.all(layers.map((layer) => keepBlob(stage.dir, gunzipSync(layer))));
+  const path = join(stage.dir, 'config.json');
+  await writeFile(path, config);
+  image = { id: hash('sha256', config) as BlobId, path, layers: blobs, format: 'image' };
+});
+afterAll(() => stage[Symbol.asyncDispose]());
+
+async function start(
+  script: string,
+  settings: Partial<DynoContainer>,
+  more: Partial<DynoSpec> = {},
+): Promise<DynoId> {
+  const container = { isPulled: true, mayBeRoot: true, files: [], ...settings };
+  const spec = dynoSpec(image, JSON.stringify(['sh', '-c', script]), { container, ...more });
+  await stage.runtime.start(spec);
+  return spec.dyno;
+}
+
+async function linesOf(dyno: DynoId): Promise<readonly string[]> {
+  await stage.events.exited(dyno);
+  return stage.events.lines(dyno);
+}
+
+async function startPair(): Promise<{ vpn: DynoId; sidecar: DynoId }> {
+  const vpn = await start(
+    VPN,
+    { privileges: [{ kind: 'capability', name: 'NET_ADMIN' }] },
+    { isLender: true },
+  );
+  const sidecar = await start(SHOW_ROUTE, SIDECAR, { lender: { dyno: vpn, isChecked: false } });
+  await stage.events.line(sidecar, /tun0/);
+  return { vpn, sidecar };
+}
+
+test("a dyno has its host's interfaces, or none", async () => {
+  expect(
+    await linesOf(await start('ls /sys/class/net', { privileges: [{ kind: 'host_network' }] })),
+  ).toContain('kith0');
+  const offline = await linesOf(await start('ls /sys/class/net', { isOffline: true }));
+  expect(offline.filter((name) => /^(lo|eth0|kith0)$/.test(name))).toEqual(['lo']);
+});
+
+test("a hostname applies in the dyno, and stays out of the Engine's DNS", async () => {
+  const script =
+    'echo $HOSTNAME; cat /etc/hostname; hostname; hostname -f; nslookup -timeout=1 kitchen | grep ^Name';
+  const dyno = await start(script, { hostname: 'kitchen', domainname: 'home.arpa' });
+  expect(await linesOf(dyno)).toEqual(['kitchen', 'kitchen', 'kitchen', 'kitchen.home.arpa']);
+});
+
+test('a sidecar has no direct route before its tunnel exists, or after it is lost', async () => {
+  const { vpn, sidecar } = await startPair();
+  const id = await stage.engine.docker('ps', '-qf', `label=kith.dyno=${vpn}`);
+  await stage.engine.docker('kill', '-s', 'USR1', id.trim());
+  expect((await linesOf(sidecar)).join()).not.toContain('eth0');
+  await expect(start('true', SIDECAR, { lender: { dyno: vpn, isChecked: true } })).rejects.toThrow(
+    'is not up',
+  );
+});
+
+test('a sidecar stops before its VPN gets a signal', async () => {
+  const { vpn, sidecar } = await startPair();
+  await stage.runtime.signal(vpn, 'SIGTERM');
+  expect(await stage.engine.docker('ps', '-qf', `label=kith.dyno=${sidecar}`)).toBe('');
+  expect(await linesOf(vpn)).toContain('stopping');
+});
