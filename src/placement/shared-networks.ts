@@ -11,11 +11,6 @@ import type { View } from '../ledger/view.ts';
 import { kindOf, loadAt, type ClusterSnapshot } from './cluster-snapshot.ts';
 import type { PlacementPeer, WantedSlot } from './types.ts';
 
-export type SlotNetwork =
-  | { readonly tag: 'host' | 'sidecar' }
-  /** `sidecars` has one slot of each type that should run, as if it needed no lender. */
-  | { readonly tag: 'lender'; readonly sidecars: readonly WantedSlot[] };
-
 /** Ends the generation of a dyno whose network was made for sidecars. */
 const LENDER_MARK = '.lends';
 

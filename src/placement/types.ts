@@ -3,7 +3,6 @@ import type { ContainerRules } from '../ledger/containers/container-of.ts';
 import type { DynoFact, PeerFacts, Verdict } from '../facts.ts';
 import type { HealthCheck } from '../ledger/health-checks/check-types.ts';
 import type { Pin } from '../ledger/apps/app-types.ts';
-import type { SlotNetwork } from './shared-networks.ts';
 
 /** One dyno position that the formation requires, such as `web.1`, with the generation it should run. */
 export type WantedSlot = {
@@ -49,6 +48,12 @@ export type WantedSlot = {
   /** The dyno is up only once it passes these health checks. Never empty. */
   readonly checks?: readonly HealthCheck[];
 };
+
+/** See `shared-networks.ts`. */
+export type SlotNetwork =
+  | { readonly tag: 'host' | 'sidecar' }
+  /** `sidecars` has one slot of each type that should run, as if it needed no lender. */
+  | { readonly tag: 'lender'; readonly sidecars: readonly WantedSlot[] };
 
 /** A pin, with the name and standing of its peer. */
 export type SlotPin = Pin & { readonly name: string; readonly isRemoved: boolean };

@@ -8,6 +8,7 @@ import type { SlugImages } from '../../agent/runtimes/docker/slug-images.ts';
 import type { BlobId } from '../../src/ids.ts';
 import type { SlugFiles } from '../../src/interfaces/slug-files.ts';
 import { dynoSpec } from './dyno-spec.ts';
+import type { Sidecars } from '../../agent/runtimes/docker/networks/sidecars.ts';
 
 /** The container that is created for a dyno, given this image configuration from the Engine. */
 async function containerFor(Config: object | undefined, command = 'node server.js') {
@@ -23,11 +24,13 @@ async function containerFor(Config: object | undefined, command = 'node server.j
     parts: {
       engine,
       peer: 'p',
-      groups: { enter: async () => ({ path: '/hosts', isReadOnly: true }) },
+      network: {},
+      groups: { nameServersFor: () => undefined, enter: async () => ({ path: '/hosts', isReadOnly: true }) },
       isolation: { disk: { diskMiB: null } },
     } as unknown as DockerParts,
     images: { prepare: async () => 'image', withFolders: async () => 'image' } as unknown as SlugImages,
     networkHolders: { take: async () => ({ id: 'berth', hosts: [] }) } as unknown as NetworkHolders,
+    sidecars: { lendingFor: async () => null } as unknown as Sidecars,
     emit: () => {},
   });
   const slug: SlugFiles = { id: 'slug' as BlobId, format: 'image', path: '/nowhere', layers: [] };

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import { isWithin } from '../../limits/mount-paths.ts';
 import { PlatformError } from '../../errors.ts';
 import type { App } from '../apps/app-types.ts';
@@ -26,7 +25,7 @@ export function updateContainer(fold: Fold, command: ContainerCommand): readonly
     withoutNulls({ ...before?.settings, ...command.settings }),
     command.privileges ?? before?.privileges,
   );
-  if (!isDeepStrictEqual(settings, { ...registers?.settings[0]?.value }))
+  if (textOf(settings) !== textOf(registers?.settings[0]?.value ?? {}))
     drafts.push({
       parents: headsOf(registers?.settings),
       body: { kind: 'container.set', ...about, settings },
@@ -48,6 +47,10 @@ export function updateContainer(fold: Fold, command: ContainerCommand): readonly
     });
   }
   return drafts;
+}
+
+function textOf(settings: ContainerSettings): string {
+  return JSON.stringify(settings, Object.keys(settings).sort());
 }
 
 function withoutNulls(settings: ContainerCommand['settings']): ContainerSettings {
