@@ -9,11 +9,11 @@
  *
  * The router's part is in agent/router/ports/open/.
  */
+import { ANY_PORT } from '../ledger/groups/group-types.ts';
 import type { Protocol } from '../ledger/published-ports/published-types.ts';
 import type { PortKey, ServiceKey } from './port-key.ts';
 import type { ServiceRoute } from './table.ts';
 
-export const ANY_PORT = 0;
 /** Within `SERVICE_NETWORK`. */
 export const NAME_SERVER = '246.0.0.53';
 /** The keys of the shared sockets in `PortReport.services`. */

@@ -4,7 +4,7 @@ import { SERVICE_NETWORK } from '../../../src/ledger/groups/groups-of.ts';
 import { reasonOf } from '../../lib/docker/engine.ts';
 import type { ExpectedRule } from './firewall-check/ruleset.ts';
 import { runHostScript, type HostHelper } from './host-script.ts';
-import { ANY_PORT } from '../../../src/routing/open-services.ts';
+import { ANY_PORT } from '../../../src/ledger/groups/group-types.ts';
 
 /**
  * Forwards the addresses of service names to the router, and rejects all else that is sent to them. The peer's chain is

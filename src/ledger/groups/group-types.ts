@@ -3,6 +3,8 @@ import type { Hlc } from '../hlc.ts';
 
 /** Limits a service's given ports, and separately those that its image exposes. */
 export const SERVICE_PORTS_MAX = 32;
+/** Stands for the unlisted ports of an open app's service. */
+export const ANY_PORT = 0;
 
 /** A process type that its group reaches by name. */
 export type NamedService = {

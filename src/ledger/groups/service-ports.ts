@@ -2,7 +2,7 @@ import type { ProcessType } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import { slugFor } from '../releases/type-images.ts';
 import { listens } from '../apps/generation.ts';
-import { ANY_PORT } from '../../routing/open-services.ts';
+import { ANY_PORT } from './group-types.ts';
 
 const HTTP_PORT = 80;
 
