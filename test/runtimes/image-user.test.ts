@@ -14,6 +14,7 @@ import type { Sidecars } from '../../agent/runtimes/docker/networks/sidecars.ts'
 async function containerFor(Config: object | undefined, command = 'node server.js') {
   const asked: ContainerCreateOptions[] = [];
   const engine = {
+    info: async () => ({}),
     getImage: () => ({ inspect: async () => ({ Id: 'sha256:1', Config }) }),
     createContainer: async (options: ContainerCreateOptions) => {
       asked.push(options);
