@@ -42,6 +42,11 @@ test("the router answers a dyno's own service names, and passes others to the ho
   await expect(from(DYNO).resolveMx('mail.test')).rejects.toThrow('EREFUSED');
   await expect(from('127.0.0.3').resolve4('db')).rejects.toThrow('EREFUSED');
 
+  // Another number of processes makes a successor take over the sockets.
+  await router.handle[Symbol.asyncDispose]();
+  await router.reopen(2);
+  expect(await from(DYNO).resolve4('db')).toEqual([names.db]);
+
   const port = await eventually(() => report?.services?.[OPEN_SOCKETS.dnsOverTcp]);
   const socket = connect({ host, port, localAddress: DYNO });
   socket.write(dnsPacket.streamEncode({ type: 'query', questions: [{ type: 'A', name: 'db' }] }));
