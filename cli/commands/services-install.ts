@@ -50,7 +50,7 @@ export default defineCommand({
     screen.lines(['', ...entry.notes]);
     if (entry.private)
       screen.line(
-        `A new installation answers only at home. To admit everyone: kith routing:unset allow -a ${app}`,
+        `A new installation answers only at home. To open its public domains: kith routing:unset allow -a ${app}`,
       );
     if (entry.password !== null)
       screen.line(`To see the password: kith config:get ${entry.password} -a ${app}`);
