@@ -30,7 +30,12 @@ beforeAll(async () => {
     ...base,
     config: { ...base.config, Volumes: { '/www': {} } },
   });
-  const cinema = { image, ports: ['80'], volumes: [`${onAsh}:/www`, './key:/key:ro'] };
+  const cinema = {
+    image,
+    ports: ['80'],
+    stop_signal: 'SIGKILL',
+    volumes: [`${onAsh}:/www`, './key:/key:ro'],
+  };
   writeFiles(cwd, { 'compose.yaml': JSON.stringify({ services: { cinema } }), key: 'secret' });
   chmodSync(join(cwd, 'key'), 0o600);
 });
@@ -76,6 +81,6 @@ test('a mount that arrives later reaches the dyno, which stops without it', { ta
   await answers(ash, 'cinema', /^mounted$/);
   execFileSync('umount', [onBirch]);
   await expect
-    .poll(async () => JSON.stringify(await birch.dynos('cinema')), WAIT)
+    .poll(async () => JSON.stringify(await birch.tryKith(['ps', '-a', 'cinema'])), WAIT)
     .toContain('it is not mounted');
 });
