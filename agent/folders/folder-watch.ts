@@ -3,13 +3,13 @@
  *
  * 1. The ledger records the mount that held the folder when it was added (src/folders/sighting.ts).
  * 2. This watch compares that with the host every few seconds, and publishes the result as a fact. Placement starts dynos
- *    only where their folders are ready, and stops them where one is lost (src/folders/folder-state.ts).
+ *    only where their folders are ready, and stops them where one is lost (src/reports/folder-state.ts).
  * 3. The runtime checks again at each start. A running container keeps the mount that it got, so it is restarted when
  *    the host has another (agent/runtimes/docker/folder-mounts.ts).
  */
 import type { Logger } from 'pino';
 import { PlatformError } from '../../src/errors.ts';
-import { stateText, type FolderState } from '../../src/folders/folder-state.ts';
+import { stateText, type FolderState } from '../../src/reports/folder-state.ts';
 import { judgeSighting, type Found, type Sighting } from '../../src/folders/sighting.ts';
 import type { HostFolders } from '../../src/interfaces/host-folders.ts';
 import type { FolderPlace } from '../../src/ledger/folders/folder-types.ts';

@@ -1,5 +1,5 @@
 import type { Problem } from '../examination.ts';
-import { stateOn, stateText } from '../folders/folder-state.ts';
+import { stateOn, stateText } from '../reports/folder-state.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import { privilegesOf } from '../ledger/containers/privileges.ts';
 import type { View } from '../ledger/view.ts';
@@ -12,7 +12,7 @@ export type FolderResource = {
     readonly path: string;
     readonly mount_point: string;
     readonly file_system: string;
-    /** `ready`, or why dynos cannot use it there; see `src/folders/folder-state.ts`. */
+    /** `ready`, or why dynos cannot use it there; see `src/reports/folder-state.ts`. */
     readonly state: string;
   }[];
   /** The apps that mount it. */

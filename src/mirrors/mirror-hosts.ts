@@ -8,7 +8,7 @@ import type { App } from '../ledger/apps/app-types.ts';
 import { quantityOf } from '../ledger/apps/placement-rules.ts';
 import { FORMAT_WITH_MIRRORS } from '../ledger/format.ts';
 import { slugFor } from '../ledger/releases/type-images.ts';
-import { folderObstacle } from '../folders/folder-state.ts';
+import { folderObstacle } from '../reports/folder-state.ts';
 import type { View } from '../ledger/view.ts';
 import { failsOver, writerOf } from '../ledger/volumes/holders.ts';
 import { sharesFrom, usersOf } from '../ledger/volumes/shares.ts';

@@ -3,7 +3,7 @@ import { runsStack } from '../stacks.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { unmetNeed } from './host-needs.ts';
 import { neededMiB, roomMiB } from './room.ts';
-import { folderObstacle, hasLostFolder } from '../folders/folder-state.ts';
+import { folderObstacle, hasLostFolder } from '../reports/folder-state.ts';
 import { volumeCommand } from './slot-volumes.ts';
 import type { PlacementPeer, SlotPin, SlotVolume, WantedSlot } from './types.ts';
 import { boundTo } from './wanted.ts';

@@ -1,6 +1,6 @@
 import type { PeerFacts } from '../facts.ts';
 import type { ContainerRules } from '../ledger/containers/container-of.ts';
-import { folderObstacle } from '../folders/folder-state.ts';
+import { folderObstacle } from '../reports/folder-state.ts';
 import { privilegesOf } from '../ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../ledger/format.ts';
 import { lacksLender } from './shared-networks.ts';

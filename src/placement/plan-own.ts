@@ -4,7 +4,7 @@ import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { isClaim, isLeaving, isWilling } from './cluster-snapshot.ts';
 import { settleDuplicate } from './duplicates.ts';
 import { misfitOf, stoppedVolume } from './eligible.ts';
-import { hasLostFolder } from '../folders/folder-state.ts';
+import { hasLostFolder } from '../reports/folder-state.ts';
 import type { Context } from './plan-context.ts';
 import { ROLLING_MAX, isRolling, renewSlot, renewStopFirst } from './renew.ts';
 import type { PlacementAction, PlacementInput, WantedSlot } from './types.ts';

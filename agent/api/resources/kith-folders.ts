@@ -5,7 +5,7 @@ import { folderResource, type FolderResource } from '../../../src/api/folder.ts'
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { mustFindPeer, peerResources } from '../../../src/api/peer.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { emptyWarnings, mustAllHave, onlyHosts, type HostCheck } from '../../../src/folders/choose-hosts.ts';
+import { emptyWarnings, mustAllHave, onlyHosts, type HostCheck } from '../../../src/api/folder-hosts.ts';
 import { mustFindFolder } from '../../../src/folders/mount-rules.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { FolderCheck } from '../../../src/interfaces/host-folders.ts';

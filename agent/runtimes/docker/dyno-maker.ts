@@ -136,9 +136,11 @@ export class DynoMaker {
     await using content = new ImageFiles(parts, image);
     const user = await imageUserOf(settings, defaults, content);
     for (const volume of volumes) await this.#volumes.prepare(volume, content, user);
-    // The user that replaces root must be able to read what root could.
+    // The user that replaces root must be able to read what root could. Older apps, which have a size, keep their owners.
     const files = settings.files.map((file) =>
-      user.isRootDenied && (file.mode & 0o004) === 0 ? { ...file, uid: user.uid } : file,
+      user.isRootDenied && settings.isSized === false && (file.mode & 0o004) === 0
+        ? { ...file, uid: user.uid }
+        : file,
     );
     return { settings, defaults, user, files: await parts.files.writeMounted(dyno, files) };
   }
