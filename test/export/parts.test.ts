@@ -46,6 +46,7 @@ test('lists published ports as Compose writes them, and gives their process its 
     ports: [],
     domains: [],
     jobs: [],
+    containers: [],
     otherAddons: [],
     skippedVolumes: [],
   };
