@@ -120,7 +120,7 @@ async function recover(survivor: LabHost, program: Program): Promise<void> {
     if (peer.id !== survivor.peer)
       await until(
         'the recovery',
-        () => survivor.kith('volumes:recover', name, '-a', app, '--confirm', app),
+        () => survivor.kith('volumes:recover', name, '-a', app, '--confirm', name),
         2_000,
       );
 }
