@@ -2,7 +2,7 @@
  * An automatic update is on trial until it has served. Each state is an `image.trial` op, so any peer can continue.
  *
  * 1. `watching`: `agent/images/prepare-app.ts` records the current release and the backups, before the new release.
- * 2. `kept`: the host of a dyno saw it serve (`agent/images/record-served.ts`). This is final.
+ * 2. `kept`: the host of a dyno saw it serve, or cannot rule that out (`agent/images/record-served.ts`). This is final.
  * 3. `restoring`: all new dynos have failed (`src/peer/judge-update.ts`). Placement stops the app, so a restore that
  *    is repeated loses nothing. Each finished volume leaves the list.
  * 4. `undone`: written together with the rollback. It causes the notification, and `tagStatus` holds the image back.

@@ -8,6 +8,8 @@ import type { App } from '../ledger/apps/app-types.ts';
 import { listens } from '../ledger/apps/generation.ts';
 import { shortBackupId } from '../ledger/backups/describe-backup.ts';
 import { storedBackups, type StoredBackup } from '../ledger/backups/stored-backups.ts';
+import { networkModeOf } from '../ledger/containers/network-mode.ts';
+import { privilegesOf } from '../ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../ledger/format.ts';
 import { checksOf } from '../ledger/health-checks/checks-of.ts';
 import { isOnTrial, releaseOfTrial } from '../ledger/images/image-trial.ts';
@@ -37,13 +39,21 @@ export function hasServed(app: App, host: PeerStatus, wallMs: number): boolean {
   const release = releaseOfTrial(app);
   return runningDynos(app, [host]).some((dyno) => {
     const type = dyno.type as ProcessType;
-    if (dyno.release !== release?.id || dyno.state !== 'up' || type === RELEASE_TYPE) return false;
-    return (
-      listens(app, type) ||
-      checksOf(app, release.slug, type).checks.length > 0 ||
-      wallMs - dyno.since >= STEADY_MS
-    );
+    if (dyno.release !== release?.id || type === RELEASE_TYPE) return false;
+    // After the clock was set back, the age is unknown.
+    const hasStayed = wallMs < dyno.since || wallMs - dyno.since >= STEADY_MS;
+    if (dyno.state !== 'up') return hasStayed && dyno.checkProblem != null && bypassesRouter(app, type);
+    return hasStayed || listens(app, type) || checksOf(app, release.slug, type).checks.length > 0;
   });
+}
+
+/** Such a dyno takes clients, or empties an inbox, even while its health check fails. */
+function bypassesRouter(app: App, type: ProcessType): boolean {
+  const container = app.containers.get(type);
+  return (
+    ['host', 'sidecar'].includes(networkModeOf(container).tag) ||
+    privilegesOf(container, 'folder').some(({ readonly }) => !readonly)
+  );
 }
 
 /** The next state of an update that has not served, or null to keep watching. */

@@ -3,9 +3,10 @@ import { rmSync, statSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { zstdCompressSync } from 'node:zlib';
-import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { updateImage } from '../../agent/images/follow-tag.ts';
 import { AgentImages } from '../../agent/images/images.ts';
+import { recordServed } from '../../agent/images/record-served.ts';
 import { saveTrial, undoFailedUpdate } from '../../agent/images/undo-update.ts';
 import { mustFindApp } from '../../src/api/app.ts';
 import { dynoProblems } from '../../src/api/doctor-dynos.ts';
@@ -254,7 +255,7 @@ test('never undoes an update that has served', async () => {
   const verdict = await failingUpdate();
   const worker = hostWith({ phase: 'up', type: 'worker' });
   expect(hasServed(app(), hostWith({ phase: 'up' }), 0)).toBe(true);
-  expect([1_000, 10_000].map((wallMs) => hasServed(app(), worker, wallMs))).toEqual([false, true]);
+  expect([-1, 1_000, 10_000].map((wallMs) => hasServed(app(), worker, wallMs))).toEqual([true, false, true]);
   await saveTrial(api.localPeer, app().id, { ...verdict, state: 'kept' });
   await saveTrial(api.localPeer, app().id, verdict);
   expect([running(), judge()]).toEqual(['["two"]', null]);
@@ -312,4 +313,32 @@ test('restores mounted volumes while the app is stopped, and continues after an 
   await work(NEVER);
   expect([new Set(restored), restored.length]).toEqual([new Set(mounted), 3]);
   expect([running(), wantedSlots(api.localPeer.view()).length]).toEqual(['["one"]', 1]);
+});
+
+test('a dyno that clients reach directly has served, although its check fails', async () => {
+  await failingUpdate();
+  const plain = hostWith({ phase: 'starting', dyno: 'new' });
+  const host = { ...plain, facts: { ...plain.facts, checkProblems: { new: 'no curl' } } } as PeerStatus;
+  expect(hasServed(app(), host, 10_000)).toBe(false);
+  await api.call('PATCH', '/kith/apps/wiki/containers/web', { privileges: [{ kind: 'host_network' }] });
+  expect(hasServed(app(), host, 10_000)).toBe(true);
+});
+
+test.each(['restart', 'release'])("a volume's host keeps an update after a %s", async (event) => {
+  const closing = new AbortController();
+  onTestFinished(() => closing.abort());
+  const writes: Promise<unknown>[] = [];
+  const tasks = { run: (_: string, write: () => Promise<unknown>) => void writes.push(write()) };
+  const start = (): (() => void) => recordServed({ ...api, tasks, closing: closing.signal });
+  addBackedUpVolume('data', '/app/a');
+  await deploy({ back_up_first: true });
+  const look = start();
+  look();
+  await failingUpdate();
+  look();
+  expect(writes).toEqual([]);
+  if (event === 'release') await api.call('PATCH', '/apps/wiki/config-vars', { FIX: '1' });
+  (event === 'restart' ? start() : look)();
+  await Promise.all(writes);
+  expect(app().imageTrial?.state).toBe('kept');
 });

@@ -5,7 +5,7 @@ import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { rollback } from '../releases/decide-release.ts';
-import { isOnTrial, isRestoring, releaseOfTrial } from './image-trial.ts';
+import { isOnTrial, isRestoring, isUndecided, releaseOfTrial } from './image-trial.ts';
 import type { ImageTrial } from './image-types.ts';
 import { registryKey } from './registries.ts';
 
@@ -40,5 +40,6 @@ export function setTrial(
 
 function mayBecome(app: App, { state, from, request }: ImageTrial): boolean {
   if (state === 'watching') return app.current === from && !isRestoring(app);
-  return app.imageTrial?.request === request && (isOnTrial(app) || (isRestoring(app) && state !== 'kept'));
+  if (app.imageTrial?.request !== request) return false;
+  return state === 'kept' ? isUndecided(app) : isOnTrial(app) || isRestoring(app);
 }

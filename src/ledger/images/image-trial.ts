@@ -26,6 +26,11 @@ export function isOnTrial(app: App): boolean {
   return !app.destroyed && app.imageTrial?.state === 'watching' && releaseOfTrial(app) !== null;
 }
 
+/** Unlike `isOnTrial`, this stays true after a later release, until the trial has an outcome. */
+export function isUndecided({ destroyed, imageTrial, current }: App): boolean {
+  return !destroyed && imageTrial?.state === 'watching' && current !== imageTrial.from;
+}
+
 /** No dyno may run then: the new image would change restored files again, and the old one may not read the others. */
 export function isRestoring({ destroyed, imageTrial }: App): boolean {
   return !destroyed && imageTrial?.state === 'restoring';
