@@ -16,6 +16,11 @@ import { EngineStage } from './engine-stage.ts';
 const VPN = `trap 'busybox tunctl -d tun0' USR1; trap 'echo stopping; exit' TERM; sleep 1; busybox tunctl -t tun0
 for step in 'addr add 10.8.0.2/24' 'link set up' 'route add 0.0.0.0/1' 'route add 128.0.0.0/1'; do busybox ip $step dev tun0; done
 while :; do sleep 0.1; done`;
+/** Routes by a rule. On USR1 it removes that and its tunnel, as before a new connection. */
+const RULED_VPN = `trap 'busybox ip rule del table 100; busybox tunctl -d tun0' USR1; busybox tunctl -t tun0
+for step in 'addr add 10.8.0.2/24' 'link set up' 'route add default table 100'; do busybox ip $step dev tun0; done
+busybox ip rule add table 100; echo ready; while :; do sleep 0.1; done`;
+const NET_ADMIN = { privileges: [{ kind: 'capability', name: 'NET_ADMIN' }] } as const;
 /** Sends no packet. */
 const SHOW_ROUTE = 'while :; do busybox ip route get 203.0.113.9; sleep 0.01; done';
 const SIDECAR = { privileges: [{ kind: 'network_of', app: 'vpn', type: 'worker' }] } as const;
@@ -50,11 +55,7 @@ async function linesOf(dyno: DynoId): Promise<readonly string[]> {
 }
 
 async function startPair(): Promise<{ vpn: DynoId; sidecar: DynoId }> {
-  const vpn = await start(
-    VPN,
-    { privileges: [{ kind: 'capability', name: 'NET_ADMIN' }] },
-    { isLender: true },
-  );
+  const vpn = await start(VPN, NET_ADMIN, { isLender: true });
   const sidecar = await start(SHOW_ROUTE, SIDECAR, { lender: { dyno: vpn, isChecked: false } });
   await stage.events.line(sidecar, /tun0/);
   return { vpn, sidecar };
@@ -83,6 +84,17 @@ test('a sidecar has no direct route before its tunnel exists, or after it is los
   await expect(start('true', SIDECAR, { lender: { dyno: vpn, isChecked: true } })).rejects.toThrow(
     'is not up',
   );
+});
+
+test('a sidecar has no direct route while a VPN with its own routing table reconnects', async () => {
+  const vpn = await start(RULED_VPN, NET_ADMIN, { isLender: true });
+  await stage.events.line(vpn, /ready/);
+  const script = `while route=$(busybox ip route get 203.0.113.9 2>&1); echo "$route" | grep tun0; do sleep 0.1; done; echo $route`;
+  const sidecar = await start(script, SIDECAR, { lender: { dyno: vpn, isChecked: true } });
+  await stage.events.line(sidecar, /tun0/);
+  const id = await stage.engine.docker('ps', '-qf', `label=kith.dyno=${vpn}`);
+  await stage.engine.docker('kill', '-s', 'USR1', id.trim());
+  expect((await linesOf(sidecar)).at(-1)).toContain('unreachable');
 });
 
 test('a sidecar stops before its VPN gets a signal', async () => {
