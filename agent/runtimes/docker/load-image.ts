@@ -60,29 +60,39 @@ async function send(
         if (stream.startsWith('Error unpacking')) throw new Error(stream.trim());
       }),
     );
-    if (how.layout === 'oci') await mustBeListed(engine, tag);
+    if (how.layout === 'oci') await mustBeComplete(engine, tag);
   } catch (error) {
     await within(STALL_MS, 'a request to remove an image', unlessGone(engine.getImage(tag).remove()));
     throw error;
   }
 }
 
-/** If the containerd store has a layer only in compressed form, Engine 26 hides the image. It would never be collected. */
-async function mustBeListed(engine: Engine, tag: string): Promise<void> {
+/**
+ * After `docker pull`, the containerd store has a layer only in compressed form. Engine 26 then hides the image, so it
+ * would never be collected. Engines 28 and 29.0 list it, but describe it without layers, command, user or ports.
+ */
+async function mustBeComplete(engine: Engine, tag: string): Promise<void> {
   const listing = engine.listImages({ filters: { reference: [tag] } });
-  if ((await within(STALL_MS, 'a request to list images', listing)).length === 0)
-    throw new Error('the image is incomplete');
+  const isListed = (await within(STALL_MS, 'a request to list images', listing)).length > 0;
+  if (!isListed || (await layersOf(engine, tag)).length === 0) throw new Error('the image is incomplete');
+}
+
+/** Empty if the image is gone or damaged. It may belong to someone else, and must not block a load. */
+async function layersOf(engine: Engine, image: string): Promise<readonly string[]> {
+  const asking = engine
+    .getImage(image)
+    .inspect()
+    .catch(() => null);
+  return (await within(STALL_MS, 'a request to inspect an image', asking))?.RootFS.Layers ?? [];
 }
 
 /** How many layers from the bottom the Engine has already unpacked. */
 async function heldLayers(engine: Engine, diffs: readonly string[]): Promise<number> {
   let held = 0;
-  const compare = async (id: string): Promise<void> => {
-    const theirs = (await engine.getImage(id).inspect()).RootFS.Layers ?? [];
+  for (const { Id } of await within(STALL_MS, 'a request to list images', engine.listImages())) {
+    const theirs = await layersOf(engine, Id);
     const differing = diffs.findIndex((diff, at) => diff !== theirs[at]);
     held = Math.max(held, differing === -1 ? diffs.length : differing);
-  };
-  for (const { Id } of await within(STALL_MS, 'a request to list images', engine.listImages()))
-    await within(STALL_MS, 'a request to inspect an image', unlessGone(compare(Id)));
+  }
   return held;
 }
