@@ -4,6 +4,8 @@ import type { ContainerSettings } from '../../../../src/ledger/containers/contai
 import { LABEL } from '../labels.ts';
 
 const FILE = '/etc/hostname';
+/** The kernel's limit. A name of this length has no room for the NUL. */
+const CHARS_MAX = 64;
 
 /**
  * A container takes its hostname from its network holder. The Engine's DNS would answer that name for the dynos of all
@@ -22,7 +24,7 @@ export function namedHolder(
       : [`${hostname}.${domainname}`, hostname];
   return {
     ...inDomain,
-    Hostname: `${hostname}\0`,
+    Hostname: `${hostname}\0`.slice(0, CHARS_MAX),
     Env: [`HOSTNAME=${hostname}`],
     Labels: { ...holder.Labels, [LABEL.ownNames]: [...new Set(names)].join(' ') },
   };
