@@ -9,7 +9,7 @@ import type { UsageWatch } from './usage-watch.ts';
 
 const LOOK_EVERY_MS = 2_000;
 const AVAILABLE_MIB_MIN = 64;
-/** One low reading may pass by itself, for example while ZFS shrinks its cache. */
+/** One low reading may pass by itself. */
 const LOW_LOOKS = 2;
 /** Lets the memory of a killed dyno come back, and spares the runtime if there is no dyno to kill. */
 const PAUSE_LOOKS = 4;

@@ -1,8 +1,10 @@
+import { mkdir, writeFile } from 'node:fs/promises';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { availableMiB, hostMiB } from '../../agent/lib/processes/host-memory.ts';
 import { MemoryGuard } from '../../agent/peer/memory-guard.ts';
 import type { AppId, DynoId } from '../../src/ids.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
 
 /** Returns the dynos that are killed, given the use and reservation of each and the free memory at each look. */
 async function killed(dynos: Record<string, [number, number]>, readings: number[]): Promise<string[]> {
@@ -35,6 +37,14 @@ test('kills only the dyno that is furthest above its reservation', async () => {
 test('kills nothing after a short dip, or if no dyno is the cause', async () => {
   expect(await killed({ large: [900, 0] }, [9, 500, 9, 500])).toEqual([]);
   expect(await killed({ idle: [50, 0] }, [9, 9, 9])).toEqual([]);
+});
+
+test('counts the cache that ZFS can give back', async () => {
+  await using proc = await tempDir('kith-proc-');
+  await mkdir(`${proc.path}/spl/kstat/zfs`, { recursive: true });
+  await writeFile(`${proc.path}/meminfo`, 'MemAvailable:  10240 kB\nSwapFree:  0 kB\n');
+  await writeFile(`${proc.path}/spl/kstat/zfs/arcstats`, `c_min  4  ${2 ** 30}\nsize  4  ${2 ** 31}\n`);
+  expect(availableMiB(proc.path)).toBe(1_034);
 });
 
 test("reads the host's available memory", () => {
