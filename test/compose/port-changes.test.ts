@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { RunReport } from '../../cli/lib/compose/report.ts';
+import { PlatformError } from '../../src/errors.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import { tokenFor } from '../api/callers.ts';
 import { startApi, type Harness } from '../api/harness.ts';
@@ -61,4 +62,23 @@ test("follows a port's reach, and keeps the rules that the user has changed", as
   expect(await stepsFor('127.0.0.1:80:80')).toEqual([]);
   await up('80:80');
   expect(await read('routing')).toHaveProperty('rules', { allow: 'home', idle: '1d' });
+});
+
+test('takes back what an interrupted run has opened', async () => {
+  const { localPeer } = api;
+  await up('127.0.0.1:80:80');
+  let isCut = false;
+  localPeer.command = async (command, by) => {
+    if (isCut) throw new PlatformError('invalid_params', 'Interrupted');
+    isCut = command.type === 'container.update';
+    return localPeer.write(command, by);
+  };
+  const cut = await up('80:80, 222:22], cap_add: [SYS_ADMIN', '-p shop --allow all');
+  expect(cut.stderr).toContain('Interrupted');
+  localPeer.command = async (command, by) => localPeer.write(command, by);
+  await up('127.0.0.1:80:80');
+  expect.soft(await read('published-ports')).toEqual([]);
+  expect.soft(await read('containers/web')).not.toHaveProperty('privileges.0');
+  expect.soft(await read('routing')).toHaveProperty('rules.allow');
+  expect(await stepsFor('127.0.0.1:80:80')).toEqual([]);
 });

@@ -15,6 +15,7 @@ import { editionOf, privilegeChanges, sidecarChanges } from './privilege-changes
 import { nameChanges } from './name-changes.ts';
 import { createOwnApp, findOwnApp, projectApps } from './project-apps.ts';
 import { mustOwnProject } from './project-owner.ts';
+import { withGrantsRecorded } from './record-grants.ts';
 import { newArgChanges, oldArgChanges, withSealedWords } from './sealed-changes.ts';
 import { checkChanges, configChanges, containerChanges } from './setting-changes.ts';
 import { planStorage } from './storage.ts';
@@ -140,10 +141,12 @@ async function compareService(
   const late = [
     ...changeIf(mustStop, 'stop its dynos', () => stopApp(context, service.app)),
     ...(await formerTypeChanges(comparison)),
-    ...ports.late,
-    ...unpinChanges(comparison),
-    ...volumes,
-    ...privileges,
+    ...withGrantsRecorded(comparison, [
+      ...ports.late,
+      ...unpinChanges(comparison),
+      ...volumes,
+      ...privileges,
+    ]),
     ...newArgChanges(comparison),
     ...(await containerChanges(comparison)),
     ...(await checkChanges(comparison)),

@@ -53,6 +53,8 @@ const marker = z.object({
   images: names,
   published: z.array(z.string()).optional(),
   rules: z.record(z.string(), z.string()).optional(),
+  /** Keys of `rules` that an unfinished run may have changed. */
+  changingRules: z.array(z.string()).optional(),
   check: z.string().nullable().default(null),
   pinned: z.boolean().default(false),
   /** Changes with the container and its mounts, so that such a change has a release to wait for. */

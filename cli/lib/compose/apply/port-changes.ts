@@ -43,7 +43,9 @@ export async function portChanges(comparison: Comparison, isLegacy: boolean): Pr
 /** Only what has changed in the file, so that the user's own choice of networks or timeouts stays. */
 async function changedRules(comparison: Comparison): Promise<Readonly<Record<string, string | null>>> {
   const [before, wanted] = [comparison.marker.rules ?? {}, comparison.service.rules];
-  const keys = Object.keys({ ...before, ...wanted }).filter((key) => before[key] !== wanted[key]);
+  const keys = Object.keys({ ...before, ...wanted }).filter(
+    (key) => before[key] !== wanted[key] || comparison.marker.changingRules?.includes(key) === true,
+  );
   if (keys.length === 0) return {};
   const live = (await readLive<RoutingResource>(comparison, '/routing'))?.rules ?? {};
   const isDue = (key: string): boolean =>

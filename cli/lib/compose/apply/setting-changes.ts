@@ -85,7 +85,7 @@ export function configChanges(
     ),
     ...args.filter(([key, value]) => config[key] !== value),
   ]);
-  const next = withConsent({ ...nextMarker(comparison), ...found }, comparison);
+  const { changingRules: _, ...next } = withConsent({ ...nextMarker(comparison), ...found }, comparison);
   const text = describePatch(patch);
   return changeIf(
     text !== '' || COPYING_VAR in config || !isDeepStrictEqual(next, marker),
