@@ -21,10 +21,10 @@ related fstab 2 /etc/fstab
 related mount 5 /proc/self/mountinfo
 `;
 
-/** A look whose process cannot be killed keeps its pipe open, and so does not end. */
+/** A look whose process cannot be killed keeps its pipe open as descriptor 3, and so does not end. */
 const LOOP = String.raw`
 while IFS=: read -r id depth path; do
-  timeout -s KILL ${LOOK_SECONDS_MAX} sh -c "$1" sh "$depth" "$path" </dev/null 2>/dev/null | {
+  timeout -s KILL ${LOOK_SECONDS_MAX} sh -c "$1" sh "$depth" "$path" </dev/null 2>/dev/null 3>&1 | {
     while IFS= read -r line; do printf '%s %s\n' "$id" "$line"; done
     echo "$id end"
   } &

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { mountOf, parseMounts } from '../../src/folders/mount-table.ts';
 import type { LineHelper } from '../lib/docker/line-helper.ts';
 import { LOOK_SECONDS_MAX } from './look-script.ts';
 
@@ -14,7 +16,7 @@ type Look = PromiseWithResolvers<Lines> & { readonly id: string; readonly lines:
 export class Looker implements Disposable {
   readonly #start: () => Promise<LineHelper>;
   readonly #waitMs: number;
-  /** By request. */
+  /** By request and device. */
   readonly #looks = new Map<string, Look>();
   #helper: Promise<LineHelper> | null = null;
   #count = 0;
@@ -30,11 +32,12 @@ export class Looker implements Disposable {
     if (this.#isClosed) throw new Error('the agent is stopping');
     const { input } = await (this.#helper ??= this.#open());
     const request = `${depth}:${path}/`;
-    const running = this.#looks.get(request);
+    const key = `${request} ${deviceOf(path)}`;
+    const running = this.#looks.get(key);
     if (running !== undefined) return await running.promise;
     this.#count += 1;
     const look: Look = { ...Promise.withResolvers<Lines>(), id: String(this.#count), lines: [] };
-    this.#looks.set(request, look);
+    this.#looks.set(key, look);
     input.write(`${look.id}:${request}\n`);
     // After the agent itself was paused, an answer may be waiting to be read.
     const timer = setTimeout(() => setImmediate(() => look.resolve([])), this.#waitMs).unref();
@@ -60,11 +63,16 @@ export class Looker implements Disposable {
   async #read({ lines }: LineHelper): Promise<void> {
     for await (const line of lines) {
       const [id, text = ''] = line.split(/ (.*)/s);
-      const [request = '', look] = this.#looks.entries().find(([, each]) => each.id === id) ?? [];
+      const [key = '', look] = this.#looks.entries().find(([, each]) => each.id === id) ?? [];
       look?.lines.push(text);
       if (text !== 'end') continue;
       look?.resolve(look.lines);
-      this.#looks.delete(request);
+      this.#looks.delete(key);
     }
   }
+}
+
+/** A look into a stuck FUSE program outlasts `umount -l`, so a new mount needs a new look. */
+function deviceOf(path: string): string {
+  return mountOf(parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')), path)?.device ?? '';
 }

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, symlinkSync, writeFileSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { lookInContainer, lookInProcess } from '../../agent/folders/look-helper.ts';
 import { Looker } from '../../agent/folders/looker.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
@@ -42,10 +42,10 @@ test('a mount that never answers costs one look, and blocks nothing else', { tag
   mkdirSync(dead);
   // Without a program that serves it, a FUSE mount hangs as that of a dead NFS server does.
   const device = openSync('/dev/fuse', 'r+');
+  onTestFinished(() => closeSync(device));
   const options = 'fd=0,rootmode=40000,user_id=0,group_id=0';
   execFileSync('mount', ['-ic', '-t', 'fuse', '-o', options, 'dead', dead], { stdio: [device] });
   undo.defer(() => execFileSync('umount', ['-lc', dead]));
-  undo.defer(() => closeSync(device));
   const helper = await lookInProcess();
   const write = vi.spyOn(helper.input, 'write');
   using looker = new Looker(async () => helper, 300);
@@ -54,5 +54,5 @@ test('a mount that never answers costs one look, and blocks nothing else', { tag
   await stat(dir.path);
   await expect.poll(() => looker.look(dir.path, 'stat'), { timeout: 30_000 }).toContain(`real ${dir.path}`);
   undo.dispose();
-  await expect.poll(() => looker.look(dead, 'stat'), { timeout: 30_000 }).toContain(`real ${dead}`);
+  await expect.poll(() => looker.look(dead, 'stat'), { timeout: 20_000 }).toContain(`real ${dead}`);
 });
