@@ -1,6 +1,7 @@
 import type { ContainerResource } from '../../src/api/container.ts';
 import { SETTINGS } from '../lib/containers.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { withAppNames } from '../lib/network-setting.ts';
 import { showPrivilege } from '../lib/privilege-settings.ts';
 
 export default defineCommand({
@@ -14,7 +15,13 @@ export default defineCommand({
     if (screen.isJson) return screen.json(containers);
     if (containers.length === 0)
       return screen.line(`No container settings on ${screen.app(await context.app())}`);
-    screen.table(['TYPE', 'SETTING', 'VALUE'], containers.flatMap(rowsOf));
+    const named = await Promise.all(
+      containers.map(async (each) => ({
+        ...each,
+        privileges: await withAppNames(api, each.privileges ?? []),
+      })),
+    );
+    screen.table(['TYPE', 'SETTING', 'VALUE'], named.flatMap(rowsOf));
   },
 });
 

@@ -51,7 +51,9 @@ export default defineCommand({
     const before = await api.get<ServiceNamesResource>(path);
     const group = flags.group ?? before.group;
     if (group === null)
-      throw new CliError(`${before.app.name} is not in a group`, { hint: 'Choose one with --group' });
+      throw new CliError(`${before.app.name} is not in a group`, {
+        hint: `Choose one with --group. For a group of its own, add --group ${before.app.name}`,
+      });
     const formation = await api.get<readonly FormationResource[]>(await context.appPath('/formation'));
     const types = formation.map((each) => each.type);
     const type = flags.type ?? (types.length === 1 ? types[0] : undefined) ?? 'web';

@@ -6,7 +6,7 @@ import type { Privilege } from '../../src/ledger/containers/privileges.ts';
 import type { Client } from './api/client.ts';
 import { UsageError } from './line/cli-error.ts';
 import type { Screen } from './print/screen.ts';
-import { namesPrivilege, parsePrivileges, PRIVILEGE_SETTINGS, showPrivilege } from './privilege-settings.ts';
+import { findPrivileges, parsePrivileges, PRIVILEGE_SETTINGS, showPrivilege } from './privilege-settings.ts';
 
 type Setting = Exclude<keyof ContainerChange, 'files' | 'privileges'>;
 type Tools = { readonly api: Client; readonly screen: Screen };
@@ -58,12 +58,8 @@ export async function revoking(
 ): Promise<ContainerChange> {
   if (pairs.length === 0) return {};
   const { privileges = [] } = await api.get<ContainerResource>(path);
-  const unknown = pairs.find(
-    (pair) => pair.includes('=') && !privileges.some((each) => namesPrivilege(pair, each)),
-  );
-  if (unknown !== undefined)
-    throw new UsageError(`"${unknown}" is not set`, 'Use a value that `kith containers -a APP` shows');
-  return { privileges: privileges.filter((each) => !pairs.some((pair) => namesPrivilege(pair, each))) };
+  const named = (await Promise.all(pairs.map((pair) => findPrivileges(api, pair, privileges)))).flat();
+  return { privileges: privileges.filter((each) => !named.includes(each)) };
 }
 
 export function mustBeSetting(name: string): Setting {

@@ -2,7 +2,7 @@ import type { AppResource } from '../../src/api/app.ts';
 import type { FormationResource } from '../../src/api/formation.ts';
 import type { Privilege } from '../../src/ledger/containers/privileges.ts';
 import type { Client } from './api/client.ts';
-import { UsageError } from './line/cli-error.ts';
+import { ApiError, UsageError } from './line/cli-error.ts';
 
 /** Parses `host`, `APP` or `APP:TYPE`. */
 export async function parseNetwork(text: string, api: Client): Promise<Privilege> {
@@ -23,6 +23,20 @@ export async function parseNetwork(text: string, api: Client): Promise<Privilege
     return { kind: 'network_of', app: id, type };
   throw new UsageError(
     `Expected a process type of "${name}", such as ${name}:${types[0] ?? 'worker'}, got "${text}"`,
+  );
+}
+
+/** For display. An app that is destroyed, or hidden from the user, keeps its id. */
+export async function withAppNames(api: Client, privileges: readonly Privilege[]): Promise<Privilege[]> {
+  return Promise.all(
+    privileges.map(async (each) => {
+      if (each.kind !== 'network_of') return each;
+      const app = await api.get<AppResource>(`/apps/${each.app}`).catch((error: unknown) => {
+        if (error instanceof ApiError && [403, 404].includes(error.status)) return null;
+        throw error;
+      });
+      return { ...each, app: app?.name ?? each.app };
+    }),
   );
 }
 

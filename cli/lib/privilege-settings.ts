@@ -107,11 +107,24 @@ export function isPrivilegePair(pair: string): boolean {
   return splitPair(pair).setting !== undefined;
 }
 
-/** Without a value, the pair names every privilege of its setting. */
-export function namesPrivilege(pair: string, privilege: Privilege): boolean {
+/**
+ * The privileges that a pair names, in any spelling that sets them. Without a value, it names all of its setting.
+ * @throws UsageError if it has a value that is not set
+ */
+export async function findPrivileges(
+  api: Client,
+  pair: string,
+  among: readonly Privilege[],
+): Promise<Privilege[]> {
   const { setting, text } = splitPair(pair);
-  const shown = setting?.show(privilege) ?? null;
-  return shown !== null && (text ?? shown) === shown;
+  if (setting === undefined) return [];
+  const own = among.filter((each) => setting.show(each) !== null);
+  if (text === undefined) return own;
+  // The id of a destroyed VPN app cannot be parsed.
+  const shown = own.map(setting.show).includes(text) ? text : setting.show(await setting.parse(text, api));
+  const found = own.filter((each) => setting.show(each) === shown);
+  if (found.length > 0) return found;
+  throw new UsageError(`"${pair}" is not set`, 'Use a value that `kith containers -a APP` shows');
 }
 
 /** @throws CliError if an agent would ignore the privileges */

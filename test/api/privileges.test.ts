@@ -150,3 +150,15 @@ test('commands add, replace, list and remove privileges, and reject invalid ones
     ['volume', '/:/host:ro'],
   ]);
 });
+
+test('shows a VPN by its name, and removes a privilege in the spelling that set it', async () => {
+  await using stage = await setUp();
+  const env = { KITH_HOST: stage.api.url, KITH_TOKEN: tokenFor(stage.api, 'ann@example.com') };
+  const kith = (line: string) => runKith([...line.split(' '), '-a', 'torrents'], { env });
+  await stage.api.call('POST', '/apps', { name: 'torrents' });
+  const settings = 'web network=blog:web cap_add=sys_nice volume=/proc/:/host:rw';
+  await kith(`containers:set ${settings}`);
+  expect((await kith('containers')).stdout).toContain('blog:web');
+  await kith(`containers:unset ${settings}`);
+  expect((await kith('containers')).stdout).toContain('No container settings');
+});

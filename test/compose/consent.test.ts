@@ -54,7 +54,9 @@ async function up(keys: string, { answer, flags = [], role = 'admin' }: Run = {}
 }
 
 test('asks once, and again only for more', async () => {
-  expect(await up(NET, { answer: 'y' })).toMatchObject({ asked: true, has: ['capability'] });
+  const first = await up(NET, { answer: 'y' });
+  expect(first).toMatchObject({ asked: true, has: ['capability'] });
+  expect(first.said).toMatch(/NET_RAW.*MKNOD/s);
   expect(await up(NET, { answer: 'n' })).toMatchObject({ asked: false, has: ['capability'] });
   const more = await up(MORE, { answer: '' });
   expect(more).toMatchObject({ asked: true, has: ['capability'] });
@@ -62,6 +64,11 @@ test('asks once, and again only for more', async () => {
   expect(more.said).not.toContain('NET_ADMIN');
   expect(await up(MORE, { answer: 'y' })).toMatchObject({ asked: false, has: ['capability'] });
   expect((await up(MORE, { flags: ['--allow', 'ports,privileges'] })).has).toHaveLength(2);
+});
+
+test.each(['\u0003', '\u0004'])('the key %j cancels the run', async (answer) => {
+  expect((await up(NET, { answer })).said).toMatch(/Cancelled\n$/);
+  expect((await api.call('GET', '/apps')).body).toEqual([]);
 });
 
 test.each<Run>([

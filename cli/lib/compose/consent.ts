@@ -108,6 +108,10 @@ function printWishes({ screen }: Context, title: string, wishes: readonly Wish[]
     for (const line of new Set(own.map(({ text, equalsRoot }) => text + (equalsRoot ? root : ''))))
       screen.note(`    - ${line}`);
   }
+  if (wishes.some(({ privilege }) => privilege?.kind === 'capability'))
+    screen.note(
+      "Any capability also brings Docker's defaults AUDIT_WRITE, MKNOD and SETFCAP, and lets setuid programs work.",
+    );
   if (wishes.some(({ equalsRoot }) => equalsRoot))
     screen.note(
       'Root on one host controls the whole cluster. Only admins can change an app with such a privilege.',

@@ -84,13 +84,10 @@ export async function projectStatus(api: Client, project: string): Promise<reado
 export function printStatus(screen: Screen, statuses: readonly ServiceStatus[]): void {
   screen.table(
     ['Service', 'App', 'State', 'Dynos', 'Hosts', 'URL'],
-    statuses.map(({ service, app, state, up, quantity, peers, url, other_urls = [] }) => [
-      service,
-      app,
-      state,
-      `${up}/${quantity}`,
-      peers.join(', '),
-      [url ?? '', ...other_urls].join(' '),
+    statuses.flatMap(({ service, app, state, up, quantity, peers, url, other_urls = [] }) => [
+      [service, app, state, `${up}/${quantity}`, peers.join(', '), url ?? ''],
+      // A terminal would cut off a cell with several URLs.
+      ...other_urls.map((other) => ['', '', '', '', '', other]),
     ]),
   );
 }

@@ -36,5 +36,13 @@ export async function askYesOrNo(world: World, question: string): Promise<boolea
 export async function ask(world: World, question: string): Promise<string> {
   const { createInterface } = await import('node:readline/promises');
   using reader = createInterface({ input: world.stdin, output: world.stderr });
-  return await reader.question(question, { signal: AbortSignal.timeout(ASK_MS_MAX) });
+  const signal = AbortSignal.timeout(ASK_MS_MAX);
+  try {
+    return await reader.question(question, { signal });
+  } catch (error) {
+    // Ctrl+C and Ctrl+D also abort the question.
+    if (!(error instanceof Error) || error.name !== 'AbortError') throw error;
+    world.stderr.write('\n');
+    throw new CliError(signal.aborted ? 'Cancelled, because no answer came' : 'Cancelled');
+  }
 }

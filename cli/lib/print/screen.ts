@@ -80,7 +80,7 @@ export class Screen {
 
   table(headers: readonly string[], rows: readonly (readonly string[])[]): void {
     const { isTTY, columns } = this.#world.stdout;
-    const width = isTTY === true ? (columns ?? WIDTH_DEFAULT) : Infinity;
+    const width = isTTY === true ? columns || WIDTH_DEFAULT : Infinity;
     this.lines(renderTable(headers, rows, { width, header: this.paint.bold }));
   }
 

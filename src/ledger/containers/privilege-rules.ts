@@ -79,7 +79,7 @@ export function mergePrivileges(before: readonly Privilege[], added: readonly Pr
 /** Why no container can have the privilege, or null. */
 export function flawOf(privilege: Privilege): string | null {
   if (privilege.kind === 'capability' && !isCapability(privilege.name))
-    return `Unknown capability "${privilege.name}"`;
+    return `Unknown capability "${privilege.name}". Expected one name, such as NET_ADMIN`;
   if (privilege.kind === 'sysctl' && !OWN_SYSCTL.test(privilege.name))
     return `A container cannot have its own "${privilege.name}". Set it on the host`;
   if (privilege.kind === 'sysctl' && !/^[ -~]+$/.test(privilege.value))
@@ -96,7 +96,7 @@ export function flawOf(privilege: Privilege): string | null {
   if (privilege.kind !== 'system_path') return null;
   const { source, path } = privilege;
   if (!isSystemPath(source) || (source !== '/' && !isPlainPath(source)))
-    return `"${source}" is not a system path, such as /proc. Mount it as a host folder or a volume`;
+    return `"${source}" is not a system path, such as /proc. For your own files, see \`kith help folders:add\` or \`kith help volumes:mount\``;
   const isMountable = isPlainPath(path) && !isWithin('/proc', path) && !(source + path).includes(':');
   return isMountable ? null : `Cannot mount "${source}" at "${path}"`;
 }

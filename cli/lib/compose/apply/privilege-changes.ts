@@ -7,6 +7,8 @@ import {
 } from '../../../../src/ledger/containers/privilege-rules.ts';
 import { privilegesOf, type Privilege } from '../../../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../../../../src/ledger/format.ts';
+import type { Client } from '../../api/client.ts';
+import { withAppNames } from '../../network-setting.ts';
 import { showPrivilege } from '../../privilege-settings.ts';
 import { mustKeepFolders } from './folder-consent.ts';
 import { fingerprint } from '../plan/names.ts';
@@ -26,7 +28,10 @@ export async function privilegeChanges(comparison: Comparison): Promise<readonly
   const readWanted = async (): Promise<readonly Privilege[]> =>
     mergePrivileges(kept, await Promise.all(service.privileges.map((each) => withAppId(each, comparison))));
   const wanted = await readWanted();
-  const text = [...describe('grant', wanted, live), ...describe('revoke', live, wanted)].join('; ');
+  const text = [
+    ...(await describe(context.api, 'grant', wanted, live)),
+    ...(await describe(context.api, 'revoke', live, wanted)),
+  ].join('; ');
   // By the time of this step, all apps of the project exist.
   return changeIf(text !== '', text, async () =>
     context.api.patch(`/kith${path}${rest}`, { privileges: await readWanted() }),
@@ -83,9 +88,13 @@ async function withAppId(privilege: Privilege, { context, plan, apps }: Comparis
   return { ...privilege, app: app?.id ?? privilege.app, type: other.type };
 }
 
-function describe(verb: string, all: readonly Privilege[], except: readonly Privilege[]): readonly string[] {
-  const texts = all
-    .filter((each) => !hasPrivilege(except, each))
-    .map((each) => showPrivilege(each).join('='));
+async function describe(
+  api: Client,
+  verb: string,
+  all: readonly Privilege[],
+  except: readonly Privilege[],
+): Promise<readonly string[]> {
+  const changed = all.filter((each) => !hasPrivilege(except, each));
+  const texts = (await withAppNames(api, changed)).map((each) => showPrivilege(each).join('='));
   return texts.length === 0 ? [] : [`${verb} ${texts.join(', ')}`];
 }

@@ -23,7 +23,7 @@ export function describePrivilege(privilege: Privilege): string {
   const [name, value] = showPrivilege(privilege);
   if (privilege.kind === 'privileged') return 'run privileged, with all devices and capabilities';
   if (privilege.kind === 'capability')
-    return `${CAPABILITIES.get(value) ?? "use restricted functions of the host's kernel"} (${value})`;
+    return `${CAPABILITIES.get(value) ?? "use restricted functions of the host's kernel"} (${value}${value === 'NET_ADMIN' ? ', with NET_RAW' : ''})`;
   if (privilege.kind === 'sysctl') return `set ${value} in its container`;
   if (privilege.kind === 'security_opt') return `weaken its isolation (${value})`;
   if (privilege.kind === 'host_namespace') return NAMESPACES[privilege.name];
