@@ -29,6 +29,7 @@ export type ServiceWatch = AwaitedService & {
   readonly goal: SteadyGoal;
   readonly dynos: readonly DynoResource[];
   readonly steadiness: Steadiness;
+  readonly hasBeenUp: boolean;
 };
 
 export async function startWatch(
@@ -45,18 +46,25 @@ export async function startWatch(
     dynos.filter(({ state }) => state === 'up').map((dyno) => [dyno.id, performance.now() - ageMs(dyno)]),
   );
   const goal = { release: release?.id ?? '', formation, steadyMs };
-  return { ...service, goal, dynos: [], steadiness: { tag: 'starting', upSince } };
+  return { ...service, goal, dynos: [], hasBeenUp: false, steadiness: { tag: 'starting', upSince } };
 }
 
 export async function lookAgain({ api }: Context, watch: ServiceWatch): Promise<ServiceWatch> {
   const { app, goal, steadiness } = watch;
   const dynos = dynosOfGoal(await api.get<readonly DynoResource[]>(`/apps/${app}/dynos`), goal);
-  return { ...watch, dynos, steadiness: stepSteadiness(steadiness.upSince, dynos, goal, performance.now()) };
+  const next = stepSteadiness(steadiness.upSince, dynos, goal, performance.now());
+  return { ...watch, dynos, steadiness: next, hasBeenUp: watch.hasBeenUp || next.tag === 'up' };
 }
 
 export function hasFinished({ mayEnd, dynos, goal, steadiness }: ServiceWatch): boolean {
   const ended = dynos.filter(({ state, last_end: end }) => state === 'crashed' && end === SUCCESS);
   return mayEnd && steadiness.tag !== 'steady' && fillsGoal(ended, goal);
+}
+
+/** Some workers do their job, exit with status 0, and rely on `restart: always` for the next round. */
+export function isRepeating({ mayEnd, hasBeenUp, dynos, goal, steadiness }: ServiceWatch): boolean {
+  const ended = dynos.filter(({ type, last_end: end }) => type !== 'web' && end === SUCCESS);
+  return !mayEnd && hasBeenUp && steadiness.tag !== 'steady' && fillsGoal(ended, goal);
 }
 
 export async function describeWait(

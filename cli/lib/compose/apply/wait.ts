@@ -8,6 +8,7 @@ import type { Context } from '../../line/context.ts';
 import {
   describeWait,
   hasFinished,
+  isRepeating,
   lookAgain,
   printLastLines,
   startWatch,
@@ -74,7 +75,8 @@ async function waitForAll(
           poll(async () => {
             await look();
             const watch = late().find((each) => each.app === app);
-            if (watch === undefined) return watches.has(app) ? goal : SUCCESS;
+            const last = watches.get(app);
+            if (watch === undefined) return last === undefined || isRepeating(last) ? SUCCESS : goal;
             update(await describeWait(context, watch), { isLogged: true });
             return null;
           }, limits),
@@ -85,12 +87,15 @@ async function waitForAll(
     for (const watch of late()) if (watch.dynos.length > 0) await printLastLines(context, watch);
     throw error;
   }
+  for (const { app } of watches.values().filter(isRepeating))
+    screen.warn(`${app} exits with status 0, and Kith keeps restarting it. To run it once, set x-kith.once`);
   for (const { app } of services)
     if (!watches.has(app))
       screen.note(`${screen.app(app)} has finished, so it stays stopped until the next run`);
 }
 
 function hasReached(watch: ServiceWatch, goal: Goal): boolean {
+  if (isRepeating(watch)) return true;
   const started = watch.dynos.filter(({ state }) => state !== 'crashed');
   return goal === 'up' ? watch.steadiness.tag === 'steady' : fillsGoal(started, watch.goal);
 }
