@@ -38,3 +38,10 @@ test('without consent, all folders are volumes', async () => {
   expect([folders?.length, volumes?.length]).toEqual([0, 5]);
   expect(notes).toContain('--allow folders');
 });
+
+test('reports that a read-only file of the host, such as a log, is only a copy', async () => {
+  const { notes } = await plan(
+    `services: { tv: { image: tv, volumes: ['${import.meta.filename}:/log:ro'] } }`,
+  );
+  expect(notes.map(({ text }) => text).join()).toContain('is copied at each run');
+});

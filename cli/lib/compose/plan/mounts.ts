@@ -14,6 +14,7 @@ import type { Field } from '../file/field.ts';
 import { folderAdvice } from './host-folders.ts';
 import { privilegesOf } from '../../../../src/ledger/containers/privileges.ts';
 import { variablesOf } from '../file/load-files.ts';
+import { ABSOLUTE } from '../file/long-syntax.ts';
 import { readLocal } from '../file/read-local.ts';
 import { shortName } from './names.ts';
 import type { Planning, ServicePlan, VolumePlan } from './plan-types.ts';
@@ -140,6 +141,8 @@ function boundFile(
     block(item, `${source} is larger than ${FILE_BYTES_MAX / 1_024} KiB. Mount its folder instead`);
   if (item.get('read_only').flag() !== true)
     note(item, 'A single file is mounted read-only. To write to it, mount its folder');
+  else if (item.get(ABSOLUTE).flag() === true && !source.startsWith('/etc/'))
+    note(item, `${source} is copied at each run. To see changes as they happen, mount its folder`);
   return isTooLarge ? { content: '', mode: 0o444, uid: 0, gid: 0 } : localFile(source, isLegacy);
 }
 

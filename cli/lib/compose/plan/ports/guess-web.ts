@@ -28,6 +28,35 @@ const GAME_RANGES = [
 const NOT_WEB_OUTSIDE = new Set([22, 25, 53, 110, 143, 465, 587, 993, 995]);
 const USUAL_HTTP = [80, 8080];
 const USUAL_TLS = new Set([443, 4443, 5443, 6443, 7443, 8443, 8843, 8920, 8971, 9443, 10_443]);
+/** Usual ports of web frameworks and of widespread programs. */
+const KNOWN_WEB = new Set([
+  ...USUAL_HTTP,
+  ...USUAL_TLS,
+  2283,
+  2368,
+  3000,
+  3001,
+  4000,
+  4200,
+  4533,
+  5000,
+  5173,
+  5230,
+  5601,
+  5678,
+  7878,
+  8000,
+  8081,
+  8384,
+  8888,
+  8989,
+  9000,
+  9090,
+  9091,
+  9696,
+  11_434,
+  51_821,
+]);
 /** A longer range is for games, media or file transfer. */
 const WEB_RANGE_MAX = 3;
 /** These programs also publish a plain port, which is for their devices or agents. */
@@ -56,6 +85,12 @@ export function guessWebPorts(mappings: readonly Mapping[], image: string): read
     .flatMap(portsOf)
     .filter((port) => isWeb(port, mappings))
     .sort((a, b) => rank(b) - rank(a));
+}
+
+/** No list has every game, so clients may need this port of the host even though it got the URL. */
+export function isDoubtful({ number, outside, protocol, field }: Port): boolean {
+  if (protocol !== null || !field.get('published').text()) return false;
+  return !KNOWN_WEB.has(number) && ![...USUAL_HTTP, 443].includes(outside);
 }
 
 export function mayBeTls({ number, outside }: Pick<Port, 'number' | 'outside'>): boolean {

@@ -2,7 +2,8 @@ import { PORT_NUMBER_MAX, PORT_NUMBER_MIN } from '../../../../../src/ledger/inte
 import { numbersText, overlaps, rangeText } from '../../../../../src/ledger/published-ports/port-range.ts';
 import { PORT_MAX, PUBLISHED_PORTS_MAX } from '../../../../../src/ledger/published-ports/published-types.ts';
 import type { Planning, PublishedPlan, ServicePlan } from '../plan-types.ts';
-import { closedText, isUnlisted, portsOf, type Mapping } from './mapping.ts';
+import { isDoubtful } from './guess-web.ts';
+import { closedText, isUnlisted, portsOf, type Mapping, type Port } from './mapping.ts';
 import type { Web } from './plan-web.ts';
 
 type Service = Pick<ServicePlan, 'service' | 'app' | 'type' | 'runsOnce'>;
@@ -19,7 +20,7 @@ export function planPublished(
 ): readonly PublishedPlan[] {
   const published: PublishedPlan[] = [];
   const seen = new Set<string>();
-  for (const mapping of mappings.flatMap((each) => withoutServed(each, web))) {
+  for (const mapping of mappings.flatMap((each) => withoutServed(each, web, planning))) {
     const { field, first, count, outside, reach, transport } = mapping;
     const hasUrl = transport === 'tcp' && count === 1 && [web.http, ...web.others].includes(first);
     const range = { protocol: transport === 'udp' ? 'udp' : 'tcp', first: outside, count } as const;
@@ -57,15 +58,19 @@ export function planPublished(
 }
 
 /** Splits a range that has web ports, and drops those that only the router should serve. */
-function withoutServed(mapping: Mapping, { http, https, others, isGuessed }: Web): readonly Mapping[] {
+function withoutServed(
+  mapping: Mapping,
+  { http, https, others, isGuessed }: Web,
+  { isLegacy }: Planning,
+): readonly Mapping[] {
   const ports = portsOf(mapping);
   // HTTP/3 would pass the router's rules. Browsers do without it.
   if (mapping.transport === 'udp' && mapping.count === 1 && mapping.first === https) return [];
   if (!ports.some(({ number }) => [http, https, ...others].includes(number))) return [mapping];
+  const isNeeded = (port: Port): boolean =>
+    DIALLED_BY_NUMBER.has(port.number) || (!isLegacy && isDoubtful(port));
   return ports
-    .filter(
-      ({ number }) => (number !== http && number !== https) || (isGuessed && DIALLED_BY_NUMBER.has(number)),
-    )
+    .filter((port) => (port.number !== http && port.number !== https) || (isGuessed && isNeeded(port)))
     .filter(({ number, outside }) => !others.includes(number) || (outside !== 80 && outside !== 443))
     .map((port) => ({ ...port, first: port.number, count: 1 }));
 }
