@@ -266,7 +266,7 @@ admin          global          PATCH  /kith/cluster
 viewer         read            GET    /kith/addresses
 admin          global          POST   /kith/addresses
 admin          global          DELETE /kith/addresses/:address
-viewer         read            GET    /kith/folders
+user           read            GET    /kith/folders
 admin          global          POST   /kith/folder-checks
 admin          global          POST   /kith/folders
 admin          global          DELETE /kith/folders/:folder

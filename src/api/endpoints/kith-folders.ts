@@ -9,7 +9,7 @@ const path = z.string().max(1_024).refine(isPlainPath, 'must be an absolute path
 export const folderEndpoints = {
   list: get('/kith/folders', {
     title: 'List the host folders; only admins see unused ones',
-    needs: 'viewer',
+    needs: 'user',
   }),
   check: post('/kith/folder-checks', {
     title: 'Show what each Docker host has at a path',
