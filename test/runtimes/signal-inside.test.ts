@@ -1,5 +1,5 @@
 import type { Container } from 'dockerode';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { signalInside } from '../../agent/runtimes/docker/inside.ts';
 
 /** An Engine error in the form that the client library throws. */
@@ -8,8 +8,8 @@ function refusal(statusCode: number, message: string): Error {
 }
 
 /** A container whose processes the Engine cannot list. */
-function container(top: Error, exec: () => Promise<unknown>): Container {
-  const inspect = async (): Promise<unknown> => ({ State: { Pid: 1 } });
+function container(top: Error, exec: () => Promise<unknown>, PidMode = ''): Container {
+  const inspect = async (): Promise<unknown> => ({ State: { Pid: 1 }, HostConfig: { PidMode } });
   return { id: 'c', inspect, top: () => Promise.reject(top), exec } as unknown as Container;
 }
 
@@ -29,4 +29,11 @@ test('ignores a container that exits at any point while being signalled', async 
   const exec = (): Promise<unknown> => Promise.reject(gone);
   await signalInside(container(gone, exec), 'SIGTERM');
   await signalInside(container(refusal(500, 'ps: error'), exec), 'SIGTERM');
+});
+
+test("signals only the first process of a container that sees the host's processes", async () => {
+  const [exec, kill] = [vi.fn<() => Promise<void>>(), vi.fn<() => Promise<void>>()];
+  await signalInside(Object.assign(container(refusal(500, 'ps: error'), exec, 'host'), { kill }), 'SIGTERM');
+  expect(exec).not.toHaveBeenCalled();
+  expect(kill).toHaveBeenCalledWith({ signal: 'SIGTERM' });
 });
