@@ -194,6 +194,13 @@ function unplacedProblem(view: View, { slot, reason }: Unplaced, isNormal: boole
     id: 'dyno_unplaced',
     message: `${dyno} of "${app}" is not running. ${nameApp(reason, app)}`,
   };
+  if (reason.startsWith('The old dyno'))
+    return {
+      ...found,
+      severity: 'error',
+      message: `${dyno} of "${app}" cannot be updated. ${nameApp(reason, app)}`,
+      hint: `Give a host what it needs, or remove that setting: see \`kith containers -a ${app}\``,
+    };
   if (reason.endsWith('is being backed up'))
     return { ...found, severity: 'info', hint: 'It starts when the files are packed. See `kith backups`' };
   if (slotDyno(view, slot).isFollower)
@@ -214,6 +221,7 @@ function unplacedHint(reason: string, app: string, type: string): string {
     return `Check that host in \`kith peers\`, or run \`kith ps:unpin ${type} -a ${app}\``;
   if (/singleton|--failover manual/.test(reason))
     return 'If this lasts, see `kith peers`: start the hosts that are down, or remove those that are gone for good';
+  if (reason.includes('the folder "')) return 'See `kith folders`';
   if (/volume/i.test(reason)) return `See \`kith volumes -a ${app}\``;
   return 'Scale it down, free up capacity, or add a host';
 }

@@ -2,7 +2,7 @@ import type { SlotKey } from '../ids.ts';
 import { expectedMiB } from './room.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { assign } from './cluster-snapshot.ts';
-import { explainUnplaced, stoppedVolume } from './eligible.ts';
+import { explainUnplaced, misfitOf, stoppedVolume } from './eligible.ts';
 import type { Context } from './plan-context.ts';
 import { avoidsSlot } from './plan-context.ts';
 import { rankPeers } from './rank.ts';
@@ -57,6 +57,11 @@ export function planOpen(
     );
     if (ranks === null) {
       if (!vacancy.isServed) unplaced.push({ slot: slot.slot, reason: explainUnplaced(snapshot, slot) });
+      else if (outgrewHost(snapshot, slot))
+        unplaced.push({
+          slot: slot.slot,
+          reason: `The old dyno keeps running. ${explainUnplaced(snapshot, slot)}`,
+        });
       continue;
     }
     openSince.set(slot.slot, since);
@@ -70,6 +75,16 @@ export function planOpen(
     assign(snapshot, claimAt <= now ? snapshot.me : ranks.first, slot, usedMiB);
   }
   return { openSince, actions, unplaced, wakeAt };
+}
+
+/** Whether the slot now needs something that its host lacks, such as a GPU. No later change reaches its dyno. */
+function outgrewHost({ claims, byId }: ClusterSnapshot, slot: WantedSlot): boolean {
+  return (claims.get(slot.slot) ?? []).some(({ peer, fact }) => {
+    const holder = byId.get(peer);
+    if (holder === undefined || fact.generation === slot.generation) return false;
+    const misfit = misfitOf(holder, slot);
+    return misfit === 'need' || misfit === 'sidecar';
+  });
 }
 
 function whyHeld(snapshot: ClusterSnapshot, slot: WantedSlot): string {

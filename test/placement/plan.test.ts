@@ -460,3 +460,12 @@ test('moves dynos off a peer with an unwritable disk only if another peer can ru
   const taken = planFor('b', [slot], [broken, peerAt('b')]);
   expect(taken.actions).toMatchObject([{ tag: 'start', slot: { slot: slot.slot } }]);
 });
+
+test('a dyno that gains a need which no host meets keeps running, and the plan says why', () => {
+  const privileges = [{ kind: 'gpus', which: 'all' }] as const;
+  const slot = wantedSlot('tv/web.1', { container: { isPulled: true, mayBeRoot: false, privileges } });
+  const dynos = [dynoFact(slot, { generation: 'g0' })];
+  const plan = planFor('a', [slot], [peerAt('a', { runtime: 'docker', format: 10, dynos })]);
+  expect(summary(plan)).toEqual([]);
+  expect(plan.unplaced[0]?.reason).toMatch(/^The old dyno keeps running.*no NVIDIA GPU/);
+});
