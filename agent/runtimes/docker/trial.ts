@@ -4,7 +4,7 @@ import { createConnection } from 'node:net';
 import { join } from 'node:path';
 import { DEFAULT_SIZE } from '../../../src/dyno-sizes.ts';
 import type { AppId, BlobId, DynoId } from '../../../src/ids.ts';
-import { unlessGone, within } from '../../lib/docker/engine.ts';
+import { socketPathOf, unlessGone, within } from '../../lib/docker/engine.ts';
 import type { NetworkHolder, NetworkHolders } from './network-holders.ts';
 import { containerOf } from './container-spec.ts';
 import { withSelinuxLabels } from '../../lib/docker/selinux.ts';
@@ -32,7 +32,8 @@ export async function tryDyno(
   networkHolders: Pick<NetworkHolders, 'take' | 'adopt'>,
 ): Promise<void> {
   const facts = await factsOf(parts.engine);
-  const tried = `${setupOf(facts)} ${parts.stackImage}`;
+  // Two Engines on one host can report the same setup.
+  const tried = `${socketPathOf(parts.engine)} ${setupOf(facts)} ${parts.stackImage}`;
   const engine = createHash('sha256').update(tried).digest('hex').slice(0, 16);
   // All agents that run as root share one result, until the host reboots.
   const record = process.getuid?.() === 0 ? `/run/kith-tried-${engine}` : join(dir, 'docker', 'tried');
