@@ -21,7 +21,10 @@ const RULES: readonly (readonly [RegExp, ComposeClass])[] = [
     NEEDS_LINE,
   ],
   [/new volume starts empty|is copied|A single file is mounted read-only|type "tmpfs"/, WORKS],
-  [/its URL answers only|HTTPS reaches this port|(?:is open|listens) on every host/, WORKS],
+  [
+    /its URL answers only|URL takes the place|HTTPS reaches this port|(?:is open|listens) on every host/,
+    WORKS,
+  ],
   // These only confine, tune or describe a service.
   [/\.(?:cap_drop|read_only|tmpfs|ulimits|cpu\w*|memswap_limit|labels|logging|tty|stdin_open): /, WORKS],
   [/\.(?:restart|restart_policy|pull_policy|platform|start_interval): /, WORKS],

@@ -63,3 +63,9 @@ test('an existing project keeps its web port and gets no rules', async () => {
   expect(await summary('127.0.0.1:80:80', legacy)).toBe('none');
   expect(await summary('80:80, 443:443, 222:22', { isLegacy: true })).toBe('80 222:22/tcp');
 });
+
+test("lists a host's port that the URL replaces", async () => {
+  const file = 'services: { a: { image: box, ports: ["8081:80"] }, b: { image: box, ports: ["80"] } }';
+  const { notes } = await plan(file, {}, { isLegacy: false });
+  expect(notes.map(({ text }) => text)).toEqual(["The app's URL takes the place of port 8081 on the hosts"]);
+});

@@ -20,7 +20,9 @@ export function planPublished(
 ): readonly PublishedPlan[] {
   const published: PublishedPlan[] = [];
   const seen = new Set<string>();
-  for (const mapping of mappings.flatMap((each) => withoutServed(each, web, planning))) {
+  const left = mappings.flatMap((each) => withoutServed(each, web, planning));
+  if (!planning.isLegacy && !service.runsOnce) noteReplaced(mappings, left, planning);
+  for (const mapping of left) {
     const { field, first, count, outside, reach, transport } = mapping;
     const hasUrl = transport === 'tcp' && count === 1 && [web.http, ...web.others].includes(first);
     const range = { protocol: transport === 'udp' ? 'udp' : 'tcp', first: outside, count } as const;
@@ -73,6 +75,16 @@ function withoutServed(
     .filter((port) => (port.number !== http && port.number !== https) || (isGuessed && isNeeded(port)))
     .filter(({ number, outside }) => !others.includes(number) || (outside !== 80 && outside !== 443))
     .map((port) => ({ ...port, first: port.number, count: 1 }));
+}
+
+function noteReplaced(mappings: readonly Mapping[], left: readonly Mapping[], planning: Planning): void {
+  const kept = new Set(left.map(({ field }) => field));
+  for (const { field, outside, reach } of mappings) {
+    // Other notes describe the ports of a proxy, and those that are bound to an address.
+    const isPlain = reach.tag === 'any' && outside !== 80 && outside !== 443;
+    if (isPlain && !kept.has(field) && field.get('published').text())
+      planning.note(field, `The app's URL takes the place of port ${outside} on the hosts`);
+  }
 }
 
 function closedNote(mapping: Mapping, { isLegacy }: Planning): string {
