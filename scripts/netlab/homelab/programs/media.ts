@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { mustHold, type Program } from '../home.ts';
 
@@ -24,8 +23,6 @@ export const media: Program = {
   programs: ['minidlnad'],
   async use(home, marks) {
     const [, server] = /location: (http:\/\/[^/]+)/i.exec(await home.run('python3', '-c', DISCOVER)) ?? [];
-    const song = join(home.nas, `${marks.at(-1)}.wav`);
-    if (!existsSync(song)) await home.run('python3', '-c', RECORD, song);
     const songs = await home.curl(
       '-H',
       `SOAPAction: "${SERVICE}#Browse"`,
@@ -33,6 +30,9 @@ export const media: Program = {
       BROWSE,
       `${server}/ctl/ContentDir`,
     );
+    const mark = marks.at(-1) ?? '';
+    // MiniDLNA misses a file that arrives just after its first scan, so each attempt writes the song again.
+    if (!songs.includes(mark)) await home.run('python3', '-c', RECORD, join(home.nas, `${mark}.wav`));
     mustHold(songs, ...marks);
     mustHold(await home.curl(`${server}${/\/MediaItems\/[\w.]+/.exec(songs)?.[0]}`), 'WAVE', 'tunetune');
   },
