@@ -11,7 +11,7 @@ const LOOK_EVERY_MS = 2_000;
 const AVAILABLE_MIB_MIN = 64;
 /** One low reading may pass by itself. */
 const LOW_LOOKS = 2;
-/** Lets the memory of a killed dyno come back, and spares the runtime if there is no dyno to kill. */
+/** Checks to skip after each attempt, because the kernel needs time to free a killed dyno's memory. */
 const PAUSE_LOOKS = 4;
 
 export type MemoryGuardParts = {

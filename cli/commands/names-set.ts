@@ -52,7 +52,7 @@ export default defineCommand({
     const group = flags.group ?? before.group;
     if (group === null)
       throw new CliError(`${before.app.name} is not in a group`, {
-        hint: `Choose one with --group. For a group of its own, add --group ${before.app.name}`,
+        hint: `Choose one with --group. To create a group for this app, add --group ${before.app.name}`,
       });
     const formation = await api.get<readonly FormationResource[]>(await context.appPath('/formation'));
     const types = formation.map((each) => each.type);

@@ -18,7 +18,7 @@ export type LabOptions = {
   readonly seed: number;
   /** Whether the last host, or each, keeps its data on a `SmallDisk`. */
   readonly hasDisk: boolean | 'each';
-  /** Each host has a Docker Engine of its own. */
+  /** Each host runs a separate Docker Engine. */
   readonly hasDocker?: true;
   /** Settings for all agents. */
   readonly env?: Readonly<Record<string, string>>;

@@ -28,7 +28,7 @@ export const LABEL = {
   networkHolder: 'kith.berth',
   /** `yes` on a network holder that guards a lease or has special settings. No other dyno may use it. */
   guard: 'kith.guard',
-  /** On a network holder without an address of its own: where its dyno is reached. Empty without a network. */
+  /** On a network holder that joins another network: the dyno's address. Empty for an offline dyno. */
   guestAt: 'kith.guest-at',
   /** On a network holder: the names of its dyno for /etc/hosts. */
   ownNames: 'kith.own-names',

@@ -69,7 +69,7 @@ export class Sidecars {
     }
     throw new PlatformError(
       'unavailable',
-      `The dyno whose network it shares set up no tunnel within ${TUNNEL_SECONDS} seconds. If that dyno is not a VPN client, give it a health check`,
+      `This dyno uses the network of another dyno, which set up no tunnel within ${TUNNEL_SECONDS} seconds. If the other dyno is not a VPN client, give it a health check`,
     );
   }
 
@@ -110,5 +110,8 @@ export class Sidecars {
 }
 
 function notUp(): PlatformError {
-  return new PlatformError('unavailable', 'The dyno whose network it shares is not up on this host');
+  return new PlatformError(
+    'unavailable',
+    'This dyno uses the network of another dyno, which is not up on this host',
+  );
 }

@@ -40,7 +40,7 @@ export function planFolders(
     });
 }
 
-/** How to turn a mount that became a volume into a host folder, as a further sentence. Empty if there is no way. */
+/** Advice to append to a note: how to use a host folder instead of a volume. Empty if that is impossible. */
 export function folderAdvice(item: Field, service: Field, planning: Planning): string {
   if (wantedFolder(item, service, planning) !== null)
     return ". To use the host's folder, add --allow folders";

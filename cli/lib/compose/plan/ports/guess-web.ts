@@ -24,7 +24,7 @@ const GAME_RANGES = [
   [25_500, 25_700],
   [27_000, 27_100],
 ] as const;
-/** Mail, SSH and DNS on the host, whichever port the container uses for them. */
+/** Host ports of mail, SSH and DNS. A container port that maps to one of them is not a web port. */
 const NOT_WEB_OUTSIDE = new Set([22, 25, 53, 110, 143, 465, 587, 993, 995]);
 const USUAL_HTTP = [80, 8080];
 const USUAL_TLS = new Set([443, 4443, 5443, 6443, 7443, 8443, 8843, 8920, 8971, 9443, 10_443]);

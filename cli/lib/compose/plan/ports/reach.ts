@@ -10,7 +10,7 @@ export type Reach = {
   readonly allow: string | null;
 };
 
-/** A host reaches each of its own addresses. */
+/** Loopback is always allowed, because under Compose the host can connect to any bound port. */
 const HOST = '127.0.0.0/8,::1';
 const TAILSCALE = ['100.64.0.0/10', 'fd7a:115c:a1e0::/48'];
 const PRIVATE = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '169.254.0.0/16', 'fc00::/7', 'fe80::/10'];
