@@ -1,5 +1,5 @@
 /** The version of the data that this agent writes: see `docs/formats.md`. */
-export const FORMAT = 10;
+export const FORMAT = 11;
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;
 /** The first version that deploys apps from connected repositories. */
@@ -41,3 +41,5 @@ export const FORMAT_WITH_FOLLOWERS = 8;
 export const FORMAT_WITH_MIRRORS = 9;
 /** The first version that gives containers privileges, host folders and memory without a size. */
 export const FORMAT_WITH_PRIVILEGES = 10;
+/** The first version that records the outcome of deploys, and builds an app from a folder of its repository. */
+export const FORMAT_WITH_OUTCOMES = 11;
