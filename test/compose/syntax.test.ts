@@ -9,6 +9,7 @@ import { tempDir } from '../helpers/temp-dir.ts';
 import { writeFiles } from './folder.ts';
 import { plan } from './plan.ts';
 import { classOf } from '../../scripts/lib/compose-class.ts';
+import { configDescription } from '../../src/ledger/releases/release-text.ts';
 
 const one = (keys: object): string => JSON.stringify({ services: { box: { image: 'nginx', ...keys } } });
 
@@ -34,6 +35,10 @@ test('escapes dotted names in new projects, and skips them in older ones', async
   for (const key of Object.keys(config)) expect(key).toMatch(CONFIG_KEY_PATTERN);
   expect(withRealNames(config)).toEqual(environment);
   expect((await plan(one({ environment }))).services[0]?.config).toEqual({ a_2Eb: '4' });
+});
+
+test('a release describes a dotted variable by its real name', () => {
+  expect(configDescription({ KITH_DOTTED_a_2Eb: null })).toBe('Remove a.b config vars');
 });
 
 test.each(['KITH_DOTTED_PORT', 'KITH_DOTTED_PORT_3D1_2E'])('does not unescape %s', (key) => {

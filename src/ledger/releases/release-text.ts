@@ -1,5 +1,6 @@
 import { compareStamps } from '../hlc.ts';
 import type { Release, SlugRef } from './release-types.ts';
+import { realName } from '../../settings/dotted-names.ts';
 
 /** Room for a few dozen keys; the rest of a long list is in the release itself. */
 const DESCRIPTION_LENGTH_MAX = 1_000;
@@ -8,8 +9,14 @@ const DESCRIPTION_LENGTH_MAX = 1_000;
 export function configDescription(config: Readonly<Record<string, Uint8Array | null>>): string {
   // Sorted, because key order is lost when a command is forwarded to its home peer.
   const keys = Object.keys(config).toSorted();
-  const set = keys.filter((key) => config[key] !== null).join(', ');
-  const removed = keys.filter((key) => config[key] === null).join(', ');
+  const set = keys
+    .filter((key) => config[key] !== null)
+    .map(realName)
+    .join(', ');
+  const removed = keys
+    .filter((key) => config[key] === null)
+    .map(realName)
+    .join(', ');
   if (set === '') return shorten(`Remove ${removed} config vars`);
   return shorten(removed === '' ? `Set ${set} config vars` : `Set ${set}, remove ${removed} config vars`);
 }
