@@ -162,3 +162,31 @@ test('shows a VPN by its name, and removes a privilege in the spelling that set 
   await kith(`containers:unset ${settings}`);
   expect((await kith('containers')).stdout).toContain('No container settings');
 });
+
+test('the doctor names users who can write to its host folder through another app', async () => {
+  await using stage = await setUp();
+  const { api } = stage;
+  letIn(api, await api.deployedApp('other'), BOB, ['deploy']);
+  for (const [name, path] of Object.entries({
+    all: '/srv/all',
+    part: '/srv/all/part',
+    apart: '/srv/apart',
+  })) {
+    const place = { path, realPath: path, mountPoint: '/', fileSystem: 'ext4' };
+    api.localPeer.write(
+      { type: 'folder.set', name, host: api.localPeer.self, place },
+      { user: 'kith', request: null },
+    );
+  }
+  const folder = { kind: 'folder', name: 'part', path: '/data', readonly: true };
+  await api.call('PATCH', WEB, { privileges: [...ROOT.privileges, folder] });
+  const foundWith = async (name: string, readonly: boolean) => {
+    await api.call('PATCH', '/kith/apps/other/containers/web', {
+      privileges: [{ ...folder, name, readonly }],
+    });
+    return privilegeProblems(api.localPeer.view()).map(({ id }) => id);
+  };
+  expect(await foundWith('all', false)).toEqual(['privileged_folder_shared']);
+  expect(await foundWith('all', true)).toEqual([]);
+  expect(await foundWith('apart', false)).toEqual([]);
+});
