@@ -19,6 +19,8 @@ import type { View } from '../ledger/view.ts';
 import { usersOf } from '../ledger/volumes/shares.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
 import { isInTouch } from '../images/may-update.ts';
+import { NEVER_PASSED } from '../ledger/health-checks/start-limit.ts';
+import { dynosByApp } from '../reports/dynos-by-app.ts';
 
 /** An update of an app that sleeps or is stopped stays after this time, because its backups grow stale. */
 export const TRIAL_MS = 24 * 3_600_000;
@@ -37,20 +39,30 @@ export function canJudgeUpdates(peers: readonly PeerStatus[]): boolean {
  */
 export function hasServed(app: App, host: PeerStatus, wallMs: number): boolean {
   const release = releaseOfTrial(app);
-  return runningDynos(app, [host]).some((dyno) => {
-    const type = dyno.type as ProcessType;
-    if (dyno.release !== release?.id || type === RELEASE_TYPE) return false;
-    // After the clock was set back, the age is unknown.
-    const hasStayed = wallMs < dyno.since || wallMs - dyno.since >= STEADY_MS;
-    if (dyno.state !== 'up') return hasStayed && dyno.checkProblem != null && bypassesRouter(app, type);
-    return hasStayed || listens(app, type) || checksOf(app, release.slug, type).checks.length > 0;
-  });
+  if (release === null || host.facts === null) return false;
+  // A job may finish its work within a second.
+  const hasOneOff = runningDynos(app, [host]).some(
+    (dyno) => dyno.release === release.id && dyno.index === null && dyno.type !== RELEASE_TYPE,
+  );
+  const dynos = (dynosByApp(host.facts).get(app.id) ?? []).filter((dyno) => dyno.release === release.id);
+  return (
+    hasOneOff ||
+    dynos.some(({ type, phase, since }) => {
+      // After the clock was set back, the age is unknown.
+      const hasStayed = wallMs < since || wallMs - since >= STEADY_MS;
+      if (phase !== 'up') return phase === 'starting' && hasStayed && worksWithoutRouter(app, type);
+      return hasStayed || listens(app, type) || checksOf(app, release.slug, type).checks.length > 0;
+    })
+  );
 }
 
-/** Such a dyno takes clients, or empties an inbox, even while its health check fails. */
-function bypassesRouter(app: App, type: ProcessType): boolean {
+/** Such a dyno may take clients, or empty a queue, even while its health check fails or its web port is closed. */
+function worksWithoutRouter(app: App, type: ProcessType): boolean {
   const container = app.containers.get(type);
   return (
+    type !== 'web' ||
+    app.group !== null ||
+    app.published.values().some((port) => port.type === type) ||
     ['host', 'sidecar'].includes(networkModeOf(container).tag) ||
     privilegesOf(container, 'folder').some(({ readonly }) => !readonly)
   );
@@ -71,6 +83,12 @@ export function judgeUpdate(
     .filter((dyno) => dyno.release === release.id)
     .map((dyno) => dynoResource(view, app, dyno));
   const failed = failedDynos(dynos, releaseUuid(release.id));
+  // Such a dyno ran until Kith stopped it, even if its host did not record that.
+  const mayHaveWorked = failed.some(
+    ({ type, last_end: end }) =>
+      end?.startsWith(NEVER_PASSED) && worksWithoutRouter(app, type as ProcessType),
+  );
+  if (mayHaveWorked) return { ...trial, state: 'kept' };
   const haveAllFailed = dynos.every(({ name }) => failed.some((dyno) => dyno.name === name));
   if (failed[0] === undefined || !haveAllFailed || !isInTouch(view, app, peers)) return null;
 

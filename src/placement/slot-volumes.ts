@@ -8,6 +8,7 @@ import { mountedBy, shareKey, sharesFrom } from '../ledger/volumes/shares.ts';
 import type { Volume, VolumeShare } from '../ledger/volumes/volume-types.ts';
 import type { SlotVolume } from './types.ts';
 import { writerOf } from '../ledger/volumes/holders.ts';
+import { isRestoring } from '../ledger/images/image-trial.ts';
 
 type Apps = Pick<View, 'members' | 'apps'>;
 
@@ -31,7 +32,8 @@ export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolu
           ...(owner.id !== app.id && { owner: owner.name }),
           ...(volume.from !== null && volume.from.peer !== writerOf(volume) && { left: volume.from.peer }),
           ...(failsOver(volume) && { isLeased: true }),
-          stopped: whyStopped(view, owner, volume),
+          // A job that ran between two tries of the restore would lose its writes.
+          stopped: whyStopped(view, owner, volume) ?? (isRestoring(app) ? HOLDS.restore : null),
         },
       ];
     })

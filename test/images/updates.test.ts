@@ -15,7 +15,7 @@ import { hasServed, judgeUpdate, TRIAL_MS } from '../../src/peer/judge-update.ts
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { ImageTrial } from '../../src/ledger/images/image-types.ts';
 import { wantedSlots } from '../../src/placement/wanted.ts';
-import { pastSubjects } from '../../src/peer/findings.ts';
+import { findingsIn, pastSubjects } from '../../src/peer/findings.ts';
 import { mayUpdate } from '../../src/images/may-update.ts';
 import type { AnyBuildRequest, BuildOutcome, ImageBuild } from '../../src/interfaces/builds.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
@@ -29,6 +29,7 @@ import { LedgerPeer } from '../api/ledger-peer.ts';
 import { makeImage } from '../helpers/images.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { HostedRegistry, LOGIN } from './hosted-registry.ts';
+import { volumesOf } from '../../src/placement/slot-volumes.ts';
 
 const NEVER = new AbortController().signal;
 const ANN = { user: 'ann@example.com', request: null };
@@ -310,6 +311,7 @@ test('restores mounted volumes while the app is stopped, and continues after an 
     );
   await expect(work(killed.signal)).rejects.toThrow(/abort/);
   expect([running(), wantedSlots(api.localPeer.view())]).toEqual(['["two"]', []]);
+  expect(volumesOf(api.localPeer.view(), app(), 'web')[0]?.stopped).toBe('is being restored');
   await work(NEVER);
   expect([new Set(restored), restored.length]).toEqual([new Set(mounted), 3]);
   expect([running(), wantedSlots(api.localPeer.view()).length]).toEqual(['["one"]', 1]);
@@ -322,6 +324,41 @@ test('a dyno that clients reach directly has served, although its check fails', 
   expect(hasServed(app(), host, 10_000)).toBe(false);
   await api.call('PATCH', '/kith/apps/wiki/containers/web', { privileges: [{ kind: 'host_network' }] });
   expect(hasServed(app(), host, 10_000)).toBe(true);
+});
+
+test('a running worker, project service or published port has served before it is up', async () => {
+  await failingUpdate();
+  const served = (dyno: object, changes = {}, wallMs = 10_000): boolean =>
+    hasServed({ ...app(), ...changes }, hostWith({ phase: 'starting', ...dyno }), wallMs);
+  expect(served({ type: 'worker' })).toBe(true);
+  expect(served({}, { group: { id: 'project' } })).toBe(true);
+  expect(served({}, { published: new Map([['53', { type: 'web' }]]) })).toBe(true);
+  expect(served({ type: 'worker' }, {}, 9_000)).toBe(false);
+  expect(served({ type: 'worker', phase: 'fetching' })).toBe(false);
+});
+
+test('a job has served as soon as it starts, unlike the release command', async () => {
+  await failingUpdate();
+  const host = hostWith({});
+  const served = (name: string): boolean => {
+    const oneOffs = [{ app: app().id, release: app().current, name, phase: 'starting', since: 0 }];
+    return hasServed(app(), { ...host, facts: { ...host.facts, oneOffs } } as unknown as PeerStatus, 0);
+  };
+  expect(['scheduler.1', 'run.1', 'release.1'].map(served)).toEqual([true, true, false]);
+});
+
+test('keeps an update whose worker never passed its check, and reports the app as down', async () => {
+  await failingUpdate();
+  const unhealthy = (type: string): PeerStatus => {
+    const host = hostWith({ type, slot: 'slot', crashes: 1 });
+    return {
+      ...host,
+      facts: { ...host.facts, ends: { slot: 'never passed its health check' } },
+    } as PeerStatus;
+  };
+  expect(['web', 'worker'].map((type) => judge(unhealthy(type))?.state)).toEqual(['undone', 'kept']);
+  const findings = findingsIn(api.localPeer.view(), [unhealthy('web')], () => [], 0);
+  expect(JSON.stringify(findings)).toContain('app.down');
 });
 
 test.each(['restart', 'release'])("a volume's host keeps an update after a %s", async (event) => {
