@@ -27,14 +27,19 @@ type Parts = {
   readonly log: Logger;
 };
 
-type Watched = { place: FolderPlace; state: FolderState; mark: string | null; isBusy: boolean };
+type Watched = {
+  place: FolderPlace;
+  state: FolderState;
+  mark: string | null;
+  isBusy: boolean;
+  isFailing: boolean;
+};
 
 export class FolderWatch implements HostFolders, Disposable {
   readonly #parts: Parts;
   readonly #folders = new Map<string, Watched>();
   #onFound: Parameters<HostFolders['onFound']>[0] | null = null;
   #timer: NodeJS.Timeout | undefined;
-  #isFailing = false;
   #isClosed = false;
 
   constructor(parts: Parts) {
@@ -47,7 +52,7 @@ export class FolderWatch implements HostFolders, Disposable {
     for (const name of this.#folders.keys()) if (!places.has(name)) this.#folders.delete(name);
     for (const [name, place] of places) {
       if (this.#folders.get(name)?.place === place) continue;
-      const folder: Watched = { place, state: 'unchecked', mark: null, isBusy: false };
+      const folder: Watched = { place, state: 'unchecked', mark: null, isBusy: false, isFailing: false };
       this.#folders.set(name, folder);
       void this.#tend(name, folder);
     }
@@ -94,11 +99,11 @@ export class FolderWatch implements HostFolders, Disposable {
         await this.#onFound(name, seen);
         folder.mark = seen.mark;
       }
-      this.#isFailing = false;
+      folder.isFailing = false;
     } catch (err) {
-      if (!this.#isFailing && !this.#isClosed)
+      if (!folder.isFailing && !this.#isClosed)
         this.#parts.log.warn({ folder: name, err }, 'could not check a folder');
-      this.#isFailing = true;
+      folder.isFailing = true;
     } finally {
       folder.isBusy = false;
     }

@@ -208,7 +208,7 @@ class DockerRuntime implements Runtime {
         .map(({ source }) => source);
       await this.freezer.starting(folders, async () => {
         await within(START_MS_MAX, 'a request to start a dyno', container.start());
-        await mustHaveItsFolders(container, spec);
+        await mustHaveItsFolders(container, spec, this.#parts);
         this.freezer.add(dyno, folders, () => containerWriter(container, this.#maps));
       });
       const { warnings = [] } = made.parts;

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import type { Container, ContainerCreateOptions } from 'dockerode';
 import { PlatformError } from '../../../src/errors.ts';
 import { mayBeFolder } from '../../../src/folders/folder-paths.ts';
-import { parseMounts } from '../../../src/folders/mount-table.ts';
+import { parseMounts, type Mount } from '../../../src/folders/mount-table.ts';
 import { isOtherMount, type Found } from '../../../src/folders/sighting.ts';
 import type { DynoSpec } from '../../../src/interfaces/runtime.ts';
 import { privilegesOf, type PrivilegeOf } from '../../../src/ledger/containers/privileges.ts';
@@ -53,15 +53,38 @@ export async function withFolders(
 }
 
 /** The Engine looks up each path again at the start. By then, a mount may have gone or a link may have replaced it. */
-export async function mustHaveItsFolders(container: Container, spec: DynoSpec): Promise<void> {
+export async function mustHaveItsFolders(
+  container: Container,
+  spec: Pick<DynoSpec, 'container'>,
+  { folders, log }: Pick<DockerParts, 'folders' | 'log'>,
+): Promise<void> {
   if (privilegesOf(spec.container, 'folder').length === 0) return;
   const { State, Config } = await within(ASK_MS_MAX, 'a request to inspect a dyno', container.inspect());
-  // The program may have ended already.
-  const table = parseMounts(await readFile(`/proc/${State.Pid}/mountinfo`, 'utf8').catch(() => ''));
-  const wrong = mountsOf(Config.Labels).find(({ path, found }) => isOtherMount(table, path, found));
-  if (wrong === undefined) return;
-  await within(ASK_MS_MAX, 'a request to kill a dyno', unlessGone(container.kill()));
-  throw new PlatformError('unavailable', `The folder "${wrong.name}" changed while the dyno started`);
+  const table = await readFile(`/proc/${State.Pid}/mountinfo`, 'utf8').then(parseMounts, (err: unknown) => {
+    if (State.Running) log.warn({ dyno: Config.Labels[LABEL.name], err }, "could not read a dyno's mounts");
+    return [];
+  });
+  try {
+    for (const mount of mountsOf(Config.Labels))
+      if (await hasChanged(mount, table, folders))
+        throw new PlatformError('unavailable', `The folder "${mount.name}" changed while the dyno started`);
+  } catch (error) {
+    await within(ASK_MS_MAX, 'a request to kill a dyno', unlessGone(container.kill()));
+    throw error;
+  }
+}
+
+/**
+ * The table lacks the mount if the program has ended, /proc hides it, or the path is a link in the image. A second look
+ * at the host then decides. It misses only a change that was undone between the two looks.
+ */
+async function hasChanged(
+  { name, path, found }: FolderMount,
+  table: readonly Mount[],
+  folders: DockerParts['folders'],
+): Promise<boolean> {
+  if (table.some(({ point }) => point === path)) return isOtherMount(table, path, found);
+  return (await folders?.mustFind(name))?.mark !== found.mark;
 }
 
 /** Stops the dynos that still have an earlier mount of a folder. They restart as after any exit. */
