@@ -51,7 +51,7 @@ test('lists published ports as Compose writes them, and gives their process its 
     skippedVolumes: [],
   };
   const release = { version: 1, created_at: '', description: '' };
-  const names = { group: null, services: [] };
+  const names = { group: 'blog', services: [] };
   const project = {
     app: { ...none, id: '1', name: 'blog', published, names, config: {}, rules: { allow: 'home' }, release },
     processes: [{ type: 'dns', command: 'serve', defaults: null }],

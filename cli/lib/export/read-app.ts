@@ -47,6 +47,8 @@ export type ExportedApp = {
   readonly ports: readonly InternalPortResource[];
   readonly published: readonly PublishedPortResource[];
   readonly names: ServiceNamesResource;
+  /** The other apps of its group that the user can see. */
+  readonly groupApps?: readonly string[];
   readonly jobs: readonly JobResource[];
   readonly domains: readonly DomainResource[];
   readonly rules: RoutingResource['rules'];
@@ -73,6 +75,9 @@ export async function readApp(api: Client, wanted: string, skip: readonly string
       hint: `To save its config vars, run \`kith config --shell -a ${name}\``,
     });
   }
+  const names = await api.get<ServiceNamesResource>(`/kith${path}/service-names`);
+  const grouped =
+    names.group === null ? [] : await api.get<readonly ServiceNamesResource[]>('/kith/service-names');
   return {
     id,
     name,
@@ -84,7 +89,10 @@ export async function readApp(api: Client, wanted: string, skip: readonly string
     containers: await api.get(`/kith${path}/containers`),
     checks: await api.get(`/kith${path}/health-checks`),
     ports: await api.get(`/kith${path}/ports`),
-    names: await api.get(`/kith${path}/service-names`),
+    names,
+    groupApps: grouped
+      .filter(({ group, app }) => group === names.group && app.id !== id)
+      .map(({ app }) => app.name),
     jobs: await api.get(`/kith${path}/jobs`),
     // An older agent has no such endpoints.
     folders: (await orAbsent(api.get<FolderResource[]>('/kith/folders'))) ?? [],

@@ -29,14 +29,14 @@ const CONTENTS = {
 
 /** What the app had on Kith and lacks in the export. */
 export function leftBehind(project: Project): readonly string[] {
-  const { domains, jobs, names, otherAddons, skippedVolumes, formation, rules } = project.app;
+  const { domains, jobs, groupApps = [], otherAddons, skippedVolumes, formation, rules } = project.app;
   const inCluster = Object.entries(configOf(project)).filter(([, value]) => value.includes(INTERNAL_HOST));
   const lists = {
     'These config vars point into the cluster. Change them in config.yaml': inCluster.map(([key]) => key),
     'These add-ons were not copied, and the config vars still point to them': otherAddons,
     'These volumes were left out': skippedVolumes,
     'These host folders were not copied, and must exist on the new host': folderPaths(project.app),
-    'The other apps of this group were not exported': names.group === null ? [] : [names.group],
+    'The other apps of this group were not exported': groupApps,
     'These routing rules no longer apply, and need a reverse proxy': Object.entries(rules)
       .filter(needsProxy)
       .map(([key, value]) => `${key}=${value}`),
