@@ -13,28 +13,20 @@ export type Verdict = {
 
 const [WORKS, NEEDS_LINE, BLOCKED] = CLASSES;
 
-/** The first match for `KEY: NOTE` decides. A note that nobody has judged counts as blocking. */
-const RULES: readonly (readonly [RegExp, ComposeClass])[] = [
-  // People fill these folders from outside, which a volume does not allow.
-  [
-    /x-kith\.folders to \{\S*\/(?:consume|inbox|import|watch|downloads|(?:audio)?books|music|movies|tv|photos|videos): /,
-    NEEDS_LINE,
-  ],
-  [/new volume starts empty|is copied|A single file is mounted read-only|type "tmpfs"/, WORKS],
-  [
-    /its URL answers only|URL takes the place|HTTPS reaches this port|(?:is open|listens) on every host/,
-    WORKS,
-  ],
+/** People fill these folders from outside, which a volume does not allow. */
+const LIBRARY = /\/(?:consume|inbox|import|watch|downloads|(?:audio)?books|music|movies|tv|photos|videos)$/;
+
+const HARMLESS_KEYS: readonly RegExp[] = [
   // These only confine, tune or describe a service.
-  [/\.(?:cap_drop|read_only|tmpfs|ulimits|cpu\w*|memswap_limit|labels|logging|tty|stdin_open): /, WORKS],
-  [/\.(?:restart|restart_policy|pull_policy|platform|start_interval): /, WORKS],
-  [/^networks: |\.(?:internal|ipam|enable_ipv6|ipv[46]_address): /, WORKS],
-  [/The variable is not set|No service mounts it/, WORKS],
-  [/set x-kith\./, NEEDS_LINE],
+  /\.(?:cap_drop|read_only|tmpfs|ulimits|cpu\w*|memswap_limit|labels|logging|tty|stdin_open)$/,
+  /\.(?:restart|restart_policy|pull_policy|platform|start_interval)$/,
+  /^networks$|\.(?:internal|ipam|enable_ipv6|ipv[46]_address)$/,
+  // An unset variable, and a definition that no service mounts.
+  /^\$|^(?:volumes|secrets|configs)\.[^.]+$/,
 ];
 
 /**
- * Judges a plan that has every consent.
+ * Judges a plan that has every consent. A note without a kind or a harmless key counts as blocking.
  * @param driverAt the driver of the network at a note's key
  */
 export function classOf({ notes, wishes }: Plan, driverAt: (at: string) => string | undefined): Verdict {
@@ -42,7 +34,8 @@ export function classOf({ notes, wishes }: Plan, driverAt: (at: string) => strin
   const byClass = Map.groupBy(notes, (note) => {
     if (note.blocks) return BLOCKED;
     if (driverAt(note.at) === 'bridge') return WORKS;
-    return RULES.find(([pattern]) => pattern.test(lineOf(note)))?.[1] ?? BLOCKED;
+    if (note.kind?.tag === 'copied' && LIBRARY.test(note.kind.path ?? '')) return NEEDS_LINE;
+    return note.kind !== undefined || HARMLESS_KEYS.some((key) => key.test(note.at)) ? WORKS : BLOCKED;
   });
   const lines = (name: ComposeClass): readonly string[] => byClass.get(name)?.map(lineOf) ?? [];
   return {

@@ -47,13 +47,19 @@ export function planMounts(
       const mount = mountOf(kind, item, name, planning);
       if (typeof mount === 'string') {
         const reason = system === undefined ? mount : 'an admin can grant it with --allow privileges';
-        planning.note(item, `Nothing is mounted at ${path}: ${reason}`);
+        const isTmpfs = item.get('type').value === 'tmpfs';
+        planning.note(
+          item,
+          `Nothing is mounted at ${path}: ${reason}`,
+          isTmpfs ? { tag: 'tmpfs' } : undefined,
+        );
         item.settle();
       } else if ('content' in mount) files[path] = mount;
       else {
         volumes.set(path, mount);
-        if (item.get('type').text() === 'bind')
-          planning.note(item, copyText(mount) + folderAdvice(item, service, planning));
+        if (item.get('type').text() !== 'bind') continue;
+        const advice = folderAdvice(item, service, planning);
+        planning.note(item, copyText(mount) + advice, { tag: 'copied', ...(advice !== '' && { path }) });
       }
     }
   }
@@ -140,9 +146,11 @@ function boundFile(
   if (isTooLarge)
     block(item, `${source} is larger than ${FILE_BYTES_MAX / 1_024} KiB. Mount its folder instead`);
   if (item.get('read_only').flag() !== true)
-    note(item, 'A single file is mounted read-only. To write to it, mount its folder');
+    note(item, 'A single file is mounted read-only. To write to it, mount its folder', { tag: 'copied' });
   else if (item.get(ABSOLUTE).flag() === true && !source.startsWith('/etc/'))
-    note(item, `${source} is copied at each run. To see changes as they happen, mount its folder`);
+    note(item, `${source} is copied at each run. To see changes as they happen, mount its folder`, {
+      tag: 'copied',
+    });
   return isTooLarge ? { content: '', mode: 0o444, uid: 0, gid: 0 } : localFile(source, isLegacy);
 }
 

@@ -70,7 +70,7 @@ export function planProject(
       wishes.push(wish);
       return allows?.(wish) === true;
     },
-    note: ({ at }, text) => void notes.push({ at, text, blocks: false }),
+    note: ({ at }, text, kind) => void notes.push({ at, text, blocks: false, ...(kind && { kind }) }),
     block: ({ at }, text) => void notes.push({ at, text, blocks: true }),
   };
   const wanted = selectServices(all, { services: named, profiles });
@@ -194,7 +194,9 @@ function noteSurprises(
     note(field.get('volumes'), 'All replicas share each anonymous volume');
   for (const { seed, path, isReadOnly } of volumes) {
     if (source.tag === 'build' && !isReadOnly && seed !== null && isWithin(source.context, seed))
-      note(field.get('volumes'), `${seed} is copied only once, and hides what later builds put at ${path}`);
+      note(field.get('volumes'), `${seed} is copied only once, and hides what later builds put at ${path}`, {
+        tag: 'copied',
+      });
   }
 }
 

@@ -8,8 +8,20 @@ import type { Privilege } from '../../../../src/ledger/containers/privileges.ts'
 import type { PortRange } from '../../../../src/ledger/published-ports/published-types.ts';
 import type { GitSource } from './git-source.ts';
 
+/** Tells notes apart where their key alone does not. */
+export type NoteKind =
+  /** `path`: where `x-kith.folders` could mount the host's folder instead. */
+  | { readonly tag: 'copied'; readonly path?: string }
+  /** `served`: the port works, at another address than under Compose. */
+  | { readonly tag: 'served' | 'tmpfs' };
+
 /** A part of the file that Kith ignores or handles differently. A blocking one stops `compose:up`. */
-export type Note = { readonly at: string; readonly text: string; readonly blocks: boolean };
+export type Note = {
+  readonly at: string;
+  readonly text: string;
+  readonly blocks: boolean;
+  readonly kind?: NoteKind;
+};
 
 /** Something that a service asks for, and that needs an admin's consent. */
 export type Wish = {
@@ -139,6 +151,6 @@ export type Planning = {
   readonly isLegacy: boolean;
   /** Records the wish, and returns whether it has consent. */
   readonly ask: (wish: Wish) => boolean;
-  readonly note: (field: Pick<Field, 'at'>, text: string) => void;
+  readonly note: (field: Pick<Field, 'at'>, text: string, kind?: NoteKind) => void;
   readonly block: (field: Pick<Field, 'at'>, text: string) => void;
 };

@@ -20,7 +20,9 @@ export function planPorts(
   const [mapped, exposed] = [read('ports'), read('expose')];
   for (const { field, reach } of mapped) {
     if (planning.isLegacy ? reach.tag !== 'any' && reach.tag !== 'loopback' : reach.tag === 'public')
-      planning.note(field, `The router listens on every host, not only at ${reach.address}`);
+      planning.note(field, `The router listens on every host, not only at ${reach.address}`, {
+        tag: 'served',
+      });
   }
   const web = planWeb(service, mapped, about, planning);
   const type = web.http === null || about.runsOnce ? 'worker' : 'web';

@@ -53,7 +53,7 @@ export function planPublished(
       planning.note(field, `${closed}. The service already publishes ${rangeText(range)}`);
     else {
       published.push({ ...range, inside: first, hasUrl });
-      if (where !== '') planning.note(field, `The port is open on every host${where}`);
+      if (where !== '') planning.note(field, `The port is open on every host${where}`, { tag: 'served' });
     }
   }
   return published;
@@ -83,7 +83,9 @@ function noteReplaced(mappings: readonly Mapping[], left: readonly Mapping[], pl
     // Other notes describe the ports of a proxy, and those that are bound to an address.
     const isPlain = reach.tag === 'any' && outside !== 80 && outside !== 443;
     if (isPlain && !kept.has(field) && field.get('published').text())
-      planning.note(field, `The app's URL takes the place of port ${outside} on the hosts`);
+      planning.note(field, `The app's URL takes the place of port ${outside} on the hosts`, {
+        tag: 'served',
+      });
   }
 }
 

@@ -57,6 +57,7 @@ export function planWeb(
     planning.note(
       port.field,
       `It is bound to ${port.reach.address}, so its URL answers only ${who}. To admit others, or a proxy, run \`kith routing:unset ${key} -a ${app}\``,
+      { tag: 'served' },
     );
   };
   limit('allow', http, allow);
@@ -66,12 +67,15 @@ export function planWeb(
     limit(`allow:${number}`, number, allowAt(number));
   }
   for (const { field, reach } of isOpened ? at(http) : [])
-    planning.note(field, `x-kith.http_port names this port, so its URL is not limited to ${reach.address}`);
+    planning.note(field, `x-kith.http_port names this port, so its URL is not limited to ${reach.address}`, {
+      tag: 'served',
+    });
   if (twin !== undefined) {
     rules['https-port'] = String(twin.number);
     planning.note(
       twin.field,
       `HTTPS reaches this port through the router, which shows its own certificate. A proxy may answer only its own domains. For each, run \`kith domains:add DOMAIN -a ${app}\`, then \`kith certs:auto:enable -a ${app}\``,
+      { tag: 'served' },
     );
   }
   return { ...none, http, https: twin?.number ?? null, others, rules };
