@@ -83,7 +83,7 @@ function parseValue(name: Setting, text: string): unknown {
   if (name === 'stop_signal') return text.toUpperCase().replace(/^(SIG)?/, 'SIG');
   if (name === 'cap_drop') return text.split(',').map(capabilityName);
   if (name === 'entrypoint') return parseEntrypoint(text);
-  if (name === 'root' || name === 'init' || name === 'offline' || name === 'sized') {
+  if (['root', 'init', 'offline', 'tunnel', 'sized'].includes(name)) {
     if (text === 'true' || text === 'false') return text === 'true';
     throw new UsageError(`Expected true or false for ${name}, got "${text}"`);
   }

@@ -22,6 +22,8 @@ export type ContainerResource = {
   readonly domainname: string | null;
   /** The dynos have only a loopback interface. */
   readonly offline: boolean | null;
+  /** Whether a sidecar waits for its lender's tunnel. Older agents omit it. */
+  readonly tunnel?: boolean | null;
   /** If false, the image's program is process 1. */
   readonly init: boolean | null;
   readonly stop_signal: string | null;
@@ -53,6 +55,7 @@ export const SETTING_NAMES = {
   hostname: 'hostname',
   domainname: 'domainname',
   offline: 'isOffline',
+  tunnel: 'needsTunnel',
   init: 'hasInit',
   stop_signal: 'stopSignal',
   stop_timeout: 'stopSeconds',

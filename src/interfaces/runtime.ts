@@ -31,8 +31,8 @@ export type DynoSpec = {
   readonly container?: DynoContainer;
   /** Sidecars may join the dyno's network. One of them may be what opens $PORT, so the runtime does not wait for that. */
   readonly isLender?: true;
-  /** The dyno whose network this sidecar joins, and whether it has passed a health check. */
-  readonly lender?: { readonly dyno: DynoId; readonly isChecked: boolean };
+  /** The dyno whose network this sidecar joins. See `TunnelFacts`. */
+  readonly lender?: { readonly dyno: DynoId; readonly isChecked: boolean; readonly isStrict?: boolean };
   /** Folders that outlive the dyno. */
   readonly volumes: readonly VolumeMount[];
   /** Devices of the host, or folders of them, that the dyno may open under the same paths. */

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { networkKeys } from '../../cli/lib/export/network-keys.ts';
 import { plan } from './plan.ts';
+import { tunnelRule } from '../../src/containers/tunnel-rule.ts';
 
 const ALLOWED = { isLegacy: false, allows: () => true };
 const VPN = `services:
@@ -35,4 +36,23 @@ test('an exported sidecar cannot start without its VPN', () => {
   expect(networkKeys({ privileges: [{ kind: 'network_of', app: 'vpn', type: 'web' }] })).toEqual({
     network_mode: expect.stringContaining('container:${NETWORK_CONTAINER:?'),
   });
+});
+
+test('a sidecar of a VPN server can do without a tunnel', async () => {
+  const file = VPN.replace('image: a,', 'image: a, x-kith: { tunnel: false },');
+  expect((await plan(file, {}, ALLOWED)).services[1]?.settings).toMatchObject({ tunnel: false });
+});
+
+test.for([
+  [{}, 'at-start'],
+  [{ isChecked: false, isStrict: false }, 'always'],
+  [{ isStrict: false }, 'never'],
+  [{ isStrict: false, setting: true }, 'at-start'],
+  [{ isChecked: false, setting: false }, 'never'],
+  [{ managesNetwork: false }, 'never'],
+  [{ env: ['TS_AUTHKEY=k', 'TS_EXTRA_ARGS=--advertise-exit-node --ssh'] }, 'never'],
+  [{ env: ['TS_AUTHKEY=k', 'TS_EXTRA_ARGS=--exit-node=attic'] }, 'at-start'],
+] as const)('with %j, a sidecar needs a tunnel: %s', ([facts, rule]) => {
+  const usual = { setting: undefined, isStrict: true, isChecked: true, managesNetwork: true, env: [] };
+  expect(tunnelRule({ ...usual, ...facts })).toBe(rule);
 });

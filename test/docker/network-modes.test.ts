@@ -97,6 +97,18 @@ test('a sidecar has no direct route while a VPN with its own routing table recon
   expect((await linesOf(sidecar)).at(-1)).toContain('unreachable');
 });
 
+test('a sidecar waits for the tunnel of a VPN whose health check passed too early', async () => {
+  const vpn = await start(`until [ -e /tmp/go ]; do sleep 0.1; done; ${VPN}`, NET_ADMIN, { isLender: true });
+  const lender = { dyno: vpn, isChecked: true, isStrict: true };
+  const route = 'busybox ip route get 203.0.113.9';
+  const waiting = start(route, SIDECAR, { lender });
+  const direct = await start(route, { ...SIDECAR, needsTunnel: false }, { lender });
+  expect((await linesOf(direct)).join()).toContain('eth0');
+  const id = await stage.engine.docker('ps', '-qf', `label=kith.dyno=${vpn}`);
+  await stage.engine.docker('exec', id.trim(), 'sh', '-c', 'mkdir -p /tmp; : > /tmp/go');
+  expect((await linesOf(await waiting)).join()).toContain('tun0');
+});
+
 test('a sidecar stops before its VPN gets a signal', async () => {
   const { vpn, sidecar } = await startPair();
   await stage.runtime.signal(vpn, 'SIGTERM');

@@ -12,7 +12,7 @@ import {
   type ContainerFile,
 } from '../../../src/ledger/containers/container-types.ts';
 import { mustHaveNewDockerHosts } from '../../../src/containers/new-hosts.ts';
-import { FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_OUTCOMES, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
@@ -43,6 +43,7 @@ async function update(request: ApiRequest, change: ContainerChange): Promise<Rep
     mustHaveNewDockerHosts(request.api.localPeer.peers(), 'change container settings');
   for (const name of ['cap_drop', 'hostname', 'domainname', 'offline'] as const)
     if (change[name] != null) mustHaveNewAgents(request, name, FORMAT_WITH_PRIVILEGES);
+  if (change.tunnel != null) mustHaveNewAgents(request, 'tunnel', FORMAT_WITH_OUTCOMES);
   const privileges = changedPrivileges(request, app.containers.get(process)?.privileges, change.privileges);
   await request.command({
     type: 'container.update',

@@ -54,6 +54,7 @@ const change = z.object({
   hostname: hostname.nullish(),
   domainname: hostname.nullish(),
   offline: z.boolean().nullish(),
+  tunnel: z.boolean().nullish(),
   init: z.boolean().nullish(),
   stop_signal: z.string().regex(SIGNAL, 'must be a signal such as SIGINT').nullish(),
   stop_timeout: z.int().min(1).max(3_600).nullish(),

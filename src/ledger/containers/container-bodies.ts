@@ -12,6 +12,7 @@ const settings = z.object({
   hostname: text(64).exactOptional(),
   domainname: text(64).exactOptional(),
   isOffline: z.boolean().exactOptional(),
+  needsTunnel: z.boolean().exactOptional(),
   hasInit: z.boolean().exactOptional(),
   stopSignal: text(20).exactOptional(),
   stopSeconds: count.exactOptional(),

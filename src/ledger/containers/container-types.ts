@@ -17,6 +17,8 @@ export type ContainerSettings = {
   readonly hostname?: string;
   readonly domainname?: string;
   readonly isOffline?: boolean;
+  /** Overrides `tunnelRule` for a sidecar. */
+  readonly needsTunnel?: boolean;
   readonly hasInit?: boolean;
   readonly stopSignal?: string;
   readonly stopSeconds?: number;

@@ -1,4 +1,5 @@
 import type { ContainerCreateOptions } from 'dockerode';
+import type { TunnelRule } from '../../../../src/containers/tunnel-rule.ts';
 import { LABEL } from '../labels.ts';
 import { guestHolder } from './holder-shapes.ts';
 
@@ -11,8 +12,7 @@ export type Lending = {
   readonly address: string;
   readonly hostname: string;
   readonly hostsFile: string;
-  /** It may set up a VPN, and has no health check that tells when it has. */
-  readonly needsTunnel: boolean;
+  readonly tunnel: TunnelRule;
 };
 
 export const TUNNEL_SECONDS = 30;
@@ -20,7 +20,7 @@ export const TUNNEL_SECONDS = 30;
 export const ARMED = 'armed';
 
 /**
- * Arguments: the lender's pid and address, and 1 if it needs a tunnel. Uses no module, so the numbers are Linux's.
+ * Arguments: the lender's pid and address, and the `TunnelRule`. Uses no module, so the numbers are Linux's.
  *
  * - `source` asks the kernel for the address that leads to the internet. Connecting a UDP socket sends nothing.
  * - `back_up_routes` puts an unreachable route behind each route of the tunnel (RTM_NEWROUTE, see rtnetlink(7)). When the
@@ -31,7 +31,7 @@ export const ARMED = 'armed';
  * - `cut` takes eth0 down (SIOCSIFFLAGS). The namespace is never used again.
  */
 const WATCH = String.raw`
-my ($pid, $address, $needs_tunnel) = @ARGV;
+my ($pid, $address, $rule) = @ARGV;
 my $internet = pack 'C4', 203, 0, 113, 1;
 open my $stat, '<', "/proc/$pid/stat" or exit 1;
 sub alive { sysseek $stat, 0, 0; sysread $stat, my $text, 1 }
@@ -64,12 +64,13 @@ socket my $control, 2, 2, 0 or exit 1;
 sub cut { ioctl $control, 0x8914, my $request = pack 'a40', 'eth0' }
 sub pause { select undef, undef, undef, 0.02 }
 $SIG{TERM} = sub { cut(); exit };
-if ($needs_tunnel) {
+my $is_sealed = $rule eq 'never' && seal();
+until ($rule eq 'never' || $is_sealed) {
   until (tunnelled()) { alive() or exit 1; pause() }
   sleep 1;
+  $is_sealed = seal();
 }
-my $is_sealed = seal();
-sub safe { alive() && (!$needs_tunnel || tunnelled()) }
+sub safe { alive() && ($rule ne 'always' || tunnelled()) }
 syswrite STDOUT, "${ARMED}\n" if safe();
 while (safe()) { pause(); $is_sealed ||= seal() }
 cut();
@@ -83,9 +84,9 @@ sleep while 1;
  * @param holder its program keeps running beside the guard, because it may guard a lease
  */
 export function sidecarGuard(holder: ContainerCreateOptions, lending: Lending): ContainerCreateOptions {
-  const { dyno, container, pid, address, hostname, needsTunnel } = lending;
+  const { dyno, container, pid, address, hostname, tunnel } = lending;
   const guest = guestHolder(holder, `container:${container}`, address);
-  const script = `"$@" >/dev/null & exec perl -e "$0" ${pid} ${address} ${Number(needsTunnel)}`;
+  const script = `"$@" >/dev/null & exec perl -e "$0" ${pid} ${address} ${tunnel}`;
   return {
     ...guest,
     Entrypoint: ['/bin/sh', '-c', script, WATCH, ...[holder.Entrypoint ?? []].flat()],

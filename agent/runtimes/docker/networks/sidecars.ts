@@ -6,6 +6,7 @@
  * 3. If the lender exits by itself, the guard cuts the network (sidecar-guard.ts). The next lender gets a new one.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { tunnelRule } from '../../../../src/containers/tunnel-rule.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { DynoSpec } from '../../../../src/interfaces/runtime.ts';
 import { lenderOf } from '../../../../src/ledger/containers/network-mode.ts';
@@ -54,7 +55,13 @@ export class Sidecars {
       address,
       hostname: Config.Hostname.replace('\0', ''),
       hostsFile,
-      needsTunnel: spec.lender?.isChecked !== true && managesNetwork(HostConfig),
+      tunnel: tunnelRule({
+        setting: spec.container?.needsTunnel,
+        isStrict: spec.lender?.isStrict === true,
+        isChecked: spec.lender?.isChecked === true,
+        managesNetwork: managesNetwork(HostConfig),
+        env: Config.Env,
+      }),
     };
   }
 
@@ -69,7 +76,7 @@ export class Sidecars {
     }
     throw new PlatformError(
       'unavailable',
-      `This dyno uses the network of another dyno, which set up no tunnel within ${TUNNEL_SECONDS} seconds. If the other dyno is not a VPN client, give it a health check`,
+      `This dyno uses the network of another dyno, which set up no tunnel within ${TUNNEL_SECONDS} seconds. If the other dyno is not a VPN client, give this one the container setting tunnel=false`,
     );
   }
 

@@ -63,6 +63,7 @@ export function withNetworkPlan(
   if (!isOffline && ![...USUAL_MODES, 'host'].includes(mode) && lendingServiceOf(service) === null)
     planning.note(field, "Ignored. The service can reach the project's other services and the internet");
   const lender = network?.kind === 'network_of' ? network.app : null;
+  const tunnel = lender === null ? null : service.get('x-kith').get('tunnel').flag();
   const hasTun = plan.privileges.some(
     (each) =>
       each.kind === 'privileged' || (each.kind === 'capability' && /^(NET_ADMIN|ALL)$/.test(each.name)),
@@ -73,6 +74,7 @@ export function withNetworkPlan(
       ...plan.settings,
       ...planOwnNames(service, lender, planning),
       ...(isOffline && { offline: true }),
+      ...(tunnel != null && { tunnel }),
     },
     privileges: network === null ? plan.privileges : [...plan.privileges, network],
     devices: plan.devices.filter((path) => !hasTun || path !== '/dev/net/tun'),
