@@ -17,6 +17,9 @@ export type PortChanges = {
   readonly record: Pick<Marker, 'published' | 'rules'>;
 };
 
+/** A host reports a missing network helper for every port. Each run shows it once. */
+const shownProblems = new WeakMap<Comparison['context']['screen'], Set<string>>();
+
 /** The steps to a service's published ports and routing rules. A legacy plan has no rules, and leaves them all alone. */
 export async function portChanges(comparison: Comparison, isLegacy: boolean): Promise<PortChanges> {
   const { service, marker } = comparison;
@@ -106,7 +109,11 @@ async function publish(
 ): Promise<void> {
   const body = { type: service.type, protocol, port: first, count, inside };
   const { problems } = await api.post<PublishResult>(`/kith${path}/published-ports`, body);
+  const shown = shownProblems.get(screen) ?? new Set<string>();
+  shownProblems.set(screen, shown);
   for (const { severity, message, hint } of problems) {
+    if (shown.has(message)) continue;
+    shown.add(message);
     if (severity === 'info') screen.note(`${message}. ${hint}`);
     else screen.warn(`${message}. ${hint}`);
   }
