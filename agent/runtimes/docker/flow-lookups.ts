@@ -51,6 +51,8 @@ export class FlowLookups {
   readonly #routers = new Set<Socket>();
   readonly #server: Server = createServer((router) => void this.#serve(router)).unref();
   #isClosed = false;
+  /** The router tries again every second. */
+  #hasWarned = false;
 
   /** @param dataDir the peer's data directory */
   constructor(dataDir: string, helper: HostHelper, log: Logger) {
@@ -79,14 +81,23 @@ export class FlowLookups {
         Entrypoint: ['/usr/bin/perl', '-e', SCRIPT],
         Cmd: [],
         Labels: ownedBy(peer, 'image'),
-        HostConfig: { NetworkMode: 'host', CapDrop: ['ALL'], CapAdd: ['NET_ADMIN'], ReadonlyRootfs: true },
+        HostConfig: {
+          NetworkMode: 'host',
+          UsernsMode: 'host',
+          SecurityOpt: ['label=disable'],
+          CapDrop: ['ALL'],
+          CapAdd: ['NET_ADMIN'],
+          ReadonlyRootfs: true,
+        },
       });
+      this.#hasWarned = false;
       if (router.destroyed) return void helper.destroy();
       const frames = new Frames((bytes) => void router.write(bytes));
       helper.on('data', (data: Buffer) => frames.push(data)).once('close', () => router.destroy());
       router.once('close', () => helper.destroy()).pipe(helper);
     } catch (err) {
-      this.#log.warn({ err }, 'could not start the helper for UDP between services');
+      if (!this.#hasWarned) this.#log.warn({ err }, 'could not start the helper for UDP between services');
+      this.#hasWarned = true;
       router.destroy();
     }
   }

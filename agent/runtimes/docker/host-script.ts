@@ -70,21 +70,25 @@ async function runInHelper(argv: readonly string[], helper: HostHelper): Promise
 
 /** Starts a helper that reads its input, and is removed when the returned connection ends. Its output is in frames. */
 export async function startAttached(engine: Engine, plain: ContainerCreateOptions): Promise<Duplex> {
-  const container = await engine.createContainer({
-    ...plain,
-    OpenStdin: true,
-    StdinOnce: true,
-    StopSignal: 'SIGKILL',
-    HostConfig: { ...plain.HostConfig, AutoRemove: true, LogConfig: { Type: 'none', Config: {} } },
-  });
+  const ask = <T>(request: Promise<T>): Promise<T> =>
+    within(RUN_MS_MAX, 'a request to start a helper', request);
+  const container = await ask(
+    engine.createContainer({
+      ...plain,
+      OpenStdin: true,
+      StdinOnce: true,
+      StopSignal: 'SIGKILL',
+      HostConfig: { ...plain.HostConfig, AutoRemove: true, LogConfig: { Type: 'none', Config: {} } },
+    }),
+  );
   try {
     const streams = { stream: true, stdin: true, stdout: true, hijack: true };
-    const connection = (await container.attach(streams)) as Duplex;
+    const connection = (await ask(container.attach(streams))) as Duplex;
     connection.on('error', () => {}).on('end', () => connection.destroy());
-    await container.start();
+    await ask(container.start());
     return connection;
   } catch (error) {
-    await unlessGone(container.remove({ force: true }));
+    await ask(unlessGone(container.remove({ force: true })));
     throw error;
   }
 }
