@@ -12,7 +12,11 @@ import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { folderProblems } from '../../../src/api/folder.ts';
 import { route } from '../router.ts';
-import { FORMAT_WITH_SAFEGUARDS, FORMAT_WITH_WAYS_IN } from '../../../src/ledger/format.ts';
+import {
+  FORMAT_WITH_OUTCOMES,
+  FORMAT_WITH_SAFEGUARDS,
+  FORMAT_WITH_WAYS_IN,
+} from '../../../src/ledger/format.ts';
 import { reservedNameProblems } from '../../../src/api/doctor-names.ts';
 import { differingWebPorts } from '../../../src/api/doctor-web-ports.ts';
 import { mustBeFreeOfKith } from '../../../src/local-names/web-port-problems.ts';
@@ -50,6 +54,8 @@ async function update(
     mustBeFreeOfKith(ports, request.api.localPeer.peers());
   }
   if (safeguards['private-names'] === true) mustHaveNewAgents(request, 'private names', FORMAT_WITH_WAYS_IN);
+  if (safeguards['wait-for-tunnels'] === true)
+    mustHaveNewAgents(request, 'the wait for tunnels', FORMAT_WITH_OUTCOMES);
   // The ports come first, because only they can be refused.
   if (ports !== undefined) await request.command({ type: 'web.ports', ports });
   await request.command({ type: 'safeguard.set', changes: safeguards });
