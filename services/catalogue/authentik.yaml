@@ -19,12 +19,15 @@ services:
       TZ: ${TZ}
       AUTHENTIK_SECRET_KEY: ${AUTHENTIK_SECRET_KEY}
       AUTHENTIK_BOOTSTRAP_PASSWORD: ${AUTHENTIK_BOOTSTRAP_PASSWORD}
+      AUTHENTIK_WEB__BASE_URL: ${URL}
       AUTHENTIK_POSTGRESQL__HOST: db
       AUTHENTIK_POSTGRESQL__NAME: authentik
       AUTHENTIK_POSTGRESQL__USER: authentik
       AUTHENTIK_POSTGRESQL__PASSWORD: ${POSTGRES_PASSWORD}
     volumes:
       - data:/data
+      # Holds uploads: the image's /data/media is a link to it.
+      - media:/media
     command: server
     shm_size: 512m
     depends_on:
@@ -38,6 +41,7 @@ services:
     environment: *settings
     volumes:
       - data:/data
+      - media:/media
     depends_on:
       db: { condition: service_healthy }
   db:
@@ -57,4 +61,5 @@ services:
 
 volumes:
   data:
+  media:
   database:

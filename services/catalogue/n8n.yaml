@@ -16,6 +16,8 @@ services:
     environment:
       TZ: ${TZ}
       GENERIC_TIMEZONE: ${TZ}
+      N8N_WEBHOOK_URL: ${URL}/
+      # Its former name, deprecated since 2.35.
       WEBHOOK_URL: ${URL}/
       N8N_EDITOR_BASE_URL: ${URL}
       N8N_SECURE_COOKIE: ${URL_IS_HTTPS}

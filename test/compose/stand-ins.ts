@@ -88,7 +88,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   'deluan/navidrome': { port: 4533, data: ['/data'], folder: '/music' },
   'goauthentik/server': {
     port: 9000,
-    data: ['/data'],
+    data: ['/data', '/media'],
     uid: 1000,
     database: ['$AUTHENTIK_POSTGRESQL__PASSWORD@$AUTHENTIK_POSTGRESQL__HOST', 5432],
   },
