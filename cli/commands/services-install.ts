@@ -1,7 +1,7 @@
 import { APP_NAME_PATTERN } from '../../src/ids.ts';
 import { replicateIfPossible, scheduleBackups } from '../lib/catalogue/backups.ts';
-import { readEntry } from '../lib/catalogue/entries.ts';
-import { compareEntry, INSTALLATION_FLAGS } from '../lib/catalogue/installation.ts';
+import { AT_HOME, readEntry } from '../lib/catalogue/entries.ts';
+import { allowedNetworks, compareEntry, INSTALLATION_FLAGS } from '../lib/catalogue/installation.ts';
 import { applyChanges, applyEarlyChanges } from '../lib/compose/apply/apply.ts';
 import { printStatus, projectStatus } from '../lib/compose/report.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
@@ -48,10 +48,8 @@ export default defineCommand({
     if (screen.isJson) return screen.json(statuses);
     printStatus(screen, statuses);
     screen.lines(['', ...entry.notes]);
-    if (entry.private)
-      screen.line(
-        `A new installation answers only at home. To open its public domains: kith routing:unset allow -a ${app}`,
-      );
+    if (!plan.isLegacy && (await allowedNetworks(context, app)) === AT_HOME)
+      screen.line(`It answers only at home. To open its public domains: kith routing:unset allow -a ${app}`);
     if (entry.password !== null)
       screen.line(`To see the password: kith config:get ${entry.password} -a ${app}`);
   },

@@ -198,6 +198,8 @@ test('installs a catalogue entry with backups, and keeps its secrets and edits i
   expect(await ash.call('/kith/backups')).toContainEqual(
     expect.objectContaining({ subject: 'volume database of feeds-db', status: 'succeeded' }),
   );
+  expect(await ash.call('/kith/apps/feeds/routing')).toMatchObject({ rules: { allow: 'home,dynos' } });
+  await ash.kith(['routing:unset', 'allow', '-a', 'feeds']);
   await ash.kith(['config:set', 'CREATE_ADMIN=0', '-a', 'feeds']);
   expect(await changesOf('services:update', 'feeds')).toEqual([]);
 

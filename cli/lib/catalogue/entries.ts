@@ -27,7 +27,7 @@ export type CatalogueEntry = {
   readonly asks: readonly Question[];
   /** Volumes whose files the program can make again. They get no backups. */
   readonly caches: readonly string[];
-  /** Starts with the rule `allow=home`, which also covers custom domains. */
+  /** Cannot be installed without the rule `allow`. Other entries get it only in new installations. */
   readonly private: boolean;
 };
 
@@ -45,6 +45,8 @@ export type EntrySettings = Consent & {
 export const MAIN_SERVICE = 'app';
 /** Plans an entry as a new installation with consent. */
 export const AS_INSTALLED: Consent = { isLegacy: false, allows: () => true };
+/** Dynos are admitted, because such programs call each other. */
+export const AT_HOME = 'home,dynos';
 const FOLDER = join(import.meta.dirname, '..', '..', '..', 'services', 'catalogue');
 const SECRET_BYTES = 20;
 
@@ -101,9 +103,8 @@ export function planEntry(
   return { ...plan, services };
 }
 
-/** Dynos are admitted, because such programs call each other. */
 function keptAtHome(service: ServicePlan): ServicePlan {
-  return service.type === 'web' ? { ...service, rules: { ...service.rules, allow: 'home,dynos' } } : service;
+  return service.type === 'web' ? { ...service, rules: { ...service.rules, allow: AT_HOME } } : service;
 }
 
 /** Replaces the registry and keeps the path, as pull-through caches expect. */

@@ -1,7 +1,8 @@
 import type { AppResource } from '../../../src/api/app.ts';
 import type { DomainResource } from '../../../src/api/domain.ts';
+import type { RoutingResource } from '../../../src/api/routing/routing.ts';
 import { parseRegistryHost } from '../../../src/names/image-name.ts';
-import { changeIf, type UpOptions } from '../compose/apply/change.ts';
+import { changeIf, type Change, type UpOptions } from '../compose/apply/change.ts';
 import { comparePlan, type ServiceChanges } from '../compose/apply/compare.ts';
 import type { Installation } from '../compose/apply/marker.ts';
 import { projectApps, unlessAbsent } from '../compose/apply/project-apps.ts';
@@ -10,7 +11,7 @@ import { OWNER_FLAGS } from '../foreign-apps.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import type { FlagSpecs, FlagValues } from '../line/specs.ts';
-import { MAIN_SERVICE, planEntry, type CatalogueEntry } from './entries.ts';
+import { AT_HOME, MAIN_SERVICE, planEntry, type CatalogueEntry } from './entries.ts';
 import { CONSENT_FLAGS, planWithConsent } from '../compose/consent.ts';
 import { answerQuestions, type Answers } from './questions.ts';
 
@@ -74,22 +75,48 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
   );
   mustBeComplete(entry, plan);
   const changes = await comparePlan(context, plan, { ...asked, owners: asked.owner, catalogue });
-  if (catalogue.url === null || usualUrl === undefined) return { plan, changes, app, answers };
-  const { hostname } = new URL(catalogue.url);
-  const domains = await api.get<readonly DomainResource[]>(`/apps/${app}/domains`);
-  const isServed =
-    hostname === new URL(usualUrl).hostname || domains.some((domain) => domain.hostname === hostname);
-  const domain = changeIf(!isServed, `add the domain ${hostname}`, () =>
-    api.post(`/apps/${app}/domains`, { hostname }),
-  );
+  if (usualUrl === undefined) return { plan, changes, app, answers };
+  // The shape is recorded just before the first deploy, so an interrupted installation still counts as new.
+  const isNew = !plan.isLegacy && main?.marker.shape === '';
+  const hasUrl = plan.services.some(({ service, type }) => service === MAIN_SERVICE && type === 'web');
+  const early = [
+    ...(isNew && hasUrl && !entry.private ? await homeChanges(context, app) : []),
+    ...(catalogue.url === null ? [] : await domainChanges(context, app, catalogue.url, usualUrl)),
+  ];
   return {
     plan,
     app,
     answers,
     changes: changes.map((each) =>
-      each.service.app === app ? { ...each, early: [...each.early, ...domain] } : each,
+      each.service.app === app ? { ...each, early: [...each.early, ...early] } : each,
     ),
   };
+}
+
+export async function allowedNetworks({ api }: Context, app: string): Promise<string | undefined> {
+  return (await api.get<RoutingResource>(`/kith/apps/${app}/routing`)).rules?.['allow'];
+}
+
+/** The rule is set once and stays out of the plan, so that an update never closes an installation that is public. */
+async function homeChanges(context: Context, app: string): Promise<readonly Change[]> {
+  return changeIf((await allowedNetworks(context, app)) === undefined, `routing: allow=${AT_HOME}`, () =>
+    context.api.patch(`/kith/apps/${app}/routing`, { rules: { allow: AT_HOME } }),
+  );
+}
+
+async function domainChanges(
+  { api }: Context,
+  app: string,
+  url: string,
+  usualUrl: string,
+): Promise<readonly Change[]> {
+  const { hostname } = new URL(url);
+  const domains = await api.get<readonly DomainResource[]>(`/apps/${app}/domains`);
+  const isServed =
+    hostname === new URL(usualUrl).hostname || domains.some((domain) => domain.hostname === hostname);
+  return changeIf(!isServed, `add the domain ${hostname}`, () =>
+    api.post(`/apps/${app}/domains`, { hostname }),
+  );
 }
 
 /** An entry asks only for what it needs. Without its folder, for example, a library would look empty. */
