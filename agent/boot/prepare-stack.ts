@@ -1,7 +1,11 @@
 import { realpath } from 'node:fs/promises';
+import type { ContainerInfo } from 'dockerode';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
+import type { EngineStack } from '../../src/interfaces/stack.ts';
+import { planStackStart } from '../../src/stack/plan-stack-start.ts';
 import { isAlive } from '../lib/docker/docker.ts';
 import { findEngine } from '../lib/docker/engine.ts';
+import { findStackEngine } from '../lib/docker/stack-engine.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { unlessAborted } from '../lib/waiting/unless-aborted.ts';
 import { LABEL, peerHash } from '../runtimes/docker/labels.ts';
@@ -14,7 +18,7 @@ import type { AgentContext } from './context.ts';
 /** A shorter import is not worth a second start. */
 const PATIENCE_MS = 3_000;
 
-/** The data directories whose agent has restarted after an import. If that failed, it must not restart for ever. */
+/** The data directories whose agent has restarted after an import. */
 const restarted = new Set<string>();
 
 /**
@@ -26,18 +30,27 @@ export async function prepareStack(
   stack: StackKeeper,
 ): Promise<'ready' | 'importing'> {
   const { config, dir, stopping, closing, tasks, log } = context;
-  const found = config.runtime === 'process' ? null : await stack.status().catch(() => null);
-  if (found?.engine !== true || (restarted.has(dir.path) && !found.present)) return 'ready';
+  const first = config.runtime === 'process' ? null : await stack.status().catch(() => null);
+  if (first?.engine !== true) return 'ready';
+  const containers = first.present ? [] : await liveContainers(dir.path);
+  const holder = containers?.find(({ Labels }) => Labels[LABEL.role] === 'berth');
+  const found = holder === undefined ? first : await recover(stack, first, holder.Id);
   const wanted = context.view().stacks.get(process.arch) ?? null;
-  const isOutdated = config.stackImage === STACK_IMAGE && wanted !== null && found.blob !== wanted.blob;
-  const usedProcesses = config.runtime === 'auto' && (await lastRuntime(dir.path)) === 'process';
-  // Dynos can run as they did before, while `followStack` imports the image.
-  if (isOutdated && (found.present || usedProcesses)) return 'ready';
+  const plan = planStackStart({
+    isPresent: found.present,
+    isOutdated: config.stackImage === STACK_IMAGE && wanted !== null && found.blob !== wanted.blob,
+    usedProcesses: config.runtime === 'auto' && (await lastRuntime(dir.path)) === 'process',
+    hasDynos:
+      (containers?.some(({ Labels }) => Labels[LABEL.role] === 'dyno') ?? true) ||
+      (await countLeftRunning(dir.path)) > 0,
+    hasRestarted: restarted.has(dir.path),
+  });
+  if (plan === 'skip') return 'ready';
 
+  // The keeper logs a failure, and ends the import when it is disposed.
   const prepared = stack.prepare(wanted).then(() => true);
-  // Dynos that outlived the last agent need their runtime. Their router still serves them.
-  const mustWait = found.present || (await hasDynos(dir.path));
-  const waits = mustWait ? [prepared] : [prepared, pause(PATIENCE_MS, closing).then(() => false)];
+  if (plan === 'background') return 'ready';
+  const waits = plan === 'wait' ? [prepared] : [prepared, pause(PATIENCE_MS, closing).then(() => false)];
   if (await unlessAborted(Promise.race(waits), stopping)) return 'ready';
   log.info('importing the stack image; this host runs no dynos until that ends');
   tasks.run('restart with the stack image', async () => {
@@ -49,12 +62,21 @@ export async function prepareStack(
   return 'importing';
 }
 
-async function hasDynos(dir: string): Promise<boolean> {
-  if ((await countLeftRunning(dir)) > 0) return true;
+/** @returns null if the Engine does not answer */
+async function liveContainers(dir: string): Promise<readonly ContainerInfo[] | null> {
   const engine = await findEngine();
-  const own =
-    engine === null
-      ? null
-      : await ownContainers({ engine, peer: peerHash(await realpath(dir)) }).catch(() => null);
-  return own?.some(({ Labels, State }) => Labels[LABEL.role] === 'dyno' && isAlive(State)) ?? true;
+  if (engine === null) return null;
+  const own = await ownContainers({ engine, peer: peerHash(await realpath(dir)) }).catch(() => null);
+  return own?.filter(({ State }) => isAlive(State)) ?? null;
+}
+
+/** Network holders run on the stack, so the Engine still has the image, and only its name is lost. */
+async function recover(stack: StackKeeper, found: EngineStack, holder: string): Promise<EngineStack> {
+  try {
+    await (await findStackEngine())?.restoreName(found.image, holder);
+    return await stack.status();
+  } catch {
+    // The image is then imported.
+    return found;
+  }
 }

@@ -3,13 +3,15 @@ import { Readable } from 'node:stream';
 import { createZstdCompress, createZstdDecompress } from 'node:zlib';
 import type Docker from 'dockerode';
 import { followAnswer } from './docker.ts';
-import { findEngine, statusOf } from './engine.ts';
+import { findEngine, statusOf, within } from './engine.ts';
 
 /** A Docker image. `blob` is the value of its `STACK_LABEL`. */
 export type EngineImage = { readonly blob: string | null };
 
 /** The label that records which blob a stack image was imported from. */
 export const STACK_LABEL = 'kith.stack';
+
+const ASK_MS_MAX = 60_000;
 
 /** Docker operations on stack images. */
 export class StackEngine {
@@ -22,12 +24,22 @@ export class StackEngine {
   /** Null when the Engine has no image of this name. */
   async image(name: string): Promise<EngineImage | null> {
     try {
-      const { Config } = await this.#docker.getImage(name).inspect();
+      const inspecting = this.#docker.getImage(name).inspect();
+      const { Config } = await within(ASK_MS_MAX, 'a request to inspect the stack image', inspecting);
       return { blob: Config.Labels?.[STACK_LABEL] ?? null };
     } catch (error) {
       if (statusOf(error) === 404) return null;
       throw error;
     }
+  }
+
+  /** Gives a container's image this name again, if the container was created from that name. */
+  async restoreName(name: string, container: string): Promise<void> {
+    const inspecting = this.#docker.getContainer(container).inspect();
+    const { Config, Image } = await within(ASK_MS_MAX, 'a request to inspect a container', inspecting);
+    if (Config.Image !== name) return;
+    const [repo, tag] = splitName(name);
+    await within(ASK_MS_MAX, 'a request to tag an image', this.#docker.getImage(Image).tag({ repo, tag }));
   }
 
   /** Creates an image from a `.tar.zst` of a root file system. */
