@@ -54,7 +54,7 @@ export class BlobFiles {
     const mib = (value: number): number => Math.floor(value / 1024 / 1024);
     throw new PlatformError(
       'disk_full',
-      `Cannot store ${mib(bytes)} MiB in "${this.dir}": ${mib(free)} MiB are free, and ${mib(this.#freeBytesMin)} MiB must stay free`,
+      `Cannot store ${mib(bytes) === 0 ? 'a file' : `${mib(bytes)} MiB`} in "${this.dir}": ${mib(free)} MiB are free, and ${mib(this.#freeBytesMin)} MiB must stay free`,
       { hint: 'Free some space on this host, or deploy to another peer' },
     );
   }

@@ -73,6 +73,8 @@ export class BlobStore implements Blobs, AsyncDisposable {
   }
 
   async write(source: Readable): Promise<{ readonly id: BlobId; readonly bytes: number }> {
+    // The source may fail or be destroyed before the loop reads it. Without a listener, that would crash the agent.
+    source.on('error', () => {});
     const draft = await this.#files.create().catch((error: unknown) => {
       source.destroy();
       throw error;

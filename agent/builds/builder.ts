@@ -215,6 +215,8 @@ export class Builder implements Builds {
   }
 
   async pack(source: Readable, signal: AbortSignal): Promise<PackedSlug> {
+    // After a refusal nothing reads the upload, and its error would crash the agent.
+    source.on('error', () => {});
     await mustHaveRoom(this.#root, this.#options.hostName);
     const until = AbortSignal.any([signal, this.#stop.signal]);
     const { runtimeArch, blobs } = this.#options;

@@ -1,9 +1,10 @@
 import { Readable } from 'node:stream';
-import type { PeerId } from '../../src/ids.ts';
+import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { BuildOutcome, AnyBuildRequest } from '../../src/interfaces/builds.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { OutputLog } from '../lib/output-log.ts';
+import { PlatformError } from '../../src/errors.ts';
 
 export type EndedBuild = {
   readonly request: AnyBuildRequest;
@@ -25,13 +26,14 @@ export async function recordBuild(
   },
   { request, startedAt, output, buildpacks, outcome }: EndedBuild,
 ): Promise<void> {
-  const { id } = await parts.blobs.write(Readable.from([output.bytes()]));
-  await parts.blobs.replicate(
-    id,
-    parts.peersForReplication(),
-    COPIES_ELSEWHERE,
-    AbortSignal.timeout(REPLICATE_MS),
-  );
+  const id = await storeOutput(parts.blobs, output);
+  if (id !== null)
+    await parts.blobs.replicate(
+      id,
+      parts.peersForReplication(),
+      COPIES_ELSEWHERE,
+      AbortSignal.timeout(REPLICATE_MS),
+    );
   await parts.localPeer.command(
     {
       type: 'build.record',
@@ -47,4 +49,14 @@ export async function recordBuild(
     // The request id already belongs to the release.
     { user: request.user, request: null },
   );
+}
+
+/** Null if the disk is too full for blobs. The ledger needs far less room, so the build can still be recorded. */
+async function storeOutput(blobs: Blobs, output: OutputLog): Promise<BlobId | null> {
+  try {
+    return (await blobs.write(Readable.from([output.bytes()]))).id;
+  } catch (error) {
+    if (error instanceof PlatformError && error.code === 'disk_full') return null;
+    throw error;
+  }
 }

@@ -31,6 +31,8 @@ export type DynoResource = {
   readonly last_end?: string | null;
   /** Kith extension, present while a health check does not pass: the cause and the check's output. */
   readonly check_problem?: string;
+  /** Kith extension, present while the dyno's host does not answer. `state` is then the last one known. */
+  readonly unreachable?: true;
   /** Kith extension, present only on a canary's dynos. */
   readonly canary?: true;
   /** Kith extensions, present on a database server with a follower. `closed` marks a primary that admits no clients. */
@@ -55,6 +57,7 @@ export type RunningDyno = {
   readonly peer: PeerId;
   readonly crashes: number;
   readonly lastEnd: string | null;
+  readonly isUnreachable?: boolean;
   readonly checkProblem?: string | undefined;
   readonly replica?: ReplicaFact | undefined;
 };
@@ -79,6 +82,7 @@ export function runningDynos(app: App, peers: readonly PeerStatus[]): readonly R
         ...fromDyno(peer, fact, facts.ends?.[fact.slot]),
         checkProblem: facts.checkProblems?.[fact.dyno],
         replica: fact.replica,
+        isUnreachable: verdict === 'unreachable',
       });
     for (const fact of facts.oneOffs) if (fact.app === app.id) found.push(fromOneOff(peer, fact));
   }
@@ -112,6 +116,7 @@ export function dynoResource(
     crashes: dyno.crashes,
     last_end: dyno.lastEnd,
     ...(dyno.checkProblem === undefined ? {} : { check_problem: dyno.checkProblem }),
+    ...(dyno.isUnreachable === true ? { unreachable: true } : {}),
     ...(isCanaryIndex(dyno.index ?? 0) ? { canary: true } : {}),
     ...(dyno.replica === undefined ? {} : { role: dyno.replica.role }),
     ...(dyno.replica?.role === 'primary' && !dyno.replica.isOpen ? { closed: true } : {}),

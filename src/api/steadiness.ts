@@ -37,7 +37,9 @@ export function stepSteadiness(
   now: number,
 ): Steadiness {
   const own = dynosOfGoal(dynos, goal);
-  const up = own.filter((dyno) => ['up', 'idle'].includes(dyno.state) && !isReplaced(dyno, own));
+  const up = own.filter(
+    (dyno) => ['up', 'idle'].includes(dyno.state) && dyno.unreachable !== true && !isReplaced(dyno, own),
+  );
   const upSince = new Map(up.map(({ id }) => [id, before.get(id) ?? now]));
   const hasStayed = ({ id, state, crashes = 0 }: DynoResource): boolean =>
     state === 'idle' || now - (upSince.get(id) ?? now) >= goal.steadyMs * (crashes > 0 ? DOUBT_FACTOR : 1);

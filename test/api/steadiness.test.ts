@@ -47,3 +47,7 @@ test('ignores one-off dynos, other releases, and a dyno that is being replaced',
 test('does not wait for a sleeping app', () => {
   expect(verdicts([{ state: 'idle' }])).toBe('steady');
 });
+
+test('does not count the time in which a host is unreachable', () => {
+  expect(verdicts([{}], [{ unreachable: true }], [{}], [{}])).toBe('up starting up steady');
+});

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile, readdir, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Readable, type Duplex } from 'node:stream';
+import { PassThrough, Readable, type Duplex } from 'node:stream';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { isBlobId } from '../../agent/lib/peer-service/shapes.ts';
@@ -82,7 +82,9 @@ test('rejects a write that would leave too little free space', async () => {
     log,
     freeBytesMin: Number.MAX_SAFE_INTEGER,
   });
-  await expect(store.write(Readable.from(['x']))).rejects.toMatchObject({ code: 'disk_full' });
+  // Like an upload, this stream emits an error when it is destroyed.
+  const upload = new PassThrough().compose(new PassThrough());
+  await expect(store.write(upload)).rejects.toMatchObject({ code: 'disk_full' });
   await expect(store.fetch(idOf(Buffer.from('x')), [peerId('b')], soon())).rejects.toMatchObject({
     code: 'disk_full',
   });

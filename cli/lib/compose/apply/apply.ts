@@ -4,6 +4,7 @@ import type { Dependency, ServicePlan } from '../plan/plan-types.ts';
 import type { Change } from './change.ts';
 import type { ServiceChanges } from './compare.ts';
 import { waitForApp, waitUntilSteady } from './wait.ts';
+import { restartFailed } from './restart-failed.ts';
 
 /**
  * Applies the changes in the order of `depends_on`, and waits until every service is up and stays up.
@@ -14,7 +15,9 @@ export async function applyChanges(
   all: readonly ServiceChanges[],
 ): Promise<'done' | 'outdated'> {
   await applyEarlyChanges(context, all);
-  for (const { service, late } of all.filter((each) => each.late.length > 0)) {
+  for (const { service, early, late } of all) {
+    if (early.length + late.length === 0) await restartFailed(context, service.app);
+    if (late.length === 0) continue;
     for (const need of service.needs) {
       const other = all.find((each) => each.service.service === need.service);
       if (other !== undefined) await waitForDependency(context, other.service, need);

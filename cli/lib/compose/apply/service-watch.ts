@@ -72,6 +72,8 @@ export async function describeWait(
   { app, dynos, steadiness }: ServiceWatch,
 ): Promise<string> {
   if (steadiness.tag === 'up') return 'checking that it stays up';
+  const silent = dynos.find(({ unreachable }) => unreachable);
+  if (silent !== undefined) return `"${silent.peer.name}" is not reachable`;
   const [unplaced] = await api.get<readonly { readonly reason: string }[]>(`/kith/apps/${app}/unplaced`);
   return (
     unplaced?.reason ??
