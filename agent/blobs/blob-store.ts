@@ -166,11 +166,10 @@ export class BlobStore implements Blobs, AsyncDisposable {
 
   #upload({ id, offset, end = Infinity, check = false }: BlobRequest): StreamReply<BlobReply> {
     const size = this.#held.get(id);
-    if (size === undefined)
-      throw new PlatformError('not_found', `Peer "${this.#mesh.self}" does not have this blob`);
+    if (size === undefined) throw new PlatformError('not_found', 'The other peer does not have this blob');
     if (check) this.#check(id);
     if (offset > size || this.#uploads >= UPLOADS_MAX) {
-      throw new PlatformError('unavailable', `Peer "${this.#mesh.self}" cannot send this blob now`);
+      throw new PlatformError('unavailable', 'The other peer cannot send this blob now');
     }
     if (offset >= Math.min(end, size)) return { reply: { size } };
     const out = createReadStream(this.path(id), { start: offset, end: Math.min(end, size) - 1 });

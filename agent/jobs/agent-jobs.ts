@@ -14,6 +14,7 @@ import { serve } from '../lib/peer-service/serve.ts';
 import { every } from '../lib/waiting/timers.ts';
 import { jobsService, runJobService } from './job-services.ts';
 import type { Scheduler, SchedulerParts } from './scheduler.ts';
+import { jobName } from '../../src/text/job-name.ts';
 
 /** Includes fetching the slug. */
 const START_MS = 150_000;
@@ -61,7 +62,7 @@ export class AgentJobs implements Jobs {
     const earlier = this.#find(job.id, id)?.peer ?? null;
     const runners = earlier === null ? runnersOf(world, job) : [earlier];
     if (typeof runners === 'string')
-      throw new PlatformError('conflict', `Cannot run job "${job.id}": ${runners}`);
+      throw new PlatformError('conflict', `Cannot run job ${jobName(job)}: ${runners}`);
     const [peer = world.self] = runners;
     if (peer === world.self) return this.#runHere(job.id, id);
     return askPeer(
@@ -77,11 +78,15 @@ export class AgentJobs implements Jobs {
     const { when, world } = this.#parts;
     const findJob = (): Job | undefined => world().jobs.find((each) => each.id === jobId);
     await when(() => findJob() !== undefined, { withinMs: JOB_ARRIVES_MS });
-    const refusal = (why: string): PlatformError =>
-      new PlatformError('conflict', `Cannot run job "${jobId}": ${why}`, {
-        hint: `See \`kith schedule ${jobId} -a APP\``,
-      });
     const job = findJob();
+    const refusal = (why: string): PlatformError =>
+      new PlatformError(
+        'conflict',
+        `Cannot run ${job === undefined ? 'the job' : `job ${jobName(job)}`}: ${why}`,
+        {
+          hint: `See \`kith schedule ${jobId} -a APP\``,
+        },
+      );
     if (job === undefined) throw refusal('the chosen peer does not know it');
     if (this.#find(jobId, id) === undefined) {
       const overlap = overlapOf(job, this.runsOf(jobId));

@@ -132,10 +132,14 @@ export async function requestJoin(
     return await ask(stream, request, signal);
   } catch (cause) {
     if (cause instanceof PlatformError) throw cause;
-    throw new PlatformError('unavailable', `Cannot join through "${member}": ${reasonOf(cause, signal)}`, {
-      hint: `Check that its agent is running and that this host can reach ${addrs.join(' or ')}`,
-      cause,
-    });
+    throw new PlatformError(
+      'unavailable',
+      `Cannot join through the host that made the invite: ${reasonOf(cause, signal)}`,
+      {
+        hint: `Check that its agent is running and that this host can reach ${addrs.join(' or ')}`,
+        cause,
+      },
+    );
   } finally {
     if (connection !== null) abortQuietly(connection, 'The join request finished');
   }

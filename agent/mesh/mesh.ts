@@ -92,6 +92,7 @@ type MeshParts = {
 
 class Libp2pMesh implements Mesh {
   readonly self: PeerId;
+  nameOf: (peer: PeerId) => string = String;
   readonly #libp2p: Libp2pNode;
   readonly #gate: Gate;
   readonly #circuit: Circuit;
@@ -259,12 +260,16 @@ class Libp2pMesh implements Mesh {
     return this.#gossip.hasSubscribers(topic);
   }
 
+  useNames(nameOf: (peer: PeerId) => string): void {
+    this.nameOf = nameOf;
+  }
+
   async open(to: PeerId, service: string, signal: AbortSignal): Promise<Duplex> {
     const link = this.#links.get(to);
     if (link === undefined) {
       throw new PlatformError(
         'unavailable',
-        `Cannot open service "${service}" on peer "${to}": not connected`,
+        `Cannot open service "${service}" on peer "${this.nameOf(to)}": not connected`,
         {
           hint: 'Kith reconnects automatically. Try again, or check `kith peers`',
         },
@@ -274,7 +279,11 @@ class Libp2pMesh implements Mesh {
       return await this.#services.open(link.connection, service, signal);
     } catch (cause) {
       if (cause instanceof PlatformError) throw cause;
-      throw new PlatformError('unavailable', `Cannot open service "${service}" on peer "${to}"`, { cause });
+      throw new PlatformError(
+        'unavailable',
+        `Cannot open service "${service}" on peer "${this.nameOf(to)}"`,
+        { cause },
+      );
     }
   }
 

@@ -20,6 +20,7 @@ import { registerSendOps } from './op-transfer.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import { sendMessage } from './send-message.ts';
 import { decodeMessage, encodeMessage } from './wire.ts';
+import { peerRef } from '../../src/api/peer-names.ts';
 
 export const GOSSIP_TOPIC = 'kith/peer/1';
 /** Larger messages are not gossiped. Peers without a link get their contents through anti-entropy. */
@@ -32,6 +33,7 @@ type Parts = { readonly mesh: Mesh; readonly store: Store; readonly tasks: Tasks
 export function registerMeshEffects(loop: PeerLoop, parts: Parts): void {
   const { mesh, tasks } = parts;
   let others = 0;
+  mesh.useNames((peer) => peerRef(loop.state.fold.view, peer).name);
   loop.perform('send', ({ to, message }) => sendMessage(loop, mesh, [to], message));
   registerSendOps(loop, parts);
   loop.perform('gossip', ({ message }) => tellAll(loop, mesh, others, message));

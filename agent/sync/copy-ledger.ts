@@ -46,7 +46,7 @@ export async function copyLedger(joining: Joining, parts: CopyParts): Promise<vo
     }
     // The inviter may have lost ops since, and then nobody may have them.
     if (source !== joining.inviter && opsBeyond(joining.heights, held) > 0)
-      throw new Error(`Peer "${source}" has only part of the ledger`);
+      throw new Error('The connected member has only part of the ledger');
   };
   for (;;) {
     const source = chooseSource(mesh.connected(), joining.inviter, failures);

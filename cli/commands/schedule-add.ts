@@ -5,6 +5,7 @@ import { jobsPath, nextRunText, warnOfProblem } from '../lib/jobs.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseDuration } from '../../src/text/duration.ts';
+import { jobName } from '../../src/text/job-name.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -53,8 +54,9 @@ export default defineCommand({
       type: flags.type,
     };
     const path = await jobsPath(context);
-    const job = await screen.progress(`Scheduling a job on ${screen.app(await context.app())}`, () =>
-      api.post<JobResource>(path, body),
+    const job = await screen.progress(
+      `Scheduling job ${jobName(args)} on ${screen.app(await context.app())}`,
+      () => api.post<JobResource>(path, body),
     );
     if (screen.isJson) return screen.json(job);
     screen.line(`Job ${job.id} runs at "${job.schedule}" in ${job.time_zone}. Next run: ${nextRunText(job)}`);

@@ -1,6 +1,7 @@
 import type { JobResource } from '../../src/api/job.ts';
 import { JOB_ARG, jobsPath } from '../lib/jobs.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { jobName } from '../../src/text/job-name.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -10,8 +11,9 @@ export default defineCommand({
     const { api, screen, args } = context;
     const path = await jobsPath(context, args.job);
     const job = await screen.progress(
-      `Removing job ${args.job} from ${screen.app(await context.app())}`,
+      `Removing a job from ${screen.app(await context.app())}`,
       () => api.delete<JobResource>(path),
+      (removed) => `done, ${jobName(removed)}`,
     );
     if (screen.isJson) screen.json(job);
   },

@@ -1,7 +1,8 @@
-import type { JobRunResource } from '../../src/api/job.ts';
+import type { JobResource, JobRunResource } from '../../src/api/job.ts';
 import { JOB_ARG, jobsPath } from '../lib/jobs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { tailOneOff } from '../lib/run/tail-one-off.ts';
+import { jobName } from '../../src/text/job-name.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -17,10 +18,12 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags } = context;
     const app = await context.app();
-    const path = `${await jobsPath(context, args.job)}/runs`;
+    const path = await jobsPath(context, args.job);
+    // If this fails, the next request either says why or succeeds.
+    const name = await api.get<JobResource>(path).then(jobName, () => args.job);
     const run = await screen.progress(
-      `Running job ${args.job} on ${screen.app(app)}`,
-      () => api.post<JobRunResource & { readonly dyno: string }>(path, {}),
+      `Running job ${name} on ${screen.app(app)}`,
+      () => api.post<JobRunResource & { readonly dyno: string }>(`${path}/runs`, {}),
       ({ dyno }) => `done, ${dyno}`,
     );
     if (flags.tail) return tailOneOff(context, run.dyno);

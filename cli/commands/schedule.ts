@@ -3,6 +3,7 @@ import { JOB_ARG, jobsPath, jobTime, nextRunText, warnOfProblem } from '../lib/j
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { formatDuration } from '../../src/text/duration.ts';
+import { jobName } from '../../src/text/job-name.ts';
 
 const RUNS_PER_JOB = 3;
 
@@ -29,8 +30,9 @@ export default defineCommand({
 });
 
 function showJob(context: Context, job: JobResource): void {
-  context.screen.heading(`Job ${job.id}`);
+  context.screen.heading(`Job ${jobName(job)}`);
   context.screen.facts({
+    Id: job.id,
     Command: job.command,
     Schedule: `${job.schedule} (${job.time_zone})`,
     'Next run': nextRunText(job),

@@ -1,6 +1,7 @@
 import type { JobResource } from '../../src/api/job.ts';
 import type { Context } from './line/context.ts';
 import { formatDuration } from '../../src/text/duration.ts';
+import { jobName } from '../../src/text/job-name.ts';
 
 export const JOB_ARG = { is: 'required', summary: 'id of the job, from `kith schedule`' } as const;
 
@@ -21,6 +22,6 @@ export function nextRunText(job: JobResource): string {
     : `${jobTime(job, next)} (in ${formatDuration(Date.parse(next) - Date.now())})`;
 }
 
-export function warnOfProblem({ screen }: Context, { id, problem }: JobResource): void {
-  if (problem !== null) screen.warn(`Job ${id} cannot run now: ${problem}`);
+export function warnOfProblem({ screen }: Context, job: JobResource): void {
+  if (job.problem !== null) screen.warn(`Job ${jobName(job)} cannot run now: ${job.problem}`);
 }

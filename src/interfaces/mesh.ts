@@ -53,6 +53,9 @@ export interface Mesh extends AsyncDisposable {
   moved(): void;
   /** Sets the members and their last known addresses. They are redialled indefinitely; all other peers are refused. */
   setMembers(members: readonly { readonly peer: PeerId; readonly addrs: readonly string[] }[]): void;
+  /** A peer's name for messages. Until `useNames` is called, this is its id. */
+  nameOf(peer: PeerId): string;
+  useNames(nameOf: (peer: PeerId) => string): void;
   isConnected(peer: PeerId): boolean;
   connected(): readonly PeerId[];
   onConnected(handler: (peer: PeerId) => void): void;

@@ -38,22 +38,30 @@ export function changesFor(
       id,
       title,
       text: line(news.text),
-      isProblem: watched?.finding.state !== 'good',
+      isProblem: watched?.finding.state === 'bad' || watched?.finding.state === 'once',
     };
     return [{ record: { channel, subject, told: { ...told, title } }, message }];
   });
 }
 
-/** `close` ends trouble without a message: its subject is gone, or the channel never heard of it. */
+/** `close` ends trouble without a message, because the channel never heard of it. */
 function newsOf(watched: Watched | undefined, told: Told | undefined): Notice | 'close' | null {
   const isOpen = told?.isOpen === true;
-  if (watched === undefined) return isOpen ? 'close' : null;
+  if (watched === undefined) return null;
   const { finding, isSteady } = watched;
   if (!isSteady || finding.state === 'unclear') return null;
   if (finding.state === 'once') return told === undefined ? finding.notice : null;
   if (finding.state === 'bad') return isOpen ? null : finding.notice;
   if (!isOpen) return null;
-  return told.error === null ? finding.notice : 'close';
+  return told.error === null ? (finding.notice ?? closingNotice(told)) : 'close';
+}
+
+function closingNotice({ title }: Told): Notice {
+  return {
+    event: 'alarm.closed',
+    title: `No longer applies: ${title}`,
+    text: 'Its subject was removed, replaced or turned off',
+  };
 }
 
 function line(text: string): string {

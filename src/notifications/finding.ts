@@ -5,14 +5,16 @@ export type Notice = { readonly event: string; readonly title: string; readonly 
 export type Message = Notice & { readonly id: string; readonly isProblem: boolean };
 
 /**
- * The state of one subject, such as a host, as this peer sees it now. A subject without a finding no longer exists.
+ * The state of one subject, such as a host, as this peer sees it now. A subject without a finding is `gone`.
  * - `bad`, `good`: a lasting state, reported when it changes
  * - `once`: an event that has no recovery
+ * - `gone`: the subject no longer exists, which ends its trouble. Without a notice, the message quotes the last one
  * - `unclear`: the last message stands
  */
 export type Finding = { readonly subject: string } & (
   | { readonly state: 'bad'; readonly notice: Notice; readonly holdMs: number }
   | { readonly state: 'good' | 'once'; readonly notice: Notice }
+  | { readonly state: 'gone'; readonly notice?: Notice }
   | { readonly state: 'unclear' }
 );
 

@@ -33,11 +33,18 @@ export function nextWatch(
         .map((told) => (told?.isOpen === true ? told.outages : 0)),
     );
   return new Map(
-    findings.map((finding) => [
+    [...findings, ...goneFindings(findings, channels)].map((finding) => [
       finding.subject,
       follow(watch.get(finding.subject), finding, recorded(finding), now),
     ]),
   );
+}
+
+function goneFindings(findings: readonly Finding[], channels: readonly Channel[]): readonly Finding[] {
+  const open = new Set<string>();
+  for (const { told } of channels) for (const [subject, { isOpen }] of told) if (isOpen) open.add(subject);
+  for (const { subject } of findings) open.delete(subject);
+  return [...open].map((subject) => ({ subject, state: 'gone' }));
 }
 
 function follow(before: Watched | undefined, finding: Finding, recorded: number, now: number): Watched {
@@ -54,5 +61,6 @@ function follow(before: Watched | undefined, finding: Finding, recorded: number,
 
 function holdMs(finding: Finding, outages: number): number {
   if (finding.state === 'bad') return finding.holdMs;
+  if (finding.state === 'gone') return BACK_MS;
   return finding.state === 'good' ? Math.min(BACK_MS_MAX, BACK_MS * 4 ** Math.max(0, outages - 1)) : 0;
 }

@@ -36,6 +36,7 @@ export function findingsIn(
       diskFinding(view, status),
       unsentFinding(view, status),
     ]),
+    ...removedHostFindings(view),
     ...certFindings(httpsExpiry(view, wallMs)),
     ...backupFindings(view),
     ...historyFindings(view),
@@ -76,6 +77,20 @@ function hostFinding(view: View, { peer, verdict }: PeerStatus): Finding {
     title: `Host "${name}" is down`,
     text: 'Check its power, network and agent. See `kith peers`',
   });
+}
+
+function removedHostFindings({ members }: View): readonly Finding[] {
+  return [...members.values()]
+    .filter(({ state }) => state === 'removed')
+    .map(({ peer, name }) => ({
+      subject: `host/${peer}`,
+      state: 'gone',
+      notice: {
+        event: 'host.removed',
+        title: `Host "${name}" was replaced or removed`,
+        text: 'It no longer counts as down',
+      },
+    }));
 }
 
 function diskFinding(view: View, { peer, verdict, facts }: PeerStatus): Finding {

@@ -9,6 +9,7 @@ import { jobsOf } from '../ledger/jobs/jobs-of.ts';
 import type { View } from '../ledger/view.ts';
 import { bad, good, unclear, type Finding } from '../notifications/finding.ts';
 import { failedCheck } from '../ledger/backups/failed-backups.ts';
+import { jobName } from '../text/job-name.ts';
 
 /** Judges each backup schedule by its latest run and check. */
 export function backupFindings(view: View): readonly Finding[] {
@@ -42,16 +43,16 @@ export function historyFindings(view: View): readonly Finding[] {
     });
 }
 
-/** Judges each job by its latest result. Messages omit the command, which may contain a secret. */
+/** Judges each job by its latest result. */
 export function jobFindings(view: View, runsOf: RunsOf): readonly Finding[] {
   return liveApps(view).flatMap((app) =>
     jobsOf(app).map((job) => {
       const subject = `job/${app.id}/${job.id}`;
       const last = latestResult(runsOf(job.id));
       if (last === undefined) return unclear(subject);
-      const name = `Job ${job.id} of "${app.name}"`;
+      const name = `Job ${jobName(job)} of "${app.name}"`;
       if (last.state === 'succeeded') return good(subject, 'job.ok', `${name} works again`);
-      const text = `${describeRun(job, last)}. See \`kith schedule -a ${app.name}\``;
+      const text = `${describeRun(job, last)}. See \`kith schedule ${job.id} -a ${app.name}\``;
       return bad(subject, 0, { event: 'job.failed', title: `${name} failed`, text });
     }),
   );

@@ -61,6 +61,7 @@ export class MemoryNetwork {
 
 export class MemoryMesh implements Mesh {
   readonly self: PeerId;
+  nameOf: (peer: PeerId) => string = String;
   readonly connectedHandlers: Listener<[PeerId]>[] = [];
   readonly disconnectedHandlers: Listener<[PeerId]>[] = [];
   /** Every gossip message that this peer sent, for assertions on size and number. */
@@ -154,6 +155,10 @@ export class MemoryMesh implements Mesh {
 
   hasSubscribers(topic: string): boolean {
     return this.#network.others(this.self).some((other) => (other.#topics.get(topic)?.size ?? 0) > 0);
+  }
+
+  useNames(nameOf: (peer: PeerId) => string): void {
+    this.nameOf = nameOf;
   }
 
   async open(to: PeerId, service: string, signal: AbortSignal): ReturnType<Mesh['open']> {

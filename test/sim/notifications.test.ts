@@ -175,3 +175,17 @@ test('reports repeated backup failures once, and the next success', () => {
   }
   expect(phone.events).toEqual(['backup.failed', 'backup.ok']);
 });
+
+test('closes all alarms of a host that is removed', () => {
+  const { stage, phone } = setUp(2);
+  const lost = stage.peer(1);
+  lost.dispatch({ tag: 'resources', disk: { freeMiB: 100, totalMiB: 9_000 }, memoryUsedMiB: 1 });
+  stage.run(2 * MINUTE);
+  lost.crash('power-off');
+  stage.run(2 * MINUTE);
+  stage.do(stage.peer(0), { type: 'member.remove', peer: lost.peer });
+  stage.run(3 * MINUTE);
+  expect(phone.events).toEqual(['disk.full', 'host.down', 'host.removed', 'alarm.closed']);
+  expect(phone.received.map(({ isProblem }) => isProblem)).toEqual([true, true, false, false]);
+  expect(phone.received[3]?.title).toBe(`No longer applies: ${phone.received[0]?.title}`);
+});

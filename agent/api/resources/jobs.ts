@@ -9,6 +9,7 @@ import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { mustHaveNewAgents } from './formation.ts';
+import { jobName } from '../../../src/text/job-name.ts';
 
 export const jobRoutes = [
   route(jobEndpoints.list, (request) => ok(jobsOf(request.app()).map((job) => shown(request, job)))),
@@ -53,12 +54,12 @@ async function pause(request: ApiRequest, { paused }: BodyOf<typeof jobEndpoints
   return ok({ paused });
 }
 
-function logAction({ api, context }: ApiRequest, { app, id }: Job, action: string): void {
+function logAction({ api, context }: ApiRequest, job: Job, action: string): void {
   api.logs.append({
-    app,
+    app: job.app,
     source: 'app',
     process: 'api',
-    text: `Job ${id} ${action} by user ${context.user}`,
+    text: `Job ${jobName(job)} ${action} by user ${context.user}`,
   });
 }
 

@@ -9,12 +9,14 @@ import type { PeerService } from './service.ts';
 
 const OPEN_MS_MAX = 10_000;
 
+type AskingMesh = Pick<Mesh, 'open'> & Partial<Pick<Mesh, 'nameOf'>>;
+
 export type AskOptions = {
   /** The time limit for opening the channel and receiving the reply. It does not apply to the bytes after that. */
   readonly withinMs: number;
   /** Destroys the channel, also after the reply. */
   readonly signal?: AbortSignal;
-  /** The peer's name, for errors that users read. */
+  /** Errors then name only this host, and not the service. */
   readonly host?: string;
 };
 
@@ -23,7 +25,7 @@ export class PeerUnreachable extends PlatformError {}
 
 /** Sends one request and returns the reply. Rejects with the peer's own error, or with `unavailable`. */
 export async function askPeer<Request, Reply>(
-  mesh: Pick<Mesh, 'open'>,
+  mesh: AskingMesh,
   peer: PeerId,
   service: PeerService<Request, Reply>,
   request: NoInfer<Request>,
@@ -36,7 +38,7 @@ export async function askPeer<Request, Reply>(
 
 /** Like `askPeer`, but keeps the channel open for the bytes that follow. The caller ends or destroys it. */
 export async function openStream<Request, Reply>(
-  mesh: Pick<Mesh, 'open'>,
+  mesh: AskingMesh,
   peer: PeerId,
   service: PeerService<Request, Reply>,
   request: NoInfer<Request>,
@@ -57,7 +59,9 @@ export async function openStream<Request, Reply>(
     if (cause instanceof PlatformError) throw cause;
     const { host } = options;
     const message =
-      host === undefined ? `Peer "${peer}" did not answer "${name}"` : `The host "${host}" did not answer`;
+      host === undefined
+        ? `Peer "${mesh.nameOf?.(peer) ?? peer}" did not answer "${name}"`
+        : `The host "${host}" did not answer`;
     throw new PlatformError('unavailable', message, {
       hint: 'Check its state and version with `kith peers`',
       cause,
@@ -66,7 +70,7 @@ export async function openStream<Request, Reply>(
 }
 
 async function openChannel(
-  mesh: Pick<Mesh, 'open'>,
+  mesh: AskingMesh,
   peer: PeerId,
   name: string,
   { withinMs, signal, host }: AskOptions,
@@ -83,7 +87,9 @@ async function openChannel(
     return signal === undefined ? channel : addAbortSignal(signal, channel);
   } catch (cause) {
     const message =
-      host === undefined ? `Cannot reach peer "${peer}" for "${name}"` : `Cannot reach the host "${host}"`;
+      host === undefined
+        ? `Cannot reach peer "${mesh.nameOf?.(peer) ?? peer}" for "${name}"`
+        : `Cannot reach the host "${host}"`;
     throw new PeerUnreachable('unavailable', message, {
       hint: 'See `kith peers`, and try again in a moment',
       cause,

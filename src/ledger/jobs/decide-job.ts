@@ -6,6 +6,7 @@ import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { JOBS_MAX } from './job-types.ts';
 import { jobKey, jobsOf, mustFindJob } from './jobs-of.ts';
+import { jobName } from '../../text/job-name.ts';
 
 export function addJob(fold: Fold, command: CommandOf<'job.add'>): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
@@ -14,7 +15,7 @@ export function addJob(fold: Fold, command: CommandOf<'job.add'>): readonly OpDr
   const hint = 'See `kith schedule -a APP`, and remove a job with `kith schedule:remove JOB -a APP`';
   const same = jobsOf(app).find((other) => jobKey(other) === jobKey(spec));
   if (same !== undefined)
-    throw new PlatformError('conflict', `Job "${same.id}" already runs this command on this schedule`, {
+    throw new PlatformError('conflict', `Job ${jobName(same)} already runs on this schedule`, {
       hint,
     });
   if (app.jobs.size >= JOBS_MAX)
@@ -26,9 +27,10 @@ export function addJob(fold: Fold, command: CommandOf<'job.add'>): readonly OpDr
 
 export function removeJob(fold: Fold, command: CommandOf<'job.remove'>): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
-  const { id, source } = mustFindJob(app, command.job);
+  const job = mustFindJob(app, command.job);
+  const { id, source } = job;
   if (source === 'app.json') {
-    throw new PlatformError('conflict', `Cannot remove job "${id}": it comes from app.json`, {
+    throw new PlatformError('conflict', `Cannot remove job ${jobName(job)}: it comes from app.json`, {
       hint: 'Remove it from "cron" in app.json, and deploy',
     });
   }
