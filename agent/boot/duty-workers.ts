@@ -11,6 +11,7 @@ import { Duties, type DutyWorkers } from '../peer/duties.ts';
 import { pipelineWorkers } from '../pipelines/workers.ts';
 import { openFollower } from '../repositories/open-follower.ts';
 import type { AllServices } from './user-services.ts';
+import { judgeLaunch } from '../release-phase/judge-launch.ts';
 
 /** Gives each kind of duty its worker. A kind without one is a compile error. */
 export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServices): void {
@@ -27,6 +28,7 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
     drain: (duty, signal) => logDrains.work(duty, signal),
     history: (duty, signal) => agent.histories.work(duty, signal),
     image: tagFollower(agent),
+    launch: (duty, signal) => judgeLaunch(agent, duty, signal),
     trial: (duty, signal) => undoFailedUpdate(agent, duty, signal),
     repository: openFollower(loggingAs('repositories')),
   };

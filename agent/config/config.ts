@@ -12,6 +12,7 @@ import {
   parseUpgrades,
   parseWebPorts,
 } from '../../src/settings/host-settings.ts';
+import { STEADY_MS } from '../../src/api/steadiness.ts';
 
 export type RuntimeChoice = 'auto' | 'docker' | 'process';
 
@@ -51,6 +52,8 @@ export type AgentConfig = {
   readonly takesUpgrades: boolean;
   /** How long a new version may take to come up. */
   readonly upgradeWaitMs: number;
+  /** How long a release's dynos must stay up before it is live. */
+  readonly steadyMs: number;
   readonly logLevel: string;
 };
 
@@ -101,6 +104,10 @@ const SETTINGS = {
   'upgrade-wait': {
     env: 'KITH_UPGRADE_WAIT',
     help: 'seconds for a new version to come up before this host goes back [120]',
+  },
+  'steady-seconds': {
+    env: 'KITH_STEADY_SECONDS',
+    help: `seconds that new dynos must stay up before their release is live [${STEADY_MS / 1_000}]`,
   },
   'log-level': {
     env: 'KITH_LOG_LEVEL',
@@ -166,6 +173,7 @@ export function readConfig(argv: readonly string[], env: NodeJS.ProcessEnv, logL
     dynoDiskMiB: parseMiB('dyno-disk', get('dyno-disk') ?? '20480'),
     takesUpgrades: parseUpgrades(get('upgrades') ?? 'on'),
     upgradeWaitMs: parseUpgradeWait(get('upgrade-wait') ?? '120'),
+    steadyMs: parseSteadySeconds(get('steady-seconds')),
     logLevel: parseLogLevel(get('log-level') ?? logLevel),
   };
 }
@@ -227,6 +235,14 @@ function parseUpgradeWait(text: string): number {
   if (/^[1-9]\d{0,3}$/.test(text)) return Number(text) * 1_000;
   throw new PlatformError('bad_request', `Invalid value "${text}" for upgrade-wait`, {
     hint: 'Use a number of seconds from 1 to 9999',
+  });
+}
+
+function parseSteadySeconds(text: string | null): number {
+  if (text === null) return STEADY_MS;
+  if (/^\d{1,4}$/.test(text)) return Number(text) * 1_000;
+  throw new PlatformError('bad_request', `Invalid value "${text}" for steady-seconds`, {
+    hint: 'Use a number of seconds from 0 to 9999',
   });
 }
 

@@ -1,9 +1,8 @@
-import type { AppId, ReleaseId } from '../../src/ids.ts';
-import type { App } from '../../src/ledger/apps/app-types.ts';
+import { parseSlotKey, type AppId, type ReleaseId } from '../../src/ids.ts';
 import { dynoResource, runningDynos } from '../../src/api/dyno.ts';
 import { lookAtLaunch } from '../../src/api/launch.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import { slotDyno } from '../../src/api/slot-dyno.ts';
+import { describeUnplaced } from '../../src/api/slot-dyno.ts';
 import { nameApp } from '../../src/text/name-app.ts';
 
 /** The report also depends on elapsed time, so recheck even without a change of state. */
@@ -12,7 +11,7 @@ const RECHECK_MS = 1_000;
 type WatchedPeer = Pick<LocalPeer, 'view' | 'peers' | 'unplaced' | 'when'>;
 
 /**
- * Watches a new release until each process type has a dyno up, and prints the problem if that fails. Users expect a
+ * Watches a new release until it is live, and prints the problem if that fails. Users expect a
  * working app after a successful push.
  */
 export async function watchLaunch(
@@ -32,17 +31,14 @@ export async function watchLaunch(
     if (app === undefined || release === undefined) return true;
     const dynos = runningDynos(app, localPeer.peers()).map((dyno) => dynoResource(view, app, dyno));
     const passedMs = performance.now() - began;
-    const { isOver, lines } = lookAtLaunch(app, release, dynos, unplacedOf(localPeer, app), passedMs);
+    const unplaced = localPeer
+      .unplaced()
+      .filter(({ slot }) => parseSlotKey(slot).app === appId)
+      .map((each) => describeUnplaced(view, each));
+    const { isOver, lines } = lookAtLaunch(app, release, dynos, unplaced, passedMs);
     for (const line of lines) if (!said.has(line)) print(nameApp(line, app.name));
     for (const line of lines) said.add(line);
     return isOver;
   };
   while (!(await localPeer.when(report, { withinMs: RECHECK_MS }))) continue;
-}
-
-function unplacedOf(localPeer: WatchedPeer, app: App): readonly string[] {
-  return localPeer.unplaced().flatMap(({ slot, reason }) => {
-    const { app: id, type, index } = slotDyno(localPeer.view(), slot);
-    return id === app.id ? [`${type}.${index} is not running. ${reason}`] : [];
-  });
 }

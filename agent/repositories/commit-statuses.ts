@@ -20,6 +20,7 @@ const STATES: Readonly<Record<DeployStatus, Pick<CommitStatus, 'state' | 'descri
 /** Attempts to send one status to an unavailable git host. */
 const TRIES_MAX = 5;
 
+type Deploy = Pick<DeployReport, 'commit' | 'status' | 'reason' | 'turn'>;
 type Said = { readonly news: string; readonly tries: number; readonly isHeard: boolean };
 
 /** Reports deploy progress to git hosts as commit statuses, once per state. */
@@ -32,14 +33,20 @@ export class CommitStatuses {
     this.#parts = parts;
   }
 
+  /** Whether the deploy has moved on since the last attempt to send its status. */
+  isOutdated(app: App, deploy: Deploy | null): boolean {
+    return deploy !== null && this.#said.get(app.id)?.news !== newsOf(deploy);
+  }
+
   /** @returns why sending failed, null on success, or undefined if there was nothing new to send */
   async tell(
     app: App,
     { url, token }: { readonly url: string; readonly token: string },
-    { commit, status, reason, turn }: Pick<DeployReport, 'commit' | 'status' | 'reason' | 'turn'>,
+    deploy: Deploy,
     signal: AbortSignal,
   ): Promise<string | null | undefined> {
-    const news = `${turn}/${commit}/${status}`;
+    const { commit, status, reason } = deploy;
+    const news = newsOf(deploy);
     const last = this.#said.get(app.id);
     const tries = last?.news === news ? last.tries : 0;
     if (last?.news === news && (last.isHeard || tries >= TRIES_MAX)) return undefined;
@@ -63,4 +70,8 @@ export class CommitStatuses {
       return reasonOf(error);
     }
   }
+}
+
+function newsOf({ turn, commit, status }: Deploy): string {
+  return `${turn}/${commit}/${status}`;
 }

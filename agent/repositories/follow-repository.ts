@@ -10,7 +10,8 @@
  * 4. `agent/git/remote-repositories.ts` fetches the commit into a quarantine, using the validated address and the
  *    secrets from `agent/git/remote-way.ts`. It is then deployed like a push (`agent/git/deploy-push.ts`).
  * 5. `repository.report` records the start and result of the build, and `agent/repositories/commit-statuses.ts` sends
- *    them to the git host. The release uses the deploy's name as its request id, so two peers that deploy the same
+ *    them to the git host, and then the release's outcome (`src/ledger/repositories/shown-deploy.ts`).
+ *    The release uses the deploy's name as its request id, so two peers that deploy the same
  *    commit create one release.
  * 6. If the pipeline enables it, `agent/repositories/review-requests.ts` compares open pull requests with review apps.
  *    `src/api/plan-reviews.ts` decides which apps to create, connect or destroy.
@@ -40,11 +41,12 @@ import { remoteOf, tokenOf } from './open-repository.ts';
 import { reasonOf } from './reason-of.ts';
 import { cutReason } from './repository-reports.ts';
 import type { RepositoryReports } from './repository-reports.ts';
+import { REPLACED, shownDeploy } from '../../src/ledger/repositories/shown-deploy.ts';
 
 export type FollowParts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'command' | 'open' | 'when'>;
   readonly repositories: Repositories;
-  readonly statuses: Pick<CommitStatuses, 'tell'>;
+  readonly statuses: Pick<CommitStatuses, 'tell' | 'isOutdated'>;
   readonly reports: Pick<RepositoryReports, 'find' | 'write'>;
   readonly log: Logger;
   /** Returns a random number from 0 to 1. */
@@ -85,7 +87,12 @@ export class RepositoryFollower {
       const waitMs = nextLookMs(failures, isHooked, chance());
       await untilNextCheck(this.#parts.localPeer, waitMs, signal, () => {
         const now = this.#parts.reports.find(duty);
-        return now === null || now.repository.asked?.op !== asked?.op;
+        if (now === null || now.repository.asked?.op !== asked?.op) return true;
+        return (
+          failures === 0 &&
+          now.repository.token !== null &&
+          this.#parts.statuses.isOutdated(now.app, shownDeploy(now.app))
+        );
       });
     }
   }
@@ -105,6 +112,8 @@ export class RepositoryFollower {
       await this.#tellHost(duty, signal);
       return;
     }
+    if (repository.deploy?.status === 'deployed' && repository.deploy.commit !== commit)
+      await this.#tellHost(duty, signal, { isLast: true });
     // Record the attempt first, so that a build that crashes this host is not retried forever.
     await this.#parts.reports.write(duty, { ...said, answered, deploy: plan.deploy });
     await this.#tellHost(duty, signal);
@@ -121,16 +130,24 @@ export class RepositoryFollower {
     await this.#tellHost(duty, signal);
   }
 
-  /** Sends the deploy's status to the git host, if the repository has an API token. */
-  async #tellHost(duty: Duty, signal: AbortSignal): Promise<void> {
+  /**
+   * Sends the deploy's status to the git host, if the repository has an API token.
+   * @param isLast the next commit follows, so a pending status would stay for ever
+   */
+  async #tellHost(duty: Duty, signal: AbortSignal, { isLast = false } = {}): Promise<void> {
     const found = this.#parts.reports.find(duty);
     if (found === null) return;
     const { app, repository } = found;
     const localPeer = this.#parts.localPeer;
     const token = tokenOf(localPeer, app.id, repository);
-    if (token === null || repository.deploy === null) return;
+    const shown = shownDeploy(app);
+    if (token === null || shown === null) return;
+    const deploy =
+      isLast && shown.status === 'building'
+        ? { ...shown, status: 'failed' as const, reason: REPLACED }
+        : shown;
     const { url } = remoteOf(localPeer, app.id, repository);
-    const trouble = await this.#parts.statuses.tell(app, { url, token }, repository.deploy, signal);
+    const trouble = await this.#parts.statuses.tell(app, { url, token }, deploy, signal);
     if (trouble === undefined || signal.aborted) return;
     const statusTrouble = trouble === null ? null : cutReason(trouble);
     if (statusTrouble !== (repository.statusTrouble ?? null))

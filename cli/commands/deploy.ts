@@ -3,8 +3,7 @@ import { warnOfRoot } from '../lib/containers.ts';
 import { deployImage } from '../lib/deploy/deploy-image.ts';
 import { BACKUP_FLAGS, onOrOff } from '../lib/images.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
-import type { HealthChecksResource } from '../../src/api/health-check.ts';
-import { waitForDynos } from '../lib/deploy/wait-for-dynos.ts';
+import { waitForImage } from '../lib/deploy/wait-for-image.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
 import { parsePrivileges, PRIVILEGE_FLAGS, privilegePairs } from '../lib/privilege-settings.ts';
@@ -70,16 +69,8 @@ export default defineCommand({
       back_up_first: onOrOff(flags, 'backup-first'),
     });
     warnOfRoot(screen, privileges);
-    const types = await context.api.get<readonly HealthChecksResource[]>(
-      `/kith${await context.appPath('/health-checks')}`,
-    );
-    const isChecked = types.some(({ checks }) => checks.length > 0);
-    if (isChecked) await waitForDynos(context);
-    if (screen.isJson) return screen.json(build);
-    if (isChecked) return;
-    screen.note(
-      `Released ${release.label} of ${screen.app(await context.app())}. Follow its start with \`kith ps:wait -a APP\``,
-    );
+    await waitForImage(context, release);
+    if (screen.isJson) screen.json(build);
   },
 });
 

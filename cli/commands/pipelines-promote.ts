@@ -42,10 +42,16 @@ export default defineCommand({
     const ended = await follow(context, promotion.id);
     if (screen.isJson) screen.json(ended);
     else await show(context, ended, targets);
-    const failed = ended.filter(({ status }) => status === 'failed');
+    const failed = ended.filter((target) => statusOf(target) === 'failed');
     if (failed.length > 0) throw new CliError(`Promotion to ${failed.length} of ${ended.length} apps failed`);
   },
 });
+
+/** Heroku's `succeeded` only means that the release exists and its command has passed. */
+function statusOf({ status, outcome }: PromotionTargetResource): string {
+  const state = outcome?.state ?? 'live';
+  return status !== 'succeeded' || state === 'live' || state === 'idle' ? status : state;
+}
 
 function named(places: readonly Place[], to: string): readonly Place[] {
   return to
@@ -68,12 +74,12 @@ function follow(
         const targets = await api.get<readonly PromotionTargetResource[]>(
           `/pipeline-promotions/${promotion}/promotion-targets`,
         );
-        return targets.some(({ status }) => status === 'pending') ? null : targets;
+        return targets.some((target) => statusOf(target) === 'pending') ? null : targets;
       },
       {
         everyMs: world.pollMs,
         withinMs: WITHIN_MS,
-        lateMessage: "Timed out waiting for the promotion's release commands",
+        lateMessage: "Timed out waiting for the promotion's releases",
         hint: 'Check `kith releases --app APP` for each app',
       },
     ),
@@ -85,12 +91,14 @@ async function show(
   ended: readonly PromotionTargetResource[],
   targets: readonly Place[],
 ): Promise<void> {
-  for (const { app, status, release, error_message } of ended) {
-    const name = targets.find((target) => target.app.id === app.id)?.app.name ?? app.id;
+  for (const target of ended) {
+    const { app, release } = target;
+    const [status, reason] = [statusOf(target), target.error_message ?? target.outcome?.reason ?? null];
+    const name = targets.find((place) => place.app.id === app.id)?.app.name ?? app.id;
     const made =
       release === null ? null : await api.get<ReleaseResource>(`/apps/${app.id}/releases/${release.id}`);
     const label = made === null ? '' : `, ${made.label}`;
     const painted = status === 'succeeded' ? screen.paint.green(status) : screen.paint.red(status);
-    screen.line(`⬢ ${name}: ${painted}${label}${error_message === null ? '' : `: ${error_message}`}`);
+    screen.line(`⬢ ${name}: ${painted}${label}${reason === null ? '' : `: ${reason}`}`);
   }
 }

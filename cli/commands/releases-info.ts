@@ -29,6 +29,9 @@ export default defineCommand({
       By: release.user.email,
       Change: release.description,
       Status: release.status,
+      ...(release.outcome && {
+        Outcome: [release.outcome.state, release.outcome.reason].filter(Boolean).join(': '),
+      }),
       Current: release.current ? 'yes' : 'no',
       Rollback: release.eligible_for_rollback
         ? 'possible'

@@ -38,14 +38,21 @@ export default defineCommand({
         formatMoment(release.created_at, world.now()),
       ]),
     );
+    for (const { label, outcome } of releases.filter((release) => release.current || release.canary))
+      if (outcome?.state === 'failed') screen.warn(`${label} is not live: ${outcome.reason}`);
     if (hasMore) screen.note('Older releases are not shown. Use --num to see more.');
   },
 });
 
-/** Uses Heroku's wording. Empty for successful releases other than the current one and the canary. */
-function paintStatus({ paint }: Screen, { status, current, canary }: ReleaseResource): string {
+/** Uses Heroku's wording for release commands. Empty for successful releases other than the current one and the canary. */
+function paintStatus({ paint }: Screen, { status, current, canary, outcome }: ReleaseResource): string {
   if (status === 'pending') return paint.yellow('release command executing');
   if (status === 'failed') return paint.red('release command failed');
-  if (canary !== undefined) return paint.yellow(`canary ${canary.percent}%`);
-  return current ? paint.green('current') : '';
+  const words = [
+    current && paint.green('current'),
+    canary !== undefined && paint.yellow(`canary ${canary.percent}%`),
+    outcome?.state === 'pending' && paint.yellow('starting'),
+    outcome?.state === 'failed' && paint.red('failed to start'),
+  ];
+  return words.filter(Boolean).join(', ');
 }

@@ -20,7 +20,7 @@ export default defineCommand({
         poll(
           async () => {
             const now = await api.get<RepositoryResource>(path);
-            update(now.status);
+            update(now.outcome?.state === 'pending' ? 'starting' : now.status);
             return now.status === 'waiting' || now.status === 'building' ? null : now;
           },
           {
@@ -35,11 +35,11 @@ export default defineCommand({
     if (screen.isJson) screen.json(done);
     if (done.status === 'deployed') return;
     const what = done.status === 'failed' ? done.commit?.slice(0, 8) : undefined;
+    const details = done.outcome
+      ? '`kith releases -a APP` and `kith logs -a APP`'
+      : '`kith builds -a APP` and `kith builds:output -a APP`';
     throw new CliError(`${what ?? 'The branch'} was not deployed: ${done.reason ?? ''}`, {
-      hint:
-        done.status === 'failed'
-          ? 'For details, see `kith builds -a APP` and `kith builds:output -a APP`'
-          : undefined,
+      hint: done.status === 'failed' ? `For details, see ${details}` : undefined,
     });
   },
 });

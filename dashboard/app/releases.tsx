@@ -21,10 +21,14 @@ export function Releases({ app }: AppProps): VNode {
         empty="No releases yet."
         columns={{
           Release: ({ label }) => <b>{label}</b>,
-          Description: ({ description, status, current }) => (
+          Description: ({ description, status, current, outcome }) => (
             <>
               {description}{' '}
-              {(current || status !== 'succeeded') && <Badge state={current ? 'current' : status} />}
+              {(current || status !== 'succeeded') && <Badge state={current ? 'current' : status} />}{' '}
+              {status === 'succeeded' && ['pending', 'failed'].includes(outcome?.state ?? '') && (
+                <Badge state={outcome?.state === 'failed' ? 'failed' : 'starting'} />
+              )}{' '}
+              {outcome?.state === 'failed' && <span class="muted">{outcome.reason}</span>}
             </>
           ),
           By: ({ user }) => user.email,

@@ -23,6 +23,7 @@ function stateOf(app: AppOverview, up: number, wanted: number): string {
   if (app.formation.length === 0) return 'not deployed';
   if (wanted === 0) return 'stopped';
   if (app.database_down === true) return 'database down';
+  if (app.release_failed === true && (up > 0 || app.idle === true)) return 'release failed';
   if (app.idle === true) return 'idle';
   if (up === wanted) return 'up';
   if (app.dynos.some(({ state }) => state === 'starting')) return 'starting';

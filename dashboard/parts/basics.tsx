@@ -14,7 +14,10 @@ const STATES: readonly (readonly [Tone, readonly string[]])[] = [
     ['starting', 'pending', 'running', 'unreachable', 'restarting', 'draining', 'degraded', 'maintenance'],
   ],
   ['warning', ['relayed', 'changed', 'reconnecting', 'missed', 'partial']],
-  ['error', ['down', 'database down', 'gone', 'crashed', 'failed', 'lost', 'removed', 'offline']],
+  [
+    'error',
+    ['down', 'database down', 'release failed', 'gone', 'crashed', 'failed', 'lost', 'removed', 'offline'],
+  ],
 ];
 
 export const toneOf = (state: string): Tone =>

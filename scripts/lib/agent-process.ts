@@ -69,7 +69,11 @@ export class AgentProcess {
         '0',
         ...args,
       ],
-      { stdio: ['ignore', 'pipe', log], env: { ...process.env, ...env }, detached: true },
+      {
+        stdio: ['ignore', 'pipe', log],
+        env: { KITH_STEADY_SECONDS: '0', ...process.env, ...env },
+        detached: true,
+      },
     );
     closeSync(log);
     const lines = createInterface({ input: child.stdout as NodeJS.ReadableStream });

@@ -33,6 +33,8 @@ export type DynoResource = {
   readonly check_problem?: string;
   /** Kith extension, present while the dyno's host does not answer. `state` is then the last one known. */
   readonly unreachable?: true;
+  /** Kith extension, present if a release, restart or changed setting is about to replace or stop the dyno. */
+  readonly outdated?: true;
   /** Kith extension, present only on a canary's dynos. */
   readonly canary?: true;
   /** Kith extensions, present on a database server with a follower. `closed` marks a primary that admits no clients. */

@@ -14,6 +14,8 @@ export type AppOverview = {
   readonly idle?: true;
   /** Present while a database server that the app uses or runs accepts no writes. */
   readonly database_down?: true;
+  /** Present if the outcome of the newest release is `failed`. Older dynos may still serve. */
+  readonly release_failed?: true;
   /** The current release's label, e.g. `v5`. */
   readonly release: string | null;
   readonly formation: readonly FormationResource[];

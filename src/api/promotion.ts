@@ -8,6 +8,8 @@ import type { View } from '../ledger/view.ts';
 import { releaseUuid, uuidOf } from './ids.ts';
 import { isoTime } from './time.ts';
 import { releasesOfOps } from '../ledger/releases/release-history.ts';
+import { outcomeOf } from '../ledger/releases/outcomes/outcome-of.ts';
+import type { Outcome } from '../ledger/releases/outcomes/outcome-types.ts';
 
 export type PromotionStatus = 'pending' | 'completed';
 
@@ -30,6 +32,8 @@ export type PromotionTargetResource = {
   readonly release: { readonly id: string } | null;
   readonly status: 'pending' | 'succeeded' | 'failed';
   readonly error_message: string | null;
+  /** Kith extension: the outcome of the release. Older agents omit it. */
+  readonly outcome?: Outcome | null;
 };
 
 export function promotionResource(view: View, promotion: Promotion): PromotionResource {
@@ -56,7 +60,7 @@ export function promotionTargets(
   return targets.map((target) => {
     const app = view.apps.get(target);
     const release = app === undefined ? undefined : releaseOf(app, promotion);
-    const { status, error } = outcomeOf(app, release);
+    const { status, error } = statusOf(app, release);
     return {
       id: uuidOf('promotion-target', `${promotion}/${target}`),
       app: { id: target },
@@ -64,6 +68,7 @@ export function promotionTargets(
       release: release === undefined ? null : { id: releaseUuid(release.id) },
       status,
       error_message: error,
+      outcome: app === undefined || release === undefined ? null : outcomeOf(app, release),
     };
   });
 }
@@ -84,7 +89,7 @@ function releaseOf(app: App, promotion: PromotionId): Release | undefined {
     .sort((a, b) => a.number - b.number || compare(a.id, b.id))[0];
 }
 
-function outcomeOf(
+function statusOf(
   app: App | undefined,
   release: Release | undefined,
 ): { status: PromotionTargetResource['status']; error: string | null } {
@@ -92,8 +97,7 @@ function outcomeOf(
     return { status: 'failed', error: 'The app was destroyed' };
   if (release === undefined) return { status: 'pending', error: null };
   if (release.status !== 'failed') return { status: release.status, error: null };
-  const reason = release.settled?.reason ?? null;
-  return { status: 'failed', error: `The release command failed${reason === null ? '' : `: ${reason}`}` };
+  return { status: 'failed', error: outcomeOf(app, release)?.reason ?? null };
 }
 
 const compare = (a: ReleaseId, b: ReleaseId): number => (a < b ? -1 : Number(a > b));

@@ -12,6 +12,8 @@ import { releaseUuid } from './ids.ts';
 import { slugIdOf } from './slug.ts';
 import { isoTime } from './time.ts';
 import { compareReleases, newestReleases } from '../ledger/releases/release-history.ts';
+import { outcomeOf } from '../ledger/releases/outcomes/outcome-of.ts';
+import type { Outcome } from '../ledger/releases/outcomes/outcome-types.ts';
 
 export type ReleaseResource = {
   readonly id: string;
@@ -20,6 +22,8 @@ export type ReleaseResource = {
   readonly label: string;
   readonly description: string;
   readonly status: Release['status'];
+  /** Kith extension: whether the dynos came up and stayed up, which `status` does not say. Older agents omit it. */
+  readonly outcome?: Outcome | null;
   readonly current: boolean;
   /** Kith extension, present while the release is on trial. */
   readonly canary?: { readonly percent: number };
@@ -52,6 +56,7 @@ export function releaseResource(
     label: release.label,
     description: release.description,
     status: release.status,
+    outcome: outcomeOf(app, release),
     current: release.id === app.current,
     ...(app.canary?.release === release.id ? { canary: { percent: app.canary.percent } } : {}),
     user: userResource(release.user),

@@ -10,6 +10,8 @@ import { appRef } from './app.ts';
 import type { AppRef } from './app.ts';
 import { isoTime } from './time.ts';
 import { nameApp } from '../text/name-app.ts';
+import type { Outcome } from '../ledger/releases/outcomes/outcome-types.ts';
+import { shownDeploy, type ShownDeploy } from '../ledger/repositories/shown-deploy.ts';
 
 /** The names that a repository's secrets are sealed under. */
 export const REPOSITORY_TOKEN = 'repository token';
@@ -33,6 +35,8 @@ export type RepositoryResource = {
   readonly webhook: { readonly url: string; readonly secret: string | null };
   /** `waiting` means that the repository has not been checked yet, or a requested deploy is pending. */
   readonly status: 'waiting' | 'building' | 'deployed' | 'failed' | 'unreachable';
+  /** The outcome of the commit's release. `status` stays `building` while it is pending. Older agents omit it. */
+  readonly outcome?: Outcome | null;
   readonly commit: string | null;
   /** Why the last commit was not deployed, or why the repository is unreachable. */
   readonly reason: string | null;
@@ -48,7 +52,8 @@ export function repositoryResource(
   repository: Repository,
   webhook: RepositoryResource['webhook'],
 ): RepositoryResource {
-  const { url, branch, deployKey, deploy, trouble, user, createdAt, updatedAt } = repository;
+  const { url, branch, deployKey, trouble, user, createdAt, updatedAt } = repository;
+  const deploy = shownDeploy(app);
   return {
     id: repository.repository,
     app: appRef(app),
@@ -56,7 +61,8 @@ export function repositoryResource(
     branch,
     deploy_key: deployKey?.public ?? null,
     webhook,
-    status: statusOf(repository),
+    status: statusOf(repository, deploy),
+    outcome: deploy?.outcome ?? null,
     commit: deploy?.commit ?? null,
     reason: trouble === null ? (deploy?.reason ?? null) : nameApp(trouble, app.name),
     status_error: repository.statusTrouble ?? null,
@@ -66,10 +72,10 @@ export function repositoryResource(
   };
 }
 
-function statusOf(repository: Repository): RepositoryResource['status'] {
+function statusOf(repository: Repository, deploy: ShownDeploy | null): RepositoryResource['status'] {
   if (isWished(repository)) return 'waiting';
   if (repository.trouble !== null) return 'unreachable';
-  return repository.deploy?.status ?? 'waiting';
+  return deploy?.status ?? 'waiting';
 }
 
 /**

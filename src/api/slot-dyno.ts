@@ -13,3 +13,11 @@ export function slotDyno({ apps }: Pick<View, 'apps'>, slot: SlotKey): SlotDyno 
   const isFollower = parsed.index !== roles.primary.slot;
   return { ...parsed, index: isFollower ? 2 : 1, isFollower };
 }
+
+export function describeUnplaced(
+  view: View,
+  { slot, reason }: { readonly slot: SlotKey; readonly reason: string },
+): string {
+  const { type, index } = slotDyno(view, slot);
+  return `${type}.${index} is not running. ${reason}`;
+}

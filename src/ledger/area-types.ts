@@ -76,6 +76,7 @@ export type DutyKind =
   | 'drain'
   | 'history'
   | 'image'
+  | 'launch'
   | 'trial'
   | 'promotion'
   | 'setup'

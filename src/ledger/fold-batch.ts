@@ -86,7 +86,8 @@ export class FoldBatch {
   #applyBody(op: FoldOp, body: OpBody): void {
     if (isAboutApp(body)) {
       const app = this.#edit(body);
-      app.set({ updatedAt: Math.max(app.state.updatedAt, op.hlc.ms) });
+      // An outcome changes no setting, and older agents must show the same time.
+      if (body.kind !== 'release.outcome') app.set({ updatedAt: Math.max(app.state.updatedAt, op.hlc.ms) });
       (OP_FOLDS[body.kind] as AppFold<BodyAboutApp>)(app, op, body);
       this.#noteRequest(op, body);
     } else {

@@ -38,6 +38,11 @@ export function apiLogLines(
         `Release ${label} command ${command.status}${command.reason === null ? '' : `: ${command.reason}`}`,
       ];
     }
+    case 'release.outcome': {
+      const label = view.apps.get(command.app)?.releases.get(command.release)?.label ?? '';
+      const { failure } = command.launch;
+      return failure === null ? [] : [`Release ${label} failed: ${failure.reason}`];
+    }
     case 'canary.set': {
       const release =
         command.release === null ? undefined : view.apps.get(command.app)?.releases.get(command.release);

@@ -1,6 +1,6 @@
 import { dynoResource, runningDynos } from '../api/dyno.ts';
 import { releaseUuid } from '../api/ids.ts';
-import { describeCrash } from '../api/launch.ts';
+import { describeCrash } from '../api/outcomes/hopeless-dynos.ts';
 import { failedDynos, STEADY_MS } from '../api/steadiness.ts';
 import type { OpId, ProcessType } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';

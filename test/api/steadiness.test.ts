@@ -1,21 +1,21 @@
 import { expect, test } from 'vitest';
 import type { DynoResource } from '../../src/api/dyno.ts';
-import { stepSteadiness, type UpSince } from '../../src/api/steadiness.ts';
+import { stepSteadiness, UNSEEN } from '../../src/api/steadiness.ts';
 
-const GOAL = { release: 'new', formation: [{ type: 'db', quantity: 1 }], steadyMs: 10 };
+const GOAL = { release: 'new', formation: [{ type: 'db', quantity: 1 }], steadyMs: 10, isPatient: true };
 const UP = { id: 'a', name: 'db.1', type: 'db', state: 'up', release: { id: 'new' }, created_at: '1' };
 
 /** The verdicts of looks that are `steadyMs` apart. */
 function verdicts(...looks: Partial<DynoResource>[][]): string {
-  let upSince: UpSince = new Map();
+  let before = UNSEEN;
   const tags = looks.map((look, at) => {
     const next = stepSteadiness(
-      upSince,
+      before,
       look.map((each) => ({ ...UP, ...each }) as DynoResource),
       GOAL,
       at * GOAL.steadyMs,
     );
-    upSince = next.upSince;
+    before = next;
     return next.tag;
   });
   return tags.join(' ');

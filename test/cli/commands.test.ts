@@ -737,6 +737,15 @@ test('ps:wait returns when all dynos run the newest release', async () => {
   expect(looks).toBe(3);
 });
 
+test('ps:wait does not count a dyno that a restart or setting has outdated', async () => {
+  await using stub = await StubApi.start();
+  stub
+    .on(newest, [releaseOf(7)])
+    .on('GET /apps/blog/formation', [formationOf()])
+    .on('GET /apps/blog/dynos', [dynoOf({ outdated: true })]);
+  expect((await kith(stub, 'ps:wait --timeout 0s')).stderr).toContain('Not every dyno runs v7');
+});
+
 test('ps:wait fails if a dyno keeps crashing or there are no process types', async () => {
   await using stub = await StubApi.start();
   const crashed = dynoOf({ state: 'crashed', crashes: 4, last_end: 'exited with status 1' });

@@ -63,8 +63,7 @@ export class Peer {
    * Runs the CLI without throwing on failure. `cwd` defaults to `/`, because the CLI adds git remotes in a checkout.
    */
   tryKith(args: readonly string[], options: Parameters<typeof kith>[2] = {}): Promise<Ran> {
-    const env = { KITH_STEADY_SECONDS: '0', ...options.env };
-    return this.inStep(() => kith(this.dir, args, { cwd: '/', withinMs: 240_000, ...options, env }));
+    return this.inStep(() => kith(this.dir, args, { cwd: '/', withinMs: 240_000, ...options }));
   }
 
   /** Runs `ask` once this peer has caught up with the peers that served earlier requests. */

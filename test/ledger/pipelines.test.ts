@@ -125,7 +125,7 @@ test('a promotion has a duty and keeps its slug until every target has a release
   peer.run({ type: 'release.promote', app: appId(2), promotion: FIRST });
   expect(dutiesIn(peer.view)).toContainEqual({ kind: 'promotion', key });
   peer.run({ type: 'app.destroy', app: appId(3) });
-  expect(dutiesIn(peer.view)).toEqual([]);
+  expect(dutiesIn(peer.view)).toMatchObject([{ kind: 'launch' }]);
 });
 
 test('a promotion creates one release per target, even if repeated', () => {

@@ -123,7 +123,7 @@ test('a successful setup sets config vars and buildpacks and builds the app', as
     status: 'succeeded',
     postdeploy: { exitCode: 0, output: 'seeded' },
   });
-  expect(dutiesIn(stage.localPeer.view())).toEqual([]);
+  expect(dutiesIn(stage.localPeer.view())).toMatchObject([{ kind: 'launch' }]);
 });
 
 test.each([

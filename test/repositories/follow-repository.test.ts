@@ -11,6 +11,10 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Remote, RemoteDeploy, Repositories } from '../../src/interfaces/repositories.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { appId, clusterWithApp, sealed, unsealed } from '../ledger/builders.ts';
+import type { ReleaseId } from '../../src/ids.ts';
+import type { Failure } from '../../src/ledger/releases/outcomes/outcome-types.ts';
+import { shownDeploy } from '../../src/ledger/repositories/shown-deploy.ts';
+import { slugOf } from '../api/resources/builders.ts';
 
 const A = 'a'.repeat(40);
 const B = 'b'.repeat(40);
@@ -217,4 +221,55 @@ test('tries up to five times to send a status to an unavailable git host', async
   ]);
   for (let looks = 0; looks < 7; looks += 1) await tell('deployed');
   expect(heard).toEqual(['pending', 'pending', ...Array.from({ length: 5 }, () => 'success')]);
+});
+
+/** A follower whose deploys create releases. */
+function startReleasing(types: Readonly<Record<string, string>>) {
+  const one = start();
+  one.there.deploy = async ({ commit }) => {
+    one.peer.run({ type: 'release.deploy', app, slug: { ...slugOf(types), commit }, description: '' });
+    return null;
+  };
+  const newest = (): ReleaseId => one.peer.app().heads[0] as ReleaseId;
+  const states = (): string => one.told.map((each) => (each as { state: string }).state).join();
+  return {
+    ...one,
+    newest,
+    released: () => eventually(() => one.state()?.deploy?.status === 'deployed'),
+    hears: (all: string) => eventually(() => states() === all),
+    judge: (failure: Failure | null) =>
+      one.peer.run({ type: 'release.outcome', app, release: newest(), launch: { isCanary: false, failure } }),
+  };
+}
+
+test('a commit whose release command fails gets a failed status', async () => {
+  await using one = startReleasing({ web: 'serve', release: 'false' });
+  await one.released();
+  const result = { status: 'failed', output: null, reason: null } as const;
+  one.peer.run({ type: 'release.settle', app, release: one.newest(), slug: slugOf().id, ...result });
+  await one.hears('pending,failure');
+  expect(shownDeploy(one.peer.app())?.reason).toBe('The release command failed');
+});
+
+test('a config change mends a crashing commit, but does not spoil a live one', async () => {
+  await using one = startReleasing({ web: 'serve' });
+  const crash = { cause: 'crash', reason: 'web.1 keeps crashing' };
+  await one.released();
+  one.judge(crash);
+  await one.hears('pending,failure');
+  one.peer.run({ type: 'config.patch', app, config: { KEY: sealed('right') } });
+  one.judge(null);
+  await one.hears('pending,failure,success');
+  one.peer.run({ type: 'config.patch', app, config: { KEY: sealed('wrong') } });
+  one.judge(crash);
+  expect(shownDeploy(one.peer.app())?.status).toBe('deployed');
+});
+
+test('a commit does not stay pending when the next one arrives', async () => {
+  await using one = startReleasing({ web: 'serve' });
+  await one.released();
+  one.there.head = B;
+  one.ask('webhook', B);
+  await one.hears('pending,failure,pending');
+  expect(one.told).toMatchObject([{ commit: A }, { commit: A }, { commit: B }]);
 });

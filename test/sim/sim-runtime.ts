@@ -142,6 +142,11 @@ export class SimRuntime {
     else if (this.processes.get(dyno)?.isUnheardOf === true) this.processes.delete(dyno);
   }
 
+  crash(dyno: DynoId): void {
+    const process = this.processes.get(dyno);
+    if (process !== undefined) this.#exit(process, 1);
+  }
+
   fetch(slug: string, holders: readonly PeerId[], done: (ok: boolean) => void): void {
     const delay = this.#random.between(1, 150) + this.faults.slowFetchMs;
     this.#clock.after(delay, () => {

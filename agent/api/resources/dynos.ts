@@ -1,6 +1,6 @@
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { ProcessType } from '../../../src/ids.ts';
-import { dynoNotFound, dynoResource, findDynos } from '../../../src/api/dyno.ts';
+import { dynoNotFound, findDynos } from '../../../src/api/dyno.ts';
 import type { RunningDyno } from '../../../src/api/dyno.ts';
 import { mustFindProcessType, processTypes } from '../../../src/api/formation.ts';
 import { dynoEndpoints } from '../../../src/api/endpoints/dynos.ts';
@@ -11,6 +11,7 @@ import { route } from '../router.ts';
 import { listedDynos } from '../../../src/api/autosleep.ts';
 import { canaryIndexes } from '../../../src/ledger/traffic/canary-dynos.ts';
 import { isFollowerIndex } from '../../../src/ledger/volumes/roles.ts';
+import { shownDynos } from '../../../src/peer/outcomes/shown-dynos.ts';
 
 export const dynoRoutes = [
   route(dynoEndpoints.list, list),
@@ -25,7 +26,7 @@ export const dynoRoutes = [
 function list(request: ApiRequest): Reply {
   const app = request.app();
   const view = request.api.localPeer.view();
-  const dynos = dynosOf(request, app).map((dyno) => dynoResource(view, app, dyno));
+  const dynos = shownDynos(view, app, request.api.localPeer.peers(), dynosOf(request, app));
   return request.list(dynos, ['name', 'id', 'updated_at']);
 }
 
@@ -33,7 +34,7 @@ function show(request: ApiRequest): Reply {
   const app = request.app();
   const dyno = findDynos(dynosOf(request, app), request.param('dyno')).at(-1);
   if (dyno === undefined) throw dynoNotFound(app, request.param('dyno'));
-  return ok(dynoResource(request.api.localPeer.view(), app, dyno));
+  return ok(shownDynos(request.view(), app, request.api.localPeer.peers(), [dyno])[0]);
 }
 
 /** Restarts a dyno, even one that is not currently running. Older clients also pass a process type here. */

@@ -19,6 +19,7 @@ import { listedDynos } from '../../../src/api/autosleep.ts';
 import { reportedSleep } from '../../../src/reports/reported-sleep.ts';
 import { serversOf } from './followers.ts';
 import { concerns } from '../../../src/api/servers/watched-servers.ts';
+import { newestOutcome } from '../../../src/ledger/releases/outcomes/outcome-of.ts';
 
 export const dashboardRoutes = [
   route(dashboardEndpoints.overview, (request) => ok(overview(request))),
@@ -59,6 +60,7 @@ function appOverview({ api, caller }: ApiRequest, app: App, peers: readonly Peer
     ...(localUrl === null ? {} : { local_url: localUrl }),
     maintenance: app.maintenance,
     release: app.current === null ? null : (app.releases.get(app.current)?.label ?? null),
+    ...(newestOutcome(app)?.outcome.state === 'failed' && { release_failed: true }),
     formation: processTypes(app).map((type) => formationResource(app, type)),
     ...(reportedSleep(app, peers) === null ? {} : { idle: true }),
     dynos: listedDynos(app, peers).map((dyno) => dynoResource(view, app, dyno)),

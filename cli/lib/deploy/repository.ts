@@ -1,12 +1,12 @@
 import type { RepositoryResource } from '../../../src/api/repository.ts';
 import type { Screen } from '../print/screen.ts';
 
-export function describeStatus({ status, commit, reason }: RepositoryResource): string {
+export function describeStatus({ status, commit, reason, outcome }: RepositoryResource): string {
   const short = commit?.slice(0, 8) ?? '';
   const texts: Readonly<Record<typeof status, string>> = {
     waiting: 'not checked yet',
-    building: `building ${short}`,
-    deployed: `deployed ${short}`,
+    building: `${outcome ? 'starting' : 'building'} ${short}`,
+    deployed: `deployed ${short}${outcome?.state === 'idle' ? ', but no dynos are scaled up' : ''}`,
     failed: `${short} failed: ${reason ?? ''}`,
     unreachable: `cannot be read: ${reason ?? ''}`,
   };

@@ -1,6 +1,6 @@
 import type { DynoResource } from '../../../src/api/dyno.ts';
 import type { FormationResource } from '../../../src/api/formation.ts';
-import { describeCrash, hopelessDynos } from '../../../src/api/launch.ts';
+import { describeCrash, hopelessDynos } from '../../../src/api/outcomes/hopeless-dynos.ts';
 import { DEFAULT_SIZE, DYNO_SIZES, parseSize } from '../../../src/dyno-sizes.ts';
 import { poll } from '../api/poll.ts';
 import { CliError } from '../line/cli-error.ts';

@@ -170,7 +170,14 @@ export function releaseDraft(
   return {
     // A peer that saw this release before the canary order would run it on all its dynos.
     parents: [...headOps(state), ...(toCanary(state) === null ? [] : headsOf(state.canary))],
-    body: { kind: 'release', app: state.id, ...what, user, request: what.cause === 'merge' ? null : request },
+    body: {
+      kind: 'release',
+      app: state.id,
+      ...what,
+      isWatched: true,
+      user,
+      request: what.cause === 'merge' ? null : request,
+    },
   };
 }
 

@@ -12,7 +12,7 @@ import type { Release } from './release-types.ts';
 import { jobsSince } from '../jobs/jobs-of.ts';
 
 type ReleaseOp = Pick<OpOf<'release'>, 'id' | 'hlc' | 'parents' | 'body'>;
-type PhaseOp<Kind extends 'release.attempt' | 'release.settle'> = Pick<
+type PhaseOp<Kind extends 'release.attempt' | 'release.settle' | 'release.outcome'> = Pick<
   OpOf<Kind>,
   'id' | 'hlc' | 'parents' | 'body'
 >;
@@ -131,6 +131,10 @@ export class ReleaseEdit {
     this.#note(op, (phase) => ({ ...phase, settlements: [...phase.settlements, op] }));
   }
 
+  launch(op: PhaseOp<'release.outcome'>): void {
+    this.#note(op, (phase) => ({ ...phase, outcomes: [...phase.outcomes, op].sort(compareStamps) }));
+  }
+
   done(): ReleaseGraph {
     const { releases, sources, bases, phases, byOp, byNumber } = this.#graph;
     return {
@@ -224,6 +228,7 @@ export class ReleaseEdit {
       status,
       attempts: attemptsOf(phase, snapshot.slug),
       settled,
+      ...(body.isWatched && { launches: phase.outcomes.map((each) => each.body.launch) }),
       ...jobsSince(
         { status, slug: snapshot.slug, hlc: op.hlc },
         parents.map((parent) => lookup.release(parent)),

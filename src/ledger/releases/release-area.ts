@@ -1,5 +1,5 @@
 import type { Area } from '../area.ts';
-import { atApp } from '../area.ts';
+import { anywhere, atApp } from '../area.ts';
 import { compareStamps } from '../hlc.ts';
 import { writtenBy } from '../register.ts';
 import { createSlug, recordBuild } from './decide-build.ts';
@@ -8,6 +8,8 @@ import { deploy, mergeReleases, patchConfig, rollback } from './decide-release.t
 import { releaseBodies } from './release-bodies.ts';
 import type { ReleaseBody, ReleaseCommand } from './release-types.ts';
 import { withBuild, withUpload, withReleaseOutput, withSlug } from './recent.ts';
+import { recordOutcome } from './outcomes/decide-outcome.ts';
+import { launchDuties } from './outcomes/launch-duties.ts';
 
 export const releaseArea: Area<ReleaseBody, ReleaseCommand> = {
   bodies: releaseBodies,
@@ -21,6 +23,7 @@ export const releaseArea: Area<ReleaseBody, ReleaseCommand> = {
       app.releases.settle({ id, hlc, parents, body });
       app.set({ recent: withReleaseOutput(app.state.recent, body.output, hlc) });
     },
+    'release.outcome': (app, { id, hlc, parents }, body) => app.releases.launch({ id, hlc, parents, body }),
     'slug.create': (app, { id, hlc }, { slug, checksum, user }) => {
       const upload = { id, slug, checksum, user, hlc };
       const { uploads, recent } = app.state;
@@ -42,7 +45,9 @@ export const releaseArea: Area<ReleaseBody, ReleaseCommand> = {
     'release.merge': { home: atApp, decide: mergeReleases },
     'release.attempt': { home: atApp, decide: attemptRelease },
     'release.settle': { home: atApp, decide: settleRelease },
+    'release.outcome': { home: anywhere, decide: recordOutcome },
     'slug.create': { home: atApp, decide: createSlug },
     'build.record': { home: atApp, decide: recordBuild },
   },
+  duties: launchDuties,
 };

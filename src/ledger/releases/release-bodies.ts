@@ -76,6 +76,7 @@ export const releaseBodies: BodySchemas<ReleaseBody> = {
       config: z.record(configKey, bytes.nullable()),
       attachments: attachments.exactOptional(),
       runsCommand: z.literal(true).exactOptional(),
+      isWatched: z.literal(true).exactOptional(),
       request,
     })
     // A merge is identified only by its parents, so that two peers write the same one. It must therefore carry no
@@ -93,6 +94,14 @@ export const releaseBodies: BodySchemas<ReleaseBody> = {
     status: z.enum(['succeeded', 'failed']),
     output: blob.nullable(),
     reason: text(2_000).nullable(),
+  }),
+  'release.outcome': z.object({
+    app,
+    release: opId,
+    launch: z.object({
+      isCanary: z.boolean(),
+      failure: z.object({ cause: text(64), reason: text(2_000) }).nullable(),
+    }),
   }),
   'slug.create': z.object({ app, slug, checksum: text(200), user }),
   'build.record': z.object({

@@ -8,15 +8,19 @@ import type { Release, ReleaseAttempt, ReleaseSettlement, SlugRef } from './rele
 /** The process type whose command runs before a release goes live. It is never part of the formation. */
 export const RELEASE_TYPE = 'release';
 
-type Said<Kind extends 'release.attempt' | 'release.settle'> = Pick<OpOf<Kind>, 'id' | 'hlc' | 'body'>;
+type Said<Kind extends 'release.attempt' | 'release.settle' | 'release.outcome'> = Pick<
+  OpOf<Kind>,
+  'id' | 'hlc' | 'body'
+>;
 
-/** All attempts and results of one release's command, for any slug. */
+/** All attempts and results of one release's command, for any slug, and what became of its dynos. */
 export type ReleasePhase = {
   readonly attempts: readonly Said<'release.attempt'>[];
   readonly settlements: readonly Said<'release.settle'>[];
+  readonly outcomes: readonly Said<'release.outcome'>[];
 };
 
-export const NO_PHASE: ReleasePhase = { attempts: [], settlements: [] };
+export const NO_PHASE: ReleasePhase = { attempts: [], settlements: [], outcomes: [] };
 
 type ReleaseBody = OpBodyOf<'release'>;
 

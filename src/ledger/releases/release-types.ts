@@ -5,6 +5,7 @@ import type { HealthCheck } from '../health-checks/check-types.ts';
 import type { ImageOrigin } from '../images/image-types.ts';
 import type { Hlc } from '../hlc.ts';
 import type { JobSpec } from '../jobs/job-types.ts';
+import type { Launch } from './outcomes/outcome-types.ts';
 
 export type SlugRef = {
   readonly id: BlobId;
@@ -73,6 +74,8 @@ export type ReleaseBody =
       readonly attachments?: Readonly<Record<AttachmentId, Attached | null>>;
       /** Set when an add-on is attached or detached. Without it, an `addon` release skips the release command. */
       readonly runsCommand?: true;
+      /** Requests a `release.outcome`. Without this mark, an upgrade would judge releases that are months old. */
+      readonly isWatched?: true;
       readonly request: string | null;
     }
   /** Records that `peer` runs this release's command with this slug. */
@@ -94,6 +97,7 @@ export type ReleaseBody =
       /** Why the command failed, phrased to end a sentence. Null if the output explains it. */
       readonly reason: string | null;
     }
+  | { readonly kind: 'release.outcome'; readonly app: AppId; readonly release: OpId; readonly launch: Launch }
   /** Records a slug that a client built and uploaded. */
   | {
       readonly kind: 'slug.create';
@@ -150,6 +154,13 @@ export type ReleaseCommand =
       readonly output: BlobId | null;
       readonly reason: string | null;
     }
+  /** Records whether the release's dynos stayed up. Writes nothing if that is already known. */
+  | {
+      readonly type: 'release.outcome';
+      readonly app: AppId;
+      readonly release: ReleaseId;
+      readonly launch: Launch;
+    }
   /** Joins several heads; fails with `conflict` if there is only one. Issued by the home peer itself. */
   | { readonly type: 'release.merge'; readonly app: AppId }
   | {
@@ -195,6 +206,8 @@ export type Release = {
   readonly attempts: readonly ReleaseAttempt[];
   /** The release command's result. Null until it finishes, or if the slug has no release command. */
   readonly settled: ReleaseSettlement | null;
+  /** Oldest first; read them with `outcomeOf`. Absent if an older agent made the release. */
+  readonly launches?: readonly Launch[];
   /** Since when successful releases have had each job of app.json, in wall ms by `jobKey`. */
   readonly jobsSince?: ReadonlyMap<string, number>;
 };

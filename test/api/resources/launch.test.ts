@@ -2,12 +2,13 @@ import { expect, test } from 'vitest';
 import type { ProcessType } from '../../../src/ids.ts';
 import type { DynoResource } from '../../../src/api/dyno.ts';
 import { releaseUuid } from '../../../src/api/ids.ts';
-import { hopelessDynos, lookAtLaunch } from '../../../src/api/launch.ts';
+import { lookAtLaunch } from '../../../src/api/launch.ts';
 import { dynoOf } from '../../cli/resources.ts';
 import { app, release, slugOf } from './builders.ts';
+import { hopelessDynos } from '../../../src/api/outcomes/hopeless-dynos.ts';
 
 const v2 = release(2, { slug: slugOf({ web: 'node old.js' }) });
-const v3 = release(3, { slug: slugOf({ web: 'node web.js', clock: 'node clock.js' }) });
+const v3 = release(3, { launches: [], slug: slugOf({ web: 'node web.js', clock: 'node clock.js' }) });
 const formation = (quantities: Readonly<Record<string, number>>) =>
   new Map(
     Object.entries(quantities).map(([type, quantity]) => [
@@ -21,17 +22,20 @@ const dyno = (overrides: Partial<DynoResource>, { id } = v3): DynoResource =>
 const look = (dynos: readonly DynoResource[], passedMs = 1_000, unplaced: readonly string[] = []) =>
   lookAtLaunch(blog, v3, dynos, unplaced, passedMs);
 
-test('a launch completes once every scaled-up process type has a dyno up', () => {
+test('a launch completes once the release is live, and not when its dynos are first up', () => {
   expect(look([dyno({ state: 'starting' })])).toEqual({ isOver: false, lines: [] });
-  expect(look([dyno({ state: 'up' }), dyno({ name: 'web.2', state: 'starting' })])).toEqual({
+  expect(look([dyno({})]).isOver).toBe(false);
+  expect(look([dyno({})], 80_000).lines[0]).toContain('v3 is not live yet');
+  expect(lookAtLaunch(blog, { ...v3, launches: [{ isCanary: false, failure: null }] }, [], [], 0)).toEqual({
     isOver: true,
-    lines: ['Waiting for web to start... up.'],
+    lines: ['Waiting for web to start... up.', 'v3 is live.'],
   });
 });
 
 test("reports a crashing dyno's last exit, and that the previous release keeps running", () => {
   const crashed = dyno({ state: 'crashed', crashes: 4, last_end: 'exited with status 1' });
-  expect(look([crashed, dyno({ state: 'up' }, v2)])).toEqual({
+  const failed = { ...v3, launches: [{ isCanary: false, failure: { cause: 'crash', reason: '' } }] };
+  expect(lookAtLaunch(blog, failed, [crashed, dyno({ state: 'up' }, v2)], [], 0)).toEqual({
     isOver: true,
     lines: [
       ' !     web.1 keeps crashing: it exited with status 1',

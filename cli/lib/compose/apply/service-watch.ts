@@ -11,6 +11,7 @@ import { plainLine } from '../../../../src/text/plain-text.ts';
 import type { Context } from '../../line/context.ts';
 import { newestReleases } from '../../releases.ts';
 import { streamLog } from '../../run/log-stream.ts';
+import { withUptimes } from '../../deploy/steady-time.ts';
 
 export const SUCCESS = 'exited with status 0';
 const LOG_LINES = 20;
@@ -41,18 +42,14 @@ export async function startWatch(
   const [release] = await newestReleases(api, path, 1);
   const formation = await api.get<readonly FormationResource[]>(`${path}/formation`);
   const dynos = service.isUnchanged === true ? await api.get<readonly DynoResource[]>(`${path}/dynos`) : [];
-  const ageMs = ({ updated_at: at }: DynoResource): number => Math.max(0, world.now() - Date.parse(at));
-  const upSince = new Map(
-    dynos.filter(({ state }) => state === 'up').map((dyno) => [dyno.id, performance.now() - ageMs(dyno)]),
-  );
-  const goal = { release: release?.id ?? '', formation, steadyMs };
-  return { ...service, goal, dynos: [], hasBeenUp: false, steadiness: { tag: 'starting', upSince } };
+  const goal = { release: release?.id ?? '', formation, steadyMs, isPatient: true };
+  return { ...service, goal, dynos: [], hasBeenUp: false, steadiness: withUptimes(dynos, world.now()) };
 }
 
 export async function lookAgain({ api }: Context, watch: ServiceWatch): Promise<ServiceWatch> {
   const { app, goal, steadiness } = watch;
   const dynos = dynosOfGoal(await api.get<readonly DynoResource[]>(`/apps/${app}/dynos`), goal);
-  const next = stepSteadiness(steadiness.upSince, dynos, goal, performance.now());
+  const next = stepSteadiness(steadiness, dynos, goal, performance.now());
   return { ...watch, dynos, steadiness: next, hasBeenUp: watch.hasBeenUp || next.tag === 'up' };
 }
 

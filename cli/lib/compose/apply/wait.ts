@@ -1,7 +1,7 @@
 import type { DynoResource } from '../../../../src/api/dyno.ts';
 import type { FormationResource } from '../../../../src/api/formation.ts';
-import { describeCrash } from '../../../../src/api/launch.ts';
-import { fillsGoal, STEADY_MS } from '../../../../src/api/steadiness.ts';
+import { describeCrash } from '../../../../src/api/outcomes/hopeless-dynos.ts';
+import { fillsGoal } from '../../../../src/api/steadiness.ts';
 import { poll } from '../../api/poll.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
@@ -16,6 +16,7 @@ import {
   type AwaitedService,
   type ServiceWatch,
 } from './service-watch.ts';
+import { steadyMsOf } from '../../deploy/steady-time.ts';
 
 const WAIT_MS = 15 * 60_000;
 
@@ -28,11 +29,7 @@ export function waitForApp(context: Context, app: string, goal: Goal = 'up', may
 
 /** Waits until all services have stayed up at the same time. */
 export function waitUntilSteady(context: Context, services: readonly AwaitedService[]): Promise<void> {
-  const seconds = context.world.env['KITH_STEADY_SECONDS'] ?? '';
-  const isValid = /^\d+$/.test(seconds);
-  if (!isValid && seconds !== '')
-    context.screen.warn(`Ignored KITH_STEADY_SECONDS: expected a whole number, got "${seconds}"`);
-  return waitForAll(context, services, 'up', isValid ? Number(seconds) * 1_000 : STEADY_MS);
+  return waitForAll(context, services, 'up', steadyMsOf(context));
 }
 
 async function waitForAll(

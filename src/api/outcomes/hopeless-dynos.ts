@@ -1,0 +1,50 @@
+import { NEVER_PASSED } from '../../ledger/health-checks/start-limit.ts';
+import type { DynoResource } from '../dyno.ts';
+
+/**
+ * Consecutive crashes after which another start is unlikely to succeed. Other peers take over after three, so by then
+ * every eligible peer has tried.
+ */
+const CRASHES_HOPELESS = 4;
+
+type LaunchDyno = Pick<DynoResource, 'name' | 'state' | 'crashes' | 'last_end' | 'peer' | 'created_at'> & {
+  readonly release: Pick<DynoResource['release'], 'id'>;
+};
+
+/** A release's dynos that keep crashing and run nowhere else, one per name. */
+export function hopelessDynos<Dyno extends LaunchDyno>(
+  dynos: readonly Dyno[],
+  release: string,
+): readonly Dyno[] {
+  const byName = Map.groupBy(
+    dynos.filter((dyno) => dyno.release.id === release && !isReplaced(dyno, dynos)),
+    ({ name }) => name,
+  );
+  return [...byName.values()].flatMap((same) => (same.every(isHopeless) ? same.slice(0, 1) : []));
+}
+
+/** `web.1 keeps crashing: it exited with status 1` */
+export function describeCrash({ name, last_end: end }: LaunchDyno): string {
+  if (end?.startsWith(NEVER_PASSED)) return `${name} ${end}`;
+  return `${name} keeps crashing${end ? `: it ${end}` : ''}`;
+}
+
+/** A changed setting replaces a dyno without a new release. The old one stays up, which says nothing about the new. */
+export function isReplaced(old: LaunchDyno, dynos: readonly LaunchDyno[]): boolean {
+  return (
+    old.state === 'up' &&
+    dynos.some(
+      ({ name, peer, release, created_at: at }) =>
+        name === old.name &&
+        peer?.id === old.peer?.id &&
+        release.id === old.release.id &&
+        at > old.created_at,
+    )
+  );
+}
+
+function isHopeless({ state, crashes = 0, last_end: end }: LaunchDyno): boolean {
+  // A health check has its own retries.
+  const limit = end?.startsWith(NEVER_PASSED) ? 1 : CRASHES_HOPELESS;
+  return state !== 'up' && crashes >= limit;
+}

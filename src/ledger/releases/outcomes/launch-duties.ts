@@ -1,0 +1,37 @@
+import { fromValues } from '../../../collections/from-values.ts';
+import type { AppId, ReleaseId } from '../../../ids.ts';
+import type { App } from '../../apps/app-types.ts';
+import type { Duty } from '../../duty.ts';
+import { FORMAT_WITH_OUTCOMES } from '../../format.ts';
+import type { View } from '../../view.ts';
+import type { Release } from '../release-types.ts';
+import { outcomeOf, wantedFormation } from './outcome-of.ts';
+
+const dutiesOfApps = fromValues((app: App): readonly Duty[] =>
+  Object.entries({ current: app.current, canary: app.canary?.release ?? null }).flatMap(([role, id]) => {
+    const release = id === null ? undefined : app.releases.get(id);
+    if (release === undefined || !isLaunching(app, release)) return [];
+    return { kind: 'launch', key: `launch/${app.id}/${id}/${role}`, format: FORMAT_WITH_OUTCOMES };
+  }),
+);
+
+/** One duty per release that should have dynos and is not live yet. */
+export function launchDuties(view: View): readonly Duty[] {
+  return dutiesOfApps(view.apps);
+}
+
+/** Null if the duty is over. */
+export function releaseOfDuty(
+  view: View,
+  { key }: Duty,
+): { readonly app: App; readonly release: Release } | null {
+  const [, appId, id] = key.split('/');
+  const app = view.apps.get(appId as AppId);
+  const release = app?.releases.get(id as ReleaseId);
+  return app !== undefined && release !== undefined && isLaunching(app, release) ? { app, release } : null;
+}
+
+function isLaunching(app: App, release: Release): boolean {
+  const state = outcomeOf(app, release)?.state;
+  return (state === 'pending' || state === 'failed') && wantedFormation(app, release).length > 0;
+}

@@ -1,0 +1,65 @@
+/*
+ * A release is live once all its dynos are up and have stayed up.
+ *
+ * 1. Until then, watching it is the duty of one peer (`src/ledger/releases/outcomes/launch-duties.ts`).
+ * 2. That peer judges the dynos (`src/peer/outcomes/step-launch.ts`) and writes `release.outcome`. If it dies, the next
+ *    one starts its own watch. The CLI applies the same rules to dynos that it waits for (`src/api/steadiness.ts`).
+ * 3. `outcomeOf` reads only the ledger, so pushes, git hosts, promotions and notifications agree on every peer.
+ *
+ * Invariant: a current release that is live stays live. A crash next week is a fault of the app, not of its deploy.
+ * A failed launch may still become live: dynos recover, and a peer that was cut off may have missed them.
+ */
+import type { App } from '../../apps/app-types.ts';
+import { quantityOf } from '../../apps/placement-rules.ts';
+import { canaryIndexes } from '../../traffic/canary-dynos.ts';
+import { newestReleases } from '../release-history.ts';
+import type { Release } from '../release-types.ts';
+import type { Launch, Outcome } from './outcome-types.ts';
+
+const PLAIN = { cause: null, reason: null } as const;
+
+/** Null if the release has no slug, or an older agent made it. A failed release command is always known. */
+export function outcomeOf(app: App, release: Release): Outcome | null {
+  if (release.status === 'pending') return { state: 'pending', ...PLAIN };
+  if (release.status === 'failed') {
+    const why = release.settled?.reason ?? null;
+    const reason = `The release command failed${why === null ? '' : `: ${why}`}`;
+    return { state: 'failed', cause: 'release_command', reason };
+  }
+  if (release.slug === null || release.launches === undefined) return null;
+  const failure = launchOf(app, release)?.failure;
+  if (failure === null) return { state: 'live', ...PLAIN };
+  if (failure !== undefined) return { state: 'failed', ...failure };
+  if (app.destroyed || ![app.current, app.canary?.release].includes(release.id))
+    return { state: 'superseded', ...PLAIN };
+  if (wantedFormation(app, release).length > 0) return { state: 'pending', ...PLAIN };
+  return { state: 'idle', cause: null, reason: 'No dynos are scaled up' };
+}
+
+export function newestOutcome(app: App): { readonly release: Release; readonly outcome: Outcome } | null {
+  const [release] = newestReleases(app);
+  const outcome = release === undefined ? null : outcomeOf(app, release);
+  return release === undefined || outcome === null ? null : { release, outcome };
+}
+
+/** The dynos that should run this release now. Types without dynos are left out. */
+export function wantedFormation(
+  app: App,
+  { id, slug }: Release,
+): readonly { readonly type: string; readonly quantity: number }[] {
+  if (app.destroyed || ![app.current, app.canary?.release].includes(id)) return [];
+  return [...app.formation.keys()]
+    .filter((type) => Object.hasOwn(slug?.processTypes ?? {}, type))
+    .map((type) => ({
+      type,
+      quantity: id === app.current ? quantityOf(app, type) : canaryIndexes(app, type).length,
+    }))
+    .filter(({ quantity }) => quantity > 0);
+}
+
+/** A full launch counts before a canary's. Success wins over failure, and otherwise the earliest record. */
+function launchOf(app: App, { id, launches = [] }: Release): Launch | undefined {
+  const full = launches.filter(({ isCanary }) => !isCanary);
+  const counted = full.length > 0 || id === app.current ? full : launches;
+  return counted.find(({ failure }) => failure === null) ?? counted[0];
+}

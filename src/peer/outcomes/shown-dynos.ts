@@ -1,0 +1,29 @@
+import { dynoResource, type DynoResource, type RunningDyno } from '../../api/dyno.ts';
+import type { DynoFact } from '../../facts.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { FORMAT } from '../../ledger/format.ts';
+import type { View } from '../../ledger/view.ts';
+import { knownSlots } from '../../placement/wanted.ts';
+import { dynosByApp } from '../../reports/dynos-by-app.ts';
+
+/** The dynos' resources with the mark `outdated`. A restart or setting makes no release, so clients cannot tell. */
+export function shownDynos(
+  view: View,
+  app: App,
+  peers: readonly PeerStatus[],
+  dynos: readonly RunningDyno[],
+): readonly DynoResource[] {
+  const slots = new Map(knownSlots(view, app).map((each) => [each.slot, each]));
+  const isOutdated = ({ slot, generation, size }: DynoFact): boolean =>
+    generation !== slots.get(slot)?.generation || size !== slots.get(slot)?.size;
+  // An agent of another format may derive other generations.
+  const known = peers.flatMap(({ facts }) =>
+    facts?.format === FORMAT ? (dynosByApp(facts).get(app.id) ?? []) : [],
+  );
+  const outdated = new Set(known.filter(isOutdated).map(({ dyno }) => dyno));
+  return dynos.map((dyno) => ({
+    ...dynoResource(view, app, dyno),
+    ...(outdated.has(dyno.dyno) && { outdated: true }),
+  }));
+}

@@ -1,0 +1,116 @@
+import { listedDynos } from '../../api/autosleep.ts';
+import { releaseUuid } from '../../api/ids.ts';
+import type { DynoResource } from '../../api/dyno.ts';
+import { describeCrash } from '../../api/outcomes/hopeless-dynos.ts';
+import { describeUnplaced } from '../../api/slot-dyno.ts';
+import { stepSteadiness, UNSEEN, type Steadiness } from '../../api/steadiness.ts';
+import type { LocalPeer, PeerStatus } from '../../interfaces/local-peer.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import type { CommandOf } from '../../ledger/command.ts';
+import { NEVER_PASSED, startLimitMs } from '../../ledger/health-checks/start-limit.ts';
+import { isNews } from '../../ledger/releases/outcomes/decide-outcome.ts';
+import { wantedFormation } from '../../ledger/releases/outcomes/outcome-of.ts';
+import type { Failure } from '../../ledger/releases/outcomes/outcome-types.ts';
+import type { Release } from '../../ledger/releases/release-types.ts';
+import type { View } from '../../ledger/view.ts';
+import { DOWN_MS, EXPECTED_MS } from '../../notifications/finding.ts';
+import { knownSlots } from '../../placement/wanted.ts';
+import type { Step } from '../../step.ts';
+import { nameApp } from '../../text/name-app.ts';
+import { shownDynos } from './shown-dynos.ts';
+
+/** After a longer gap between two looks, this agent has stalled, and its facts are stale. */
+const GAP_MS_MAX = 5_000;
+const REASON_CHARS_MAX = 500;
+
+export type LaunchSight = {
+  readonly view: View;
+  readonly app: App;
+  readonly release: Release;
+  readonly peers: readonly PeerStatus[];
+  readonly unplaced: ReturnType<LocalPeer['unplaced']>;
+  readonly steadyMs: number;
+};
+
+/** Times are by the judging peer's monotonic clock. */
+export type LaunchWatch = {
+  readonly beganAt: number;
+  readonly lookedAt: number;
+  /** The last look at which every dyno had a host. */
+  readonly placedAt: number;
+  readonly steadiness: Steadiness;
+};
+
+export function beginWatch(now: number): LaunchWatch {
+  return { beganAt: now, lookedAt: now, placedAt: now, steadiness: UNSEEN };
+}
+
+/** Takes one look at a release's dynos, and records their outcome once it is known. */
+export function stepLaunch(
+  before: LaunchWatch,
+  sight: LaunchSight,
+  now: number,
+): Step<LaunchWatch, CommandOf<'release.outcome'>> {
+  const { view, app, release, peers, steadyMs } = sight;
+  const listed = listedDynos(app, peers).filter(({ index }) => index !== null);
+  // The facts of a restarting agent say nothing about the present.
+  const silent = new Set(peers.filter(({ verdict }) => verdict !== 'alive').map(({ peer }) => peer));
+  const dynos = shownDynos(
+    view,
+    app,
+    peers,
+    listed.map((dyno) => ({ ...dyno, isUnreachable: silent.has(dyno.peer) })),
+  );
+  const formation = wantedFormation(app, release);
+  const goal = { release: releaseUuid(release.id), formation, steadyMs, isPatient: app.group !== null };
+  const hasStalled = now - before.lookedAt > GAP_MS_MAX;
+  const known = hasStalled ? { ...before.steadiness, upSince: UNSEEN.upSince } : before.steadiness;
+  const unplaced = whyUnplaced(sight);
+  const state = {
+    ...before,
+    lookedAt: now,
+    placedAt: unplaced === null ? now : before.placedAt,
+    steadiness: stepSteadiness(known, dynos, goal, now),
+  };
+  const launch = { isCanary: release.id !== app.current, failure: failureOf(state, sight, unplaced) };
+  const isKnown = state.steadiness.tag === 'steady' || launch.failure !== null;
+  const record = { type: 'release.outcome', app: app.id, release: release.id, launch } as const;
+  return { state, effects: isKnown && isNews(release, launch) ? [record] : [] };
+}
+
+function failureOf(
+  { steadiness, beganAt, lookedAt, placedAt }: LaunchWatch,
+  { view, app, steadyMs }: LaunchSight,
+  unplaced: string | null,
+): Failure | null {
+  if (steadiness.tag === 'steady') return null;
+  if (steadiness.tag === 'failed') return crashFailure(steadiness.dyno);
+  if (steadiness.tag === 'starting' && unplaced !== null && lookedAt - placedAt >= DOWN_MS)
+    return { cause: 'unplaced', reason: unplaced.slice(0, REASON_CHARS_MAX) };
+  const limitMs =
+    EXPECTED_MS + steadyMs + startLimitMs(knownSlots(view, app).flatMap(({ checks = [] }) => checks));
+  if (lookedAt - beganAt < limitMs) return null;
+  return {
+    cause: 'timeout',
+    reason: `Not every dyno has stayed up after ${Math.round(limitMs / 60_000)} minutes`,
+  };
+}
+
+function crashFailure(dyno: DynoResource): Failure {
+  // The brackets hold the output of a check or of the runtime.
+  const reason = describeCrash(dyno).replace(/ \(.*/s, '');
+  return { cause: dyno.last_end?.startsWith(NEVER_PASSED) ? 'health_check' : 'crash', reason };
+}
+
+/** Ignores dynos that wait for the copy of a volume, and those that hosts avoid after crashes. */
+function whyUnplaced({ view, app, release, peers, unplaced }: LaunchSight): string | null {
+  const slots = new Set(
+    knownSlots(view, app)
+      .filter((each) => each.release === release.id && each.volumes.every(({ stopped }) => stopped === null))
+      .map(({ slot }) => slot),
+  );
+  const found = unplaced.find(
+    ({ slot }) => slots.has(slot) && !peers.some(({ facts }) => facts?.shy.includes(slot)),
+  );
+  return found === undefined ? null : nameApp(describeUnplaced(view, found), app.name);
+}

@@ -1,0 +1,100 @@
+import { expect, test } from 'vitest';
+import { Random } from './random.ts';
+import { OutcomeStage } from './outcome-stage.ts';
+
+const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 2) }, (_, at) => at + 1);
+
+test('a release is live once it has stayed up, and later crashes do not change that', () => {
+  const stage = new OutcomeStage(2);
+  expect(stage.outcomes()).toEqual(['pending']);
+  stage.reach('live', 12_000);
+  stage.crashAfterMs = 1_000;
+  stage.run(60_000);
+  expect(stage.outcomes()).toEqual(['live']);
+});
+
+test.each([1, 3])('crashes after five seconds fail a release until it recovers (%i hosts)', (peers) => {
+  const stage = new OutcomeStage(peers);
+  stage.crashAfterMs = 5_000;
+  stage.reach('failed crash', 45_000);
+  stage.run(60_000);
+  stage.crashAfterMs = Infinity;
+  stage.reach('live', 400_000);
+  expect(stage.release(stage.peer(0)).launches).toHaveLength(2);
+});
+
+test("a config change whose check fails beside the old dyno is recorded without the check's output", () => {
+  const stage = new OutcomeStage(1);
+  const [peer, app] = [stage.peer(0), stage.id];
+  const setting = {
+    probe: { tag: 'command', command: 'check' },
+    intervalMs: 2_000,
+    startPeriodMs: 0,
+  } as const;
+  stage.do(peer, { type: 'check.set', app, process: 'web', setting });
+  stage.reach('live', 60_000);
+  const old = [...peer.state.dynos.keys()];
+  peer.runtime.health.isSick = ({ dyno }) => !old.includes(dyno);
+  stage.set(peer, app, 'BROKEN', 1);
+  stage.reach('failed health_check', 120_000);
+  expect(stage.release(peer).launches?.[0]?.failure?.reason).toBe('web.1 never passed its health check');
+});
+
+test('a release is idle without dynos, and fails while they have no room', () => {
+  const stage = new OutcomeStage(1);
+  const scale = (quantity: number): unknown =>
+    stage.do(stage.peer(0), {
+      type: 'formation.scale',
+      app: stage.id,
+      updates: [{ type: 'web', quantity, size: 'Performance-L' }],
+    });
+  scale(0);
+  stage.run(20_000);
+  expect(stage.outcomes()).toEqual(['idle']);
+  scale(10);
+  stage.reach('failed unplaced', 70_000);
+  scale(1);
+  stage.reach('live', 60_000);
+});
+
+test('a live canary is judged again when it is promoted', () => {
+  const stage = new OutcomeStage(1);
+  const [peer, app] = [stage.peer(0), stage.id];
+  stage.do(peer, { type: 'canary.set', app, release: null, percent: 50 });
+  stage.deploy(peer, app, 'two');
+  stage.reach('live', 20_000);
+  stage.do(peer, { type: 'canary.promote', app });
+  expect(stage.outcomes()).toEqual(['pending']);
+  stage.reach('live', 20_000);
+});
+
+test('an app in maintenance that soon sleeps becomes live', () => {
+  const stage = new OutcomeStage(1);
+  stage.do(stage.peer(0), { type: 'app.update', app: stage.id, maintenance: true });
+  stage.do(stage.peer(0), { type: 'formation.autosleep', app: stage.id, after: 3 });
+  expect(stage.reach('live', 20_000)).toBeGreaterThan(0);
+});
+
+test.each(SEEDS)(
+  'all peers reach the true outcome although the judge dies, stalls or is cut off (seed %i)',
+  (seed) => {
+    const stage = new OutcomeStage(3, seed);
+    const random = new Random(seed);
+    for (const [round, fault] of ['die', 'stall', 'split'].entries()) {
+      const isBroken = (seed + round) % 2 === 0;
+      stage.crashAfterMs = isBroken ? random.between(500, 4_000) : Infinity;
+      stage.deploy(stage.peer(0), stage.id, fault);
+      stage.run(random.between(1_000, 6_000));
+      const judge = stage.peers.find(({ duties }) => duties.length > 0) ?? stage.peer(0);
+      if (fault === 'die') judge.crash('agent-down');
+      if (fault === 'stall') judge.stall(15_000);
+      if (fault === 'split') stage.split([judge]);
+      stage.run(20_000);
+      if (fault === 'die') judge.start();
+      stage.heal();
+      stage.run(15_000);
+      stage.reach(isBroken ? 'failed crash' : 'live', 120_000);
+      expect(stage.outcomes()).toHaveLength(1);
+    }
+  },
+);
