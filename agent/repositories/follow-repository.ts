@@ -75,6 +75,7 @@ export class RepositoryFollower {
       const { asked } = found.repository;
       try {
         await this.#look(duty, found, signal);
+        if (!signal.aborted) await this.#tellHost(duty, signal);
         failures = 0;
       } catch (error) {
         if (signal.aborted) return;
@@ -109,7 +110,6 @@ export class RepositoryFollower {
     const said = { trouble: null, hostKeys: repository.hostKeys ?? hostKeys };
     if (plan.do === 'nothing') {
       if (repository.trouble !== null) await this.#parts.reports.write(duty, said);
-      await this.#tellHost(duty, signal);
       return;
     }
     if (repository.deploy?.status === 'deployed' && repository.deploy.commit !== commit)
@@ -127,7 +127,6 @@ export class RepositoryFollower {
     // The peer that takes over repeats the deploy or finds it finished.
     if (signal.aborted) return;
     await this.#parts.reports.write(duty, { deploy });
-    await this.#tellHost(duty, signal);
   }
 
   /**

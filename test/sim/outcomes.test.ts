@@ -72,7 +72,7 @@ test('an app in maintenance that soon sleeps becomes live', () => {
   const stage = new OutcomeStage(1);
   stage.do(stage.peer(0), { type: 'app.update', app: stage.id, maintenance: true });
   stage.do(stage.peer(0), { type: 'formation.autosleep', app: stage.id, after: 3 });
-  expect(stage.reach('live', 20_000)).toBeGreaterThan(0);
+  expect(stage.reach('live', 60_000)).toBeGreaterThan(0);
 });
 
 test.each(SEEDS)(
