@@ -80,7 +80,9 @@ wheels = [{ url = "https://example.com/django.whl", hash = "sha256:${hash}" }]
     peer.localPeer.setConfig(app.id, config);
     const { outcome, output } = await peer.build(app, await tarFolder(source));
     expect(outcome.status, output).toBe('succeeded');
-    expect(peer.localPeer.current(app.id).slug?.processTypes['web']).toBe('gunicorn my_shop.wsgi');
+    expect(peer.localPeer.current(app.id).slug?.processTypes['web']).toBe(
+      `gunicorn 'kith_wsgi:load("my_shop.wsgi")'`,
+    );
     const slug = await peer.slug(app);
     expect(await readFile(join(slug, 'collected'), 'utf8')).toBe('collectstatic --noinputproduction');
     const [file, args, { cwd, env }] = inDyno(

@@ -38,6 +38,9 @@ export const NEEDS = {
   chromium: { packages: { chromium: program('chromium'), 'fonts-inter': '/usr/share/fonts/*/inter' } },
   curl: { packages: { curl: program('curl') } },
   disks: { packages: { e2fsprogs: program('mkfs.ext4') }, check: `${IS_ROOT} && losetup --find` },
+  django: {
+    packages: { gunicorn: program('gunicorn'), 'python3-django': '/usr/lib/python3/dist-packages/django' },
+  },
   /** Also requires a running Engine with the stack image. The tests start further Engines and read firewall rules. */
   docker: {
     packages: {
@@ -97,6 +100,7 @@ export const NEEDS = {
     packages: { postgresql: '/usr/lib/postgresql/*/bin/initdb', 'postgresql-client': program('psql') },
   },
   procps: { packages: { procps: program('pgrep') } },
+  puma: { packages: { puma: program('puma'), 'ruby-rack': '/usr/share/doc/ruby-rack' } },
   python: { packages: { python3: '/usr/lib/python3*/http/server.py' } },
   redis: { packages: { 'redis-server': '/usr/bin/{redis,valkey}-server' } },
   restic: { packages: { restic: program('restic') } },

@@ -43,6 +43,8 @@ export function pass(request, response, { prefix, origin }) {
       for (const name of OWN_OF_A_CONNECTION) delete passed[name];
       if (passed.location !== undefined) passed.location = ownLocation(passed.location, base, path, prefix);
       response.writeHead(incoming.statusCode, passed);
+      // A stream's first event may come long after its head.
+      if (passed['content-length'] === undefined) response.flushHeaders();
       pipeline(incoming, response, () => undefined);
     },
   );

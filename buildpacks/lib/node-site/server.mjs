@@ -94,6 +94,8 @@ const server = createServer({ maxHeaderSize: 132 * 1024 }, (request, response) =
   });
 });
 server.keepAliveTimeout = 95_000;
+// Node would end a proxied upload after five minutes. The router ends those that stall.
+server.requestTimeout = 0;
 server.listen(Number(env.PORT), () => console.log(`Serving "${made.root}" on port ${env.PORT}`));
 process.once('SIGTERM', () => {
   server.close(() => process.exit(0));
