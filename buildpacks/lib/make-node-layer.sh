@@ -12,16 +12,6 @@ VERSION=${BASH_REMATCH[1]} NPM_VERSION=${BASH_REMATCH[2]} ARCH=${BASH_REMATCH[3]
 NPM="$DIR/lib/node_modules/npm"
 mkdir -p "$DIR/bin" "$NPM"
 
-# fetch_package NAME VERSION DIR: downloads an npm package and unpacks it into DIR.
-fetch_package() {
-  local fresh="$CACHE_DIR/pack"
-  rm -rf "$fresh" && mkdir -p "$fresh"
-  info "Downloading $1@$2"
-  (cd "$fresh" && npm pack --silent --cache "$CACHE_DIR/npm" "$1@$2" >/dev/null 2>&1) ||
-    fail "Cannot download $1@$2 with npm." "Check that this peer can reach the npm registry."
-  mkdir -p "$3" && tar -xzf "$fresh"/*.tgz -C "$3" --strip-components=1 --no-same-owner
-}
-
 read -r host arch host_npm_version <<<"$(node -p 'process.versions.node + " " + process.arch + " " + require(process.argv[1]).version' \
   "$(host_npm)/package.json")"
 node=$(readlink -f "$(command -v node)")

@@ -17,6 +17,16 @@ newest() {
     tr -d '[]", ' | grep -E '^[0-9]+(\.[0-9]+){2}$' | sort -V | tail -1 || true
 }
 
+# fetch_package NAME VERSION DIR: downloads an npm package and unpacks it into DIR.
+fetch_package() {
+  local fresh="$CACHE_DIR/pack"
+  rm -rf "$fresh" && mkdir -p "$fresh"
+  info "Downloading $1@$2"
+  (cd "$fresh" && npm pack --silent --cache "$CACHE_DIR/npm" "$1@$2" >/dev/null 2>&1) ||
+    fail "Cannot download $1@$2 with npm." "Check that this peer can reach the npm registry."
+  mkdir -p "$3" && tar -xzf "$fresh"/*.tgz -C "$3" --strip-components=1 --no-same-owner
+}
+
 # node_layer [PACKAGE_JSON]: writes the bin/layers line to descriptor 3. Prefers the host's version if it satisfies
 # engines.node, so that most builds download nothing. Otherwise selects the newest match in the npm registry.
 node_layer() {

@@ -185,3 +185,51 @@ test('finds the development dependencies that start commands use through scripts
   const compiler = { 'node_modules/typescript/package.json': json({ bin: { tsc: 'bin/tsc' } }) };
   expect(await kept({ prestart: 'tsc', start: 'node dist' }, compiler)).toBe('typescript');
 });
+
+test.for<[string, string, Files?]>([
+  ['node server.js && bun main.ts', ''],
+  ['npm run serve', ''],
+  ['node config/server.js', ''],
+  ['./node_modules/.bin/serve', 'serve'],
+  ['sh start.sh', 'serve', { 'start.sh': '# node -r config\nexec serve dist' }],
+  ['NODE_OPTIONS="--require config" node a', 'config'],
+  ['node a', 'config', { 'a.js': "import {\n b } from './b.js';", 'b.js': "const b = require('config');" }],
+  ['node a.ts', '', { 'a.ts': "import type { A } from 'config';\nif (isDev) {\n  require('serve');\n}" }],
+  [
+    'npm start -w api',
+    'tsx',
+    { 'api/package.json': json({ scripts: { start: 'tsx .' }, devDependencies: { tsx: '4' } }) },
+  ],
+  ['babel-node a', '@babel/node', { 'yarn.lock': '"@babel/node@npm:7":\n  bin:\n    babel-node: a.js\n' }],
+])('for the start script `%s`, keeps "%s"', async ([start, expected, files]) => {
+  const devDependencies = {
+    '@types/node': '1',
+    '@types/bun': '1',
+    '@babel/node': '7',
+    serve: '1',
+    config: '1',
+  };
+  const app = {
+    ...scripts({ start, serve: 'node .' }, { devDependencies, workspaces: ['api'] }),
+    'node_modules/@types/node/package.json': '{}',
+    'node_modules/config/package.json': '{}',
+    'node_modules/serve/package.json': json({ bin: 'main.js' }),
+  };
+  expect(await plan('kept-tools.cjs', { ...app, ...files }, 'npm start')).toEqual([expected]);
+});
+
+test.for<[string, Files]>([
+  [
+    'bun needed bun@1.2.x',
+    scripts({ start: 'npm run dev', dev: 'A=1 bun main.ts' }, { engines: { bun: '1.2.x' } }),
+  ],
+  ['bun needed bun@1', scripts({ build: 'run-s check:*', 'check:a': 'tsc && bunx vite build' })],
+  ['bun needed bun@1', { Procfile: 'web: ./main.ts', 'main.ts': '#!/usr/bin/env bun' }],
+  ['pnpm needed pnpm@10', { Procfile: 'web: bin/web', 'bin/web': '#!/bin/sh\ncd api && pnpm start' }],
+  ['yarn optional yarn', scripts({ migrate: 'yarn knex migrate:latest' })],
+  ['deno needed deno@2.5.0', { ...scripts({ start: 'deno run main.ts' }), '.tool-versions': 'deno 2.5.0' }],
+  ['', scripts({ test: 'bun test', build: 'echo use yarn && nitro build --preset bun', start: 'node bun' })],
+  ['', scripts({ start: 'bun main.ts' }, { dependencies: { bun: '1' } })],
+])('finds the tool "%s" in %j', async ([expected, files]) => {
+  expect(await plan('named-tools.cjs', files)).toEqual([expected]);
+});

@@ -1,33 +1,60 @@
-// kept-tools.cjs [COMMAND]: prints the development dependencies used by COMMAND, the Procfile or the scripts they call,
+// kept-tools.cjs [COMMAND]: prints the development dependencies whose programs or modules COMMAND or the Procfile use,
 // such as nodemon, ts-node or cross-env. Pruning them would crash the app.
-const { existsSync, readFileSync, readdirSync } = require('node:fs');
-const { readJson } = require('../../lib/read-node-json.cjs');
+const { readdirSync } = require('node:fs');
+const { basename, join } = require('node:path');
+const { importsOf } = require('../../lib/scripts/imports.cjs');
+const { isFolder, manifestOf, readProcfile, textOf, upFrom } = require('../../lib/scripts/projects.cjs');
+const { stepsOf } = require('../../lib/scripts/steps.cjs');
 
-const procfile = readdirSync('.').find((name) => /^procfile$/i.test(name));
-const manifest = readJson('package.json');
-const scripts = manifest.scripts ?? {};
-const tools = Object.keys(manifest.devDependencies ?? {}).filter((name) => !manifest.dependencies?.[name]);
-
-/** The names of a package's executables. Falls back to the package name if it is not in node_modules. */
-function programsOf(name) {
-  const file = `node_modules/${name}/package.json`;
-  const bin = existsSync(file) ? readJson(file).bin : undefined;
-  return typeof bin === 'object' ? Object.keys(bin) : [name.replace(/^@[^/]+\//, '')];
+function programsOf(name, dir) {
+  const folder = upFrom(dir)
+    .map((each) => join(each, 'node_modules', name))
+    .find(isFolder);
+  if (folder === undefined) return lockedPrograms(name, dir);
+  const { name: own = name, bin, directories } = manifestOf(folder);
+  if (bin) return typeof bin === 'string' ? [basename(own)] : Object.keys(bin);
+  const programs = join(folder, String(directories?.bin));
+  return isFolder(programs) ? readdirSync(programs) : [];
 }
 
-/** All words of a command, and of the scripts that it calls through a package manager. */
-function wordsOf(command, seen = new Set()) {
-  const words = command.split(/[\s;&|()'"=]+/).filter(Boolean);
-  const called = /\b(npm|yarn|pnpm|bun)\b/.test(command) ? words.filter((word) => word in scripts) : [];
-  const next = called.flatMap((name) => [`pre${name}`, name]).filter((name) => !seen.has(name));
-  for (const name of next) seen.add(name);
-  return [...words, ...next.flatMap((name) => wordsOf(scripts[name] ?? '', seen))];
+/** Plug'n'Play has no node_modules, but its lockfile lists the programs. */
+function lockedPrograms(name, dir) {
+  const entries = upFrom(dir).flatMap((each) => textOf(join(each, 'yarn.lock')).split(/^(?=")/m));
+  const entry = entries.find((text) => text.startsWith(`"${name}@`));
+  if (entry === undefined) return [name];
+  const [, list = ''] = /^ {2}bin:\r?\n((?: {4}.*\r?\n)+)/m.exec(entry) ?? [];
+  return list.match(/(?<=^ {4})[^:]+/gm) ?? [];
 }
 
-const commands = [process.argv[2] ?? '', procfile === undefined ? '' : readFileSync(procfile, 'utf8')];
-const words = new Set(commands.flatMap((command) => wordsOf(command)));
-// `node -r ts-node/register` and `node --import tsx` name the package.
-const isNamed = (name) => words.has(name) || [...words].some((word) => word.startsWith(`${name}/`));
-console.log(
-  tools.filter((name) => isNamed(name) || programsOf(name).some((program) => words.has(program))).join(', '),
-);
+/** Modules are named by an option (`-r ts-node/register`), by a path, or in the file that is run. */
+function modulesOf(words, dir) {
+  const runtime = words.findIndex((word) => /^(node|bun|nodemon|tsx|ts-node|pm2-runtime)$/.test(word));
+  const files =
+    runtime === -1 ? [] : words.slice(runtime + 1).filter((word) => !word.includes('node_modules'));
+  return [
+    ...words.filter((_, at) => at > 0 && words[at - 1].startsWith('-')),
+    ...words.flatMap((word) => word.split('node_modules/').slice(1)),
+    ...(words.length === 1 || words.some((word) => /^(npx|bunx|exec)$/.test(word)) ? words : []),
+    ...files.flatMap((file) => importsOf(join(dir, file)).specifiers),
+  ];
+}
+
+function toolsOf({ dir, words: written, calls }) {
+  const words = written.flatMap((word) => word.split('=')).filter(Boolean);
+  // `npm run serve` calls a script, even if a package has a program of that name.
+  const used = words.filter((word, at) => at === 0 || !calls.includes(word));
+  const programs = used.map((word) => word.replace(/^.*\.bin\//, ''));
+  const modules = modulesOf(used, dir);
+  const manifests = [dir, '.', process.env.KITH_NODE_WORKSPACE || '.'].map(manifestOf);
+  return manifests
+    .flatMap(({ devDependencies }) => Object.keys(devDependencies ?? {}))
+    .filter((name) => !manifests.some(({ dependencies }) => dependencies?.[name]))
+    .filter(
+      (name) =>
+        modules.some((module) => `${module}/`.startsWith(`${name}/`)) ||
+        programsOf(name, dir).some((program) => programs.includes(program)),
+    );
+}
+
+const steps = [process.argv[2] ?? '', ...readProcfile().values()].flatMap((command) => stepsOf(command));
+console.log([...new Set(steps.flatMap(toolsOf))].sort().join(', '));

@@ -22,14 +22,20 @@ install_manager() {
     fail "Cannot install $PACKAGE." 'Check that the version in package.json exists.'
 }
 
-# The Procfile may use a different package manager than the lockfile.
+# The Procfile and the scripts may run other tools than the lockfile's package manager. Sets NEEDS_DENO.
 install_others() {
-  local tool
-  for tool in yarn pnpm bun; do
-    [ "$(program)" != "$tool" ] && grep -qsE "^[A-Za-z0-9_-]+:[[:space:]]*(exec +)?$tool " Procfile || continue
-    title "Installing $tool, which the Procfile runs"
-    with_app npm install --silent --global "$tool" </dev/null || fail "Cannot install $tool."
-  done
+  local tools tool need package
+  NEEDS_DENO=
+  tools=$(node "$PACK_DIR/lib/named-tools.cjs") || fail 'Cannot read the scripts of package.json.'
+  while read -r tool need package; do
+    [ -n "$tool" ] && [ "$(program)" != "$tool" ] && [ ! -d "$BUILD_DIR/.kith/$tool" ] || continue
+    title "Installing $package, which the Procfile or a script runs"
+    if with_app npm install --silent --global --ignore-scripts=false "$package" </dev/null; then
+      if [ "$tool" = deno ]; then NEEDS_DENO=yes && deno_env; fi
+    elif [ "$need" = needed ]; then fail "Cannot install $package." 'Check that the version exists.'
+    else warn "Cannot install $package. Scripts that run it will fail."
+    fi
+  done <<<"$tools"
 }
 
 # Prints the executable for MANAGER.

@@ -1,9 +1,10 @@
 // plan-web.cjs MANAGER [ROOT]: chooses the web process of a built app. ROOT is the root from static.json. The last line
 // is tab-separated: `command COMMAND`, `site FOLDER [FALLBACK_PAGE]` or `nothing REASON HINT`. Earlier lines are
 // messages for the user.
-const { existsSync, readdirSync, readFileSync, statSync } = require('node:fs');
+const { existsSync, readdirSync } = require('node:fs');
 const { join } = require('node:path');
 const { readJson } = require('../../lib/read-node-json.cjs');
+const { isFile, membersOf } = require('../../lib/scripts/projects.cjs');
 
 const [manager = 'npm', namedRoot = ''] = process.argv.slice(2);
 const RUN = { npm: 'npm run', yarn: 'yarn run', pnpm: 'pnpm run', bun: 'bun run' }[manager];
@@ -41,7 +42,6 @@ const SITES = [
   'docs/.vitepress/dist',
 ];
 
-const isFile = (path) => existsSync(path) && statSync(path).isFile();
 const folders = (path) =>
   existsSync(path)
     ? readdirSync(path, { withFileTypes: true })
@@ -118,21 +118,6 @@ function madeServer(dir, scripts) {
   return command === undefined ? null : { command: dir === '.' ? command : `cd ${dir} && ${command}` };
 }
 
-/** A monorepo's package folders, from `workspaces` (npm, Yarn, Bun) or pnpm-workspace.yaml. */
-function packagesOf(manifest) {
-  const own = Array.isArray(manifest.workspaces)
-    ? manifest.workspaces
-    : (manifest.workspaces?.packages ?? []);
-  const yaml = existsSync('pnpm-workspace.yaml') ? readFileSync('pnpm-workspace.yaml', 'utf8') : '';
-  const [, list = ''] = /^packages:[ \t]*\r?\n((?:[ \t]*(?:-.*|#.*)?\r?\n?)*)/m.exec(yaml) ?? [];
-  const listed = [...list.matchAll(/^\s*-\s*['"]?([^'"#\s]+)/gm)].map(([, pattern]) => pattern);
-  const found = [...own, ...listed].flatMap((pattern) => {
-    const path = pattern.replace(/^\.\//, '').replace(/\/$/, '');
-    return /\/\*\*?$/.test(path) ? folders(path.replace(/\/\*\*?$/, '')) : [path];
-  });
-  return [...new Set(found)].filter((dir) => isFile(join(dir, 'package.json')));
-}
-
 function print(...words) {
   console.log(words.join('\t'));
 }
@@ -156,7 +141,8 @@ function main() {
       );
     return announce(own);
   }
-  const packages = packagesOf(manifest).flatMap((dir) => {
+  const packages = membersOf('.').flatMap((dir) => {
+    if (!isFile(join(dir, 'package.json'))) return [];
     const inside = readJson(join(dir, 'package.json'));
     const web = webOf(dir, inside, IN_PACKAGE(inside.name ?? dir));
     return web === null || web.isForDevelopment ? [] : [{ dir, ...web }];

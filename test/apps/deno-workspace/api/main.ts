@@ -1,0 +1,3 @@
+import { greeting } from '@shop/words';
+
+export default { fetch: () => new Response(greeting) };
