@@ -11,6 +11,7 @@ import type { Commands } from '../../src/builds/procfile.ts';
 import { needsBuildpack, startNeeds, type StartNeeds } from '../../src/builds/start-needs.ts';
 import { missingToolFile } from '../../src/builds/tool-files.ts';
 import { PlatformError } from '../../src/errors.ts';
+import { denoOrder } from './deno-order.ts';
 import { unbuiltLanguage } from './unbuilt-language.ts';
 
 export type Pack = { readonly text: string; readonly dir: string; readonly name: string };
@@ -38,7 +39,7 @@ export async function chooseBundled(choice: Choice): Promise<readonly Pack[]> {
   const names = await readdir(appDir);
   const { ask, hasScripts } = bundledOrder(names);
   const unbuilt = await unbuiltLanguage(appDir, procfile);
-  const pack = await firstUsable(choice, ask);
+  const pack = await firstUsable(choice, await denoOrder(choice, names, ask));
   if (pack === null) {
     if (unbuilt !== null) throw notBuilt(unbuilt, '');
     print(' !     No default language could be detected for this app.');

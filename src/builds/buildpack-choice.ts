@@ -24,7 +24,16 @@ export type BuildpackSource =
   | { readonly tag: 'tar'; readonly url: string };
 
 /** In detection order. */
-export const BUNDLED_BUILDPACKS = ['nodejs', 'python', 'go', 'ruby', 'php', 'static', 'procfile'] as const;
+export const BUNDLED_BUILDPACKS = [
+  'nodejs',
+  'python',
+  'go',
+  'ruby',
+  'php',
+  'deno',
+  'static',
+  'procfile',
+] as const;
 
 /** The hint for an unknown buildpack name. */
 export const BUILDPACK_NAMES = `Available buildpacks: ${BUNDLED_BUILDPACKS.join(', ')}, and Heroku's heroku/clojure, heroku/dotnet, heroku/gradle, heroku/java and heroku/scala. For others, use a git or tar URL`;

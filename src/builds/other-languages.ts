@@ -54,12 +54,6 @@ const LANGUAGES: readonly Known[] = [
     buildpack: 'https://github.com/crystal-lang/heroku-buildpack-crystal',
     outputs: ['lib'],
   },
-  {
-    name: 'Deno',
-    marks: /^deno\.jsonc?$/,
-    buildpack: 'https://github.com/chibat/heroku-buildpack-deno',
-    outputs: [],
-  },
   { name: 'Swift', marks: /^Package\.swift$/, buildpack: null, outputs: ['.build'] },
   { name: 'Dart', marks: /^pubspec\.yaml$/, buildpack: null, outputs: ['.dart_tool'] },
   { name: 'Haskell', marks: /^(?:stack\.yaml|.*\.cabal)$/, buildpack: null, outputs: ['.stack-work'] },
