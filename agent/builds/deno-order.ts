@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { denoRank } from '../../src/builds/deno-rank.ts';
+import { startNeeds } from '../../src/builds/start-needs.ts';
 import { readAppFile } from './app-tree.ts';
 import type { Choice } from './choose-bundled.ts';
 
@@ -22,9 +23,11 @@ export async function denoOrder(
     const texts = await Promise.all(scripts.slice(0, SCRIPTS_MAX).map(read));
     commands[type] = [command, ...texts.filter((text) => !text.includes('\0'))].join('\n');
   }
+  const program = startNeeds(procfile?.['web'] ?? '')?.program ?? '';
   const rank = denoRank({
     names: [...names, ...['public/index.html'].filter((path) => existsSync(join(appDir, path)))],
     procfile: procfile && commands,
+    lacksProgram: program.includes('/') && !existsSync(join(appDir, program)),
     manifest: await read('package.json'),
     config: (await read('deno.json')) || (await read('deno.jsonc')),
   });
@@ -34,7 +37,12 @@ export async function denoOrder(
   }
   const others = ask.filter((name) => name !== 'deno');
   if (rank === 'doubtful' || rank === 'never') return others;
-  if (procfile !== null && (await hasOwnDeno(choice, names))) return others;
+  if (procfile !== null && (await hasOwnDeno(choice, names))) {
+    print(
+      '       This host or app may have its own Deno. To install one, run `kith buildpacks:set deno -a APP`',
+    );
+    return others;
+  }
   return rank === 'usual' ? ask : others.flatMap((name) => (name === 'nodejs' ? ['deno', name] : name));
 }
 

@@ -5,6 +5,8 @@ export type DenoFacts = {
   readonly names: readonly string[];
   /** Each command is followed by the shell scripts that it names. */
   readonly procfile: Commands | null;
+  /** The web command runs a file that the app does not have. */
+  readonly lacksProgram?: boolean;
   /** The texts of package.json and of deno.json or deno.jsonc. Empty for a missing file. */
   readonly manifest: string;
   readonly config: string;
@@ -22,7 +24,7 @@ const OF_NODE = /^(?:package-lock\.json|npm-shrinkwrap\.json|yarn\.lock|pnpm-loc
 const OF_A_SITE = /^(?:static\.json|(?:public\/)?index\.html)$/;
 
 /** Many apps have a deno.json only for its formatter or for JSR, so that file alone never replaces another buildpack. */
-export function denoRank({ names, procfile, manifest, config }: DenoFacts): DenoRank {
+export function denoRank({ names, procfile, lacksProgram, manifest, config }: DenoFacts): DenoRank {
   const has = (pattern: RegExp): boolean => names.some((name) => pattern.test(name));
   const hasWeb = procfile?.['web'] !== undefined;
   const commands = Object.values(procfile ?? {}).join('\n');
@@ -38,6 +40,7 @@ export function denoRank({ names, procfile, manifest, config }: DenoFacts): Deno
       (!hasWeb && has(/^(?:server\.js|static\.json)$/));
     return has(OF_DENO) && startsWeb && !needsNode ? 'first' : otherwise;
   }
+  if (lacksProgram === true && config.includes('deno compile')) return 'usual';
   if (!hasWeb && has(OF_A_SITE)) return otherwise;
   return (procfile === null ? has(OF_DENO) : runsDeno) ? 'usual' : otherwise;
 }
