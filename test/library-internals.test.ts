@@ -1,13 +1,10 @@
 /* Kith relies on a few things that its libraries do not promise. Each test here says what to check before an upgrade. */
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { multiaddrConnectionPair } from '@libp2p/utils';
 import { yamux } from '@libp2p/yamux';
 import { expect, test, vi } from 'vitest';
 import { AcmeError, withAcme } from '../agent/certificates/acme-transport.ts';
 import { lazyYamux } from '../agent/mesh/lazy-windows.ts';
-import type { Launch } from '../agent/runtimes/keeper/protocol.ts';
-import { openStdio } from '../agent/runtimes/keeper/stdio.ts';
 import { eventually } from './helpers/eventually.ts';
 
 test.for([
@@ -25,11 +22,6 @@ test.for([
     'libp2p',
     '3.3.11',
     'agent/mesh/gate.ts: services register all their handlers through `components.registrar.handle`',
-  ],
-  [
-    '@lydell/node-pty',
-    '1.1.0',
-    'agent/runtimes/keeper/stdio.ts: `requireBinary.js`, the arguments of the native `open` and `resize`, and a binary for arm64',
   ],
   [
     'acme-client',
@@ -67,18 +59,6 @@ test('yamux returns its window in halves', async () => {
   expect(await framesBack(yamux), 'yamux batches updates itself now: remove lazy-windows.ts').toBeGreaterThan(
     10,
   );
-});
-
-test("node-pty's binary opens and resizes a terminal", () => {
-  const launch = { stdio: { tag: 'tty', columns: 80, rows: 24 }, ownUid: null } as Launch;
-  const terminal = openStdio(launch, () => undefined);
-  const size = () =>
-    execFileSync('stty', ['size'], { stdio: [terminal.childIn, 'pipe', 'pipe'], encoding: 'utf8' });
-  expect(size()).toBe('24 80\n');
-  terminal.resize(100, 30);
-  expect(size()).toBe('30 100\n');
-  terminal.output.destroy();
-  terminal.closeChildEnds();
 });
 
 test('the ACME client uses our transport and passes its errors on', async () => {

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Problem } from '../../src/examination.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { findEngine } from '../lib/docker/engine.ts';
+import { controllerProblem, LIMIT_CONTROLLERS } from '../../src/limits/controller-problems.ts';
 
 /** A healthy disk syncs a small file in milliseconds. A worn SD card takes seconds. */
 const SLOW_MS = 1_000;
@@ -22,7 +23,7 @@ export async function examineHost(host: HostParts, write = writeMs): Promise<rea
     // A failing or hung Engine is reported elsewhere.
     host.runtime.kind === 'docker'
       ? unlessLate(
-          memoryLimits(host).catch(() => null),
+          engineLimits(host).catch(() => null),
           null,
         )
       : sandbox(host),
@@ -32,17 +33,14 @@ export async function examineHost(host: HostParts, write = writeMs): Promise<rea
   return found.flatMap((problem) => problem ?? []);
 }
 
-/** Raspberry Pi OS starts its kernel with `cgroup_disable=memory`; the Engine then drops every limit silently. */
-async function memoryLimits({ name }: HostParts): Promise<Problem | null> {
+/** Without a controller, the Engine drops that limit silently. */
+async function engineLimits({ name }: HostParts): Promise<readonly Problem[]> {
   const engine = await findEngine();
-  const info = (await engine?.info()) as { readonly MemoryLimit?: boolean } | undefined;
-  if (info?.MemoryLimit !== false) return null;
-  return {
-    id: 'no_memory_limits',
-    severity: 'warning',
-    message: `Docker on "${name}" cannot limit memory: one dyno can use up all of it`,
-    hint: `On a Raspberry Pi, add "cgroup_enable=memory" to the end of the line in /boot/firmware/cmdline.txt on "${name}", and reboot it`,
-  };
+  const info = (await engine?.info()) as Readonly<Record<string, unknown>> | undefined;
+  const fields = { memory: 'MemoryLimit', pids: 'PidsLimit', cpu: 'CPUShares' };
+  return LIMIT_CONTROLLERS.filter((each) => info?.[fields[each]] === false).map((each) =>
+    controllerProblem(name, 'docker', each),
+  );
 }
 
 async function sandbox({ name, runtime }: HostParts): Promise<Problem | null> {

@@ -29,5 +29,9 @@ else
   fetch_package npm "$NPM_VERSION" "$NPM"
 fi
 chmod 755 "$DIR/bin/node" "$NPM/bin/"*-cli.js
+if [[ $(ldd "$DIR/bin/node" 2>/dev/null) == *'libatomic.so.1 => not found'* ]]; then
+  fail "Node.js $VERSION needs libatomic.so.1, which is not installed." \
+    'On each host without Docker, run: sudo apt install libatomic1'
+fi
 ln -s ../lib/node_modules/npm/bin/npm-cli.js "$DIR/bin/npm"
 ln -s ../lib/node_modules/npm/bin/npx-cli.js "$DIR/bin/npx"

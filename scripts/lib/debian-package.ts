@@ -80,7 +80,7 @@ Maintainer: Kith <kith@localhost>
 Section: admin
 Priority: optional
 Installed-Size: ${sizeKiB}
-Depends: bubblewrap, ca-certificates, git, iproute2, libc6 (>= 2.28), libstdc++6, passwd, systemd
+Depends: bubblewrap, ca-certificates, git, iproute2, libatomic1, libc6 (>= 2.28), libstdc++6, passwd, systemd
 Recommends: conntrack, nftables, openssh-client, restic
 Suggests: docker.io, npm
 Description: platform for apps on your own hosts

@@ -6,7 +6,13 @@ import { LEDGER_APP, WEB_APP } from './writers.ts';
 
 const APPS = [WEB_APP, LEDGER_APP];
 const LOOK_MS = 500;
-const REAL_HOST_FINDINGS = ['disk_slow', 'no_memory_limits', 'no_sandbox'];
+const REAL_HOST_FINDINGS = [
+  'disk_slow',
+  'no_cpu_limits',
+  'no_memory_limits',
+  'no_process_limits',
+  'no_sandbox',
+];
 /** True of a healthy lab. */
 const LASTING_FINDINGS = ['volume_no_copy', 'database_no_copy', 'volume_taken_over'];
 

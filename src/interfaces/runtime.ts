@@ -208,7 +208,7 @@ export interface Runtime extends AsyncDisposable {
   allowPorts(numbers: readonly number[], router?: readonly RouterPort[]): Promise<void>;
   /** Makes these hostnames resolve to `address` in dynos. Absent if dynos look up names as the host does. */
   nameApps?(names: readonly string[], address: string): Promise<void>;
-  /** Finds problems with the dynos' network, within 2 s. `host` is the name to use in messages. */
+  /** Finds problems with the dynos' network or limits, within 2 s. `host` is the name to use in messages. */
   examine?(host: string): Promise<readonly Problem[]>;
   /** Stops all dynos and the runtime's own processes. Disposing the runtime leaves dynos running for the next agent. */
   shutdown(): Promise<void>;

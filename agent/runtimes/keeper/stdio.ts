@@ -1,10 +1,10 @@
 import { closeSync, constants, fchownSync, openSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { Socket, type OnReadOpts } from 'node:net';
 import { ReadStream } from 'node:tty';
 import type { Readable, Writable } from 'node:stream';
 import type { Launch } from './protocol.ts';
 import { SplitOutput } from './split-output.ts';
+import { openPty, resizePty } from './terminal.ts';
 
 /** Both ends of a dyno's stdio: file descriptors for the child, streams for the keeper. */
 export type Stdio = {
@@ -23,11 +23,6 @@ export type Stdio = {
 const READ_BUFFER = Buffer.allocUnsafeSlow(64 * 1024);
 
 type TtyStdio = Extract<Launch['stdio'], { tag: 'tty' }>;
-
-type NativePty = {
-  open(columns: number, rows: number): { master: number; slave: number };
-  resize(master: number, columns: number, rows: number): void;
-};
 
 /** @param onLog receives log output; the bytes are valid only during the call */
 export function openStdio({ stdio, ownUid }: Launch, onLog: (data: Buffer) => void): Stdio {
@@ -91,8 +86,7 @@ function intoOneBuffer(onLog: (data: Buffer) => void): OnReadOpts {
 }
 
 function openTerminal({ columns, rows }: TtyStdio, ownUid: number | null): Stdio {
-  const pty = loadPty();
-  const { master, slave } = pty.open(columns, rows);
+  const { master, slave } = openPty(columns, rows);
   if (ownUid !== null) fchownSync(slave, ownUid, ownUid);
   const stream = new ReadStream(master);
   return {
@@ -101,18 +95,7 @@ function openTerminal({ columns, rows }: TtyStdio, ownUid: number | null): Stdio
     childErr: slave,
     output: stream,
     input: stream,
-    resize: (columns, rows) => pty.resize(master, columns, rows),
+    resize: (columns, rows) => resizePty(master, columns, rows),
     closeChildEnds: () => closeSync(slave),
   };
-}
-
-/**
- * Loads node-pty's native binding on first use. The library's `spawn` passes only the terminal to the child, and a dyno
- * needs two more descriptors.
- */
-function loadPty(): NativePty {
-  const library = createRequire(import.meta.url)('@lydell/node-pty/requireBinary.js') as {
-    requireBinary(name: string): NativePty;
-  };
-  return library.requireBinary('pty.node');
 }

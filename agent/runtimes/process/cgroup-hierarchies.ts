@@ -17,16 +17,27 @@ const LEAF = 'kith-peer';
 
 /**
  * Creates the parent cgroups that this user is permitted to. A host may split its controllers between cgroup v1 and v2.
- * The version with the memory controller is used.
+ * The version with the memory controller is used. Without one, the other controllers still apply.
  * @param owner identifies the peer, since several may share a host
  * @returns null if no controller is available
  */
 export async function makeHierarchies(owner: string): Promise<Hierarchies | null> {
   const mounts = parseMounts(await readFile('/proc/mounts', 'utf8'));
   const two = mounts.find((mount) => mount.type === 'cgroup2');
-  const found = two === undefined ? null : await makeUnified(two.path, owner);
+  const found = two === undefined ? null : await makeUnified(two.path, owner, ['memory']);
   const hierarchies = found ?? (await makeSeparate(mounts, owner));
-  return Object.keys(hierarchies.parents).length === 0 ? null : hierarchies;
+  if (Object.keys(hierarchies.parents).length > 0) return hierarchies;
+  return two === undefined ? null : await makeUnified(two.path, owner, ['pids', 'cpu']);
+}
+
+/** The controllers that the host offers to any user. /proc/cgroups would omit those that exist only in v2. */
+export async function mountedControllers(): Promise<readonly Controller[]> {
+  const words: string[] = [];
+  for (const { type, path, options } of parseMounts(await readFile('/proc/mounts', 'utf8'))) {
+    if (type === 'cgroup') words.push(...options);
+    if (type === 'cgroup2') words.push(...(await readWords(join(path, 'cgroup.controllers'))));
+  }
+  return CONTROLLERS.filter((controller) => words.includes(controller));
 }
 
 export function parseMounts(text: string): Mount[] {
@@ -53,12 +64,16 @@ async function makeSeparate(mounts: readonly Mount[], owner: string): Promise<Hi
 }
 
 /** cgroup v2: a single tree. Root creates its cgroup at the top, as Docker does. Other users need a delegated one. */
-async function makeUnified(root: string, owner: string): Promise<Hierarchies | null> {
+async function makeUnified(
+  root: string,
+  owner: string,
+  needsOneOf: readonly Controller[],
+): Promise<Hierarchies | null> {
   const own = ownGroup(root, await readFile('/proc/self/cgroup', 'utf8'));
   const base = process.getuid?.() === 0 ? root : await delegatedGroup(root, own);
   if (base === null) return null;
   const available = await readWords(join(base, 'cgroup.controllers'));
-  if (!available.includes('memory')) return null;
+  if (!needsOneOf.some((controller) => available.includes(controller))) return null;
   const parent = join(base, `kith-${owner}`);
   if (!(await succeeds(() => mkdir(parent, { recursive: true })))) return null;
   const wanted = CONTROLLERS.filter((controller) => available.includes(controller));

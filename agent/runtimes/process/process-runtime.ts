@@ -44,6 +44,8 @@ import { SlugStore } from './slug-store.ts';
 import { StatsReader } from './stats.ts';
 import { SLUG_UID, Users } from './users.ts';
 import { findDevices } from '../lib/devices.ts';
+import type { Problem } from '../../../src/examination.ts';
+import { examineCgroups } from './examine-cgroups.ts';
 
 export type ProcessRuntimeOptions = {
   /** The peer's data directory. */ readonly dir: string;
@@ -236,6 +238,10 @@ class ProcessRuntime implements Runtime {
     const record = this.#dynos.running(dyno);
     if (record === null) return null;
     return (await this.#parts.cgroups?.usage(dyno)) ?? (await this.#stats.read(record.pid));
+  }
+
+  examine(host: string): Promise<readonly Problem[]> {
+    return examineCgroups(host, this.#parts.cgroups);
   }
 
   /** Nothing to open: dynos share the host's loopback. */

@@ -7,6 +7,7 @@ const NEEDED = [
   { program: 'git', name: 'git', without: 'this host cannot receive pushes' },
   { program: 'bwrap', name: 'bubblewrap', without: "apps outside Docker can read the cluster's secrets" },
   { program: 'restic', name: 'restic', without: 'backups of volumes stop their apps' },
+  { library: 'libatomic.so.1', name: 'libatomic1', without: 'apps outside Docker cannot use Node.js 26' },
 ] as const;
 
 /** Short limits, because the host may have no internet access. */
@@ -41,6 +42,12 @@ export async function installHostPackages(screen: Screen): Promise<void> {
 }
 
 async function missingPackages(): Promise<readonly (typeof NEEDED)[number][]> {
-  const found = await Promise.all(NEEDED.map(({ program }) => hasProgram(program)));
+  const found = await Promise.all(
+    NEEDED.map((each) => ('program' in each ? hasProgram(each.program) : hasLibrary(each.library))),
+  );
   return NEEDED.filter((_, index) => found[index] !== true);
+}
+
+function hasLibrary(name: string): Promise<boolean> {
+  return succeeds('sh', ['-c', 'ldconfig -p | grep -qF "$0"', name]);
 }

@@ -16,7 +16,7 @@ export const EXAMINE_HOST = `echo "${[
   .join(',')}"`;
 
 const ARCHES: Readonly<Record<string, Arch>> = { x86_64: 'x64', aarch64: 'arm64' };
-/** Node 24 needs glibc 2.28. */
+/** Node 24 needs glibc 2.28. No native module may need more, on either architecture. */
 const GLIBC_MINOR_MIN = 28;
 
 /** Throws if Kith cannot be installed on the host, before anything is copied. */
