@@ -30,11 +30,11 @@ type Wanted = {
 export function peersWithRoom(peers: readonly PeerStatus[], wanted: Wanted): readonly PeerId[] {
   const able: { readonly peer: PeerId; readonly freeMiB: number }[] = [];
   const obstacles: string[] = [];
-  for (const { peer, verdict, facts } of peers) {
+  for (const { peer, name = peer, verdict, facts } of peers) {
     const obstacle = facts === null || verdict !== 'alive' ? `is ${verdict}` : obstacleAt(facts, wanted);
     if (facts !== null && obstacle === null)
       able.push({ peer, freeMiB: freeMiB(facts) - unreservedIn(facts.dynos) });
-    else obstacles.push(`"${facts?.name ?? peer}" ${obstacle ?? ''}`);
+    else obstacles.push(`"${facts?.name ?? name}" ${obstacle ?? ''}`);
   }
   if (able.length === 0) throw noCapacity(wanted, obstacles);
   return able.sort((a, b) => b.freeMiB - a.freeMiB || (a.peer < b.peer ? -1 : 1)).map(({ peer }) => peer);

@@ -6,6 +6,7 @@ import type { LocalPeer, PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import { writerOf } from '../../src/ledger/volumes/holders.ts';
 import type { MirrorMoves } from '../../src/interfaces/mirrors.ts';
+import { peerRef } from '../../src/api/peer-names.ts';
 
 /** Covers draining requests, the 30 s between SIGTERM and SIGKILL, and a margin. */
 const STOPPED_MS = 120_000;
@@ -182,7 +183,7 @@ export class VolumeWork {
     const status = (): PeerStatus | undefined =>
       this.#parts.localPeer.peers().find((each) => each.peer === peer);
     await this.until(REACHED_MS, () => status()?.verdict === 'alive', {
-      what: `${what}: its peer cannot reach "${status()?.facts?.name ?? peer}"`,
+      what: `${what}: its peer cannot reach "${peerRef(this.#parts.localPeer.view(), peer).name}"`,
       hint: 'See `kith peers`',
     });
   }

@@ -17,6 +17,8 @@ export type SealOwner = AppId | AddonId | PipelineId | 'cluster';
 
 /** A peer's status as seen by this peer. */
 export type PeerStatus = {
+  /** Another member's name in the ledger, for messages about a peer without facts. */
+  readonly name?: string;
   readonly peer: PeerId;
   readonly verdict: Verdict;
   readonly facts: PeerFacts | null;

@@ -7,10 +7,10 @@ import type { PeerState } from './state.ts';
 export function peerStatusesIn(state: PeerState): readonly PeerStatus[] {
   return [...state.fold.view.members.values()]
     .filter((member) => member.state === 'member')
-    .map(({ peer }) =>
+    .map(({ peer, name }) =>
       peer === state.self
         ? { peer, verdict: 'alive', facts: { ...state.own, load: state.load } }
-        : { peer, verdict: verdictOf(state.membership, peer), facts: state.facts.get(peer) ?? null },
+        : { peer, name, verdict: verdictOf(state.membership, peer), facts: state.facts.get(peer) ?? null },
     );
 }
 

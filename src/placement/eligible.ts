@@ -68,7 +68,8 @@ function explainVolume(snapshot: ClusterSnapshot, slot: WantedSlot, volume: Slot
     return `Its volumes "${name}" and "${elsewhere.name}" are on different peers: move or unmount one`;
   }
   const peer = snapshot.byId.get(id);
-  const waits = `Waiting for its volume "${name}" on "${peer?.facts.name ?? id}"`;
+  const host = peer?.facts.name ?? volume.host ?? id;
+  const waits = `Waiting for its volume "${name}" on "${host}"`;
   if (peer === undefined || obstacleOf(snapshot, peer, slot) === 'away') {
     if (slot.isSeat === true) return `${waits}, which is not reachable`;
     const when = slot.volumes.every(({ isLeased }) => isLeased === true)
@@ -77,8 +78,7 @@ function explainVolume(snapshot: ClusterSnapshot, slot: WantedSlot, volume: Slot
     return `${waits}, which is not reachable. If ${when}, run \`${volumeCommand('recover', volume)}\``;
   }
   return (
-    explainHost(snapshot, slot, peer, waits) ??
-    `Keeps crashing on "${peer?.facts.name ?? id}", which has its volume "${name}"`
+    explainHost(snapshot, slot, peer, waits) ?? `Keeps crashing on "${host}", which has its volume "${name}"`
   );
 }
 

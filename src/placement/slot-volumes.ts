@@ -26,6 +26,7 @@ export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolu
           volume: id,
           name,
           ...place,
+          host: view.members.get(place.peer)?.name,
           path,
           ...(sharesFrom(view, owner.id, id).length > 0 && { isShared: true }),
           ...(share?.isReadOnly === true && { isReadOnly: true }),

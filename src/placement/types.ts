@@ -62,6 +62,8 @@ export type SlotVolume = {
   readonly volume: VolumeId;
   readonly name: string;
   readonly peer: PeerId;
+  /** The peer's name in the ledger. A host that is down may have no facts. */
+  readonly host?: string | undefined;
   readonly copy: string;
   readonly path: string;
   /** The volume has a share, so it needs Docker. */

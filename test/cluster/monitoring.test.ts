@@ -148,7 +148,13 @@ test('reports a failed job', LONG, async () => {
   await ash.tryKith(['schedule:run', id, '-a', 'blog']);
   await eventually(() => hook.received.length > 0, WAIT);
   expect(hook.received).toMatchObject([
-    { body: { event: 'job.failed', text: expect.stringContaining('status 3') } },
+    {
+      body: {
+        event: 'job.failed',
+        title: 'Job "exit 3" of "blog" failed',
+        text: expect.stringContaining('status 3'),
+      },
+    },
   ]);
 });
 
