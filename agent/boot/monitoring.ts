@@ -8,10 +8,13 @@ import type { AgentContext } from './context.ts';
 import type { DynoServices } from './dyno-services.ts';
 import type { HostServices } from './host-services.ts';
 import type { Addons } from '../../src/interfaces/addons.ts';
+import { every } from '../lib/waiting/timers.ts';
+import { ERROR_LOOK_MS, ErrorWatch } from '../metrics/error-watch.ts';
 
 export type Monitoring = {
   readonly recorder: Recorder;
   readonly metrics: Metrics;
+  readonly errorWatch: ErrorWatch;
   readonly notifications: Courier;
 };
 
@@ -22,7 +25,10 @@ export function createMonitoring(agent: AgentContext & HostServices & DynoServic
     disk: () => agent.loop.state.own.disk,
     log: agent.log.child({ component: 'metrics' }),
   });
-  return { recorder, metrics: shareMetrics(agent, recorder), notifications: new Courier(agent) };
+  const shared = shareMetrics(agent, recorder);
+  const errorWatch = new ErrorWatch(agent.localPeer, shared);
+  const metrics: Metrics = { ...shared, problems: () => errorWatch.problems(performance.now()) };
+  return { recorder, metrics, errorWatch, notifications: new Courier(agent) };
 }
 
 /** Call this after the loop has started. The notifier then closes first, and can still record its last message. */
@@ -31,12 +37,16 @@ export function startMonitoring(
   agent: AgentContext & DynoServices & Monitoring & { readonly addons: Addons },
 ): void {
   agent.tasks.run('record metrics', () => agent.recorder.run(agent.closing));
+  every(ERROR_LOOK_MS, agent.closing, () =>
+    agent.tasks.run('watch for 5xx', () => agent.errorWatch.look(performance.now())),
+  );
   parts.use(
     new Notifier(
       agent.localPeer,
       agent.notifications,
       agent.jobs.runsOf,
       agent.addons,
+      () => agent.errorWatch.findings(),
       agent.log.child({ component: 'notifications' }),
     ),
   );

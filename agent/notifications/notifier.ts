@@ -14,6 +14,7 @@ import type { Step } from '../../src/step.ts';
 import { Tasks } from '../lib/waiting/tasks.ts';
 import type { Courier } from './courier.ts';
 import { watchedServers, type ServerApps } from '../../src/api/servers/watched-servers.ts';
+import type { Finding } from '../../src/notifications/finding.ts';
 
 /** Performs what `stepNotifier` decides. Disposing waits for deliveries and their records, so a restart repeats nothing. */
 export class Notifier implements AsyncDisposable {
@@ -21,16 +22,25 @@ export class Notifier implements AsyncDisposable {
   readonly #courier: Courier;
   readonly #runsOf: RunsOf;
   readonly #addons: ServerApps;
+  readonly #moreFindings: () => readonly Finding[];
   readonly #log: Logger;
   readonly #tasks: Tasks;
   readonly #timer: NodeJS.Timeout;
   #state = NEW_NOTIFIER;
 
-  constructor(localPeer: LocalPeer, courier: Courier, runsOf: RunsOf, addons: ServerApps, log: Logger) {
+  constructor(
+    localPeer: LocalPeer,
+    courier: Courier,
+    runsOf: RunsOf,
+    addons: ServerApps,
+    moreFindings: () => readonly Finding[],
+    log: Logger,
+  ) {
     this.#localPeer = localPeer;
     this.#courier = courier;
     this.#runsOf = runsOf;
     this.#addons = addons;
+    this.#moreFindings = moreFindings;
     this.#log = log;
     this.#tasks = new Tasks(log);
     this.#timer = setInterval(
@@ -54,7 +64,16 @@ export class Notifier implements AsyncDisposable {
     const findings =
       channels.size === 0
         ? []
-        : findingsIn(view, statuses, this.#runsOf, Date.now(), watchedServers(view, statuses, this.#addons));
+        : [
+            ...findingsIn(
+              view,
+              statuses,
+              this.#runsOf,
+              Date.now(),
+              watchedServers(view, statuses, this.#addons),
+            ),
+            ...this.#moreFindings(),
+          ];
     this.#perform(
       stepNotifier(this.#state, { self: localPeer.self, statuses, channels, findings }, performance.now()),
     );

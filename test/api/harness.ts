@@ -97,7 +97,7 @@ export async function startApi(
     logs,
     blobs,
     builds,
-    metrics: { readings: async () => new Map(), history: async () => new Map() },
+    metrics: { readings: async () => new Map(), history: async () => new Map(), problems: async () => [] },
     notifications: { test: async () => null },
     clusterBuilds: builds,
     jobs: {

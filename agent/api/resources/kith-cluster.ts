@@ -89,8 +89,8 @@ async function join(request: ApiRequest, { token }: BodyOf<typeof clusterEndpoin
   return show(request);
 }
 
-async function doctor({ api: { localPeer, addons, jobs, hostDomain } }: ApiRequest): Promise<Reply> {
-  const examinations = await localPeer.examine();
+async function doctor({ api: { localPeer, addons, jobs, hostDomain, metrics } }: ApiRequest): Promise<Reply> {
+  const [examinations, failing] = await Promise.all([localPeer.examine(), metrics.problems()]);
   const servers = watchedServers(localPeer.view(), localPeer.peers(), addons);
   const losses = hostLosses(localPeer.view(), localPeer.peers(), servers, Date.now());
   const found = doctorResource(
@@ -102,6 +102,7 @@ async function doctor({ api: { localPeer, addons, jobs, hostDomain } }: ApiReque
     Date.now(),
     [
       ...liveApps(localPeer.view()).flatMap((app) => jobProblems(app, jobs.runsOf)),
+      ...failing,
       ...serverProblems(localPeer.view(), localPeer.peers(), servers),
       ...copyProblems(localPeer.view(), localPeer.peers(), servers, losses),
       ...folderProblems(localPeer.view(), localPeer.peers()),

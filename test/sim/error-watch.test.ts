@@ -1,0 +1,54 @@
+import { expect, test } from 'vitest';
+import { ErrorWatch } from '../../agent/metrics/error-watch.ts';
+import { judgeErrors } from '../../src/metrics/error-rate.ts';
+import type { Sample } from '../../src/metrics/history.ts';
+import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
+import { SimNotifications } from './sim-notifications.ts';
+import { Stage } from './stage.ts';
+
+test.each([
+  ['60/100 60/100 60/100 0/9000', 'failing'],
+  ['1/1 0/0 1/1 0/0 1/1 1/1 1/1', 'failing'],
+  ['1/1 1/1 1/1', 'unclear'],
+  ['900/900 900/900 0/10', 'unclear'],
+  ['40/100 60/100 60/100 60/100', 'unclear'],
+  ['0/0 0/0', 'unclear'],
+  ['0/1 50/50', 'unclear'],
+  ['1/9 50/50 50/50 50/50', 'sound'],
+])('an app with these errors per minute, newest first: %s, is %s', (text, tag) => {
+  const minutes = text.split(' ').map((each) => each.split('/').map(Number));
+  expect(judgeErrors(minutes.map(([errors = 0, all = 0]) => ({ errors, all }))).tag).toBe(tag);
+});
+
+test('sums the answers of all routers, and ignores those from maintenance mode', async () => {
+  const stage = new Stage(2, 1);
+  const app = stage.deployed('blog', 1);
+  const sender = new SimNotifications(stage).sender();
+  stage.run(5_000);
+  const histories = stage.peers.map(({ peer }) => ({ peer, samples: [] as Sample[] }));
+  const watch = new ErrorWatch(
+    { self: sender.peer, view: () => sender.state.fold.view, peers: () => peerStatusesIn(sender.state) },
+    { history: async () => new Map(histories.map(({ peer, samples }) => [peer, samples])) },
+  );
+  let now = 0;
+  /** One router sees only successes, and the other only errors. */
+  const pass = async (minutes: number, successes: number, errors: number): Promise<string | undefined> => {
+    for (let left = minutes; left > 0; left -= 1) {
+      histories[0]?.samples.push({ apps: { [app]: [0, 0, 0, successes] } } as unknown as Sample);
+      histories[1]?.samples.push({ apps: { [app]: [0, 0, 0, 0, 0, 0, errors] } } as unknown as Sample);
+      await watch.look((now += 60_000));
+    }
+    return watch.findings()[0]?.state;
+  };
+  expect(await pass(4, 90, 10)).toBe('good');
+  stage.do(sender, { type: 'app.update', app, maintenance: true });
+  expect(await pass(5, 0, 100)).toBe('unclear');
+  stage.do(sender, { type: 'app.update', app, maintenance: false });
+  await pass(3, 0, 0);
+  expect(await watch.problems(now)).toEqual([]);
+  expect(await pass(3, 10, 90)).toBe('bad');
+  expect(await watch.problems(now)).toMatchObject([
+    { message: expect.stringContaining('270 of its last 300') },
+  ]);
+  expect(await pass(1, 100, 0)).toBe('good');
+});
