@@ -6,6 +6,10 @@ export type Problem = {
   readonly severity: 'error' | 'warning' | 'info';
   readonly message: string;
   readonly hint: string;
+  /** Identifies the subject for notifications. By default, the quoted names before the message's first colon do. */
+  readonly about?: string | undefined;
+  /** The host without which nobody can tell whether the problem lasts. */
+  readonly host?: PeerId;
 };
 
 /** The result of a host's self-check, and how far its clock is ahead of the requesting peer's. */
@@ -15,5 +19,9 @@ export type Examination = {
   readonly problems: readonly Problem[];
 };
 
-/** Limits an examination to one published range, by its `rangeKey`. Each host first waits for its router to try it. */
-export type Focus = { readonly published?: string | undefined };
+export type Focus = {
+  /** Limits an examination to one published range, by its `rangeKey`. Each host first waits for its router to try it. */
+  readonly published?: string | undefined;
+  /** Leaves out the checks that write to the disk or start a program. */
+  readonly isRoutine?: boolean | undefined;
+};

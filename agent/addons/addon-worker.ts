@@ -44,6 +44,7 @@ import { AddonWrites, drainToken } from './addon-writes.ts';
 import type { AgentAddons } from './agent-addons.ts';
 import type { LastDumps } from './last-dumps.ts';
 import { oldDynosRun } from './old-dynos.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 /** Heroku's time limits for a provider's response and for an add-on to become ready. */
 const CALL_MS = 25_000;
@@ -60,6 +61,7 @@ export type AddonWorkerParts = {
   readonly addons: AgentAddons;
   readonly servers: Pick<Servers, 'startsFor' | 'startFor'>;
   readonly dumps: LastDumps;
+  readonly setbacks?: Setbacks;
   readonly log: Logger;
 };
 
@@ -76,8 +78,8 @@ export class AddonWorker {
     this.#writes = new AddonWrites(parts.localPeer);
   }
 
-  async work({ key }: Duty, signal: AbortSignal): Promise<void> {
-    const id = key as AddonId;
+  async work(duty: Duty, signal: AbortSignal): Promise<void> {
+    const id = duty.key as AddonId;
     let failures = 0;
     for (;;) {
       signal.throwIfAborted();
@@ -86,9 +88,11 @@ export class AddonWorker {
       try {
         await this.#perform(addon, step, signal);
         failures = 0;
+        this.#parts.setbacks?.succeeded(duty);
       } catch (err) {
         signal.throwIfAborted();
         failures += 1;
+        this.#parts.setbacks?.failed(duty, err);
         const waitMs = backOffMs(RETRY, failures, Math.random());
         this.#parts.log.warn(
           { addon: addon.name, step: step.do, retryMs: waitMs, err },
@@ -151,7 +155,7 @@ export class AddonWorker {
     const request = this.#provisionRequest(addon);
     const reply = await orRefusal(this.#providerOf(addon).provision(request, within(CALL_MS, signal)));
     const refused = 'refused' in reply ? reply.refused : await this.#refill(addon, reply.config, signal);
-    if (refused !== null) await this.#writes.refused(addon, refused);
+    if (refused !== null) await this.#refuse(addon, refused);
     else if (!('refused' in reply)) await this.#writes.provisioned(addon, reply);
   }
 
@@ -163,7 +167,7 @@ export class AddonWorker {
       signal.throwIfAborted();
       if (!(error instanceof PlatformError) || error.code !== 'setup_failed') throw error;
       // An admin may have set another server meanwhile.
-      if (servers.startsFor(addon)) await this.#writes.refused(addon, textOf(error));
+      if (servers.startsFor(addon)) await this.#refuse(addon, textOf(error));
     }
   }
 
@@ -214,9 +218,18 @@ export class AddonWorker {
     if (isAsked && this.#look(addon.id).step?.do === 'await') await this.#provision(addon, signal);
   }
 
+  #refuse(addon: Addon, reason: string): Promise<void> {
+    // The user who created the add-on is still waiting for a prompt answer.
+    if (addon.accepted || this.#parts.servers.startsFor(addon) || Date.now() - addon.createdAt > CALL_MS)
+      this.#parts.setbacks?.failed({ kind: 'provision', key: addon.id }, reason, true);
+    return this.#writes.refused(addon, reason);
+  }
+
   #giveUp(addon: Addon): Promise<void> {
     const hours = PROVISION_MS / 3_600_000;
-    return this.#writes.givenUp(addon, `The provider did not finish provisioning within ${hours} hours.`);
+    const reason = `The provider did not finish provisioning within ${hours} hours.`;
+    this.#parts.setbacks?.failed({ kind: 'provision', key: addon.id }, reason, true);
+    return this.#writes.givenUp(addon, reason);
   }
 
   async #changePlan(

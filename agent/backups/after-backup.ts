@@ -2,7 +2,7 @@ import { expiredRuns } from '../../src/backups/retention.ts';
 import { backupRunsOf } from '../../src/ledger/backups/backup-duties.ts';
 import type { BackupSchedule } from '../../src/ledger/backups/backup-types.ts';
 import { destroyBackup } from './backup-files.ts';
-import { type BackupParts, AS_AGENT } from './parts.ts';
+import { type BackupParts, AS_AGENT, failureText } from './parts.ts';
 import { openFiles } from './restic/open-files.ts';
 import type { Repository } from './restic/repository-files.ts';
 import { freeSpace, keepUp, removeUnrecorded } from './restic/upkeep.ts';
@@ -12,7 +12,9 @@ export async function removeExpired(
   schedule: BackupSchedule,
   hasTarget: boolean,
 ): Promise<void> {
-  const { localPeer, log } = parts;
+  const { localPeer, setbacks, log } = parts;
+  const work = { kind: 'prune', key: `prune/${schedule.id}/backups` } as const;
+  let failure: string | null = null;
   for (const run of expiredRuns(backupRunsOf(localPeer.view(), schedule.id), schedule.keep)) {
     const { id, file } = run;
     try {
@@ -25,8 +27,11 @@ export async function removeExpired(
         );
     } catch (err) {
       log.warn({ schedule: schedule.id, file: file?.name, err }, 'failed to delete an old backup');
+      failure = failureText(err);
     }
   }
+  if (failure !== null) setbacks.failed(work, failure);
+  else if (hasTarget) setbacks.succeeded(work);
 }
 
 /** What a failed run has sent stays for the next attempt, unless it was cancelled or has filled the target. */
@@ -36,11 +41,15 @@ export async function tidyRepository(
   repository: Repository,
   { error, signal }: { readonly error: string | null; readonly signal: AbortSignal },
 ): Promise<void> {
+  const work = { kind: 'prune', key: `prune/${schedule}/backup data` } as const;
   try {
     await removeUnrecorded(parts, repository.name, openFiles(parts, repository, parts.closing));
     if (error === null) await keepUp(parts, schedule, repository, signal);
     else if (signal.aborted || /no space left/i.test(error)) await freeSpace(parts, repository);
+    parts.setbacks.succeeded(work);
   } catch (err) {
     parts.log.warn({ schedule, err }, 'failed to tidy a restic repository');
+    // A failed backup has its own alarm.
+    if (error === null) parts.setbacks.failed(work, failureText(err));
   }
 }

@@ -15,6 +15,7 @@ import type { StillTrees } from '../../src/interfaces/still-trees.ts';
 import type { ResticWorkspace } from './restic/workspace.ts';
 import type { MirrorEngine, Mirrors } from '../../src/interfaces/mirrors.ts';
 import type { Present } from '../../src/ledger/backups/copies.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 export type Chunks = AsyncIterable<Uint8Array>;
 
@@ -39,6 +40,7 @@ export type StagedLedger = {
 export type BackupParts = {
   readonly localPeer: LocalPeer;
   readonly blobs: Blobs;
+  readonly setbacks: Setbacks;
   readonly mesh: Pick<Mesh, 'open' | 'serve'>;
   readonly store: Pick<Store, 'all'>;
   readonly keys: { export(): Record<string, string>; create(): string };

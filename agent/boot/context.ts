@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { PeerId } from '../../src/ids.ts';
 import type { When } from '../../src/interfaces/when.ts';
@@ -20,6 +21,7 @@ import { OwnAddresses } from './own-addresses.ts';
 import { listenable } from './ports.ts';
 import { openStoreAndMesh, type StoreAndMesh } from './store-and-mesh.ts';
 import { keepSnapshot } from './keep-snapshot.ts';
+import { HostSetbacks } from '../notifications/host-setbacks.ts';
 
 /**
  * `leave`: hand all dynos over to other peers, stop the rest, and say goodbye.
@@ -46,6 +48,7 @@ export type AgentContext = ContextOptions &
     readonly dir: DataDir;
     readonly keys: DataKeys;
     readonly tasks: Tasks;
+    readonly setbacks: HostSetbacks;
     readonly loop: PeerLoop;
     readonly view: () => View;
     readonly when: When;
@@ -61,10 +64,11 @@ export async function openContext(
 ): Promise<AgentContext> {
   const { stopping, log } = options;
   const config = { ...options.config, host: await listenable(options.config.host) };
-  const tasks = new Tasks(log);
   const own = new OwnAddresses(config, log);
   const dir = await openDataDir(config.dir);
   await takeNewIdentity(dir);
+  const setbacks = new HostSetbacks(join(dir.path, 'setbacks.json'), log);
+  const tasks = new Tasks(log, setbacks);
   const seed = loadSeed(dir.path);
   const keys = new DataKeys(dir.path);
   const { ledger, ...storeAndMesh } = await openStoreAndMesh(parts, {
@@ -104,6 +108,7 @@ export async function openContext(
     dir,
     keys,
     tasks,
+    setbacks,
     loop,
     view: () => loop.state.fold.view,
     when: loop.changes.when,

@@ -32,7 +32,7 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
     trial: (duty, signal) => undoFailedUpdate(agent, duty, signal),
     repository: openFollower(loggingAs('repositories')),
   };
-  const duties = new Duties(workers, agent.tasks, loggingAs('duties').log);
+  const duties = new Duties(workers, agent.tasks, loggingAs('duties').log, agent.setbacks);
   agent.loop.perform('duties', (effect) => duties.follow(effect.duties));
   parts.defer(() => duties.close());
 }

@@ -17,7 +17,7 @@ import { openRoutes } from '../../src/peer/open-routes.ts';
 
 /** Gives the router a new table whenever a route changes. Most changes of state affect none. */
 export function feedRoutes(
-  { config, keys, loop, tasks, log, closing }: AgentContext,
+  { config, keys, loop, tasks, setbacks, log, closing }: AgentContext,
   router: RouterHandle,
   runtime: Runtime,
   routerHost: string,
@@ -31,7 +31,7 @@ export function feedRoutes(
   let last: RouteTable | null = null;
   let served = Promise.resolve();
   const refresh = coalesce(() => tasks.run('set routes', send));
-  const keeper = network && new GroupKeeper({ network, loop, refresh, tasks, log, closing });
+  const keeper = network && new GroupKeeper({ network, loop, refresh, tasks, setbacks, log, closing });
   const send = async (): Promise<void> => {
     const httpsPort = urlPorts(loop.state.fold.view, router).https;
     if (httpsPort !== settings.httpsPort) [settings, built] = [{ ...settings, httpsPort }, null];

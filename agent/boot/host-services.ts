@@ -49,7 +49,9 @@ export async function openHostServices(
   const blobs = parts.use(await openBlobs({ dir: dir.blobs, mesh, log: log.child({ component: 'blobs' }) }));
   const hostFolders = await openFolders(parts, context);
   const stackLog = log.child({ component: 'stack' });
-  const stack = parts.use(new StackKeeper({ image, arch: process.arch, blobs, holders, log: stackLog }));
+  const stack = parts.use(
+    new StackKeeper({ image, arch: process.arch, blobs, holders, setbacks: context.setbacks, log: stackLog }),
+  );
   const isImporting = (await prepareStack(context, stack)) === 'importing';
   const runtimeLog = log.child({ component: 'runtime' });
   const runtime = parts.use(
@@ -97,7 +99,13 @@ export async function openHostServices(
   };
 }
 
-async function openConfiguredRouter({ config, dir, past, log }: AgentContext): Promise<RouterHandle> {
+async function openConfiguredRouter({
+  config,
+  dir,
+  past,
+  setbacks,
+  log,
+}: AgentContext): Promise<RouterHandle> {
   return openRouter({
     dir: dir.path,
     host: config.host,
@@ -112,6 +120,7 @@ async function openConfiguredRouter({ config, dir, past, log }: AgentContext): P
     ),
     trustProxy: config.trustProxy,
     processes: config.routerProcesses,
+    setbacks,
     log: log.child({ component: 'router' }),
   });
 }

@@ -18,6 +18,7 @@ import { rejoinWith } from './join.ts';
 import { webPortProblems } from './web-ports.ts';
 import { missingRestic } from '../backups/restic/missing-restic.ts';
 import { keptCopies, trashedWrites } from '../peer/kept-copies.ts';
+import type { Problem } from '../../src/examination.ts';
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
 export type LocalPeerServices = {
@@ -49,24 +50,30 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
     log: log.child({ component: 'collector' }),
   });
   const portHost = { name, router, runtime, forwards: agent.forwards, state: () => loop.state };
-  const examine: Examine = async ({ published }) => {
+  const routine = async (): Promise<readonly Problem[]> => {
+    const { fold, own, duties } = loop.state;
+    return [
+      ...(await webPortProblems(config, loop.state, router)),
+      ...(await examinePorts(portHost)),
+      ...agent.localNames.problems(),
+      ...slowStarts(fold.view, own, Date.now()),
+      ...agent.setbacks.problems(fold.view, name, duties),
+    ];
+  };
+  const examine: Examine = async ({ published, isRoutine }) => {
+    if (isRoutine === true) return [...(runtime.knownProblems?.(name) ?? []), ...(await routine())];
     if (published !== undefined) return await examinePorts(portHost, published);
     const proxy = proxyProblem(name, router.untrustedProxy, Date.now(), config.trustProxy ?? []);
     const found = await examineHost({ dir: dir.path, name, runtime });
     const { self, restoredAt, fold, own } = loop.state;
     const restore = restoreProblem({ self, name, restoredAt }, fold.view, Date.now());
-    const slow = slowStarts(fold.view, own, Date.now());
     // Facts carry this too, but they may be what cannot be sent.
     const unsent = unsentProblems(fold.view, own);
-    const ports = await webPortProblems(config, loop.state, router);
     return [
       ...found,
-      ...ports,
-      ...(await examinePorts(portHost)),
-      ...agent.localNames.problems(),
+      ...(await routine()),
       ...(await keptCopies(dir.path, name, fold.view)),
       ...(await trashedWrites(dir.path, name, fold.view)),
-      ...slow,
       ...unsent,
       await missingRestic(fold.view, self, name),
       proxy,

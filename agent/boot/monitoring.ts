@@ -47,6 +47,7 @@ export function startMonitoring(
       agent.jobs.runsOf,
       agent.addons,
       () => agent.errorWatch.findings(),
+      agent.setbacks,
       agent.log.child({ component: 'notifications' }),
     ),
   );

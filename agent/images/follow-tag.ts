@@ -17,6 +17,7 @@ import { appOfImageDuty, imageDuties } from '../../src/ledger/images/image-dutie
 import type { UserEmail } from '../../src/ledger/values.ts';
 import { uuidOf } from '../../src/names/uuid-of.ts';
 import { pause } from '../lib/waiting/pause.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 export type FollowTagParts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'peers'>;
@@ -32,10 +33,16 @@ const RETRY: BackOff = { firstMs: 2 * CHECK_MS, maxMs: 24 * CHECK_MS };
 /** An agent that has just started may lack the network, and the latest releases. */
 const STARTING_MS = 5 * 60_000;
 const ANSWER_MS = 5 * 60_000;
+/** A second check soon tells a registry's hiccup from lasting trouble. */
+const CONFIRM_MS = 60_000;
+
+class BuildFailed extends Error {}
 
 /** Creates the worker that deploys each new image of an app's tag. A check that finds none writes nothing. */
-export function tagFollower(parts: FollowTagParts): (duty: Duty, signal: AbortSignal) => Promise<void> {
-  const { localPeer, logs } = parts;
+export function tagFollower(
+  parts: FollowTagParts & { readonly setbacks: Setbacks },
+): (duty: Duty, signal: AbortSignal) => Promise<void> {
+  const { localPeer, logs, setbacks } = parts;
   const atStart = new Set(imageDuties(localPeer.view()).map(({ key }) => key));
   return async (duty, signal) => {
     const wait = (ms: number): Promise<void> => pause(ms * (0.75 + Math.random() / 2), signal);
@@ -45,16 +52,20 @@ export function tagFollower(parts: FollowTagParts): (duty: Duty, signal: AbortSi
     };
     if (atStart.has(duty.key)) await wait(STARTING_MS);
     let failures = 0;
-    const waitMs = (): number => (failures === 0 ? CHECK_MS : backOffMs(RETRY, failures, Math.random()));
-    for (; !signal.aborted; await wait(waitMs())) {
+    for (let waitMs = CHECK_MS; !signal.aborted; await wait(waitMs)) {
       const app = ready();
       if (app?.imageUpdates == null) continue;
       try {
         await updateImage(parts, app, app.imageUpdates.user, signal);
         failures = 0;
+        waitMs = CHECK_MS;
+        setbacks.succeeded(duty);
       } catch (error) {
         if (signal.aborted) return;
         failures += 1;
+        const isInDoubt = failures === 1 && !(error instanceof BuildFailed);
+        waitMs = isInDoubt ? CONFIRM_MS : backOffMs(RETRY, failures, Math.random());
+        setbacks.failed(duty, (error as Error).message);
         const text = `Automatic update of ${app.imageUpdates.image} failed: ${(error as Error).message}`;
         logs.append({ app: app.id, source: 'app', process: 'api', text });
       }
@@ -102,5 +113,5 @@ export async function updateImage(
   signal.throwIfAborted();
   using _ = addAbortListener(signal, () => builds.stop(build.build, 'Kith'));
   const outcome = await builds.run(build, () => {});
-  if (outcome.status === 'failed') throw new Error(outcome.reason);
+  if (outcome.status === 'failed') throw new BuildFailed(outcome.reason);
 }

@@ -9,7 +9,7 @@ import type { LogDrainCursor } from '../../src/logs/drain-cursor.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import { LogDrainQueue } from './drain-queue.ts';
 import { sendByHttp } from './http-sender.ts';
-import type { Patience, SenderParts } from './sender.ts';
+import type { OnResult, Patience, SenderParts } from './sender.ts';
 import { sendBySyslog } from './syslog-sender.ts';
 
 /** Minimum interval between delivery errors in the app's log. Otherwise every retry would add one. */
@@ -30,6 +30,7 @@ export type CarrierParts = {
   readonly logs: Logs;
   /** Where to start. Advances as messages are delivered. */
   readonly cursor: LogDrainCursor;
+  readonly onResult: OnResult;
   readonly log: Logger;
 } & Patience;
 
@@ -39,13 +40,14 @@ export async function carryLogDrain(
   parts: CarrierParts,
   signal: AbortSignal,
 ): Promise<void> {
-  const { logs, cursor, log, answerMs, finishMs } = parts;
+  const { logs, cursor, onResult, log, answerMs, finishMs } = parts;
   const target = parseLogDrainUrl(drain.url);
   const queue = new LogDrainQueue(cursor);
   const { app, token, rules } = drain;
   let saidAt = -Infinity;
   const onFailure = (error: unknown): void => {
     const text = troubleText(error, target);
+    onResult(text ?? ((error as Error).message || 'The receiver is unreachable'));
     if (text === null || performance.now() - saidAt < TROUBLE_LINE_MS) return;
     saidAt = performance.now();
     logs.append({ app, source: 'heroku', process: 'logplex', text });
@@ -56,7 +58,7 @@ export async function carryLogDrain(
   const end = (): void => over.abort();
   await Promise.all([
     fill(queue, drain, parts, within).finally(end),
-    send(target, { queue, token, rules, onFailure, answerMs, finishMs, log }, within).finally(end),
+    send(target, { queue, token, rules, onFailure, onResult, answerMs, finishMs, log }, within).finally(end),
   ]);
 }
 

@@ -80,7 +80,15 @@ class HttpSender {
   }
 
   async #try(batch: LogDrainBatch, frame: string, signal: AbortSignal): Promise<Outcome> {
-    const { token, rules, log, onFailure, answerMs = ANSWER_MS, finishMs = FINISH_MS } = this.#parts;
+    const {
+      token,
+      rules,
+      log,
+      onFailure,
+      onResult,
+      answerMs = ANSWER_MS,
+      finishMs = FINISH_MS,
+    } = this.#parts;
     const { url, authorization } = this.#target;
     const { hostname: host } = new URL(url);
     const body = batch.messages.map(batchFrame).join('');
@@ -99,6 +107,7 @@ class HttpSender {
       // The connection can be reused only after the response has been read to the end.
       await finished(answer.resume());
       const outcome = outcomeOf(status);
+      onResult(outcome === 'done' ? null : `${host} answered with status ${status}`, outcome === 'refused');
       if (outcome !== 'again') this.#failures = 0;
       if (outcome !== 'done')
         log.info({ host, status, messages: batch.messages.length }, 'log drain receiver rejected a batch');

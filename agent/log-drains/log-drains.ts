@@ -32,7 +32,8 @@ import { anyReply, type PeerService } from '../lib/peer-service/service.ts';
 import { idShape } from '../lib/peer-service/shapes.ts';
 import { carryLogDrain } from './carrier.ts';
 import { LogDrainCursors } from './drain-cursors.ts';
-import { FINISH_MS, type Patience } from './sender.ts';
+import { FINISH_MS, type OnResult, type Patience } from './sender.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 /** A carrier replies to a claim this long before the claim times out, even if lines are still in flight. */
 const ANSWER_BEFORE_MS = 500;
@@ -58,6 +59,7 @@ export type LogDrainsParts = {
   readonly others: () => readonly PeerId[];
   /** Restrictions on user-supplied URLs. */
   readonly rules: UrlRules;
+  readonly setbacks?: Setbacks;
   readonly log: Logger;
 } & Patience;
 
@@ -89,13 +91,13 @@ export class LogDrains implements AsyncDisposable {
       const found = this.#parts.find(drain);
       if (found === null) return;
       // Stop if another peer has claimed it. Duty assignment eventually settles which peer keeps it.
-      if (await this.#carry(found, signal)) return;
+      if (await this.#carry(duty, found, signal)) return;
     }
   }
 
   /** @returns whether another peer has claimed it */
-  async #carry({ app, drain }: FoundLogDrain, signal: AbortSignal): Promise<boolean> {
-    const { logs, log, open, find, rules, answerMs, finishMs } = this.#parts;
+  async #carry(duty: Duty, { app, drain }: FoundLogDrain, signal: AbortSignal): Promise<boolean> {
+    const { logs, log, open, find, rules, setbacks, answerMs, finishMs } = this.#parts;
     const { token, createdAt } = drain;
     const url = open(app.id, DRAIN_URL_KEY, drain.url);
     const stop = new AbortController();
@@ -111,7 +113,9 @@ export class LogDrains implements AsyncDisposable {
       const until = AbortSignal.any([signal, stop.signal, changed.signal]);
       log.info({ app: app.id, drain: drain.id }, 'log drain started');
       const carried = { app: app.id, url, token, createdAt, rules: drain.hasRules ? rules : null };
-      await carryLogDrain(carried, { logs, cursor, answerMs, finishMs, log }, until);
+      const onResult: OnResult = (cause, areLinesLost) =>
+        cause === null ? setbacks?.succeeded(duty) : setbacks?.failed(duty, cause, areLinesLost);
+      await carryLogDrain(carried, { logs, cursor, onResult, answerMs, finishMs, log }, until);
     } finally {
       clearInterval(watch);
       this.#cursors.tell(drain.id);

@@ -9,6 +9,8 @@ export type SenderParts = {
   readonly token: string;
   /** Called when a connection fails. Some errors are reported in the app's log. */
   readonly onFailure: (error: unknown) => void;
+  /** Called with the cause after a failed delivery, and with null after one that worked. */
+  readonly onResult: OnResult;
   /** Restricts the addresses that the URL may point to; null allows all. */
   readonly rules: UrlRules | null;
   readonly log: Logger;
@@ -23,3 +25,5 @@ export type Patience = {
 };
 
 export const FINISH_MS = 1_500;
+
+export type OnResult = (cause: string | null, areLinesLost?: boolean) => void;

@@ -109,6 +109,7 @@ class Stream {
       this.#unsettled.shift();
       this.#parts.queue.settle(first.batch);
       this.hasSettled = true;
+      this.#parts.onResult(null);
     }
   }
 

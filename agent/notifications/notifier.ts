@@ -15,6 +15,9 @@ import { Tasks } from '../lib/waiting/tasks.ts';
 import type { Courier } from './courier.ts';
 import { watchedServers, type ServerApps } from '../../src/api/servers/watched-servers.ts';
 import type { Finding } from '../../src/notifications/finding.ts';
+import { withAlarms } from '../../src/notifications/alarms.ts';
+import { RoutineDoctor } from './routine-doctor.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 /** Performs what `stepNotifier` decides. Disposing waits for deliveries and their records, so a restart repeats nothing. */
 export class Notifier implements AsyncDisposable {
@@ -23,6 +26,8 @@ export class Notifier implements AsyncDisposable {
   readonly #runsOf: RunsOf;
   readonly #addons: ServerApps;
   readonly #moreFindings: () => readonly Finding[];
+  readonly #setbacks: Setbacks;
+  readonly #doctor: RoutineDoctor;
   readonly #log: Logger;
   readonly #tasks: Tasks;
   readonly #timer: NodeJS.Timeout;
@@ -34,6 +39,7 @@ export class Notifier implements AsyncDisposable {
     runsOf: RunsOf,
     addons: ServerApps,
     moreFindings: () => readonly Finding[],
+    setbacks: Setbacks,
     log: Logger,
   ) {
     this.#localPeer = localPeer;
@@ -41,6 +47,8 @@ export class Notifier implements AsyncDisposable {
     this.#runsOf = runsOf;
     this.#addons = addons;
     this.#moreFindings = moreFindings;
+    this.#setbacks = setbacks;
+    this.#doctor = new RoutineDoctor(localPeer);
     this.#log = log;
     this.#tasks = new Tasks(log);
     this.#timer = setInterval(
@@ -61,7 +69,9 @@ export class Notifier implements AsyncDisposable {
     const view = localPeer.view();
     const { channels } = view;
     const statuses = localPeer.peers();
-    const findings =
+    if (channels.size === 0 || this.#state.senderSince === null) this.#doctor.forget();
+    else this.#tasks.run('run the doctor', () => this.#doctor.refreshIfDue());
+    const watched =
       channels.size === 0
         ? []
         : [
@@ -74,6 +84,7 @@ export class Notifier implements AsyncDisposable {
             ),
             ...this.#moreFindings(),
           ];
+    const findings = withAlarms(watched, this.#doctor.diagnosis, channels);
     this.#perform(
       stepNotifier(this.#state, { self: localPeer.self, statuses, channels, findings }, performance.now()),
     );
@@ -93,6 +104,9 @@ export class Notifier implements AsyncDisposable {
     const error = await this.#courier.send(send.via, channel, send.message);
     if (error === null) this.#log.info({ channel, subject }, 'notification sent');
     else this.#log.warn({ channel, subject, peer: send.via, reason: error }, 'notification failed');
+    // Only admins may see the reason, which names the receiver.
+    if (error !== null) this.#setbacks.failed({ kind: 'channel', key: channel }, '');
+    else this.#setbacks.succeeded({ kind: 'channel', key: channel });
     this.#perform(settleSend(this.#state, send, error, performance.now()));
   }
 

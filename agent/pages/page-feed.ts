@@ -15,6 +15,7 @@ import { fetchPage } from './fetch-page.ts';
 import { PageCache } from './page-cache.ts';
 import { valuesWhere } from '../../src/collections/from-values.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 const REFRESH_MS = 10 * 60_000;
 const RETRY: BackOff = { firstMs: 5_000, maxMs: REFRESH_MS };
@@ -26,6 +27,7 @@ type Parts = {
   readonly router: Pick<RouterHandle, 'setPages'>;
   readonly logs: Pick<Logs, 'append'>;
   readonly tasks: Tasks;
+  readonly setbacks: Setbacks;
   readonly closing: AbortSignal;
 };
 
@@ -73,6 +75,7 @@ export class PageFeed {
   }
 
   async #watch(key: string, source: Source, signal: AbortSignal): Promise<void> {
+    const work = { kind: 'page', key: `page/${source.app}/${source.name}` } as const;
     let told: string | null = null;
     for (let failures = 0; !signal.aborted;) {
       const problem = await this.#fetches
@@ -81,6 +84,8 @@ export class PageFeed {
       if (signal.aborted) return;
       if (problem !== told) this.#tell(key, source, problem);
       told = problem;
+      if (problem === null) this.#parts.setbacks.succeeded(work);
+      else this.#parts.setbacks.failed(work, problem);
       failures = problem === null ? 0 : failures + 1;
       // A page that was fetched waits longest.
       await pause(backOffMs(RETRY, failures === 0 ? Infinity : failures, Math.random()), signal);

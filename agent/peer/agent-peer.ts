@@ -57,6 +57,7 @@ import { isCanaryIndex } from '../../src/ledger/traffic/canary-dynos.ts';
 import { hasSwitchAhead } from '../../src/peer/roles-world.ts';
 import { isFollowerIndex } from '../../src/ledger/volumes/roles.ts';
 import { hasMoveAhead } from '../../src/peer/mirror-world.ts';
+import { answersRoutinely } from '../../src/notifications/senders.ts';
 
 const STOP_MS = 5_000;
 /** Facts usually arrive within 0.1 s. The dyno runs even if they are lost. */
@@ -287,7 +288,11 @@ export class AgentPeer implements LocalPeer {
   }
 
   examine(focus: Focus = {}): Promise<readonly Examination[]> {
-    return examineAll(this.#parts.mesh, livePeersIn(this.#parts.loop.state), this.#parts.examine, focus);
+    const { mesh, loop, examine } = this.#parts;
+    const others = livePeersIn(loop.state).filter(
+      (peer) => focus.isRoutine !== true || answersRoutinely(loop.state.facts.get(peer)),
+    );
+    return examineAll(mesh, others, examine, focus);
   }
 
   checkFolder(peer: PeerId, path: string): Promise<FolderCheck> {

@@ -9,6 +9,7 @@ import type { Collected } from '../../src/interfaces/local-peer.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { every } from '../lib/waiting/timers.ts';
 import type { PeerLoop } from './peer-loop.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 const COLLECT_EVERY_MS = 10 * 60_000;
 
@@ -19,10 +20,11 @@ export type CollectorParts = {
   /** Live peers that report holding a blob. */
   readonly holders: (blob: BlobId) => readonly PeerId[];
   readonly budgetBytes: number;
+  readonly setbacks: Setbacks;
   readonly log: Logger;
 };
 
-type Collectable = { collect(): Promise<void> };
+type Collectable = { collect(): Promise<unknown> };
 
 /** Frees disk space by removing slugs, layers and outputs that no release within rollback range needs. */
 export class Collector {
@@ -40,9 +42,16 @@ export class Collector {
   }
 
   repeat(signal: AbortSignal): void {
-    every(COLLECT_EVERY_MS, signal, () => {
-      this.collect().catch((err: unknown) => this.#parts.log.error({ err }, 'garbage collection failed'));
-    });
+    every(COLLECT_EVERY_MS, signal, () => void this.#attempt('slugs and images', [this]));
+  }
+
+  async #attempt(key: string, parts: readonly Collectable[]): Promise<void> {
+    const { setbacks, log } = this.#parts;
+    const errors: unknown[] = [];
+    for (const part of parts) await part.collect().catch((err: unknown) => errors.push(err));
+    for (const err of errors) log.error({ err }, 'garbage collection failed');
+    if (errors.length === 0) setbacks.succeeded({ kind: 'collect', key });
+    else setbacks.failed({ kind: 'collect', key }, errors[0]);
   }
 
   /** Runs one collection. Concurrent callers share it. */
@@ -70,8 +79,7 @@ export class Collector {
       }),
     );
     for (const id of gone) await blobs.remove(id);
-    for (const other of this.#others)
-      await other.collect().catch((err: unknown) => log.error({ err }, 'part of garbage collection failed'));
+    await this.#attempt('files', this.#others);
     await runtime.collect(inUse);
     const bytesOf = (list: readonly HeldBlob[]): number => list.reduce((sum, { bytes }) => sum + bytes, 0);
     const collected = {

@@ -4,6 +4,7 @@ import type { DutyKind } from '../../src/ledger/area-types.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 /**
  * Works on a duty until it is complete or `signal` aborts because this peer no longer has it. Another peer may already
@@ -21,9 +22,11 @@ export class Duties {
   readonly #workers: DutyWorkers;
   readonly #tasks: Tasks;
   readonly #log: Logger;
+  readonly #setbacks: Setbacks | undefined;
   readonly #running = new Map<string, Running>();
 
-  constructor(workers: DutyWorkers, tasks: Tasks, log: Logger) {
+  constructor(workers: DutyWorkers, tasks: Tasks, log: Logger, setbacks?: Setbacks) {
+    this.#setbacks = setbacks;
     this.#workers = workers;
     this.#tasks = tasks;
     this.#log = log;
@@ -56,9 +59,11 @@ export class Duties {
       const waitMs = backOffMs(RETRY, runs, Math.random());
       try {
         await worker(duty, signal);
+        if (!signal.aborted) this.#setbacks?.succeeded(duty);
       } catch (err) {
         if (signal.aborted) return;
         this.#log.warn({ duty: duty.key, retryMs: waitMs, err }, 'duty failed');
+        this.#setbacks?.failed(duty, err);
       }
       await pause(waitMs, signal);
     }

@@ -13,13 +13,21 @@ const text = z.string().max(2_000);
 const replyShape = z.object({
   time: z.number(),
   problems: z
-    .array(z.object({ id: text, severity: z.enum(['error', 'warning', 'info']), message: text, hint: text }))
+    .array(
+      z.object({
+        id: text,
+        severity: z.enum(['error', 'warning', 'info']),
+        message: text,
+        hint: text,
+        about: text.optional(),
+      }),
+    )
     .max(100),
 });
 
 const examineService: PeerService<Focus, { readonly time: number; readonly problems: readonly Problem[] }> = {
   name: 'examine',
-  request: z.object({ published: text.optional() }),
+  request: z.object({ published: text.optional(), isRoutine: z.boolean().optional() }),
   reply: replyShape,
 };
 

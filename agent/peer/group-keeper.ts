@@ -9,6 +9,7 @@ import { pause } from '../lib/waiting/pause.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import type { AppId } from '../../src/ids.ts';
 import { OPEN_SOCKETS } from '../../src/routing/open-services.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 const RETRY_MS = 3_000;
 const ADMIT_MS_MAX = 30_000;
@@ -20,6 +21,7 @@ type Parts = {
   /** Schedules a new route table, which leads to `onTable`. */
   readonly refresh: () => void;
   readonly tasks: Tasks;
+  readonly setbacks: Setbacks;
   readonly log: Logger;
   readonly closing: AbortSignal;
 };
@@ -69,6 +71,7 @@ export class GroupKeeper implements GroupWatcher {
       await pause(ADMIT_EVERY_MS, closing);
     }
     if (this.#groupOf(dyno) !== undefined) await this.#link();
+    setbacks.succeeded(work);
   }
 
   #groupOf(dyno: NetworkedDyno): string | undefined {
@@ -98,7 +101,8 @@ export class GroupKeeper implements GroupWatcher {
   }
 
   async #linkWhileDue(): Promise<void> {
-    const { closing, log } = this.#parts;
+    const { closing, setbacks, log } = this.#parts;
+    const work = { kind: 'task', key: 'update service names' } as const;
     let hasFailed = false;
     while (this.#isDue && !closing.aborted) {
       this.#isDue = false;
@@ -107,6 +111,7 @@ export class GroupKeeper implements GroupWatcher {
       } catch (err) {
         if (!hasFailed) log.warn({ err }, 'failed to update service names');
         hasFailed = true;
+        setbacks.failed(work, err);
         this.#isDue = true;
         await pause(RETRY_MS * (0.5 + Math.random()), closing);
       }

@@ -4,8 +4,10 @@ import type { PortReport, RouterHandle } from '../../src/interfaces/router.ts';
 import type { RouterPort, Runtime } from '../../src/interfaces/runtime.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 const RETRY_MS = 3_000;
+const ALLOWING = { kind: 'task', key: 'give dynos access to internal ports' } as const;
 
 type Wanted = { readonly numbers: readonly number[]; readonly router: readonly RouterPort[] };
 
@@ -14,6 +16,7 @@ type Parts = {
   /** The router's ports for clients. Call `refresh` when they change. */
   readonly routerPorts?: () => readonly RouterPort[];
   readonly tasks: Tasks;
+  readonly setbacks?: Setbacks;
   readonly log: Logger;
   readonly signal: AbortSignal;
   readonly retryMs?: number;
@@ -67,10 +70,12 @@ export class InternalPortKeeper {
     try {
       await runtime.allowPorts(numbers, router);
       this.#isRefused = false;
+      this.#parts.setbacks?.succeeded(ALLOWING);
       return true;
     } catch (err) {
       if (!this.#isRefused) log.warn({ numbers, err }, 'failed to give dynos access to internal ports');
       this.#isRefused = true;
+      this.#parts.setbacks?.failed(ALLOWING, err);
       return false;
     }
   }
@@ -82,9 +87,12 @@ export class InternalPortKeeper {
     const { internalHost: host } = runtime;
     for (const number of listening)
       if (known.has(number)) log.info({ host, number }, 'listening on internal port');
+    for (const number of known.keys())
+      if (!this.#failed.has(number)) this.#parts.setbacks?.succeeded({ kind: 'port', key: String(number) });
     for (const [number, reason] of this.#failed) {
       if (known.get(number) === reason) continue;
       log.warn({ host, number, reason }, 'cannot listen on internal port');
+      this.#parts.setbacks?.failed({ kind: 'port', key: String(number) }, reason, true);
     }
   }
 }

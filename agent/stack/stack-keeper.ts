@@ -29,10 +29,12 @@ import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { ensureStack, type StackSource } from './ensure-stack.ts';
 import { findStackEngine, type StackEngine } from '../lib/docker/stack-engine.ts';
 import { inspectStack } from './inspect.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 // Allows for 300 MB over a home uplink, plus an import on a slow disk.
 const ENSURE_MS = 30 * 60_000;
 const AGAIN_MS = 60_000;
+const INSTALLING = { kind: 'stack', key: '' } as const;
 
 type Engine = Pick<StackEngine, 'image' | 'import' | 'pull' | 'share' | 'pack'>;
 
@@ -43,6 +45,7 @@ export type StackKeeperParts = {
   readonly blobs: Blobs;
   readonly holders: (blob: BlobId) => readonly PeerId[];
   readonly log: Logger;
+  readonly setbacks?: Setbacks;
   readonly connect?: () => Promise<Engine | null>;
 };
 
@@ -91,7 +94,10 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
       .then((isReady) => {
         if (isReady && before !== stack.blob) onReady();
       })
-      .catch((err: unknown) => log.debug({ err }, 'could not fetch the stack image'))
+      .catch((err: unknown) => {
+        log.debug({ err }, 'could not fetch the stack image');
+        if (!this.#abort.signal.aborted) this.#parts.setbacks?.failed(INSTALLING, err);
+      })
       .finally(() => {
         this.#lookAt = performance.now() + AGAIN_MS;
         this.#running = null;
@@ -145,6 +151,9 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
     if (found !== this.#said) log.info({ image, found }, 'checked the stack image');
     this.#said = found;
     this.#inEngine = (await engine.image(image))?.blob ?? null;
+    if (blob === null || image !== STACK_IMAGE || this.#inEngine === blob)
+      this.#parts.setbacks?.succeeded(INSTALLING);
+    else this.#parts.setbacks?.failed(INSTALLING, found === 'ready' ? 'it still has an older image' : found);
     return blob !== null && this.#inEngine === blob;
   }
 

@@ -55,7 +55,9 @@ export async function followUpgrades(parts: UpgradeParts): Promise<void> {
       if (await settleTrial(parts)) await untilTurn(parts);
       return parts.startOver('switch');
     } catch (err) {
-      if (!signal.aborted) log.error({ err }, 'upgrade step failed');
+      if (signal.aborted) return;
+      log.error({ err }, 'upgrade step failed');
+      parts.setbacks.failed({ kind: 'task', key: 'upgrade Kith' }, err);
       await pause(RETRY_MS * (0.5 + Math.random()), signal);
     }
   }

@@ -7,6 +7,7 @@ import type { Tasks } from '../lib/waiting/tasks.ts';
 import { every } from '../lib/waiting/timers.ts';
 import type { VolumeFolders } from './volume-folders.ts';
 import type { MirrorEngine } from '../../src/interfaces/mirrors.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 /** Retry interval for failed steps. */
 const AGAIN_MS = 15_000;
@@ -21,6 +22,7 @@ export type VolumeKeeperParts = {
   /** Volumes that are being copied here. */
   readonly busy: ReadonlySet<VolumeId>;
   readonly tasks: Tasks;
+  readonly setbacks: Setbacks;
   readonly log: Logger;
 };
 
@@ -78,14 +80,17 @@ export class VolumeKeeper {
   }
 
   async #attempt(step: VolumeStep): Promise<void> {
-    const { log, busy } = this.#parts;
+    const { log, busy, setbacks } = this.#parts;
     const { volume } = step;
     if (busy.has(volume)) return;
+    const work = { kind: 'volume', key: `volume/${volume}/maintain` } as const;
     try {
       await this.perform(step);
       log.info({ volume, step: step.tag }, 'volume reconciled');
+      setbacks.succeeded(work);
     } catch (err) {
       log.warn({ volume, step: step.tag, err }, 'failed to reconcile volume');
+      setbacks.failed(work, err);
     }
   }
 

@@ -41,6 +41,7 @@ export function channelProblems({ channels }: View): readonly Problem[] {
     .filter((channel) => lastMessage(channel)?.error != null)
     .map((channel) => ({
       id: 'notification_failed',
+      about: `channel ${channel.id}`,
       severity: 'warning',
       message: `The last notification to the channel "${channelName(channel)}" was not delivered`,
       hint: `See why with \`kith notify\`, and check the channel with \`kith notify:test ${channelName(channel)}\``,

@@ -133,6 +133,7 @@ function crashesAt(
         slot,
         {
           id: 'dyno_crashing',
+          about: processOf(view, slot),
           severity: 'error',
           message: `${dyno} of "${app}" is crashing on "${peerRef(view, peer).name}": ${end === undefined ? '' : `it ${end}, `}${times(crashes)} in a row`,
           hint: `See why: \`kith logs -a ${app} --dyno ${dyno}\``,
@@ -149,6 +150,7 @@ function failingChecks(view: View, { verdict, facts }: PeerStatus): readonly Pro
     const { dyno, app } = nameOf(view, slot);
     return {
       id: 'health_check_failing',
+      about: processOf(view, slot),
       severity: 'warning',
       message: `${dyno} of "${app}" does not pass its health check on "${facts.name}": ${problem}`,
       hint: `See \`kith checks -a ${app}\` and \`kith logs -a ${app} --dyno ${dyno}\``,
@@ -192,6 +194,7 @@ function unplacedProblem(view: View, { slot, reason }: Unplaced, isNormal: boole
   const { dyno, app } = nameOf(view, slot);
   const found = {
     id: 'dyno_unplaced',
+    about: processOf(view, slot),
     message: `${dyno} of "${app}" is not running. ${nameApp(reason, app)}`,
   };
   if (reason.startsWith('The old dyno'))
@@ -229,6 +232,11 @@ function unplacedHint(reason: string, app: string, type: string): string {
 function nameOf(view: View, slot: SlotKey): { readonly dyno: string; readonly app: string } {
   const { app, type, index } = slotDyno(view, slot);
   return { dyno: `${type}.${index}`, app: view.apps.get(app)?.name ?? app };
+}
+
+function processOf(view: View, slot: SlotKey): string {
+  const { app, type } = slotDyno(view, slot);
+  return `${app}/${type}`;
 }
 
 function times(count: number): string {

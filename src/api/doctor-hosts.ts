@@ -31,7 +31,7 @@ export function hostProblems(
     ...cutLinks(view, live),
     ...oldVersions(view, live),
     ...clockProblems(view, examinations),
-    ...examinations.flatMap(({ problems }) => problems),
+    ...examinations.flatMap(({ peer, problems }) => problems.map((problem) => ({ ...problem, host: peer }))),
   ];
 }
 
@@ -131,6 +131,7 @@ function clockProblems(view: View, examinations: readonly Examination[]): readon
       const offMs = aheadMs - middle;
       return {
         id: 'clock_wrong',
+        host: peer,
         severity: 'warning',
         message: `The clock of "${name}" is ${durationOf(Math.abs(offMs))} ${offMs > 0 ? 'ahead of' : 'behind'} the others`,
         hint: `Enable time synchronization: \`sudo timedatectl set-ntp true\` on "${name}"`,

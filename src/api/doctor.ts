@@ -25,6 +25,8 @@ import { linkProblems } from './doctor-links.ts';
 import { recoverCommand, unfinishedRecoveries, type Recovering } from '../ledger/volumes/recovery.ts';
 import { findAddonById } from '../ledger/addons/attachments.ts';
 import type { HostLoss } from './survival/loss-types.ts';
+import { unattendedProblems } from './unattended/doctor-unattended.ts';
+import { folderProblems } from './folder.ts';
 
 export type DoctorResource = {
   readonly problems: readonly Problem[];
@@ -63,6 +65,8 @@ export function doctorResource(
     ...liveApps(view).flatMap((app) => volumeProblems(view, app)),
     ...unfinishedRecoveries(view).map((server) => recoveryProblem(view, server)),
     ...others,
+    ...folderProblems(view, statuses),
+    ...unattendedProblems(view),
     ...linkProblems(view),
     ...backupProblems(view),
     ...historyProblems(view),
@@ -128,6 +132,7 @@ function peerProblems(peer: PeerResource): readonly Problem[] {
     return [
       {
         id: 'runtime_down',
+        host: peer.id as PeerId,
         severity: 'error',
         message: `The peer "${peer.name}" cannot start dynos: ${peer.runtime_down}`,
         hint: `${peer.runtime === 'process' ? 'End or resume the keeper process' : 'Check the Docker Engine'} on that host. Dynos restart automatically when it recovers`,

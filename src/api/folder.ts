@@ -4,6 +4,7 @@ import type { PeerStatus } from '../interfaces/local-peer.ts';
 import { privilegesOf } from '../ledger/containers/privileges.ts';
 import type { View } from '../ledger/view.ts';
 import { peerRef, type PeerRef } from './peer-names.ts';
+import type { PeerId } from '../ids.ts';
 
 export type FolderResource = {
   readonly name: string;
@@ -62,6 +63,7 @@ export function folderProblems(view: View, peers: readonly PeerStatus[]): readon
       .filter(({ state }) => apps.length > 0 && !['ready', 'unreachable', 'unchecked'].includes(state))
       .map(({ peer, state }) => ({
         id: 'folder_unavailable',
+        host: peer.id as PeerId,
         severity: hosts.some((host) => host.state === 'ready') ? 'warning' : 'error',
         message: `The folder "${name}" ${stateText(state)} on "${peer.name}", so its dynos cannot run there`,
         hint: `Check its disk or server. If it has moved, run \`kith folders:add ${name} PATH --peer ${peer.name}\``,

@@ -210,6 +210,8 @@ export interface Runtime extends AsyncDisposable {
   nameApps?(names: readonly string[], address: string): Promise<void>;
   /** Finds problems with the dynos' network or limits, within 2 s. `host` is the name to use in messages. */
   examine?(host: string): Promise<readonly Problem[]>;
+  /** The same from the runtime's latest check, without a new one. */
+  knownProblems?(host: string): readonly Problem[];
   /** Stops all dynos and the runtime's own processes. Disposing the runtime leaves dynos running for the next agent. */
   shutdown(): Promise<void>;
 }

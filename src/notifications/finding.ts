@@ -11,7 +11,11 @@ export type Message = Notice & { readonly id: string; readonly isProblem: boolea
  * - `gone`: the subject no longer exists, which ends its trouble. Without a notice, the message quotes the last one
  * - `unclear`: the last message stands
  */
-export type Finding = { readonly subject: string } & (
+export type Finding = {
+  readonly subject: string;
+  /** An app whose failing dynos need no further message. */
+  readonly explains?: string;
+} & (
   | { readonly state: 'bad'; readonly notice: Notice; readonly holdMs: number }
   | { readonly state: 'good' | 'once'; readonly notice: Notice }
   | { readonly state: 'gone'; readonly notice?: Notice }

@@ -1,6 +1,8 @@
 import type { PeerId } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import { rendezvousOrder } from '../ledger/home.ts';
+import type { PeerFacts } from '../facts.ts';
+import { FORMAT_WITH_OUTCOMES } from '../ledger/format.ts';
 
 const FORMAT_MIN = 4;
 
@@ -20,4 +22,9 @@ export function sendersAmong(statuses: readonly PeerStatus[]): readonly PeerId[]
     able.map(({ peer }) => peer),
   );
   return ranked.sort((a, b) => Number(troubled.has(a)) - Number(troubled.has(b)));
+}
+
+/** An older agent would run all its checks at each of the sender's examinations, and wear out its disk. */
+export function answersRoutinely(facts: PeerFacts | undefined): boolean {
+  return (facts?.format ?? 1) >= FORMAT_WITH_OUTCOMES;
 }

@@ -18,6 +18,7 @@ import { backupFindings, historyFindings, jobFindings } from './schedule-finding
 import { promotionFindings, serverFindings } from './server-findings.ts';
 import type { WatchedServer } from '../api/servers/watched-servers.ts';
 import { liveCopyFindings, takeoverFindings } from './volume-findings.ts';
+import { releaseFindings } from './outcomes/release-findings.ts';
 
 /** Longer than the alarm for a queue that was full once. */
 const UNSENT_MS = 120_000;
@@ -47,6 +48,7 @@ export function findingsIn(
         .filter(({ wanted, idle }) => wanted + idle > 0)
         .map((health) => processFinding(view, app, health)),
       ...buildFindings(app),
+      ...releaseFindings(app, view.channels),
       ...updateFindings(app),
       ...promotionFindings(view, app),
       ...liveCopyFindings(view, statuses, app),
@@ -61,6 +63,7 @@ export function pastSubjects(view: View): readonly string[] {
   return liveApps(view)
     .flatMap((app) => [
       ...buildFindings(app),
+      ...releaseFindings(app, view.channels).filter(({ state }) => state === 'once'),
       ...updateFindings(app),
       ...promotionFindings(view, app),
       ...takeoverFindings(view, app),

@@ -158,6 +158,21 @@ test('reports a failed job', LONG, async () => {
   ]);
 });
 
+test('the doctor on each peer names a log drain that is refused, without its secrets', LONG, async () => {
+  using hook = await startWebhook();
+  const url = `http://me:hunter2@${hook.host}/refusing`;
+  const { token } = await ash.json<{ token: string }>(['drains:add', url, '-a', 'blog']);
+  await ash.request('blog');
+  for (const peer of cluster.peers) {
+    const doctor = async (): Promise<string> => (await peer.tryKith(['doctor'])).stdout;
+    await expect
+      .poll(doctor, SOON)
+      .toMatch(/log of "blog" to a log drain: [\d.]+ answered with status 401\n/);
+  }
+  await ash.kith(['drains:remove', token, '-a', 'blog']);
+  await expect.poll(() => get('/kith/doctor'), SOON).not.toContain('drain_failing');
+});
+
 test('keeps the history across a restart, and names a missing peer', LONG, async () => {
   const hasRequests = async (): Promise<boolean> => (await history()).p95_ms.some((ms) => ms !== null);
   await expect.poll(() => ash.kith(['top']), SOON).toMatch(/birch .*% of[^]*blog .* MiB/);

@@ -11,10 +11,11 @@ type Post = {
   readonly body: Record<string, unknown>;
 };
 
-/** Accepts JSON on every path except `/broken`. */
+/** Accepts JSON on every path except `/broken` and `/refusing`. */
 export async function startWebhook(): Promise<Receiver<Post>> {
   const received: Post[] = [];
   const server = createServer((request, response) => {
+    if (request.url === '/refusing') return void response.writeHead(401).end();
     void json(request).then((body) => {
       received.push({ path: request.url ?? '', headers: request.headers, body: body as Post['body'] });
       return response.writeHead(request.url === '/broken' ? 500 : 200).end();

@@ -10,7 +10,6 @@ import { jobProblems } from '../../../src/jobs/job-problems.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
-import { folderProblems } from '../../../src/api/folder.ts';
 import { route } from '../router.ts';
 import {
   FORMAT_WITH_OUTCOMES,
@@ -105,11 +104,11 @@ async function doctor({ api: { localPeer, addons, jobs, hostDomain, metrics } }:
       ...failing,
       ...serverProblems(localPeer.view(), localPeer.peers(), servers),
       ...copyProblems(localPeer.view(), localPeer.peers(), servers, losses),
-      ...folderProblems(localPeer.view(), localPeer.peers()),
       ...differingWebPorts(localPeer.view(), localPeer.peers()),
       ...reservedNameProblems(localPeer.view(), localPeer.peers(), hostDomain),
       ...routingProblems(localPeer.view(), localPeer.peers(), hostDomain),
     ],
   );
-  return ok(withTwins({ ...found, losses }, localPeer.twins()));
+  const problems = found.problems.map(({ id, severity, message, hint }) => ({ id, severity, message, hint }));
+  return ok(withTwins({ ...found, problems, losses }, localPeer.twins()));
 }

@@ -1,11 +1,14 @@
 import type { Logger } from 'pino';
+import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 
 /** Tracks background tasks and logs their failures by name. `settled` waits for all of them to finish. */
 export class Tasks {
   readonly #log: Logger;
+  readonly #setbacks: Setbacks | undefined;
   readonly #running = new Set<Promise<void>>();
 
-  constructor(log: Logger) {
+  constructor(log: Logger, setbacks?: Setbacks) {
+    this.#setbacks = setbacks;
     this.#log = log;
   }
 
@@ -13,8 +16,10 @@ export class Tasks {
     const task = (async () => {
       try {
         await work();
+        this.#setbacks?.succeeded({ kind: 'task', key: name });
       } catch (err) {
         this.#log.error({ task: name, err }, 'task failed');
+        this.#setbacks?.failed({ kind: 'task', key: name }, err);
       }
     })();
     this.#running.add(task);

@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 import type { RouterSettings } from '../settings.ts';
+import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 
 export type OpenRouterOptions = {
   /** The peer's data directory. It must contain the `key` file. */
@@ -16,6 +17,7 @@ export type OpenRouterOptions = {
   /** Defaults to 1. A running router with another number is replaced. */
   readonly processes?: number;
   readonly log: Logger;
+  readonly setbacks?: Setbacks;
   /** Lets tests shorten Heroku's timeouts. Ignored if the router is already running. */
   readonly settings?: Partial<RouterSettings>;
 };

@@ -227,9 +227,11 @@ export class RouterClient implements RouterHandle {
     for (let failures = 1; !signal.aborted; failures += 1) {
       try {
         await this.open(false);
+        this.#options.setbacks?.succeeded({ kind: 'router', key: '' });
         return;
       } catch (err) {
         this.#log.error({ err }, 'could not restart the router');
+        this.#options.setbacks?.failed({ kind: 'router', key: '' }, err);
       }
       await pause(backOffMs(RECONNECT, failures, Math.random()), signal);
     }

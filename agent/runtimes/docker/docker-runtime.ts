@@ -291,6 +291,10 @@ class DockerRuntime implements Runtime {
     return this.#firewall.examine(host);
   }
 
+  knownProblems(host: string): readonly Problem[] {
+    return this.#firewall.knownProblems(host);
+  }
+
   async shutdown(): Promise<void> {
     await this[Symbol.asyncDispose]();
     for (const { Id } of await ownContainers(this.#parts)) await removeContainer(this.#parts.engine, Id);

@@ -13,6 +13,7 @@ function holderProblem({ address, state, holder, standbys }: AddressResource): P
   if (state === 'vacant') {
     return {
       id: 'address_not_held',
+      about: address,
       severity: 'error',
       message: `No host holds the floating address ${address}`,
       hint: 'See why with `kith addresses`',
@@ -21,6 +22,7 @@ function holderProblem({ address, state, holder, standbys }: AddressResource): P
   if (holder === null) {
     return {
       id: 'address_taken',
+      about: address,
       severity: 'error',
       message: `The floating address ${address} answers, but no live peer holds it`,
       hint: "Start any agent that is down. If none is, another device has the address: keep it out of your DHCP server's range",

@@ -59,6 +59,10 @@ export class FirewallWatch {
     const timer = setTimeout(late.resolve, ANSWER_MS_MAX);
     await Promise.race([this.#checkSoon(), late.promise]);
     clearTimeout(timer);
+    return this.knownProblems(host);
+  }
+
+  knownProblems(host: string): readonly Problem[] {
     return this.#findings === null ? [] : firewallProblems(`"${host}"`, this.#findings);
   }
 

@@ -1,0 +1,28 @@
+import type { DutyKind } from '../ledger/area-types.ts';
+
+/** Work that a host does for itself, or on behalf of a duty elsewhere. */
+export const CHORE_KINDS = [
+  'channel',
+  'collect',
+  'page',
+  'port',
+  'provision',
+  'prune',
+  'router',
+  'stack',
+  'task',
+  'volume',
+] as const;
+
+/** Something that an agent does unattended. Every `Duty` is one. */
+export type Work = { readonly kind: DutyKind | (typeof CHORE_KINDS)[number]; readonly key: string };
+
+/** Where workers report failures that the ledger does not record. Those that last reach the doctor and the channels. */
+export type Setbacks = {
+  /**
+   * @param cause an error, or a text without secrets
+   * @param isFinal no retry follows, so the failure counts at once
+   */
+  failed(work: Work, cause: unknown, isFinal?: boolean): void;
+  succeeded(work: Work): void;
+};

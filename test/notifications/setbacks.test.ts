@@ -1,0 +1,50 @@
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { expect, test } from 'vitest';
+import { Tasks } from '../../agent/lib/waiting/tasks.ts';
+import { HostSetbacks } from '../../agent/notifications/host-setbacks.ts';
+import type { Duty } from '../../src/ledger/duty.ts';
+import { emptyFold } from '../../src/ledger/fold.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
+
+const log = pino({ level: 'silent' });
+const STACK = { kind: 'stack', key: '' } as const;
+
+function messages(setbacks: HostSetbacks, duties: Duty[] = []): string[] {
+  return setbacks.problems(emptyFold().view, 'ash', duties).map(({ message }) => message);
+}
+
+test('reports a task while it keeps failing, without the text of an unexpected error', async () => {
+  await using dir = await tempDir();
+  let minutes = 0;
+  const setbacks = new HostSetbacks(join(dir.path, 'file'), log, () => minutes * 60_000);
+  const tasks = new Tasks(log, setbacks);
+  const failAt = async (time: number) => {
+    minutes = time;
+    tasks.run('sweep', () => Promise.reject(new Error('hunter2')));
+    await tasks.settled();
+    return messages(setbacks).join();
+  };
+  for (const time of [0, 1, 500]) expect(await failAt(time)).toBe('');
+  expect(await failAt(505)).toMatch(/"sweep": An unexpected error, which is in the agent's log$/);
+  minutes = 1_000;
+  expect(messages(setbacks)).toEqual([]);
+});
+
+test('remembers a lasting failure across restarts, until the work succeeds', async () => {
+  await using dir = await tempDir();
+  const start = () => new HostSetbacks(join(dir.path, 'file'), log);
+  start().failed(STACK, 'https://a.example/hunter2 is down', true);
+  expect(messages(start())).toEqual(['Host "ash" cannot install the stack: https://a.example is down']);
+  start().succeeded(STACK);
+  expect(messages(start())).toEqual([]);
+});
+
+test('reports a duty only while this peer has it', async () => {
+  await using dir = await tempDir();
+  const setbacks = new HostSetbacks(join(dir.path, 'file'), log);
+  const duty = { kind: 'promotion', key: 'promotion/1' } as const;
+  setbacks.failed(duty, 'No slug', true);
+  expect(messages(setbacks, [duty])).toHaveLength(1);
+  expect(messages(setbacks)).toEqual([]);
+});
