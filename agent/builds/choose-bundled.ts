@@ -6,12 +6,14 @@ import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { bundledOrder } from '../../src/builds/bundled-order.ts';
+import { javaTool, planJava } from '../../src/builds/java/java-choice.ts';
 import { wayOut, type OtherLanguage } from '../../src/builds/other-languages.ts';
 import type { Commands } from '../../src/builds/procfile.ts';
 import { needsBuildpack, startNeeds, type StartNeeds } from '../../src/builds/start-needs.ts';
 import { missingToolFile } from '../../src/builds/tool-files.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { denoOrder } from './deno-order.ts';
+import { readJavaSigns } from './java/java-signs.ts';
 import { unbuiltLanguage } from './unbuilt-language.ts';
 
 export type Pack = { readonly text: string; readonly dir: string; readonly name: string };
@@ -20,6 +22,8 @@ export type Choice = {
   readonly appDir: string;
   readonly procfile: Commands | null;
   readonly config: ReadonlyMap<string, string>;
+  /** The kind of app that the web dynos run now, such as `Node.js`. */
+  readonly servedAs: string | null;
   readonly print: (line: string) => void;
   /** Null if the bundled buildpack does not recognize the app. */
   readonly detect: (name: string) => Promise<Pack | null>;
@@ -40,11 +44,13 @@ export async function chooseBundled(choice: Choice): Promise<readonly Pack[]> {
   const { ask, hasScripts } = bundledOrder(names);
   const unbuilt = await unbuiltLanguage(appDir, procfile);
   const pack = await firstUsable(choice, await denoOrder(choice, names, ask));
+  const java = await javaPacks(choice, names, pack);
+  if (java.length > 0) return java;
   if (pack === null) {
     if (unbuilt !== null) throw notBuilt(unbuilt, '');
     print(' !     No default language could be detected for this app.');
     throw new PlatformError('build_failed', 'no buildpack recognizes this app', {
-      hint: `Kith looks for package.json, Gemfile, requirements.txt, go.mod, composer.json, index.html or Procfile at the root. Choose another buildpack with \`kith buildpacks:set BUILDPACK -a APP\``,
+      hint: `Kith looks for package.json, Gemfile, requirements.txt, go.mod, composer.json, pom.xml, build.gradle, deno.json, index.html or Procfile at the root. Choose another buildpack with \`kith buildpacks:set BUILDPACK -a APP\``,
     });
   }
   // Without a Procfile, an HTML page next to the sources may be the whole site.
@@ -59,6 +65,34 @@ export async function chooseBundled(choice: Choice): Promise<readonly Pack[]> {
   checkToolFiles(choice, names);
   const node = hasScripts && pack.text !== 'nodejs' ? await choice.detect('nodejs') : null;
   return node === null ? [pack] : [node, pack];
+}
+
+/** Empty if the app stays with the other buildpack. */
+async function javaPacks(
+  choice: Choice,
+  names: readonly string[],
+  other: Pack | null,
+): Promise<readonly Pack[]> {
+  const signs = await readJavaSigns(choice, {
+    names,
+    other: other?.text ?? null,
+    hasOwnPrograms: hasOwnPrograms(choice),
+    cannotStart: async () =>
+      WITHOUT_BUILD.includes(other?.text ?? '') &&
+      (await missingForWeb(choice, ['target', 'build'])) !== null,
+  });
+  if (signs === null) return [];
+  const packs: Pack[] = [];
+  for (const name of planJava(signs)) {
+    const pack = await choice.detect(name);
+    if (pack !== null) packs.push(pack);
+  }
+  const tool = javaTool(names, signs.commands);
+  if (tool !== null && other !== null && packs.at(-1)?.text !== tool) {
+    choice.print(' !     This app has files of Java, but seems to run without building them.');
+    choice.print(` !     To build them, run \`kith buildpacks:set ${tool} -a APP\`, and push again.`);
+  }
+  return packs;
 }
 
 /** Skips a buildpack that could only fail, if the app may run without it. Otherwise its build explains the failure. */
@@ -84,11 +118,17 @@ async function firstUsable(choice: Choice, ask: readonly string[]): Promise<Pack
   return skipped[0]?.pack ?? null;
 }
 
-/** What the web process needs, unless the app's profile or PATH could supply more than the build sees. */
-function webNeeds({ appDir, procfile, config }: Choice): StartNeeds | null {
-  const web = procfile?.['web'];
-  const hasProfile = ['.profile', '.profile.d'].some((name) => existsSync(join(appDir, name)));
-  return web === undefined || hasProfile || config.has('PATH') ? null : startNeeds(web);
+/** Whether the app's profile, Aptfile or PATH could supply more than the build sees. */
+function hasOwnPrograms({ appDir, config }: Choice): boolean {
+  return (
+    config.has('PATH') || ['.profile', '.profile.d', 'Aptfile'].some((name) => existsSync(join(appDir, name)))
+  );
+}
+
+/** What the web process needs, if that is certain. */
+function webNeeds(choice: Choice): StartNeeds | null {
+  const web = choice.procfile?.['web'];
+  return web === undefined || hasOwnPrograms(choice) ? null : startNeeds(web);
 }
 
 /**

@@ -28,8 +28,8 @@ export type CompileJob = {
   readonly config: ReadonlyMap<string, string>;
   /** Null if the app has no Procfile. */
   readonly procfile: Commands | null;
-  /** Whether the app has web dynos now. */
-  readonly runsWeb: boolean;
+  /** The kind of app that the web dynos run now, or null if there are none. */
+  readonly servedAs: string | null;
   readonly env: Readonly<Record<string, string>>;
   readonly sandbox: Sandbox;
   readonly tools: HostTools;
@@ -103,7 +103,7 @@ export async function compileApp(job: CompileJob): Promise<Compiled> {
 /** A bundled bin/release fails only if the app has nothing to run. That suits `kith run`, but would take a site down. */
 function withoutRelease(job: CompileJob, { text, name }: Pack): ReleaseDefaults {
   if (!isOurs(text)) throw new PlatformError('build_failed', `bin/release of the ${name} buildpack failed.`);
-  if (job.runsWeb) {
+  if (job.servedAs !== null) {
     throw new PlatformError(
       'build_failed',
       `this ${name} app has nothing to run, so its web dynos would stop.`,
@@ -147,6 +147,7 @@ function choiceFor(job: CompileJob): Choice {
     appDir,
     procfile: job.procfile,
     config: job.config,
+    servedAs: job.servedAs,
     print: job.print,
     detect: (name) => detect(job, name, join(job.workDir, 'packs', `try-${name}`)),
     async obstacle({ dir }) {

@@ -5,6 +5,7 @@ import { portOf } from '../../src/outside/ip-address.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import type { AppJson } from '../../src/builds/app-json.ts';
 import { mustBeOpenToAll } from '../../src/builds/buildpack-choice.ts';
+import { withBundledJava } from '../../src/builds/java/java-names.ts';
 import { parseProcfile } from '../../src/builds/procfile.ts';
 import { describeProcessTypes, processTypes } from '../../src/builds/process-types.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
@@ -126,10 +127,10 @@ export async function makeSlug(
   const compiled = await compileApp({
     workDir,
     cacheDir: job.cacheDir,
-    buildpacks,
+    buildpacks: withBundledJava(buildpacks, app),
     config,
     procfile,
-    runsWeb: runsWeb(app),
+    servedAs: servedAs(app),
     env: {
       ...parts.env,
       SOURCE_VERSION: request.version ?? '',
@@ -171,10 +172,10 @@ export async function makeSlug(
   return { ref, buildpacks: compiled.buildpacks };
 }
 
-function runsWeb({ current, releases, formation }: App): boolean {
+function servedAs({ current, releases, formation }: App): string | null {
   const slug = current === null ? null : releases.get(current)?.slug;
   const isScaled = formation.values().some(({ type, quantity }) => type === 'web' && quantity > 0);
-  return isScaled && Object.hasOwn(slug?.processTypes ?? {}, 'web');
+  return isScaled && Object.hasOwn(slug?.processTypes ?? {}, 'web') ? (slug?.buildpack ?? '') : null;
 }
 
 /** Warns about Git LFS pointers, whose content is not deployed. */

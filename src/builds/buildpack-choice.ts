@@ -13,6 +13,7 @@
  */
 import { PlatformError } from '../errors.ts';
 import { shownUrl } from '../names/secret-url.ts';
+import { isHerokuJava, JAVA_BUILDPACKS } from './java/java-names.ts';
 
 /** Where a buildpack comes from. */
 export type BuildpackSource =
@@ -23,7 +24,7 @@ export type BuildpackSource =
   | { readonly tag: 'git'; readonly url: string; readonly ref: string | null }
   | { readonly tag: 'tar'; readonly url: string };
 
-/** In detection order. */
+/** In detection order. Those for Java have their own rules, in src/builds/java/java-choice.ts. */
 export const BUNDLED_BUILDPACKS = [
   'nodejs',
   'python',
@@ -36,13 +37,13 @@ export const BUNDLED_BUILDPACKS = [
 ] as const;
 
 /** The hint for an unknown buildpack name. */
-export const BUILDPACK_NAMES = `Available buildpacks: ${BUNDLED_BUILDPACKS.join(', ')}, and Heroku's heroku/clojure, heroku/dotnet, heroku/gradle, heroku/java and heroku/scala. For others, use a git or tar URL`;
+export const BUILDPACK_NAMES = `Available buildpacks: ${[...BUNDLED_BUILDPACKS, ...JAVA_BUILDPACKS].join(', ')}, and Heroku's heroku/clojure, heroku/dotnet and heroku/scala. For others, use a git or tar URL`;
 
 /** `heroku/nodejs`, `kith/nodejs`, `urn:buildpack:heroku/nodejs` and `nodejs` all mean the bundled buildpack. */
 const BUNDLED = /^(?:urn:buildpack:)?(?:(?:heroku|kith)\/)?([a-z][a-z0-9-]*)$/;
 
 /**
- * Heroku's buildpacks for languages without a bundled one.
+ * Heroku's buildpacks for languages without a bundled one, and for the apps that `withBundledJava` leaves alone.
  * https://devcenter.heroku.com/articles/buildpacks#classic-buildpacks
  */
 const CLASSIC = /^(?:urn:buildpack:)?heroku\/(clojure|dotnet|gradle|java|scala)$/;
@@ -62,6 +63,7 @@ export function isBuildpackName(text: string): boolean {
 export function bundledBuildpack(text: string): string | null {
   const own = text.startsWith(REGISTRY) ? text.slice(REGISTRY.length).replace(/\.tgz$/, '') : text;
   const named = BUNDLED.exec(own)?.[1] ?? '';
+  if (JAVA_BUILDPACKS.some((name) => name === named)) return isHerokuJava(text) ? null : named;
   return (BUNDLED_BUILDPACKS as readonly string[]).includes(named) ? named : null;
 }
 

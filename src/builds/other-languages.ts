@@ -25,18 +25,6 @@ const LANGUAGES: readonly Known[] = [
   },
   { name: 'Scala', marks: /\.sbt$/, buildpack: 'heroku/scala', outputs: ['target'] },
   {
-    name: 'Java with Gradle',
-    marks: /^(?:gradlew|(?:build|settings)\.gradle(?:\.kts)?)$/,
-    buildpack: 'heroku/gradle',
-    outputs: ['build/libs', 'build/install'],
-  },
-  {
-    name: 'Java',
-    marks: /^pom\.(?:xml|atom|clj|groovy|rb|scala|ya?ml)$/,
-    buildpack: 'heroku/java',
-    outputs: ['target'],
-  },
-  {
     name: '.NET',
     marks: /\.(?:slnx?|csproj|fsproj|vbproj)$/,
     buildpack: 'heroku/dotnet',

@@ -70,6 +70,15 @@ export const NEEDS = {
       'mosquitto-clients': program('mosquitto_sub'),
     },
   },
+  java: {
+    packages: {
+      'default-jdk-headless': '/usr/lib/jvm/*/bin/javac',
+      maven: '/usr/share/maven/bin/mvn',
+      curl: program('curl'),
+      'libmaven-compiler-plugin-java': '/usr/share/maven-repo/org/apache/maven/plugins/maven-compiler-plugin',
+      'libmaven-jar-plugin-java': '/usr/share/maven-repo/org/apache/maven/plugins/maven-jar-plugin',
+    },
+  },
   netlab: {
     packages: { iproute2: program('ip'), nftables: program('nft'), nodejs: program('node') },
     check: IS_ROOT,

@@ -1,0 +1,68 @@
+// versions.cjs TOOL APP TOP: prints three lines: the major version of Java (`-` if invalid), what asks for it, and the
+// version of the tool, if the project names one. TOP is the top of the project that APP is a module of, or APP.
+const { join } = require('node:path');
+const { buildText, foldersOf, propertyOf, textOf } = require('./project.cjs');
+
+const [tool, app, top] = process.argv.slice(2);
+
+/**
+ * Versions with long-term support, and the first Gradle that runs on each. The last is the default, as on Heroku.
+ * https://docs.gradle.org/userguide/compatibility.html
+ */
+const SUPPORTED = [
+  [8, '2.0'],
+  [11, '5.0'],
+  [17, '7.3'],
+  [21, '8.5'],
+  [25, '9.1'],
+];
+const LEVELS = {
+  maven: /<(?:java\.version|jdk\.version|jvmTarget|(?:maven\.compiler\.)?(?:release|source|target))>([^<]+)/g,
+  gradle: /(?:(?:source|target)Compatibility|jvmTarget|options\.release)\b[^\n\d]*(\d[\d._]*)/g,
+};
+const TOOLCHAIN = /(?:JavaLanguageVersion\.of|jvmToolchain)\s*\(\s*["'${]*([\w.]+)/g;
+
+const fromBoth = (name) => [top, app].map((dir) => textOf(join(dir, name))).join('\n');
+const isAtLeast = (version, least) => version.localeCompare(least, 'en', { numeric: true }) >= 0;
+
+/** Reads 17, 17.0.9, zulu-17, 1.8 and 1.8.0_392. */
+function majorOf(text) {
+  return Number(/^(?:[a-z]+-)?(?:1[._])?([5-9]|[1-9]\d)(?:[._+u-]|$)/.exec(text.trim())?.[1] ?? 0);
+}
+
+function toolVersion() {
+  const pinned = propertyOf(fromBoth('system.properties'), 'maven.version');
+  if (tool === 'maven') return pinned;
+  const url = propertyOf(fromBoth('gradle/wrapper/gradle-wrapper.properties'), 'distributionUrl');
+  return tool === 'gradle' ? (/gradle-(\d[\w.-]*)-(?:bin|all)\.zip/.exec(url)?.[1] ?? '') : '';
+}
+
+function fromBuildFiles() {
+  if (!(tool in LEVELS)) return 0;
+  const whole = [...foldersOf(app), top].map((dir) => buildText(dir, tool)).join('\n');
+  // Profiles often describe other JDKs.
+  const text = whole.replace(/<profiles>[^]*?<\/profiles>/g, '');
+  const variables = `${fromBoth('gradle.properties')}\n${fromBoth('gradle/libs.versions.toml')}`;
+  const valueOf = (word) => {
+    const name = word.trim().replace(/^\$\{|\}$|^libs\.versions\.|\.get$|\.toInt(?:eger)?$/g, '');
+    return text.split(`<${name}>`)[1]?.split('<')[0] ?? propertyOf(variables, name);
+  };
+  const highest = (pattern) =>
+    Math.max(0, ...[...text.matchAll(pattern)].map(([, word]) => majorOf(word) || majorOf(valueOf(word))));
+  const level = highest(LEVELS[tool]);
+  // A toolchain and preview features need exactly their version.
+  if (level === 0 || text.includes('--enable-preview')) return highest(TOOLCHAIN) || level;
+  return highest(TOOLCHAIN) || (SUPPORTED.find(([major]) => major >= level)?.[0] ?? level);
+}
+
+function javaVersion() {
+  const pinned = propertyOf(fromBoth('system.properties'), 'java.runtime.version');
+  if (pinned !== '') return [majorOf(pinned) || '-', `"${pinned}" in system.properties`];
+  const gradle = tool === 'gradle' ? toolVersion() : '';
+  const asked = fromBuildFiles();
+  if (asked > 0 && asked < 17 && isAtLeast(gradle, '9')) return [17, `Gradle ${gradle}`];
+  if (asked > 0) return [asked, 'the build file'];
+  return [SUPPORTED.findLast(([, first]) => gradle === '' || isAtLeast(gradle, first))?.[0] ?? 8, ''];
+}
+
+console.log([...javaVersion(), toolVersion()].join('\n'));

@@ -1,0 +1,25 @@
+<project>
+  <modelVersion>4.0.0</modelVersion>
+  <parent><groupId>example</groupId><artifactId>hello</artifactId><version>1</version></parent>
+  <artifactId>server</artifactId>
+  <dependencies>
+    <dependency><groupId>example</groupId><artifactId>words</artifactId><version>1</version></dependency>
+  </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive>
+            <manifestEntries>
+              <Main-Class>Main</Main-Class>
+              <Class-Path>../../words/target/words-1.jar</Class-Path>
+              <!-- Debian has no Spring Boot, so the jar only carries its mark. -->
+              <Spring-Boot-Version>3.5.0</Spring-Boot-Version>
+            </manifestEntries>
+          </archive>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+</project>
