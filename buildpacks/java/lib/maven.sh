@@ -17,7 +17,7 @@ choose_maven() {
   if [ -z "$TOOL_VERSION" ] && [ -f mvnw ] && [ -f .mvn/wrapper/maven-wrapper.properties ]; then
     MAVEN=./mvnw
     if maven --version; then return; fi
-    warn 'mvnw failed. Building without it.'
+    skip_wrapper mvnw .mvn/wrapper/maven-wrapper.properties
   fi
   # Old releases have only a SHA-1.
   if fetch_tool "Maven $version" "$CENTRAL/org/apache/maven/apache-maven/$version/apache-maven-$version-bin.tar.gz" sha512 sha1; then
@@ -26,8 +26,8 @@ choose_maven() {
   elif MAVEN=$(command -v mvn); then
     info "Using this host's Maven"
   else
-    unpack_debian "$TMPDIR/maven" maven || fail "Cannot get Maven $version." "Set KITH_MAVEN_MIRROR in the agent's environment."
-    MAVEN=$TMPDIR/maven/usr/share/maven/bin/mvn
+    unpack_debian debian-maven maven || fail "Cannot get Maven $version." "Set KITH_MAVEN_MIRROR in the agent's environment."
+    MAVEN=$TMPDIR/debian-maven/usr/share/maven/bin/mvn
     info "Using Debian's Maven"
   fi
 }

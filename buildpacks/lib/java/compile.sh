@@ -6,8 +6,8 @@ source "$JAVA_LIB/../apt.sh"
 # config NAME [DEFAULT]: prints a config var.
 config() { if [ -s "$ENV_DIR/$1" ]; then cat "$ENV_DIR/$1"; else printf %s "${2:-}"; fi; }
 
-# unpack_debian DIR PACKAGE: unpacks a package and its dependencies.
-unpack_debian() { (apt_open "$CACHE_DIR" && apt_fetch "$2" && apt_unpack "$1"); }
+# unpack_debian NAME PACKAGE: unpacks a package and its dependencies into TMPDIR/NAME.
+unpack_debian() { command -v apt-get >/dev/null && (apt_open "$CACHE_DIR/$1"; apt_fetch "$2" && apt_unpack "$TMPDIR/$1"); }
 
 # install_jdk: provides .jdk, where Heroku has it, to this build, later buildpacks and dynos.
 install_jdk() {
@@ -31,7 +31,7 @@ install_jdk() {
 
 install_debian_jdk() {
   local root="$TMPDIR/debian-jdk" javac home
-  unpack_debian "$root" "$1" || fail "Cannot install Debian's $1."
+  unpack_debian debian-jdk "$1" || fail "Cannot install Debian's $1."
   javac=("$root"/usr/lib/jvm/*/bin/javac)
   home=$(readlink -f "${javac[0]%/bin/javac}")
   rm -rf .jdk
@@ -57,6 +57,12 @@ open_build() {
 with_java() {
   with_config env JAVA_HOME="$JAVA_HOME" JAVA_OPTS= JAVA_TOOL_OPTIONS="$JAVA_SETTINGS" "$@" </dev/null 2>&1 |
     sed -u '/Picked up JAVA_TOOL_OPTIONS/d' | indent
+}
+
+# skip_wrapper NAME PROPERTIES: goes on after a wrapper has failed, unless the project allows only one archive.
+skip_wrapper() {
+  if grep -qs '^distributionSha256Sum' "$2"; then fail "$1 failed, and $2 requires the checksum of its download."; fi
+  warn "$1 failed. Building without it."
 }
 
 # fetch_tool NAME URL ALGORITHM...: unpacks an archive into the cache unless it is there, and sets TOOL_HOME.

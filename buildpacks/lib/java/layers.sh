@@ -36,7 +36,11 @@ if key=$(temurin_key "$JAVA_WANTED"); then echo "$key" >"$last"; fi
 
 installed=$(host_jdks)
 take_first "$installed" -eq
-packaged=$(apt_open "$CACHE_DIR" >&2 && apt-cache pkgnames openjdk- | sed -nE 's/^openjdk-([0-9]+)-jdk-headless$/\1 &/p' | sort -n) || true
+packaged=$(
+  command -v apt-get >/dev/null || exit
+  apt_open "$CACHE_DIR/debian-jdk" >&2
+  apt-cache pkgnames openjdk- | sed -nE 's/^openjdk-([0-9]+)-jdk-headless$/\1 &/p'
+) || true
 take_first "$(sort -sn <<<"$installed"$'\n'"$packaged")" -ge
 fail "Cannot get Java $JAVA_WANTED from Temurin, this host or Debian." \
   "Set java.runtime.version in system.properties to another version, or KITH_JAVA_MIRROR in the agent's environment."
