@@ -2,6 +2,8 @@ import { constants, open, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseSlugignore } from '../../src/builds/slugignore.ts';
 import { decodeText } from '../../src/text/decode-text.ts';
+import { APP_FILES } from '../../src/builds/layout/app-folders.ts';
+import { isWithin } from '../../src/builds/layout/paths.ts';
 
 // These files are normally tiny, but a build can replace them with anything.
 const TEXT_BYTES_MAX = 1024 * 1024;
@@ -10,23 +12,33 @@ const TEXT_BYTES_MAX = 1024 * 1024;
  * Reads a text file of an untrusted app. A pipe, folder or symlink counts as missing, because a symlink could point to
  * the agent's secrets.
  */
-export async function readAppFile(dir: string, name: string): Promise<string | null> {
+export async function readAppFile(
+  dir: string,
+  name: string,
+  bytesMax = TEXT_BYTES_MAX,
+): Promise<string | null> {
   const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
   const file = await open(join(dir, name), flags).catch(() => null);
   if (file === null) return null;
   try {
-    if (!(await file.stat()).isFile()) return null;
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(TEXT_BYTES_MAX), 0, TEXT_BYTES_MAX, 0);
+    const found = await file.stat();
+    if (!found.isFile()) return null;
+    const bytes = Math.min(found.size, bytesMax);
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(bytes), 0, bytes, 0);
     return decodeText(buffer.subarray(0, bytesRead));
   } finally {
     await file.close();
   }
 }
 
-/** Removes git's files and everything that `.slugignore` matches. Returns the number of `.slugignore` matches. */
-export async function pruneSource(dir: string): Promise<number> {
+/**
+ * Removes git's files and everything that `.slugignore` matches. Returns the number of `.slugignore` matches.
+ * @param spared the app's folder, which an app at the root may leave out of its own slug
+ */
+export async function pruneSource(dir: string, spared = ''): Promise<number> {
   for (const name of await readdir(dir)) {
-    if (name.startsWith('.git')) await rm(join(dir, name), { recursive: true, force: true });
+    if (name.startsWith('.git') && !isWithin(name, spared))
+      await rm(join(dir, name), { recursive: true, force: true });
   }
   const text = await readAppFile(dir, '.slugignore');
   if (text === null) return 0;
@@ -35,7 +47,8 @@ export async function pruneSource(dir: string): Promise<number> {
   const walk = async (below: string): Promise<void> => {
     for (const entry of await readdir(join(dir, below), { withFileTypes: true })) {
       const path = below === '' ? entry.name : `${below}/${entry.name}`;
-      if (ignores(path, entry.isDirectory())) {
+      if (path === spared) continue;
+      if (!isWithin(path, spared) && ignores(path, entry.isDirectory())) {
         await rm(join(dir, path), { recursive: true, force: true });
         removed += 1;
       } else if (entry.isDirectory()) await walk(path);
@@ -47,11 +60,16 @@ export async function pruneSource(dir: string): Promise<number> {
 
 /**
  * If `dir` contains only one folder, as GitHub archives do, moves that folder's contents up into `dir`.
+ * @param folder the app's folder in the repository, which may itself be the only one
  * @returns the folder's name, or null if nothing was moved
  */
-export async function liftOnlyFolder(dir: string): Promise<string | null> {
+export async function liftOnlyFolder(dir: string, folder: string | null = null): Promise<string | null> {
   const [only, ...others] = await readdir(dir, { withFileTypes: true });
   if (only === undefined || others.length > 0 || !only.isDirectory()) return null;
+  if (folder !== null && isWithin(only.name, folder)) {
+    const inner = await readdir(join(dir, only.name, folder)).catch(() => []);
+    if (!inner.some((name) => APP_FILES.some((pattern) => pattern.test(name)))) return null;
+  }
   const beside = `${dir}.lifted`;
   await rename(join(dir, only.name), beside);
   await rmdir(dir);

@@ -1,6 +1,6 @@
 import { access, chmod, chown, mkdir, writeFile } from 'node:fs/promises';
 import { execFile } from 'node:child_process';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { parseBuildpack } from '../../src/builds/buildpack-choice.ts';
@@ -21,6 +21,10 @@ import { makePlaces, showLayers } from './show-layers.ts';
 export type CompileJob = {
   /** The build's private folder. Its `app/` holds the source and becomes the slug. */
   readonly workDir: string;
+  /** `app/`, or the app's folder inside it. */
+  readonly appDir: string;
+  /** Names subfolders with apps, in case the root has none. */
+  readonly folderAdvice: string | null;
   /** Persists per app between builds. */
   readonly cacheDir: string;
   /** If empty, the first bundled buildpack that detects the app is used. */
@@ -67,7 +71,13 @@ cd "$build" && exec "$pack/bin/compile" "$build" "$cache" "$env"
  */
 export async function compileApp(job: CompileJob): Promise<Compiled> {
   await prepareFolders(job);
-  const chosen = job.buildpacks.length > 0 ? [] : await chooseBundled(choiceFor(job));
+  const chosen =
+    job.buildpacks.length > 0
+      ? []
+      : await chooseBundled(choiceFor(job)).catch((error: unknown) => {
+          if (error instanceof PlatformError && error.code === 'build_failed') adviseFolder(job);
+          throw error;
+        });
   const packs: Pack[] = [];
   const layers = new Map<string, Layer>();
   const texts = job.buildpacks.length > 0 ? job.buildpacks : chosen.map(({ text }) => text);
@@ -75,12 +85,14 @@ export async function compileApp(job: CompileJob): Promise<Compiled> {
     job.print(`-----> Using buildpack: ${shownUrl(text)}`);
     const pack = chosen[index] ?? (await detect(job, text, join(job.workDir, 'packs', String(index))));
     if (pack === null) {
+      adviseFolder(job);
       throw new PlatformError('build_failed', `App not compatible with buildpack: ${shownUrl(text)}`, {
         hint: 'Check `kith buildpacks -a APP`, or run `kith buildpacks:clear -a APP` to let Kith choose one',
       });
     }
     job.print(`-----> ${pack.name} app detected`);
     for (const layer of await layersOf(job, pack)) layers.set(layer.path, layer);
+    await linkLayers(job, [...layers.keys()]);
     await compile(job, pack, packs, await showLayers([...layers.values()], job));
     packs.push(pack);
     await makePlaces([...layers.values()], join(job.workDir, 'app'), job.sandbox);
@@ -100,9 +112,24 @@ export async function compileApp(job: CompileJob): Promise<Compiled> {
   };
 }
 
+function adviseFolder({ folderAdvice, print }: CompileJob): void {
+  if (folderAdvice !== null) print(` !     ${folderAdvice}`);
+}
+
+/** Layers are at the slug's root, so an app in a folder gets links to them. */
+async function linkLayers(job: CompileJob, paths: readonly string[]): Promise<void> {
+  const up = relative(job.appDir, join(job.workDir, 'app'));
+  if (up === '' || paths.length === 0) return;
+  const script =
+    'set -e; cd "$1"; mkdir -p .kith; for path in "${@:3}"; do ln -sfT "../$2/$path" "$path"; done';
+  const { status } = await run(job, script, [job.appDir, up, ...paths], job.print, { isOffline: true });
+  if (status !== 0) throw new PlatformError('build_failed', "cannot write to .kith in the app's folder");
+}
+
 /** A bundled bin/release fails only if the app has nothing to run. That suits `kith run`, but would take a site down. */
 function withoutRelease(job: CompileJob, { text, name }: Pack): ReleaseDefaults {
   if (!isOurs(text)) throw new PlatformError('build_failed', `bin/release of the ${name} buildpack failed.`);
+  adviseFolder(job);
   if (job.servedAs !== null) {
     throw new PlatformError(
       'build_failed',
@@ -141,7 +168,7 @@ async function ownAll(job: CompileJob, paths: readonly string[]): Promise<void> 
 }
 
 function choiceFor(job: CompileJob): Choice {
-  const appDir = join(job.workDir, 'app');
+  const { appDir } = job;
   const offline = { isOffline: true };
   return {
     appDir,
@@ -180,7 +207,7 @@ async function detect(job: CompileJob, text: string, dir: string): Promise<Pack 
   const { status } = await run(
     job,
     'exec "$1/bin/detect" "$2"',
-    [dir, join(job.workDir, 'app')],
+    [dir, job.appDir],
     (line, from) => {
       if (from === 'stdout') said.push(line);
     },
@@ -197,7 +224,7 @@ async function layersOf(job: CompileJob, pack: Pack): Promise<readonly Layer[]> 
   const { status } = await run(
     job,
     'exec "$1/bin/layers" "$2" "$3" "$4"',
-    [pack.dir, join(job.workDir, 'app'), job.cacheDir, join(job.workDir, 'env')],
+    [pack.dir, job.appDir, job.cacheDir, join(job.workDir, 'env')],
     (line, from) => (from === 'stdout' ? lines.push(line) : job.print(line)),
   );
   if (status !== 0) throw new PlatformError('build_failed', `failed to compile ${pack.name} app.`);
@@ -220,7 +247,7 @@ async function compile(
     const file = join(dir, 'export');
     if (await exists(file)) exports.push(file);
   }
-  const dirs = [join(job.workDir, 'app'), job.cacheDir, join(job.workDir, 'env')];
+  const dirs = [job.appDir, job.cacheDir, join(job.workDir, 'env')];
   const ended = await run(job, COMPILE, [pack.dir, ...dirs, ...exports], job.print, { shown });
   if (ended.status === 0) return;
   if (ended.signal !== null) job.print(` !     The build was killed by ${ended.signal}`);
@@ -238,7 +265,7 @@ async function release(
   const { status } = await run(
     job,
     'exec "$1/bin/release" "$2"',
-    [pack.dir, join(job.workDir, 'app')],
+    [pack.dir, job.appDir],
     (line, from) => (from === 'stdout' ? said.push(line) : print(line)),
     { isOffline: isOurs(pack.text) },
   );

@@ -6,7 +6,7 @@ import type { BuildEngine } from './build-engine.ts';
 
 /** The settings for a Dockerfile build. */
 export type ImagePlan = {
-  /** The Dockerfile's folder, relative to the app root. It is also the build context. */
+  /** The build context, relative to the source's root. It contains the Dockerfile. */
   readonly contextDir: string;
   readonly dockerfile: string;
   readonly args: Readonly<Record<string, string>>;
@@ -16,6 +16,14 @@ export type ImagePlan = {
 };
 
 const DOCKERFILE = 'Dockerfile';
+export const PLAIN_PLAN: ImagePlan = {
+  contextDir: '.',
+  dockerfile: DOCKERFILE,
+  args: {},
+  run: null,
+  release: null,
+  main: 'web',
+};
 
 /**
  * Plans a Dockerfile build for an app with no buildpack set, from heroku.yml or else the root Dockerfile. Returns null
@@ -54,5 +62,5 @@ export async function planByHerokuYaml(appDir: string): Promise<ImagePlan | null
 /** Plans a build of the root Dockerfile with default settings, if that file exists. */
 export async function planByDockerfile(appDir: string): Promise<ImagePlan | null> {
   if ((await readAppFile(appDir, DOCKERFILE)) === null) return null;
-  return { contextDir: '.', dockerfile: DOCKERFILE, args: {}, run: null, release: null, main: 'web' };
+  return PLAIN_PLAN;
 }

@@ -1,6 +1,4 @@
-import { existsSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
-import { join, posix } from 'node:path';
+import { join } from 'node:path';
 import { portOf } from '../../src/outside/ip-address.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import type { AppJson } from '../../src/builds/app-json.ts';
@@ -17,22 +15,22 @@ import { visibleText } from '../../src/text/visible-text.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { BuildRequest } from '../../src/interfaces/builds.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import { listSome } from '../lib/list-some.ts';
-import { liftOnlyFolder, pruneSource, readAppFile } from './app-tree.ts';
+import { readAppFile } from './app-tree.ts';
 import type { BuildEngine } from './build-engine.ts';
 import { stackOf } from './build-stack.ts';
-import { cleanFiles } from './clean-files.ts';
 import type { BuildpackStore } from './buildpack-store.ts';
 import { compileApp } from './compile.ts';
-import { planImage } from './image-plan.ts';
+import { openSource } from './layout/open-source.ts';
+import { mustStayInPlace, placeApp } from './layout/place-app.ts';
+import { placeImage } from './layout/place-image.ts';
+import { folderVariableOf } from '../../src/builds/layout/folder-buildpacks.ts';
 import { makeImage } from './make-image.ts';
 import type { HostTools } from './host-tools.ts';
 import type { Layer, LayerStore } from './layer-store.ts';
 import type { Sandbox } from './sandbox.ts';
 import { appJsonOf, setMissingConfig, setUpConfig, type SetUpPeer } from './set-up-app.ts';
 import { packSlug, slugArch } from './slug-pack.ts';
-import { unpackSource } from './source.ts';
-import { giveUnixLines, letScriptsRun } from './unix-scripts.ts';
+import { letScriptsRun } from './unix-scripts.ts';
 
 /** Dependencies shared by all builds on this peer. */
 export type SlugParts = {
@@ -71,21 +69,9 @@ export async function makeSlug(
   job: SlugJob,
 ): Promise<{ readonly ref: SlugRef; readonly buildpacks: readonly string[] }> {
   const { request, workDir, print, signal } = job;
-  const appDir = join(workDir, 'app');
-  await mkdir(appDir);
-  const noticed = await unpackSource(request.source, appDir);
-  const isArchive = request.bundle === null && request.isFolder !== true;
-  const lifted = isArchive ? await liftOnlyFolder(appDir) : null;
-  print('-----> Building on the Kith stack');
-  await cleanFiles(appDir, print);
-  const ignored = await pruneSource(appDir);
-  if (ignored > 0) print(`       .slugignore leaves out ${ignored} ${ignored === 1 ? 'entry' : 'entries'}`);
-  const left = (paths: readonly string[]): readonly string[] =>
-    paths
-      .map((path) => (lifted === null ? path : posix.relative(lifted, path)))
-      .filter((path) => existsSync(join(appDir, path)));
-  await giveUnixLines(appDir, left(noticed.windowsScripts), print);
-  warnOfPointers(left(noticed.pointers), print);
+  const root = join(workDir, 'app');
+  const layout = request.ignoresLayout === true ? null : job.app.layout;
+  const appDir = await openSource(request, root, layout, print);
   // Reject an invalid Procfile or app.json before spending minutes on the build.
   const procfile = await procfileOf(appDir);
   await letScriptsRun(appDir, Object.values(procfile ?? {}), print);
@@ -106,13 +92,16 @@ export async function makeSlug(
       : chosen;
   // The API has already checked the buildpacks in the request.
   if (request.buildpacks === undefined || buildpacks !== own) mustBeOpenToAll(buildpacks, known);
-  const plan = buildpacks.length > 0 ? null : await planImage(appDir, parts.engine, print);
+  const plan =
+    buildpacks.length > 0 && layout?.dockerfile == null
+      ? null
+      : await placeImage(root, layout, parts.engine, print);
   if (plan !== null) {
     const ref = await makeImage({
       ...parts,
       plan,
       request,
-      appDir,
+      appDir: root,
       procfile,
       recordPath: parts.imageRecord,
       print,
@@ -124,15 +113,21 @@ export async function makeSlug(
     };
   }
   const stack = await stackOf(parts, app, print, signal);
+  const place = await placeApp(root, { ...app, layout }, print);
   const compiled = await compileApp({
     workDir,
+    appDir: place.appDir,
+    folderAdvice: place.advice,
     cacheDir: job.cacheDir,
-    buildpacks: withBundledJava(buildpacks, app),
+    buildpacks: withBundledJava(buildpacks, app).filter(
+      (each) => appDir === root || folderVariableOf(each) === null,
+    ),
     config,
     procfile,
     servedAs: servedAs(app),
     env: {
       ...parts.env,
+      ...place.env,
       SOURCE_VERSION: request.version ?? '',
       REQUEST_ID: request.request ?? request.build,
     },
@@ -144,14 +139,15 @@ export async function makeSlug(
     print,
     signal,
   });
+  await mustStayInPlace(root, place);
   print('-----> Build succeeded!');
   await setMissingConfig(parts.localPeer, app, compiled.configVars, request.user, print);
-  const types = processTypes(await procfileOf(appDir), compiled.defaults);
+  const types = processTypes(await procfileOf(place.appDir), compiled.defaults);
   print('-----> Discovering process types');
   for (const line of describeProcessTypes(types, compiled.name)) print(line);
   print('');
   print('-----> Compressing...');
-  const { arch, slug, layers } = await packParts(parts, appDir, compiled.layers, signal);
+  const { arch, slug, layers } = await packParts(parts, root, compiled.layers, signal);
   print(
     `       Done: ${mega(slug.bytes)}${layers.map(({ bytes }) => `, plus a shared layer of ${mega(bytes)}`).join('')}`,
   );
@@ -176,15 +172,6 @@ function servedAs({ current, releases, formation }: App): string | null {
   const slug = current === null ? null : releases.get(current)?.slug;
   const isScaled = formation.values().some(({ type, quantity }) => type === 'web' && quantity > 0);
   return isScaled && Object.hasOwn(slug?.processTypes ?? {}, 'web') ? (slug?.buildpack ?? '') : null;
-}
-
-/** Warns about Git LFS pointers, whose content is not deployed. */
-function warnOfPointers(left: readonly string[], print: (line: string) => void): void {
-  if (left.length === 0) return;
-  print(` !     These files are stored in Git LFS, so only their pointers are deployed: ${listSome(left)}`);
-  print(
-    ' !     To deploy their content, run `git lfs pull` and `kith builds:create -a APP` in your working copy.',
-  );
 }
 
 /** An app may keep using the buildpack servers that it used before URL rules existed. */

@@ -8,7 +8,13 @@ import type { BlobId } from '../../src/ids.ts';
 import { plainReason } from '../../src/text/git-complaint.ts';
 import { hideUrlSecrets } from '../../src/names/secret-url.ts';
 import type { BuildOutcome } from '../../src/interfaces/builds.ts';
-import type { Remote, RemoteBranch, RemoteDeploy, Repositories } from '../../src/interfaces/repositories.ts';
+import type {
+  Remote,
+  RemoteBranch,
+  RemoteDeploy,
+  Repositories,
+  SkipQuestion,
+} from '../../src/interfaces/repositories.ts';
 import { isRedirect, redirected } from '../lib/outside/git-address.ts';
 import { archiveOf, ensureRepo } from './app-repo.ts';
 import { deployPush } from './deploy-push.ts';
@@ -16,6 +22,7 @@ import { exitStatus, mustGit, spawnGit, tryGit } from './git-process.ts';
 import type { Quarantine } from './git-process.ts';
 import type { PushParts } from './receive-push.ts';
 import { hostKeysIn, wayTo } from './remote-way.ts';
+import { whySkip } from './why-skip.ts';
 
 const CHECK_MS = 60_000;
 const FETCH_MS = 15 * 60_000;
@@ -100,13 +107,31 @@ export class RemoteRepositories implements Repositories {
     }
   }
 
+  async whySkip(question: SkipQuestion, signal: AbortSignal): Promise<string | null> {
+    const { app, remote, branch } = question;
+    const { repos, localPeer, log } = this.#parts;
+    const repo = await repos.ensure(app);
+    // The history only shortens the download, so it is not worth waiting for a build.
+    if (!repos.locks.isHeld(app.id)) {
+      const unlock = await repos.locks.acquire(app.id);
+      await repos
+        .refresh(localPeer.view().apps.get(app.id) ?? app)
+        .catch((err: unknown) => log.warn({ app: app.id, err }, 'history not available'))
+        .finally(unlock);
+    }
+    await using home = this.#folder();
+    const quarantine = { objects: join(home.path, 'objects'), alternates: join(repo, 'objects') };
+    await this.#fetch(remote, branch, { repo, quarantine }, home.path, signal);
+    return await whySkip(repo, quarantine, question, signal);
+  }
+
   async archive(remote: Remote, branch: string, commit: string, signal: AbortSignal): Promise<BlobId> {
     const repo = await this.#emptyRepo();
     await using home = this.#folder();
     const quarantine = { objects: join(home.path, 'objects'), alternates: join(repo, 'objects') };
     await this.#fetch(remote, branch, { repo, quarantine }, home.path, signal);
     // Add a top-level folder, as GitHub does. Otherwise a repository with a single folder would be unwrapped.
-    const { id } = await this.#parts.blobs.write(archiveOf(repo, commit, quarantine, 'app/'));
+    const { id } = await this.#parts.blobs.write(archiveOf(repo, commit, quarantine, `${commit}/`));
     return id;
   }
 

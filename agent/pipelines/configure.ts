@@ -27,10 +27,10 @@ const SECRET_BYTES = 32;
  */
 export async function manifestOf(
   parts: ConfigureParts,
-  setup: Setup,
+  { setup, layout }: App & { readonly setup: Setup },
   signal: AbortSignal,
 ): Promise<AppJson | null> {
-  const text = await readManifest(parts.blobs.path(setup.source), signal);
+  const text = await readManifest(parts.blobs.path(setup.source), signal, undefined, layout?.folder ?? '');
   if (text === null) return null;
   const read = readAppJson(text, setup.review === null ? null : 'review');
   if ('appJson' in read) return read.appJson;

@@ -5,6 +5,7 @@ import { PlatformError } from '../../src/errors.ts';
 import { SOURCE_BYTES_MAX, SOURCE_ENTRIES_MAX } from '../../src/builds/source-limits.ts';
 import { IncompleteTarError, readTar } from '../../src/builds/read-tar.ts';
 import { gunzipped } from '../lib/archives/gunzipped.ts';
+import { inFolder } from '../../src/builds/layout/paths.ts';
 
 const NAME = 'app.json';
 const BYTES_MAX = 1024 * 1024;
@@ -12,12 +13,14 @@ const BYTES_MAX = 1024 * 1024;
 /**
  * Reads app.json from the root of a `.tar` or `.tar.gz`, or from its only top-level folder (as in GitHub archives).
  * Returns null if there is none.
+ * @param folder the app's folder in the repository
  * @throws PlatformError `bad_request` for an invalid archive, `too_large` above `bytesMax` unpacked
  */
 export async function readManifest(
   path: string,
   signal: AbortSignal,
   bytesMax = SOURCE_BYTES_MAX,
+  folder = '',
 ): Promise<string | null> {
   const found = new Map<number, string>();
   const tops = new Tops();
@@ -27,7 +30,7 @@ export async function readManifest(
       entries += 1;
       if (entries > SOURCE_ENTRIES_MAX) throw tooLarge(bytesMax);
       tops.add(entry.path);
-      const depth = entry.type === 'file' && entry.bytes <= BYTES_MAX ? depthOf(entry.path) : null;
+      const depth = entry.type === 'file' && entry.bytes <= BYTES_MAX ? depthOf(entry.path, folder) : null;
       if (depth !== null) found.set(depth, decodeText(await buffer(entry.content)));
     }
   } catch (error) {
@@ -77,10 +80,10 @@ async function* readUnpacked(
   }
 }
 
-/** The depth of an app.json (0 or 1). Null for other or deeper files. */
-function depthOf(path: string): number | null {
+/** How many folders (0 or 1) wrap the repository, if this is the app's app.json. Null for other files. */
+function depthOf(path: string, folder: string): number | null {
   const parts = partsOf(path);
-  return parts.at(-1) === NAME && parts.length <= 2 ? parts.length - 1 : null;
+  return [0, 1].find((depth) => parts.slice(depth).join('/') === inFolder(folder, NAME)) ?? null;
 }
 
 function partsOf(path: string): readonly string[] {

@@ -76,7 +76,7 @@ async function carryOut(
   if (Date.now() - setup.createdAt > WITHIN_MS)
     throw new SetupFailure('The setup did not finish within two hours');
   await parts.blobs.fetch(setup.source, parts.holders(setup.source), signal);
-  const appJson = await manifestOf(parts, setup, signal);
+  const appJson = await manifestOf(parts, mustFind(parts, id), signal);
   if (appJson !== null) {
     await setStack(parts, mustFind(parts, id), appJson);
     await configure(parts, mustFind(parts, id), appJson);

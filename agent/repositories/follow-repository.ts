@@ -6,7 +6,8 @@
  * 2. Any peer can receive a webhook. `agent/api/resources/webhooks.ts` verifies its signature, `src/api/webhook.ts`
  *    parses it, and a `repository.ask` notifies the assigned peer.
  * 3. That peer polls the branch (see `nextLookMs`) and also checks it after each `repository.ask`.
- *    `src/ledger/repositories/plan-deploy.ts` decides whether to deploy the commit.
+ *    `src/ledger/repositories/plan-deploy.ts` decides whether the commit is new, and `agent/git/why-skip.ts` whether
+ *    it concerns the app.
  * 4. `agent/git/remote-repositories.ts` fetches the commit into a quarantine, using the validated address and the
  *    secrets from `agent/git/remote-way.ts`. It is then deployed like a push (`agent/git/deploy-push.ts`).
  * 5. `repository.report` records the start and result of the build, and `agent/repositories/commit-statuses.ts` sends
@@ -84,7 +85,8 @@ export class RepositoryFollower {
       }
       const after = this.#parts.reports.find(duty)?.repository;
       // Rely on webhooks only if one announced the latest deploy. They may have stopped, or not cover this branch.
-      const isHooked = after?.asked?.by === 'webhook' && after.asked.commit === after.deploy?.commit;
+      const isHooked =
+        after?.asked?.by === 'webhook' && after.asked.commit === (after.skipped ?? after.deploy)?.commit;
       const waitMs = nextLookMs(failures, isHooked, chance());
       await untilNextCheck(this.#parts.localPeer, waitMs, signal, () => {
         const now = this.#parts.reports.find(duty);
@@ -107,9 +109,18 @@ export class RepositoryFollower {
     if (commit === null) throw new Error(`The repository has no branch "${repository.branch ?? 'HEAD'}"`);
     const plan = planDeploy(repository, commit, latestPush(app)?.commit ?? app.setup?.version ?? null);
     const answered = isWished(repository) ? (repository.asked?.op ?? null) : repository.answered;
-    const said = { trouble: null, hostKeys: repository.hostKeys ?? hostKeys };
+    const skipped =
+      plan.do === 'nothing' && repository.skipped?.commit === commit ? repository.skipped : null;
+    const said = { trouble: null, skipped, hostKeys: repository.hostKeys ?? hostKeys };
     if (plan.do === 'nothing') {
-      if (repository.trouble !== null) await this.#parts.reports.write(duty, said);
+      if (repository.trouble !== null || skipped !== (repository.skipped ?? null))
+        await this.#parts.reports.write(duty, said);
+      return;
+    }
+    const reason =
+      plan.do === 'deploy' ? await this.#whySkip({ app, repository }, remote, commit, signal) : null;
+    if (reason !== null) {
+      await this.#parts.reports.write(duty, { ...said, skipped: { commit, reason } });
       return;
     }
     if (repository.deploy?.status === 'deployed' && repository.deploy.commit !== commit)
@@ -151,6 +162,26 @@ export class RepositoryFollower {
     const statusTrouble = trouble === null ? null : cutReason(trouble);
     if (statusTrouble !== (repository.statusTrouble ?? null))
       await this.#parts.reports.write(duty, { statusTrouble });
+  }
+
+  /** The first deploy, a user's request and an unfinished deploy are never skipped. */
+  async #whySkip(
+    { app, repository }: FoundRepository,
+    remote: Remote,
+    commit: string,
+    signal: AbortSignal,
+  ): Promise<string | null> {
+    const { deploy: last, branch } = repository;
+    if (last === null || last.status === 'building' || isWished(repository)) return null;
+    // After a failed build, even a commit that only reverts it must replace the failure.
+    const since = last.status === 'deployed' ? (latestPush(app)?.commit ?? last.commit) : null;
+    return await this.#parts.repositories
+      .whySkip({ app, remote, branch, commit, since }, signal)
+      .catch((error: unknown) => {
+        // The deploy records this once, instead of a download at every check.
+        if (error instanceof PlatformError && error.code === 'too_large') return null;
+        throw error;
+      });
   }
 
   async #deploy(

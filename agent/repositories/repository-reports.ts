@@ -33,9 +33,10 @@ export class RepositoryReports {
         answered,
         hostKeys,
         statusTrouble = null,
+        skipped = null,
         user,
       } = found.repository;
-      const before = { deploy, trouble, answered, hostKeys, statusTrouble };
+      const before = { deploy, trouble, answered, hostKeys, statusTrouble, skipped };
       const report = { ...before, ...news };
       if (isSame(before, report)) return;
       const command = { type: 'repository.report', app: found.app.id, repository, report } as const;

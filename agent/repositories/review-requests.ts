@@ -18,10 +18,11 @@ import type { Remote, Repositories } from '../../src/interfaces/repositories.ts'
 import type { CommitStatuses } from './commit-statuses.ts';
 import type { GitHostClient } from './git-host-client.ts';
 import { remoteOf } from './open-repository.ts';
+import { latestPush } from '../../src/ledger/releases/latest-push.ts';
 
 export type ReviewParts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'command' | 'seal' | 'open'>;
-  readonly repositories: Pick<Repositories, 'archive'>;
+  readonly repositories: Pick<Repositories, 'archive' | 'whySkip'>;
   readonly client: Pick<GitHostClient, 'openRequests'>;
   readonly statuses: Pick<CommitStatuses, 'tell'>;
   /** Copies an archive to other peers, one of which may have to set the app up. */
@@ -46,6 +47,8 @@ export class ReviewRequests {
    * repeated every minute.
    */
   readonly #failed = new Map<AppId, ReadonlyMap<string, Failure>>();
+  /** The commits of open pull requests that need no review app, by source app. */
+  readonly #skipped = new Map<AppId, Set<string | null>>();
 
   constructor(parts: ReviewParts) {
     this.#parts = parts;
@@ -75,7 +78,11 @@ export class ReviewRequests {
     const before = this.#failed.get(app.id);
     const failed = new Map<string, Failure>();
     this.#failed.set(app.id, failed);
-    for (const step of planReviews(localPeer.view(), pipeline, open)) {
+    const skipped = new Set(
+      open.map(({ commit }) => commit).filter((commit) => this.#skipped.get(app.id)?.has(commit)),
+    );
+    this.#skipped.set(app.id, skipped);
+    for (const step of planReviews(localPeer.view(), pipeline, open, skipped)) {
       signal.throwIfAborted();
       // Failures count per step, so that an app that could not be updated is still destroyed.
       const id = `${step.do} ${typeof step.app === 'string' ? step.app : step.app.id}`;
@@ -144,6 +151,12 @@ export class ReviewRequests {
   ): Promise<void> {
     const { localPeer, repositories, replicate, statuses } = this.#parts;
     const { number, branch, commit } = request;
+    const since = latestPush(source.app)?.commit ?? null;
+    const question = { app: source.app, remote, branch, commit, since, isPullRequest: true };
+    if ((await repositories.whySkip(question, signal)) !== null) {
+      this.#skipped.get(source.app.id)?.add(commit);
+      return;
+    }
     const archive = await repositories.archive(remote, branch, commit, signal);
     await replicate(archive, signal);
     const review = { pipeline: pipeline.id, branch, prNumber: number };

@@ -10,7 +10,9 @@ const { version: hostNpm } = readJson(`${npmDir}/package.json`);
 function wanted() {
   if (manifest === '-') return {};
   try {
-    return readJson(manifest)?.engines ?? {};
+    const root = process.env.KITH_NODE_WORKSPACE;
+    const shared = root === undefined ? {} : readJson(`${root}/package.json`)?.engines;
+    return { ...shared, ...readJson(manifest)?.engines };
   } catch (error) {
     console.log(error.message.replaceAll(/\s+/g, ' '));
     return process.exit(1);

@@ -23,6 +23,8 @@ export const deploy: CommandGroup = {
       'build and release a folder or an archive',
       () => import('../commands/builds-create.ts'),
     ),
+    'builds:set': entry("set an app's folder in a monorepo", () => import('../commands/builds-set.ts')),
+    'builds:unset': entry('reset settings for a monorepo', () => import('../commands/builds-unset.ts')),
     'builds:output': entry('show the output of a build', () => import('../commands/builds-output.ts')),
     'builds:cancel': entry('cancel a build', () => import('../commands/builds-cancel.ts')),
     'builds:purge-cache': entry('clear the build cache', () => import('../commands/builds-purge-cache.ts')),

@@ -3,6 +3,7 @@ import { deploySource } from '../lib/deploy/deploy-source.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { git } from '../lib/deploy/git.ts';
 import { uploadSource } from '../lib/deploy/upload-source.ts';
+import { readLayout, repositoryAround } from '../lib/deploy/layout.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -23,10 +24,9 @@ export default defineCommand({
   async run(context) {
     const { screen, flags, world } = context;
     const appPath = await context.appPath();
-    const source = flags.source ?? '.';
+    const source = repositoryAround(resolve(world.cwd, flags.source ?? '.'), await readLayout(context));
     const url = await uploadSource(context, source);
-    const cwd = resolve(world.cwd, source);
-    const version = flags.version ?? (await git({ ...world, cwd }, 'rev-parse', 'HEAD'));
+    const version = flags.version ?? (await git({ ...world, cwd: source }, 'rev-parse', 'HEAD'));
     const { build, release } = await deploySource(context, appPath, { url, version });
     if (screen.isJson) return screen.json(build);
     screen.note(`Released ${release.label} of ${screen.app(await context.app())}`);

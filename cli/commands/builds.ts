@@ -2,6 +2,7 @@ import type { BuildResource } from '../../src/api/build.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
 import { formatMoment } from '../lib/print/time.ts';
+import { layoutFacts, readLayout } from '../lib/deploy/layout.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -23,6 +24,8 @@ export default defineCommand({
     );
     if (screen.isJson) return screen.json(builds);
     const app = await context.app();
+    const facts = layoutFacts(await readLayout(context));
+    if (Object.values(facts).some(Boolean)) screen.facts(facts);
     if (builds.length === 0)
       return screen.line(`${app} has no builds. Create one with \`git push kith main\`.`);
     screen.heading(`${app} Builds`);

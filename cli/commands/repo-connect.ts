@@ -2,6 +2,7 @@ import type { RepositoryResource } from '../../src/api/repository.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { poll } from '../lib/api/poll.ts';
 import { describeStatus, showSetUp } from '../lib/deploy/repository.ts';
+import { changeLayout } from '../lib/deploy/layout.ts';
 
 const LOOK_MS = 60_000;
 
@@ -15,6 +16,7 @@ export default defineCommand({
       value: 'BRANCH',
       summary: "branch to deploy (default: the repository's default branch)",
     },
+    folder: { kind: 'string', value: 'PATH', summary: "the app's folder in a monorepo, as with builds:set" },
     token: {
       kind: 'string',
       value: 'TOKEN',
@@ -30,6 +32,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags, world } = context;
     const path = `/kith${await context.appPath('/repository')}`;
+    if (flags.folder !== undefined) await changeLayout(context, [`folder=${flags.folder}`]);
     const made = await screen.progress(`Connecting ${screen.app(await context.app())}`, () =>
       api.put<RepositoryResource>(path, {
         url: args.url,

@@ -1,6 +1,7 @@
 import type { RepositoryResource } from '../../src/api/repository.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { describeStatus, showSetUp } from '../lib/deploy/repository.ts';
+import { layoutFacts, readLayout } from '../lib/deploy/layout.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -12,7 +13,9 @@ export default defineCommand({
     screen.facts({
       URL: repository.url,
       Branch: repository.branch ?? 'the default branch',
+      ...layoutFacts(await readLayout(context)),
       Status: describeStatus(repository),
+      Skipped: repository.skipped && `${repository.skipped.commit.slice(0, 8)}: ${repository.skipped.reason}`,
       ...(repository.status_error === null ? {} : { 'Git host': repository.status_error }),
       'Connected by': repository.user.email,
     });

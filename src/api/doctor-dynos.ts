@@ -13,6 +13,7 @@ import {
   FORMAT_WITH_REGISTRY,
   FORMAT_WITH_SEALED_WORDS,
   FORMAT_WITH_SHARES,
+  FORMAT_WITH_OUTCOMES,
   FORMAT_WITH_PRIVILEGES,
 } from '../ledger/format.ts';
 import { runningImage } from '../ledger/images/running-image.ts';
@@ -102,6 +103,14 @@ export function dynoProblems(
           statuses,
           'privileges, and lets users other than admins change apps that have them',
           FORMAT_WITH_PRIVILEGES,
+        )
+      : []),
+    ...(liveApps(view).some(({ layout }) => layout !== null)
+      ? olderAgents(
+          view,
+          statuses,
+          'the settings for monorepos, and cannot build those apps',
+          FORMAT_WITH_OUTCOMES,
         )
       : []),
     ...privilegeProblems(view),

@@ -68,11 +68,15 @@ export function hasNewcomer(view: View, pipeline: Pipeline): boolean {
   );
 }
 
-/** The steps that bring the review apps in line with the open pull requests. */
+/**
+ * The steps that bring the review apps in line with the open pull requests.
+ * @param skipped commits that get no new app
+ */
 export function planReviews(
   view: View,
   pipeline: Pipeline,
   open: readonly PullRequest[],
+  skipped: ReadonlySet<string | null> = new Set(),
 ): readonly ReviewStep[] {
   const all = reviewAppsOf(view, pipeline);
   const own = all.filter((app) => isAutomatic(pipeline, app));
@@ -89,7 +93,9 @@ export function planReviews(
   return [
     ...closed.map((app): ReviewStep => ({ do: 'destroy', app })),
     ...steps.filter((step) => step.do !== 'create'),
-    ...steps.filter((step) => step.do === 'create').slice(0, Math.max(0, REVIEW_APPS_MAX - kept)),
+    ...steps
+      .filter((step) => step.do === 'create' && !skipped.has(step.request.commit))
+      .slice(0, Math.max(0, REVIEW_APPS_MAX - kept)),
   ];
 }
 

@@ -12,6 +12,7 @@ import { isoTime } from './time.ts';
 import { nameApp } from '../text/name-app.ts';
 import type { Outcome } from '../ledger/releases/outcomes/outcome-types.ts';
 import { shownDeploy, type ShownDeploy } from '../ledger/repositories/shown-deploy.ts';
+import type { FoundRepository } from '../ledger/repositories/repository-duties.ts';
 
 /** The names that a repository's secrets are sealed under. */
 export const REPOSITORY_TOKEN = 'repository token';
@@ -42,6 +43,8 @@ export type RepositoryResource = {
   readonly reason: string | null;
   /** Why the git host rejected the last commit status, or why review apps cannot be created. Null if both work. */
   readonly status_error: string | null;
+  /** The branch's latest commit, if it needed no deploy. */
+  readonly skipped?: { readonly commit: string; readonly reason: string };
   readonly user: { readonly email: string };
   readonly created_at: string;
   readonly updated_at: string;
@@ -66,6 +69,7 @@ export function repositoryResource(
     commit: deploy?.commit ?? null,
     reason: trouble === null ? (deploy?.reason ?? null) : nameApp(trouble, app.name),
     status_error: repository.statusTrouble ?? null,
+    ...(repository.skipped && { skipped: repository.skipped }),
     user: { email: user },
     created_at: isoTime(createdAt),
     updated_at: isoTime(updatedAt),
@@ -83,12 +87,38 @@ function statusOf(repository: Repository, deploy: ShownDeploy | null): Repositor
  * @throws PlatformError `forbidden`
  */
 export function mustStillDeploy(view: View, app: App, { user }: Pick<Repository, 'user'>): void {
-  if (isLocalUser(user) || isAllowed({ user, role: roleOf(view, user) }, 'deploy', app)) return;
+  if (mayDeploy(view, app, user)) return;
   throw new PlatformError(
     'forbidden',
     `${user}, who connected the repository, no longer has permission to deploy ${app.name}`,
     { hint: 'Connect it again: kith repo:connect URL -a APP' },
   );
+}
+
+/** The apps that share this app's webhook: all that follow the same repository, and that its user may deploy. */
+export function followersOf(view: View, first: FoundRepository): readonly FoundRepository[] {
+  const { url, user } = first.repository;
+  const others = view.apps.values().flatMap((app) => {
+    const { id, destroyed, repository } = app;
+    if (id === first.app.id || destroyed || repository === null) return [];
+    return placeOf(repository.url) === placeOf(url) && mayDeploy(view, app, user)
+      ? [{ app, repository }]
+      : [];
+  });
+  return [first, ...others];
+}
+
+/** Host and path, which a repository's HTTPS and SSH URLs have in common. */
+function placeOf(url: string): string {
+  return shownUrl(url)
+    .toLowerCase()
+    .replace(/^(?:\w+:\/\/)?(?:[^/]*@)?/, '')
+    .replace(/:(?:\d*\/)?/, '/')
+    .replace(/(?:\.git)?\/?$/, '');
+}
+
+function mayDeploy(view: View, app: App, user: Repository['user']): boolean {
+  return isLocalUser(user) || isAllowed({ user, role: roleOf(view, user) }, 'deploy', app);
 }
 
 /** Adds the token as the password of an HTTP(S) URL that has no user name. */

@@ -21,6 +21,8 @@ export type BuildRequest = {
   readonly bundleBases?: readonly BlobId[];
   /** Treat the archive's root as the app's root, even if it contains only one folder. */
   readonly isFolder?: boolean;
+  /** The source is the app alone, even if the app has a folder in its repository. */
+  readonly ignoresLayout?: boolean;
   /** Overrides the app's buildpacks for this build. */
   readonly buildpacks?: readonly string[];
   /** The app.json environment to apply on top of the general settings, such as `review`. */

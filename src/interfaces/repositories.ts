@@ -28,10 +28,19 @@ export type RemoteDeploy = {
   readonly request: string;
 };
 
+export type SkipQuestion = Pick<RemoteDeploy, 'app' | 'remote' | 'branch' | 'commit'> & {
+  /** The deployed commit to compare with. If null, only the commit's message counts. */
+  readonly since: string | null;
+  /** Compares from the point where the branch left the history of `since`. */
+  readonly isPullRequest?: boolean;
+};
+
 /** Access to repositories on git hosts. Methods reject with the error from git or from the address check. */
 export interface Repositories {
   /** @param branch null for the repository's default branch */
   look(remote: Remote, branch: string | null, signal: AbortSignal): Promise<RemoteBranch>;
+  /** Fetches a commit, and returns why it needs no deploy, or null if it does. */
+  whySkip(question: SkipQuestion, signal: AbortSignal): Promise<string | null>;
   /** Fetches a commit and stores its files as an archive for an app setup. */
   archive(remote: Remote, branch: string, commit: string, signal: AbortSignal): Promise<BlobId>;
   /**

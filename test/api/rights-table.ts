@@ -191,6 +191,8 @@ user           write           PUT    /kith/registries/:host
 user           write           DELETE /kith/registries/:host
 admin          global          PUT    /kith/shared-registries/:host
 admin          global          DELETE /kith/shared-registries/:host
+view           read            GET    /kith/apps/:app/layout
+deploy         write           PATCH  /kith/apps/:app/layout
 deploy         write           DELETE /kith/apps/:app/repository
 deploy         write           PUT    /kith/apps/:app/repository
 view           read            GET    /kith/apps/:app/repository

@@ -13,6 +13,8 @@ export const JSON_LINES: readonly string[] = [
   'builds:create --source {dir} --version v1',
   'ps:wait',
   'ps:copy Procfile --output {work}/Procfile',
+  'builds:set folder=web',
+  'builds:unset folder',
   'builds',
   'builds:output',
   'builds:purge-cache',

@@ -77,7 +77,9 @@ test('packs the files that Dokku builds', async () => {
   const {
     code: [code],
     buildpacks,
+    settings,
   } = await source.readApp('blog');
+  expect(settings).toMatchObject([{ body: { folder: 'site', procfile: 'site/procs', dockerfile: null } }]);
   expect(buildpacks).toEqual([
     'heroku/nodejs',
     'https://git.invalid/pack#v1',

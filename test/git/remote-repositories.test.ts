@@ -5,6 +5,7 @@ import { promisify } from 'node:util';
 import { expect, test, vi } from 'vitest';
 import { makeSshKey } from '../../agent/lib/outside/ssh-key.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
+import { NO_LAYOUT } from '../../src/ledger/apps/layout.ts';
 import type { Remote } from '../../src/interfaces/repositories.ts';
 import { FakeHost } from '../builds/fake-host.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
@@ -160,4 +161,26 @@ test('ssh-keygen reads the deploy key', { tags: ['ssh'] }, async () => {
   await writeFile(file, key.private, { mode: 0o600 });
   const { stdout } = await promisify(execFile)('ssh-keygen', ['-y', '-f', file]);
   expect(stdout.trim()).toBe(key.public);
+});
+
+test("skips a commit by its message, or if the app's paths are as last deployed", async () => {
+  await using one = await openOne();
+  await using there = await startGitHost();
+  const app = { ...one.app, layout: { ...NO_LAYOUT, watch: ['mine'] } };
+  const why = async (since: string) => {
+    await there.push('main');
+    const commit = (await there.copy.git('rev-parse', 'HEAD')).output.trim();
+    return one.peer.repositories.whySkip(
+      { app, remote: at(there.url), branch: 'main', commit, since },
+      signal,
+    );
+  };
+  const first = await there.copy.commit({ mine: '1' });
+  const second = await there.copy.commit({ mine: '2' });
+  await there.copy.commit({ theirs: '1' });
+  expect(await why(second)).toContain("none of the app's files changed");
+  expect(await why(first)).toBe(null);
+  expect(await why('a'.repeat(40))).toBe(null);
+  await there.copy.git('commit', '--amend', '-m', 'Words [ci skip]');
+  expect(await why(first)).toContain('[ci skip]');
 });

@@ -35,6 +35,7 @@ export function bareApp(fields: Partial<App> = {}): App {
     pins: new Map(),
     restarts: new Map(),
     buildpacks: [],
+    layout: null,
     domains: new Map(),
     builds: new Map(),
     volumes: new Map(),

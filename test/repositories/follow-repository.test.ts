@@ -37,6 +37,12 @@ class FakeRepositories implements Repositories {
     return { commit: this.head, hostKeys: 'keys' };
   }
 
+  skips: string | null = null;
+
+  async whySkip() {
+    return this.skips;
+  }
+
   archive(): Promise<BlobId> {
     throw new Error('Nobody asks for archives here');
   }
@@ -272,4 +278,19 @@ test('a commit does not stay pending when the next one arrives', async () => {
   one.ask('webhook', B);
   await one.hears('pending,failure,pending');
   expect(one.told).toMatchObject([{ commit: A }, { commit: A }, { commit: B }]);
+});
+
+test("keeps the last deploy when it skips a commit, and never skips a user's request", async () => {
+  await using one = start();
+  const within = { withinMs: 20_000 };
+  one.there.skips = 'no change';
+  await eventually(() => one.state()?.deploy?.status === 'deployed', within);
+  one.there.head = B;
+  one.ask('webhook', B);
+  await eventually(() => one.state()?.skipped?.commit === B, within);
+  expect(one.state()?.deploy?.commit).toBe(A);
+  one.ask('user', null);
+  one.ask('webhook', null);
+  await eventually(() => one.there.deployed.length === 2, within);
+  expect(one.state()).toMatchObject({ skipped: null, deploy: { commit: B } });
 });

@@ -42,6 +42,7 @@ function start() {
       command: async (command, context) => peer.run(command, context).map(({ id }) => id),
     },
     repositories: {
+      whySkip: async ({ branch }) => (branch === 'docs' ? 'no change' : null),
       archive: async () => {
         there.fetched += 1;
         if (there.breaks) throw new Error('early EOF');
@@ -192,4 +193,12 @@ test('tries a failing fetch three times per commit, and keeps reporting the erro
   one.there.breaks = true;
   for (let n = 0; n < 5; n += 1) await expect(one.look()).rejects.toThrow('early EOF');
   expect(one.there.fetched).toBe(3);
+});
+
+test("gives review apps the source's folder, and creates none for changes elsewhere", async () => {
+  const one = start();
+  one.peer.run({ type: 'layout.set', app: source, change: { folder: 'web' } });
+  one.there.open = [request(), request({ number: 8, branch: 'docs', commit: B })];
+  await one.look();
+  expect(one.live()).toMatchObject([{ name: 'shop-pr-7', layout: { folder: 'web' }, buildpacks: [] }]);
 });

@@ -13,12 +13,42 @@ import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { parseRepositoryPath } from '../../../src/builds/layout/paths.ts';
+import { NO_LAYOUT, type Layout } from '../../../src/ledger/apps/layout.ts';
+import { FORMAT_WITH_OUTCOMES } from '../../../src/ledger/format.ts';
+import { mustHaveNewAgents } from './formation.ts';
 
 export const buildpackRoutes = [
   route(buildpackEndpoints.list, list),
   route(buildpackEndpoints.update, replace),
   route(buildpackEndpoints.registered, lookUp),
+  route(buildpackEndpoints.layout, showLayout),
+  route(buildpackEndpoints.setLayout, setLayout),
 ];
+
+function showLayout(request: ApiRequest): Reply {
+  return ok(request.app().layout ?? NO_LAYOUT);
+}
+
+async function setLayout(
+  request: ApiRequest,
+  body: BodyOf<typeof buildpackEndpoints.setLayout>,
+): Promise<Reply> {
+  const change: { -readonly [Key in keyof Layout]?: Layout[Key] } = {};
+  for (const name of ['folder', 'dockerfile', 'procfile'] as const)
+    if (body[name] !== undefined) change[name] = parseRepositoryPath(name, body[name] ?? '') || null;
+  if (body.context !== undefined) change.context = body.context;
+  if (body.watch !== undefined) change.watch = body.watch.map(parsePattern);
+  if (Object.values(change).some((value) => value !== null && value.length > 0))
+    mustHaveNewAgents(request, 'the settings for monorepos', FORMAT_WITH_OUTCOMES);
+  await request.command({ type: 'layout.set', app: request.app().id, change });
+  return showLayout(request);
+}
+
+function parsePattern(text: string): string {
+  const sign = text.startsWith('!') ? '!' : '';
+  return sign + (parseRepositoryPath('path to watch', text.slice(sign.length)) || '**');
+}
 
 /** Ignores `Range`, to keep the order in which the buildpacks run. */
 function list(request: ApiRequest): Reply {

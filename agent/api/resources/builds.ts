@@ -45,7 +45,7 @@ async function list(request: ApiRequest): Promise<Reply> {
 /** Starts a build from an uploaded source archive, or from an external URL. */
 async function create(
   request: ApiRequest,
-  { source_blob, buildpacks }: BodyOf<typeof buildEndpoints.create>,
+  { source_blob, buildpacks, ignore_layout }: BodyOf<typeof buildEndpoints.create>,
 ): Promise<Reply> {
   const { api, context } = request;
   const app = request.app();
@@ -68,6 +68,7 @@ async function create(
     source,
     version,
     bundle: null,
+    ...(ignore_layout === true && { ignoresLayout: true }),
     ...(named === null ? {} : { buildpacks: named }),
   });
 }

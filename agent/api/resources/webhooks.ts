@@ -2,7 +2,7 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { Repository } from '../../../src/ledger/repositories/repository-types.ts';
 import { webhookEndpoints } from '../../../src/api/endpoints/repositories.ts';
-import { HOOK_SECRET } from '../../../src/api/repository.ts';
+import { followersOf, HOOK_SECRET } from '../../../src/api/repository.ts';
 import { reviewedBy } from '../../../src/api/plan-reviews.ts';
 import { isFromGitHost, readEvent } from '../../../src/api/webhook.ts';
 import type { GitHostEvent } from '../../../src/api/webhook.ts';
@@ -33,19 +33,25 @@ async function take(request: ApiRequest): Promise<Reply> {
     });
   }
   const event = readEvent(body.toString('utf8'));
-  const isOfReviews = event.tag === 'request' && reviewedBy(request.view(), app) !== null;
-  if (!isOfReviews && !isNews(event, repository)) return accepted({ message: 'Nothing to deploy' });
-  await localPeer.command(
-    {
-      type: 'repository.ask',
-      app: app.id,
-      repository: repository.repository,
-      by: 'webhook',
-      commit: event.tag === 'push' ? event.commit : null,
-    },
-    { user: repository.user, request: null },
+  const view = request.view();
+  const concerned = followersOf(view, { app, repository }).filter(
+    (each) =>
+      isNews(event, each.repository) || (event.tag === 'request' && reviewedBy(view, each.app) !== null),
   );
-  return accepted({ message: 'Checking the repository' });
+  const commit = event.tag === 'push' ? event.commit : null;
+  for (const each of concerned) {
+    await localPeer.command(
+      {
+        type: 'repository.ask',
+        app: each.app.id,
+        repository: each.repository.repository,
+        by: 'webhook',
+        commit,
+      },
+      { user: repository.user, request: null },
+    );
+  }
+  return accepted({ message: concerned.length === 0 ? 'Nothing to deploy' : 'Checking the repository' });
 }
 
 function isNews(event: GitHostEvent, { branch }: Repository): boolean {

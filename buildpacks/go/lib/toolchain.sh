@@ -5,7 +5,7 @@
 wanted_go() {
   local wanted
   # `go 1.25` is a language version. Since 1.21, its first toolchain has the form 1.25.0.
-  wanted=$(cat go.mod go.work 2>/dev/null | tr -d '\r' |
+  wanted=$(cat go.mod go.work "${KITH_GO_WORKSPACE:-.}"/go.{mod,work} 2>/dev/null | tr -d '\r' |
     sed -nE 's/^(go[[:space:]]+|toolchain[[:space:]]+go)([0-9]+\.[0-9]+(\.[0-9]+|rc[0-9]+)?).*/\2/p' |
     sed -E 's/^([0-9]+\.(2[1-9]|[3-9][0-9]))$/\1.0/' | sort -V | tail -n 1)
   [ -n "$wanted" ] && [ "$(printf '%s\n' "$1" "$wanted" | sort -V | tail -n 1)" != "$1" ] && echo "$wanted"

@@ -107,7 +107,7 @@ keeps_all() {
     echo "Skipped because $(program) would also remove the Prisma client"
     return 0
   fi
-  tools=$(node "$PACK_DIR/lib/kept-tools.cjs" "$(cat "$PACK_DIR/web" 2>/dev/null)")
+  tools=$(cd "$BUILD_DIR" && node "$PACK_DIR/lib/kept-tools.cjs" "$(cat "$PACK_DIR/web" 2>/dev/null)")
   [ -n "$tools" ] || return 1
   echo "Skipped because the app is started with $tools"
 }

@@ -10,12 +10,13 @@ export type Deployed = { readonly build: BuildResource; readonly release: Releas
 export async function deploySource(
   context: Context,
   appPath: string,
-  source: { readonly url: string; readonly version: string | null },
+  source: { readonly url: string; readonly version: string | null; readonly isAppOnly?: boolean },
 ): Promise<Deployed> {
   const { url, version } = source;
   const { api } = context;
   const started = await api.post<BuildResource>(`${appPath}/builds`, {
     source_blob: { url, ...(version === null ? {} : { version }) },
+    ...(source.isAppOnly === true && { ignore_layout: true }),
   });
   return followDeploy(context, appPath, started);
 }

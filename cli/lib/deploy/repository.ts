@@ -29,4 +29,5 @@ export function showSetUp(
   screen.line('If the git host can reach this cluster, add a push webhook (JSON) to deploy within seconds:');
   screen.line(`  URL:    ${webhook.url}`);
   screen.line(`  Secret: ${webhook.secret}`);
+  screen.line('One webhook serves all your apps that follow this repository.');
 }

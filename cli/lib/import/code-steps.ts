@@ -96,6 +96,7 @@ async function deploy(move: Move, code: SourceCode): Promise<unknown> {
     return await deploySource(context, path, {
       url: await sendSource(context, file),
       version: code.version,
+      isAppOnly: code.isAppOnly === true,
     });
   const slug = await api.post<SlugResource>(`${path}/slugs`, {
     process_types: code.processTypes,

@@ -81,7 +81,12 @@ export type SourceCode = {
   /** Changes when the code does: a commit, slug id or digest. */
   readonly version: string;
 } & (
-  | /** A `.tar.gz` to build. */ { readonly kind: 'source'; readonly open: OpenBytes }
+  | /** A `.tar.gz` to build. */ {
+      readonly kind: 'source';
+      readonly open: OpenBytes;
+      /** It has the app's files at the top, wherever they are in the repository. */
+      readonly isAppOnly?: boolean;
+    }
   | /** A `.tar.gz` of `./app`. */ {
       readonly kind: 'slug';
       readonly open: OpenBytes;

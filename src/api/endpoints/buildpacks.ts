@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { get, put } from '../endpoint.ts';
+import { get, patch, put } from '../endpoint.ts';
 import { label } from '../fields.ts';
+import { layoutFields } from '../../ledger/apps/layout.ts';
 
 // The Heroku CLI omits the value if it cannot find the name in the registry.
 const buildpack = z
@@ -14,6 +15,16 @@ export const buildpackEndpoints = {
     title: 'Set the buildpacks of an app',
     needs: 'deploy',
     body: update,
+  }),
+  layout: get('/kith/apps/:app/layout', {
+    title: "Show where an app's files are in its repository",
+    needs: 'view',
+  }),
+  /** Null resets a path or the context. */
+  setLayout: patch('/kith/apps/:app/layout', {
+    title: "Set where an app's files are in its repository",
+    needs: 'deploy',
+    body: layoutFields.partial(),
   }),
   registered: get('/buildpacks/:name', { title: 'Look up a buildpack by name', needs: 'nothing' }),
 };

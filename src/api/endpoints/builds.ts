@@ -8,6 +8,8 @@ const create = z.object({
     version: label(200).nullish(),
     checksum: label(200).nullish(),
   }),
+  /** The source is the app alone, not its repository. */
+  ignore_layout: z.boolean().nullish(),
   /** Overrides the app's buildpacks for this build only. */
   buildpacks: z
     .array(z.object({ url: label(2_000).nullish(), name: label(2_000).nullish() }))

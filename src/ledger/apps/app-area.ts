@@ -3,7 +3,7 @@ import type { Area } from '../area.ts';
 import { atApp } from '../area.ts';
 import { appBodies } from './app-bodies.ts';
 import type { AppBody, AppCommand } from './app-types.ts';
-import { createApp, destroyApp, setBuildpacks, updateApp } from './decide-app.ts';
+import { createApp, destroyApp, setBuildpacks, setLayout, updateApp } from './decide-app.ts';
 import { restartFormation, scaleFormation, setAutosleep } from './decide-formation.ts';
 import { appFolds } from './fold-app.ts';
 import { setPin, setSingleton } from './decide-placement.ts';
@@ -24,6 +24,7 @@ export const appArea: Area<AppBody, AppCommand> = {
     'formation.restart': { home: atApp, decide: restartFormation },
     'formation.singleton': { home: atApp, decide: setSingleton },
     'formation.pin': { home: atApp, decide: setPin },
+    'layout.set': { home: atApp, decide: setLayout },
     'buildpacks.set': { home: atApp, decide: setBuildpacks },
   },
 };

@@ -5,6 +5,7 @@ import { app, count, matching, name, peer, processType, request, text, user } fr
 import type { BodySchemas } from '../body-fields.ts';
 import type { AppBody } from './app-types.ts';
 import { DEVICE_PATTERN, DEVICES_MAX } from './placement-rules.ts';
+import { layoutFields } from './layout.ts';
 
 const appName = matching<AppName>(APP_NAME_PATTERN);
 
@@ -42,5 +43,6 @@ export const appBodies: BodySchemas<AppBody> = {
       .object({ peer, devices: z.array(z.string().max(255).regex(DEVICE_PATTERN)).max(DEVICES_MAX) })
       .nullable(),
   }),
+  'layout.set': z.object({ app, layout: layoutFields.nullable() }),
   'buildpacks.set': z.object({ app, buildpacks: z.array(text(2_000)).max(100) }),
 };

@@ -45,6 +45,7 @@ import { NOTHING_RECENT, type Recent } from '../releases/recent.ts';
 import { ConvertedMap } from '../map-view.ts';
 import { noDomains, toDomains, type DomainsState } from '../domains/fold-domain.ts';
 import { NO_GROUP, toGroup, type GroupState } from '../groups/fold-group.ts';
+import type { Layout } from './layout.ts';
 
 /** An app's registers. The view's `App` is derived from them, and new ops take their parents from them. */
 export type AppState = {
@@ -63,6 +64,7 @@ export type AppState = {
   readonly maintenance: Register<boolean>;
   /** Whether each feature is enabled, by name. */
   readonly features: ReadonlyMap<string, Register<boolean>>;
+  readonly layout: Register<Layout | null>;
   readonly buildpacks: Register<readonly string[]>;
   readonly stack: Register<string>;
   readonly formation: ReadonlyMap<ProcessType, Register<{ quantity: number; size: string; sleeps?: true }>>;
@@ -124,6 +126,7 @@ export function newApp(id: AppId): AppState {
     maintenance: [],
     features: new Map(),
     buildpacks: [],
+    layout: [],
     stack: [],
     formation: new Map(),
     formationChanges: 0,
@@ -208,6 +211,7 @@ export function toApp(
     pins: latest(state.pins, ({ value }) => value),
     restarts: latest(state.restarts, ({ id }) => id),
     buildpacks: state.buildpacks[0]?.value ?? [],
+    layout: state.layout[0]?.value ?? null,
     stack: state.stack[0]?.value ?? null,
     domains: toDomains(state.domains, state.certs),
     certs: toCerts(state.certs),

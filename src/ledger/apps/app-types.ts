@@ -36,6 +36,7 @@ import type { Repository } from '../repositories/repository-types.ts';
 import type { Backup, Volume, VolumeShare } from '../volumes/volume-types.ts';
 import type { Traffic } from '../traffic/traffic-types.ts';
 import type { Recent } from '../releases/recent.ts';
+import type { Layout } from './layout.ts';
 
 /** Ops for an app's own settings and its formation. */
 export type AppBody =
@@ -89,6 +90,7 @@ export type AppBody =
       readonly type: ProcessType;
       readonly pin: Pin | null;
     }
+  | { readonly kind: 'layout.set'; readonly app: AppId; readonly layout: Layout | null }
   | { readonly kind: 'buildpacks.set'; readonly app: AppId; readonly buildpacks: readonly string[] };
 
 export type AppCommand =
@@ -143,6 +145,7 @@ export type AppCommand =
       readonly pin: Pin | null;
     }
   | { readonly type: 'formation.autosleep'; readonly app: AppId; readonly after: Autosleep }
+  | { readonly type: 'layout.set'; readonly app: AppId; readonly change: Partial<Layout> }
   | { readonly type: 'buildpacks.set'; readonly app: AppId; readonly buildpacks: readonly string[] };
 
 export type App = Traffic & {
@@ -187,6 +190,8 @@ export type App = Traffic & {
   /** Latest restart request by scope: `''` for the app, `web` for a type, `web.1` for a slot. */
   readonly restarts: ReadonlyMap<string, OpId>;
   readonly buildpacks: readonly string[];
+  /** Null if the app is its whole repository. */
+  readonly layout: Layout | null;
   /** The stack for future builds, or null if none was chosen. */
   readonly stack: string | null;
   readonly domains: ReadonlyMap<string, Domain>;

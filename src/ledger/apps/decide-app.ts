@@ -1,3 +1,4 @@
+import { dequal } from 'dequal';
 import { PlatformError } from '../../errors.ts';
 import { APP_NAME_PATTERN } from '../../ids.ts';
 import type { AppId, AppName, ReleaseId } from '../../ids.ts';
@@ -14,6 +15,7 @@ import { mustShareNothing } from '../volumes/mount-rules.ts';
 import { actorOf } from '../access/permissions.ts';
 import type { UserEmail } from '../values.ts';
 import { mustNotTakeAppName } from '../zones/must-not-be-reserved.ts';
+import { markedBuildpacks, NO_LAYOUT, type Layout } from './layout.ts';
 
 const NAME_LENGTH_MIN = 3;
 const NAME_LENGTH_MAX = 30;
@@ -128,7 +130,36 @@ export function setBuildpacks(fold: Fold, command: CommandOf<'buildpacks.set'>):
   const isSame =
     buildpacks.length === app.buildpacks.length && buildpacks.every((url, at) => url === app.buildpacks[at]);
   if (isSame) return [];
-  return [{ parents: headsOf(state.buildpacks), body: { kind: 'buildpacks.set', app: app.id, buildpacks } }];
+  return [
+    {
+      parents: headsOf(state.buildpacks),
+      body: { kind: 'buildpacks.set', app: app.id, buildpacks: markedBuildpacks(buildpacks, app.layout) },
+    },
+  ];
+}
+
+export function setLayout(fold: Fold, command: CommandOf<'layout.set'>): readonly OpDraft[] {
+  const { state, app } = mustApp(fold, command.app);
+  const before = app.layout ?? NO_LAYOUT;
+  const layout = { ...before, ...command.change };
+  if (dequal(layout, before)) return [];
+  const parents = { buildpacks: headsOf(state.buildpacks), layout: headsOf(state.layout) };
+  return layoutDrafts(app, dequal(layout, NO_LAYOUT) ? null : layout, parents);
+}
+
+/** The mark comes first, so that no peer has the layout without it. */
+export function layoutDrafts(
+  { id: app, buildpacks }: { readonly id: AppId; readonly buildpacks: readonly string[] },
+  layout: Layout | null,
+  parents: Readonly<Record<'buildpacks' | 'layout', OpDraft['parents']>>,
+): readonly OpDraft[] {
+  return [
+    {
+      parents: parents.buildpacks,
+      body: { kind: 'buildpacks.set', app, buildpacks: markedBuildpacks(buildpacks, layout) },
+    },
+    { parents: parents.layout, body: { kind: 'layout.set', app, layout } },
+  ];
 }
 
 function mustFreeName(fold: Fold, name: string, user: UserEmail): AppName {

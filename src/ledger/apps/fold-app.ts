@@ -6,6 +6,7 @@ import type { Hlc } from '../hlc.ts';
 import { writtenBy } from '../register.ts';
 import type { AppEdit } from './app-edit.ts';
 import type { AppBody } from './app-types.ts';
+import { OLDER_AGENTS_MARK } from './layout.ts';
 
 export const appFolds: Folds<AppBody> = {
   'app.create': (app, op, body) => {
@@ -47,7 +48,14 @@ export const appFolds: Folds<AppBody> = {
   'formation.pin': (app, op, { type, pin }) =>
     app.change('pins', type, (before) => writtenBy(op, before, pin)),
   'buildpacks.set': (app, op, { buildpacks }) =>
-    app.set({ buildpacks: writtenBy(op, app.state.buildpacks, buildpacks) }),
+    app.set({
+      buildpacks: writtenBy(
+        op,
+        app.state.buildpacks,
+        buildpacks.filter((each) => each !== OLDER_AGENTS_MARK),
+      ),
+    }),
+  'layout.set': (app, op, { layout }) => app.set({ layout: writtenBy(op, app.state.layout, layout) }),
 };
 
 /** The key of a restart request: `''` for the app, `web` for a type, `web.1` for a slot. */

@@ -4,6 +4,7 @@ import type { CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
+import { isWished } from './plan-deploy.ts';
 
 export function setRepository(fold: Fold, command: CommandOf<'repository.set'>): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
@@ -29,6 +30,8 @@ export function askRepository(fold: Fold, command: CommandOf<'repository.ask'>):
     });
   }
   if (by === 'webhook' && commit !== null && known.asked?.commit === commit) return [];
+  // A user's request must not turn into a check that may skip the commit.
+  if (by === 'webhook' && isWished(known)) return [];
   const parents = headsOf(state.repository.asked);
   return [{ parents, body: { kind: 'repository.ask', app: app.id, repository, by, commit } }];
 }

@@ -41,8 +41,8 @@ export function applyRepository(
       return { ...state, asked: writeRegister(state.asked, { id, hlc, value }, parents) };
     }
     case 'repository.report': {
-      const { repository, deploy, trouble, answered, hostKeys, statusTrouble = null } = body;
-      const value = { repository, deploy, trouble, answered, hostKeys, statusTrouble };
+      const { repository, deploy, trouble, answered, hostKeys, statusTrouble = null, skipped = null } = body;
+      const value = { repository, deploy, trouble, answered, hostKeys, statusTrouble, skipped };
       return { ...state, report: writeRegister(state.report, { id, hlc, value }, parents) };
     }
     default:

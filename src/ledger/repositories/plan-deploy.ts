@@ -34,7 +34,7 @@ export function planDeploy(repository: Repository, head: string, pushed: string 
   }
   const fresh = { commit: head, reason: null, turn, attempt: 1 };
   if (isWished(repository)) return { do: 'deploy', deploy: { ...fresh, status: 'building' } };
-  if (last?.commit === head) return { do: 'nothing' };
+  if (last?.commit === head || repository.skipped?.commit === head) return { do: 'nothing' };
   if (pushed === head) return { do: 'report', deploy: { ...fresh, status: 'deployed' } };
   return { do: 'deploy', deploy: { ...fresh, status: 'building' } };
 }

@@ -43,6 +43,10 @@ export const repositoryBodies: BodySchemas<RepositoryBody> = {
     trouble: text(2_000).nullable(),
     answered: opId.nullable(),
     hostKeys: text(10_000).nullable(),
+    skipped: z
+      .object({ commit, reason: text(2_000) })
+      .nullable()
+      .exactOptional(),
     statusTrouble: text(2_000).nullable().exactOptional(),
   }),
 };

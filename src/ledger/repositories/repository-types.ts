@@ -43,6 +43,8 @@ export type RepositoryReport = {
   readonly hostKeys: string | null;
   /** Why the git host rejected the last commit status, or why pull requests get no review apps. */
   readonly statusTrouble?: string | null;
+  /** The branch's head, if it needs no deploy. */
+  readonly skipped?: { readonly commit: string; readonly reason: string } | null;
 };
 
 /** Ops for an app's connected repository. */

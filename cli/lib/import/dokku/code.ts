@@ -8,9 +8,12 @@ import type { SourceApp, SourceCode } from '../source.ts';
 import { deployBranch } from './deploy-branch.ts';
 import type { DokkuHost } from './host.ts';
 import type { Report } from './output.ts';
+import type { Layout } from '../../../../src/ledger/apps/layout.ts';
 
 export type DokkuCode = {
   readonly code: readonly SourceCode[];
+  /** For later deploys, which bring the whole repository. */
+  readonly layout?: Partial<Layout>;
   readonly isImage: boolean;
   /** Whether it is built from a Dockerfile that names no other user. */
   readonly needsRoot: boolean;
@@ -59,15 +62,25 @@ export async function readCode(
   }
   if (version === '') return { ...NO_CODE, unmatched: ['Dokku has no code on its deploy branch'] };
   await host.git(repo, ['fetch', '--quiet', '--depth=1', '--no-tags'], app.name, ref);
-  await git('read-tree', `FETCH_HEAD:${treePath(report.get('builder computed build dir') ?? '')}`);
+  const folder = treePath(report.get('builder computed build dir') ?? '');
+  await git('read-tree', `FETCH_HEAD:${folder}`);
   const moved = await moveFiles(git, report);
   const build = await chooseBuild(git, repo, report, app.config);
+  const pathOf = (name: string): string | null =>
+    moved[name] === undefined ? null : posix.join(folder, moved[name]);
   return {
     ...build,
-    code: [{ kind: 'source', version, open: () => openArchive(git, repo) }],
+    layout: {
+      ...(folder !== '' && { folder, context: 'folder' }),
+      procfile: pathOf('Procfile'),
+      dockerfile: build.isImage ? pathOf('Dockerfile') : null,
+    },
+    code: [{ kind: 'source', version, isAppOnly: true, open: () => openArchive(git, repo) }],
     unmatched: [
       ...otherCommit(report, version),
-      ...moved,
+      ...('app.json' in moved
+        ? [`Later deploys must have ${moved['app.json']} in the app's folder, as app.json`]
+        : []),
       ...build.unmatched,
       ...(await unmatchedFiles(git)),
     ],
@@ -83,11 +96,9 @@ function otherCommit(report: Report, version: string): readonly string[] {
   ];
 }
 
-/** @returns what the user must do before the next push */
-async function moveFiles(git: Git, report: Report): Promise<readonly string[]> {
-  const notes: string[] = [];
-  const folder = treePath(report.get('builder computed build dir') ?? '');
-  if (folder !== '') notes.push(`Later deploys must have the content of ${folder} at the top`);
+/** @returns the former path of each moved file */
+async function moveFiles(git: Git, report: Report): Promise<Readonly<Record<string, string>>> {
+  const moved: Record<string, string> = {};
   for (const [name, labels] of Object.entries(MOVED_FILES)) {
     const path = treePath(labels.map((label) => report.get(label)).find(Boolean) ?? name);
     if (path === name) continue;
@@ -97,9 +108,9 @@ async function moveFiles(git: Git, report: Report): Promise<readonly string[]> {
       continue;
     }
     await git('update-index', '--add', '--cacheinfo', `${mode},${blob},${name}`);
-    notes.push(`Later deploys must have ${path} at the top, as ${name}`);
+    moved[name] = path;
   }
-  return notes;
+  return moved;
 }
 
 /** Makes Kith choose between Dockerfile and buildpacks as Dokku did. */

@@ -7,6 +7,7 @@ import { memoryMiBOf, parseList, parseScale, webPortOf, wordsOf, type Report } f
 import { readServices } from './services.ts';
 import { DokkuStorage } from './storage.ts';
 import { unmatchedSettings, usesLetsEncrypt, wasStopped } from './unmatched.ts';
+import { layoutSettings } from '../platform/layout-settings.ts';
 
 export type Place = {
   readonly host: DokkuHost;
@@ -51,12 +52,14 @@ export async function readApp({ host, hostId, scratch }: Place, name: string): P
   const scale = declared.filter(({ type }) => type !== 'release');
   const running = scale.filter(({ quantity }) => quantity > 0).map(({ type }) => type);
   const main = running.includes('web') ? 'web' : (running[0] ?? 'web');
-  const { code, isImage, needsRoot, buildpacks, unmatched } = await readCode(
-    host,
-    { name, config: vars },
-    report,
-    scratch,
-  );
+  const {
+    code,
+    layout = {},
+    isImage,
+    needsRoot,
+    buildpacks,
+    unmatched,
+  } = await readCode(host, { name, config: vars }, report, scratch);
   const storage = await DokkuStorage.open(host, name);
   const types = [main, ...scale.map(({ type }) => type)] as const;
   const { volumes, common, skipped } = await storage.read(report, types, code.length > 0 && !isImage);
@@ -94,6 +97,7 @@ export async function readApp({ host, hostId, scratch }: Place, name: string): P
     code,
     releases: [],
     settings: [
+      ...layoutSettings(layout),
       ...(isImage ? portSettings(report) : []),
       ...(needsRoot ? scale.map(rootSetting) : []),
       ...common.flatMap((volume) => sharers.map((type) => shareSetting(volume, type))),

@@ -3,6 +3,8 @@ import type { SourceApp, SourceSetting } from '../source.ts';
 import type { PlatformApi } from './platform-api.ts';
 import { formation } from './resources.ts';
 import { orAbsent } from '../../api/or-absent.ts';
+import { layoutFields } from '../../../../src/ledger/apps/layout.ts';
+import { layoutSettings } from './layout-settings.ts';
 
 /** A setting to copy, or a sentence about one that stays behind. */
 type Found = AsyncGenerator<SourceSetting | string>;
@@ -102,6 +104,7 @@ async function* networkSettings(read: Read): Found {
 }
 
 async function* deploySettings(read: Read): Found {
+  yield* layoutSettings((await orAbsent(read('layout', layoutFields))) ?? {});
   if ((await orAbsent(read('repository', z.unknown()))) !== null)
     yield 'Connect the repository again with `kith repo:connect URL -a APP`';
   if ((await orAbsent(read('image', fields)))?.['auto_update'] === true)

@@ -11,6 +11,7 @@ import { isFrozen } from './is-frozen.ts';
 import { PlatformApi } from './platform-api.ts';
 import { listApps, readPlatformApp, type PlatformApp } from './read-app.ts';
 import * as shape from './resources.ts';
+import { herokuLayout, layoutSettings } from './layout-settings.ts';
 
 /** A dyno may keep working for 30 s after SIGTERM, and the API does not promise to list it meanwhile. */
 const EXIT_SECONDS = 30;
@@ -43,6 +44,7 @@ async function readApp(api: PlatformApi, name: string): Promise<SourceApp> {
     ...read.common,
     code,
     buildpacks,
+    settings: [...read.common.settings, ...layoutSettings(herokuLayout(buildpacks, read.common.config))],
     unmatched: [...read.common.unmatched, ...unmatched(read, code.length > 0, webhooks)],
   };
 }

@@ -1,0 +1,13 @@
+import { changeLayout, printChangedLayout } from '../lib/deploy/layout.ts';
+import { defineCommand } from '../lib/line/command.ts';
+
+export default defineCommand({
+  ofApp: true,
+  args: { settings: { is: 'rest', summary: 'NAME=VALUE pairs' } },
+  details:
+    "Settings: folder (the app's subfolder in a monorepo), watch (further paths whose changes deploy it, separated by commas), context (root or folder: what the build sees), dockerfile and procfile. All paths start at the repository's root.",
+  examples: ['kith builds:set folder=apps/web', "kith builds:set 'watch=config,!**/*.md'"],
+  async run(context) {
+    printChangedLayout(context, await changeLayout(context, context.args.settings));
+  },
+});

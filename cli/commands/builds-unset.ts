@@ -1,0 +1,11 @@
+import { changeLayout, printChangedLayout } from '../lib/deploy/layout.ts';
+import { defineCommand } from '../lib/line/command.ts';
+
+export default defineCommand({
+  ofApp: true,
+  args: { names: { is: 'rest', summary: 'folder, watch, context, dockerfile or procfile' } },
+  async run(context) {
+    const pairs = context.args.names.map((name) => `${name.split('=')[0]}=`);
+    printChangedLayout(context, await changeLayout(context, pairs));
+  },
+});
