@@ -235,7 +235,11 @@ class DockerRuntime implements Runtime {
     const running = this.#dynos.running(dyno);
     if (running === null) return;
     const { container, stopSignal } = running.parts;
-    await this.#sidecars.stopAll(dyno, signal === 'SIGKILL' ? 'now' : 'gently');
+    await this.#sidecars.stopAll(dyno, signal === 'SIGKILL' ? 'now' : 'gently').catch((err: unknown) => {
+      // A killed lender cannot remove its routes, and the guard then cuts the network.
+      if (signal !== 'SIGKILL') throw err;
+      this.#parts.log.warn({ dyno, err }, 'could not stop the sidecars of a killed dyno');
+    });
     await this.freezer.whileThawed(dyno, () =>
       signal === 'SIGTERM' && stopSignal !== undefined
         ? unlessGone(container.kill({ signal: stopSignal }))

@@ -89,13 +89,15 @@ async function hasChanged(
 
 /** Stops the dynos that still have an earlier mount of a folder. They restart as after any exit. */
 export async function stopOutdated(parts: DockerParts, folder: string, { mark }: Found): Promise<void> {
+  const stops: Promise<unknown>[] = [];
   for (const { Id, Labels } of await ownContainers(parts)) {
     if (Labels[LABEL.role] !== 'dyno') continue;
     if (!mountsOf(Labels).some(({ name, found }) => name === folder && found.mark !== mark)) continue;
     parts.log.info({ dyno: Labels[LABEL.name], app: Labels[LABEL.app], folder }, 'folder was mounted again');
     const stop = parts.engine.getContainer(Id).stop({ t: STOP_SECONDS });
-    await within(ASK_MS_MAX, 'a request to stop a dyno', unlessGone(stop));
+    stops.push(within(ASK_MS_MAX, 'a request to stop a dyno', unlessGone(stop)));
   }
+  await Promise.all(stops);
 }
 
 function mountsOf(labels: Readonly<Record<string, string>>): readonly FolderMount[] {

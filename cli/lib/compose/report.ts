@@ -54,7 +54,7 @@ export function runReport(
     equals_root: wish.equalsRoot,
     granted: granted.includes(wish),
   }));
-  return { project, services, notes: notes.map(({ kind: _, ...note }) => note), wishes: shown };
+  return { project, services, notes: notes.map(({ kind: _kind, ...note }) => note), wishes: shown };
 }
 
 export function printNotes(screen: Screen, notes: readonly Note[]): void {
