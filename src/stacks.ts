@@ -9,14 +9,20 @@ export type StackSpec = {
   /** Codename and version of the underlying Debian release. */
   readonly suite: string;
   readonly debian: string;
+  /** The versions of its C library and its Ruby. */
+  readonly glibc: string;
+  readonly ruby: string;
   /** The Docker image name. */
   readonly image: string;
 };
 
+/** The stack that needs no Docker. New apps may get another: see `src/stack/default-stack.ts`. */
 export const DEFAULT_STACK: StackSpec = {
   name: 'heroku-24',
   suite: 'bookworm',
   debian: '12',
+  glibc: '2.36',
+  ruby: '3.1',
   image: 'kith/stack:bookworm',
 };
 
@@ -24,6 +30,8 @@ export const NEWEST_STACK: StackSpec = {
   name: 'debian-13',
   suite: 'trixie',
   debian: '13',
+  glibc: '2.41',
+  ruby: '3.3',
   image: 'kith/stack:trixie',
 };
 

@@ -1,9 +1,21 @@
 import { PlatformError } from '../../src/errors.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { runningStack } from '../../src/api/app.ts';
-import { CONTAINER_STACK, findStack, NEWEST_STACK, STACK_NAMES } from '../../src/stacks.ts';
+import {
+  CONTAINER_STACK,
+  DEFAULT_STACK,
+  findStack,
+  isOwnStack,
+  NEWEST_STACK,
+  STACK_NAMES,
+  stackKey,
+  type StackSpec,
+} from '../../src/stacks.ts';
 import { stackObstacle } from '../lib/docker/stack-obstacle.ts';
 import type { ApiRequest } from './api.ts';
+import { defaultStack } from '../../src/stack/default-stack.ts';
+import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
+import type { View } from '../../src/ledger/view.ts';
 
 /**
  * @param app only a name, if the app does not exist yet
@@ -52,4 +64,40 @@ export function firstStack(
   const obstacle = stackObstacle(api.localPeer, app, chosen);
   if (obstacle !== null) throw obstacle;
   return { stack: chosen.name };
+}
+
+/** The `stack` field for a new app that names none. If it is absent, the app's first build decides. */
+export function presetStack({ api: { localPeer } }: ApiRequest): { readonly stack?: string } {
+  const { name } = defaultStack(localPeer.view(), localPeer.peers());
+  return isOwnStack(name) ? { stack: name } : {};
+}
+
+/** The stack of a prebuilt slug. In an upgraded cluster, a slug that names none does not follow its app. */
+export function uploadStack(request: ApiRequest, name: string | null): StackSpec {
+  const [app, view] = [request.app(), request.view()];
+  const preset = view.safeguards.has('newest-stack') ? findStack(app.stack) : undefined;
+  const chosen = name === null ? (preset ?? DEFAULT_STACK) : findStack(name);
+  if (chosen === undefined) {
+    throw new PlatformError('invalid_params', `Cannot run a slug built for the stack "${name}"`, {
+      hint: `Available stacks: ${STACK_NAMES}`,
+    });
+  }
+  const obstacle = stackObstacle(request.api.localPeer, app.name, chosen);
+  if (obstacle !== null) throw obstacle;
+  return chosen;
+}
+
+/** The fields that put a prebuilt slug on a stack, for this host's architecture. */
+export function stackFields(
+  view: View,
+  stack: StackSpec,
+): Pick<SlugRef, 'stack'> & Partial<Pick<SlugRef, 'arch' | 'layers'>> {
+  if (!isOwnStack(stack.name)) return { stack: stack.name };
+  const { arch } = process;
+  const image = view.stacks.get(stackKey(arch, stack));
+  if (image !== undefined)
+    return { stack: stack.name, arch, layers: [{ id: image.blob, bytes: image.bytes }] };
+  throw new PlatformError('conflict', `The cluster has no image of the stack "${stack.name}" for ${arch}`, {
+    hint: 'An admin can add it with `kith stack:import FILE`',
+  });
 }

@@ -3,6 +3,7 @@ import { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { UserEmail } from '../../src/ledger/values.ts';
 import type { Grant } from '../../src/api/grant.ts';
+import type { StackSpec } from '../../src/stacks.ts';
 
 const KEPT_MS = 3_600_000;
 const UPLOADS_MAX = 200;
@@ -15,6 +16,7 @@ export type SlugUpload = {
   /** The creator's access. The upload URL stops working when they lose it. */
   readonly grant: Grant;
   readonly processTypes: Readonly<Record<string, string>>;
+  readonly stack: StackSpec;
   readonly commit: string | null;
   /** SHA-256 in hex. */
   readonly checksum: string | null;

@@ -64,7 +64,12 @@ function createFollowers(agent: AllServices): readonly (() => void)[] {
     () => pageFeed.follow(),
     () => agent.localNames.follow(),
     forgetDestroyed(agent.localPeer, agent),
-    followStack({ ...agent, choice: config.runtime, startOver: () => agent.startOver('stay') }),
+    followStack({
+      ...agent,
+      stack: agent.stacks,
+      choice: config.runtime,
+      startOver: () => agent.startOver('stay'),
+    }),
     () => agent.volumes.keeper.follow(),
     () => agent.replicas.follow(),
     () => agent.mirrors.follow(),

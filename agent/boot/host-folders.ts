@@ -35,12 +35,13 @@ export type FolderServices = {
 export async function openFolders(
   parts: AsyncDisposableStack,
   context: AgentContext,
+  stackImage: string,
 ): Promise<FolderServices> {
-  const { config, dir, loop, mesh, view } = context;
+  const { dir, loop, mesh, view } = context;
   let writer: Pick<LocalPeer, 'command'> | undefined;
   const watch = parts.use(
     new FolderWatch({
-      looker: parts.use(new Looker(() => startLookHelper(config.stackImage))),
+      looker: parts.use(new Looker(() => startLookHelper(stackImage))),
       dataDir: await realpath(dir.path),
       report: (states) => queueMicrotask(() => loop.dispatch({ tag: 'folders', states })),
       record: async (name, place) =>

@@ -15,17 +15,19 @@ import { openRouter } from '../router/agent-side/handle.ts';
 import { openRuntime } from '../runtimes/choose.ts';
 import { waitingRuntime } from '../runtimes/waiting-runtime.ts';
 import { openBlobs, type BlobStore } from '../blobs/blob-store.ts';
-import { StackKeeper } from '../stack/stack-keeper.ts';
+import type { StackKeeper } from '../stack/stack-keeper.ts';
 import type { AgentContext } from './context.ts';
 import { feedRoutes } from './feed-routes.ts';
 import { openFloating, type Floating } from './floating-addresses.ts';
 import { pickPort } from './ports.ts';
 import { prepareStack } from './prepare-stack.ts';
+import { openHostStacks, type HostStacks } from './host-stacks.ts';
 
 /** The parts that use this host: its disk, its runtime for dynos, and its HTTP ports. */
 export type HostServices = {
   readonly blobs: BlobStore;
   readonly stack: StackKeeper;
+  readonly stacks: HostStacks;
   readonly runtime: Runtime;
   readonly router: RouterHandle;
   readonly networkHelper: NetworkHelper;
@@ -44,15 +46,12 @@ export async function openHostServices(
   parts: AsyncDisposableStack,
   context: AgentContext,
 ): Promise<HostServices> {
-  const { config, dir, mesh, holders, others, log } = context;
-  const { stackImage: image, dynoDiskMiB } = config;
+  const { config, dir, mesh, others, log } = context;
+  const { stackImage, dynoDiskMiB } = config;
   const blobs = parts.use(await openBlobs({ dir: dir.blobs, mesh, log: log.child({ component: 'blobs' }) }));
-  const hostFolders = await openFolders(parts, context);
-  const stackLog = log.child({ component: 'stack' });
-  const stack = parts.use(
-    new StackKeeper({ image, arch: process.arch, blobs, holders, setbacks: context.setbacks, log: stackLog }),
-  );
-  const isImporting = (await prepareStack(context, stack)) === 'importing';
+  const stacks = await openHostStacks(parts, context, blobs);
+  const hostFolders = await openFolders(parts, context, stacks.base.image);
+  const isImporting = (await prepareStack(context, stacks.base)) === 'importing';
   const runtimeLog = log.child({ component: 'runtime' });
   const runtime = parts.use(
     isImporting
@@ -60,7 +59,8 @@ export async function openHostServices(
       : await openRuntime(config.runtime, {
           dir: dir.path,
           log: runtimeLog,
-          stackImage: image,
+          stackImage: stacks.base.image,
+          slugImage: stackImage,
           dynoDiskMiB,
           folders: hostFolders.watch,
         }),
@@ -85,7 +85,8 @@ export async function openHostServices(
   const positions = parts.use(new OutputPositions(join(dir.path, 'output-positions.json'), log));
   return {
     blobs,
-    stack,
+    stack: stacks.stack,
+    stacks,
     runtime,
     router,
     routerHost,

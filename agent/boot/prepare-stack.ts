@@ -1,6 +1,5 @@
 import { realpath } from 'node:fs/promises';
 import type { ContainerInfo } from 'dockerode';
-import { STACK_IMAGE } from '../../src/api/stack.ts';
 import type { EngineStack } from '../../src/interfaces/stack.ts';
 import { planStackStart } from '../../src/stack/plan-stack-start.ts';
 import { isAlive } from '../lib/docker/docker.ts';
@@ -35,10 +34,10 @@ export async function prepareStack(
   const containers = first.present ? [] : await liveContainers(dir.path);
   const holder = containers?.find(({ Labels }) => Labels[LABEL.role] === 'berth');
   const found = holder === undefined ? first : await recover(stack, first, holder.Id);
-  const wanted = context.view().stacks.get(process.arch) ?? null;
+  const wanted = stack.wanted(context.view());
   const plan = planStackStart({
     isPresent: found.present,
-    isOutdated: config.stackImage === STACK_IMAGE && wanted !== null && found.blob !== wanted.blob,
+    isOutdated: wanted !== null && found.blob !== wanted.blob,
     usedProcesses: config.runtime === 'auto' && (await lastRuntime(dir.path)) === 'process',
     hasDynos:
       (containers?.some(({ Labels }) => Labels[LABEL.role] === 'dyno') ?? true) ||

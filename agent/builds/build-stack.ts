@@ -3,9 +3,11 @@ import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import { DEFAULT_STACK, stackKey, STACKS } from '../../src/stacks.ts';
+import { CONTAINER_STACK, DEFAULT_STACK, NEWEST_STACK, stackKey, type StackSpec } from '../../src/stacks.ts';
 import { StackEngine } from '../lib/docker/stack-engine.ts';
 import { containerSandbox, type Sandbox } from './sandbox.ts';
+import { defaultStack, hasImage, lastStack, nextStack } from '../../src/stack/default-stack.ts';
+import { stackObstacle } from '../lib/docker/stack-obstacle.ts';
 
 export type BuildStack = {
   readonly name: string;
@@ -17,7 +19,7 @@ export type BuildStack = {
 export type BuildStackParts = {
   /** The sandbox for the default stack. */
   readonly sandbox: Sandbox;
-  readonly localPeer: Pick<LocalPeer, 'view'>;
+  readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'command'>;
   readonly blobs: Pick<Blobs, 'fetch' | 'path'>;
   readonly arch: string;
   /** Other peers that may hold a blob. */
@@ -29,24 +31,25 @@ export type BuildStackParts = {
  * @throws PlatformError `build_failed` if the stack is unavailable
  */
 export async function stackOf(
-  { sandbox, localPeer, blobs, arch, others }: BuildStackParts,
-  { stack }: Pick<App, 'stack'>,
+  parts: BuildStackParts,
+  app: App,
   print: (line: string) => void,
   signal: AbortSignal,
 ): Promise<BuildStack> {
-  const chosen = STACKS.find(({ name }) => name === stack) ?? DEFAULT_STACK;
+  const { sandbox, localPeer, blobs, arch, others } = parts;
+  const chosen = await settleStack(parts, app, print);
   const { name, suite, image } = chosen;
   if (chosen === DEFAULT_STACK) return { name, sandbox, root: null };
   const back = `kith stack:set ${DEFAULT_STACK.name} -a APP`;
   if (sandbox.kind !== 'docker') {
     throw new PlatformError('build_failed', `the stack ${name} needs Docker, which this peer does not use`, {
-      hint: `Push to a peer whose runtime is docker (see \`kith peers\`), or use the default stack: ${back}`,
+      hint: `Push to a peer whose runtime is docker (see \`kith peers\`), or run: ${back}`,
     });
   }
   const known = localPeer.view().stacks.get(stackKey(arch, chosen));
   if (known === undefined) {
     throw new PlatformError('build_failed', `the cluster has no image of the stack ${name} for ${arch}`, {
-      hint: `Build it with scripts/stack --suite ${suite} and import it with kith stack:import FILE, or use the default stack: ${back}`,
+      hint: `Build it with scripts/stack --suite ${suite} and import it with kith stack:import FILE, or run: ${back}`,
     });
   }
   const { blob, bytes } = known;
@@ -57,4 +60,45 @@ export async function stackOf(
     await engine.import(image, blob, blobs.path(blob), signal);
   }
   return { name, sandbox: containerSandbox({ ...sandbox.engine, image }), root: { id: blob, bytes } };
+}
+
+/** Chooses the stack, and records a choice that later builds must keep. */
+async function settleStack(
+  parts: BuildStackParts,
+  app: App,
+  print: (line: string) => void,
+): Promise<StackSpec> {
+  const { localPeer, arch } = parts;
+  const view = localPeer.view();
+  const hasNewest = hasImage(view, arch, NEWEST_STACK);
+  const isNewestOnly = await offersOnlyNewest(parts);
+  const preferred = hasNewest ? defaultStack(view, localPeer.peers()) : DEFAULT_STACK;
+  const chosen = nextStack({ stack: app.stack, last: lastStack(app) }, { preferred, isNewestOnly });
+  const missing = `the cluster has no image of the stack ${DEFAULT_STACK.name} for ${arch}`;
+  if (chosen === DEFAULT_STACK && isNewestOnly) {
+    throw new PlatformError('build_failed', missing, {
+      hint: `Build it with scripts/stack and import it with kith stack:import FILE, or run: kith stack:set ${NEWEST_STACK.name} -a APP`,
+    });
+  }
+  if (chosen === DEFAULT_STACK || app.stack === chosen.name || !hasNewest) return chosen;
+  const obstacle = stackObstacle(localPeer, app.name, chosen);
+  if (obstacle !== null) throw obstacle;
+  print(
+    `-----> Using the stack ${chosen.name}${app.stack === DEFAULT_STACK.name ? `, because ${missing}` : ''}`,
+  );
+  if (app.stack !== CONTAINER_STACK)
+    await localPeer.command(
+      { type: 'app.update', app: app.id, stack: chosen.name },
+      { user: 'kith', request: null },
+    );
+  return chosen;
+}
+
+async function offersOnlyNewest({ sandbox, localPeer, arch }: BuildStackParts): Promise<boolean> {
+  if (sandbox.kind !== 'docker' || sandbox.engine.image !== DEFAULT_STACK.image) return false;
+  if (hasImage(localPeer.view(), arch, DEFAULT_STACK)) return false;
+  const engine = new StackEngine(sandbox.engine.docker);
+  return (
+    (await engine.image(DEFAULT_STACK.image)) === null && (await engine.image(NEWEST_STACK.image)) !== null
+  );
 }

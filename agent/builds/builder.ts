@@ -60,7 +60,7 @@ import { nameApp } from '../../src/text/name-app.ts';
 export type BuilderOptions = {
   /** The peer's data directory. Caches are in its `build-cache` folder. */
   readonly dir: string;
-  readonly localPeer: Pick<LocalPeer, 'view' | 'command' | 'open' | 'seal'>;
+  readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'command' | 'open' | 'seal'>;
   readonly blobs: Blobs;
   readonly log: Logger;
   /** The architecture of native code built here: `x64` or `arm64`. */

@@ -42,7 +42,7 @@ export type SlugParts = {
   readonly blobs: Pick<Blobs, 'has' | 'write' | 'fetch' | 'path'>;
   /** Other peers that may hold a blob. */
   readonly others: () => readonly PeerId[];
-  readonly localPeer: SetUpPeer;
+  readonly localPeer: SetUpPeer & Pick<LocalPeer, 'peers'>;
   readonly internalHost: string;
   readonly arch: string;
   /** Required for Dockerfile builds. */

@@ -5,6 +5,7 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { every } from '../lib/waiting/timers.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
+import { hasOnlyNewest } from '../../src/stack/default-stack.ts';
 
 /** Packing the image occupies a CPU for half a minute, so the first check waits until well after boot. */
 const CHECK_EVERY_MS = 10 * 60_000;
@@ -30,13 +31,12 @@ export type ShareStackParts = {
  * permanently whenever no container uses it, for example after a reboot.
  */
 export function shareStack(parts: ShareStackParts, signal: AbortSignal): void {
-  const { tasks, log } = parts;
+  const { tasks } = parts;
   let notBefore = 0;
   every(CHECK_EVERY_MS, signal, () => {
     if (performance.now() < notBefore || !isToShare(parts.localPeer)) return;
     notBefore = performance.now() + AGAIN_MS;
     tasks.run('share stack', () => shareNow(parts));
-    log.info("sharing this host's stack image because the cluster has none for this architecture");
   });
 }
 
@@ -50,14 +50,17 @@ export function isToShare(localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers'>)
   const able = statuses.filter(
     ({ verdict, facts }) => verdict === 'alive' && facts?.runtime === 'docker' && facts.arch === arch,
   );
+  // Other peers may run on the newest stack alone, and have nothing to share.
+  if (hasOnlyNewest(localPeer.view(), arch)) return able.some(({ peer }) => peer === localPeer.self);
   const [first] = able.map(({ peer }) => peer).sort();
   return first === localPeer.self;
 }
 
-export async function shareNow({ localPeer, stack, blobs, others }: ShareStackParts): Promise<void> {
+export async function shareNow({ localPeer, stack, blobs, others, log }: ShareStackParts): Promise<void> {
   const shared = await stack.share();
   // A stack may have been imported in the meantime.
   if (shared === null || localPeer.view().stacks.has(shared.arch)) return;
+  log.info("sharing this host's stack image because the cluster has none for this architecture");
   await localPeer.command(
     { type: 'stack.set', name: STACK_IMAGE, ...shared },
     { user: 'kith', request: null },

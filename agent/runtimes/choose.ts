@@ -17,8 +17,10 @@ export type RuntimeOptions = {
   /** The peer's data directory. Must exist. */
   readonly dir: string;
   readonly log: Logger;
-  /** Base image for slugs under Docker. */
+  /** Base image for containers. */
   readonly stackImage?: string;
+  /** The image for slugs that include no stack, if the Engine has it. Otherwise they run on `stackImage`. */
+  readonly slugImage?: string;
   /** Disk limit per dyno, if the Engine can enforce one. 0 or absent means unlimited. */
   readonly dynoDiskMiB?: number;
   readonly folders?: HostFolders;

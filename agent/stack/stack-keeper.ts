@@ -12,7 +12,8 @@
  *    (agent/peer/share-stack.ts).
  *
  * An app can choose another stack (src/stacks.ts). The building peer imports it (agent/builds/build-stack.ts), and it
- * travels with the slug as its lowest layer (agent/runtimes/docker/slug-images.ts).
+ * travels with the slug as its lowest layer (agent/runtimes/docker/slug-images.ts). If the cluster has only that
+ * stack, a second keeper takes it through steps 2 and 3 (agent/boot/host-stacks.ts).
  *
  * Buildpacks also run on the stack (agent/builds/run-in-container.ts). Dockerfile apps are built by the Engine instead
  * (agent/builds/build-image.ts), stored as blobs (agent/builds/image-blobs.ts) and reassembled on each peer
@@ -25,7 +26,7 @@ import type { Stack } from '../../src/ledger/cluster/cluster-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { EngineStack, LocalStack, StackFile } from '../../src/interfaces/stack.ts';
-import { STACK_IMAGE } from '../../src/api/stack.ts';
+import { DEFAULT_STACK, stackKey, type StackSpec } from '../../src/stacks.ts';
 import { ensureStack, type StackSource } from './ensure-stack.ts';
 import { findStackEngine, type StackEngine } from '../lib/docker/stack-engine.ts';
 import { inspectStack } from './inspect.ts';
@@ -41,6 +42,8 @@ type Engine = Pick<StackEngine, 'image' | 'import' | 'pull' | 'share' | 'pack'>;
 export type StackKeeperParts = {
   /** Base image for dynos. Any image other than Kith's own is pulled from its registry. */
   readonly image: string;
+  /** The stack to keep, if not the default one. */
+  readonly spec?: StackSpec;
   readonly arch: string;
   readonly blobs: Blobs;
   readonly holders: (blob: BlobId) => readonly PeerId[];
@@ -64,6 +67,16 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
     this.#parts = parts;
   }
 
+  get image(): string {
+    return this.#parts.image;
+  }
+
+  /** The ledger's image for this host. Null if there is none, or if the settings name another image. */
+  wanted({ stacks }: View): Stack | null {
+    const { arch, spec = DEFAULT_STACK } = this.#parts;
+    return this.#isOwn ? (stacks.get(stackKey(arch, spec)) ?? null) : null;
+  }
+
   /** Runs before the runtime is chosen. Installs the image from a local blob or a registry, without other peers. */
   async prepare(stack: Pick<Stack, 'blob'> | null): Promise<void> {
     this.#lookAt = performance.now() + AGAIN_MS;
@@ -81,9 +94,9 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
    * once a new image is installed.
    */
   follow(view: View, onReady: () => void): void {
-    const { arch, image, blobs, holders, log } = this.#parts;
-    const stack = view.stacks.get(arch);
-    if (stack === undefined || image !== STACK_IMAGE || this.#running !== null) return;
+    const { blobs, holders, log } = this.#parts;
+    const stack = this.wanted(view);
+    if (stack === null || this.#running !== null) return;
     // Recheck periodically, because `docker system prune -a` removes the image if no container uses it.
     if ([this.#seen, this.#inEngine].includes(stack.blob) && performance.now() < this.#lookAt) return;
     // Peers that hold the blob will announce it soon.
@@ -110,7 +123,7 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
    */
   async share(): Promise<{ readonly arch: string; readonly blob: BlobId; readonly bytes: number } | null> {
     const { image, blobs, arch } = this.#parts;
-    const engine = image === STACK_IMAGE ? await this.#connect() : null;
+    const engine = this.#isOwn ? await this.#connect() : null;
     if (engine === null || (await engine.image(image)) === null) return null;
     const signal = AbortSignal.any([this.#abort.signal, AbortSignal.timeout(ENSURE_MS)]);
     const { id, bytes } = await engine.share(image, (packed) => blobs.write(packed), signal);
@@ -144,8 +157,9 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
     const { image, blobs, log } = this.#parts;
     const engine = await this.#connect();
     if (engine === null) return false;
-    const source: StackSource =
-      image === STACK_IMAGE ? { from: 'cluster', blob, blobs, holders } : { from: 'registry' };
+    const source: StackSource = this.#isOwn
+      ? { from: 'cluster', blob, blobs, holders }
+      : { from: 'registry' };
     const signal = AbortSignal.any([this.#abort.signal, AbortSignal.timeout(ENSURE_MS)]);
     const found = await ensureStack(engine, image, source, signal);
     if (found !== this.#said) log.info({ image, found }, 'checked the stack image');
@@ -155,6 +169,11 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
       this.#parts.setbacks?.succeeded(INSTALLING);
     else this.#parts.setbacks?.failed(INSTALLING, found === 'ready' ? 'it still has an older image' : found);
     return blob !== null && this.#inEngine === blob;
+  }
+
+  get #isOwn(): boolean {
+    const { image, spec = DEFAULT_STACK } = this.#parts;
+    return image === spec.image;
   }
 
   #connect(): Promise<Engine | null> {

@@ -1,5 +1,5 @@
 import type { AppResource } from '../../src/api/app.ts';
-import { DEFAULT_STACK, STACK_NAMES } from '../../src/stacks.ts';
+import { STACK_NAMES } from '../../src/stacks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { gitBase, gitUrl, setUpGit } from '../lib/deploy/git-setup.ts';
@@ -19,7 +19,7 @@ export default defineCommand({
       kind: 'string',
       short: 's',
       value: 'STACK',
-      summary: `stack to build on (default: ${DEFAULT_STACK.name})`,
+      summary: 'stack to build on (default: see `kith stack`)',
     },
     'no-remote': { kind: 'boolean', short: 'n', summary: 'do not add a git remote' },
   },

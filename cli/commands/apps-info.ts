@@ -26,7 +26,7 @@ export default defineCommand({
       Owner: app.owner.email,
       Released: app.released_at === null ? undefined : formatMoment(app.released_at, world.now()),
       'Slug Size': formatBytes(app.slug_size ?? 0),
-      Stack: app.stack.name,
+      Stack: app.slug_size === null ? app.build_stack.name : app.stack.name,
       'Web URL': app.web_url,
     });
   },

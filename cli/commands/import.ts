@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { findStack, NEWEST_STACK, STACK_NAMES, type StackSpec } from '../../src/stacks.ts';
 import { OWNER_FLAGS } from '../lib/foreign-apps.ts';
 import { chooseSource } from '../lib/import/choose-source.ts';
 import { ImportRun } from '../lib/import/import-apps.ts';
@@ -27,6 +28,11 @@ export default defineCommand({
       kind: 'string',
       value: 'FORM',
       summary: 'source, slug or none (default: the first form that works)',
+    },
+    stack: {
+      kind: 'string',
+      value: 'STACK',
+      summary: `stack to run on (default: ${NEWEST_STACK.name} if every host can run it)`,
     },
     stopped: { kind: 'boolean', summary: 'run no web dynos before the cutover' },
     cutover: { kind: 'boolean', summary: 'stop the old app, copy its data, and start all dynos here' },
@@ -60,6 +66,7 @@ export default defineCommand({
       isStopped,
       withData: flags['with-data'] || isCutover,
       code: parseCode(flags.code),
+      ...(flags.stack !== undefined && { stack: parseStack(flags.stack) }),
     };
     const { source, names } = await chooseSource(context, {
       from,
@@ -94,6 +101,13 @@ function parseCode(text: string | undefined): ImportOptions['code'] {
   if (text === undefined) return null;
   if (text === 'source' || text === 'slug' || text === 'none') return text;
   throw new UsageError(`Invalid --code "${text}"`, 'Use source, slug or none');
+}
+
+function parseStack(name: string): StackSpec {
+  const stack = findStack(name);
+  if (stack === undefined)
+    throw new UsageError(`Unknown stack "${name}"`, `Available stacks: ${STACK_NAMES}`);
+  return stack;
 }
 
 function throwFailures({ reports, failures: [first] }: ImportRun): void {

@@ -1,4 +1,5 @@
 import type { StacksResource } from '../../src/api/kith-stack.ts';
+import { DEFAULT_STACK, NEWEST_STACK } from '../../src/stacks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatAgo } from '../lib/print/time.ts';
 
@@ -24,7 +25,16 @@ export default defineCommand({
       );
     }
     screen.line();
-    screen.line(describeEngine(found.engine));
+    const { image, present } = found.engine;
+    const isUnused = found.default === NEWEST_STACK.name && !found.stacks.some(({ name }) => name === image);
+    if (present || !isUnused) screen.line(describeEngine(found.engine));
+    if (found.default !== undefined) screen.line(`New apps get the stack ${found.default}.`);
+    const isNewestOnly =
+      found.stacks.length > 0 && found.stacks.every(({ name }) => name === NEWEST_STACK.image);
+    if (isNewestOnly && !present && found.default === DEFAULT_STACK.name)
+      screen.line(
+        `In an upgraded cluster, or one with apps on ${DEFAULT_STACK.name}, hosts switch to containers only once you import that stack too.`,
+      );
   },
 });
 

@@ -1,7 +1,8 @@
 import type { View } from '../ledger/view.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { EngineStack } from '../interfaces/stack.ts';
-import { archOfKey } from '../stacks.ts';
+import { defaultStack, runsEverywhere } from '../stack/default-stack.ts';
+import { archOfKey, STACKS } from '../stacks.ts';
 import { peerRef } from './peer-names.ts';
 import { isoTime } from './time.ts';
 
@@ -17,6 +18,9 @@ export type StacksResource = {
     /** Names of the live peers that have a copy. */
     readonly peers: readonly string[];
   }[];
+  /** The stack of new apps, and the stacks that every host can run. Older agents omit both. */
+  readonly default?: string;
+  readonly on_all_hosts?: readonly string[];
   readonly engine: {
     readonly answers: boolean;
     readonly image: string;
@@ -42,6 +46,8 @@ export function stacksResource(view: View, peers: readonly PeerStatus[], local: 
           .map(({ peer }) => peerRef(view, peer).name)
           .sort(),
       })),
+    default: defaultStack(view, peers).name,
+    on_all_hosts: STACKS.filter((stack) => runsEverywhere(view, peers, stack)).map(({ name }) => name),
     engine: { answers, image, present, blob },
   };
 }

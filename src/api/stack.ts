@@ -19,10 +19,10 @@ export function regionRef(): NamedResource {
   return { id: uuidOf('region', REGION_NAME), name: REGION_NAME };
 }
 
-export function stackResource(name: string) {
+export function stackResource(name: string, defaultName: string) {
   return {
     ...stackRef(name),
-    default: name === STACK_NAME,
+    default: name === defaultName,
     state: 'public',
     created_at: isoTime(0),
     updated_at: isoTime(0),

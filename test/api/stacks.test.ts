@@ -107,3 +107,26 @@ test('a database server changes its stack only upwards, and only for pg:upgrade'
   expect(await choose('heroku-24', true)).toBe(422);
   expect(await choose('debian-13')).toBe(200);
 });
+
+test('new apps and their uploaded slugs get debian-13 once the safeguard is on', async () => {
+  await using api = await withDebian13();
+  api.localPeer.statuses.length = 0;
+  api.localPeer.announce({ runtime: 'docker', arch: 'x64', stacks: ['debian-13'] });
+  const create = async (body: object) =>
+    at((await api.call('POST', '/apps', body)).body, 'build_stack', 'name');
+  expect(await create({ name: 'old' })).toBe('heroku-24');
+  api.localPeer.write(
+    { type: 'safeguard.set', changes: { 'newest-stack': true } },
+    { user: 'kith', request: null },
+  );
+  expect(await create({ name: 'blog' })).toBe('debian-13');
+  expect(await create({ stack: 'heroku-24' })).toBe('heroku-24');
+  expect((await api.call('GET', '/stacks')).body).toMatchObject([{ default: false }, { default: true }]);
+  const upload = async (app: string) =>
+    at(
+      (await api.call('POST', `/apps/${app}/slugs`, { process_types: { web: 'true' } })).body,
+      'stack',
+      'name',
+    );
+  expect([await upload('old'), await upload('blog')]).toEqual(['heroku-24', 'debian-13']);
+});

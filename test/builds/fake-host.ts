@@ -11,7 +11,7 @@ import { bareApp, indexesOf } from '../helpers/bare-app.ts';
 // Ids are made of plain text here, and config values are "sealed" as their bytes.
 /* oxlint-disable typescript/no-unsafe-type-assertion */
 
-type Host = Pick<LocalPeer, 'view' | 'command' | 'open' | 'seal'>;
+type Host = Pick<LocalPeer, 'view' | 'peers' | 'command' | 'open' | 'seal'>;
 
 /** A minimal ledger for builds and pushes. Peers in a test can share it, as if they were always in sync. */
 export class FakeHost implements Host {
@@ -67,10 +67,15 @@ export class FakeHost implements Host {
     this.#put({ ...this.app(id), buildpacks });
   }
 
+  peers(): readonly [] {
+    return [];
+  }
+
   view(): View {
     return {
       apps: this.#apps,
       allowedNetworks: this.allowedNetworks,
+      safeguards: new Set(),
       stacks: this.stacks,
     } as Partial<View> as View;
   }

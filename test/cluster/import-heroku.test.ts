@@ -2,6 +2,7 @@
 // @module-tag python
 // @module-tag redis
 import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { ImportReport } from '../../cli/lib/import/import-apps.ts';
@@ -287,4 +288,21 @@ test("imports a team's Fir and container apps, although another app fails", asyn
   expect(await ash.dynos('fir')).toEqual([]);
   expect(await kith.json('import:finish -a fir -c fir')).toMatchObject({ stage: 'done' });
   await answers(ash, 'fir', /^fir /);
+});
+
+test('the plan names a Ruby and a C library that will not do, and refuses a missing stack', async () => {
+  const rails = heroku.add('rails');
+  const folder = writeApp(join(cluster.dir, 'rails'), 'rails');
+  writeFileSync(join(folder, 'Gemfile'), 'ruby "2.7.8"');
+  const source = heroku.signed(execFileSync('tar', ['-cz', '-C', cluster.dir, 'rails']));
+  const slug = { id: 's', blob: { url: '' }, process_types: {} };
+  const build = { id: 'b', slug, buildpacks: [{ url: 'heroku/ruby' }], source_blob: source() };
+  rails.release('Deploy abc', slug);
+  rails.info['stack'] = { name: 'heroku-24' };
+  Object.assign(rails.resources, { builds: [build], 'builds/b': build, 'slugs/s': slug });
+  const line = 'import rails --from heroku --dry-run';
+  expect(await kith.run(line)).toMatch(/glibc 2\.39.*Ruby 2\.7\.8, but/s);
+  expect(await kith.run(`${line} --code source`)).not.toContain('glibc');
+  expect((await kith.try(`${line} --stack debian-13`)).stderr).toContain('no image of the stack debian-13');
+  expect((await kith.try(`${line} --stack cedar`)).stderr).toContain('Unknown stack "cedar"');
 });

@@ -14,7 +14,7 @@ import { randomAppName } from '../../../src/api/app-names.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { appEndpoints } from '../../../src/api/endpoints/apps.ts';
 import { created, ok } from '../api.ts';
-import { firstStack, mustFitStack } from '../choose-stack.ts';
+import { firstStack, mustFitStack, presetStack } from '../choose-stack.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
@@ -72,6 +72,7 @@ export async function createApp(
     app,
     name: name ?? null,
     fallbackName,
+    ...presetStack(request),
     ...firstStack(request, name ?? fallbackName, stack ?? null),
   });
   return created(presentApp(request, await createdApp(request, app, ops)));

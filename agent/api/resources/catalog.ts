@@ -7,12 +7,16 @@ import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { defaultStack } from '../../../src/stack/default-stack.ts';
 
 /** Resources that do not depend on an app. */
 export const catalogRoutes = [
   route(catalogEndpoints.health, health),
   route(catalogEndpoints.dynoSizes, () => ok(DYNO_SIZES.map(dynoSizeResource))),
-  route(catalogEndpoints.stacks, () => ok(STACKS.map(({ name }) => stackResource(name)))),
+  route(catalogEndpoints.stacks, ({ api: { localPeer } }) => {
+    const preset = defaultStack(localPeer.view(), localPeer.peers());
+    return ok(STACKS.map(({ name }) => stackResource(name, preset.name)));
+  }),
   route(catalogEndpoints.regions, ({ api }) => ok([regionResource(api.localPeer.view().clusterName)])),
 ];
 

@@ -15,7 +15,8 @@ import { blobsOfSlug, bundlesOfSlug } from '../../../src/ledger/releases/blobs-o
 import { releasedAgain } from '../../../src/ledger/releases/latest-push.ts';
 import { slug as slugSchema } from '../../../src/ledger/releases/release-bodies.ts';
 import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
-import { runsStack } from '../../../src/stacks.ts';
+import { hasOnlyNewest } from '../../../src/stack/default-stack.ts';
+import { DEFAULT_STACK, runsStack } from '../../../src/stacks.ts';
 import { ok, type Api, type ApiRequest } from '../api.ts';
 import { bodyUntil } from '../body-until.ts';
 import { download } from '../download.ts';
@@ -90,7 +91,7 @@ async function store(api: Api, body: Readable): Promise<SlugRef> {
     const { name, size } = entry.header;
     if (slug !== null) stored.add((await api.blobs.write(Readable.from(entry))).id);
     else if (name === MANIFEST && size <= OP_BYTES_MAX)
-      slug = mustRunHere(api, slugSchema.parse(await json(entry)));
+      slug = await mustRunHere(api, slugSchema.parse(await json(entry)));
     else throw refusal(`the archive does not start with ${MANIFEST}`);
   }
   if (slug === null || !blobsOf(slug).isSubsetOf(stored))
@@ -98,8 +99,13 @@ async function store(api: Api, body: Readable): Promise<SlugRef> {
   return slug;
 }
 
-function mustRunHere({ localPeer }: Api, slug: SlugRef): SlugRef {
+async function mustRunHere({ localPeer, stack }: Api, slug: SlugRef): Promise<SlugRef> {
   const hosts = localPeer.peers().flatMap(({ facts }) => facts ?? []);
+  const isNewestOnly = hosts.some(
+    ({ runtime, arch }) => runtime === 'docker' && hasOnlyNewest(localPeer.view(), arch),
+  );
+  if (slug.stack === DEFAULT_STACK.name && isNewestOnly && !(await stack.status()).present)
+    throw refusal(`the cluster has no image of the stack ${slug.stack}`);
   const images = Object.values(slug.images ?? {});
   for (const { arch } of images.length > 0 ? images : [slug]) {
     const fitting = hosts.filter((host) => arch === 'any' || arch === host.arch);

@@ -10,7 +10,6 @@ import { slugEndpoints } from '../../../src/api/endpoints/slugs.ts';
 import { mustFindSlug } from '../../../src/api/release.ts';
 import { slugIdOf, slugResource } from '../../../src/api/slug.ts';
 import type { SlugResource } from '../../../src/api/slug.ts';
-import { STACK_NAME } from '../../../src/api/stack.ts';
 import { CheckedStream, parseChecksum } from '../../lib/archives/checked-stream.ts';
 import { created, ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';
@@ -19,6 +18,7 @@ import { download } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { limitBytes } from '../limit-bytes.ts';
 import { route } from '../router.ts';
+import { stackFields, uploadStack } from '../choose-stack.ts';
 import type { SlugUpload } from '../slug-uploads.ts';
 
 export const slugRoutes = [
@@ -36,16 +36,12 @@ const SILENCE_MS = 60_000;
 
 function create(request: ApiRequest, body: BodyOf<typeof slugEndpoints.create>): Reply {
   const app = request.app();
-  if (body.stack != null && body.stack !== STACK_NAME) {
-    throw new PlatformError('invalid_params', `Cannot run a slug built for the stack "${body.stack}"`, {
-      hint: `Use the stack "${STACK_NAME}"`,
-    });
-  }
   const upload: SlugUpload = {
     id: request.freshId('slug'),
     app: app.id,
     user: request.context.user,
     grant: request.grant('deploy'),
+    stack: uploadStack(request, body.stack ?? null),
     processTypes: body.process_types,
     commit: body.commit ?? null,
     checksum: body.checksum == null ? null : parseChecksum(body.checksum),
@@ -71,8 +67,8 @@ async function put(request: ApiRequest): Promise<Reply> {
     message.socket.setTimeout(0);
   }
   const { id, processTypes, commit, buildpack, app, user } = upload;
-  const about = { stack: STACK_NAME, processTypes, commit, buildpack, source: null, upload: id };
-  const slug: SlugRef = { ...packed, ...about };
+  const about = { processTypes, commit, buildpack, source: null, upload: id };
+  const slug: SlugRef = { ...packed, ...about, ...stackFields(api.localPeer.view(), upload.stack) };
   try {
     await replicate(api, packed.id);
     watch.signal.throwIfAborted();
@@ -114,7 +110,7 @@ function announced({ baseUrl }: ApiRequest, upload: SlugUpload, secret: string):
     id,
     url: `${baseUrl}/slugs/${secret}`,
     processTypes,
-    stack: STACK_NAME,
+    stack: upload.stack.name,
     commit,
     checksum: checksum === null ? null : `SHA256:${checksum}`,
     bytes: null,

@@ -18,8 +18,10 @@ export type DockerRuntimeOptions = {
   /** The peer's data directory. */
   readonly dir: string;
   readonly log: Logger;
-  /** Base image for slugs. */
+  /** Base image for containers. */
   readonly stackImage: string;
+  /** The image for slugs that include no stack, if the Engine has it. Otherwise they run on `stackImage`. */
+  readonly slugImage?: string;
   /** `unix://…`. Defaults to DOCKER_HOST, then to the standard socket. */
   readonly host?: string;
   /** Name of the network shared by all peers that use the Engine. */
@@ -37,6 +39,7 @@ export type DockerParts = {
   /** Identifies this peer in the Engine; see `peerHash`. */
   readonly peer: string;
   readonly stackImage: string;
+  readonly slugImage?: string | undefined;
   readonly network: DynoNetwork;
   readonly portGate: PortGate;
   readonly groups: DockerGroups;
@@ -80,6 +83,7 @@ export async function openParts(options: DockerRuntimeOptions): Promise<DockerPa
     engine,
     peer,
     stackImage,
+    slugImage: options.slugImage,
     network,
     portGate,
     groups,

@@ -15,10 +15,11 @@ import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
 import { LABEL, ownedBy } from './labels.ts';
 import { loadImage } from './load-image.ts';
 import { sendArchive, STALL_MS } from './send-archive.ts';
+import type { DockerParts } from './parts.ts';
 
 type Kind = 'slug' | 'layer' | 'image';
 
-type Options = { readonly engine: Engine; readonly peer: string; readonly stackImage: string };
+type Options = Pick<DockerParts, 'engine' | 'peer' | 'stackImage' | 'slugImage'>;
 
 /**
  * Builds images from slugs: the stack, then shared layers, then the slug. Each image is built once per Engine. Every
@@ -30,13 +31,15 @@ export class SlugImages {
   readonly #engine: Engine;
   readonly #peer: string;
   readonly #stackImage: string;
+  readonly #slugImage: string;
   readonly #making = new Map<string, Promise<string>>();
   readonly #closing = new AbortController();
 
-  constructor({ engine, peer, stackImage }: Options) {
+  constructor({ engine, peer, stackImage, slugImage = stackImage }: Options) {
     this.#engine = engine;
     this.#peer = peer;
     this.#stackImage = stackImage;
+    this.#slugImage = slugImage;
   }
 
   /** Whether the Engine may contain temporary containers for an image being built. */
@@ -107,7 +110,7 @@ export class SlugImages {
   /** A slug's base image: the root file system shipped with the slug, or else this host's stack image. */
   async #baseOf({ root }: SlugFiles): Promise<string> {
     if (root !== undefined) return await this.#import(root);
-    const base = await this.#idOf(this.#stackImage);
+    const base = (await this.#idOf(this.#slugImage)) ?? (await this.#idOf(this.#stackImage));
     if (base !== null) return base;
     throw new PlatformError(
       'not_found',

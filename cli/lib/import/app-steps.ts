@@ -4,6 +4,7 @@ import { aliasUrl } from '../databases/url-alias.ts';
 import { mapConfig, type WantedVar } from './map-config.ts';
 import { changesOf, fingerprint, type Move, type Step } from './move.ts';
 import type { SourceSetting } from './source.ts';
+import { firstStack, isChosenHere } from './stack/choose-stack.ts';
 
 /** The step, unless an earlier run did it with the same value. */
 export function ifChanged({ state }: Move, key: string, value: unknown, step: Step): readonly Step[] {
@@ -18,8 +19,9 @@ export function createSteps(move: Move): readonly Step[] {
   } = move;
   const create: Step = {
     title: 'Create the app',
+    ...(move.options.stack && { marks: { stack: move.options.stack.name } }),
     isSlow: true,
-    run: () => api.post('/apps', { name: state.name }),
+    run: () => api.post('/apps', { name: state.name, stack: firstStack(move) }),
   };
   return [
     ...(state.isNew ? [create] : []),
@@ -76,9 +78,11 @@ export function requestSteps(move: Move, hasCode: boolean): readonly Step[] {
     );
 }
 
-function buildSettings({ app: { stack, buildpacks }, state: { progress } }: Move): readonly SourceSetting[] {
+function buildSettings(move: Move): readonly SourceSetting[] {
+  const { stack, buildpacks } = move.app;
+  const { progress } = move.state;
   const settings: SourceSetting[] = [];
-  if (stack !== null && (isOwnStack(stack) || 'setting:stack' in progress.marks))
+  if (stack !== null && !isChosenHere(move) && (isOwnStack(stack) || 'setting:stack' in progress.marks))
     settings.push({ title: 'stack', method: 'patch', path: '/apps/:app', body: { build_stack: stack } });
   if (buildpacks.length > 0 || 'setting:buildpacks' in progress.marks) {
     const body = { updates: buildpacks.map((buildpack) => ({ buildpack })) };

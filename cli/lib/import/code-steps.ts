@@ -13,12 +13,18 @@ import { fingerprint, warn, type Move, type Step } from './move.ts';
 import type { SourceCode } from './source.ts';
 import { spool } from './spool.ts';
 import { orAbsent } from '../api/or-absent.ts';
+import { isChosenHere, slugStack } from './stack/choose-stack.ts';
+import { findStack } from '../../../src/stacks.ts';
 
-export function codeForms({ app, options }: Move): readonly SourceCode[] {
+export function codeForms(move: Move): readonly SourceCode[] {
+  const { app, options, stack } = move;
   if (options.code === 'none') return [];
-  return app.code.filter(
-    ({ kind }) => options.code === null || (kind === 'source') === (options.code === 'source'),
-  );
+  // Another cluster's slug would bring its own stack.
+  const mustRebuild =
+    app.hasKithStack === true && isChosenHere(move) && (findStack(app.stack) ?? stack.spec) !== stack.spec;
+  return app.code
+    .filter(({ kind }) => !mustRebuild || kind === 'source')
+    .filter(({ kind }) => options.code === null || (kind === 'source') === (options.code === 'source'));
 }
 
 export function codeSteps(move: Move): readonly Step[] {
@@ -34,7 +40,7 @@ export function codeSteps(move: Move): readonly Step[] {
   };
   const isOtherForm =
     move.options.code !== null && !forms.some(({ kind }) => kind === move.state.progress.marks['form']);
-  return isOtherForm ? [step] : ifChanged(move, 'code', version, step);
+  return isOtherForm || move.stack.isChange ? [step] : ifChanged(move, 'code', version, step);
 }
 
 /** The cutover brings the source's schema again, which code that was deployed here may have migrated. */
@@ -101,6 +107,7 @@ async function deploy(move: Move, code: SourceCode): Promise<unknown> {
   const slug = await api.post<SlugResource>(`${path}/slugs`, {
     process_types: code.processTypes,
     commit: code.commit,
+    stack: slugStack(move.stack).name,
   });
   await screen.progress('Sending the slug', () => api.upload(slug.blob.url, file, COPY_MS));
   warn(

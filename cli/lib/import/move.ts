@@ -4,6 +4,8 @@ import type { Context } from '../line/context.ts';
 import type { UpdateProgress } from '../print/screen.ts';
 import type { ImportState } from './import-state.ts';
 import type { Counts, SourceApp } from './source.ts';
+import type { StackChoice } from './stack/choose-stack.ts';
+import type { StackSpec } from '../../../src/stacks.ts';
 
 export type ImportOptions = {
   /** A random id of this command. */
@@ -20,6 +22,7 @@ export type ImportOptions = {
   readonly isStopped: boolean;
   /** Use only this form of the code. */
   readonly code: 'source' | 'slug' | 'none' | null;
+  readonly stack?: StackSpec;
 };
 
 /** One app on its way here. */
@@ -28,6 +31,7 @@ export type Move = {
   readonly options: ImportOptions;
   readonly app: SourceApp;
   readonly state: ImportState;
+  readonly stack: StackChoice;
   /** Grows during planning and while steps run. */
   readonly warnings: string[];
   /** By add-on name. */

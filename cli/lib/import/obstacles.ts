@@ -9,6 +9,8 @@ import { codeForms } from './code-steps.ts';
 import { type Move } from './move.ts';
 import { importOf, volumePartners } from './volume-steps.ts';
 import { orAbsent } from '../api/or-absent.ts';
+import type { PeerResource } from '../../../src/api/peer.ts';
+import { isOwnStack } from '../../../src/stacks.ts';
 
 /**
  * Finds the reasons for a failure that are known before anything changes.
@@ -30,6 +32,7 @@ export async function mustBePossible(move: Move, together: readonly string[]): P
   if (state.stage === 'copied') return;
   if (options.code !== null && options.code !== 'none' && codeForms(move).length === 0)
     refuse(move, `its code is not available as ${options.code}`, 'Omit --code');
+  await mustHaveStack(move);
   await mustShareSafely(move, together);
   await mustShareVolumesSafely(move, together);
   const providers = await move.context.api.get<readonly ProviderResource[]>('/kith/providers');
@@ -61,6 +64,25 @@ async function mustOwnName(move: Move): Promise<void> {
       `an unrelated app here is named "${state.name}"`,
       `${rename}, or destroy that app if an interrupted import left it empty`,
     );
+}
+
+async function mustHaveStack(move: Move): Promise<void> {
+  const { context, app, options, stack } = move;
+  if (options.stack === undefined) return;
+  const { name, image, suite } = options.stack;
+  if (options.code === null && app.code.length > 0 && codeForms(move).length === 0)
+    refuse(move, `it has no source code to build on ${name}`, 'Omit --stack');
+  const { stacks, engine } = stack.cluster;
+  const peers = await context.api.get<readonly PeerResource[]>('/kith/peers');
+  const hasDocker = peers.some(({ runtime }) => runtime === 'docker');
+  if (!isOwnStack(name) && (!hasDocker || engine.present || !engine.answers)) return;
+  if (!stacks.some((each) => each.name === image))
+    refuse(
+      move,
+      `the cluster has no image of the stack ${name}`,
+      `Build one with scripts/stack --suite ${suite}, and import it: kith stack:import FILE`,
+    );
+  if (!hasDocker) refuse(move, `the stack ${name} needs Docker, which no host uses`, 'Omit --stack');
 }
 
 /** Once the data here is final, writes at the source would be lost. */

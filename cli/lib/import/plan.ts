@@ -13,6 +13,8 @@ import { settingSteps } from './setting-steps.ts';
 import type { Source, SourceApp } from './source.ts';
 import { shareSteps, volumeSteps } from './volume-steps.ts';
 import { certificateWarnings, warningsOf } from './warnings.ts';
+import { chooseStack, stackSteps } from './stack/choose-stack.ts';
+import { stackWarnings } from './stack/stack-warnings.ts';
 
 /** Apps that share a database all finish `storage` before any begins `rest`. */
 export type Plan = { readonly move: Move; readonly storage: readonly Step[]; readonly rest: readonly Step[] };
@@ -48,6 +50,7 @@ export async function planImport(
     options,
     app: { ...read, ...state.progress.activity },
     state,
+    stack: await chooseStack({ context, app: read, state, options }),
     warnings: [],
     counts: {},
   };
@@ -56,6 +59,7 @@ export async function planImport(
   await forgetDestroyed(move);
   move.warnings.push(
     ...warningsOf(move),
+    ...(await stackWarnings(move)),
     ...(await certificateWarnings(move)),
     ...(await migrationWarnings(move)),
   );
@@ -87,6 +91,7 @@ function stepsOf(move: Move): Omit<Plan, 'move'> {
     rest: [
       ...[attachSteps, shareSteps, configSteps, settingSteps, historySteps].flatMap((steps) => steps(move)),
       ...requestSteps(move, false),
+      ...stackSteps(move),
       ...code,
       ...requestSteps(move, true),
       ...previewSteps(move, data.length + code.length > 0),

@@ -26,6 +26,8 @@ export type SourceApp = {
   readonly id: string;
   readonly name: string;
   readonly stack: string | null;
+  /** `stack` is one of Kith's, not Heroku's stack of the same name. */
+  readonly hasKithStack?: boolean;
   readonly isInMaintenance: boolean;
   /** Includes the vars that add-ons set. */
   readonly config: Readonly<Record<string, string>>;

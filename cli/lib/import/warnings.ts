@@ -1,7 +1,6 @@
 import type { AcmeResource } from '../../../src/api/acme.ts';
 import { FEATURES } from '../../../src/api/feature.ts';
 import { parseSize } from '../../../src/dyno-sizes.ts';
-import { DEFAULT_STACK, findStack } from '../../../src/stacks.ts';
 import { ownDatabases } from './addon-steps.ts';
 import { mapConfig } from './map-config.ts';
 import type { Move } from './move.ts';
@@ -52,8 +51,6 @@ export async function certificateWarnings({ context, app }: Move): Promise<reado
 
 function* situation({ app, state, options }: Move): Generator<string> {
   const hasCopy = Object.keys(state.progress.marks).some((key) => key.startsWith('data:'));
-  if (app.stack !== null && app.stack !== 'container' && findStack(app.stack) === undefined)
-    yield `The stack ${app.stack} becomes ${DEFAULT_STACK.name}, which is Debian ${DEFAULT_STACK.debian}`;
   if (app.code.length === 0) yield 'The source has no code to download';
   if (app.isInMaintenance) yield 'The source is in maintenance mode. The app here is not';
   if (!options.withData && !hasCopy && ownDatabases(app).length + app.volumes.length > 0)

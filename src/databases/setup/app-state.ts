@@ -7,7 +7,6 @@ import type { Sealed, UserEmail } from '../../ledger/values.ts';
 import type { View } from '../../ledger/view.ts';
 import { lostWith } from '../../ledger/volumes/lost-volume.ts';
 import { sameUser } from '../../rights.ts';
-import { DEFAULT_STACK } from '../../stacks.ts';
 import {
   isOpen,
   PASSWORD_VAR,
@@ -56,7 +55,7 @@ export function serverAppState(
       mount: volume.mount,
     },
     follower: volume?.replication?.isOn === true ? 'on' : isUndecided ? 'undecided' : 'off',
-    stack: app.stack ?? slug?.stack ?? DEFAULT_STACK.name,
+    stack: app.stack ?? slug?.stack ?? null,
     hasCurrentScripts: slug?.commit === version,
     port: app.ports.get(SERVER_TYPE)?.number ?? null,
     formation,

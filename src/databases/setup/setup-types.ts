@@ -47,7 +47,8 @@ export type ServerAppState = {
   } | null;
   /** `undecided` only until the first start. */
   readonly follower: 'on' | 'off' | 'undecided';
-  readonly stack: string;
+  /** Null if the first build will choose it. */
+  readonly stack: string | null;
   readonly hasCurrentScripts: boolean;
   readonly port: number | null;
   readonly formation: { readonly quantity: number; readonly size: string } | null;

@@ -11,6 +11,7 @@ export const SAFEGUARDS = [
   'private-names',
   'local-names',
   'restic-backups',
+  'newest-stack',
   'wait-for-tunnels',
 ] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];

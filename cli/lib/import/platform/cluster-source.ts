@@ -95,6 +95,7 @@ async function readApp(context: Context, api: PlatformApi, name: string): Promis
   const gitUrl = `${api.access.endpoint.base}/${app.name}.git`;
   return {
     ...common,
+    hasKithStack: true,
     code:
       slug === null
         ? []
