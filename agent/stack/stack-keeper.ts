@@ -165,8 +165,7 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
     if (found !== this.#said) log.info({ image, found }, 'checked the stack image');
     this.#said = found;
     this.#inEngine = (await engine.image(image))?.blob ?? null;
-    if (blob === null || image !== STACK_IMAGE || this.#inEngine === blob)
-      this.#parts.setbacks?.succeeded(INSTALLING);
+    if (blob === null || !this.#isOwn || this.#inEngine === blob) this.#parts.setbacks?.succeeded(INSTALLING);
     else this.#parts.setbacks?.failed(INSTALLING, found === 'ready' ? 'it still has an older image' : found);
     return blob !== null && this.#inEngine === blob;
   }

@@ -1,8 +1,7 @@
 import type { View } from '../ledger/view.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { EngineStack } from '../interfaces/stack.ts';
-import { defaultStack, runsEverywhere } from '../stack/default-stack.ts';
-import { archOfKey, STACKS } from '../stacks.ts';
+import { archOfKey } from '../stacks.ts';
 import { peerRef } from './peer-names.ts';
 import { isoTime } from './time.ts';
 
@@ -46,8 +45,6 @@ export function stacksResource(view: View, peers: readonly PeerStatus[], local: 
           .map(({ peer }) => peerRef(view, peer).name)
           .sort(),
       })),
-    default: defaultStack(view, peers).name,
-    on_all_hosts: STACKS.filter((stack) => runsEverywhere(view, peers, stack)).map(({ name }) => name),
     engine: { answers, image, present, blob },
   };
 }

@@ -1,8 +1,9 @@
 import { blobsInReach } from '../../../src/blobs/reach.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
-import { stacksResource } from '../../../src/api/kith-stack.ts';
-import { stackKey } from '../../../src/stacks.ts';
+import { stacksResource, type StacksResource } from '../../../src/api/kith-stack.ts';
+import { defaultStack, runsEverywhere } from '../../../src/stack/default-stack.ts';
+import { stackKey, STACKS } from '../../../src/stacks.ts';
 import type { LocalStack, StackFile } from '../../../src/interfaces/stack.ts';
 import { stackEndpoints } from '../../../src/api/endpoints/kith-stacks.ts';
 import { created, ok } from '../api.ts';
@@ -65,6 +66,11 @@ async function replicate({ localPeer, blobs }: Api, id: BlobId): Promise<void> {
   await blobs.replicate(id, to, COPIES, AbortSignal.timeout(REPLICATE_MS));
 }
 
-async function resource({ api: { localPeer, stack } }: ApiRequest) {
-  return stacksResource(localPeer.view(), localPeer.peers(), await stack.status());
+async function resource({ api: { localPeer, stack } }: ApiRequest): Promise<StacksResource> {
+  const [view, peers] = [localPeer.view(), localPeer.peers()];
+  return {
+    ...stacksResource(view, peers, await stack.status()),
+    default: defaultStack(view, peers).name,
+    on_all_hosts: STACKS.filter((each) => runsEverywhere(view, peers, each)).map(({ name }) => name),
+  };
 }

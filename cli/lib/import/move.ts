@@ -4,7 +4,7 @@ import type { Context } from '../line/context.ts';
 import type { UpdateProgress } from '../print/screen.ts';
 import type { ImportState } from './import-state.ts';
 import type { Counts, SourceApp } from './source.ts';
-import type { StackChoice } from './stack/choose-stack.ts';
+import type { StacksResource } from '../../../src/api/kith-stack.ts';
 import type { StackSpec } from '../../../src/stacks.ts';
 
 export type ImportOptions = {
@@ -23,6 +23,14 @@ export type ImportOptions = {
   /** Use only this form of the code. */
   readonly code: 'source' | 'slug' | 'none' | null;
   readonly stack?: StackSpec;
+};
+
+/** The stack of an imported app. */
+export type StackChoice = {
+  readonly spec: StackSpec;
+  /** An earlier run left the app on another stack. */
+  readonly isChange: boolean;
+  readonly cluster: StacksResource;
 };
 
 /** One app on its way here. */

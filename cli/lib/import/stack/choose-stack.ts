@@ -7,15 +7,7 @@ import {
   NEWEST_STACK,
   type StackSpec,
 } from '../../../../src/stacks.ts';
-import type { Move, Step } from '../move.ts';
-
-/** The stack of an imported app. */
-export type StackChoice = {
-  readonly spec: StackSpec;
-  /** An earlier run left the app on another stack. */
-  readonly isChange: boolean;
-  readonly cluster: StacksResource;
-};
+import type { Move, StackChoice, Step } from '../move.ts';
 
 /** Only `--stack` changes the stack of an app that an earlier run created. */
 export async function chooseStack({
