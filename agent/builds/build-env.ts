@@ -24,6 +24,8 @@ const NETWORK_KEYS = [
   'PIP_EXTRA_INDEX_URL',
   // pip needs this to use an index that has no certificate.
   'PIP_TRUSTED_HOST',
+  'KITH_APT_SOURCES',
+  'KITH_RUBY_MIRROR',
   'KITH_PYTHON_MIRROR',
   'npm_config_registry',
   'NPM_CONFIG_REGISTRY',

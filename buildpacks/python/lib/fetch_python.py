@@ -1,12 +1,13 @@
 """Downloads Python versions that the stack lacks from python-build-standalone, which uv also uses.
 
-Usage: fetch_python.py choose BUILD_DIR   prints the layer `PATH KEY` that the app needs, if any
-       fetch_python.py fetch KEY DIR      fills DIR
+Usage: fetch_python.py choose BUILD_DIR CACHE_DIR   prints the layer `PATH KEY` that the app needs, if any
+       fetch_python.py fetch KEY DIR                fills DIR
 
-KITH_PYTHON_MIRROR replaces SOURCE and must serve `latest/download/SHA256SUMS` and `download/TAG/…`.
+KITH_PYTHON_MIRROR replaces SOURCE and must serve `latest/download/SHA256SUMS` and `download/TAG/…`. It may serve INDEX too.
 """
 
 import hashlib
+import http.client
 import os
 import platform
 import re
@@ -16,29 +17,48 @@ import tempfile
 import urllib.error
 import urllib.parse
 import urllib.request
+from pathlib import Path
 
 from choose_python import available, fits, suits_lockfile, wishes
 from texts import refuse
 
 SOURCE = "https://github.com/astral-sh/python-build-standalone/releases"
-ARCHIVE = re.compile(r"^([0-9a-f]{64})\s+\*?cpython-(3\.\d+\.\d+)\+(\d{8})-(x86_64|aarch64)-unknown-linux-gnu-install_only_stripped\.tar\.gz$")
+# Names the archives of every release, in several megabytes.
+INDEX = ("https://releases.astral.sh/github/versions/main/v1", "python-build-standalone.ndjson")
+# Releases with 3.10 to 3.14, 3.9 and 3.8, for a mirror without the index.
+KNOWN_TAGS = ("20260814", "20251031", "20241002")
+# Older releases have no stripped archives.
+ARCHIVE = re.compile(r"cpython-(3\.\d+\.\d+)(?:\+|%2B)(\d{8})-(x86_64|aarch64)-unknown-linux-gnu-install_only(?:_stripped)?\.tar\.gz")
 KEY = re.compile(r"cpython-(3\.\d+\.\d+)-(\d{8})-(x86_64|aarch64)")
 TIMEOUT_S = 30
 
 
-def open_at(path):
-    base = (os.environ.get("KITH_PYTHON_MIRROR") or SOURCE).rstrip("/")
+def open_at(source, path):
+    base = (os.environ.get("KITH_PYTHON_MIRROR") or source).rstrip("/")
     return urllib.request.urlopen(f"{base}/{urllib.parse.quote(path)}", timeout=TIMEOUT_S)
 
 
-def archives(release):
-    """A release's archives, as (hash, version, tag, architecture)."""
-    with open_at(f"{release}/SHA256SUMS") as sums:
-        lines = sums.read().decode("ascii", "replace").splitlines()
-    return [match.groups() for match in map(ARCHIVE.match, lines) if match]
+def text_at(source, path):
+    with open_at(source, path) as answer:
+        return answer.read().decode("ascii", "replace")
 
 
-def choose(folder):
+def offers(last_key):
+    """Yields lists of (version, tag, architecture), best first. A release has only the versions current at its time."""
+    lists = [(SOURCE, "latest/download/SHA256SUMS"), INDEX, *((SOURCE, f"download/{tag}/SHA256SUMS") for tag in KNOWN_TAGS)]
+    unreachable = set()
+    for source, path in lists:
+        try:
+            if source not in unreachable:
+                yield ARCHIVE.findall(text_at(source, path))
+        except (OSError, http.client.HTTPException) as error:
+            if getattr(error, "code", None) != 404:
+                unreachable.add(source)
+                print(f"       Cannot list other Python versions: {getattr(error, 'reason', error)}", file=sys.stderr)
+        yield KEY.findall(last_key)
+
+
+def choose(folder, cache=""):
     there, asked = available(), wishes(folder)
     # Only Python 3 is published there.
     wanted = [each for each in asked if re.match(r"3|[<>=~!^]", each[0])]
@@ -46,20 +66,28 @@ def choose(folder):
         return
     if not asked and suits_lockfile(folder, list(there)):
         return
-    try:
-        offered = {version: tag for _, version, tag, arch in archives("latest/download") if arch == platform.machine()}
-    except (OSError, urllib.error.URLError) as error:
-        print(f"       Cannot list other Python versions: {getattr(error, 'reason', error)}", file=sys.stderr)
-        return
-    newest = sorted(offered, key=numbers, reverse=True)
-    if asked:
-        found = next((version for wish, _ in wanted for version in newest if fits(wish, version)), None)
-    else:
-        # Locked packages may be old, so the version nearest to the stack's is the most likely to have wheels.
-        minor = numbers(next(iter(there)))[1]
-        found = min(suits_lockfile(folder, newest), key=lambda version: abs(numbers(version)[1] - minor), default=None)
-    if found:
-        print(f".kith/cpython cpython-{found}-{offered[found]}-{platform.machine()}")
+    record = Path(cache, "last-python")
+    key = None
+    for archives in offers(record.read_text() if cache and record.is_file() else ""):
+        tags = {version: tag for version, tag, arch in sorted(archives) if arch == platform.machine()}
+        newest = sorted(tags, key=numbers, reverse=True)
+        if asked:
+            matches = [version for wish, _ in wanted for version in newest if fits(wish, version)]
+        else:
+            # Locked packages may be old, so the version nearest to the stack's is the most likely to have wheels.
+            minor = numbers(next(iter(there)))[1]
+            matches = sorted(suits_lockfile(folder, newest), key=lambda version: abs(numbers(version)[1] - minor))
+        # The lockfile may insist on a patch release that only a later list has.
+        suitable = suits_lockfile(folder, matches)
+        if suitable or (matches and not key):
+            found = (suitable or matches)[0]
+            key = f"cpython-{found}-{tags[found]}-{platform.machine()}"
+        if suitable:
+            break
+    if key:
+        print(f".kith/cpython {key}")
+        if cache:
+            record.write_text(key)
 
 
 def numbers(version):
@@ -71,10 +99,13 @@ def fetch(key, folder):
     if not named:
         refuse(f'Invalid Python layer key "{key}".')
     release = f"download/{named[2]}"
-    name = f"cpython-{named[1]}+{named[2]}-{named[3]}-unknown-linux-gnu-install_only_stripped.tar.gz"
     try:
-        expected = next((each[0] for each in archives(release) if each[1:] == named.groups()), None)
-        with open_at(f"{release}/{name}") as answer, tempfile.NamedTemporaryFile() as archive:
+        sums = re.findall(r"([0-9a-f]{64})\s+\*?(\S+)", text_at(SOURCE, f"{release}/SHA256SUMS"))
+        own = [(name, digest) for digest, name in sums if (match := ARCHIVE.fullmatch(name)) and match.groups() == named.groups()]
+        if not own:
+            refuse(f"The release {named[2]} has no checksum for Python {named[1]}.")
+        name, expected = max(own, key=lambda each: "stripped" in each[0])
+        with open_at(SOURCE, f"{release}/{name}") as answer, tempfile.NamedTemporaryFile() as archive:
             found = hashlib.sha256()
             while chunk := answer.read(2**20):
                 found.update(chunk)
