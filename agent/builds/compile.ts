@@ -3,7 +3,8 @@ import { execFile } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
-import { parseBuildpack } from '../../src/builds/buildpack-choice.ts';
+import { readsAptfile } from '../../src/builds/aptfile.ts';
+import { APT_BUILDPACK, parseBuildpack } from '../../src/builds/buildpack-choice.ts';
 import type { Commands } from '../../src/builds/procfile.ts';
 import { parseReleaseDefaults, type ReleaseDefaults } from '../../src/builds/release-yaml.ts';
 import { PlatformError } from '../../src/errors.ts';
@@ -34,6 +35,7 @@ export type CompileJob = {
   readonly procfile: Commands | null;
   /** The kind of app that the web dynos run now, or null if there are none. */
   readonly servedAs: string | null;
+  readonly reliesOnAptfile: boolean;
   readonly env: Readonly<Record<string, string>>;
   readonly sandbox: Sandbox;
   readonly tools: HostTools;
@@ -78,6 +80,7 @@ export async function compileApp(job: CompileJob): Promise<Compiled> {
           if (error instanceof PlatformError && error.code === 'build_failed') adviseFolder(job);
           throw error;
         });
+  const apt = await installAptfile(job);
   const packs: Pack[] = [];
   const layers = new Map<string, Layer>();
   const texts = job.buildpacks.length > 0 ? job.buildpacks : chosen.map(({ text }) => text);
@@ -93,7 +96,12 @@ export async function compileApp(job: CompileJob): Promise<Compiled> {
     job.print(`-----> ${pack.name} app detected`);
     for (const layer of await layersOf(job, pack)) layers.set(layer.path, layer);
     await linkLayers(job, [...layers.keys()]);
-    await compile(job, pack, packs, await showLayers([...layers.values()], job));
+    await compile(
+      job,
+      pack,
+      apt === null ? packs : [apt, ...packs],
+      await showLayers([...layers.values()], job),
+    );
     packs.push(pack);
     await makePlaces([...layers.values()], join(job.workDir, 'app'), job.sandbox);
   }
@@ -105,7 +113,7 @@ export async function compileApp(job: CompileJob): Promise<Compiled> {
   const added = chosen.length > 1 && packs[0] !== undefined ? await release(job, packs[0], () => {}) : null;
   return {
     name: last.name,
-    buildpacks: packs.map(({ text }) => shownUrl(text)),
+    buildpacks: (apt?.isComplete === true ? [apt, ...packs] : packs).map(({ text }) => shownUrl(text)),
     defaults: { ...added?.defaults, ...released.defaults },
     configVars: isOurs(last.text) ? released.configVars : {},
     layers: [...layers.values()],
@@ -124,6 +132,22 @@ async function linkLayers(job: CompileJob, paths: readonly string[]): Promise<vo
     'set -e; cd "$1"; mkdir -p .kith; for path in "${@:3}"; do ln -sfT "../$2/$path" "$path"; done';
   const { status } = await run(job, script, [job.appDir, up, ...paths], job.print, { isOffline: true });
   if (status !== 0) throw new PlatformError('build_failed', "cannot write to .kith in the app's folder");
+}
+
+/** Runs the apt buildpack for an app that has an Aptfile, but lists no buildpack for it. */
+async function installAptfile(job: CompileJob): Promise<(Pack & { readonly isComplete: boolean }) | null> {
+  if (job.buildpacks.some(readsAptfile) || !(await exists(join(job.appDir, 'Aptfile')))) return null;
+  const pack = await detect(job, APT_BUILDPACK, join(job.workDir, 'packs', 'apt'));
+  if (pack === null) return null;
+  job.print('-----> Installing the packages of the Aptfile');
+  try {
+    await compile({ ...job, env: { ...job.env, KITH_APT_UNLISTED: '1' } }, pack, [], []);
+    return { ...pack, isComplete: true };
+  } catch (error) {
+    if (job.reliesOnAptfile || job.signal.aborted || !(error instanceof PlatformError)) throw error;
+    job.print(' !     The build continues without these packages. Correct the Aptfile, or delete it.');
+    return { ...pack, isComplete: false };
+  }
 }
 
 /** A bundled bin/release fails only if the app has nothing to run. That suits `kith run`, but would take a site down. */

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { portOf } from '../../src/outside/ip-address.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import type { AppJson } from '../../src/builds/app-json.ts';
+import { reliesOnAptfile } from '../../src/builds/aptfile.ts';
 import { mustBeOpenToAll } from '../../src/builds/buildpack-choice.ts';
 import { withBundledJava } from '../../src/builds/java/java-names.ts';
 import { parseProcfile } from '../../src/builds/procfile.ts';
@@ -125,6 +126,7 @@ export async function makeSlug(
     config,
     procfile,
     servedAs: servedAs(app),
+    reliesOnAptfile: reliesOnAptfile(app),
     env: {
       ...parts.env,
       ...place.env,

@@ -48,11 +48,16 @@ const BUNDLED = /^(?:urn:buildpack:)?(?:(?:heroku|kith)\/)?([a-z][a-z0-9-]*)$/;
  */
 const CLASSIC = /^(?:urn:buildpack:)?heroku\/(clojure|dotnet|gradle|java|scala)$/;
 
-/** Names in Heroku's registry, as `heroku buildpacks` shows them: `heroku-community/apt`. */
+/** Names in Heroku's registry, as `heroku buildpacks` shows them: `heroku-community/cli`. */
 const REGISTERED =
   /^(?:urn:buildpack:)?(heroku\/(?:chrome-for-testing|google-chrome|jvm|metrics|pgbouncer)|(?!heroku\/|kith\/)[a-z0-9][a-z0-9-]*\/[a-z0-9][a-z0-9-]*)$/;
 /** The registry's download URL. Apps from Heroku may also refer to bundled buildpacks this way. */
 const REGISTRY = 'https://buildpack-registry.s3.amazonaws.com/buildpacks/';
+
+/** Bundled, but not a language. Older agents know this name too, and download Heroku's. */
+export const APT_BUILDPACK = 'heroku-community/apt';
+const APT =
+  /^(?:(?:urn:buildpack:)?(?:heroku-community\/|heroku\/|kith\/)?apt|https:\/\/github\.com\/heroku\/heroku-buildpack-apt(?:\.git)?)$/;
 
 /** Whether `text` is a recognized buildpack name, as opposed to a path or URL. */
 export function isBuildpackName(text: string): boolean {
@@ -62,6 +67,7 @@ export function isBuildpackName(text: string): boolean {
 /** The bundled buildpack that `text` refers to, if any. */
 export function bundledBuildpack(text: string): string | null {
   const own = text.startsWith(REGISTRY) ? text.slice(REGISTRY.length).replace(/\.tgz$/, '') : text;
+  if (APT.test(own)) return 'apt';
   const named = BUNDLED.exec(own)?.[1] ?? '';
   if (JAVA_BUILDPACKS.some((name) => name === named)) return isHerokuJava(text) ? null : named;
   return (BUNDLED_BUILDPACKS as readonly string[]).includes(named) ? named : null;

@@ -3,6 +3,7 @@ import { decodeText, isGarbled } from '../text/decode-text.ts';
 /** Root files that control how an app is built and run. */
 const KNOWN_FILES = [
   'Procfile',
+  'Aptfile',
   'app.json',
   'heroku.yml',
   '.slugignore',

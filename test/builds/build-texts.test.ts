@@ -35,9 +35,9 @@ test("forbids non-admins to add buildpacks that use the host's files or keys", (
 test('rejects unknown buildpacks and resolves registry names', () => {
   expect(() => parseBuildpack('heroku/cobol')).toThrow('Unknown buildpack "heroku/cobol"');
   const registry = 'https://buildpack-registry.s3.amazonaws.com/buildpacks';
-  expect(parseBuildpack('heroku-community/apt')).toEqual({
+  expect(parseBuildpack('heroku-community/cli')).toEqual({
     tag: 'tar',
-    url: `${registry}/heroku-community/apt.tgz`,
+    url: `${registry}/heroku-community/cli.tgz`,
   });
   expect(parseBuildpack(`${registry}/heroku/nodejs.tgz`)).toEqual({ tag: 'bundled', name: 'nodejs' });
   expect(() => parseBuildpack('https://example.com/x#--upload-pack=evil')).toThrow('Invalid buildpack');

@@ -26,6 +26,7 @@ function program(name: string): string {
 }
 
 export const NEEDS = {
+  apt: { packages: { apt: program('apt-get') } },
   bubblewrap: {
     packages: { bubblewrap: program('bwrap') },
     // Some hosts forbid user namespaces.

@@ -1,0 +1,20 @@
+/*
+ * An app with an Aptfile gets the apt buildpack without listing it. Such an app may have run for years with a file that
+ * cannot be installed here, so a failure only warns. Once a build has installed all packages, the app may rely on them,
+ * and a failure stops the build.
+ */
+import type { App } from '../ledger/apps/app-types.ts';
+import { APT_BUILDPACK } from './buildpack-choice.ts';
+
+/** Includes forks of Heroku's buildpack, which have formats of their own. */
+export function readsAptfile(buildpack: string): boolean {
+  return /(?:^|[/_:-])apt(?:file)?(?:$|[/_.#-])/.test(buildpack);
+}
+
+export function reliesOnAptfile({ builds, recent }: Pick<App, 'builds' | 'recent'>): boolean {
+  const last = recent.latestBuilds
+    .values()
+    .map(({ id }) => builds.get(id))
+    .find((build) => build?.status === 'succeeded');
+  return last?.buildpacks.includes(APT_BUILDPACK) ?? false;
+}
