@@ -42,6 +42,8 @@ export type ShownFolder = { readonly from: string; readonly at: string };
 const BUILD_UID = 65_534;
 /** An unusable bubblewrap fails immediately. The timeout is long so that a busy host does not lose its sandbox. */
 const PROBE_MS = 30_000;
+/** Tells apt which dependencies of an Aptfile the host has. */
+const INSTALLED_PACKAGES = '/var/lib/dpkg/status';
 const SYSTEM_FOLDERS = [
   '/usr',
   '/bin',
@@ -115,7 +117,7 @@ export function sandboxArgv(sandbox: HostSandbox, command: SandboxCommand): read
   if (sandbox.kind === 'none') return [...dropCapabilities(), ...inner];
   const isSystem = (path: string): boolean => SYSTEM_FOLDERS.some((folder) => path.startsWith(`${folder}/`));
   const certificates = certificateFiles(command.env).filter((path) => !isSystem(path));
-  const readable = [...command.readable, ...certificates];
+  const readable = [...command.readable, ...certificates, ...[INSTALLED_PACKAGES].filter(existsSync)];
   const caps = sandbox.uid === null ? [] : ['--cap-add', 'CAP_SETUID', '--cap-add', 'CAP_SETGID'];
   return [
     ...dropCapabilities(),

@@ -12,7 +12,7 @@ import { serveFolder } from './serve-folder.ts';
 const run = promisify(execFile);
 
 const PACKAGES = {
-  'greeter/DEBIAN/control': 'Depends: libgreeting1\n',
+  'greeter/DEBIAN/control': 'Depends: libgreeting1, bash\n',
   'greeter/DEBIAN/postinst':
     '#!/bin/sh\nset -e\nldconfig\nfor name in greet; do\n  update-alternatives --install /usr/bin/$name $name /opt/greeter/$name 5 >/dev/null\ndone\n',
   'greeter/opt/greeter/greet': '#!/bin/sh\ncat /usr/share/greeting/link\n',

@@ -5,10 +5,6 @@
 require 'bundler'
 require_relative 'wishes'
 
-def clean(path)
-  text_of(path).tap { |text| File.write(path, text) unless text.b == File.binread(path) }
-end
-
 refuse "This app requires an unsupported Ruby engine: #{ruby_arguments.strip}", 'Add a Dockerfile: peers with a Docker Engine build it when no buildpack is set.' if other_engine?
 unless fits?(required, RUBY_VERSION)
   refuse "This app requires Ruby #{required.join(', ')}, but the stack has #{RUBY_VERSION}. No download could be used: see above.",
@@ -21,9 +17,11 @@ elsif ![nil, RUBY_VERSION, minor(RUBY_VERSION)].include?(preferred)
   warn "       The app requests #{preferred}: using the compatible version #{RUBY_VERSION}"
 end
 File.write('Gemfile', text_of('Gemfile').lines.map { |line| line.match?(RUBY_LINE) ? "# Checked by Kith: #{line.strip}\n" : line }.join)
+# Newer Bundlers reject a frozen lockfile that names a Ruby if the Gemfile does not.
+File.write('Gemfile.lock', text_of('Gemfile.lock').sub(/\n^RUBY VERSION\n.*\n?/, ''))
 
 begin
-  lock = Bundler::LockfileParser.new(clean('Gemfile.lock'))
+  lock = Bundler::LockfileParser.new(text_of('Gemfile.lock'))
 rescue Bundler::LockfileError => e
   refuse "Cannot read Gemfile.lock: #{e.message.lines.first.strip}", 'Run `bundle install`, commit the file, and push again.'
 end
