@@ -14,6 +14,8 @@ export type Watched = {
   readonly isSteady: boolean;
   /** Recent spells of steady trouble. Each makes the recovery wait four times as long. */
   readonly outages: number;
+  /** An outage has been counted, and the subject has not been good since. */
+  readonly isOut: boolean;
 };
 
 export type Watch = ReadonlyMap<string, Watched>;
@@ -55,8 +57,15 @@ function follow(before: Watched | undefined, finding: Finding, recorded: number,
   // A shorter hold applies one look later. That covers the moment between a volume's release and its dyno's start.
   const waitMs = Math.max(holdMs(finding, outages), holdMs(same?.finding ?? finding, outages));
   const isSteady = wasSteady || now - since >= waitMs;
-  const isNewOutage = finding.state === 'bad' && isSteady && !wasSteady;
-  return { finding, since, isSteady, outages: Math.max(recorded, outages + Number(isNewOutage)) };
+  const isStillOut = before?.isOut === true && finding.state !== 'good';
+  const isNewOutage = finding.state === 'bad' && isSteady && !isStillOut;
+  return {
+    finding,
+    since,
+    isSteady,
+    isOut: isStillOut || isNewOutage,
+    outages: Math.max(recorded, outages + Number(isNewOutage)),
+  };
 }
 
 function holdMs(finding: Finding, outages: number): number {

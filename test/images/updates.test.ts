@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { zstdCompressSync } from 'node:zlib';
 import { afterAll, afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { updateImage } from '../../agent/images/follow-tag.ts';
+import { tagFollower, updateImage } from '../../agent/images/follow-tag.ts';
 import { AgentImages } from '../../agent/images/images.ts';
 import { recordServed } from '../../agent/images/record-served.ts';
 import { saveTrial, undoFailedUpdate } from '../../agent/images/undo-update.ts';
@@ -30,6 +30,7 @@ import { makeImage } from '../helpers/images.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { HostedRegistry, LOGIN } from './hosted-registry.ts';
 import { volumesOf } from '../../src/placement/slot-volumes.ts';
+import { imageDuties } from '../../src/ledger/images/image-duties.ts';
 
 const NEVER = new AbortController().signal;
 const ANN = { user: 'ann@example.com', request: null };
@@ -378,4 +379,18 @@ test.each(['restart', 'release'])("a volume's host keeps an update after a %s", 
   (event === 'restart' ? start() : look)();
   await Promise.all(writes);
   expect(app().imageTrial?.state).toBe('kept');
+});
+
+test('reports a registry that refuses the login of an automatic check', async () => {
+  const stop = new AbortController();
+  const setbacks = {
+    failed: (_: unknown, cause: unknown) => stop.abort(cause),
+    succeeded: () => stop.abort(''),
+  };
+  const follow = tagFollower({ ...api, images, clusterBuilds: api.builds, setbacks });
+  await deploy({ auto_update: true });
+  await api.call('DELETE', `/kith/registries/${registry.host}`);
+  await api.call('PUT', `/kith/registries/${registry.host}`, { ca: registry.ca });
+  await follow(imageDuties(api.localPeer.view())[0] ?? expect.unreachable(), stop.signal);
+  expect(stop.signal.reason).toContain(registry.host);
 });

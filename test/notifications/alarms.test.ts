@@ -8,6 +8,10 @@ import { withAlarms } from '../../src/notifications/alarms.ts';
 import { changesFor } from '../../src/notifications/changes.ts';
 import { bad, type Finding, type Message } from '../../src/notifications/finding.ts';
 import { nextWatch, type Watch } from '../../src/notifications/watch.ts';
+import type { App } from '../../src/ledger/apps/app-types.ts';
+import type { Release } from '../../src/ledger/releases/release-types.ts';
+import { releaseFindings } from '../../src/peer/outcomes/release-findings.ts';
+import { bareApp } from '../helpers/bare-app.ts';
 
 const ROOT = `${import.meta.dirname}/../..`;
 
@@ -24,12 +28,14 @@ function channelOverTime() {
   return (
     minutes: number,
     problems: Problem[] | null,
-    { silent = [], others = [] }: { silent?: string[]; others?: Finding[] } = {},
+    { silent = [], others = [], app }: { silent?: string[]; others?: Finding[]; app?: App } = {},
   ) => {
     const sent: Message[] = [];
     for (const end = now + minutes * 60_000; now < end; now += 10_000) {
       const diagnosis = problems && { problems, silent: new Set(silent) };
-      watch = nextWatch(watch, withAlarms(others, diagnosis, new Map([['c', channel]])), [channel], now);
+      const channels = new Map([['c', channel]]);
+      const watched = app === undefined ? others : releaseFindings(app, channels);
+      watch = nextWatch(watch, withAlarms(watched, diagnosis, channels), [channel], now);
       for (const { record, message } of changesFor(channel, watch, [])) {
         told.set(record.subject, { ...record.told, at: now });
         if (message !== null) sent.push(message);
@@ -55,6 +61,27 @@ test('keeps an alarm open while its host is silent, or the sender has no diagnos
   expect(pass(3, [problem('runtime_down', 'No Docker', { host: 'ash' as PeerId })])).toHaveLength(1);
   expect([...pass(9, null), ...pass(9, [], { silent: ['ash'] })]).toEqual([]);
   expect(pass(1, [], { silent: ['birch'] })).toMatchObject([{ event: 'host.healthy' }]);
+});
+
+test('reports each failed release once, and promptly the one that goes live', () => {
+  const pass = channelOverTime();
+  const titles = (label: string, status: string, failure?: object | null, problems: Problem[] = []) => {
+    const launches = failure === undefined ? [] : [{ isCanary: false, failure }];
+    const release = { id: label, label, status, parents: [], slug: {}, launches } as unknown as Release;
+    const app = { ...bareApp(), current: release.id, releases: new Map([[release.id, release]]) };
+    return pass(failure === null ? 1 : 20, problems, { app }).map(({ title }) => title);
+  };
+  const crashing = [problem('dyno_crashing', 'web.1 crashes', { about: 'app-1/web' })];
+  expect(titles('v2', 'failed')).toEqual(['Release v2 of "blog" failed']);
+  expect(titles('v3', 'pending')).toEqual([]);
+  expect(titles('v3', 'succeeded', { cause: 'crash', reason: 'A crash' }, crashing)).toEqual([
+    'Release v3 of "blog" failed',
+  ]);
+  expect(titles('v4', 'succeeded', null)).toEqual(['Release v4 of "blog" is live']);
+  expect(titles('v5', 'failed', undefined, crashing)).toEqual([
+    'Release v5 of "blog" failed',
+    'web.1 crashes',
+  ]);
 });
 
 test('sends nothing for advice, and no end for a single event', () => {

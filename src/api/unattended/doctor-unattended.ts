@@ -26,23 +26,17 @@ function* repositoryProblems(app: App): Generator<Problem> {
   const { id: about, name, repository } = app;
   if (repository === null) return;
   const { trouble, statusTrouble, deploy } = repository;
-  const reconnect = `See \`kith repo -a ${name}\`. To replace the token, run \`kith repo:connect URL --token TOKEN -a ${name}\``;
+  const hint = `See \`kith repo -a ${name}\`. After a fix, retry with \`kith repo:deploy -a ${name}\``;
   // A refused token causes both.
   if (trouble !== null)
-    yield warning(
-      'repository_failing',
-      about,
-      `"${name}" cannot deploy from its git host`,
-      trouble,
-      reconnect,
-    );
+    yield warning('repository_failing', about, `"${name}" cannot deploy from its git host`, trouble, hint);
   else if (statusTrouble != null)
     yield warning(
       'repository_status_failing',
       about,
       `Commit statuses or review apps of "${name}" fail`,
       statusTrouble,
-      reconnect,
+      hint,
     );
   if (deploy?.status !== 'failed') return;
   const hasBuild = app.recent.failedBuilds.some(({ id }) => app.builds.get(id)?.commit === deploy.commit);

@@ -132,14 +132,14 @@ test('reports the clock that differs from the others', () => {
 
 test('includes problems that hosts report about themselves', () => {
   const slow: Problem = { id: 'disk_slow', severity: 'warning', message: 'slow', hint: 'another disk' };
-  expect(found({}, [examined(barn, 0, [slow])])).toEqual([slow]);
+  expect(found({}, [examined(barn, 0, [slow])])).toEqual([{ ...slow, host: barn }]);
 });
 
 test('reports an unsent message once, from facts or from an examination', () => {
   const facts = { barn: { unsent: { to: attic, kind: 'facts', reason: 'too_large', bytes: 2e6 } } } as const;
   const problems = found(facts);
   expect(problems).toMatchObject([{ id: 'message_unsent' }]);
-  expect(found(facts, [examined(barn, 0, problems)])).toEqual(problems);
+  expect(found(facts, [examined(barn, 0, problems)])).toMatchObject(problems);
 });
 
 test('names an app whose stray bytes have turned off reuse, until its owner sets the rule', () => {
