@@ -71,7 +71,6 @@ export class GroupKeeper implements GroupWatcher {
       await pause(ADMIT_EVERY_MS, closing);
     }
     if (this.#groupOf(dyno) !== undefined) await this.#link();
-    setbacks.succeeded(work);
   }
 
   #groupOf(dyno: NetworkedDyno): string | undefined {
@@ -108,6 +107,7 @@ export class GroupKeeper implements GroupWatcher {
       this.#isDue = false;
       try {
         await this.#link();
+        setbacks.succeeded(work);
       } catch (err) {
         if (!hasFailed) log.warn({ err }, 'failed to update service names');
         hasFailed = true;

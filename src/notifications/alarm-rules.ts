@@ -21,7 +21,12 @@ export const RECOVERIES = {
 } as const;
 
 export type AlarmEvent = keyof typeof RECOVERIES;
-export type AlarmRule = { readonly event: AlarmEvent; readonly holdMs: number };
+export type AlarmRule = {
+  readonly event: AlarmEvent;
+  readonly holdMs: number;
+  /** Several hosts may report the same problem. */
+  readonly isShared?: true;
+};
 
 /** Longer than a restart, and than the repairs that a host makes by itself. */
 const REPAIR_MS = 2 * DOWN_MS;
@@ -39,7 +44,8 @@ export const ALARM_RULES: Readonly<Record<string, AlarmRule>> = {
   certificate_not_ordered: { event: 'certificate.failed', holdMs: REPAIR_MS },
   commit_not_fetched: { event: 'commit.failed', holdMs: 0 },
   drain_failing: { event: 'drain.failed', holdMs: DOWN_MS / 2 },
-  notification_failed: { event: 'channel.failed', holdMs: 0 },
+  notification_failed: { event: 'channel.failed', holdMs: 0, isShared: true },
+  page_failing: { event: 'work.failed', holdMs: 0, isShared: true },
   repository_failing: { event: 'repository.failed', holdMs: DOWN_MS },
   repository_status_failing: { event: 'status.failed', holdMs: REPAIR_MS },
   setup_failed: { event: 'setup.failed', holdMs: 0 },

@@ -62,8 +62,7 @@ function alarmOf(problem: Problem, troubled: ReadonlySet<string>): Finding | nul
   const { event, holdMs } = rule;
   const notice = noticeOf(event, problem);
   const about = problem.about ?? [problem.id, ...(notice.title.match(/"[^"]*"/g) ?? [])].join(' ');
-  // The sender reports a failing channel until it gives up, and the ledger afterwards.
-  const host = event === 'channel.failed' ? '' : (problem.host ?? '');
+  const host = rule.isShared ? '' : (problem.host ?? '');
   const subject = `${PREFIX}${event}/${host}/${digest(about)}`;
   if (event === 'app.degraded' && isCovered(about, troubled)) return unclear(subject);
   return RECOVERIES[event] === null ? { subject, state: 'once', notice } : bad(subject, holdMs, notice);

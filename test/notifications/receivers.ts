@@ -15,7 +15,10 @@ type Post = {
 export async function startWebhook(): Promise<Receiver<Post>> {
   const received: Post[] = [];
   const server = createServer((request, response) => {
-    if (request.url === '/refusing') return void response.writeHead(401).end();
+    if (request.url === '/refusing') {
+      response.writeHead(401).end();
+      return;
+    }
     void json(request).then((body) => {
       received.push({ path: request.url ?? '', headers: request.headers, body: body as Post['body'] });
       return response.writeHead(request.url === '/broken' ? 500 : 200).end();

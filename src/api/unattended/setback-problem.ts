@@ -60,6 +60,7 @@ function wordingOf(view: View, { kind, key }: Work): Wording | undefined {
       return { what: `record the outcome of a release of "${app}"` };
     case 'page':
       return {
+        id: 'page_failing',
         what: `fetch the ${detail} of "${app}"`,
         hint: `Check \`kith config:get ${detail} -a ${app}\``,
       };

@@ -27,6 +27,7 @@ const PATIENCE: Partial<Record<Work['kind'], Partial<Patience>>> = {
   channel: { afterMs: MINUTE_MS },
   drain: { afterMs: MINUTE_MS, forgetMs: Infinity },
   image: { afterMs: MINUTE_MS / 2, forgetMs: 2 * DAY_MS },
+  page: { afterMs: MINUTE_MS },
   port: { forgetMs: Infinity },
   provision: { forgetMs: DAY_MS },
   prune: { forgetMs: Infinity },
