@@ -16,7 +16,6 @@
     <!-- The versions of Debian 12. -->
     <pluginManagement>
       <plugins>
-        <plugin><artifactId>maven-clean-plugin</artifactId><version>3.2.0</version></plugin>
         <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.10.1</version></plugin>
         <plugin><artifactId>maven-install-plugin</artifactId><version>3.1.0</version></plugin>
         <plugin><artifactId>maven-jar-plugin</artifactId><version>3.3.0</version></plugin>
