@@ -8,30 +8,13 @@ import { join, posix } from 'node:path';
 import { bundledOrder } from '../../src/builds/bundled-order.ts';
 import { javaTool, planJava } from '../../src/builds/java/java-choice.ts';
 import { wayOut, type OtherLanguage } from '../../src/builds/other-languages.ts';
-import type { Commands } from '../../src/builds/procfile.ts';
 import { needsBuildpack, startNeeds, type StartNeeds } from '../../src/builds/start-needs.ts';
 import { missingToolFile } from '../../src/builds/tool-files.ts';
 import { PlatformError } from '../../src/errors.ts';
+import type { Choice, Pack } from './choice.ts';
 import { denoOrder } from './deno-order.ts';
 import { readJavaSigns } from './java/java-signs.ts';
 import { unbuiltLanguage } from './unbuilt-language.ts';
-
-export type Pack = { readonly text: string; readonly dir: string; readonly name: string };
-
-export type Choice = {
-  readonly appDir: string;
-  readonly procfile: Commands | null;
-  readonly config: ReadonlyMap<string, string>;
-  /** The kind of app that the web dynos run now, such as `Node.js`. */
-  readonly servedAs: string | null;
-  readonly print: (line: string) => void;
-  /** Null if the bundled buildpack does not recognize the app. */
-  readonly detect: (name: string) => Promise<Pack | null>;
-  /** Why the buildpack could not begin to build the app, or null. */
-  readonly obstacle: (pack: Pack) => Promise<string | null>;
-  /** Whether a shell on the app's stack finds the program. */
-  readonly isInstalled: (program: string) => Promise<boolean>;
-};
 
 /** These deploy the sources as they are. */
 const WITHOUT_BUILD: readonly string[] = ['static', 'procfile'];

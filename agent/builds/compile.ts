@@ -10,7 +10,8 @@ import { parseReleaseDefaults, type ReleaseDefaults } from '../../src/builds/rel
 import { PlatformError } from '../../src/errors.ts';
 import { shownUrl } from '../../src/names/secret-url.ts';
 import type { BuildpackStore } from './buildpack-store.ts';
-import { chooseBundled, type Choice, type Pack } from './choose-bundled.ts';
+import type { Choice, Pack } from './choice.ts';
+import { chooseBundled } from './choose-bundled.ts';
 import type { HostTools } from './host-tools.ts';
 import type { Layer, LayerStore } from './layer-store.ts';
 import { parseLayerWish } from './layer-wish.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { denoRank } from '../../src/builds/deno-rank.ts';
 import { startNeeds } from '../../src/builds/start-needs.ts';
 import { readAppFile } from './app-tree.ts';
-import type { Choice } from './choose-bundled.ts';
+import type { Choice } from './choice.ts';
 
 const SCRIPTS_MAX = 5;
 
