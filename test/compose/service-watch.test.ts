@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { UNSEEN } from '../../src/api/steadiness.ts';
 import { isRepeating, SUCCESS } from '../../cli/lib/compose/apply/service-watch.ts';
 import type { DynoResource } from '../../src/api/dyno.ts';
 
@@ -9,7 +10,7 @@ test.each([
   ['web', SUCCESS, true, false],
 ])('a %s dyno that %s (seen up: %s) repeats a job: %s', (type, end, hasBeenUp, expected) => {
   const dynos = [{ type, name: `${type}.1`, state: 'crashed', last_end: end } as DynoResource];
-  const goal = { release: '', formation: [{ type, quantity: 1 }], steadyMs: 10_000 };
-  const steadiness = { tag: 'starting', upSince: new Map<string, number>() } as const;
+  const goal = { release: '', formation: [{ type, quantity: 1 }], steadyMs: 10_000, isPatient: true };
+  const steadiness = UNSEEN;
   expect(isRepeating({ app: 'sync', mayEnd: false, hasBeenUp, dynos, goal, steadiness })).toBe(expected);
 });
