@@ -16,14 +16,18 @@ const KINDS: Readonly<Record<string, EntryKind>> = {
 export async function whySkip(
   repo: string,
   quarantine: Quarantine,
-  { app: { layout }, commit, since, isPullRequest = false }: SkipQuestion,
+  { app: { layout }, commit, since, tried, isPullRequest = false }: SkipQuestion,
   signal: AbortSignal,
 ): Promise<string | null> {
   const git = (...args: readonly string[]): Promise<string | null> => tryGit(repo, args, quarantine);
   const message = await git('log', '-1', '--format=%B', commit, '--');
   if (message === null) return null;
   const mark = skipMarkIn(message);
-  if (mark !== null) return `its message says ${mark}`;
+  if (mark !== null) {
+    const range = `${tried ?? commit}..${commit}`;
+    const log = await git('log', '--first-parent', '-z', '-100', '--format=%ce%n%B', range, '--');
+    if (allAskToSkip(log ?? '')) return `its message says ${mark}`;
+  }
   // The version of an upload can be any text.
   if (layout === null || since === null || !/^[0-9a-f]{40}$/.test(since)) return null;
   const base = isPullRequest
@@ -40,6 +44,15 @@ export async function whySkip(
     if (changed.some(await watchedPaths(tree, layout))) return null;
   }
   return `none of the app's files changed since ${base.slice(0, 8)}`;
+}
+
+/**
+ * Whether each committer's latest commit has a mark. One check can find several pushes, and a release bot's marked
+ * commit must not hide the change that it follows.
+ */
+function allAskToSkip(log: string): boolean {
+  const byCommitter = Map.groupBy(log.split('\0').filter(Boolean), (entry) => entry.split('\n')[0]);
+  return byCommitter.values().every(([latest = '']) => skipMarkIn(latest) !== null);
 }
 
 async function commitTree(

@@ -176,7 +176,7 @@ export class RepositoryFollower {
     // After a failed build, even a commit that only reverts it must replace the failure.
     const since = last.status === 'deployed' ? (latestPush(app)?.commit ?? last.commit) : null;
     return await this.#parts.repositories
-      .whySkip({ app, remote, branch, commit, since }, signal)
+      .whySkip({ app, remote, branch, commit, since, tried: last.commit }, signal)
       .catch((error: unknown) => {
         // The deploy records this once, instead of a download at every check.
         if (error instanceof PlatformError && error.code === 'too_large') return null;

@@ -31,6 +31,8 @@ export type RemoteDeploy = {
 export type SkipQuestion = Pick<RemoteDeploy, 'app' | 'remote' | 'branch' | 'commit'> & {
   /** The deployed commit to compare with. If null, only the commit's message counts. */
   readonly since: string | null;
+  /** The commit of the last deploy, even a failed one. Later commits of other people can overrule a skip mark. */
+  readonly tried?: string;
   /** Compares from the point where the branch left the history of `since`. */
   readonly isPullRequest?: boolean;
 };

@@ -171,7 +171,7 @@ test("skips a commit by its message, or if the app's paths are as last deployed"
     await there.push('main');
     const commit = (await there.copy.git('rev-parse', 'HEAD')).output.trim();
     return one.peer.repositories.whySkip(
-      { app, remote: at(there.url), branch: 'main', commit, since },
+      { app, remote: at(there.url), branch: 'main', commit, since, tried: since },
       signal,
     );
   };
@@ -183,4 +183,13 @@ test("skips a commit by its message, or if the app's paths are as last deployed"
   expect(await why('a'.repeat(40))).toBe(null);
   await there.copy.git('commit', '--amend', '-m', 'Words [ci skip]');
   expect(await why(first)).toContain('[ci skip]');
+
+  const third = await there.copy.commit({ mine: '3' });
+  await there.copy.git('commit', '--allow-empty', '-m', 'Release [skip ci]');
+  const path = (await there.copy.git('rev-parse', '--show-toplevel')).output.trim();
+  await promisify(execFile)('git', ['-C', path, 'commit', '--amend', '--allow-empty', '--no-edit'], {
+    env: { PATH: process.env['PATH'], GIT_COMMITTER_NAME: 'Bot', GIT_COMMITTER_EMAIL: 'bot@example.com' },
+  });
+  expect(await why(second)).toBe(null);
+  expect(await why(third)).toContain('[skip ci]');
 });
