@@ -5,6 +5,7 @@ import type { AppJson } from '../../src/builds/app-json.ts';
 import { reliesOnAptfile } from '../../src/builds/aptfile.ts';
 import { mustBeOpenToAll } from '../../src/builds/buildpack-choice.ts';
 import { withBundledJava } from '../../src/builds/java/java-names.ts';
+import { isOlderApp } from '../../src/builds/is-older-app.ts';
 import { parseProcfile } from '../../src/builds/procfile.ts';
 import { describeProcessTypes, processTypes } from '../../src/builds/process-types.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
@@ -130,6 +131,7 @@ export async function makeSlug(
     env: {
       ...parts.env,
       ...place.env,
+      ...(isOlderApp(parts.localPeer.view(), app) && { KITH_OLDER_APP: '1' }),
       SOURCE_VERSION: request.version ?? '',
       REQUEST_ID: request.request ?? request.build,
     },

@@ -160,3 +160,24 @@ test(
     expect(peer.localPeer.current(app.id).slug?.buildpack).toBe('Python');
   },
 );
+
+test('lets @types/node prevent pruning only for an older app', { timeout: NODE_MS }, async () => {
+  await using peer = await openBuildPeer();
+  const app = peer.localPeer.createApp('blog');
+  const isKept = async () => {
+    const { outcome, output } = await peer.build(app, {
+      'package.json': json({
+        scripts: { start: 'node x' },
+        devDependencies: { '@types/node': 'file:types' },
+      }),
+      'types/package.json': json({ name: '@types/node', version: '1.0.0' }),
+    });
+    expect(outcome.status, output).toBe('succeeded');
+    return output.includes('Skipped because');
+  };
+  expect(await isKept()).toBe(false);
+  // The fake host writes releases as agents before format 11 did.
+  expect(await isKept()).toBe(true);
+  peer.localPeer.setConfig(app.id, { KITH_PRUNE: 'true' });
+  expect(await isKept()).toBe(false);
+});

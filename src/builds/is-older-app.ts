@@ -1,0 +1,17 @@
+import type { App } from '../ledger/apps/app-types.ts';
+import type { View } from '../ledger/view.ts';
+
+/**
+ * Whether an agent before format 11 has released this app's code, which may rely on how it was built then. All apps of
+ * a pipeline run the same code.
+ */
+export function isOlderApp({ apps }: Pick<View, 'apps'>, app: App): boolean {
+  const pipeline = app.coupling?.pipeline;
+  const related =
+    pipeline === undefined
+      ? [app]
+      : [...apps.values()].filter(({ coupling }) => coupling?.pipeline === pipeline);
+  return related.some(({ releases }) =>
+    releases.values().some(({ slug, launches }) => slug !== null && launches === undefined),
+  );
+}
