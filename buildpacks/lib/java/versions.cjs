@@ -1,5 +1,6 @@
 // versions.cjs TOOL APP TOP: prints three lines: the major version of Java (`-` if invalid), what asks for it, and the
 // version of the tool, if the project names one. TOP is the top of the project that APP is a module of, or APP.
+const { globSync } = require('node:fs');
 const { join } = require('node:path');
 const { buildText, foldersOf, propertyOf, textOf } = require('./project.cjs');
 
@@ -20,6 +21,8 @@ const LEVELS = {
   maven: /<(?:java\.version|jdk\.version|jvmTarget|(?:maven\.compiler\.)?(?:release|source|target))>([^<]+)/g,
   gradle: /(?:(?:source|target)Compatibility|jvmTarget|options\.release)\b[^\n\d]*(\d[\d._]*)/g,
 };
+/** Where `gradle init` puts the settings that modules share. */
+const CONVENTIONS = '{buildSrc,build-logic}/src/main/*/*.gradle{,.kts}';
 const TOOLCHAIN = /(?:JavaLanguageVersion\.of|jvmToolchain)\s*\(\s*["'${]*([\w.]+)/g;
 
 const fromBoth = (name) => [top, app].map((dir) => textOf(join(dir, name))).join('\n');
@@ -39,7 +42,11 @@ function toolVersion() {
 
 function fromBuildFiles() {
   if (!(tool in LEVELS)) return 0;
-  const whole = [...foldersOf(app), top].map((dir) => buildText(dir, tool)).join('\n');
+  const shared = tool === 'gradle' ? globSync(CONVENTIONS, { cwd: top }) : [];
+  const whole = [
+    ...[...foldersOf(app), top].map((dir) => buildText(dir, tool)),
+    ...shared.map((path) => textOf(join(top, path))),
+  ].join('\n');
   // Profiles often describe other JDKs.
   const text = whole.replace(/<profiles>[^]*?<\/profiles>/g, '');
   const variables = `${fromBoth('gradle.properties')}\n${fromBoth('gradle/libs.versions.toml')}`;
@@ -50,8 +57,9 @@ function fromBuildFiles() {
   const highest = (pattern) =>
     Math.max(0, ...[...text.matchAll(pattern)].map(([, word]) => majorOf(word) || majorOf(valueOf(word))));
   const level = highest(LEVELS[tool]);
-  // A toolchain and preview features need exactly their version.
-  if (level === 0 || text.includes('--enable-preview')) return highest(TOOLCHAIN) || level;
+  // A toolchain and preview features need exactly their version. Gradle and Lombok fail on a JDK that is newer than
+  // they are, so a level is rounded up only if Temurin lacks it.
+  if (level === 0 || level >= 16 || text.includes('--enable-preview')) return highest(TOOLCHAIN) || level;
   return highest(TOOLCHAIN) || (SUPPORTED.find(([major]) => major >= level)?.[0] ?? level);
 }
 

@@ -98,6 +98,8 @@ test.each<[string, string, Files]>([
   ['8', 'gradle', { 'build.gradle': 'sourceCompatibility = JavaVersion.VERSION_1_8' }],
   ['17', 'gradle', { 'build.gradle': "sourceCompatibility = '11'", ...wrapper('9.0.0') }],
   ['21', 'gradle', wrapper('8.14')],
+  ['23', 'gradle', { 'build.gradle': "sourceCompatibility = '23'", ...wrapper('8.14') }],
+  ['17', 'gradle', { 'buildSrc/src/main/kotlin/common.gradle.kts': 'jvmToolchain(17)' }],
 ])('picks Java %s for %s with %j', async (major, tool, files) => {
   await using dir = await tempDir();
   await writeFiles(dir.path, files);
