@@ -192,6 +192,10 @@ test.for<[string, string, Files?]>([
   ['node config/server.js', ''],
   ['./node_modules/.bin/serve', 'serve'],
   ['sh start.sh', 'serve', { 'start.sh': '# node -r config\nexec serve dist' }],
+  ['(cd api && node b) && node a', 'config', { 'a.js': "module.exports = require('config');" }],
+  ['cd $HOME/api && node a', 'config', { 'api/a.js': '__exportStar(require("config"), exports);' }],
+  ['cd "$(dirname "$0")" && node a', 'config', { 'a.js': "app.use('/', require('config'));" }],
+  ['node a', 'config', { 'a.js': "const { a } = await import('config');" }],
   ['NODE_OPTIONS="--require config" node a', 'config'],
   ['node a', 'config', { 'a.js': "import {\n b } from './b.js';", 'b.js': "const b = require('config');" }],
   ['node a.ts', '', { 'a.ts': "import type { A } from 'config';\nif (isDev) {\n  require('serve');\n}" }],
@@ -232,4 +236,18 @@ test.for<[string, Files]>([
   ['', scripts({ start: 'bun main.ts' }, { dependencies: { bun: '1' } })],
 ])('finds the tool "%s" in %j', async ([expected, files]) => {
   expect(await plan('named-tools.cjs', files)).toEqual([expected]);
+});
+
+test("orders the tasks that Turborepo runs before an app's build", async () => {
+  const tasks = Object.entries({
+    'web#build': ['ui#build', 'db#generate'],
+    'ui#build': ['ui#styles', 'db#generate'],
+    'ui#styles': [],
+    'db#generate': [],
+  }).map(([taskId, dependencies]) => {
+    const [directory, task] = taskId.split('#');
+    return { taskId, directory, task, dependencies };
+  });
+  const lines = await plan('turbo-tasks.cjs', { plan: json({ tasks }) }, 'plan', 'web');
+  expect(lines.join().replaceAll('\t', ' ')).toBe('styles ui,generate db,build ui');
 });

@@ -3,7 +3,7 @@ const { dirname, join } = require('node:path');
 const { isFile, manifestOf, textOf } = require('./projects.cjs');
 
 const IMPORT =
-  /^(?:(?:import|export)\s(?!type\s)[\w$\s,{}*]*?\bfrom\s*|import\s*|(?:(?:const|let|var)\s[\w$\s,:{}]+=\s*(?:[\w.]+\()?)?require\()['"]([^'"]+)['"]/gm;
+  /^(?:(?:import|export)\s(?!type\s)[\w$\s,{}*]*?\bfrom\s*|import\s*|(?:(?:const|let|var)\s[\w$\s,:{}]+=\s*|[\w$.]+ = )?(?:[\w$.]+\((?:['"][^'"\n]*['"], *)?)?(?:require|await import)\()['"]([^'"]+)['"]/gm;
 const ENDINGS = ['', '.js', '.ts', '.tsx', '/index.js', '/index.ts'];
 
 function fileOf(path) {

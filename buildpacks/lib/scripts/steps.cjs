@@ -15,9 +15,13 @@ const INERT = /^(echo|printf|rm|cp|mv|mkdir|touch|test|\[+|which)$/;
 function stepsOf(command, start = '.', seen = new Set()) {
   let dir = start;
   const text = command.replace(/\\\n/g, ' ').replace(/(^|\s)#.*/g, '');
-  return text.split(/[;&|()`\n]+/).flatMap((part) => {
-    const words = part.split(/[\s'"]+/).filter(Boolean);
-    if (words[0] === 'cd') dir = join(dir, words[1] ?? '');
+  const outer = [];
+  return text.split(/[;&|`\n]+|([()])/).flatMap((part = '') => {
+    // A subshell's `cd` ends with it.
+    if (part === '(') outer.push(dir);
+    if (part === ')') dir = outer.pop() ?? dir;
+    const words = part.split(/[\s'"()]+/).filter(Boolean);
+    if (words[0] === 'cd') dir = folderAfter(words[1] ?? '', dir);
     if (words.length === 0 || words[0] === 'cd' || INERT.test(words[0])) return [];
     const called = calledScripts(
       words.flatMap((word) => word.split('=')),
@@ -29,6 +33,13 @@ function stepsOf(command, start = '.', seen = new Set()) {
     });
     return [{ dir, words, calls: called.map(({ word }) => word) }, ...inner];
   });
+}
+
+/** Where `cd` leads. A computed folder, such as "$(dirname "$0")/..", is usually the current one. */
+function folderAfter(target, dir) {
+  const inApp = target.replace(/^(\/app|~|\$HOME|\$\{HOME\})(?=\/|$)/, '.');
+  if (inApp !== target) return join(inApp);
+  return target.includes('$') ? dir : join(dir, target);
 }
 
 function calledScripts(words, start) {

@@ -25,17 +25,34 @@ read_app() {
   [ "$ROOT_DIR" = "$BUILD_DIR" ] || read_scripts
 }
 
+# turbo_tasks: prints what turbo.json puts before the app's build, such as db:generate. Turborepo only plans the tasks: if
+# it ran them, they would not see the config vars.
+turbo_tasks() {
+  [ -x node_modules/.bin/turbo ] && compgen -G 'turbo.json*' >/dev/null || return 1
+  local folder=${BUILD_DIR#"$ROOT_DIR"/} plan
+  plan=$(mktemp)
+  if TURBO_TELEMETRY_DISABLED=1 TURBO_NO_UPDATE_NOTIFIER=1 TURBO_DAEMON=false \
+    node_modules/.bin/turbo run build --filter="./$folder" --dry=json </dev/null >"$plan" 2>"$plan.log" &&
+    node "$PACK_DIR/lib/turbo-tasks.cjs" "$plan" "$folder" 2>>"$plan.log"; then return; fi
+  indent <"$plan.log" >&2
+  warn 'Turborepo could not plan the build: see above. Running only the "build" script of each package.' >&2
+  return 1
+}
+
 build_packages() {
   [ "$ROOT_DIR" != "$BUILD_DIR" ] || return 0
-  local dir dirs SCRIPTS
+  local plan tasks task script dir SCRIPTS
   export PATH="$PATH:$ROOT_DIR/node_modules/.bin"
-  mapfile -t dirs < <(printf %s "$KITH_NODE_PACKAGES")
-  for dir in "${dirs[@]}"; do
+  plan=$(at_root turbo_tasks) || plan=$(sed 's/^./build\t&/' <<<"$KITH_NODE_PACKAGES")
+  mapfile -t tasks < <(printf %s "$plan")
+  for task in "${tasks[@]}"; do
+    IFS=$'\t' read -r script dir <<<"$task"
+    cd "$ROOT_DIR"
     cd "$dir"
-    read_scripts
-    has_script build || continue
+    SCRIPTS=$(node -p '[...require(process.argv[1]).scriptsOf(".").keys()].join(" ")' "$PACK_DIR/../lib/scripts/projects.cjs")
+    has_script "$script" || continue
     title "Building ${dir#"$ROOT_DIR"/}, which the app uses"
-    run_script build
+    run_script "$script"
   done
   cd "$BUILD_DIR"
 }
