@@ -18,4 +18,6 @@ export type Duty = {
   readonly key: string;
   /** The minimum format version that an agent needs for this duty. If absent, any agent qualifies. */
   readonly format?: number;
+  /** A peer whose disk is full or read-only leaves this duty to another. */
+  readonly needsDisk?: true;
 };

@@ -149,7 +149,7 @@ export function restorePeer(
     releasesStuck: new Map(),
     duties: [],
     dutyHomes: new Map(),
-    dutiesFrom: { parts: [], facts: new Map(), draining: new Set(), older: new Map() },
+    dutiesFrom: { parts: [], facts: new Map(), draining: new Set(), troubled: new Set(), older: new Map() },
     wanted: { view: emptyFold().view, naps: {}, slots: [], awake: [], asleep: [] },
     planned: { verdictChanges: 0, pausedUntil: -Infinity, isOwed: false },
     routesFrom: [],

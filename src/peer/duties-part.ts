@@ -2,7 +2,7 @@ import { ChunkedMap } from '../collections/chunked-map.ts';
 import { dutiesIn } from '../ledger/areas.ts';
 import { type Duty } from '../ledger/duty.ts';
 import type { PeerId } from '../ids.ts';
-import { FORMAT } from '../ledger/format.ts';
+import { FORMAT, FORMAT_WITH_OUTCOMES } from '../ledger/format.ts';
 import { homeOfKey } from './homes.ts';
 import { isReplaying } from './replay-part.ts';
 import type { DutiesFrom, PeerState } from './state.ts';
@@ -23,15 +23,15 @@ export function shareDuties(work: Work): void {
   state.dutiesFrom = from;
   const [isSameView, ...others] = from.parts.map((part, i) => part === before.parts[i]);
   const areSamePeers =
-    others.every(Boolean) && from.draining === before.draining && from.older === before.older;
+    others.every(Boolean) &&
+    from.draining === before.draining &&
+    from.troubled === before.troubled &&
+    from.older === before.older;
   if (isSameView && areSamePeers) return;
   if (!areSamePeers) state.dutyHomes = new Map();
   const all = state.stopping ? [] : dutiesIn(state.fold.view);
   const homes = new Map(
-    all.map((duty) => [
-      duty.key,
-      state.dutyHomes.get(duty.key) ?? homeOfKey(work, duty.key, passedOver(duty, from)),
-    ]),
+    all.map((duty) => [duty.key, state.dutyHomes.get(duty.key) ?? homeOfDuty(work, duty, from)]),
   );
   state.dutyHomes = homes;
   const own = all.filter(({ key }) => homes.get(key) === state.self);
@@ -42,12 +42,17 @@ export function shareDuties(work: Work): void {
 
 function whatCounts(state: PeerState): DutiesFrom {
   const { fold, connected, verdictChanges, stopping, draining, facts, self, dutiesFrom: before } = state;
-  const parts = [fold.view, connected, verdictChanges, stopping, draining];
+  const isTroubled = state.resources?.disk.trouble !== undefined;
+  const parts = [fold.view, connected, verdictChanges, stopping, draining, isTroubled];
   if (facts === before.facts && isMadeFrom(before.parts, parts)) return before;
-  if (draining === before.parts[4] && areAsAble(before.facts, facts)) return { ...before, parts, facts };
+  if (draining === before.parts[4] && isTroubled === before.parts[5] && areAsAble(before.facts, facts))
+    return { ...before, parts, facts };
   const now = new Set([...facts.values()].filter((each) => each.draining).map(({ peer }) => peer));
   if (draining) now.add(self);
-  const isNews = now.size !== before.draining.size || [...now].some((peer) => !before.draining.has(peer));
+  const troubled = new Set(
+    [...facts.values()].filter(({ disk }) => disk?.trouble !== undefined).map(({ peer }) => peer),
+  );
+  if (isTroubled) troubled.add(self);
   const older = new Map(
     [...facts.values()].flatMap(({ peer, format = 1 }) => (format < FORMAT ? [[peer, format] as const] : [])),
   );
@@ -57,16 +62,37 @@ function whatCounts(state: PeerState): DutiesFrom {
   return {
     parts,
     facts,
-    draining: isNews ? now : before.draining,
+    draining: keptIfEqual(before.draining, now),
+    troubled: keptIfEqual(before.troubled, troubled),
     older: areAsOld ? before.older : older,
   };
 }
 
-/** Whether no peer has changed its format or its draining. False is always safe. */
+function keptIfEqual(before: ReadonlySet<PeerId>, now: ReadonlySet<PeerId>): ReadonlySet<PeerId> {
+  return now.size === before.size && [...now].every((peer) => before.has(peer)) ? before : now;
+}
+
+/** Whether no peer has changed its format, its draining or its disk's trouble. False is always safe. */
 function areAsAble(before: PeerState['facts'], after: PeerState['facts']): boolean {
   if (before === after) return true;
   const changes = ChunkedMap.from(after).changesSince(before);
-  return changes?.every(([was, is]) => was.draining === is.draining && was.format === is.format) === true;
+  return (
+    changes?.every(
+      ([was, is]) =>
+        was.draining === is.draining && was.format === is.format && was.disk?.trouble === is.disk?.trouble,
+    ) === true
+  );
+}
+
+function homeOfDuty(work: Work, duty: Duty, from: DutiesFrom): PeerId {
+  const unable = passedOver(duty, from);
+  const home = homeOfKey(work, duty.key, unable);
+  if (duty.needsDisk !== true || !from.troubled.has(home)) return home;
+  // An older agent ignores disks, so it would not know that the duty has moved to it.
+  const unaware = passedOver({ ...duty, format: FORMAT_WITH_OUTCOMES }, from);
+  const without = new Set([...unable, ...unaware, ...from.troubled]);
+  const other = homeOfKey(work, duty.key, without);
+  return unaware.has(home) || without.has(other) ? home : other;
 }
 
 /** Peers to skip for a duty: those that are draining, and those whose agents are too old to know it. */

@@ -116,6 +116,8 @@ export type DutiesFrom = {
   readonly facts: PeerState['facts'];
   /** Peers that are being drained give their duties away. */
   readonly draining: ReadonlySet<PeerId>;
+  /** Peers whose disks are full or read-only. */
+  readonly troubled: ReadonlySet<PeerId>;
   /** Peers with older agents than ours, and their format versions. */
   readonly older: ReadonlyMap<PeerId, number>;
 };

@@ -98,3 +98,16 @@ test.each(SEEDS)(
     }
   },
 );
+
+test('a judge whose disk is full hands over, unless all disks are', () => {
+  const stage = new OutcomeStage(2);
+  const judges = () => stage.peers.filter(({ duties }) => duties.some(({ kind }) => kind === 'launch'));
+  const disk = { freeMiB: 0, totalMiB: 9_000, trouble: 'full' } as const;
+  stage.until('a peer judges', () => judges().length === 1, 5_000);
+  for (let full = 0; full < 2; full += 1) {
+    const [judge] = judges();
+    judge?.dispatch({ tag: 'resources', disk, memoryUsedMiB: 1 });
+    stage.run(2_000);
+    expect(judges().map((each) => each === judge)).toEqual([false]);
+  }
+});

@@ -11,7 +11,14 @@ const KEY = 'repository/';
 const dutiesOfApps = fromValues(({ id, destroyed, repository }: App): readonly Duty[] =>
   destroyed || repository === null
     ? []
-    : [{ kind: 'repository', key: `${KEY}${id}/${repository.repository}`, format: FORMAT_WITH_REPOSITORIES }],
+    : [
+        {
+          kind: 'repository',
+          key: `${KEY}${id}/${repository.repository}`,
+          format: FORMAT_WITH_REPOSITORIES,
+          needsDisk: true,
+        },
+      ],
 );
 
 /** One duty per connected repository. Reconnecting creates a new duty. */

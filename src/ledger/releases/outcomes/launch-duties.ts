@@ -11,7 +11,12 @@ const dutiesOfApps = fromValues((app: App): readonly Duty[] =>
   Object.entries({ current: app.current, canary: app.canary?.release ?? null }).flatMap(([role, id]) => {
     const release = id === null ? undefined : app.releases.get(id);
     if (release === undefined || !isLaunching(app, release)) return [];
-    return { kind: 'launch', key: `launch/${app.id}/${id}/${role}`, format: FORMAT_WITH_OUTCOMES };
+    return {
+      kind: 'launch',
+      key: `launch/${app.id}/${id}/${role}`,
+      format: FORMAT_WITH_OUTCOMES,
+      needsDisk: true,
+    };
   }),
 );
 
