@@ -17,17 +17,23 @@ const STATES: Readonly<Record<DeployStatus, Pick<CommitStatus, 'state' | 'descri
   failed: { state: 'failure', description: 'Failed' },
 };
 
-/** Attempts to send one status to an unavailable git host. */
-const TRIES_MAX = 5;
+/** A rate limit ends, and a token can be given the permission that it lacked. */
+const REJECTED_MS = 15 * 60_000;
+const EARLIER_MAX = 20;
 
 type Deploy = Pick<DeployReport, 'commit' | 'status' | 'reason' | 'turn'>;
-type Said = { readonly news: string; readonly tries: number; readonly isHeard: boolean };
+type Host = { readonly url: string; readonly token: string };
+type Trouble = { readonly reason: string; readonly isOutage: boolean };
+/** `retryAt` is in monotonic ms, and null once the git host has the status. */
+type Said = { readonly deploy: Deploy; readonly retryAt: number | null };
 
 /** Reports deploy progress to git hosts as commit statuses, once per state. */
 export class CommitStatuses {
   readonly #parts: StatusParts;
   /** The last status sent, by app. A peer that takes over resends it, in case the previous peer never did. */
   readonly #said = new Map<string, Said>();
+  /** The results of earlier commits that the git host still lacks, by app. */
+  readonly #earlier = new Map<string, readonly Deploy[]>();
 
   constructor(parts: StatusParts) {
     this.#parts = parts;
@@ -35,23 +41,49 @@ export class CommitStatuses {
 
   /** Whether the deploy has moved on since the last attempt to send its status. */
   isOutdated(app: App, deploy: Deploy | null): boolean {
-    return deploy !== null && this.#said.get(app.id)?.news !== newsOf(deploy);
+    const last = this.#said.get(app.id);
+    return deploy !== null && (last === undefined || newsOf(last.deploy) !== newsOf(deploy));
+  }
+
+  /** Sends the result of an earlier commit with the next `tell`. */
+  tellLater(app: App, deploy: Deploy): void {
+    this.#earlier.set(app.id, [...this.#earlierExcept(app, deploy), deploy].slice(-EARLIER_MAX));
   }
 
   /** @returns why sending failed, null on success, or undefined if there was nothing new to send */
-  async tell(
-    app: App,
-    { url, token }: { readonly url: string; readonly token: string },
-    deploy: Deploy,
-    signal: AbortSignal,
-  ): Promise<string | null | undefined> {
-    const { commit, status, reason } = deploy;
-    const news = newsOf(deploy);
+  async tell(app: App, host: Host, deploy: Deploy, signal: AbortSignal): Promise<string | null | undefined> {
     const last = this.#said.get(app.id);
-    const tries = last?.news === news ? last.tries : 0;
-    if (last?.news === news && (last.isHeard || tries >= TRIES_MAX)) return undefined;
-    // Counts as delivered by default, so that a rejected status is not resent every minute.
-    this.#said.set(app.id, { news, tries: tries + 1, isHeard: true });
+    if (last?.retryAt != null && last.deploy.status !== 'building') this.tellLater(app, last.deploy);
+    this.#earlier.set(app.id, this.#earlierExcept(app, deploy));
+    const isDue = this.isOutdated(app, deploy) || performance.now() >= (last?.retryAt ?? Infinity);
+    if (isDue) {
+      const trouble = await this.#send(app, host, deploy, signal);
+      const retryAt = trouble === null ? null : performance.now() + (trouble.isOutage ? 0 : REJECTED_MS);
+      this.#said.set(app.id, { deploy, retryAt });
+      if (trouble !== null) return trouble.reason;
+    }
+    if (this.#said.get(app.id)?.retryAt === null) await this.#tellEarlier(app, host, signal);
+    return isDue ? null : undefined;
+  }
+
+  /** A rejection is final here, because a force push may have removed the commit. */
+  async #tellEarlier(app: App, host: Host, signal: AbortSignal): Promise<void> {
+    for (const deploy of this.#earlier.get(app.id) ?? []) {
+      if ((await this.#send(app, host, deploy, signal))?.isOutage === true) return;
+      this.#earlier.set(app.id, this.#earlierExcept(app, deploy));
+    }
+  }
+
+  #earlierExcept(app: App, { commit }: Deploy): readonly Deploy[] {
+    return (this.#earlier.get(app.id) ?? []).filter((each) => each.commit !== commit);
+  }
+
+  async #send(
+    app: App,
+    { url, token }: Host,
+    { commit, status, reason }: Deploy,
+    signal: AbortSignal,
+  ): Promise<Trouble | null> {
     const { state, description } = STATES[status];
     const said = {
       commit,
@@ -64,10 +96,8 @@ export class CommitStatuses {
       await this.#parts.client.tell(url, token, said, signal);
       return null;
     } catch (error) {
-      // Retry after an outage, or the pull request would wait for its status forever.
-      const isHeard = !signal.aborted && !(error instanceof PlatformError && error.code === 'unavailable');
-      this.#said.set(app.id, { news, tries: tries + 1, isHeard });
-      return reasonOf(error);
+      const isOutage = signal.aborted || (error instanceof PlatformError && error.code === 'unavailable');
+      return { reason: reasonOf(error), isOutage };
     }
   }
 }

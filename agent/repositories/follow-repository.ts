@@ -42,12 +42,13 @@ import { remoteOf, tokenOf } from './open-repository.ts';
 import { reasonOf } from './reason-of.ts';
 import { cutReason } from './repository-reports.ts';
 import type { RepositoryReports } from './repository-reports.ts';
-import { REPLACED, shownDeploy } from '../../src/ledger/repositories/shown-deploy.ts';
+import { REVIEWS } from './follow-requests.ts';
+import { lastDeploy, shownDeploy, shownReplaced } from '../../src/ledger/repositories/shown-deploy.ts';
 
 export type FollowParts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'command' | 'open' | 'when'>;
   readonly repositories: Repositories;
-  readonly statuses: Pick<CommitStatuses, 'tell' | 'isOutdated'>;
+  readonly statuses: Pick<CommitStatuses, 'tell' | 'tellLater' | 'isOutdated'>;
   readonly reports: Pick<RepositoryReports, 'find' | 'write'>;
   readonly log: Logger;
   /** Returns a random number from 0 to 1. */
@@ -61,6 +62,8 @@ const LOOKS_MAX = 4;
 export class RepositoryFollower {
   readonly #parts: FollowParts;
   readonly #looks = new Semaphore(LOOKS_MAX);
+  /** By duty, a commit that was reported as replaced while its dynos were starting. It may still become live. */
+  readonly #replaced = new Map<string, DeployReport>();
 
   constructor(parts: FollowParts) {
     this.#parts = parts;
@@ -76,25 +79,25 @@ export class RepositoryFollower {
       const { asked } = found.repository;
       try {
         await this.#look(duty, found, signal);
-        if (!signal.aborted) await this.#tellHost(duty, signal);
         failures = 0;
       } catch (error) {
         if (signal.aborted) return;
         failures += 1;
         await this.#complain(duty, error, failures);
       }
+      // The outcome of the last commit is also due if its branch has been deleted since.
+      if (!signal.aborted) await this.#tellHost(duty, signal);
       const after = this.#parts.reports.find(duty)?.repository;
       // Rely on webhooks only if one announced the latest deploy. They may have stopped, or not cover this branch.
       const isHooked =
         after?.asked?.by === 'webhook' && after.asked.commit === (after.skipped ?? after.deploy)?.commit;
-      const waitMs = nextLookMs(failures, isHooked, chance());
+      const owesStatus = after?.statusTrouble != null || this.#replaced.has(duty.key);
+      const waitMs = nextLookMs(failures, isHooked && !owesStatus, chance());
       await untilNextCheck(this.#parts.localPeer, waitMs, signal, () => {
         const now = this.#parts.reports.find(duty);
         if (now === null || now.repository.asked?.op !== asked?.op) return true;
         return (
-          failures === 0 &&
-          now.repository.token !== null &&
-          this.#parts.statuses.isOutdated(now.app, shownDeploy(now.app))
+          now.repository.token !== null && this.#parts.statuses.isOutdated(now.app, shownDeploy(now.app))
         );
       });
     }
@@ -123,8 +126,8 @@ export class RepositoryFollower {
       await this.#parts.reports.write(duty, { ...said, skipped: { commit, reason } });
       return;
     }
-    if (repository.deploy?.status === 'deployed' && repository.deploy.commit !== commit)
-      await this.#tellHost(duty, signal, { isLast: true });
+    const last = lastDeploy(app);
+    if (last !== null && last.commit !== commit) await this.#tellHost(duty, signal, last);
     // Record the attempt first, so that a build that crashes this host is not retried forever.
     await this.#parts.reports.write(duty, { ...said, answered, deploy: plan.deploy });
     await this.#tellHost(duty, signal);
@@ -142,26 +145,34 @@ export class RepositoryFollower {
 
   /**
    * Sends the deploy's status to the git host, if the repository has an API token.
-   * @param isLast the next commit follows, so a pending status would stay for ever
+   * @param replaced a deploy that the next commit follows, whose pending status would stay for ever
    */
-  async #tellHost(duty: Duty, signal: AbortSignal, { isLast = false } = {}): Promise<void> {
+  async #tellHost(duty: Duty, signal: AbortSignal, replaced?: DeployReport): Promise<void> {
     const found = this.#parts.reports.find(duty);
     if (found === null) return;
     const { app, repository } = found;
     const localPeer = this.#parts.localPeer;
     const token = tokenOf(localPeer, app.id, repository);
-    const shown = shownDeploy(app);
-    if (token === null || shown === null) return;
-    const deploy =
-      isLast && shown.status === 'building'
-        ? { ...shown, status: 'failed' as const, reason: REPLACED }
-        : shown;
+    const deploy = replaced === undefined ? shownDeploy(app) : shownReplaced(app, replaced);
+    if (token === null || deploy === null) return;
+    this.#correctReplaced(duty, found);
+    if (replaced !== undefined && deploy.outcome?.state === 'pending') this.#replaced.set(duty.key, replaced);
     const { url } = remoteOf(localPeer, app.id, repository);
     const trouble = await this.#parts.statuses.tell(app, { url, token }, deploy, signal);
     if (trouble === undefined || signal.aborted) return;
+    if (trouble === null && repository.statusTrouble?.startsWith(REVIEWS) === true) return;
     const statusTrouble = trouble === null ? null : cutReason(trouble);
     if (statusTrouble !== (repository.statusTrouble ?? null))
       await this.#parts.reports.write(duty, { statusTrouble });
+  }
+
+  #correctReplaced(duty: Duty, { app }: FoundRepository): void {
+    const replaced = this.#replaced.get(duty.key);
+    if (replaced === undefined) return;
+    const shown = shownReplaced(app, replaced);
+    if (shown.outcome?.state === 'pending') return;
+    this.#replaced.delete(duty.key);
+    if (shown.status === 'deployed') this.#parts.statuses.tellLater(app, shown);
   }
 
   /** The first deploy, a user's request and an unfinished deploy are never skipped. */

@@ -19,7 +19,7 @@ export type FollowRequestsParts = {
 /** Minimum time between checks, unless a webhook or user requests one. */
 const DUE_MS = 5_000;
 /** Prefix that identifies review app errors in `statusTrouble`. */
-const REVIEWS = 'Review apps: ';
+export const REVIEWS = 'Review apps: ';
 
 /**
  * Keeps review apps in sync with a repository's open pull requests, if its pipeline enables that. Runs separately from
@@ -38,6 +38,8 @@ export async function followRequests(
     const { asked } = found.repository;
     const wasWanted = reviews.isWanted(found.app);
     if (wasWanted) failures = (await look(parts, duty, signal)) ? 0 : failures + 1;
+    else if (found.repository.statusTrouble?.startsWith(REVIEWS) === true)
+      await reports.write(duty, { statusTrouble: null });
     const hasChanged = (isRested: boolean): boolean => {
       const now = reports.find(duty);
       if (now === null || now.repository.asked?.op !== asked?.op) return true;

@@ -198,7 +198,7 @@ test('sends each deploy status to the git host once, and reports a rejection', a
   expect(one.told).toHaveLength(2);
 });
 
-test('tries up to five times to send a status to an unavailable git host', async () => {
+test('sends a status until the git host is back, also after the next commit', async () => {
   const [peer] = clusterWithApp(1);
   if (peer === undefined) throw new Error('no peer');
   const answers = [new PlatformError('unavailable', 'Away'), null, new PlatformError('unavailable', 'Away')];
@@ -213,11 +213,11 @@ test('tries up to five times to send a status to an unavailable git host', async
     },
     webUrl: () => 'http://blog.localhost/',
   });
-  const tell = (status: 'building' | 'deployed') =>
+  const tell = (status: 'building' | 'deployed', commit = A) =>
     statuses.tell(
       peer.app(),
       { url: 'https://git.invalid/me/blog.git', token: 't0ken' },
-      { commit: A, status, reason: null, turn: 1 },
+      { commit, status, reason: null, turn: 1 },
       new AbortController().signal,
     );
   expect([await tell('building'), await tell('building'), await tell('building')]).toEqual([
@@ -226,7 +226,12 @@ test('tries up to five times to send a status to an unavailable git host', async
     undefined,
   ]);
   for (let looks = 0; looks < 7; looks += 1) await tell('deployed');
-  expect(heard).toEqual(['pending', 'pending', ...Array.from({ length: 5 }, () => 'success')]);
+  expect(heard).toEqual(['pending', 'pending', ...Array.from({ length: 7 }, () => 'success')]);
+  answers[0] = null;
+  heard.length = 0;
+  await tell('building', B);
+  await tell('building', B);
+  expect(heard).toEqual(['pending', 'success']);
 });
 
 /** A follower whose deploys create releases. */
@@ -278,6 +283,37 @@ test('a commit does not stay pending when the next one arrives', async () => {
   one.ask('webhook', B);
   await one.hears('pending,failure,pending');
   expect(one.told).toMatchObject([{ commit: A }, { commit: A }, { commit: B }]);
+});
+
+test('a commit whose build was cut short does not stay pending', async () => {
+  await using one = start({ breaks: 1 });
+  await eventually(() => one.there.deployed.length === 1);
+  one.there.head = B;
+  one.ask('webhook', B);
+  await eventually(() => one.told.length === 4);
+  expect(one.told[1]).toMatchObject({ commit: A, state: 'failure' });
+});
+
+test('a replaced commit that becomes live after all turns successful', async () => {
+  await using one = startReleasing({ web: 'serve' });
+  await one.released();
+  one.there.deploy = async () => {
+    one.judge(null);
+    return 'It does not build';
+  };
+  one.there.head = B;
+  one.ask('webhook', B);
+  await one.hears('pending,failure,pending,failure,success');
+  expect(one.told.at(-1)).toMatchObject({ commit: A });
+});
+
+test('a commit gets its status although its branch is gone', async () => {
+  await using one = startReleasing({ web: 'serve' });
+  await one.released();
+  one.there.head = null;
+  one.judge(null);
+  await one.hears('pending,success');
+  expect(one.told.at(-1)).toMatchObject({ commit: A });
 });
 
 test("keeps the last deploy when it skips a commit, and never skips a user's request", async () => {

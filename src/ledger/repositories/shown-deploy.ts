@@ -5,7 +5,7 @@ import type { Outcome } from '../releases/outcomes/outcome-types.ts';
 import { newestReleases } from '../releases/release-history.ts';
 import type { DeployReport, DeployStatus } from './repository-types.ts';
 
-export const REPLACED = 'Replaced before it was live';
+const REPLACED = 'Replaced before it was live';
 
 /** Older clients know only these statuses, and keep waiting while it is `building`. */
 const STATUSES: Readonly<Record<Outcome['state'], DeployStatus>> = {
@@ -27,8 +27,24 @@ const latestOf = remembered((app: App) => {
 /** The latest deploy as users and git hosts see it. In the ledger, `deployed` only means that a release exists. */
 export function shownDeploy(app: App): ShownDeploy | null {
   const deploy = app.repository?.deploy ?? null;
-  const { outcome } = latestOf(app);
-  if (deploy === null || outcome === null) return deploy && { ...deploy, outcome };
+  return deploy && withOutcome(deploy, latestOf(app).outcome);
+}
+
+/** What became of a commit that the next one has replaced. A build that never ended counts as failed. */
+export function shownReplaced(app: App, deploy: DeployReport): ShownDeploy {
+  const shown = withOutcome(deploy, deploy.status === 'failed' ? null : outcomeOfCommit(app, deploy.commit));
+  return shown.status === 'building' ? { ...shown, status: 'failed', reason: REPLACED } : shown;
+}
+
+/** The last commit that got a status. A review app's first commit is built by its setup. */
+export function lastDeploy({ repository, setup }: App): DeployReport | null {
+  if (repository?.deploy != null) return repository.deploy;
+  if (setup?.review == null || setup.version === null) return null;
+  return { commit: setup.version, status: 'building', reason: null, turn: 0, attempt: 1 };
+}
+
+function withOutcome(deploy: DeployReport, outcome: Outcome | null): ShownDeploy {
+  if (outcome === null) return { ...deploy, outcome };
   const reason = outcome.state === 'superseded' ? REPLACED : outcome.reason;
   return { ...deploy, outcome, status: STATUSES[outcome.state], reason };
 }
@@ -41,9 +57,12 @@ function outcomeOfCommit(app: App, commit: string): Outcome | null {
     outcomes.push(outcomeOf(app, release));
     if (release.cause === 'deploy') break;
   }
+  // An older agent's release has no outcome. As a deploy it counts as live, but as a config change it mends nothing.
+  if (outcomes.at(-1) === null) return null;
   const [best = null] = [
-    ...outcomes.filter((each) => each === null || each.state === 'live'),
-    ...outcomes.filter((each) => each?.state !== 'superseded'),
+    ...outcomes.filter((each) => each?.state === 'live'),
+    ...outcomes.filter((each) => each !== null && each.state !== 'superseded'),
+    ...outcomes.filter((each) => each === null),
     ...outcomes,
   ];
   return best;
