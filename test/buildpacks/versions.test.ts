@@ -80,9 +80,9 @@ test(
     await using peer = await openBuildPeer();
     vi.unstubAllEnvs();
     const app = peer.localPeer.createApp('gem');
-    const rubyFor = async (version: string) => {
+    const rubyFor = async (version: string, Gemfile = '') => {
       const { outcome, output } = await peer.build(app, {
-        Gemfile: '',
+        Gemfile,
         'Gemfile.lock': LOCK,
         '.ruby-version': version,
         Procfile: 'worker: ruby app.rb',
@@ -91,6 +91,8 @@ test(
       const [file, args, { cwd, env }] = inDyno(await peer.slug(app), 'command -v ruby', {});
       return (await run(file, args, { cwd, env })).stdout;
     };
+    const onlyStack = 'abort "wrong Ruby" if ENV["PATH"].include?(".kith/ruby")';
+    expect(await rubyFor('9.1', onlyStack)).not.toContain('.kith/ruby/bin');
     expect(await rubyFor('9.1')).toContain('.kith/ruby/bin');
     mirror.stop();
     expect(await rubyFor('9.1')).toContain('.kith/ruby/bin');
