@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
-import { readsAptfile } from '../../src/builds/aptfile.ts';
+import { aptfileMiBMax, readsAptfile } from '../../src/builds/aptfile.ts';
 import { APT_BUILDPACK, parseBuildpack } from '../../src/builds/buildpack-choice.ts';
 import type { Commands } from '../../src/builds/procfile.ts';
 import { parseReleaseDefaults, type ReleaseDefaults } from '../../src/builds/release-yaml.ts';
@@ -19,6 +19,7 @@ import { runInSandbox } from './run-in-sandbox.ts';
 import { type Ended } from './sandbox.ts';
 import type { Sandbox, SandboxCommand, ShownFolder } from './sandbox.ts';
 import { makePlaces, showLayers } from './show-layers.ts';
+import { SLUG_BYTES_MAX } from './slug-pack.ts';
 
 export type CompileJob = {
   /** The build's private folder. Its `app/` holds the source and becomes the slug. */
@@ -37,6 +38,8 @@ export type CompileJob = {
   /** The kind of app that the web dynos run now, or null if there are none. */
   readonly servedAs: string | null;
   readonly reliesOnAptfile: boolean;
+  /** The size of the current slug, or 0. */
+  readonly slugBytes: number;
   readonly env: Readonly<Record<string, string>>;
   readonly sandbox: Sandbox;
   readonly tools: HostTools;
@@ -141,8 +144,9 @@ async function installAptfile(job: CompileJob): Promise<(Pack & { readonly isCom
   const pack = await detect(job, APT_BUILDPACK, join(job.workDir, 'packs', 'apt'));
   if (pack === null) return null;
   job.print('-----> Installing the packages of the Aptfile');
+  const limit = aptfileMiBMax(job.reliesOnAptfile, SLUG_BYTES_MAX - job.slugBytes);
   try {
-    await compile({ ...job, env: { ...job.env, KITH_APT_UNLISTED: '1' } }, pack, [], []);
+    await compile({ ...job, env: { ...job.env, KITH_APT_UNLISTED: String(limit) } }, pack, [], []);
     return { ...pack, isComplete: true };
   } catch (error) {
     if (job.reliesOnAptfile || job.signal.aborted || !(error instanceof PlatformError)) throw error;

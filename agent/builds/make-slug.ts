@@ -128,6 +128,7 @@ export async function makeSlug(
     procfile,
     servedAs: servedAs(app),
     reliesOnAptfile: reliesOnAptfile(app),
+    slugBytes: (app.current && app.releases.get(app.current)?.slug?.bytes) ?? 0,
     env: {
       ...parts.env,
       ...place.env,

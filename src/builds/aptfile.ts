@@ -6,6 +6,10 @@
 import type { App } from '../ledger/apps/app-types.ts';
 import { APT_BUILDPACK } from './buildpack-choice.ts';
 
+const DOWNLOAD_MIB_MAX = 200;
+/** Packages grow by half in a slug. The rest is a margin. */
+const GROWTH = 2;
+
 /** Includes forks of Heroku's buildpack, which have formats of their own. */
 export function readsAptfile(buildpack: string): boolean {
   return /(?:^|[/_:-])apt(?:file)?(?:$|[/_.#-])/.test(buildpack);
@@ -17,4 +21,12 @@ export function reliesOnAptfile({ builds, recent }: Pick<App, 'builds' | 'recent
     .map(({ id }) => builds.get(id))
     .find((build) => build?.status === 'succeeded');
   return last?.buildpacks.includes(APT_BUILDPACK) ?? false;
+}
+
+/**
+ * Limits the downloads, so that an Aptfile that was ignored does not make the slug too large.
+ * @param freeBytes what the app's current slug leaves of the limit
+ */
+export function aptfileMiBMax(isReliedOn: boolean, freeBytes: number): number {
+  return Math.min(DOWNLOAD_MIB_MAX, isReliedOn ? Infinity : Math.floor(freeBytes / 1024 ** 2 / GROWTH));
 }
