@@ -1,5 +1,5 @@
 /* These readers only search for names. A needless match costs a deploy, whereas a missed one would lose a change. */
-import { ancestorsOf, below, inFolder, nameOf, parentOf, resolvePath } from './paths.ts';
+import { ancestorsOf, below, inFolder, nameOf, parentOf, resolvePath, withSlashes } from './paths.ts';
 import { filesIn, filesNamed, type SourceTree } from './source-tree.ts';
 import { neededBy, type Workspace } from './workspace.ts';
 
@@ -65,10 +65,11 @@ export async function uvWorkspace(tree: SourceTree, folder: string): Promise<Wor
 }
 
 export async function mavenWorkspace(tree: SourceTree, folder: string): Promise<Workspace | null> {
-  const pomOf = (dir: string): Promise<string> => tree.read(inFolder(dir, 'pom.xml'));
+  const pomOf = async (dir: string): Promise<string> =>
+    (await tree.read(inFolder(dir, 'pom.xml'))).replaceAll(/<!--.*?(?:-->|$)/gs, '');
   const modulesOf = async (dir: string): Promise<readonly string[]> =>
     tagsIn(await pomOf(dir), '(?:module|subproject)').flatMap(
-      (path) => resolvePath(dir, path.replace(/\/pom\.xml$/, '')) ?? [],
+      (path) => resolvePath(dir, withSlashes(path).replace(/\/pom\.xml$/, '')) ?? [],
     );
   for (const root of ancestorsOf(folder).toReversed()) {
     const members = await neededBy(root, modulesOf);
@@ -81,8 +82,15 @@ export async function mavenWorkspace(tree: SourceTree, folder: string): Promise<
       if ((await modulesOf(dir)).length > 0) parents.push(dir);
     }
     const needed = await neededBy(folder, async (dir) => {
-      const [before, , ...after] = (await pomOf(dir)).split(/<\/?dependencyManagement>/);
-      const names = tagsIn(before + after.join(''), 'artifactId');
+      const [before, managed = '', ...after] = (await pomOf(dir)).split(/<\/?dependencyManagement>/);
+      // A managed version is not a dependency, but an imported list of versions is.
+      const imported = managed
+        .split('</dependency>')
+        .filter((each) => tagsIn(each, 'scope').includes('import'));
+      const names = tagsIn(
+        [before, ...imported.filter((each) => !each.includes('<artifactId>$')), ...after].join(''),
+        'artifactId',
+      );
       return names.flatMap((name) => (name.includes('$') ? members : (byName.get(name) ?? [])));
     });
     const shared = [
@@ -116,7 +124,16 @@ export async function gradleWorkspace(tree: SourceTree, folder: string): Promise
   const shared = ['gradle', 'gradlew', 'gradle.properties', 'buildSrc', 'build-logic'].map((name) =>
     inFolder(root, name),
   );
-  return { tool: 'java', root, packages, shared: [...shared, ...filesIn(tree, root, /\.gradle(?:\.kts)?$/)] };
+  const settings = await tree.read(filesIn(tree, root, GRADLE_SETTINGS)[0] ?? '');
+  const included = [...settings.matchAll(/\bincludeBuild[^'"\n]{1,20}['"]([^'"\n]+)/g)].flatMap(
+    ([, path = '']) => resolvePath(root, path) || [],
+  );
+  return {
+    tool: 'java',
+    root,
+    packages,
+    shared: [...shared, ...included, ...filesIn(tree, root, /\.gradle(?:\.kts)?$/)],
+  };
 }
 
 function tagsIn(xml: string, tag: string): readonly string[] {

@@ -27,6 +27,11 @@ export function resolvePath(folder: string, path: string): string | null {
   return parts.join('/');
 }
 
+/** npm, Maven and MSBuild accept Windows paths on every system. */
+export function withSlashes(path: string): string {
+  return path.replaceAll(/\\+/g, '/');
+}
+
 export function inFolder(folder: string, name: string): string {
   return folder === '' ? name : `${folder}/${name}`;
 }

@@ -2,7 +2,7 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { parseDockerignore } from '../dockerignore.ts';
 import { parseJson } from '../parse-json.ts';
-import { ancestorsOf, below, inFolder, parentOf } from './paths.ts';
+import { ancestorsOf, below, inFolder, nameOf, parentOf, resolvePath, withSlashes } from './paths.ts';
 import { filesIn, filesNamed, type SourceTree } from './source-tree.ts';
 import { neededBy, type Workspace } from './workspace.ts';
 
@@ -33,6 +33,8 @@ const manifest = z.object({
   name: z.string().catch(''),
   workspaces: globs,
   workspace: globs,
+  imports: ranges,
+  importMap: z.string().catch(''),
   dependencies: ranges,
   devDependencies: ranges,
   optionalDependencies: ranges,
@@ -52,17 +54,26 @@ export async function nodeWorkspace(tree: SourceTree, folder: string): Promise<W
     const members = membersOf(tree, root, listed, /^package\.json$/);
     if (!members.includes(folder)) continue;
     const byName = new Map<string, string>();
-    for (const dir of [root, ...members]) byName.set((await read(dir)).name, dir);
-    const packages = await neededBy(folder, async (dir) =>
-      namesIn(await read(dir)).flatMap((name) => byName.get(name) ?? []),
-    );
+    // npm names a package after its folder by default.
+    for (const dir of [root, ...members]) byName.set((await read(dir)).name || nameOf(dir), dir);
+    const dependenciesOf = async (dir: string): Promise<readonly string[]> =>
+      namesIn(await read(dir)).flatMap(
+        (name) =>
+          byName.get(name) ??
+          members.filter((other) => name.startsWith('.') && other === resolvePath(dir, name)),
+      );
+    const packages = await neededBy(folder, dependenciesOf);
     const isLocked = (dir: string): boolean => LOCKS.some((name) => tree.entries.has(inFolder(dir, name)));
     if (packages.length === 0 && isLocked(folder) && !isLocked(root)) return null;
+    // Every member can import the root's dependencies.
+    const common = await neededBy(root, async (dir) =>
+      (await dependenciesOf(dir)).filter((each) => each !== folder),
+    );
     return {
       tool: 'node',
       root,
       packages,
-      shared: [...LOCKS, ...SETTINGS].map((name) => inFolder(root, name)),
+      shared: [...[...LOCKS, ...SETTINGS].map((name) => inFolder(root, name)), ...common],
     };
   }
   return null;
@@ -76,12 +87,24 @@ export async function denoWorkspace(tree: SourceTree, folder: string): Promise<W
     const members = membersOf(tree, root, (await read(root)).workspace, /^(?:deno|package)\.jsonc?$/);
     if (!members.includes(folder)) continue;
     const packages: string[] = [];
-    for (const dir of members) if (dir !== folder && (await read(dir)).name !== '') packages.push(dir);
+    for (const dir of members) {
+      const name = (await read(dir)).name || (await readManifest(tree, inFolder(dir, 'package.json'))).name;
+      if (dir !== folder && name !== '') packages.push(dir);
+    }
+    const { imports, importMap } = await read(root);
+    const mapped = [importMap, ...Object.values(imports).filter((path) => path.startsWith('./'))].flatMap(
+      (path) => resolvePath(root, path) || [],
+    );
     return {
       tool: 'deno',
       root,
       packages,
-      shared: [...filesIn(tree, root, DENO), inFolder(root, 'deno.lock')],
+      shared: [
+        ...filesIn(tree, root, DENO),
+        inFolder(root, 'deno.lock'),
+        inFolder(root, 'package.json'),
+        ...mapped,
+      ],
     };
   }
   return null;
@@ -96,6 +119,7 @@ function membersOf(
   // The added name keeps `apps/*` from matching deeper folders.
   const isListed = parseDockerignore(
     listed
+      .map(withSlashes)
       .flatMap(withoutBraces)
       .map((glob) => `${glob}/package.json`)
       .join('\n'),
@@ -110,7 +134,7 @@ function withoutBraces(glob: string): readonly string[] {
   return choices?.split(',').map((choice) => `${before}${choice}${after}`) ?? [glob];
 }
 
-/** `"alias": "workspace:name@*"` stands for `name`. */
+/** `"alias": "workspace:name@*"` stands for `name`, and `"workspace:../lib"` for that path. */
 function namesIn(each: Manifest): readonly string[] {
   const all = {
     ...each.peerDependencies,
@@ -118,7 +142,10 @@ function namesIn(each: Manifest): readonly string[] {
     ...each.devDependencies,
     ...each.dependencies,
   };
-  return Object.entries(all).map(([name, range]) => /^workspace:(@?[^@]+)@/.exec(range)?.[1] ?? name);
+  return Object.entries(all).map(
+    ([name, range]) =>
+      /^workspace:(@?[^@]+)@/.exec(range)?.[1] ?? /^workspace:(\..*)/.exec(range)?.[1] ?? name,
+  );
 }
 
 async function readManifest(tree: SourceTree, path: string): Promise<Manifest> {

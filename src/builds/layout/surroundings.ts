@@ -1,5 +1,5 @@
 import { goWorkspace, gradleWorkspace, mavenWorkspace, uvWorkspace } from './module-workspaces.ts';
-import { ancestorsOf, inFolder, isWithin, nameOf, parentOf, resolvePath } from './paths.ts';
+import { ancestorsOf, inFolder, isWithin, nameOf, parentOf, resolvePath, withSlashes } from './paths.ts';
 import { denoWorkspace, nodeWorkspace } from './script-workspaces.ts';
 import { filesIn, type SourceTree } from './source-tree.ts';
 import type { Workspace } from './workspace.ts';
@@ -41,7 +41,7 @@ async function referencesOf(tree: SourceTree, path: string): Promise<readonly st
     if (kind === 'link' && isWithin(path, link))
       found.push(resolvePath(parentOf(link), await tree.read(link)));
   for (const file of MANIFEST.test(nameOf(path)) ? [path] : filesIn(tree, path, MANIFEST)) {
-    const text = (await tree.read(file)).replaceAll(/^[ \t]*(?:#|\/\/).*/gm, '');
+    const text = withSlashes(await tree.read(file)).replaceAll(/^[ \t]*(?:#|\/\/).*/gm, '');
     for (const { 0: word, index } of text.matchAll(OUTWARD)) {
       const target = resolvePath(parentOf(file), word);
       if (target === null) continue;

@@ -72,6 +72,52 @@ test.each<[string, Files, Partial<Layout>?]>([
       'a/other/build.gradle': '',
     },
   ],
+  [
+    'workspaces that npm listed on Windows',
+    { ...packages, 'package.json': JSON.stringify({ workspaces: ['a\\web', 'a\\ui', 'a\\lib'] }) },
+  ],
+  [
+    'a package without a name',
+    {
+      'package.json': '{"workspaces":["a/*"]}',
+      'a/web/package.json': '{"dependencies":{"lib":"*"}}',
+      'a/lib/package.json': '{}',
+    },
+  ],
+  [
+    "pnpm's relative paths",
+    {
+      ...packages,
+      'pnpm-workspace.yaml': 'packages:\r\n  - a/*\r\n',
+      'a/web/package.json': '{"dependencies":{"x":"workspace:../ui"}}',
+    },
+  ],
+  [
+    "the root's dependencies",
+    {
+      ...packages,
+      'package.json': '{"workspaces":["a/*"],"dependencies":{"ui":"*"}}',
+      'a/web/package.json': '{}',
+    },
+  ],
+  [
+    "Deno's shared imports",
+    { 'deno.json': '{"workspace":["a/web"],"imports":{"lib/":"./a/lib/"}}', 'a/web/deno.json': '{}' },
+  ],
+  [
+    'a package for both Deno and Node',
+    { ...packages, 'deno.json': '{"workspace":["a/web","a/lib"]}', 'a/lib/deno.json': '{}' },
+  ],
+  [
+    'a Maven import, with comments and backslashes',
+    {
+      'pom.xml': '<artifactId>top</artifactId><module>a\\web</module><module>a\\lib</module>',
+      'a/web/pom.xml': `${pom('web')}<dependencyManagement><artifactId>lib</artifactId><scope>import</scope></dependencyManagement>`,
+      'a/lib/pom.xml': `<!--\r\n${pom('old')} -->${pom('lib')}`,
+    },
+  ],
+  ['an included Gradle build', { 'settings.gradle.kts': 'includeBuild("a/lib")', 'a/web/build.gradle': '' }],
+  ['a Windows path', { 'a/web/package.json': JSON.stringify({ dependencies: { lib: 'file:..\\lib' } }) }],
   ['a relative path', { 'a/web/Gemfile': "gem 'lib', path: '../lib'\n# ../other" }],
   ['a Dockerfile', { 'a/web/Dockerfile': 'COPY --link a/web \\\r\n a/lib /app/\nCOPY --from=x a/other /' }],
   ['the setting', {}, { watch: ['a', '!a/other', '!a/web2'] }],
