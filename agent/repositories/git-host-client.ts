@@ -5,6 +5,7 @@ import {
   gitHostApis,
   isElsewhere,
   isKnownStatus,
+  isTemporary,
   mayHaveMoved,
   movedApi,
   readRequests,
@@ -75,7 +76,7 @@ export class GitHostClient {
       const answer = moved === null ? first : await this.#send(call(moved), signal);
       const { status, body } = answer;
       if ((status >= 200 && status < 300) || isKnownStatus(status, body)) return answer;
-      if (status === 429 || status >= 500) throw new PlatformError('unavailable', refusalOf(status, body));
+      if (isTemporary(status, body)) throw new PlatformError('unavailable', refusalOf(status, body));
       if (!isElsewhere(status)) throw new Error(refusalOf(status, body));
     }
     throw new Error(
@@ -120,7 +121,7 @@ async function sendCall(
 function refusalOf(status: number, body: string): string {
   const said = /"(?:message|error)"\s*:\s*"([^"]{1,300})"/.exec(body)?.[1];
   const answer = said === undefined ? `status ${status}` : `status ${status}: ${said}`;
-  return status === 401 || status === 403
+  return (status === 401 || status === 403) && !isTemporary(status, body)
     ? `The git host refused the token (${answer}). The token needs permission to write commit statuses and read pull requests`
     : `The git host responded with ${answer}`;
 }

@@ -85,7 +85,10 @@ export function statusCall(
   token: string,
   { commit, state, context, description, link }: CommitStatus,
 ): GitHostCall {
-  const said = { description: description.slice(0, DESCRIPTION_CHARS_MAX).toWellFormed(), target_url: link };
+  // GitHub rejects characters of four bytes, such as emoji.
+  const plain =
+    kind === 'github' ? description.replaceAll(/[\u{10000}-\u{10FFFF}]/gu, '\uFFFD') : description;
+  const said = { description: plain.slice(0, DESCRIPTION_CHARS_MAX).toWellFormed(), target_url: link };
   const its =
     kind === 'gitlab'
       ? { state: { pending: 'running', success: 'success', failure: 'failed' }[state], name: context }
@@ -191,6 +194,11 @@ export function isElsewhere(status: number): boolean {
 /** GitLab redirects only GET requests, and responds to others with 405. */
 export function mayHaveMoved(status: number): boolean {
   return (status >= 300 && status < 400) || status === 405;
+}
+
+/** GitLab responds with 409 while another app sets its status on the commit. GitHub's rate limits may use 403. */
+export function isTemporary(status: number, body: string): boolean {
+  return status === 409 || status === 429 || status >= 500 || (status === 403 && /rate limit/i.test(body));
 }
 
 /** Whether GitLab rejected a commit status because it is already set. */

@@ -201,3 +201,20 @@ test('derives the API URL from the repository URL', () => {
   expect(at('git://git.lan/me/blog.git')).toEqual([]);
   expect(at('https://git.lan/blog.git')).toEqual([]);
 });
+
+test.each([
+  [409, 'Another update is in progress'],
+  [403, 'API rate limit exceeded'],
+])('treats status %i with "%s" as temporary, and does not blame the token', async (status, message) => {
+  await using host = await startHost('/api/', status, { message });
+  await expect(client.tell(host.repository('me/blog.git'), 't0ken', building, signal)).rejects.toMatchObject({
+    code: 'unavailable',
+    message: `The git host responded with status ${status}: ${message}`,
+  });
+});
+
+test('sends no emoji to GitHub', async () => {
+  await using host = await startHost('/api/v3/');
+  await client.tell(host.repository('me/blog.git'), 't0ken', { ...building, description: 'é 🐛' }, signal);
+  expect(host.asked).toMatchObject([{ body: { description: 'é \uFFFD' } }]);
+});
