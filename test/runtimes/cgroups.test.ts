@@ -9,6 +9,7 @@ import {
   maySplit,
   ownGroup,
   parseMounts,
+  vacate,
 } from '../../agent/runtimes/process/cgroup-hierarchies.ts';
 import { usageOf } from '../../agent/runtimes/process/cgroup-usage.ts';
 import { Cgroups } from '../../agent/runtimes/process/cgroups.ts';
@@ -87,6 +88,19 @@ test('creates v2 cgroups under the highest delegated cgroup', async () => {
   expect(await delegatedGroup(temp.path, own)).toBe(manager);
   await writeFile(join(temp.path, 'cgroup.procs'), '');
   expect(await delegatedGroup(temp.path, temp.path)).toBe(temp.path);
+});
+
+test('enables controllers only in a cgroup that its processes can leave', async () => {
+  await using temp = await tempDir('kith-cgroups-');
+  for (const name of ['a.scope', 'a.service']) {
+    const group = join(temp.path, name);
+    await mkdir(group);
+    await writeFile(join(group, 'cgroup.type'), 'domain');
+    expect(await vacate(group, false)).toBe(true);
+    await writeFile(join(group, 'cgroup.procs'), '7');
+    expect(await vacate(group, false)).toBe(name === 'a.scope');
+  }
+  expect(await readFile(join(temp.path, 'a.scope/kith-peer/cgroup.procs'), 'utf8')).toBe('7');
 });
 
 test('does not split the cgroup of a systemd service, where the next agent will start', () => {

@@ -94,10 +94,19 @@ async function enable(base: string, parent: string, controller: Controller): Pro
     writeFile(join(dir, 'cgroup.subtree_control'), `+${controller}`);
   const isOn =
     (await readWords(join(base, 'cgroup.subtree_control'))).includes(controller) ||
-    (await succeeds(add(base))) ||
-    // A cgroup with processes cannot enable controllers for its children, so move the processes to a leaf.
-    (process.getuid?.() !== 0 && maySplit(base) && (await stepAside(base)) && (await succeeds(add(base))));
+    ((await vacate(base)) && (await succeeds(add(base))));
   if (isOn) await succeeds(add(parent));
+}
+
+/**
+ * Prepares a cgroup to enable controllers for its children, and returns whether it may. While it has processes, the
+ * kernel refuses `memory`. It accepts `pids` and `cpu`, but makes it a threaded domain, whose children no dyno can join.
+ */
+export async function vacate(group: string, isRoot: boolean = process.getuid?.() === 0): Promise<boolean> {
+  // The host's top cgroup is exempt. It alone has no type.
+  const isTop = (await readWords(join(group, 'cgroup.type'))).length === 0;
+  if (isTop || (await readWords(join(group, 'cgroup.procs'))).length === 0) return true;
+  return !isRoot && maySplit(group) && (await stepAside(group));
 }
 
 async function stepAside(base: string): Promise<boolean> {
