@@ -6,7 +6,7 @@ import type { Metrics } from '../../src/interfaces/metrics.ts';
 import { answersOf, judgeErrors, type Answers, type ErrorRate } from '../../src/metrics/error-rate.ts';
 import type { MetricsRange } from '../../src/metrics/series-types.ts';
 import type { Finding } from '../../src/notifications/finding.ts';
-import { sendersAmong } from '../../src/notifications/senders.ts';
+import { alarmSender } from '../../src/notifications/senders.ts';
 import {
   errorFindings,
   errorProblem,
@@ -39,7 +39,7 @@ export class ErrorWatch {
     const view = this.#peer.view();
     const statuses = this.#peer.peers();
     this.#serving = nextServing(this.#serving, liveApps(view), statuses, now);
-    const isSender = view.channels.size > 0 && sendersAmong(statuses)[0] === this.#peer.self;
+    const isSender = view.channels.size > 0 && alarmSender(statuses) === this.#peer.self;
     const apps = isSender ? [...this.#serving.keys()] : [];
     const latest = await this.#answers('1m', apps);
     const isSuspect = (app: AppId): boolean =>

@@ -24,6 +24,14 @@ export function sendersAmong(statuses: readonly PeerStatus[]): readonly PeerId[]
   return ranked.sort((a, b) => Number(troubled.has(a)) - Number(troubled.has(b)));
 }
 
+/**
+ * The first sender that knows all events. An older agent ahead of it cannot be told to stand back, so the order must
+ * not change: that agent keeps sending the events that it knows, and this peer sends the others.
+ */
+export function alarmSender(statuses: readonly PeerStatus[]): PeerId | undefined {
+  return sendersAmong(statuses.filter(({ facts }) => (facts?.format ?? 1) >= FORMAT_WITH_OUTCOMES))[0];
+}
+
 /** An older agent would run all its checks at each of the sender's examinations, and wear out its disk. */
 export function answersRoutinely(facts: PeerFacts | undefined): boolean {
   return (facts?.format ?? 1) >= FORMAT_WITH_OUTCOMES;

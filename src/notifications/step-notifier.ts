@@ -9,13 +9,14 @@ import { unitOf } from '../prng.ts';
 import { backOffMs, type BackOff } from '../back-off.ts';
 import type { PeerId } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
+import { isNewerSubject } from '../ledger/notifications/newer-subjects.ts';
 import { TOLD_CHARS_MAX } from '../ledger/notifications/notify-bodies.ts';
 import type { Channel, ToldRecord } from '../ledger/notifications/notify-types.ts';
 import { plainLine } from '../text/plain-text.ts';
 import type { Step } from '../step.ts';
 import { changesFor } from './changes.ts';
 import type { Finding, Message } from './finding.ts';
-import { sendersAmong } from './senders.ts';
+import { alarmSender, sendersAmong } from './senders.ts';
 import { nextWatch, type Watch } from './watch.ts';
 
 export const LOOK_EVERY_MS = 2_000;
@@ -42,6 +43,8 @@ export type NotifierState = {
   readonly lookedAt: number;
   /** Null while another peer is the sender. */
   readonly senderSince: number | null;
+  /** Null while another peer comes first. If that is an older agent, this peer may still send the newer events. */
+  readonly firstSince: number | null;
   /** Channels with a delivery under way. */
   readonly busy: readonly string[];
   /** By message id. */
@@ -54,6 +57,7 @@ export const NEW_NOTIFIER: NotifierState = {
   watch: new Map(),
   lookedAt: 0,
   senderSince: null,
+  firstSince: null,
   busy: [],
   retries: new Map(),
   unrecorded: [],
@@ -76,9 +80,10 @@ export function stepNotifier(
   const state = observe(before, sight, senders[0] === sight.self, now);
   const effects = state.unrecorded.map((record): NotifierEffect => ({ tag: 'record', record }));
   if (state.senderSince === null || now - state.senderSince < TAKEOVER_MS) return { state, effects };
-  const changes = [...sight.channels.values()].flatMap((channel) =>
-    changesFor(channel, state.watch, state.unrecorded),
-  );
+  const sendsAll = state.firstSince !== null && now - state.firstSince >= TAKEOVER_MS;
+  const changes = [...sight.channels.values()]
+    .flatMap((channel) => changesFor(channel, state.watch, state.unrecorded))
+    .filter(({ record }) => sendsAll || isNewerSubject(record.subject));
   const busy = [...state.busy];
   for (const { record, message } of changes) {
     if (message === null) effects.push({ tag: 'record', record });
@@ -120,16 +125,17 @@ export function settleSend(
 
 function observe(
   state: NotifierState,
-  { channels, findings }: Sight,
-  isSender: boolean,
+  { self, statuses, channels, findings }: Sight,
+  isFirst: boolean,
   now: number,
 ): NotifierState {
-  const { watch, senderSince } = now - state.lookedAt > STALL_MS ? NEW_NOTIFIER : state;
+  const { watch, senderSince, firstSince } = now - state.lookedAt > STALL_MS ? NEW_NOTIFIER : state;
   return {
     ...state,
     lookedAt: now,
     watch: nextWatch(watch, findings, [...channels.values()], now),
-    senderSince: isSender ? (senderSince ?? now) : null,
+    senderSince: isFirst || alarmSender(statuses) === self ? (senderSince ?? now) : null,
+    firstSince: isFirst ? (firstSince ?? now) : null,
     unrecorded: state.unrecorded.filter(
       ({ channel, subject, told }) =>
         channels.has(channel) && (channels.get(channel)?.told.get(subject)?.serial ?? 0) < told.serial,

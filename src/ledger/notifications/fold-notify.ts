@@ -2,6 +2,7 @@ import type { OpId } from '../../ids.ts';
 import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
 import { writtenBy, type Register } from '../register.ts';
+import { isClosedUnknowingly } from './newer-subjects.ts';
 import type { Channel, NotifyBody, Told } from './notify-types.ts';
 
 type ToldBy = Told & { readonly at: number; readonly op: OpId };
@@ -36,6 +37,7 @@ function changed(channel: ChannelState, op: FoldOp, body: NotifyBody): ChannelSt
     case 'notify.remove':
       return { ...channel, isRemoved: true };
     case 'notify.told': {
+      if (isClosedUnknowingly(body)) return channel;
       const told = { ...body.told, at: op.hlc.ms, op: op.id };
       const other = channel.told.get(body.subject);
       if (other !== undefined && !beats(told, other)) return channel;
