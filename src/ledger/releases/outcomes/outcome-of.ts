@@ -30,8 +30,8 @@ export function outcomeOf(app: App, release: Release): Outcome | null {
   const failure = launchOf(app, release)?.failure;
   if (failure === null) return { state: 'live', ...PLAIN };
   if (failure !== undefined) return { state: 'failed', ...failure };
-  if (app.destroyed || ![app.current, app.canary?.release].includes(release.id))
-    return { state: 'superseded', ...PLAIN };
+  const isReplaced = ![app.current, app.canary?.release].includes(release.id);
+  if (app.destroyed || (isReplaced && !hasStayedIdle(app, release))) return { state: 'superseded', ...PLAIN };
   if (wantedFormation(app, release).length > 0) return { state: 'pending', ...PLAIN };
   return { state: 'idle', cause: null, reason: 'No dynos are scaled up' };
 }
@@ -55,6 +55,14 @@ export function wantedFormation(
       quantity: id === app.current ? quantityOf(app, type) : canaryIndexes(app, type).length,
     }))
     .filter(({ quantity }) => quantity > 0);
+}
+
+/** Scaling down later must not make a release that never came up look deployed. */
+function hasStayedIdle({ formation }: App, { slug, createdAt }: Release): boolean {
+  return formation
+    .values()
+    .filter(({ type }) => Object.hasOwn(slug?.processTypes ?? {}, type))
+    .every(({ quantity, updatedAt }) => quantity === 0 && updatedAt <= createdAt);
 }
 
 /** A full launch counts before a canary's. Success wins over failure, and otherwise the earliest record. */
