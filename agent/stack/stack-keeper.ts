@@ -30,12 +30,11 @@ import { DEFAULT_STACK, stackKey, type StackSpec } from '../../src/stacks.ts';
 import { ensureStack, type StackSource } from './ensure-stack.ts';
 import { findStackEngine, type StackEngine } from '../lib/docker/stack-engine.ts';
 import { inspectStack } from './inspect.ts';
-import type { Setbacks } from '../../src/interfaces/setbacks.ts';
+import type { Setbacks, Work } from '../../src/interfaces/setbacks.ts';
 
 // Allows for 300 MB over a home uplink, plus an import on a slow disk.
 const ENSURE_MS = 30 * 60_000;
 const AGAIN_MS = 60_000;
-const INSTALLING = { kind: 'stack', key: '' } as const;
 
 type Engine = Pick<StackEngine, 'image' | 'import' | 'pull' | 'share' | 'pack'>;
 
@@ -109,7 +108,7 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
       })
       .catch((err: unknown) => {
         log.debug({ err }, 'could not fetch the stack image');
-        if (!this.#abort.signal.aborted) this.#parts.setbacks?.failed(INSTALLING, err);
+        if (!this.#abort.signal.aborted) this.#parts.setbacks?.failed(this.#work, err);
       })
       .finally(() => {
         this.#lookAt = performance.now() + AGAIN_MS;
@@ -165,9 +164,14 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
     if (found !== this.#said) log.info({ image, found }, 'checked the stack image');
     this.#said = found;
     this.#inEngine = (await engine.image(image))?.blob ?? null;
-    if (blob === null || !this.#isOwn || this.#inEngine === blob) this.#parts.setbacks?.succeeded(INSTALLING);
-    else this.#parts.setbacks?.failed(INSTALLING, found === 'ready' ? 'it still has an older image' : found);
+    if (blob === null || !this.#isOwn || this.#inEngine === blob) this.#parts.setbacks?.succeeded(this.#work);
+    else this.#parts.setbacks?.failed(this.#work, found === 'ready' ? 'it still has an older image' : found);
     return blob !== null && this.#inEngine === blob;
+  }
+
+  /** A host may keep two stacks, and the success of one must not hide the other's failure. */
+  get #work(): Work {
+    return { kind: 'stack', key: this.#parts.image };
   }
 
   get #isOwn(): boolean {
