@@ -1,4 +1,6 @@
 import type { PeerResource } from '../../../../src/api/peer.ts';
+import { bundledBuildpack } from '../../../../src/builds/buildpack-choice.ts';
+import { isHerokuJava } from '../../../../src/builds/java/java-names.ts';
 import { CONTAINER_STACK, NEWEST_STACK, type StackSpec } from '../../../../src/stacks.ts';
 import { codeForms, codeSteps } from '../code-steps.ts';
 import type { Move } from '../move.ts';
@@ -26,7 +28,7 @@ export async function stackWarnings(move: Move): Promise<readonly string[]> {
   if (forms.some(({ kind }) => kind === 'slug') && hosts.some(({ self, arch }) => self && arch !== 'x64'))
     warnings.push("The slug's programs are for x86-64, which this peer cannot run. Deploy the source code");
   // Dokku names no buildpack if it detects one. Its code is already on this computer.
-  const isRuby = app.buildpacks.some((name) => /(?:^|heroku\/)ruby$/.test(name));
+  const isRuby = app.buildpacks.some((name) => bundledBuildpack(name) === 'ruby');
   const mayBeRuby = isRuby || (app.stack === null && app.buildpacks.length === 0);
   if (!mayBeRuby || !forms.some(({ kind }) => kind === 'source')) return warnings;
   const files = await readRubyFiles(forms);
@@ -48,7 +50,9 @@ function* systemWarnings(move: Move, hasDocker: boolean): Generator<string> {
   if (needed === undefined || (hasDocker && !isOlder(here.glibc, needed))) return;
   const origins = [
     ...(hasSlug ? ['in the slug'] : []),
-    ...(app.buildpacks.some((name) => name.includes('://')) ? ['that buildpacks from a URL download'] : []),
+    ...(app.buildpacks.some((name) => bundledBuildpack(name) === null && !isHerokuJava(name))
+      ? ['that third-party buildpacks download']
+      : []),
   ];
   if (origins.length === 0) return;
   const found = hasDocker
