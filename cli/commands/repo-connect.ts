@@ -2,7 +2,7 @@ import type { RepositoryResource } from '../../src/api/repository.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { poll } from '../lib/api/poll.ts';
 import { describeStatus, showSetUp } from '../lib/deploy/repository.ts';
-import { changeLayout } from '../lib/deploy/layout.ts';
+import { changeFolder } from '../lib/deploy/layout.ts';
 
 const LOOK_MS = 60_000;
 
@@ -32,7 +32,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags, world } = context;
     const path = `/kith${await context.appPath('/repository')}`;
-    if (flags.folder !== undefined) await changeLayout(context, [`folder=${flags.folder}`]);
+    let isStale = flags.folder !== undefined && (await changeFolder(context, flags.folder));
     const made = await screen.progress(`Connecting ${screen.app(await context.app())}`, () =>
       api.put<RepositoryResource>(path, {
         url: args.url,
@@ -50,6 +50,12 @@ export default defineCommand({
               poll(
                 async () => {
                   const now = await api.get<RepositoryResource>(path);
+                  // The agent does not build a commit that the app already has, although that came from the old folder.
+                  if (isStale && (now.status === 'deployed' || now.outcome != null)) {
+                    isStale = false;
+                    await api.post(`${path}/deploys`);
+                    return null;
+                  }
                   return now.status === 'waiting' ? null : now;
                 },
                 {

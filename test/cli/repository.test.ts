@@ -35,6 +35,21 @@ test('repo:connect sends URL, branch and token, and prints the webhook', async (
   expect(stdout).toContain('URL:    http://peer/kith/webhooks/blog-id\n  Secret: s3cret');
 });
 
+test.each([
+  ['api', 1],
+  ['web', 0],
+])('repo:connect --folder %s rebuilds a commit of the folder web %i times', async (folder, builds) => {
+  await using stub = await StubApi.start();
+  stub
+    .on('GET /kith/apps/blog/layout', { folder: 'web' })
+    .on('PATCH /kith/apps/blog/layout', { folder })
+    .on(`PUT ${PATH}`, { ...REPOSITORY, status: 'waiting' })
+    .on(`GET ${PATH}`, { ...REPOSITORY, status: 'deployed' })
+    .on(`POST ${PATH}/deploys`, { ...REPOSITORY, status: 'waiting' });
+  expect((await kith(stub, `repo:connect ${REPOSITORY.url} --folder ${folder}`)).status).toBe(0);
+  expect(stub.requests.filter(({ method }) => method === 'POST')).toHaveLength(builds);
+});
+
 test('repo:connect prints the deploy key for an SSH URL and does not wait', async () => {
   await using stub = await StubApi.start();
   const key = 'ssh-ed25519 AAAA kith-blog';

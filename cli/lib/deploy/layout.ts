@@ -31,6 +31,13 @@ export async function changeLayout(context: Context, pairs: readonly string[]): 
   });
 }
 
+/** @returns whether the app had another folder */
+export async function changeFolder(context: Context, folder: string): Promise<boolean> {
+  const before = await readLayout(context);
+  const after = await changeLayout(context, [`folder=${folder}`]);
+  return after.folder !== before?.folder;
+}
+
 export function layoutFacts(layout: Layout | null): Readonly<Record<string, string | undefined>> {
   return {
     Folder: layout?.folder ?? undefined,
@@ -44,7 +51,7 @@ export function layoutFacts(layout: Layout | null): Readonly<Record<string, stri
 export function printChangedLayout({ screen }: Context, layout: Layout): void {
   if (screen.isJson) return screen.json(layout);
   screen.facts({ ...layoutFacts(layout), Folder: layout.folder ?? "the repository's root" });
-  screen.note('This applies from the next build on.');
+  screen.note('This applies to the next build. Pushing the same commit again does not start one.');
 }
 
 /** If `dir` is the app's folder in a git repository, returns the repository's root. Otherwise returns `dir`. */
