@@ -1,4 +1,5 @@
 import type { VolumeResource } from '../../src/api/volume.ts';
+import { warnOfOtherHome } from '../lib/deploy/layout.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseMount, volumesPath } from '../lib/volumes.ts';
 
@@ -20,6 +21,7 @@ export default defineCommand({
       () => api.patch<VolumeResource>(volumesPath(app, args.name), { mount }),
     );
     if (screen.isJson) return screen.json(volume);
+    await warnOfOtherHome(context, mount.path);
     const where = `now run only on ${volume.peer.name}`;
     if (mount.type === 'run') return screen.note(`One-off dynos without a --type ${where}`);
     if (mount.type === 'release') return screen.note(`Release commands ${where}`);

@@ -423,6 +423,7 @@ const CASES: readonly {
   },
   {
     line: 'builds',
+    asks: ['GET /apps/blog/builds', 'GET /kith/apps/blog/layout'],
     api: { 'GET /apps/blog/builds': [buildOf()] },
     shows: /build-1 +succeeded +0b0e75c1 +ada@example\.com/,
   },

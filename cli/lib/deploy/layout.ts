@@ -63,6 +63,17 @@ export function repositoryAround(dir: string, layout: Layout | null): string {
   return isInside ? root : dir;
 }
 
+/** Files that miss their volume are lost at the next restart. */
+export async function warnOfOtherHome(context: Context, mountPath: string): Promise<void> {
+  const layout = await readLayout(context);
+  if (layout?.folder == null || layout.context === 'folder') return;
+  const home = `/app/${layout.folder}`;
+  if (mountPath.startsWith('/app/') && !mountPath.startsWith(`${home}/`))
+    context.screen.note(
+      `If the build says that processes start in ${home}, their relative paths need a volume below that folder.`,
+    );
+}
+
 function parsePair(pair: string): readonly [string, unknown] {
   const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(pair) ?? [];
   if (name === undefined)

@@ -14,6 +14,8 @@ export type Surroundings = {
 /** A member of a workspace inherits these from its root. */
 export const VERSION_FILES: readonly string[] = ['.python-version', 'runtime.txt', 'system.properties'];
 
+/** Each path costs a pass over the tree. An app with more counts as using the whole repository. */
+const PATHS_MAX = 300;
 const FINDERS = [nodeWorkspace, denoWorkspace, goWorkspace, uvWorkspace, mavenWorkspace, gradleWorkspace];
 /** Files that name local dependencies by paths such as `../shared`. */
 const MANIFEST =
@@ -26,7 +28,10 @@ export async function findSurroundings(tree: SourceTree, folder: string): Promis
     (each) => each !== null,
   );
   const used = new Set([folder, ...workspaces.flatMap(({ packages }) => packages)]);
-  for (const path of used) for (const next of await referencesOf(tree, path)) used.add(next);
+  for (const path of used) {
+    if (used.size > PATHS_MAX) return { workspaces, paths: [''] };
+    for (const next of await referencesOf(tree, path)) if (!isWithin(folder, next)) used.add(next);
+  }
   const shared = workspaces.flatMap((each) => [
     ...each.shared,
     ...VERSION_FILES.map((name) => inFolder(each.root, name)),
