@@ -136,7 +136,7 @@ test.each<[Scene, string]>([
 ])('notifications see %j as "%s"', (scene, events) => {
   const { view, server } = build(scene);
   const found = [...serverFindings(server), ...promotionFindings(view, server.app)];
-  const names = found.flatMap((each) => (each.state === 'unclear' ? [] : each.notice.event));
+  const names = found.flatMap((each) => (each.state === 'unclear' ? [] : each.notice?.event));
   expect(names.join(' ').replaceAll('database.', '')).toBe(events);
 });
 
