@@ -14,7 +14,7 @@ import { ThemeButton } from './parts/theme.tsx';
 
 /** The frame around every page of a signed-in user. */
 export function Shell({ route }: { readonly route: Route }): VNode {
-  const resource = useResource<OverviewResource>('/kith/overview', { everyMs: 1_000 });
+  const resource = useResource('/kith/overview', { everyMs: 1_000 });
   const { data, error } = resource;
   return (
     <>

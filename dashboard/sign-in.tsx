@@ -67,7 +67,7 @@ async function withForm(form: FormData): Promise<void> {
 
 async function withLink(secret: string): Promise<void> {
   try {
-    const { body } = await request<{ token: string }>('POST', `/kith/sign-ins/${encodeURIComponent(secret)}`);
+    const { body } = await request('POST', `/kith/sign-ins/${encodeURIComponent(secret)}`);
     signIn(body.token, false);
   } finally {
     location.replace('#/');

@@ -83,7 +83,10 @@ export type Api = {
 };
 
 /** Handles a request with a validated body. Returns null if it wrote the response itself. Throws PlatformError. */
-export type Handler<Body> = (request: ApiRequest, body: Body) => Promise<Reply | null> | Reply | null;
+export type Handler<Body, Result> = (
+  request: ApiRequest,
+  body: Body,
+) => Promise<Reply<Result> | null> | Reply<Result> | null;
 
 /** An authenticated and authorized request. */
 export class ApiRequest {
@@ -163,6 +166,12 @@ export class ApiRequest {
   }
 
   /** Sorts and paginates a list according to the `Range` header. `fields` are the sort keys, default first. */
+  list<T extends Rangeable>(items: readonly T[], fields: readonly string[]): Reply<readonly T[]>;
+  list<T extends Rangeable, Item>(
+    items: readonly T[],
+    fields: readonly string[],
+    present: (item: T) => Item,
+  ): Reply<readonly Item[]>;
   list<T extends Rangeable>(
     items: readonly T[],
     fields: readonly string[],
@@ -174,14 +183,14 @@ export class ApiRequest {
   }
 }
 
-export function ok(body: unknown): Reply {
+export function ok<Result>(body: Result): Reply<Result> {
   return { status: 200, body };
 }
 
-export function created(body: unknown): Reply {
+export function created<Result>(body: Result): Reply<Result> {
   return { status: 201, body };
 }
 
-export function accepted(body: unknown = {}): Reply {
+export function accepted<Result>(body: Result): Reply<Result> {
   return { status: 202, body };
 }

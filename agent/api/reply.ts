@@ -1,6 +1,6 @@
 /** A handler's response. `body` is sent as JSON. */
-export type Reply = {
+export type Reply<Result = unknown> = {
   readonly status: number;
-  readonly body: unknown;
+  readonly body: Result;
   readonly headers?: Readonly<Record<string, string>>;
 };

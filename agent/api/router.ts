@@ -12,7 +12,10 @@ export type Route = {
 export type Match = { readonly route: Route; readonly params: Readonly<Record<string, string>> };
 
 /** Binds a handler to an endpoint. The body is parsed and validated before the handler runs. */
-export function route<Body>(endpoint: Endpoint<Body>, handler: Handler<Body>): Route {
+export function route<Body, Result>(
+  endpoint: Endpoint<Body, Result>,
+  handler: Handler<Body, NoInfer<Result>>,
+): Route {
   return {
     endpoint,
     handle: async (request) => handler(request, request.read(endpoint.body)),

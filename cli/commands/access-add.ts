@@ -1,4 +1,3 @@
-import type { CollaboratorResource } from '../../src/api/collaborator.ts';
 import { PERMISSIONS_FLAG, namesOf, parseList } from '../lib/access.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -18,7 +17,7 @@ export default defineCommand({
     };
     const added = await screen.progress(
       `Adding ${screen.paintErr.green(args.user)} to ${screen.app(await context.app())}`,
-      () => api.post<CollaboratorResource>(path, body),
+      () => api.post(path, body),
       (row) => `done, ${namesOf(row)}`,
     );
     if (screen.isJson) screen.json(added);

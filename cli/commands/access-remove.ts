@@ -1,4 +1,3 @@
-import type { CollaboratorResource } from '../../src/api/collaborator.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -11,7 +10,7 @@ export default defineCommand({
     const path = await context.appPath(`/collaborators/${encodeURIComponent(args.user)}`);
     const removed = await screen.progress(
       `Removing ${screen.paintErr.green(args.user)} from ${screen.app(await context.app())}`,
-      () => api.delete<CollaboratorResource>(path),
+      () => api.delete(path),
     );
     if (screen.isJson) screen.json(removed);
   },

@@ -1,4 +1,3 @@
-import type { CollaboratorResource } from '../../src/api/collaborator.ts';
 import { PERMISSIONS_FLAG, namesOf, parseList } from '../lib/access.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -19,7 +18,7 @@ export default defineCommand({
     const path = await context.appPath(`/collaborators/${encodeURIComponent(args.user)}`);
     const updated = await screen.progress(
       `Updating ${screen.paintErr.green(args.user)} on ${screen.app(await context.app())}`,
-      () => api.patch<CollaboratorResource>(path, { permissions }),
+      () => api.patch(path, { permissions }),
       (row) => `done, ${namesOf(row)}`,
     );
     if (screen.isJson) screen.json(updated);

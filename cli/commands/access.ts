@@ -1,4 +1,3 @@
-import type { CollaboratorResource } from '../../src/api/collaborator.ts';
 import { namesOf } from '../lib/access.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -8,7 +7,7 @@ export default defineCommand({
     'Cluster roles also grant access: admins have full access to every app, and members and viewers can view every app. See `kith members`.',
   async run(context) {
     const { api, screen } = context;
-    const rows = await api.get<readonly CollaboratorResource[]>(await context.appPath('/collaborators'));
+    const rows = await api.get(await context.appPath('/collaborators'));
     if (screen.isJson) return screen.json(rows);
     screen.table(
       ['USER', 'ROLE', 'PERMISSIONS'],

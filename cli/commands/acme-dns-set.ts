@@ -1,4 +1,3 @@
-import type { AcmeResource } from '../../src/api/acme.ts';
 import { printAcme } from '../lib/acme.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -28,9 +27,7 @@ export default defineCommand({
     if (command === (webhook !== null)) throw new UsageError('Expected either --webhook URL or --command');
     if (!/^\d+$/.test(delay)) throw new UsageError(`Expected --delay in seconds, got "${delay}"`);
     const body = { zones: args.zones.split(','), webhook_url: webhook, wait_seconds: Number(delay) };
-    const acme = await screen.progress('Saving the DNS hook', () =>
-      api.put<AcmeResource>('/kith/acme/dns', body),
-    );
+    const acme = await screen.progress('Saving the DNS hook', () => api.put('/kith/acme/dns', body));
     if (screen.isJson) return screen.json(acme);
     printAcme(screen, acme, world.now());
   },

@@ -1,4 +1,4 @@
-import { LETS_ENCRYPT, type AcmeResource } from '../../src/api/acme.ts';
+import { LETS_ENCRYPT } from '../../src/api/acme.ts';
 import { printAcme } from '../lib/acme.ts';
 import { readPem } from '../lib/certs.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
@@ -39,9 +39,7 @@ export default defineCommand({
       directory_url: directory,
       ca: flags.ca === undefined ? null : readPem(flags.ca),
     };
-    const acme = await screen.progress('Saving ACME settings', () =>
-      api.put<AcmeResource>('/kith/acme', body),
-    );
+    const acme = await screen.progress('Saving ACME settings', () => api.put('/kith/acme', body));
     if (screen.isJson) return screen.json(acme);
     printAcme(screen, acme, world.now());
   },

@@ -1,10 +1,9 @@
-import type { AcmeResource } from '../../src/api/acme.ts';
 import { printAcme } from '../lib/acme.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   async run({ api, screen, world }) {
-    const acme = await api.get<AcmeResource>('/kith/acme');
+    const acme = await api.get('/kith/acme');
     if (screen.isJson) return screen.json(acme);
     printAcme(screen, acme, world.now());
   },

@@ -1,4 +1,3 @@
-import type { AddonResource, AttachmentResource } from '../../src/api/addon.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -17,11 +16,11 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags } = context;
     const app = await context.app();
-    const addon = await api.get<AddonResource>(`/addons/${encodeURIComponent(args.addon)}`);
+    const addon = await api.get(`/addons/${encodeURIComponent(args.addon)}`);
     const attachment = await screen.progress(
       `Attaching ${screen.paintErr.cyan(addon.name)} to ${screen.app(app)}`,
       () =>
-        api.post<AttachmentResource>('/addon-attachments', {
+        api.post('/addon-attachments', {
           addon: { name: addon.name },
           app: { name: app },
           ...(flags.as === undefined ? {} : { name: flags.as }),

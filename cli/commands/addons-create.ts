@@ -1,4 +1,3 @@
-import type { AddonResource } from '../../src/api/addon.ts';
 import { formatPrice, parseOptions, untilProvisioned } from '../lib/addons.ts';
 import { missingServer } from '../lib/databases/missing-server.ts';
 import { CliError } from '../lib/line/cli-error.ts';
@@ -33,7 +32,7 @@ export default defineCommand({
     const made = await screen.progress(
       `${first} ${screen.paintErr.cyan(args.plan)} on ${screen.app(await context.app())}`,
       async () => {
-        const addon = await api.post<AddonResource>(path, {
+        const addon = await api.post(path, {
           plan: { name: args.plan },
           config: parseOptions(args.options),
           ...(flags.as === undefined ? {} : { attachment: { name: flags.as } }),

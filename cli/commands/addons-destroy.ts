@@ -1,4 +1,3 @@
-import type { AddonResource } from '../../src/api/addon.ts';
 import { listTrash } from '../lib/addon-trash.ts';
 import { addonPath, findAddon } from '../lib/addons.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -31,7 +30,7 @@ export default defineCommand({
     );
     const gone = await screen.progress(
       `Destroying ${screen.paintErr.cyan(addon.name)} on ${screen.app(addon.app.name)}`,
-      () => api.delete<AddonResource>(addonPath(addon), { force: flags.force }),
+      () => api.delete(addonPath(addon), { force: flags.force }),
       ({ state }) => (state === 'deprovisioned' ? 'done' : 'deprovisioning in the background'),
     );
     if (screen.isJson) return screen.json(gone);

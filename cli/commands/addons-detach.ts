@@ -1,4 +1,3 @@
-import type { AttachmentResource } from '../../src/api/addon.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { getOrFind } from '../lib/api/get-or-find.ts';
 
@@ -10,15 +9,14 @@ export default defineCommand({
     const { api, screen, args } = context;
     const path = await context.appPath(`/addon-attachments/${encodeURIComponent(args.attachment)}`);
     const app = await context.app();
-    const { id, name, addon } = await getOrFind<AttachmentResource>(
-      api,
-      path,
-      '/addon-attachments',
+    const { id, name, addon } = await getOrFind(
+      () => api.get(path),
+      () => api.get('/addon-attachments'),
       (each) => each.app.name === app && each.name === args.attachment.toUpperCase(),
     );
     const detached = await screen.progress(
       `Detaching ${screen.paintErr.cyan(name)} (${addon.name}) from ${screen.app(app)}`,
-      () => api.delete<AttachmentResource>(`/addon-attachments/${id}`),
+      () => api.delete(`/addon-attachments/${id}`),
     );
     if (screen.isJson) screen.json(detached);
   },

@@ -1,4 +1,3 @@
-import type { TrashedAddonResource } from '../../src/api/addon-trash.ts';
 import { trashPath } from '../lib/addon-trash.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
@@ -11,7 +10,7 @@ export default defineCommand({
   async run({ api, screen, args, flags, world }) {
     await confirm(world, args.addon, flags.confirm, `This permanently deletes all data of ${args.addon}`);
     const gone = await screen.progress(`Removing the data of ${screen.paintErr.cyan(args.addon)}`, () =>
-      api.delete<TrashedAddonResource>(trashPath(args.addon)),
+      api.delete(trashPath(args.addon)),
     );
     if (screen.isJson) screen.json(gone);
   },

@@ -1,4 +1,3 @@
-import type { AttachmentResource } from '../../src/api/addon.ts';
 import { findAddon, formatPrice } from '../lib/addons.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
@@ -9,7 +8,7 @@ export default defineCommand({
   flags: APP_FLAGS,
   async run({ api, screen, args, flags, world }) {
     const addon = await findAddon(api, args.addon, flags.app ?? null);
-    const attachments = await api.get<readonly AttachmentResource[]>(`/addons/${addon.id}/addon-attachments`);
+    const attachments = await api.get(`/addons/${addon.id}/addon-attachments`);
     if (screen.isJson) return screen.json({ ...addon, attachments });
     screen.heading(addon.name);
     screen.facts({

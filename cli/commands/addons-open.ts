@@ -1,4 +1,3 @@
-import type { AttachmentResource } from '../../src/api/addon.ts';
 import { findAddon } from '../lib/addons.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -12,9 +11,7 @@ export default defineCommand({
     "The link signs you in to the provider's dashboard and is valid for five minutes. Do not share it.",
   async run({ api, screen, args, flags, world }) {
     const addon = await findAddon(api, args.addon, flags.app ?? null);
-    const [attachment] = await api.get<readonly AttachmentResource[]>(
-      `/addons/${addon.id}/addon-attachments`,
-    );
+    const [attachment] = await api.get(`/addons/${addon.id}/addon-attachments`);
     if (screen.isJson) return screen.json(attachment ?? addon);
     if (addon.web_url === null) throw new CliError(`${addon.name} has no dashboard`);
     await showUrl({ world, screen }, addon.web_url, flags.print);

@@ -1,9 +1,8 @@
-import type { AddonServiceResource } from '../../src/api/addon-service.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   async run({ api, screen }) {
-    const services = await api.get<readonly AddonServiceResource[]>('/addon-services', {
+    const services = await api.get('/addon-services', {
       range: 'name ..; max=1000;',
     });
     if (screen.isJson) return screen.json(services);

@@ -1,4 +1,3 @@
-import type { AddonResource } from '../../src/api/addon.ts';
 import { addonPath, findAddon, formatPrice } from '../lib/addons.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
@@ -13,7 +12,7 @@ export default defineCommand({
     const addon = await findAddon(api, args.addon, flags.app ?? null);
     const changed = await screen.progress(
       `Changing ${screen.paintErr.cyan(addon.name)} on ${screen.app(addon.app.name)} to ${args.plan}`,
-      () => api.patch<AddonResource>(addonPath(addon), { plan: { name: args.plan } }),
+      () => api.patch(addonPath(addon), { plan: { name: args.plan } }),
       ({ plan }) => `${plan.name}, ${formatPrice(plan.price.cents)}`,
     );
     if (screen.isJson) return screen.json(changed);

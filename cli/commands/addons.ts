@@ -10,8 +10,8 @@ export default defineCommand({
     const base = flags.all ? '' : await context.appPath();
     const every = { range: 'name ..; max=1000;' };
     const [addons, attachments] = await Promise.all([
-      api.get<readonly AddonResource[]>(`${base}/addons`, every),
-      api.get<readonly AttachmentResource[]>(`${base}/addon-attachments`, every),
+      api.get(`${base}/addons`, every),
+      api.get(`${base}/addon-attachments`, every),
     ]);
     if (screen.isJson)
       return screen.json(addons.map((addon) => ({ ...addon, attachments: of(addon, attachments) })));

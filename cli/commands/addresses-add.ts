@@ -1,4 +1,3 @@
-import type { AddressResource } from '../../src/api/addresses/address.ts';
 import { printAddresses } from '../lib/addresses.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -13,7 +12,7 @@ export default defineCommand({
   examples: ['kith addresses:add 192.168.1.50', 'kith addresses:add 192.168.1.53 -a pihole'],
   async run({ api, args, flags, screen }) {
     const added = await screen.progress(`Adding ${args.address}`, () =>
-      api.post<AddressResource>('/kith/addresses', { address: args.address, app: flags.app ?? null }),
+      api.post('/kith/addresses', { address: args.address, app: flags.app ?? null }),
     );
     if (screen.isJson) screen.json(added);
     else printAddresses(screen, [added]);

@@ -1,4 +1,3 @@
-import type { AddressResource } from '../../src/api/addresses/address.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -7,7 +6,7 @@ export default defineCommand({
     'The address stops answering at once. First change the DNS names and port forwards that point at it.',
   async run({ api, args, screen }) {
     const removed = await screen.progress(`Removing ${args.address}`, () =>
-      api.delete<AddressResource>(`/kith/addresses/${encodeURIComponent(args.address)}`),
+      api.delete(`/kith/addresses/${encodeURIComponent(args.address)}`),
     );
     if (screen.isJson) screen.json(removed);
     else if (removed.state === 'answering' && removed.holder !== null)

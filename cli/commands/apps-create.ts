@@ -1,4 +1,3 @@
-import type { AppResource } from '../../src/api/app.ts';
 import { STACK_NAMES } from '../../src/stacks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
@@ -30,7 +29,7 @@ export default defineCommand({
     const name = args.name ?? flags.app;
     const app = await screen.progress(
       name === undefined ? 'Creating app' : `Creating ${screen.app(name)}`,
-      () => api.post<AppResource>('/apps', { name, stack: flags.stack }),
+      () => api.post('/apps', { name, stack: flags.stack }),
       (made) => (name === undefined ? `done, ${screen.app(made.name)}` : 'done'),
     );
     if (flags.stack !== undefined && flags.stack !== app.build_stack.name) {

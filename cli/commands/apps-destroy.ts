@@ -1,4 +1,3 @@
-import type { AppResource } from '../../src/api/app.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { confirm } from '../lib/line/confirm.ts';
@@ -17,15 +16,15 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags, world } = context;
     const named = args.name ?? (await context.app());
-    const path = `/apps/${encodeURIComponent(named)}`;
-    const { name } = await api.get<AppResource>(path);
+    const path = `/apps/${encodeURIComponent(named)}` as const;
+    const { name } = await api.get(path);
     await confirm(
       world,
       name,
       flags.confirm,
       `This destroys ⬢ ${name} with all its dynos, releases, volumes and add-ons`,
     );
-    const app = await screen.progress(`Destroying ${screen.app(name)}`, () => api.delete<AppResource>(path));
+    const app = await screen.progress(`Destroying ${screen.app(name)}`, () => api.delete(path));
     for (const remote of await appRemotes(context, name)) await git(world, 'remote', 'remove', remote.name);
     if (screen.isJson) screen.json(app);
   },

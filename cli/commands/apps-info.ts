@@ -1,4 +1,3 @@
-import type { AppResource } from '../../src/api/app.ts';
 import type { DynoResource } from '../../src/api/dyno.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -11,9 +10,9 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, world } = context;
     const path = args.name === undefined ? await context.appPath() : `/apps/${encodeURIComponent(args.name)}`;
-    const app = await api.get<AppResource>(path);
+    const app = await api.get(path);
     if (screen.isJson) return screen.json(app);
-    const dynos = await api.get<readonly DynoResource[]>(`${path}/dynos`);
+    const dynos = await api.get(`${path}/dynos`);
     screen.heading(app.name);
     screen.line();
     screen.facts({

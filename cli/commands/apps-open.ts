@@ -1,5 +1,4 @@
 import type { AppResource } from '../../src/api/app.ts';
-import type { DomainResource } from '../../src/api/domain.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { PRINT_FLAG, showUrl } from '../lib/open-browser.ts';
@@ -12,7 +11,7 @@ export default defineCommand({
     'Starts $BROWSER or your default browser. Over SSH, without a desktop or in a pipe, it only prints the URL.',
   async run(context) {
     const { api, screen, args, flags } = context;
-    const app = await api.get<AppResource>(await context.appPath());
+    const app = await api.get(await context.appPath());
     if (screen.isJson) return screen.json(app);
     await showUrl(context, new URL(args.path ?? '', await reachableUrl(context, app)).href, flags.print);
   },
@@ -25,7 +24,7 @@ async function reachableUrl({ api, endpoint, screen, world }: Context, app: AppR
     endpoint.kind === 'http' && !/^(127\.|localhost$|\[::1\])/.test(new URL(endpoint.base).hostname);
   const isOverSsh = world.stdout.isTTY === true && world.env['SSH_CONNECTION'] !== undefined;
   if (!url.hostname.endsWith('.localhost') || !(isRemote || isOverSsh)) return url;
-  const domains = await api.get<readonly DomainResource[]>(`/apps/${app.id}/domains`);
+  const domains = await api.get(`/apps/${app.id}/domains`);
   const custom = domains.find(({ kind, hostname }) => kind === 'custom' && !hostname.startsWith('*.'));
   if (custom === undefined && app.local_url !== undefined) return new URL(app.local_url);
   if (custom === undefined) {

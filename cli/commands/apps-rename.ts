@@ -1,4 +1,3 @@
-import type { AppResource } from '../../src/api/app.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { git } from '../lib/deploy/git.ts';
 import { appRemotes, gitBase, gitUrl } from '../lib/deploy/git-setup.ts';
@@ -12,7 +11,7 @@ export default defineCommand({
     const former = await context.app();
     const path = await context.appPath();
     const app = await screen.progress(`Renaming ${screen.app(former)} to ${screen.app(args.newname)}`, () =>
-      api.patch<AppResource>(path, { name: args.newname }),
+      api.patch(path, { name: args.newname }),
     );
     const remotes = await appRemotes(context, former);
     for (const { name, url } of remotes) {

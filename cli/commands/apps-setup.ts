@@ -1,4 +1,3 @@
-import type { AppSetupResource } from '../../src/api/app-setup.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parsePairs } from '../lib/config-vars.ts';
 import { git } from '../lib/deploy/git.ts';
@@ -24,7 +23,7 @@ export default defineCommand({
     const version = flags.version ?? (await git(at, 'rev-parse', 'HEAD'));
     const url = await uploadSource(context, args.dir ?? '.');
     const { id } = await screen.progress('Starting the setup', () =>
-      api.post<AppSetupResource>('/app-setups', {
+      api.post('/app-setups', {
         source_blob: { url, version },
         app: flags.app === undefined ? {} : { name: flags.app },
         overrides: { env: parsePairs(flags.env, 'Example: --env MODE=demo') },

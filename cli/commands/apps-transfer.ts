@@ -10,7 +10,7 @@ export default defineCommand({
     const app = await context.app();
     const transfer = await screen.progress(
       `Transferring ${screen.app(app)} to ${screen.paintErr.green(args.user)}`,
-      () => api.post<object>('/account/app-transfers', { app, recipient: args.user }),
+      () => api.post('/account/app-transfers', { app, recipient: args.user }),
     );
     if (screen.isJson) screen.json(transfer);
   },

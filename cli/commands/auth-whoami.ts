@@ -1,4 +1,3 @@
-import type { AccountResource } from '../../src/api/account.ts';
 import { ApiError, CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -8,7 +7,7 @@ const EXIT_NOBODY = 100;
 export default defineCommand({
   async run({ api, screen }) {
     try {
-      const account = await api.get<AccountResource>('/account');
+      const account = await api.get('/account');
       if (screen.isJson) return screen.json(account);
       screen.line(account.email);
     } catch (error) {

@@ -1,4 +1,3 @@
-import type { AuthorizationResource } from '../../src/api/authorization.ts';
 import { parseList } from '../lib/access.ts';
 import { showAuthorization } from '../lib/authorizations.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
@@ -36,7 +35,7 @@ export default defineCommand({
       expires_in: seconds,
       scope: scope === undefined ? undefined : parseList(scope),
     };
-    const made = await api.post<AuthorizationResource>('/oauth/authorizations', body);
+    const made = await api.post('/oauth/authorizations', body);
     if (screen.isJson) return screen.json(made);
     if (short) return screen.line(made.access_token?.token ?? '');
     showAuthorization(screen, made, world.now());

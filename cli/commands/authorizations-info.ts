@@ -1,11 +1,10 @@
-import type { AuthorizationResource } from '../../src/api/authorization.ts';
 import { authorizationPath, showAuthorization } from '../lib/authorizations.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   args: { id: { is: 'required', summary: 'token id from `kith authorizations`' } },
   async run({ api, screen, args, world }) {
-    const found = await api.get<AuthorizationResource>(authorizationPath(args.id));
+    const found = await api.get(authorizationPath(args.id));
     if (screen.isJson) return screen.json(found);
     showAuthorization(screen, found, world.now());
   },

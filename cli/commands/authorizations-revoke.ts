@@ -1,4 +1,3 @@
-import type { AuthorizationResource } from '../../src/api/authorization.ts';
 import { authorizationPath } from '../lib/authorizations.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -7,7 +6,7 @@ export default defineCommand({
   async run({ api, screen, args }) {
     const revoked = await screen.progress(
       `Revoking ${args.id}`,
-      () => api.delete<AuthorizationResource>(authorizationPath(args.id)),
+      () => api.delete(authorizationPath(args.id)),
       ({ description }) => `done, ${description}`,
     );
     if (screen.isJson) screen.json(revoked);

@@ -1,4 +1,3 @@
-import type { AuthorizationResource } from '../../src/api/authorization.ts';
 import { authorizationPath, showAuthorization } from '../lib/authorizations.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -7,7 +6,7 @@ export default defineCommand({
   details: 'The old token stops working immediately.',
   async run({ api, screen, args, world }) {
     const path = authorizationPath(args.id, '/actions/regenerate-tokens');
-    const found = await screen.progress(`Rotating ${args.id}`, () => api.post<AuthorizationResource>(path));
+    const found = await screen.progress(`Rotating ${args.id}`, () => api.post(path));
     if (screen.isJson) return screen.json(found);
     showAuthorization(screen, found, world.now());
   },

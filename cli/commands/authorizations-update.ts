@@ -1,4 +1,3 @@
-import type { AuthorizationResource } from '../../src/api/authorization.ts';
 import { authorizationPath, showAuthorization } from '../lib/authorizations.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -7,7 +6,7 @@ export default defineCommand({
   flags: { description: { kind: 'string', short: 'd', value: 'TEXT', summary: 'what the token is for' } },
   async run({ api, screen, args, flags, world }) {
     const body = { description: flags.description };
-    const found = await api.patch<AuthorizationResource>(authorizationPath(args.id), body);
+    const found = await api.patch(authorizationPath(args.id), body);
     if (screen.isJson) return screen.json(found);
     showAuthorization(screen, found, world.now());
   },

@@ -7,7 +7,7 @@ export default defineCommand({
   async run({ api, screen, args }) {
     const result = await screen.progress(
       'Cancelling the backup',
-      () => api.post<{ readonly cancelled: boolean }>(`${backupSchedulePath(args.schedule)}/cancel`),
+      () => api.post(`${backupSchedulePath(args.schedule)}/cancel`),
       ({ cancelled }) => (cancelled ? 'done' : 'no reachable host reports one'),
     );
     if (screen.isJson) screen.json(result);

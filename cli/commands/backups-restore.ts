@@ -29,7 +29,7 @@ export default defineCommand({
     const into = flags.into === undefined ? null : parseAppAndName('--into', flags.into);
     const backup = await findCopy(api, args.backup);
     const { path, reset } = flags;
-    const url = `${copyPath(backup, path !== undefined)}/restore`;
+    const url = `${copyPath(backup, path !== undefined)}/restore` as const;
     if (backup.kind === 'trash' && into === null && path === undefined)
       return restoreTrashed({ api, screen, world }, backup.id, flags);
     if (backup.kind === 'follower' || backup.kind === 'history' || (backup.kind === 'live' && into === null))

@@ -1,4 +1,3 @@
-import type { BackupResource } from '../../src/api/backup.ts';
 import { backupSchedulePath } from '../lib/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -12,7 +11,7 @@ export default defineCommand({
     const backup = await screen.progress(
       'Backing up',
       () =>
-        api.post<BackupResource>(`${backupSchedulePath(args.schedule)}/backups`, undefined, {
+        api.post(`${backupSchedulePath(args.schedule)}/backups`, undefined, {
           timeoutMs: BACKUP_MS,
         }),
       ({ id, status }) => `${status}, ${id}`,

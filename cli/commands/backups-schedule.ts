@@ -50,7 +50,7 @@ export default defineCommand({
       const body = { ...settings, target, passphrase: isSealed(target) ? passphrase : null };
       const schedule = await screen.progress(
         'Scheduling backups',
-        () => api.post<BackupScheduleResource>('/kith/backup-schedules', body),
+        () => api.post('/kith/backup-schedules', body),
         ({ id }) => `done, ${id}`,
       );
       schedules.push(schedule);

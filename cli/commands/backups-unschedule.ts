@@ -1,4 +1,3 @@
-import type { BackupScheduleResource } from '../../src/api/backup.ts';
 import { backupSchedulePath } from '../lib/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -7,7 +6,7 @@ export default defineCommand({
   details: 'Existing backups stay until you delete them with `kith backups:destroy`.',
   async run({ api, screen, args }) {
     const ended = await screen.progress(`Ending the schedule ${args.schedule}`, () =>
-      api.delete<BackupScheduleResource>(backupSchedulePath(args.schedule)),
+      api.delete(backupSchedulePath(args.schedule)),
     );
     if (screen.isJson) screen.json(ended);
   },

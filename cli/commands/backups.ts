@@ -1,4 +1,4 @@
-import type { BackupResource, BackupScheduleResource } from '../../src/api/backup.ts';
+import type { BackupResource } from '../../src/api/backup.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
 import { formatMoment } from '../lib/print/time.ts';
@@ -13,20 +13,13 @@ export default defineCommand({
   details:
     'A partial backup can be restored, but it lacks some data or did not reach its target. The list also has live copies, followers, rollback histories and the data of destroyed add-ons.',
   async run({ api, screen, flags, world }) {
-    const only =
-      flags.app === undefined
-        ? null
-        : await api.get<{ id: string }>(`/apps/${encodeURIComponent(flags.app)}`);
+    const only = flags.app === undefined ? null : await api.get(`/apps/${encodeURIComponent(flags.app)}`);
     const isShown = ({ app }: Pick<BackupResource, 'app'>): boolean =>
       only === null || app === null || app.id === only.id;
-    const schedules = (await api.get<readonly BackupScheduleResource[]>('/kith/backup-schedules')).filter(
-      isShown,
-    );
-    const backups = (await api.get<readonly BackupResource[]>('/kith/backups')).filter(isShown);
+    const schedules = (await api.get('/kith/backup-schedules')).filter(isShown);
+    const backups = (await api.get('/kith/backups')).filter(isShown);
     const copies = (await readCopies(api)).filter(isShown);
-    const running = (
-      (await orAbsent(api.get<RunningBackupResource[]>('/kith/running-backups'))) ?? []
-    ).filter(isShown);
+    const running = ((await orAbsent(api.get('/kith/running-backups'))) ?? []).filter(isShown);
     if (screen.isJson) return screen.json({ schedules, backups, copies, running });
     if (schedules.length === 0) screen.line('No backups are scheduled. See `kith help backups:schedule`');
     else {

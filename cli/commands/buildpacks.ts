@@ -1,11 +1,10 @@
 import { defineCommand } from '../lib/line/command.ts';
-import type { Installations } from '../lib/deploy/buildpacks.ts';
 
 export default defineCommand({
   ofApp: true,
   async run(context) {
     const { api, screen } = context;
-    const installed = await api.get<Installations>(await context.appPath('/buildpack-installations'));
+    const installed = await api.get(await context.appPath('/buildpack-installations'));
     if (screen.isJson) return screen.json(installed);
     const app = await context.app();
     if (installed.length === 0)

@@ -1,4 +1,3 @@
-import type { BuildResource } from '../../src/api/build.ts';
 import { followBuild } from '../lib/deploy/build-output.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -12,12 +11,12 @@ export default defineCommand({
     const build =
       args.id === undefined
         ? (
-            await api.get<readonly BuildResource[]>(builds, {
+            await api.get(builds, {
               range: 'created_at ..; max=1, order=desc',
               limit: 1,
             })
           )[0]
-        : await api.get<BuildResource>(`${builds}/${encodeURIComponent(args.id)}`);
+        : await api.get(`${builds}/${encodeURIComponent(args.id)}`);
     if (build === undefined) throw new CliError(`${await context.app()} has no builds`);
     if (screen.isJson) return screen.json(build);
     await followBuild(context, `${builds}/${build.id}`, build);

@@ -7,7 +7,7 @@ export default defineCommand({
     const { api, screen } = context;
     const path = await context.appPath('/build-cache');
     const gone = await screen.progress(`Clearing the build cache of ${screen.app(await context.app())}`, () =>
-      api.delete<{ readonly app: { readonly id: string } }>(path),
+      api.delete(path),
     );
     if (screen.isJson) screen.json(gone);
   },

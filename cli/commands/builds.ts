@@ -1,4 +1,3 @@
-import type { BuildResource } from '../../src/api/build.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
 import { formatMoment } from '../lib/print/time.ts';
@@ -18,10 +17,7 @@ export default defineCommand({
     const { api, screen, flags, world } = context;
     const limit = Math.max(1, parseCount('num', flags.num, 10));
     const range = `created_at ..; max=${limit}, order=desc`;
-    const { body: builds, hasMore } = await api.pages<readonly BuildResource[]>(
-      await context.appPath('/builds'),
-      { range, limit },
-    );
+    const { body: builds, hasMore } = await api.pages(await context.appPath('/builds'), { range, limit });
     if (screen.isJson) return screen.json(builds);
     const app = await context.app();
     const facts = layoutFacts(await readLayout(context));

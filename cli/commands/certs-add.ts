@@ -1,4 +1,3 @@
-import type { SniEndpointResource } from '../../src/api/sni-endpoint.ts';
 import {
   PAIR_ARGS,
   certsPath,
@@ -24,7 +23,7 @@ export default defineCommand({
     const title = flags['display-name'];
     const body = title === undefined ? pair : { ...pair, display_name: title };
     const cert = await screen.progress(`Adding a certificate to ${screen.app(app)}`, () =>
-      api.post<SniEndpointResource>(certsPath(app), body),
+      api.post(certsPath(app), body),
     );
     const domains = await listDomains(api, await context.appPath());
     warnOfCert(screen, cert, domains);

@@ -1,4 +1,3 @@
-import type { AppResource } from '../../src/api/app.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 
@@ -13,7 +12,7 @@ export default defineCommand({
     await confirm(world, app, flags.confirm, `This removes the automatic certificates of ⬢ ${app}`);
     const appPath = await context.appPath();
     const shown = await screen.progress(`Disabling automatic certificates on ${screen.app(app)}`, () =>
-      api.delete<AppResource>(`${appPath}/acm`),
+      api.delete(`${appPath}/acm`),
     );
     if (screen.isJson) screen.json({ acm: shown.acm });
   },

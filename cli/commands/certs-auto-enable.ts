@@ -1,4 +1,3 @@
-import type { AppResource } from '../../src/api/app.ts';
 import { acmDomains, printAcm, untilOrdered, WAIT_FLAG } from '../lib/acm.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -12,7 +11,7 @@ export default defineCommand({
     const appPath = await context.appPath();
     const app = await screen.progress(
       `Enabling automatic certificates on ${screen.app(await context.app())}`,
-      () => api.post<AppResource>(`${appPath}/acm`, {}),
+      () => api.post(`${appPath}/acm`, {}),
     );
     const domains = flags.wait ? await untilOrdered(api, appPath) : await acmDomains(api, appPath);
     if (screen.isJson) return screen.json({ acm: app.acm, domains });

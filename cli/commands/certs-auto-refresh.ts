@@ -1,4 +1,3 @@
-import type { AppResource } from '../../src/api/app.ts';
 import { acmDomains } from '../lib/acm.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -11,7 +10,7 @@ export default defineCommand({
     const appPath = await context.appPath();
     const app = await screen.progress(
       `Refreshing automatic certificates of ${screen.app(await context.app())}`,
-      () => api.patch<AppResource>(`${appPath}/acm`, { acm_refresh: true }),
+      () => api.patch(`${appPath}/acm`, { acm_refresh: true }),
     );
     if (screen.isJson) screen.json({ acm: app.acm, domains: await acmDomains(api, appPath) });
   },

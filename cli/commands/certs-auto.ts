@@ -1,4 +1,3 @@
-import type { AppResource } from '../../src/api/app.ts';
 import { acmDomains, printAcm, untilOrdered, WAIT_FLAG } from '../lib/acm.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -8,7 +7,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, flags, world } = context;
     const appPath = await context.appPath();
-    const { acm } = await api.get<AppResource>(appPath);
+    const { acm } = await api.get(appPath);
     const domains = flags.wait && acm ? await untilOrdered(api, appPath) : await acmDomains(api, appPath);
     if (screen.isJson) return screen.json({ acm, domains });
     const app = screen.app(await context.app());

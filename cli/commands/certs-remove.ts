@@ -1,4 +1,3 @@
-import type { SniEndpointResource } from '../../src/api/sni-endpoint.ts';
 import { certsPath, findCert } from '../lib/certs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
@@ -15,7 +14,7 @@ export default defineCommand({
     const { id, name } = await findCert(api, app, flags.name);
     await confirm(world, app, flags.confirm, `This removes the certificate ${name} of ⬢ ${app}`);
     const removed = await screen.progress(`Removing ${name} from ${screen.app(app)}`, () =>
-      api.delete<SniEndpointResource>(certsPath(app, id)),
+      api.delete(certsPath(app, id)),
     );
     if (screen.isJson) screen.json(removed);
   },

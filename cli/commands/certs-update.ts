@@ -1,4 +1,3 @@
-import type { SniEndpointResource } from '../../src/api/sni-endpoint.ts';
 import {
   PAIR_ARGS,
   certsPath,
@@ -31,7 +30,7 @@ export default defineCommand({
     const { id, name } = await findCert(api, app, flags.name);
     await confirm(world, app, flags.confirm, `This replaces the certificate ${name} of ⬢ ${app}`);
     const cert = await screen.progress(`Replacing ${name} of ${screen.app(app)}`, () =>
-      api.patch<SniEndpointResource>(certsPath(app, id), pair),
+      api.patch(certsPath(app, id), pair),
     );
     const domains = await listDomains(api, await context.appPath());
     warnOfCert(screen, cert, domains);

@@ -1,4 +1,3 @@
-import type { HealthChecksResource } from '../../src/api/health-check.ts';
 import { checkPath, printChecks, TYPE_ARG } from '../lib/health-checks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -12,7 +11,7 @@ export default defineCommand({
     const app = await context.app();
     const reply = await screen.progress(
       `Resetting health checks for ${args.type} of ${screen.app(app)}`,
-      () => api.delete<HealthChecksResource>(checkPath(app, args.type)),
+      () => api.delete(checkPath(app, args.type)),
     );
     if (screen.isJson) screen.json(reply);
     else if (reply.checks.length > 0) printChecks(screen, [reply]);

@@ -1,4 +1,3 @@
-import type { HealthChecksResource } from '../../src/api/health-check.ts';
 import { checkPath, printChecks, TYPE_ARG } from '../lib/health-checks.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -49,7 +48,7 @@ export default defineCommand({
     const app = await context.app();
     const reply = await screen.progress(
       `Setting the health check for ${args.type} of ${screen.app(app)}`,
-      () => api.put<HealthChecksResource>(checkPath(app, args.type), body),
+      () => api.put(checkPath(app, args.type), body),
     );
     if (screen.isJson) screen.json(reply);
     else if (reply.checks.length > 0) printChecks(screen, [reply]);

@@ -1,4 +1,3 @@
-import type { HealthChecksResource } from '../../src/api/health-check.ts';
 import { printChecks } from '../lib/health-checks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -8,9 +7,7 @@ export default defineCommand({
     "A setting from `kith checks:set` overrides app.json, which overrides the image's HEALTHCHECK. `kith ps` shows the dynos that fail a check.",
   async run(context) {
     const { api, screen } = context;
-    const all = await api.get<readonly HealthChecksResource[]>(
-      `/kith${await context.appPath('/health-checks')}`,
-    );
+    const all = await api.get(`/kith${await context.appPath('/health-checks')}`);
     if (screen.isJson) return screen.json(all);
     if (all.some((each) => each.source !== null || each.has_setting)) return printChecks(screen, all);
     screen.hint(

@@ -1,4 +1,3 @@
-import type { ClusterResource } from '../../src/api/cluster.ts';
 import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
 import { STANDARD_PORTS, type WebPorts } from '../../src/ledger/web-ports/web-port-types.ts';
 import { closedWebPorts } from '../lib/web-ports.ts';
@@ -26,7 +25,7 @@ export default defineCommand({
       .map(parsePorts)
       .at(-1);
     const cluster = await screen.progress(`Setting ${args.settings.join(', ')}`, () =>
-      api.patch<ClusterResource>('/kith/cluster', { safeguards, web_ports: ports }),
+      api.patch('/kith/cluster', { safeguards, web_ports: ports }),
     );
     if (ports !== undefined && cluster.web_ports === undefined)
       throw new CliError('This agent is too old to set web-ports', { hint: 'Upgrade Kith on that host' });

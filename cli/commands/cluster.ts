@@ -1,10 +1,9 @@
-import type { ClusterResource } from '../../src/api/cluster.ts';
 import { fingerprintOf } from '../lib/api/cluster-tls.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   async run({ api, screen }) {
-    const cluster = await api.get<ClusterResource>('/kith/cluster');
+    const cluster = await api.get('/kith/cluster');
     if (screen.isJson) return screen.json(cluster);
     screen.heading(cluster.name);
     screen.line();

@@ -32,7 +32,7 @@ export default defineCommand({
 });
 
 async function readVars(context: Context): Promise<ConfigVars> {
-  return context.api.get<ConfigVars>(await context.appPath('/config-vars'));
+  return context.api.get(await context.appPath('/config-vars'));
 }
 
 /**

@@ -1,5 +1,4 @@
 import { defineCommand } from '../lib/line/command.ts';
-import type { ConfigVars } from '../lib/config-vars.ts';
 import { shellLine } from '../lib/env-file.ts';
 import { storedName } from '../../src/settings/dotted-names.ts';
 
@@ -9,7 +8,7 @@ export default defineCommand({
   flags: { shell: { kind: 'boolean', short: 's', summary: 'print KEY=value lines that a shell can read' } },
   async run(context) {
     const { api, screen, args, flags } = context;
-    const vars = await api.get<ConfigVars>(await context.appPath('/config-vars'));
+    const vars = await api.get(await context.appPath('/config-vars'));
     const valueOf = (key: string): string | null =>
       Object.hasOwn(vars, storedName(key)) ? (vars[storedName(key)] ?? '') : null;
     const keys = [args.key, ...args.more];

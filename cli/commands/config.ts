@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { showVars, type ConfigVars } from '../lib/config-vars.ts';
+import { showVars } from '../lib/config-vars.ts';
 import { shellLine } from '../lib/env-file.ts';
 
 export default defineCommand({
@@ -8,7 +8,7 @@ export default defineCommand({
   examples: ['kith config --shell > .env'],
   async run(context) {
     const { api, screen, flags } = context;
-    const vars = await api.get<ConfigVars>(await context.appPath('/config-vars'));
+    const vars = await api.get(await context.appPath('/config-vars'));
     if (screen.isJson) return screen.json(vars);
     if (flags.shell) {
       for (const [key, value] of Object.entries(vars)) screen.raw(shellLine(key, value));

@@ -1,5 +1,4 @@
 import { dirname, resolve } from 'node:path';
-import type { PeerResource } from '../../src/api/peer.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { dockerArch } from '../../src/images/manifest.ts';
@@ -58,7 +57,7 @@ export default defineCommand({
 /** The platform of the Docker hosts, if none of them could run an image built for this computer. */
 async function foreignPlatform({ api }: Context): Promise<string | null> {
   // A collaborator may not be allowed to list peers. The release still checks the platform.
-  const peers = await api.get<readonly PeerResource[]>('/kith/peers').catch(() => []);
+  const peers = await api.get('/kith/peers').catch(() => []);
   const archs = peers.flatMap(({ runtime, arch }) => (runtime === 'docker' ? (arch ?? []) : []));
   const [first] = archs;
   if (first === undefined || archs.includes(process.arch)) return null;

@@ -1,4 +1,3 @@
-import type { FormationResource } from '../../src/api/formation.ts';
 import { RELEASE_TYPE } from '../../src/ledger/releases/release-status.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { mustNameTypes, parseTypeTag, TYPES_ARG } from '../lib/registry/image-names.ts';
@@ -17,7 +16,7 @@ export default defineCommand({
     const updates = wanted.map(({ type, tag }) => ({ type, docker_image: tag }));
     await releaseImages(context, `Releasing ${args.types.join(', ')} to ${screen.app(app)}`, updates);
     if (screen.isJson) return;
-    const formation = await api.get<readonly FormationResource[]>(await context.appPath('/formation'));
+    const formation = await api.get(await context.appPath('/formation'));
     for (const { type, quantity } of formation) {
       if (quantity === 0 && type !== RELEASE_TYPE && wanted.some((each) => each.type === type))
         screen.note(`${type} has no dynos. To start one, run: kith ps:scale ${type}=1 -a ${app}`);

@@ -1,4 +1,3 @@
-import type { RegistryTagResource } from '../../src/api/registry.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMoment } from '../lib/print/time.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
@@ -8,9 +7,7 @@ export default defineCommand({
   examples: ['kith container:tags'],
   async run(context) {
     const { api, screen } = context;
-    const tags = await api.get<readonly RegistryTagResource[]>(
-      `/kith${await context.appPath('/registry/tags')}`,
-    );
+    const tags = await api.get(`/kith${await context.appPath('/registry/tags')}`);
     if (screen.isJson) return screen.json(tags);
     if (tags.length === 0)
       return screen.note('No images were pushed. Push one with `kith container:push web -a APP`');

@@ -9,8 +9,8 @@ export default defineCommand({
   async run(context) {
     const { api, args, screen } = context;
     const { type, tag } = parseTypeTag(args.image);
-    const path = `/kith${await context.appPath(`/registry/tags/${type}:${tag}`)}`;
-    const removed = await screen.progress(`Removing the tag ${type}:${tag}`, () => api.delete<unknown>(path));
+    const path = `/kith${await context.appPath(`/registry/tags/${type}:${tag}`)}` as const;
+    const removed = await screen.progress(`Removing the tag ${type}:${tag}`, () => api.delete(path));
     if (screen.isJson) screen.json(removed);
   },
 });

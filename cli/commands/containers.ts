@@ -9,9 +9,7 @@ export default defineCommand({
   details: 'Lists only what differs from the defaults. The settings apply to images, not to slugs.',
   async run(context) {
     const { api, screen } = context;
-    const containers = await api.get<readonly ContainerResource[]>(
-      `/kith${await context.appPath('/containers')}`,
-    );
+    const containers = await api.get(`/kith${await context.appPath('/containers')}`);
     if (screen.isJson) return screen.json(containers);
     if (containers.length === 0)
       return screen.line(`No container settings on ${screen.app(await context.app())}`);

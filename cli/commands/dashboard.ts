@@ -1,6 +1,3 @@
-import type { AuthorizationResource } from '../../src/api/authorization.ts';
-import type { SignInResource } from '../../src/api/overview.ts';
-import type { PeerResource } from '../../src/api/peer.ts';
 import { isLoopback } from '../../src/place.ts';
 import type { Client } from '../lib/api/client.ts';
 import type { Endpoint } from '../lib/api/endpoint.ts';
@@ -17,12 +14,12 @@ export default defineCommand({
     "The link signs you in with your token. It works once, within five minutes. Over SSH to a host, or through its agent's socket, the link has the host's network address and a new token that expires after 12 hours. A login with TLS also gets such a token, because the link uses plain HTTP.",
   async run(context) {
     const { api, endpoint, screen, flags, world } = context;
-    const self = await api.get<PeerResource>('/kith/peers/~');
+    const self = await api.get('/kith/peers/~');
     const own = endpoint.kind === 'http' ? endpoint.token : null;
     // The browser does not know a pinned CA, so its link uses plain HTTP.
     const isPinned = endpoint.kind === 'http' && endpoint.ca !== undefined;
     const token = isPinned || sharedBase(endpoint, world.env) === null ? await shortToken(api, own) : own;
-    const { path, expires_at } = await api.post<SignInResource>('/kith/sign-ins', { token });
+    const { path, expires_at } = await api.post('/kith/sign-ins', { token });
     // Only the peer that responded knows the link, and after a failover it is not the configured one.
     const base = sharedBase(await api.endpoint(), world.env) ?? `http://${self.addresses.api}`;
     const url = new URL(path, base).href;
@@ -43,7 +40,7 @@ function sharedBase(endpoint: Endpoint, env: World['env']): string | null {
 async function shortToken(api: Client, own: string | null): Promise<string | null> {
   const body = { description: 'Dashboard', expires_in: TOKEN_SECONDS };
   try {
-    return (await api.post<AuthorizationResource>('/oauth/authorizations', body)).access_token?.token ?? null;
+    return (await api.post('/oauth/authorizations', body)).access_token?.token ?? null;
   } catch (error) {
     if (error instanceof ApiError && error.status === 403) return own;
     throw error;

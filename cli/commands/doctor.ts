@@ -1,4 +1,3 @@
-import type { DoctorResource } from '../../src/api/doctor.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { describeLoss } from '../../src/api/survival/describe-loss.ts';
 import type { HostLoss } from '../../src/api/survival/loss-types.ts';
@@ -9,7 +8,7 @@ export default defineCommand({
     'Also shows, for each host, which apps would stop if it died now, and the newest copy of its data elsewhere. Exits with status 1 if it finds an error. Warnings do not change the status.',
   async run({ api, screen }) {
     const { paint } = screen;
-    const found = await api.get<DoctorResource>('/kith/doctor');
+    const found = await api.get('/kith/doctor');
     const hasErrors = found.problems.some(({ severity }) => severity === 'error');
     if (screen.isJson) {
       screen.json(found);

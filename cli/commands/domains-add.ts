@@ -1,4 +1,3 @@
-import type { DomainResource } from '../../src/api/domain.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -12,7 +11,7 @@ export default defineCommand({
     const path = await context.appPath('/domains');
     const domain = await screen.progress(
       `Adding ${screen.paintErr.green(args.hostname)} to ${screen.app(await context.app())}`,
-      () => api.post<DomainResource>(path, { hostname: args.hostname, sni_endpoint: flags.cert ?? null }),
+      () => api.post(path, { hostname: args.hostname, sni_endpoint: flags.cert ?? null }),
     );
     if (screen.isJson) return screen.json(domain);
     screen.line(

@@ -12,7 +12,7 @@ export default defineCommand({
       async () => {
         const custom = (await listDomains(api, appPath)).filter(({ kind }) => kind === 'custom');
         const gone: DomainResource[] = [];
-        for (const { id } of custom) gone.push(await api.delete<DomainResource>(`${appPath}/domains/${id}`));
+        for (const { id } of custom) gone.push(await api.delete(`${appPath}/domains/${id}`));
         return gone;
       },
     );

@@ -1,4 +1,3 @@
-import type { DomainResource } from '../../src/api/domain.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMoment } from '../lib/print/time.ts';
 
@@ -8,7 +7,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, world } = context;
     const path = await context.appPath(`/domains/${encodeURIComponent(args.hostname)}`);
-    const domain = await api.get<DomainResource>(path);
+    const domain = await api.get(path);
     if (screen.isJson) return screen.json(domain);
     screen.heading(domain.hostname);
     screen.line();

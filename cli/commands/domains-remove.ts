@@ -1,4 +1,3 @@
-import type { DomainResource } from '../../src/api/domain.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -9,7 +8,7 @@ export default defineCommand({
     const path = await context.appPath(`/domains/${encodeURIComponent(args.hostname)}`);
     const domain = await screen.progress(
       `Removing ${screen.paintErr.green(args.hostname)} from ${screen.app(await context.app())}`,
-      () => api.delete<DomainResource>(path),
+      () => api.delete(path),
     );
     if (screen.isJson) screen.json(domain);
   },

@@ -1,5 +1,3 @@
-import type { DomainResource } from '../../src/api/domain.ts';
-import type { SniEndpointResource } from '../../src/api/sni-endpoint.ts';
 import { certsPath, warnOfCert } from '../lib/certs.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -25,10 +23,10 @@ export default defineCommand({
     const path = await context.appPath(`/domains/${encodeURIComponent(args.hostname)}`);
     const endpoint = flags.cert === 'any' ? null : flags.cert;
     const domain = await screen.progress(`Updating ${screen.paintErr.green(args.hostname)}`, () =>
-      api.patch<DomainResource>(path, { sni_endpoint: endpoint }),
+      api.patch(path, { sni_endpoint: endpoint }),
     );
     if (domain.sni_endpoint !== null) {
-      const cert = await api.get<SniEndpointResource>(certsPath(await context.app(), domain.sni_endpoint.id));
+      const cert = await api.get(certsPath(await context.app(), domain.sni_endpoint.id));
       warnOfCert(screen, cert, [domain]);
     }
     if (screen.isJson) screen.json(domain);

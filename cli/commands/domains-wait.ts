@@ -1,4 +1,3 @@
-import type { DomainResource } from '../../src/api/domain.ts';
 import { listDomains } from '../lib/certs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -14,7 +13,7 @@ export default defineCommand({
     const domains =
       args.hostname === undefined
         ? (await listDomains(api, appPath)).filter(({ kind }) => kind === 'custom')
-        : [await api.get<DomainResource>(`${appPath}/domains/${encodeURIComponent(args.hostname)}`)];
+        : [await api.get(`${appPath}/domains/${encodeURIComponent(args.hostname)}`)];
     if (screen.isJson) return screen.json(domains);
     for (const { hostname } of domains) screen.line(`${hostname} is served`);
   },

@@ -1,4 +1,3 @@
-import type { DomainResource } from '../../src/api/domain.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -6,7 +5,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen } = context;
     const path = await context.appPath('/domains');
-    const domains = await api.get<readonly DomainResource[]>(path, { range: 'id ..; max=1000;' });
+    const domains = await api.get(path, { range: 'id ..; max=1000;' });
     if (screen.isJson) return screen.json(domains);
     const app = await context.app();
     for (const { hostname, kind } of domains) {

@@ -1,4 +1,3 @@
-import type { LogDrainResource } from '../../src/api/log-drain.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -14,7 +13,7 @@ export default defineCommand({
     const { api, screen, args } = context;
     const path = await context.appPath('/log-drains');
     const drain = await screen.progress(`Adding a drain to ${screen.app(await context.app())}`, () =>
-      api.post<LogDrainResource>(path, { url: args.url }),
+      api.post(path, { url: args.url }),
     );
     if (screen.isJson) return screen.json(drain);
     screen.line(`Successfully added drain ${drain.url} (${drain.token})`);

@@ -1,4 +1,3 @@
-import type { LogDrainResource } from '../../src/api/log-drain.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -8,7 +7,7 @@ export default defineCommand({
     const { api, screen, args } = context;
     const path = await context.appPath(`/log-drains/${encodeURIComponent(args.drain)}`);
     const drain = await screen.progress(`Removing a drain from ${screen.app(await context.app())}`, () =>
-      api.delete<LogDrainResource>(path),
+      api.delete(path),
     );
     if (screen.isJson) return screen.json(drain);
     screen.line(`Successfully removed drain ${drain.url}`);

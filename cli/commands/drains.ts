@@ -1,4 +1,3 @@
-import type { LogDrainResource } from '../../src/api/log-drain.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -6,7 +5,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen } = context;
     const path = await context.appPath('/log-drains');
-    const drains = await api.get<readonly LogDrainResource[]>(path, { range: 'id ..; max=1000;' });
+    const drains = await api.get(path, { range: 'id ..; max=1000;' });
     if (screen.isJson) return screen.json(drains);
     if (drains.length === 0) {
       screen.line(`No drains on ${screen.app(await context.app())}`);

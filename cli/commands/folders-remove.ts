@@ -1,4 +1,3 @@
-import type { FolderResource } from '../../src/api/folder.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -8,7 +7,7 @@ export default defineCommand({
   async run({ api, args, flags, screen }) {
     const host = flags.peer === undefined ? '' : `/peers/${encodeURIComponent(flags.peer)}`;
     const removed = await screen.progress(`Removing ${args.name}`, () =>
-      api.delete<FolderResource>(`/kith/folders/${encodeURIComponent(args.name)}${host}`),
+      api.delete(`/kith/folders/${encodeURIComponent(args.name)}${host}`),
     );
     if (screen.isJson) screen.json(removed);
   },

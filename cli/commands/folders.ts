@@ -1,11 +1,10 @@
-import type { FolderResource } from '../../src/api/folder.ts';
 import { printFolders } from '../lib/folders.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   details: 'Shows which hosts have each folder now, and which apps mount it.',
   async run({ api, screen }) {
-    const folders = await api.get<readonly FolderResource[]>('/kith/folders');
+    const folders = await api.get('/kith/folders');
     if (screen.isJson) return screen.json(folders);
     if (folders.length > 0) return printFolders(screen, folders);
     screen.note('No host folders. Add one with `kith folders:add NAME PATH`');

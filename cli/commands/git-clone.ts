@@ -1,5 +1,4 @@
 import { resolve } from 'node:path';
-import type { AppResource } from '../../src/api/app.ts';
 import { clone } from '../lib/deploy/clone.ts';
 import { gitBase, setUpGit } from '../lib/deploy/git-setup.ts';
 import { git } from '../lib/deploy/git.ts';
@@ -23,7 +22,7 @@ export default defineCommand({
     const [name, folder, extra] = [flags.app, args.app, args.directory].filter((word) => word !== undefined);
     if (name === undefined || extra !== undefined)
       throw new UsageError('Expected one app and an optional directory', 'Example: kith git:clone blog');
-    const app = await api.get<AppResource>(`/apps/${encodeURIComponent(name)}`);
+    const app = await api.get(`/apps/${encodeURIComponent(name)}`);
     const base = await gitBase(context);
     const world = { ...context.world, cwd: resolve(context.world.cwd, folder ?? app.name) };
     await clone(context, base, app.name, world.cwd);

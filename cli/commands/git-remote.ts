@@ -1,4 +1,3 @@
-import type { AppResource } from '../../src/api/app.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
@@ -14,7 +13,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, flags } = context;
     const path = flags.app === undefined ? await context.appPath() : `/apps/${encodeURIComponent(flags.app)}`;
-    const app = await api.get<AppResource>(path);
+    const app = await api.get(path);
     const base = await gitBase(context);
     if (!(await setUpGit(context, base, app.name))) {
       throw new CliError('This folder is not a git repository', { hint: 'Run `git init` first' });

@@ -1,4 +1,3 @@
-import type { HttpsResource } from '../../src/api/https.ts';
 import { CONFIRM_DOMAIN, printHttps } from '../lib/https.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
@@ -13,12 +12,12 @@ export default defineCommand({
     'Creates a certificate authority for this domain only, which each device installs once. With --public, devices install nothing, but you need `kith acme:set` and `kith acme:dns:set` first.',
   examples: ['kith https:enable home.lan', 'kith https:enable home.example.com --public'],
   async run({ api, screen, args, flags, world }) {
-    const known = await api.get<HttpsResource>('/kith/https');
+    const known = await api.get('/kith/https');
     const name = args.domain.toLowerCase().replaceAll(/^\*\.|\.$/g, '');
     if (known.domain !== null && (known.domain !== name || known.public !== flags.public))
       await confirm(world, known.domain, flags.confirm, `This replaces ${known.domain} and its certificates`);
     const https = await screen.progress(`Enabling HTTPS for ${args.domain}`, () =>
-      api.put<HttpsResource>('/kith/https', { domain: args.domain, public: flags.public }),
+      api.put('/kith/https', { domain: args.domain, public: flags.public }),
     );
     await printHttps({ api, screen }, https);
   },

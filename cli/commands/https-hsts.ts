@@ -1,4 +1,3 @@
-import type { TrafficResource } from '../../src/api/traffic.ts';
 import { hstsValue } from '../../src/routing/hsts-value.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -27,10 +26,10 @@ export default defineCommand({
       throw new UsageError(`Invalid duration "${args.time}"`, 'Examples: 5m, 365d or off');
     if (seconds === null && (subdomains || preload))
       throw new UsageError('--subdomains and --preload need a time, such as 365d');
-    const path = `/kith${await context.appPath()}`;
+    const path = `/kith${await context.appPath()}` as const;
     if (seconds !== null) await api.put(`${path}/hsts`, { seconds, subdomains, preload });
     if (args.time === 'off') await api.delete(`${path}/hsts`);
-    const traffic = await api.get<TrafficResource>(`${path}/traffic`);
+    const traffic = await api.get(`${path}/traffic`);
     if (screen.isJson) return screen.json(traffic);
     const app = screen.app(await context.app());
     screen.line(

@@ -1,4 +1,3 @@
-import type { TrafficResource } from '../../src/api/traffic.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
@@ -16,10 +15,10 @@ export default defineCommand({
       throw new UsageError(`Expected on or off, got "${args.state}"`);
     if (flags.port !== undefined && args.state !== 'on') throw new UsageError('--port works only with "on"');
     const port = flags.port === undefined ? null : parseCount('port', flags.port, 443);
-    const path = `/kith${await context.appPath()}`;
+    const path = `/kith${await context.appPath()}` as const;
     if (args.state === 'on') await api.put(`${path}/https-redirect`, { port });
     if (args.state === 'off') await api.delete(`${path}/https-redirect`);
-    const traffic = await api.get<TrafficResource>(`${path}/traffic`);
+    const traffic = await api.get(`${path}/traffic`);
     if (screen.isJson) return screen.json(traffic);
     const { redirect } = traffic;
     const app = screen.app(await context.app());

@@ -1,4 +1,3 @@
-import type { HttpsResource } from '../../src/api/https.ts';
 import { CONFIRM_DOMAIN, printHttps } from '../lib/https.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
@@ -8,7 +7,7 @@ export default defineCommand({
   details:
     'Use this after removing a host that was lost or stolen. Each device must then delete the old root certificate and install the new one. For a public domain, Kith orders a new certificate.',
   async run({ api, screen, flags, world }) {
-    const known = await api.get<HttpsResource>('/kith/https');
+    const known = await api.get('/kith/https');
     if (known.enabled && known.domain !== null && !known.public)
       await confirm(
         world,
@@ -18,7 +17,7 @@ export default defineCommand({
       );
     const https = await screen.progress(
       known.public ? 'Requesting a new certificate' : 'Replacing the authority',
-      () => api.post<HttpsResource>('/kith/https/actions/rotate'),
+      () => api.post('/kith/https/actions/rotate'),
     );
     await printHttps({ api, screen }, https);
   },

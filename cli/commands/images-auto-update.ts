@@ -1,4 +1,3 @@
-import type { ImageResource } from '../../src/api/image.ts';
 import { BACKUP_FLAGS, describeUpdates, onOrOff } from '../lib/images.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -13,7 +12,7 @@ export default defineCommand({
     const { api, screen, args, flags } = context;
     if (args.state !== 'on' && args.state !== 'off')
       throw new UsageError(`Expected on or off, got "${args.state}"`);
-    const image = await api.patch<ImageResource>(`/kith${await context.appPath('/image')}`, {
+    const image = await api.patch(`/kith${await context.appPath('/image')}`, {
       auto_update: args.state === 'on',
       back_up_first: onOrOff(flags, 'backup-first'),
     });

@@ -21,7 +21,7 @@ export default defineCommand({
     const checked: Checked[] = [];
     for (const image of await listImages(api, flags.app)) {
       try {
-        checked.push(await api.get<ImageCheckResource>(`/kith/apps/${image.app.id}/image/latest`));
+        checked.push(await api.get(`/kith/apps/${image.app.id}/image/latest`));
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         screen.warn(`${image.app.name}: ${[error.message, error.hint].filter(Boolean).join('. ')}`);

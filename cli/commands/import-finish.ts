@@ -1,4 +1,3 @@
-import type { ImportResource } from '../../src/api/import.ts';
 import { missingCopies } from '../lib/import/data-steps.ts';
 import { dnsRecords, printDnsRecords } from '../lib/import/dns-records.ts';
 import { finishImport } from '../lib/import/formation.ts';
@@ -13,10 +12,7 @@ export default defineCommand({
     'Starts all dynos and scheduled jobs with the data that is here, and blocks later imports. Use it instead of `kith import --cutover` if the old app is gone or should keep running.',
   async run(context) {
     const { api, screen, flags, world } = context;
-    const state = await ImportState.load(
-      api,
-      await api.get<ImportResource>(`/kith${await context.appPath('/import')}`),
-    );
+    const state = await ImportState.load(api, await api.get(`/kith${await context.appPath('/import')}`));
     if (state.stage !== 'done') {
       for (const text of missingCopies(state)) screen.warn(text);
       await confirm(

@@ -1,5 +1,4 @@
-import type { ImportResource } from '../../src/api/import.ts';
-import type { ImportedRelease, ImportStage } from '../../src/ledger/imports/import-types.ts';
+import type { ImportStage } from '../../src/ledger/imports/import-types.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 const STAGES: Readonly<Record<ImportStage, string>> = {
@@ -14,9 +13,9 @@ export default defineCommand({
   details: 'The releases are notes. You cannot roll back to them.',
   async run(context) {
     const { api, screen } = context;
-    const path = `/kith${await context.appPath('/import')}`;
-    const record = await api.get<ImportResource>(path);
-    const releases = await api.get<readonly ImportedRelease[]>(`${path}/releases`);
+    const path = `/kith${await context.appPath('/import')}` as const;
+    const record = await api.get(path);
+    const releases = await api.get(`${path}/releases`);
     if (screen.isJson) return screen.json({ ...record, releases });
     screen.heading(`${record.app.name} Import`);
     screen.facts({

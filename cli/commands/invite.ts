@@ -2,8 +2,6 @@ import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseDuration } from '../../src/text/duration.ts';
 
-type Invite = { readonly token: string; readonly expires_at: string };
-
 export default defineCommand({
   flags: {
     ttl: {
@@ -17,7 +15,7 @@ export default defineCommand({
     const seconds = parseDuration(flags.ttl ?? '1h');
     if (seconds === null || seconds === 0)
       throw new UsageError(`Invalid duration "${flags.ttl}"`, 'Examples: 30m, 12h or 2d');
-    const invite = await api.post<Invite>('/kith/invites', { ttl_seconds: seconds });
+    const invite = await api.post('/kith/invites', { ttl_seconds: seconds });
     if (screen.isJson) return screen.json(invite);
     screen.line(invite.token);
     screen.note(

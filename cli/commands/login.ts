@@ -58,7 +58,7 @@ export default defineCommand({
 
 async function readAccount(api: Client): Promise<AccountResource> {
   try {
-    return await api.get<AccountResource>('/account');
+    return await api.get('/account');
   } catch (error) {
     // The usual hint is to log in.
     if (error instanceof ApiError && error.status === 401)

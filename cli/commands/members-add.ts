@@ -1,4 +1,3 @@
-import type { MemberResource } from '../../src/api/team.ts';
 import { teamPath } from '../lib/access.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -16,7 +15,7 @@ export default defineCommand({
     }
     const path = await teamPath(api, '/members');
     const member = await screen.progress(`Adding ${screen.paintErr.green(args.user)} as ${role}`, () =>
-      api.put<MemberResource>(path, { email: args.user, role }),
+      api.put(path, { email: args.user, role }),
     );
     if (screen.isJson) screen.json(member);
   },

@@ -1,4 +1,3 @@
-import type { MemberResource } from '../../src/api/team.ts';
 import { teamPath } from '../lib/access.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -9,7 +8,7 @@ export default defineCommand({
   async run({ api, screen, args }) {
     const path = await teamPath(api, `/members/${encodeURIComponent(args.user)}`);
     const member = await screen.progress(`Removing ${screen.paintErr.green(args.user)}`, () =>
-      api.delete<MemberResource>(path),
+      api.delete(path),
     );
     if (screen.isJson) screen.json(member);
   },

@@ -1,4 +1,3 @@
-import type { MemberResource } from '../../src/api/team.ts';
 import { teamPath } from '../lib/access.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -17,7 +16,7 @@ export default defineCommand({
     const path = await teamPath(api, '/members');
     const member = await screen.progress(
       `Setting the role of ${screen.paintErr.green(args.user)} to ${role}`,
-      () => api.patch<MemberResource>(path, { email: args.user, role }),
+      () => api.patch(path, { email: args.user, role }),
     );
     if (screen.isJson) screen.json(member);
   },

@@ -1,4 +1,3 @@
-import type { ServiceNamesResource } from '../../src/api/service-names.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -7,7 +6,7 @@ export default defineCommand({
     'The app loses its service names and its access to the rest of the group. Its dynos restart. The owner of a group can also remove the apps of other users.',
   async run(context) {
     const { api, screen } = context;
-    const left = await api.delete<ServiceNamesResource>(`/kith${await context.appPath('/service-names')}`);
+    const left = await api.delete(`/kith${await context.appPath('/service-names')}`);
     if (screen.isJson) return screen.json(left);
     screen.line(`${screen.app(left.app.name)} is no longer in a group`);
   },

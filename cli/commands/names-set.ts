@@ -1,4 +1,3 @@
-import type { FormationResource } from '../../src/api/formation.ts';
 import type { ServiceNamesResource } from '../../src/api/service-names.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -47,14 +46,14 @@ export default defineCommand({
     if (flags.open && flags.closed) throw new CliError('Use either --open or --closed');
     const open = flags.open || flags.closed ? flags.open : undefined;
     const networks = flags.network.length === 0 ? undefined : flags.network.filter((name) => name !== 'none');
-    const path = `/kith${await context.appPath('/service-names')}`;
-    const before = await api.get<ServiceNamesResource>(path);
+    const path = `/kith${await context.appPath('/service-names')}` as const;
+    const before = await api.get(path);
     const group = flags.group ?? before.group;
     if (group === null)
       throw new CliError(`${before.app.name} is not in a group`, {
         hint: `Choose one with --group. To create a group for this app, add --group ${before.app.name}`,
       });
-    const formation = await api.get<readonly FormationResource[]>(await context.appPath('/formation'));
+    const formation = await api.get(await context.appPath('/formation'));
     const types = formation.map((each) => each.type);
     const type = flags.type ?? (types.length === 1 ? types[0] : undefined) ?? 'web';
     if (names.length > 0 && types.length > 0 && !types.includes(type)) {
@@ -66,7 +65,7 @@ export default defineCommand({
     const keepsNames = open !== undefined || networks !== undefined;
     const kept = keepsNames ? before.services : others;
     const services = names.length === 0 ? kept : [...others, { type, names, ports }];
-    const after = await api.put<ServiceNamesResource>(path, { group, services, open, networks });
+    const after = await api.put(path, { group, services, open, networks });
     const joins = networks !== undefined && networks.length > 0;
     if ((open === true && after.open !== true) || (joins && after.networks === undefined))
       throw new CliError('The names are set, but this agent is too old for --open and --network', {

@@ -7,10 +7,8 @@ export default defineCommand({
   details: "Lists the apps in the app's group, with the names and TCP ports at which they reach each other.",
   async run(context) {
     const { api, screen, flags } = context;
-    const own = flags.all
-      ? null
-      : await api.get<ServiceNamesResource>(`/kith${await context.appPath('/service-names')}`);
-    const all = await api.get<readonly ServiceNamesResource[]>('/kith/service-names');
+    const own = flags.all ? null : await api.get(`/kith${await context.appPath('/service-names')}`);
+    const all = await api.get('/kith/service-names');
     const members = all.filter(({ group }) => own === null || group === own.group);
     if (screen.isJson) return screen.json(members);
     if (members.length === 0)

@@ -1,4 +1,3 @@
-import type { NetworkResource } from '../../src/api/network.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { printNetworks } from '../lib/networks.ts';
 
@@ -8,9 +7,7 @@ export default defineCommand({
     const body = { network: args.network, allowed: true };
     printNetworks(
       screen,
-      await screen.progress(`Allowing ${args.network}`, () =>
-        api.put<readonly NetworkResource[]>('/kith/networks', body),
-      ),
+      await screen.progress(`Allowing ${args.network}`, () => api.put('/kith/networks', body)),
     );
   },
 });

@@ -1,4 +1,3 @@
-import type { NetworkResource } from '../../src/api/network.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { printNetworks } from '../lib/networks.ts';
 
@@ -6,6 +5,6 @@ export default defineCommand({
   args: { network: { is: 'required', summary: 'address, or network like 192.168.1.0/24' } },
   async run({ api, args, screen }) {
     const body = { network: args.network, allowed: false };
-    printNetworks(screen, await api.put<readonly NetworkResource[]>('/kith/networks', body));
+    printNetworks(screen, await api.put('/kith/networks', body));
   },
 });

@@ -1,9 +1,8 @@
-import type { NetworkResource } from '../../src/api/network.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { printNetworks } from '../lib/networks.ts';
 
 export default defineCommand({
   async run({ api, screen }) {
-    printNetworks(screen, await api.get<readonly NetworkResource[]>('/kith/networks'));
+    printNetworks(screen, await api.get('/kith/networks'));
   },
 });

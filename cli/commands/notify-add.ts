@@ -1,4 +1,3 @@
-import type { ChannelResource } from '../../src/api/channel.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -11,7 +10,7 @@ export default defineCommand({
     "kith notify:add 'smtp://USER:PASSWORD@mail.example.com?to=me@example.com'",
   ],
   async run({ api, args, screen }) {
-    const channel = await api.post<ChannelResource>('/kith/notifications', { url: args.url });
+    const channel = await api.post('/kith/notifications', { url: args.url });
     if (screen.isJson) return screen.json(channel);
     screen.line(`Channel ${channel.name} sends to ${channel.destination} (${channel.kind})`);
     screen.line(`Try it: kith notify:test ${channel.name}`);

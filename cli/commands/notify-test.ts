@@ -1,4 +1,4 @@
-import type { ChannelResource, ChannelTestResource } from '../../src/api/channel.ts';
+import type { ChannelTestResource } from '../../src/api/channel.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -7,15 +7,11 @@ export default defineCommand({
   details: 'Exits with status 1 if a message is not delivered.',
   async run({ api, args, screen }) {
     const channels =
-      args.channel === undefined
-        ? await api.get<readonly ChannelResource[]>('/kith/notifications')
-        : [{ id: args.channel }];
+      args.channel === undefined ? await api.get('/kith/notifications') : [{ id: args.channel }];
     if (channels.length === 0)
       throw new UsageError('No notification channels', 'Add one with `kith notify:add URL`');
     const results = await Promise.all(
-      channels.map(({ id }) =>
-        api.post<ChannelTestResource>(`/kith/notifications/${encodeURIComponent(id)}/test`, undefined),
-      ),
+      channels.map(({ id }) => api.post(`/kith/notifications/${encodeURIComponent(id)}/test`, undefined)),
     );
     if (screen.isJson) screen.json(results);
     else screen.lines(results.map(describe));

@@ -1,9 +1,8 @@
-import type { ChannelResource } from '../../src/api/channel.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   async run({ api, screen }) {
-    const channels = await api.get<readonly ChannelResource[]>('/kith/notifications');
+    const channels = await api.get('/kith/notifications');
     if (screen.isJson) return screen.json(channels);
     if (channels.length === 0)
       return screen.line('No notification channels. Add one with `kith notify:add URL`.');

@@ -2,7 +2,6 @@ import { createReadStream } from 'node:fs';
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import type { ClusterResource } from '../../src/api/cluster.ts';
 import type { Client } from '../lib/api/client.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -51,14 +50,14 @@ export default defineCommand({
         .run(`rm -rf ${UPLOAD}`)
         .catch(() => screen.warn(`Could not delete ~/${UPLOAD} on ${destination}`));
     }
-    const cluster = await api.get<ClusterResource>('/kith/cluster');
+    const cluster = await api.get('/kith/cluster');
     if (screen.isJson) return screen.json(cluster);
     screen.line(`The cluster's peers are ${cluster.members.map(({ name }) => name).join(', ')}`);
   },
 });
 
 async function createInvite(api: Client): Promise<string> {
-  return (await api.post<{ readonly token: string }>('/kith/invites', { ttl_seconds: 3_600 })).token;
+  return (await api.post('/kith/invites', { ttl_seconds: 3_600 })).token;
 }
 
 async function pack(dir: string, arch: Arch): Promise<string> {

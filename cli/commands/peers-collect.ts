@@ -1,4 +1,3 @@
-import type { CollectionResource } from '../../src/api/collection.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -8,11 +7,7 @@ export default defineCommand({
   async run({ api, screen, args }) {
     const collected = await screen.progress(
       'Collecting garbage',
-      () =>
-        api.post<CollectionResource>(
-          '/kith/collections',
-          args.peer === undefined ? undefined : { peer: args.peer },
-        ),
+      () => api.post('/kith/collections', args.peer === undefined ? undefined : { peer: args.peer }),
       ({ removed_bytes, kept_bytes, kept_blobs }) =>
         `done, ${mebibytes(removed_bytes)} freed; ${kept_blobs} blobs kept (${mebibytes(kept_bytes)})`,
     );

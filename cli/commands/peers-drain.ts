@@ -18,7 +18,7 @@ export default defineCommand({
     const path = peerPath(args.peer ?? '~');
     const seconds = parseDuration(flags.timeout ?? '10m');
     if (seconds === null) throw new UsageError(`Invalid duration "${flags.timeout}"`, 'Examples: 90s or 10m');
-    const drain = (): Promise<PeerResource> => api.patch<PeerResource>(path, { draining: !flags.off });
+    const drain = (): Promise<PeerResource> => api.patch(path, { draining: !flags.off });
     const drained = flags.off
       ? await screen.progress('Ending the drain', drain, ({ name }) => `done, ${name} accepts dynos again`)
       : await screen.progress(
@@ -28,7 +28,7 @@ export default defineCommand({
             if (isDrained(first)) return first;
             return poll(
               async () => {
-                const peer = await api.get<PeerResource>(path);
+                const peer = await api.get(path);
                 update(`${Math.max(movable(peer), peer.leaving_volumes ?? 0)} left`);
                 return isDrained(peer) ? peer : null;
               },

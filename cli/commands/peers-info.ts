@@ -1,4 +1,3 @@
-import type { PeerResource } from '../../src/api/peer.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { describeDrain, formatDisk, formatMemory, paintState, peerPath } from '../lib/peers.ts';
 import { formatMoment } from '../lib/print/time.ts';
@@ -6,7 +5,7 @@ import { formatMoment } from '../lib/print/time.ts';
 export default defineCommand({
   args: { peer: { is: 'optional', summary: 'peer name or id (default: the peer you are connected to)' } },
   async run({ api, screen, args, world }) {
-    const peer = await api.get<PeerResource>(peerPath(args.peer ?? '~'));
+    const peer = await api.get(peerPath(args.peer ?? '~'));
     if (screen.isJson) return screen.json(peer);
     screen.heading(peer.name);
     screen.line();

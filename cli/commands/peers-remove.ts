@@ -1,4 +1,3 @@
-import type { PeerResource } from '../../src/api/peer.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { peerPath } from '../lib/peers.ts';
@@ -12,7 +11,7 @@ export default defineCommand({
   details:
     'All peers disconnect from the removed peer immediately, and the key that encrypts new config vars is rotated. Removing a peer that has volumes requires --force and loses them, so move them first, or use `kith peers:replace` if the host is dead. A follower is built again elsewhere. To take a host out of service temporarily, use `kith peers:drain`.',
   async run({ api, screen, args, flags, world }) {
-    const peer = await api.get<PeerResource>(peerPath(args.peer));
+    const peer = await api.get(peerPath(args.peer));
     const lost = flags.force
       ? peer.volumes.map(
           ({ app, name, follower, live_copy }) =>
@@ -30,7 +29,7 @@ export default defineCommand({
       );
     await confirm(world, peer.name, flags.confirm, what);
     const removed = await screen.progress(`Removing ${peer.name}`, () =>
-      api.delete<PeerResource>(peerPath(peer.id), flags.force ? { force: true } : undefined),
+      api.delete(peerPath(peer.id), flags.force ? { force: true } : undefined),
     );
     if (screen.isJson) screen.json(removed);
   },

@@ -79,12 +79,11 @@ type Dead = Pick<PeerResource, 'id' | 'name' | 'volumes' | 'recovering' | 'faile
 /** A removed peer is known only by the volumes that were lost with it. */
 async function findDead(api: Client, name: string): Promise<Dead> {
   try {
-    return await api.get<PeerResource>(peerPath(name));
+    return await api.get(peerPath(name));
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 404) throw error;
     const all: VolumeResource[] = [];
-    for (const app of await api.get<{ id: string }[]>('/apps'))
-      all.push(...(await api.get<VolumeResource[]>(volumesPath(app.id))));
+    for (const app of await api.get('/apps')) all.push(...(await api.get(volumesPath(app.id))));
     const lost = all.filter(({ state, peer }) => state === 'lost' && [peer.id, peer.name].includes(name));
     if (lost[0] === undefined) throw error;
     return {

@@ -1,4 +1,3 @@
-import type { PeerResource } from '../../src/api/peer.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import {
   describeDrain,
@@ -11,7 +10,7 @@ import {
 
 export default defineCommand({
   async run({ api, screen }) {
-    const peers = await api.get<readonly PeerResource[]>('/kith/peers');
+    const peers = await api.get('/kith/peers');
     if (screen.isJson) return screen.json(peers);
     screen.table(
       ['PEER', 'STATE', 'RUNTIME', 'DYNOS', 'LOAD', 'MEMORY', 'DISK', 'API', 'VERSION'],

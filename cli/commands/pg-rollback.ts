@@ -85,7 +85,7 @@ function createBeside(
 ): Promise<AddonResource> {
   const create = async (): Promise<AddonResource> => {
     const attachment = name === undefined ? {} : { attachment: { name } };
-    const made = await api.post<AddonResource>(`/apps/${app.id}/addons`, {
+    const made = await api.post(`/apps/${app.id}/addons`, {
       plan: { name: plan.name },
       ...attachment,
     });

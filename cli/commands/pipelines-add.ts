@@ -1,4 +1,3 @@
-import type { CouplingResource } from '../../src/api/pipeline.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { STAGE_FLAG, stageFor } from '../lib/pipelines.ts';
 
@@ -13,7 +12,7 @@ export default defineCommand({
     const app = await context.app();
     const stage = stageFor(flags.stage, app);
     const made = await screen.progress(`Adding ${screen.app(app)} to ${args.pipeline} as ${stage}`, () =>
-      api.post<CouplingResource>('/pipeline-couplings', { app, pipeline: args.pipeline, stage }),
+      api.post('/pipeline-couplings', { app, pipeline: args.pipeline, stage }),
     );
     if (screen.isJson) screen.json(made);
   },

@@ -1,4 +1,3 @@
-import type { PipelineResource } from '../../src/api/pipeline.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { STAGE_FLAG, stageFor } from '../lib/pipelines.ts';
 
@@ -18,7 +17,7 @@ export default defineCommand({
     const name =
       args.name ?? app.replace(/-(staging|stage|stg|production|prod|prd|development|devel|dev)$/, '');
     const pipeline = await screen.progress(`Creating the pipeline ${name}`, () =>
-      api.post<PipelineResource>('/pipelines', { name }),
+      api.post('/pipelines', { name }),
     );
     await screen.progress(`Adding ${screen.app(app)} as ${stage}`, () =>
       api.post('/pipeline-couplings', { app, pipeline: pipeline.id, stage }),

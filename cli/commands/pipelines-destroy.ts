@@ -1,4 +1,3 @@
-import type { PipelineResource } from '../../src/api/pipeline.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { pipelinePath } from '../lib/pipelines.ts';
 
@@ -7,7 +6,7 @@ export default defineCommand({
   details: "The pipeline's apps are not affected.",
   async run({ api, screen, args }) {
     const gone = await screen.progress(`Destroying the pipeline ${args.pipeline}`, () =>
-      api.delete<PipelineResource>(pipelinePath(args.pipeline)),
+      api.delete(pipelinePath(args.pipeline)),
     );
     if (screen.isJson) screen.json(gone);
   },

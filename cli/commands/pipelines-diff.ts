@@ -1,5 +1,3 @@
-import type { ReleaseResource } from '../../src/api/release.ts';
-import type { SlugResource } from '../../src/api/slug.ts';
 import type { Client } from '../lib/api/client.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { couplingOf, downstreamOf, placesIn } from '../lib/pipelines.ts';
@@ -31,8 +29,8 @@ export default defineCommand({
 
 /** The commit or source version of the app's current release, or null if it has neither. */
 async function commitOf(api: Client, app: string): Promise<string | null> {
-  const { slug } = await api.get<ReleaseResource>(`/apps/${app}/releases/current`);
-  return slug === null ? null : (await api.get<SlugResource>(`/apps/${app}/slugs/${slug.id}`)).commit;
+  const { slug } = await api.get(`/apps/${app}/releases/current`);
+  return slug === null ? null : (await api.get(`/apps/${app}/slugs/${slug.id}`)).commit;
 }
 
 function shown(commit: string | null): string {

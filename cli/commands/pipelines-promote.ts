@@ -1,5 +1,4 @@
-import type { PromotionResource, PromotionTargetResource } from '../../src/api/promotion.ts';
-import type { ReleaseResource } from '../../src/api/release.ts';
+import type { PromotionTargetResource } from '../../src/api/promotion.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import type { Context } from '../lib/line/context.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -33,7 +32,7 @@ export default defineCommand({
     const targets = flags.to === undefined ? downstreamOf(places, coupling) : named(places, flags.to);
     const names = targets.map(({ app }) => app.name).join(', ');
     const promotion = await screen.progress(`Promoting ${screen.app(coupling.app.name)} to ${names}`, () =>
-      api.post<PromotionResource>('/pipeline-promotions', {
+      api.post('/pipeline-promotions', {
         pipeline: { id: coupling.pipeline.id },
         source: { app: { id: coupling.app.id } },
         targets: targets.map(({ app }) => ({ app: { id: app.id } })),
@@ -71,9 +70,7 @@ function follow(
   return screen.progress('Waiting for the releases', () =>
     poll(
       async () => {
-        const targets = await api.get<readonly PromotionTargetResource[]>(
-          `/pipeline-promotions/${promotion}/promotion-targets`,
-        );
+        const targets = await api.get(`/pipeline-promotions/${promotion}/promotion-targets`);
         return targets.some((target) => statusOf(target) === 'pending') ? null : targets;
       },
       {
@@ -95,8 +92,7 @@ async function show(
     const { app, release } = target;
     const [status, reason] = [statusOf(target), target.error_message ?? target.outcome?.reason ?? null];
     const name = targets.find((place) => place.app.id === app.id)?.app.name ?? app.id;
-    const made =
-      release === null ? null : await api.get<ReleaseResource>(`/apps/${app.id}/releases/${release.id}`);
+    const made = release === null ? null : await api.get(`/apps/${app.id}/releases/${release.id}`);
     const label = made === null ? '' : `, ${made.label}`;
     const painted = status === 'succeeded' ? screen.paint.green(status) : screen.paint.red(status);
     screen.line(`⬢ ${name}: ${painted}${label}${reason === null ? '' : `: ${reason}`}`);

@@ -1,4 +1,3 @@
-import type { CouplingResource } from '../../src/api/pipeline.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { getOrFind } from '../lib/api/get-or-find.ts';
 
@@ -8,14 +7,13 @@ export default defineCommand({
   async run(context) {
     const { api, screen } = context;
     const app = await context.app();
-    const { id, pipeline } = await getOrFind<CouplingResource>(
-      api,
-      await context.appPath('/pipeline-couplings'),
-      '/pipeline-couplings',
+    const { id, pipeline } = await getOrFind(
+      async () => api.get(await context.appPath('/pipeline-couplings')),
+      () => api.get('/pipeline-couplings'),
       (each) => each.app.name === app,
     );
     const gone = await screen.progress(`Removing ${screen.app(app)} from ${pipeline.name}`, () =>
-      api.delete<CouplingResource>(`/pipeline-couplings/${id}`),
+      api.delete(`/pipeline-couplings/${id}`),
     );
     if (screen.isJson) screen.json(gone);
   },

@@ -1,4 +1,3 @@
-import type { PipelineResource } from '../../src/api/pipeline.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { pipelinePath } from '../lib/pipelines.ts';
 
@@ -6,7 +5,7 @@ export default defineCommand({
   args: { pipeline: { is: 'required', summary: 'name or id' }, name: { is: 'required' } },
   async run({ api, screen, args }) {
     const renamed = await screen.progress(`Renaming ${args.pipeline} to ${args.name}`, () =>
-      api.patch<PipelineResource>(pipelinePath(args.pipeline), { name: args.name }),
+      api.patch(pipelinePath(args.pipeline), { name: args.name }),
     );
     if (screen.isJson) screen.json(renamed);
   },

@@ -1,4 +1,3 @@
-import type { CouplingResource } from '../../src/api/pipeline.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { STAGE_FLAG, couplingOf, stageFor } from '../lib/pipelines.ts';
@@ -14,7 +13,7 @@ export default defineCommand({
     const stage = stageFor(flags.stage, app);
     const { id } = await couplingOf(api, app);
     const made = await screen.progress(`Changing ${screen.app(app)} to ${stage}`, () =>
-      api.patch<CouplingResource>(`/pipeline-couplings/${id}`, { stage }),
+      api.patch(`/pipeline-couplings/${id}`, { stage }),
     );
     if (screen.isJson) screen.json(made);
   },

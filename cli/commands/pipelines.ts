@@ -1,9 +1,8 @@
-import type { PipelineResource } from '../../src/api/pipeline.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   async run({ api, screen }) {
-    const pipelines = await api.get<readonly PipelineResource[]>('/pipelines');
+    const pipelines = await api.get('/pipelines');
     if (screen.isJson) return screen.json(pipelines);
     if (pipelines.length === 0)
       return screen.line('No pipelines yet. Create one with `kith pipelines:create -a APP`.');

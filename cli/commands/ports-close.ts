@@ -1,4 +1,3 @@
-import type { InternalPortResource } from '../../src/api/internal-port.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -10,10 +9,10 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args } = context;
     const app = await context.app();
-    const path = `/kith${await context.appPath(`/ports/${encodeURIComponent(args.type)}`)}`;
+    const path = `/kith${await context.appPath(`/ports/${encodeURIComponent(args.type)}`)}` as const;
     const port = await screen.progress(
       `Closing ${screen.paintErr.cyan(args.type)} of ${screen.app(app)}`,
-      () => api.delete<InternalPortResource>(path),
+      () => api.delete(path),
     );
     if (screen.isJson) return screen.json(port);
     screen.line(`${port.address} is closed`);

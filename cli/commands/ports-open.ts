@@ -1,5 +1,4 @@
 import { PlatformError } from '../../src/errors.ts';
-import type { InternalPortResource } from '../../src/api/internal-port.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { warnOfUnknownType } from '../lib/unknown-type.ts';
 
@@ -21,10 +20,10 @@ export default defineCommand({
     const app = await context.app();
     const { type } = args;
     const number = flags.number === undefined ? null : parseNumber(flags.number);
-    const path = `/kith${await context.appPath('/ports')}`;
+    const path = `/kith${await context.appPath('/ports')}` as const;
     const port = await screen.progress(
       `Opening ${screen.paintErr.cyan(type)} of ${screen.app(app)} to all dynos`,
-      () => api.post<InternalPortResource>(path, { type, number }),
+      () => api.post(path, { type, number }),
     );
     await warnOfUnknownType(context, type);
     if (screen.isJson) return screen.json(port);

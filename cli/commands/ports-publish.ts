@@ -1,4 +1,3 @@
-import type { PublishResult } from '../../src/api/published-port.ts';
 import { rangeText } from '../../src/ledger/published-ports/port-range.ts';
 import { parsePortSpec } from '../../src/routing/published/port-spec.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -30,11 +29,11 @@ export default defineCommand({
     const spec = parsePortSpec(args.port);
     const { protocol, first, count, inside } = spec;
     const app = await context.app();
-    const path = `/kith${await context.appPath('/published-ports')}`;
+    const path = `/kith${await context.appPath('/published-ports')}` as const;
     const body = { type, protocol, port: first, count, inside, proxy_protocol: flags['proxy-protocol'] };
     const port = await screen.progress(
       `Publishing ${screen.paintErr.cyan(rangeText(spec))} for ${screen.app(app)}`,
-      () => api.post<PublishResult>(path, body),
+      () => api.post(path, body),
     );
     await warnOfUnknownType(context, type);
     if (screen.isJson) return screen.json(port);

@@ -1,4 +1,3 @@
-import type { PublishedPortResource } from '../../src/api/published-port.ts';
 import { parsePortSpec } from '../../src/routing/published/port-spec.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { outsideText } from '../lib/published-port-text.ts';
@@ -12,10 +11,10 @@ export default defineCommand({
     const { api, screen, args } = context;
     const { protocol, first } = parsePortSpec(args.port);
     const app = await context.app();
-    const path = `/kith${await context.appPath(`/published-ports/${protocol}/${first}`)}`;
+    const path = `/kith${await context.appPath(`/published-ports/${protocol}/${first}`)}` as const;
     const port = await screen.progress(
       `Unpublishing ${screen.paintErr.cyan(args.port)} of ${screen.app(app)}`,
-      () => api.delete<PublishedPortResource>(path),
+      () => api.delete(path),
     );
     if (screen.isJson) return screen.json(port);
     screen.line(`${outsideText(port)} is no longer published`);

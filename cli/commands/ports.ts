@@ -1,5 +1,3 @@
-import type { InternalPortResource } from '../../src/api/internal-port.ts';
-import type { PublishedPortResource } from '../../src/api/published-port.ts';
 import { ApiError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
@@ -19,15 +17,13 @@ export default defineCommand({
   async run(context) {
     const { api, screen, flags } = context;
     const base = flags.all ? '/kith' : `/kith${await context.appPath('')}`;
-    const internal = flags.published ? [] : await api.get<readonly InternalPortResource[]>(`${base}/ports`);
+    const internal = flags.published ? [] : await api.get(`${base}/ports`);
     if (screen.isJson && !flags.published) return screen.json(internal);
-    const published = await api
-      .get<readonly PublishedPortResource[]>(`${base}/published-ports`)
-      .catch((error: unknown) => {
-        // An older agent lacks the endpoint.
-        if (!flags.published && error instanceof ApiError && error.status === 404) return [];
-        throw error;
-      });
+    const published = await api.get(`${base}/published-ports`).catch((error: unknown) => {
+      // An older agent lacks the endpoint.
+      if (!flags.published && error instanceof ApiError && error.status === 404) return [];
+      throw error;
+    });
     if (screen.isJson) return screen.json(published);
     if (internal.length + published.length === 0) {
       const none = `No ${flags.published ? 'published' : 'internal'} ports`;

@@ -1,5 +1,4 @@
 import { decodeText } from '../../src/text/decode-text.ts';
-import type { ProviderResource } from '../../src/api/provider.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { fileReason } from '../lib/line/file-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -12,7 +11,7 @@ export default defineCommand({
   async run({ api, screen, args }) {
     const manifest = readManifest(args.manifest);
     const provider = await screen.progress(`Registering ${args.manifest}`, () =>
-      api.post<ProviderResource>('/kith/providers', manifest),
+      api.post('/kith/providers', manifest),
     );
     if (screen.isJson) return screen.json(provider);
     screen.line(

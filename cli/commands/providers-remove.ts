@@ -7,7 +7,7 @@ export default defineCommand({
   async run({ api, screen, args, flags, world }) {
     await confirm(world, args.provider, flags.confirm, `This removes the add-on provider ${args.provider}`);
     const provider = await screen.progress(`Removing ${args.provider}`, () =>
-      api.delete<object>(`/kith/providers/${encodeURIComponent(args.provider)}`),
+      api.delete(`/kith/providers/${encodeURIComponent(args.provider)}`),
     );
     if (screen.isJson) screen.json(provider);
   },

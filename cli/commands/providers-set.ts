@@ -1,4 +1,3 @@
-import type { ProviderResource } from '../../src/api/provider.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { readSecret } from '../lib/line/prompt.ts';
@@ -23,7 +22,7 @@ export default defineCommand({
     const provider = await screen.progress(
       `${value === null ? 'Unsetting' : 'Setting'} ${args.name} of ${screen.paintErr.cyan(args.provider)}`,
       () =>
-        api.patch<ProviderResource>(`/kith/providers/${encodeURIComponent(args.provider)}`, {
+        api.patch(`/kith/providers/${encodeURIComponent(args.provider)}`, {
           settings: { [args.name]: value },
         }),
     );

@@ -3,7 +3,7 @@ import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   async run({ api, screen }) {
-    const providers = await api.get<readonly ProviderResource[]>('/kith/providers');
+    const providers = await api.get('/kith/providers');
     if (screen.isJson) return screen.json(providers);
     if (providers.length === 0) return screen.line('There are no add-on providers.');
     screen.table(

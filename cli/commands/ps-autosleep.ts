@@ -13,10 +13,8 @@ export default defineCommand({
     const { api, screen, args, world } = context;
     const setting = args.minutes === undefined ? null : parseSetting(args.minutes);
     const app = await context.app();
-    const path = `/kith/apps/${encodeURIComponent(app)}/autosleep`;
-    const found = await (setting === null
-      ? api.get<AutosleepResource>(path)
-      : api.put<AutosleepResource>(path, { setting }));
+    const path = `/kith/apps/${encodeURIComponent(app)}/autosleep` as const;
+    const found = await (setting === null ? api.get(path) : api.put(path, { setting }));
     if (screen.isJson) return screen.json(found);
     screen.hint(`${screen.app(app)} ${describe(found)}`);
     if (found.idle_since !== null) screen.line(`Idle since ${formatMoment(found.idle_since, world.now())}`);

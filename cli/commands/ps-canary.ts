@@ -1,5 +1,4 @@
 import { describeCanary } from '../../src/api/describe-canary.ts';
-import type { DynoResource } from '../../src/api/dyno.ts';
 import type { TrafficResource } from '../../src/api/traffic.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -26,7 +25,7 @@ export default defineCommand({
     const share = args.share === undefined ? null : parseShare(args.share);
     const app = screen.app(await context.app());
     const appPath = await context.appPath();
-    const path = `/kith${appPath}/canary`;
+    const path = `/kith${appPath}/canary` as const;
     const send = (): Promise<TrafficResource> => {
       if (flags.promote)
         return screen.progress(`Promoting the canary of ${app}`, () => api.post(`${path}/promote`));
@@ -36,7 +35,7 @@ export default defineCommand({
     const traffic = await send();
     if (screen.isJson) return screen.json(traffic);
     if (traffic.canary !== null)
-      screen.line(describeCanary(traffic.canary, await api.get<readonly DynoResource[]>(`${appPath}/dynos`)));
+      screen.line(describeCanary(traffic.canary, await api.get(`${appPath}/dynos`)));
     else if (!flags.promote && !flags.abort)
       screen.hint(`${app} has no canary. Start one with: kith ps:canary next=5% -a APP`);
   },

@@ -1,4 +1,3 @@
-import type { DynoResource } from '../../src/api/dyno.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { commandLine, ENV_FLAG, parseEnv } from '../lib/run/one-off.ts';
 import { runAttached } from '../lib/run/run-attached.ts';
@@ -27,7 +26,7 @@ export default defineCommand({
     const path = await context.appPath(`/dynos/${encodeURIComponent(name)}`);
     const label = `Running ${screen.paintErr.cyan(command)} in ${name} on ${screen.app(await context.app())}`;
     return runAttached(context, terminal, label, () =>
-      api.post<DynoResource>(path, {
+      api.post(path, {
         command,
         env: { ...terminal.env, ...parseEnv(flags.env) },
         ...terminal.params,

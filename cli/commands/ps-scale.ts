@@ -1,4 +1,3 @@
-import type { FormationResource } from '../../src/api/formation.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -12,7 +11,7 @@ export default defineCommand({
     const { api, screen, args } = context;
     const path = await context.appPath('/formation');
     if (args.changes.length === 0) {
-      const formation = await api.get<readonly FormationResource[]>(path);
+      const formation = await api.get(path);
       if (screen.isJson) return screen.json(formation);
       if (formation.length === 0) return screen.line(`No process types on ⬢ ${await context.app()}`);
       return screen.line(
@@ -22,7 +21,7 @@ export default defineCommand({
     const updates = args.changes.map(parseChange);
     const changed = await screen.progress(
       'Scaling dynos',
-      () => api.patch<readonly FormationResource[]>(path, { updates }),
+      () => api.patch(path, { updates }),
       (after) =>
         `done, now running ${after.map(({ type, quantity, size }) => `${type} at ${quantity}:${size}`).join(', ')}`,
     );

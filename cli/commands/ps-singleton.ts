@@ -1,4 +1,3 @@
-import type { PeerResource } from '../../src/api/peer.ts';
 import { twoHostsWarning } from '../../src/api/two-hosts.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { rulePath } from '../lib/placement-rules.ts';
@@ -19,7 +18,7 @@ export default defineCommand({
     );
     if (screen.isJson) return screen.json(reply);
     // Users without a role may not list peers.
-    const peers = await api.get<readonly PeerResource[]>('/kith/peers').catch(() => []);
+    const peers = await api.get('/kith/peers').catch(() => []);
     if (flags.off || peers.length !== 2) return;
     const { message, hint } = twoHostsWarning(args.type, app);
     screen.warn(`${message}. ${hint}`);

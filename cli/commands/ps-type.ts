@@ -13,18 +13,18 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args } = context;
     const path = await context.appPath('/formation');
-    const formation = await api.get<readonly FormationResource[]>(path);
+    const formation = await api.get(path);
     if (args.changes.length === 0) {
       if (screen.isJson) return screen.json(formation);
       showTypes(screen, formation);
-      return showSizes(screen, await api.get<readonly DynoSizeResource[]>('/dyno-sizes'));
+      return showSizes(screen, await api.get('/dyno-sizes'));
     }
     const updates = parseChanges(args.changes, formation);
     const changed = await screen.progress(`Scaling dynos on ${screen.app(await context.app())}`, () =>
-      api.patch<readonly FormationResource[]>(path, { updates }),
+      api.patch(path, { updates }),
     );
     if (screen.isJson) return screen.json(changed);
-    showTypes(screen, await api.get<readonly FormationResource[]>(path));
+    showTypes(screen, await api.get(path));
   },
 });
 

@@ -24,9 +24,9 @@ export default defineCommand({
     const wanted = (type: string): boolean => args.types.length === 0 || args.types.includes(type);
     const path = encodeURIComponent(app);
     const [dynos, formation, unplaced, usage, servers] = await Promise.all([
-      api.get<readonly DynoResource[]>(`/apps/${path}/dynos`),
-      api.get<readonly FormationResource[]>(`/apps/${path}/formation`),
-      api.get<Unplaced>(`/kith/apps/${path}/unplaced`),
+      api.get(`/apps/${path}/dynos`),
+      api.get(`/apps/${path}/formation`),
+      api.get(`/kith/apps/${path}/unplaced`),
       usageOf(api, app),
       screen.isJson ? [] : serversOf(api, app),
     ]);

@@ -1,4 +1,3 @@
-import type { RegistryAccessResource } from '../../src/api/image.ts';
 import { readPem } from '../lib/certs.ts';
 import { registryPath } from '../lib/images.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
@@ -37,9 +36,7 @@ export default defineCommand({
       password: username === undefined ? null : await readPassword(world),
       plain_http: isPlain,
     };
-    const added = await screen.progress(`Adding ${args.registry}`, () =>
-      api.put<RegistryAccessResource>(path, body),
-    );
+    const added = await screen.progress(`Adding ${args.registry}`, () => api.put(path, body));
     if (isPlain && username !== undefined) screen.warn('The password travels to this registry unencrypted');
     if (screen.isJson) screen.json(added);
   },

@@ -1,4 +1,3 @@
-import type { RegistryAccessResource } from '../../src/api/image.ts';
 import { registryPath } from '../lib/images.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -9,9 +8,7 @@ export default defineCommand({
     'Deployed images keep running. The sealed password stays in the history of the ledger, so revoke it at the registry too.',
   async run({ api, screen, args, flags }) {
     const path = registryPath(args.registry, flags.shared);
-    const removed = await screen.progress(`Removing ${args.registry}`, () =>
-      api.delete<RegistryAccessResource>(path),
-    );
+    const removed = await screen.progress(`Removing ${args.registry}`, () => api.delete(path));
     if (screen.isJson) screen.json(removed);
   },
 });

@@ -1,9 +1,8 @@
-import type { RegistryAccessResource } from '../../src/api/image.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   async run({ api, screen }) {
-    const registries = await api.get<readonly RegistryAccessResource[]>('/kith/registries');
+    const registries = await api.get('/kith/registries');
     if (screen.isJson) return screen.json(registries);
     if (registries.length === 0)
       return screen.line(

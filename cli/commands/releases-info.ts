@@ -1,7 +1,6 @@
-import type { ReleaseResource } from '../../src/api/release.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { showVars, type ConfigVars } from '../lib/config-vars.ts';
+import { showVars } from '../lib/config-vars.ts';
 import { newestReleases } from '../lib/releases.ts';
 import { formatMoment } from '../lib/print/time.ts';
 
@@ -19,10 +18,10 @@ export default defineCommand({
     const release =
       args.release === undefined
         ? (await newestReleases(api, appPath, 1))[0]
-        : await api.get<ReleaseResource>(`${appPath}/releases/${encodeURIComponent(args.release)}`);
+        : await api.get(`${appPath}/releases/${encodeURIComponent(args.release)}`);
     if (release === undefined) throw new CliError(`${await context.app()} has no releases`);
     if (screen.isJson) return screen.json(release);
-    const vars = await api.get<ConfigVars>(`${appPath}/releases/${release.id}/config-vars`);
+    const vars = await api.get(`${appPath}/releases/${release.id}/config-vars`);
     screen.heading(`Release ${release.label}`);
     screen.line();
     screen.facts({

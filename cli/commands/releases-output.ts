@@ -1,4 +1,3 @@
-import type { ReleaseResource } from '../../src/api/release.ts';
 import { ApiError, CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { newestReleases } from '../lib/releases.ts';
@@ -19,7 +18,7 @@ export default defineCommand({
     const release =
       args.release === undefined
         ? (await newestReleases(api, appPath, 50)).find((each) => each.output_stream_url !== null)
-        : await api.get<ReleaseResource>(`${appPath}/releases/${encodeURIComponent(args.release)}`);
+        : await api.get(`${appPath}/releases/${encodeURIComponent(args.release)}`);
     if (release === undefined || release.output_stream_url === null) {
       const app = await context.app();
       const missing =

@@ -1,4 +1,3 @@
-import type { ReleaseResource } from '../../src/api/release.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { followRelease } from '../lib/deploy/follow-release.ts';
@@ -16,7 +15,7 @@ export default defineCommand({
     const release =
       args.release === undefined
         ? (await newestReleases(api, appPath, 1))[0]
-        : await api.get<ReleaseResource>(`${appPath}/releases/${encodeURIComponent(args.release)}`);
+        : await api.get(`${appPath}/releases/${encodeURIComponent(args.release)}`);
     if (release?.slug == null) {
       throw new CliError(
         `${release?.label ?? 'The newest release'} of ${await context.app()} has no code to release again`,
@@ -29,7 +28,7 @@ export default defineCommand({
     const made = await screen.progress(
       `Retrying ${screen.paintErr.green(label)} of ${screen.app(await context.app())}`,
       () =>
-        api.post<ReleaseResource>(`${appPath}/releases`, {
+        api.post(`${appPath}/releases`, {
           slug: slug.id,
           description: `Retry of ${label}: ${description}`,
         }),

@@ -1,7 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
 
-type Verification = { readonly checked: number; readonly problems: readonly string[] };
-
 export default defineCommand({
   ofApp: true,
   details:
@@ -11,7 +9,7 @@ export default defineCommand({
     const app = await context.app();
     const found = await screen.progress(
       `Verifying the releases of ${screen.app(app)}`,
-      () => api.get<Verification>(`/kith/apps/${encodeURIComponent(app)}/verify`, { timeoutMs: 10 * 60_000 }),
+      () => api.get(`/kith/apps/${encodeURIComponent(app)}/verify`, { timeoutMs: 10 * 60_000 }),
       ({ checked }) => `done, ${checked} checked`,
     );
     if (screen.isJson) screen.json(found);

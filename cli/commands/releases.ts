@@ -18,10 +18,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, flags, world } = context;
     const newest = newestVersions(Math.max(1, parseCount('num', flags.num, 15)));
-    const { body: releases, hasMore } = await api.pages<readonly ReleaseResource[]>(
-      await context.appPath('/releases'),
-      newest,
-    );
+    const { body: releases, hasMore } = await api.pages(await context.appPath('/releases'), newest);
     if (screen.isJson) return screen.json(releases);
     const app = await context.app();
     if (releases.length === 0) return screen.line(`${app} has no releases.`);

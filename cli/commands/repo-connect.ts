@@ -1,4 +1,3 @@
-import type { RepositoryResource } from '../../src/api/repository.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { poll } from '../lib/api/poll.ts';
 import { describeStatus, showSetUp } from '../lib/deploy/repository.ts';
@@ -31,10 +30,10 @@ export default defineCommand({
   ],
   async run(context) {
     const { api, screen, args, flags, world } = context;
-    const path = `/kith${await context.appPath('/repository')}`;
+    const path = `/kith${await context.appPath('/repository')}` as const;
     let isStale = flags.folder !== undefined && (await changeFolder(context, flags.folder));
     const made = await screen.progress(`Connecting ${screen.app(await context.app())}`, () =>
-      api.put<RepositoryResource>(path, {
+      api.put(path, {
         url: args.url,
         branch: flags.branch ?? null,
         token: flags.token ?? null,
@@ -49,7 +48,7 @@ export default defineCommand({
             () =>
               poll(
                 async () => {
-                  const now = await api.get<RepositoryResource>(path);
+                  const now = await api.get(path);
                   // The agent does not build a commit that the app already has, although that came from the old folder.
                   if (isStale && (now.status === 'deployed' || now.outcome != null)) {
                     isStale = false;

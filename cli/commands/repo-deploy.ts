@@ -1,4 +1,3 @@
-import type { RepositoryResource } from '../../src/api/repository.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { poll } from '../lib/api/poll.ts';
@@ -12,14 +11,14 @@ export default defineCommand({
   details: 'Deploys the commit even if an earlier attempt failed.',
   async run(context) {
     const { api, screen, world } = context;
-    const path = `/kith${await context.appPath('/repository')}`;
-    const asked = await api.post<RepositoryResource>(`${path}/deploys`);
+    const path = `/kith${await context.appPath('/repository')}` as const;
+    const asked = await api.post(`${path}/deploys`);
     const done = await screen.progress(
       `Deploying ${asked.branch ?? 'the default branch'} to ${screen.app(await context.app())}`,
       (update) =>
         poll(
           async () => {
-            const now = await api.get<RepositoryResource>(path);
+            const now = await api.get(path);
             update(now.outcome?.state === 'pending' ? 'starting' : now.status);
             return now.status === 'waiting' || now.status === 'building' ? null : now;
           },

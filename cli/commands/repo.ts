@@ -1,4 +1,3 @@
-import type { RepositoryResource } from '../../src/api/repository.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { describeStatus, showSetUp } from '../lib/deploy/repository.ts';
 import { layoutFacts, readLayout } from '../lib/deploy/layout.ts';
@@ -7,7 +6,7 @@ export default defineCommand({
   ofApp: true,
   async run(context) {
     const { api, screen } = context;
-    const repository = await api.get<RepositoryResource>(`/kith${await context.appPath('/repository')}`);
+    const repository = await api.get(`/kith${await context.appPath('/repository')}`);
     if (screen.isJson) return screen.json(repository);
     screen.heading(`${repository.app.name} Repository`);
     screen.facts({

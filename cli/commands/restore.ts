@@ -1,8 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import type { RecoveryResource } from '../../src/api/backup.ts';
-import type { ClusterResource } from '../../src/api/cluster.ts';
 import { restartedAsMember } from '../lib/join-cluster.ts';
 import { PASSPHRASE_HELP, passphraseHeaders, readPassphrase } from '../lib/backups.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
@@ -24,8 +22,8 @@ export default defineCommand({
     const headers = passphraseHeaders(await readPassphrase(world));
     const upload = { source: () => createReadStream(path), bytes: found.size };
     const recovery = await screen.progress('Restoring the cluster', async () => {
-      const left = await api.get<ClusterResource>('/kith/cluster');
-      const done = await api.put<RecoveryResource>('/kith/cluster/backup', undefined, {
+      const left = await api.get('/kith/cluster');
+      const done = await api.put('/kith/cluster/backup', undefined, {
         headers,
         upload,
         timeoutMs: COPY_MS,

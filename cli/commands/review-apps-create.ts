@@ -1,4 +1,4 @@
-import type { AppSetupResource, ReviewAppResource } from '../../src/api/app-setup.ts';
+import type { AppSetupResource } from '../../src/api/app-setup.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
@@ -62,7 +62,7 @@ async function create(
   body: Readonly<Record<string, unknown>> & { readonly branch: string },
 ): Promise<AppSetupResource> {
   const made = await context.screen.progress(`Creating a review app for ${body.branch}`, () =>
-    context.api.post<ReviewAppResource>('/review-apps', body),
+    context.api.post('/review-apps', body),
   );
   return followSetup(context, made.app_setup.id);
 }

@@ -1,4 +1,3 @@
-import type { ReviewAppResource } from '../../src/api/app-setup.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -6,9 +5,9 @@ export default defineCommand({
   async run(context) {
     const { api, screen } = context;
     const app = await context.app();
-    const { id } = await api.get<ReviewAppResource>(await context.appPath('/review-app'));
+    const { id } = await api.get(await context.appPath('/review-app'));
     const gone = await screen.progress(`Destroying the review app ${screen.app(app)}`, () =>
-      api.delete<ReviewAppResource>(`/review-apps/${id}`),
+      api.delete(`/review-apps/${id}`),
     );
     if (screen.isJson) screen.json(gone);
   },

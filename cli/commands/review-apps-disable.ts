@@ -1,4 +1,3 @@
-import type { ReviewConfigResource } from '../../src/api/review-app.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { PIPELINE_FLAG, mustPipelineFlag, pipelinePath } from '../lib/pipelines.ts';
 
@@ -8,7 +7,7 @@ export default defineCommand({
   async run({ api, screen, flags }) {
     const pipeline = mustPipelineFlag(flags.pipeline);
     const config = await screen.progress(`Disabling review apps for ${pipeline}`, () =>
-      api.delete<ReviewConfigResource>(pipelinePath(pipeline, '/review-app-config')),
+      api.delete(pipelinePath(pipeline, '/review-app-config')),
     );
     if (screen.isJson) screen.json(config);
   },

@@ -1,4 +1,3 @@
-import type { ReviewConfigResource } from '../../src/api/review-app.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { PIPELINE_FLAG, mustPipelineFlag, pipelinePath } from '../lib/pipelines.ts';
@@ -30,7 +29,7 @@ export default defineCommand({
     if (days !== undefined && !/^[1-9]\d{0,2}$/.test(days))
       throw new UsageError(`Expected 1 to 999 days, got "${days}"`, 'Example: --stale-days 5');
     const config = await screen.progress(`Enabling review apps for ${pipeline}`, () =>
-      api.post<ReviewConfigResource>(pipelinePath(pipeline, '/review-app-config'), {
+      api.post(pipelinePath(pipeline, '/review-app-config'), {
         ...(days === undefined ? {} : { destroy_stale_apps: true, stale_days: Number(days) }),
         ...(flags.auto || flags['no-auto'] ? { automatic_review_apps: flags.auto } : {}),
         ...(flags['base-name'] === undefined ? {} : { base_name: flags['base-name'] }),

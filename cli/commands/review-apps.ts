@@ -1,4 +1,3 @@
-import type { ReviewAppResource } from '../../src/api/app-setup.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { PIPELINE_FLAG, mustPipelineFlag, pipelinePath } from '../lib/pipelines.ts';
 import { formatMoment } from '../lib/print/time.ts';
@@ -7,7 +6,7 @@ export default defineCommand({
   flags: { pipeline: PIPELINE_FLAG },
   async run({ api, screen, flags, world }) {
     const path = pipelinePath(mustPipelineFlag(flags.pipeline), '/review-apps');
-    const found = await api.get<readonly ReviewAppResource[]>(path);
+    const found = await api.get(path);
     if (screen.isJson) return screen.json(found);
     if (found.length === 0)
       return screen.line('No review apps yet. Create one with `kith review-apps:create`.');

@@ -1,5 +1,3 @@
-import type { FormationResource } from '../../src/api/formation.ts';
-import type { ReleaseResource } from '../../src/api/release.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { followRelease } from '../lib/deploy/follow-release.ts';
@@ -17,7 +15,7 @@ export default defineCommand({
     const { api, screen, args } = context;
     const app = await context.app();
     const appPath = await context.appPath();
-    const formation = await api.get<readonly FormationResource[]>(`${appPath}/formation`);
+    const formation = await api.get(`${appPath}/formation`);
     const canary = formation.find((entry) => entry.canary)?.canary;
     const eligible = (await newestReleases(api, appPath, 10)).filter(
       (release) => release.eligible_for_rollback,
@@ -25,15 +23,13 @@ export default defineCommand({
     // The release before a canary may be an earlier canary.
     const name = args.release ?? (canary?.release || canary?.percent === 0 ? 'current' : undefined);
     const target =
-      name === undefined
-        ? eligible[1]
-        : await api.get<ReleaseResource>(`${appPath}/releases/${encodeURIComponent(name)}`);
+      name === undefined ? eligible[1] : await api.get(`${appPath}/releases/${encodeURIComponent(name)}`);
     if (target === undefined) {
       throw new CliError(`${app} has no release to roll back to`, { hint: 'See `kith releases -a APP`' });
     }
     const made = await screen.progress(
       `Rolling back ${screen.app(app)} to ${screen.paintErr.green(target.label)}`,
-      () => api.post<ReleaseResource>(`${appPath}/releases`, { release: target.id }),
+      () => api.post(`${appPath}/releases`, { release: target.id }),
       (release) => `done, ${release.label}`,
     );
     const ended = await followRelease(context, appPath, made);

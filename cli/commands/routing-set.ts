@@ -1,4 +1,3 @@
-import type { RoutingResource } from '../../src/api/routing/routing.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { printRouting } from '../lib/routing.ts';
@@ -25,9 +24,9 @@ export default defineCommand({
     if (twice !== undefined)
       throw new UsageError(`The rule ${twice} is given twice`, "Separate a list's entries with commas");
     const app = await context.app();
-    const path = `/kith${await context.appPath('/routing')}`;
+    const path = `/kith${await context.appPath('/routing')}` as const;
     const routing = await screen.progress(`Setting the routing rules of ${screen.app(app)}`, () =>
-      api.patch<RoutingResource>(path, { rules: Object.fromEntries(pairs) }),
+      api.patch(path, { rules: Object.fromEntries(pairs) }),
     );
     printRouting(screen, app, routing);
   },

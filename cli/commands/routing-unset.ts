@@ -1,4 +1,3 @@
-import type { RoutingResource } from '../../src/api/routing/routing.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { printRouting } from '../lib/routing.ts';
@@ -12,9 +11,9 @@ export default defineCommand({
     const { api, screen, args } = context;
     if (args.keys.length === 0) throw new UsageError('Expected rules, such as: timeout');
     const app = await context.app();
-    const path = `/kith${await context.appPath('/routing')}`;
+    const path = `/kith${await context.appPath('/routing')}` as const;
     const routing = await screen.progress(`Removing routing rules of ${screen.app(app)}`, () =>
-      api.patch<RoutingResource>(path, { rules: Object.fromEntries(args.keys.map((key) => [key, null])) }),
+      api.patch(path, { rules: Object.fromEntries(args.keys.map((key) => [key, null])) }),
     );
     printRouting(screen, app, routing);
   },

@@ -1,11 +1,10 @@
-import type { RoutingResource } from '../../src/api/routing/routing.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { printRouting } from '../lib/routing.ts';
 
 export default defineCommand({
   ofApp: true,
   async run(context) {
-    const routing = await context.api.get<RoutingResource>(`/kith${await context.appPath('/routing')}`);
+    const routing = await context.api.get(`/kith${await context.appPath('/routing')}`);
     printRouting(context.screen, await context.app(), routing);
   },
 });

@@ -1,5 +1,4 @@
 import { localZone } from '../lib/local-zone.ts';
-import type { JobResource } from '../../src/api/job.ts';
 import { JOB_SECONDS_MAX, OVERLAPS } from '../../src/ledger/jobs/job-types.ts';
 import { jobsPath, nextRunText, warnOfProblem } from '../lib/jobs.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
@@ -56,7 +55,7 @@ export default defineCommand({
     const path = await jobsPath(context);
     const job = await screen.progress(
       `Scheduling job ${jobName(args)} on ${screen.app(await context.app())}`,
-      () => api.post<JobResource>(path, body),
+      () => api.post(path, body),
     );
     if (screen.isJson) return screen.json(job);
     screen.line(`Job ${job.id} runs at "${job.schedule}" in ${job.time_zone}. Next run: ${nextRunText(job)}`);

@@ -5,7 +5,7 @@ export default defineCommand({
   details: 'Runs in progress continue, and `kith schedule:run` still works.',
   async run(context) {
     const { api, screen } = context;
-    const path = `/kith${await context.appPath('/job-pause')}`;
+    const path = `/kith${await context.appPath('/job-pause')}` as const;
     const label = `Pausing the scheduled jobs of ${screen.app(await context.app())}`;
     const result = await screen.progress(label, () => api.put(path, { paused: true }));
     if (screen.isJson) screen.json(result);

@@ -1,4 +1,3 @@
-import type { JobResource } from '../../src/api/job.ts';
 import { JOB_ARG, jobsPath } from '../lib/jobs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { jobName } from '../../src/text/job-name.ts';
@@ -12,7 +11,7 @@ export default defineCommand({
     const path = await jobsPath(context, args.job);
     const job = await screen.progress(
       `Removing a job from ${screen.app(await context.app())}`,
-      () => api.delete<JobResource>(path),
+      () => api.delete(path),
       (removed) => `done, ${jobName(removed)}`,
     );
     if (screen.isJson) screen.json(job);

@@ -5,7 +5,7 @@ export default defineCommand({
   details: 'Runs that were due during the pause are skipped.',
   async run(context) {
     const { api, screen } = context;
-    const path = `/kith${await context.appPath('/job-pause')}`;
+    const path = `/kith${await context.appPath('/job-pause')}` as const;
     const label = `Resuming the scheduled jobs of ${screen.app(await context.app())}`;
     const result = await screen.progress(label, () => api.put(path, { paused: false }));
     if (screen.isJson) screen.json(result);

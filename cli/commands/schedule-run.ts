@@ -1,4 +1,3 @@
-import type { JobResource, JobRunResource } from '../../src/api/job.ts';
 import { JOB_ARG, jobsPath } from '../lib/jobs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { tailOneOff } from '../lib/run/tail-one-off.ts';
@@ -20,10 +19,10 @@ export default defineCommand({
     const app = await context.app();
     const path = await jobsPath(context, args.job);
     // If this fails, the next request either says why or succeeds.
-    const name = await api.get<JobResource>(path).then(jobName, () => args.job);
+    const name = await api.get(path).then(jobName, () => args.job);
     const run = await screen.progress(
       `Running job ${name} on ${screen.app(app)}`,
-      () => api.post<JobRunResource & { readonly dyno: string }>(`${path}/runs`, {}),
+      () => api.post(`${path}/runs`, {}),
       ({ dyno }) => `done, ${dyno}`,
     );
     if (flags.tail) return tailOneOff(context, run.dyno);

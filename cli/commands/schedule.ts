@@ -15,8 +15,8 @@ export default defineCommand({
     const { api, screen, args } = context;
     const path = await jobsPath(context, args.job);
     if (screen.isJson) return screen.json(await api.get(path));
-    if (args.job !== undefined) return showJob(context, await api.get<JobResource>(path));
-    const jobs = await api.get<readonly JobResource[]>(path);
+    if (args.job !== undefined) return showJob(context, await api.get(path));
+    const jobs = await api.get(path);
     if (jobs.length === 0)
       return screen.hint(
         `No scheduled jobs on ${screen.app(await context.app())}. Add one with \`kith schedule:add SCHEDULE COMMAND -a APP\`.`,

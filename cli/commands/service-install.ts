@@ -125,7 +125,7 @@ async function start(
       .progress(`Logging in ${user.name}`, () => logIn(user, api, world))
       .catch((error: Error) => screen.warn(`${error.message}\nUse \`sudo kith\` on this host`));
   }
-  return api.get<ClusterResource>('/kith/cluster');
+  return api.get('/kith/cluster');
 }
 
 function unlessMember(error: unknown): void {

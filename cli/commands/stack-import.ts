@@ -1,7 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import type { StacksResource } from '../../src/api/kith-stack.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -33,7 +32,7 @@ export default defineCommand({
     await screen.progress(`Sending ${Math.ceil(bytes / 1024 ** 2)} MB`, () =>
       api.upload(`/kith/stacks/${arch}`, { source: () => createReadStream(path), bytes }),
     );
-    if (screen.isJson) return screen.json(await api.get<StacksResource>('/kith/stacks'));
+    if (screen.isJson) return screen.json(await api.get('/kith/stacks'));
     screen.note(
       'Peers with Docker and a matching architecture are now fetching the image. See `kith stack`.',
     );

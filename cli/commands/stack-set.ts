@@ -1,4 +1,3 @@
-import type { AppResource } from '../../src/api/app.ts';
 import { CONTAINER_STACK, STACKS } from '../../src/stacks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -13,7 +12,7 @@ export default defineCommand({
     const { api, screen, args } = context;
     const found = await screen.progress(
       `Setting the stack of ${screen.app(await context.app())} to ${args.stack}`,
-      async () => api.patch<AppResource>(await context.appPath(), { build_stack: args.stack }),
+      async () => api.patch(await context.appPath(), { build_stack: args.stack }),
     );
     if (screen.isJson) return screen.json(found);
     if (args.stack === CONTAINER_STACK)

@@ -7,7 +7,7 @@ export default defineCommand({
   details:
     'On peers with Docker, dynos and builds run in containers based on the stack image. Build an image with `scripts/stack` and upload it with `kith stack:import`. Peers then fetch it from each other.',
   async run({ api, screen }) {
-    const found = await api.get<StacksResource>('/kith/stacks');
+    const found = await api.get('/kith/stacks');
     if (screen.isJson) return screen.json(found);
     if (found.stacks.length === 0)
       screen.line('The cluster has no stack image. Add one with `kith stack:import FILE`.');

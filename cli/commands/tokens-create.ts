@@ -1,4 +1,3 @@
-import type { TokenResource } from '../../src/api/token.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -19,7 +18,7 @@ export default defineCommand({
       ...(flags.description === undefined ? {} : { description: flags.description }),
       ...(flags.role === undefined ? {} : { role: flags.role }),
     };
-    const token = await api.post<TokenResource>('/kith/tokens', body);
+    const token = await api.post('/kith/tokens', body);
     if (screen.isJson) return screen.json(token);
     screen.line(token.token);
     screen.note(

@@ -1,10 +1,9 @@
-import type { TokenResource } from '../../src/api/token.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMoment } from '../lib/print/time.ts';
 
 export default defineCommand({
   async run({ api, screen, world }) {
-    const tokens = await api.get<readonly TokenResource[]>('/kith/tokens');
+    const tokens = await api.get('/kith/tokens');
     if (screen.isJson) return screen.json(tokens);
     screen.table(
       ['ID', 'USER', 'DESCRIPTION', 'CREATED', 'EXPIRES'],

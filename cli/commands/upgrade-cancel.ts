@@ -1,10 +1,9 @@
-import type { UpgradeResource } from '../../src/api/upgrade.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { printUpgrade } from '../lib/upgrade/progress.ts';
 
 export default defineCommand({
   details: 'A host that is switching finishes. All other hosts keep the version that they run.',
   async run(context) {
-    printUpgrade(context, await context.api.delete<UpgradeResource>('/kith/upgrade'));
+    printUpgrade(context, await context.api.delete('/kith/upgrade'));
   },
 });

@@ -3,7 +3,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import gt from 'semver/functions/gt.js';
-import type { UpgradeHostResource, UpgradeResource } from '../../src/api/upgrade.ts';
+import type { UpgradeHostResource } from '../../src/api/upgrade.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
@@ -57,7 +57,7 @@ export default defineCommand({
         return null;
       }
       const bundles = await sendBundles(context, kith, hosts);
-      return api.put<UpgradeResource>('/kith/upgrade', { version, bundles, downgrade: flags.downgrade });
+      return api.put('/kith/upgrade', { version, bundles, downgrade: flags.downgrade });
     });
     if (started === null || flags['no-wait']) printUpgrade(context, started ?? (await readUpgrade(context)));
     else await watchUpgrade(context, started);

@@ -6,6 +6,7 @@ import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import type { Client } from '../lib/api/client.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { COPY_MS, volumesPath, whileTold } from '../lib/volumes.ts';
+import type { VolumePath } from '../lib/volumes.ts';
 import { warnIfInCheckout } from '../lib/checkout-warning.ts';
 import { writeWhole } from '../lib/write-whole.ts';
 import { outputFile } from '../lib/backups.ts';
@@ -59,8 +60,8 @@ export default defineCommand({
   },
 });
 
-function store(api: Client, path: string, peer: string | undefined): Promise<VolumeBackupResource> {
-  return api.post<VolumeBackupResource>(`${path}/backups`, { peer }, { timeoutMs: COPY_MS });
+function store(api: Client, path: VolumePath, peer: string | undefined): Promise<VolumeBackupResource> {
+  return api.post(`${path}/backups`, { peer }, { timeoutMs: COPY_MS });
 }
 
 /**
@@ -70,7 +71,7 @@ function store(api: Client, path: string, peer: string | undefined): Promise<Vol
 async function fetchTo(
   target: string,
   api: Client,
-  path: string,
+  path: VolumePath,
   update: (status: string) => void,
 ): Promise<number> {
   const archive = await whileTold(api, path, update, () =>

@@ -1,4 +1,3 @@
-import type { VolumeBackupResource } from '../../src/api/volume-backup.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { backupsPath } from '../lib/volumes.ts';
@@ -15,7 +14,7 @@ export default defineCommand({
     const app = await context.app();
     await confirm(world, args.backup, flags.confirm, `This deletes the backup ${args.backup} of ⬢ ${app}`);
     const given = await screen.progress(`Destroying backup ${args.backup} of ${screen.app(app)}`, () =>
-      api.delete<VolumeBackupResource>(backupsPath(app, args.backup)),
+      api.delete(backupsPath(app, args.backup)),
     );
     if (screen.isJson) screen.json(given);
   },

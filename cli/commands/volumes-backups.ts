@@ -11,7 +11,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, world } = context;
     const app = await context.app();
-    const backups = await api.get<readonly VolumeBackupResource[]>(backupsPath(app));
+    const backups = await api.get(backupsPath(app));
     if (screen.isJson) return screen.json(backups);
     if (backups.length === 0) {
       screen.line(`No volume backups for ⬢ ${app} on any peer`);

@@ -1,4 +1,3 @@
-import type { VolumeResource } from '../../src/api/volume.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { volumesPath } from '../lib/volumes.ts';
 
@@ -21,7 +20,7 @@ export default defineCommand({
     const volume = await screen.progress(
       `Creating volume ${screen.paintErr.cyan(args.name)} on ${screen.app(app)}`,
       () =>
-        api.post<VolumeResource>(volumesPath(app), {
+        api.post(volumesPath(app), {
           name: args.name,
           ...(flags.peer === undefined ? {} : { peer: flags.peer }),
         }),

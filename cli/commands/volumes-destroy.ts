@@ -1,4 +1,3 @@
-import type { VolumeInfoResource, VolumeResource } from '../../src/api/volume.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { volumesPath } from '../lib/volumes.ts';
@@ -13,10 +12,10 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags, world } = context;
     const app = await context.app();
-    const { id, name } = await api.get<VolumeInfoResource>(volumesPath(app, args.name));
+    const { id, name } = await api.get(volumesPath(app, args.name));
     await confirm(world, name, flags.confirm, `This destroys the volume ${name} of ⬢ ${app}`);
     const destroyed = await screen.progress(`Destroying ${name} of ${screen.app(app)}`, () =>
-      api.delete<VolumeResource>(volumesPath(app, id)),
+      api.delete(volumesPath(app, id)),
     );
     if (screen.isJson) screen.json(destroyed);
   },

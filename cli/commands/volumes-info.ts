@@ -1,4 +1,3 @@
-import type { VolumeInfoResource } from '../../src/api/volume.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMoment } from '../lib/print/time.ts';
@@ -10,7 +9,7 @@ export default defineCommand({
   args: { name: { is: 'required', summary: 'name or id' } },
   async run(context) {
     const { api, screen, args, world } = context;
-    const volume = await api.get<VolumeInfoResource>(volumesPath(await context.app(), args.name));
+    const volume = await api.get(volumesPath(await context.app(), args.name));
     if (screen.isJson) return screen.json(volume);
     const shares = (await readShares(api, volume.app.name))
       .filter((share) => share.volume?.id === volume.id)

@@ -1,4 +1,3 @@
-import type { VolumeResource } from '../../src/api/volume.ts';
 import { warnOfOtherHome } from '../lib/deploy/layout.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseMount, volumesPath } from '../lib/volumes.ts';
@@ -18,7 +17,7 @@ export default defineCommand({
     const mount = parseMount(args.place);
     const volume = await screen.progress(
       `Mounting ${screen.paintErr.cyan(args.name)} at ${args.place} on ${screen.app(app)}`,
-      () => api.patch<VolumeResource>(volumesPath(app, args.name), { mount }),
+      () => api.patch(volumesPath(app, args.name), { mount }),
     );
     if (screen.isJson) return screen.json(volume);
     await warnOfOtherHome(context, mount.path);

@@ -15,14 +15,13 @@ export default defineCommand({
     const app = await context.app();
     const path = volumesPath(app, args.name);
     // These lists only feed a note, so their failure must not fail the move.
-    const list = (): Promise<readonly VolumeResource[]> =>
-      api.get<readonly VolumeResource[]>(volumesPath(app)).catch(() => []);
+    const list = (): Promise<readonly VolumeResource[]> => api.get(volumesPath(app)).catch(() => []);
     const before = await list();
     const moved = await screen.progress(
       `Moving ${screen.paintErr.cyan(args.name)} of ${screen.app(app)} to ${args.peer}`,
       (update) =>
         whileTold(api, path, update, () =>
-          api.post<VolumeResource>(`${path}/move`, { peer: args.peer }, { timeoutMs: COPY_MS }),
+          api.post(`${path}/move`, { peer: args.peer }, { timeoutMs: COPY_MS }),
         ),
     );
     for (const { id, name, peer } of await list()) {

@@ -1,4 +1,3 @@
-import type { PeerResource } from '../../src/api/peer.ts';
 import type { VolumeResource } from '../../src/api/volume.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -35,9 +34,8 @@ export default defineCommand({
     if (failover !== undefined && failover !== 'auto' && failover !== 'manual')
       throw new UsageError(`Unknown failover mode "${failover}". Available modes: auto, manual`);
     const app = await context.app();
-    const peer =
-      flags.peer === undefined ? undefined : (await api.get<PeerResource>(peerPath(flags.peer))).id;
-    const known = await api.get<readonly VolumeResource[]>(volumesPath(app));
+    const peer = flags.peer === undefined ? undefined : (await api.get(peerPath(flags.peer))).id;
+    const known = await api.get(volumesPath(app));
     const { tied, ...named } = await requestLiveCopy(api, app, args.name, { enabled: !off, peer, failover });
     const before = known.find(({ id }) => id === named.id)?.live_copy;
     const copy = named.live_copy;

@@ -1,7 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import type { VolumeInfoResource } from '../../src/api/volume.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
@@ -28,7 +27,7 @@ export default defineCommand({
     const app = await context.app();
     const path = volumesPath(app, args.name);
     const source = await sourceOf(context, flags.from, args.file);
-    const { id, name } = await api.get<VolumeInfoResource>(path);
+    const { id, name } = await api.get(path);
     await confirm(
       world,
       name,
@@ -55,7 +54,7 @@ export default defineCommand({
     await screen.progress(`Restoring ${screen.paintErr.cyan(name)} of ${screen.app(app)}`, (update) =>
       whileTold(api, path, update, restore),
     );
-    if (screen.isJson) screen.json(await api.get<VolumeInfoResource>(path));
+    if (screen.isJson) screen.json(await api.get(path));
   },
 });
 

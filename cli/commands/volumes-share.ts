@@ -1,4 +1,3 @@
-import type { VolumeShareResource } from '../../src/api/volume-share.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseMount, volumesPath } from '../lib/volumes.ts';
 
@@ -24,7 +23,7 @@ export default defineCommand({
     const body = { ...parseMount(args.place), app: flags.with, read_only: flags['read-only'] };
     const share = await screen.progress(
       `Mounting ${screen.paintErr.cyan(args.name)} at ${args.place} on ${screen.app(flags.with ?? app)}`,
-      () => api.post<VolumeShareResource>(`${volumesPath(app, args.name)}/shares`, body),
+      () => api.post(`${volumesPath(app, args.name)}/shares`, body),
     );
     if (screen.isJson) screen.json(share);
   },

@@ -1,4 +1,3 @@
-import type { VolumeResource } from '../../src/api/volume.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { volumesPath } from '../lib/volumes.ts';
 
@@ -11,7 +10,7 @@ export default defineCommand({
     const app = await context.app();
     const volume = await screen.progress(
       `Unmounting ${screen.paintErr.cyan(args.name)} on ${screen.app(app)}`,
-      () => api.patch<VolumeResource>(volumesPath(app, args.name), { mount: null }),
+      () => api.patch(volumesPath(app, args.name), { mount: null }),
     );
     if (screen.isJson) screen.json(volume);
   },

@@ -1,4 +1,3 @@
-import type { VolumeShareResource } from '../../src/api/volume-share.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseMount, sharesPath } from '../lib/volumes.ts';
@@ -14,7 +13,7 @@ export default defineCommand({
     const app = await context.app();
     const user = flags.with ?? app;
     const { type, path } = parseMount(args.place);
-    const share = (await api.get<readonly VolumeShareResource[]>(sharesPath(app))).find(
+    const share = (await api.get(sharesPath(app))).find(
       (each) => [each.app.name, each.app.id].includes(user) && each.type === type && each.path === path,
     );
     if (share === undefined)

@@ -9,7 +9,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen } = context;
     const app = await context.app();
-    const volumes = await api.get<readonly VolumeResource[]>(volumesPath(app));
+    const volumes = await api.get(volumesPath(app));
     if (screen.isJson) return screen.json(volumes);
     const shares = await readShares(api, app);
     const hasCopies = volumes.some(({ live_copy: copy }) => copy !== undefined);

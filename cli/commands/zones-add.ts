@@ -1,4 +1,3 @@
-import type { ZoneResource } from '../../src/api/zone.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { printZones } from '../lib/zones.ts';
 
@@ -10,7 +9,7 @@ export default defineCommand({
     const { user = null } = flags;
     const zones = await screen.progress(
       user === null ? `Reserving ${args.zone}` : `Delegating ${args.zone} to ${user}`,
-      () => api.post<readonly ZoneResource[]>('/kith/zones', { name: args.zone, user }),
+      () => api.post('/kith/zones', { name: args.zone, user }),
     );
     printZones(screen, zones);
   },

@@ -1,4 +1,3 @@
-import type { ZoneResource } from '../../src/api/zone.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { printZones } from '../lib/zones.ts';
 
@@ -11,13 +10,10 @@ export default defineCommand({
     'Apps keep the domains that they have, but the DNS hook stops renewing certificates for users who lose a zone. `kith doctor` lists those domains.',
   async run({ api, args, flags, screen }) {
     const { user } = flags;
-    const path = `/kith/zones/${encodeURIComponent(args.zone)}`;
+    const path = `/kith/zones/${encodeURIComponent(args.zone)}` as const;
     const zones = await screen.progress(
       user === undefined ? `Removing ${args.zone}` : `Removing ${user} from ${args.zone}`,
-      () =>
-        api.delete<readonly ZoneResource[]>(
-          user === undefined ? path : `${path}/users/${encodeURIComponent(user)}`,
-        ),
+      () => api.delete(user === undefined ? path : `${path}/users/${encodeURIComponent(user)}`),
     );
     printZones(screen, zones);
   },

@@ -1,5 +1,4 @@
 import type { CollaboratorResource } from '../../src/api/collaborator.ts';
-import type { TeamResource } from '../../src/api/team.ts';
 import type { Client } from './api/client.ts';
 import { CliError } from './line/cli-error.ts';
 import type { FlagSpec } from './line/specs.ts';
@@ -25,8 +24,11 @@ export function namesOf({ permissions }: Pick<CollaboratorResource, 'permissions
 }
 
 /** The API path of the only team, which represents the cluster, followed by `rest`. */
-export async function teamPath(api: Client, rest: string): Promise<string> {
-  const [team] = await api.get<readonly TeamResource[]>('/teams');
+export async function teamPath<Rest extends string>(
+  api: Client,
+  rest: Rest,
+): Promise<`/teams/${string}${Rest}`> {
+  const [team] = await api.get('/teams');
   if (team === undefined)
     throw new CliError('The peer returned no team. Its agent may be older than this CLI');
   return `/teams/${encodeURIComponent(team.name)}${rest}`;

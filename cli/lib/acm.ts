@@ -1,4 +1,5 @@
 import type { DomainResource } from '../../src/api/domain.ts';
+import type { AppPath } from '../../src/api/client.ts';
 import { listDomains } from './certs.ts';
 import type { Client } from './api/client.ts';
 import { poll } from './api/poll.ts';
@@ -21,12 +22,12 @@ const WORDS: Readonly<Record<NonNullable<DomainResource['acm_status']>, string>>
 };
 
 /** The app's custom domains, which include their automatic certificate status. */
-export async function acmDomains(api: Client, appPath: string): Promise<readonly DomainResource[]> {
+export async function acmDomains(api: Client, appPath: AppPath): Promise<readonly DomainResource[]> {
   return (await listDomains(api, appPath)).filter(({ kind }) => kind === 'custom');
 }
 
 /** Waits until no certificate order is pending or in progress. */
-export function untilOrdered(api: Client, appPath: string): Promise<readonly DomainResource[]> {
+export function untilOrdered(api: Client, appPath: AppPath): Promise<readonly DomainResource[]> {
   const look = async (): Promise<readonly DomainResource[] | null> => {
     const domains = await acmDomains(api, appPath);
     return domains.some(({ acm_status: status }) => status === 'pending' || status === 'in-progress')

@@ -3,18 +3,17 @@ import type { Client } from './api/client.ts';
 import { ApiError, CliError } from './line/cli-error.ts';
 import type { Context } from './line/context.ts';
 import { untilProvisioned } from './addons.ts';
-import type { AddonResource } from '../../src/api/addon.ts';
 
 const PATH = '/kith/addon-trash';
 
-export function trashPath(addon: string): string {
+export function trashPath(addon: string): `/kith/addon-trash/${string}` {
   return `${PATH}/${encodeURIComponent(addon)}`;
 }
 
 /** Lists destroyed add-ons whose data is still kept. Empty for older agents, which lack this endpoint. */
 export async function listTrash(api: Client): Promise<readonly TrashedAddonResource[]> {
   try {
-    return await api.get<readonly TrashedAddonResource[]>(PATH);
+    return await api.get(PATH);
   } catch (error) {
     if (error instanceof ApiError && error.status === 404) return [];
     throw error;
@@ -28,7 +27,7 @@ export async function restoreTrashed(
   flags: Readonly<Partial<Record<'app' | 'as' | 'confirm', string | undefined>>>,
 ): Promise<void> {
   const made = await screen.progress(`Restoring ${screen.paintErr.cyan(name)}`, async () => {
-    const addon = await api.post<AddonResource>(`${trashPath(name)}/actions/restore`, {
+    const addon = await api.post(`${trashPath(name)}/actions/restore`, {
       ...(flags.app === undefined ? {} : { app: flags.app }),
       ...(flags.as === undefined ? {} : { attachment: { name: flags.as } }),
       ...(flags.confirm === undefined ? {} : { confirm: flags.confirm }),

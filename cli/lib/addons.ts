@@ -9,7 +9,7 @@ const WAIT_MS = 60 * 60_000;
 
 /** Resolves an add-on by any of its names, within `app` if given. */
 export async function findAddon(api: Client, name: string, app: string | null): Promise<AddonResource> {
-  const found = await api.post<readonly AddonResource[]>('/actions/addons/resolve', { addon: name, app });
+  const found = await api.post('/actions/addons/resolve', { addon: name, app });
   const [only] = found;
   if (only !== undefined && found.length === 1) return only;
   throw new UsageError(
@@ -18,7 +18,7 @@ export async function findAddon(api: Client, name: string, app: string | null): 
   );
 }
 
-export function addonPath({ app, id }: AddonResource): string {
+export function addonPath({ app, id }: AddonResource): `/apps/${string}/addons/${string}` {
   return `/apps/${encodeURIComponent(app.id)}/addons/${id}`;
 }
 
@@ -51,7 +51,7 @@ export function formatPrice(cents: number): string {
 export function untilProvisioned(api: Client, world: World, addon: AddonResource): Promise<AddonResource> {
   return poll(
     async () => {
-      const now = await api.get<AddonResource>(addonPath(addon));
+      const now = await api.get(addonPath(addon));
       return now.state === 'provisioning' ? null : now;
     },
     {

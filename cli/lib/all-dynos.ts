@@ -1,4 +1,3 @@
-import type { AppResource } from '../../src/api/app.ts';
 import type { DynoResource } from '../../src/api/dyno.ts';
 import type { Context } from './line/context.ts';
 import type { Paint } from './print/paint.ts';
@@ -27,7 +26,7 @@ export async function listAll({
   screen,
   world,
 }: Pick<Context, 'api' | 'screen' | 'world'>): Promise<void> {
-  const apps = await api.get<readonly AppResource[]>('/apps', { range: 'name ..; max=1000' });
+  const apps = await api.get('/apps', { range: 'name ..; max=1000' });
   const all: {
     readonly app: string;
     readonly dynos: readonly DynoResource[];
@@ -37,8 +36,8 @@ export async function listAll({
     const some = apps.slice(at, at + APPS_AT_ONCE).map(async ({ name }) => {
       const path = encodeURIComponent(name);
       const [dynos, unplaced, servers] = await Promise.all([
-        api.get<readonly DynoResource[]>(`/apps/${path}/dynos`),
-        api.get<Unplaced>(`/kith/apps/${path}/unplaced`),
+        api.get(`/apps/${path}/dynos`),
+        api.get(`/kith/apps/${path}/unplaced`),
         screen.isJson ? [] : serversOf(api, name),
       ]);
       warnOfOutages(screen, name, servers);

@@ -2,7 +2,10 @@ import type { AuthorizationResource } from '../../src/api/authorization.ts';
 import type { Screen } from './print/screen.ts';
 import { formatMoment } from './print/time.ts';
 
-export function authorizationPath(id: string, rest = ''): string {
+export function authorizationPath<Rest extends string = ''>(
+  id: string,
+  rest: Rest = '' as Rest,
+): `/oauth/authorizations/${string}${Rest}` {
   return `/oauth/authorizations/${encodeURIComponent(id)}${rest}`;
 }
 

@@ -11,7 +11,6 @@ import { formatBytes } from './print/bytes.ts';
 import { COPY_MS, volumesPath } from './volumes.ts';
 import { writeWhole } from './write-whole.ts';
 import { orAbsent } from './api/or-absent.ts';
-import type { RecoveryPreviewResource } from '../../src/api/copy.ts';
 
 export type Fields = { readonly type: string } & Readonly<Record<string, string | undefined>>;
 type Session = Pick<Context, 'api' | 'screen' | 'world'>;
@@ -39,7 +38,7 @@ export function passphraseHeaders(passphrase: string): Readonly<Record<string, s
   return { [PASSPHRASE_HEADER]: Buffer.from(passphrase).toString('base64') };
 }
 
-export function backupSchedulePath(id: string): string {
+export function backupSchedulePath(id: string): `/kith/backup-schedules/${string}` {
   return `/kith/backup-schedules/${encodeURIComponent(id)}`;
 }
 
@@ -94,9 +93,7 @@ export async function warnOfLosses(
   backup?: string,
 ): Promise<boolean> {
   const query = backup === undefined ? '' : `?backup=${encodeURIComponent(backup)}`;
-  const preview = await orAbsent(
-    api.get<RecoveryPreviewResource>(`${volumesPath(app, name)}/recover${query}`),
-  );
+  const preview = await orAbsent(api.get(`${volumesPath(app, name)}/recover${query}`));
   for (const loss of preview?.losses ?? []) screen.warn(loss);
   return preview?.uses_live_copy === true;
 }
@@ -113,7 +110,7 @@ export async function requestRecovery(
 ): Promise<RecoveryResource> {
   const recovery = await screen.progress(
     `Recovering ${screen.paintErr.cyan(name)} of ${screen.app(app)}`,
-    () => api.post<RecoveryResource>(`${volumesPath(app, name)}/recover`, body, { timeoutMs: COPY_MS }),
+    () => api.post(`${volumesPath(app, name)}/recover`, body, { timeoutMs: COPY_MS }),
   );
   if (!screen.isJson) for (const note of recovery.notes) screen.line(note);
   return recovery;

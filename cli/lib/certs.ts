@@ -3,6 +3,7 @@ import { coversName } from '../../src/names/covers-name.ts';
 import { decodeText } from '../../src/text/decode-text.ts';
 import type { DomainResource } from '../../src/api/domain.ts';
 import type { SniEndpointResource } from '../../src/api/sni-endpoint.ts';
+import type { AppPath } from '../../src/api/client.ts';
 import { CliError, UsageError } from './line/cli-error.ts';
 import { readWhole } from './line/read-whole.ts';
 import type { Client } from './api/client.ts';
@@ -15,8 +16,10 @@ export const PAIR_ARGS = {
 } as const;
 
 /** The API path of an app's certificates, or of one certificate. */
+export function certsPath(app: string): `/apps/${string}/sni-endpoints`;
+export function certsPath(app: string, cert: string): `/apps/${string}/sni-endpoints/${string}`;
 export function certsPath(app: string, cert = ''): string {
-  const path = `/apps/${encodeURIComponent(app)}/sni-endpoints`;
+  const path = `/apps/${encodeURIComponent(app)}/sni-endpoints` as const;
   return cert === '' ? path : `${path}/${encodeURIComponent(cert)}`;
 }
 
@@ -135,6 +138,6 @@ function missingIssuer({ certificate_chain: chain, ssl_cert: cert }: SniEndpoint
   return /^(?:CN|O)=(.+)$/m.exec(issuer.split('\n').toReversed().join('\n'))?.[1] ?? issuer;
 }
 
-export async function listDomains(api: Client, appPath: string): Promise<readonly DomainResource[]> {
+export async function listDomains(api: Client, appPath: AppPath): Promise<readonly DomainResource[]> {
   return await api.get(`${appPath}/domains`, { range: 'id ..; max=1000;' });
 }

@@ -1,5 +1,3 @@
-import type { AppResource } from '../../src/api/app.ts';
-import type { FormationResource } from '../../src/api/formation.ts';
 import { overrideNotes } from '../../src/settings/platform-vars.ts';
 import { CliError } from './line/cli-error.ts';
 import type { Context } from './line/context.ts';
@@ -33,11 +31,11 @@ async function waitsForBuild(context: Context, keys: readonly string[]): Promise
   const { api } = context;
   const path = await context.appPath();
   try {
-    const types = await api.get<readonly FormationResource[]>(`${path}/formation`);
+    const types = await api.get(`${path}/formation`);
     if (!types.some(({ type, command }) => type === 'web' && command.includes(SITE_SERVER))) {
       return types.length > 0 && keys.some((key) => BUILT_IN.test(key));
     }
-    return (await api.get<AppResource>(path)).buildpack_provided_description !== UNBUILT_SITE;
+    return (await api.get(path)).buildpack_provided_description !== UNBUILT_SITE;
   } catch (error) {
     // The config vars are already set, so do not fail the command over a note.
     if (error instanceof CliError) return false;

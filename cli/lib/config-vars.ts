@@ -27,7 +27,7 @@ export async function patchConfig(
   const { vars, made } = await screen.progress(
     `${verb} ${names} and restarting ${screen.app(app)}`,
     async () => ({
-      vars: await api.patch<ConfigVars>(`${appPath}/config-vars`, patch),
+      vars: await api.patch(`${appPath}/config-vars`, patch),
       made: screen.isJson ? undefined : (await newestReleases(api, appPath, 1))[0],
     }),
     (done) => `done, ${done.made?.label ?? 'no release'}`,

@@ -1,4 +1,4 @@
-import { SETTING_NAMES, type ContainerResource } from '../../src/api/container.ts';
+import { SETTING_NAMES } from '../../src/api/container.ts';
 import type { ContainerChange } from '../../src/api/endpoints/containers.ts';
 import { capabilityName } from '../../src/ledger/containers/capabilities.ts';
 import { equalsRoot, mergePrivileges } from '../../src/ledger/containers/privilege-rules.ts';
@@ -13,7 +13,9 @@ type Tools = { readonly api: Client; readonly screen: Screen };
 
 export const SETTINGS = ['root', ...Object.keys(SETTING_NAMES)] as readonly Setting[];
 
-export function containerPath(app: string, type: string): string {
+type ContainerPath = `/kith/apps/${string}/containers/${string}`;
+
+export function containerPath(app: string, type: string): ContainerPath {
   return `/kith/apps/${encodeURIComponent(app)}/containers/${encodeURIComponent(type)}`;
 }
 
@@ -24,7 +26,7 @@ export async function changeContainer(
   change: ContainerChange,
 ): Promise<void> {
   const reply = await screen.progress(`Updating the ${type} containers of ${screen.app(app)}`, () =>
-    api.patch<ContainerResource>(containerPath(app, type), change),
+    api.patch(containerPath(app, type), change),
   );
   warnOfRoot(screen, change.privileges ?? []);
   if (screen.isJson) screen.json(reply);
@@ -41,23 +43,23 @@ export function warnOfRoot(screen: Screen, privileges: readonly Privilege[]): vo
 /** The change that adds privileges, given as `NAME=VALUE`. */
 export async function granting(
   api: Client,
-  path: string,
+  path: ContainerPath,
   pairs: readonly string[],
 ): Promise<ContainerChange> {
   if (pairs.length === 0) return {};
   const added = await parsePrivileges(api, pairs);
-  const { privileges = [] } = await api.get<ContainerResource>(path);
+  const { privileges = [] } = await api.get(path);
   return { privileges: mergePrivileges(privileges, added) };
 }
 
 /** The change that removes privileges, given as `NAME` or `NAME=VALUE`. */
 export async function revoking(
   api: Client,
-  path: string,
+  path: ContainerPath,
   pairs: readonly string[],
 ): Promise<ContainerChange> {
   if (pairs.length === 0) return {};
-  const { privileges = [] } = await api.get<ContainerResource>(path);
+  const { privileges = [] } = await api.get(path);
   const named = (await Promise.all(pairs.map((pair) => findPrivileges(api, pair, privileges)))).flat();
   return { privileges: privileges.filter((each) => !named.includes(each)) };
 }

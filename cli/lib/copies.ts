@@ -16,12 +16,12 @@ export const PATH_FLAG = {
 
 /** Empty for an older agent. */
 export async function readCopies(api: Client): Promise<readonly CopyResource[]> {
-  return (await orAbsent(api.get<readonly CopyResource[]>('/kith/copies'))) ?? [];
+  return (await orAbsent(api.get('/kith/copies'))) ?? [];
 }
 
 /** A scheduled backup has the fields of both lists. */
 export async function findCopy(api: Client, id: string): Promise<ListedCopy> {
-  const backup = (await api.get<readonly BackupResource[]>('/kith/backups')).find((each) => each.id === id);
+  const backup = (await api.get('/kith/backups')).find((each) => each.id === id);
   const copy = (await readCopies(api)).find((each) => each.id === id);
   if (copy !== undefined) return { ...copy, ...backup };
   if (backup !== undefined) return backup;
@@ -29,7 +29,7 @@ export async function findCopy(api: Client, id: string): Promise<ListedCopy> {
 }
 
 /** @param isPart whether the request has options that an older agent would ignore */
-export function copyPath(copy: ListedCopy, isPart = false): string {
+export function copyPath(copy: ListedCopy, isPart = false): `/kith/${'copies' | 'backups'}/${string}` {
   if (copy.kind !== undefined) return `/kith/copies/${copy.id}`;
   if (!isPart || copy.status === 'failed') return `/kith/backups/${copy.id}`;
   throw new CliError('This agent is too old to read a part of a backup', { hint: 'See `kith help upgrade`' });

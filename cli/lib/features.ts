@@ -1,4 +1,3 @@
-import type { FeatureResource } from '../../src/api/feature.ts';
 import type { Context } from './line/context.ts';
 
 export async function setFeature(context: Context, name: string, enabled: boolean): Promise<void> {
@@ -6,7 +5,7 @@ export async function setFeature(context: Context, name: string, enabled: boolea
   const path = await context.appPath(`/features/${encodeURIComponent(name)}`);
   const changed = await screen.progress(
     `${enabled ? 'Enabling' : 'Disabling'} ${name} for ${screen.app(await context.app())}`,
-    () => api.patch<FeatureResource>(path, { enabled }),
+    () => api.patch(path, { enabled }),
   );
   if (screen.isJson) screen.json(changed);
 }

@@ -9,7 +9,7 @@ export async function addFolder(
   { api, screen }: Pick<Context, 'api' | 'screen'>,
   folder: NewFolder,
 ): Promise<FolderResource> {
-  const added = await api.post<FolderResource>('/kith/folders', folder);
+  const added = await api.post('/kith/folders', folder);
   for (const warning of added.warnings ?? []) screen.warn(warning);
   return added;
 }

@@ -5,9 +5,7 @@
  * Being listed in `kith access` proves little for an admin: an owner can add a collaborator, or transfer an app and keep
  * access to it, without asking anyone. So the admin must also have made a release of the app.
  */
-import type { AccountResource } from '../../src/api/account.ts';
 import type { CollaboratorResource } from '../../src/api/collaborator.ts';
-import type { ReleaseResource } from '../../src/api/release.ts';
 import { isLocalUser } from '../../src/ledger/access/permissions.ts';
 import { sameUser } from '../../src/rights.ts';
 import type { Client } from './api/client.ts';
@@ -43,7 +41,7 @@ export async function foreignApps(
   const team = [...accepted];
   const found: ForeignApp[] = [];
   for (const app of apps) {
-    const rows = await api.get<readonly CollaboratorResource[]>(`${pathOf(app)}/collaborators`);
+    const rows = await api.get(`${pathOf(app)}/collaborators`);
     const foreign = rows.every(isAdmin) ? null : await asForeign(api, app, rows);
     if (foreign !== null) found.push(foreign);
     else team.push(...rows.filter(mayDeploy).map(({ user }) => user.email));
@@ -57,7 +55,7 @@ async function asForeign(
   app: string,
   rows: readonly CollaboratorResource[],
 ): Promise<ForeignApp | null> {
-  const { email } = await api.get<AccountResource>('/account');
+  const { email } = await api.get('/account');
   const own = rows.find(({ user }) => sameUser(user.email, email));
   const other = rows.find((row) => row !== own && !isAdmin(row));
   if (other === undefined) return null;
@@ -76,7 +74,7 @@ async function isMadeByAdmin(
   app: string,
   rows: readonly CollaboratorResource[],
 ): Promise<boolean> {
-  const { email } = (await api.get<ReleaseResource>(`${pathOf(app)}/releases/1`)).user;
+  const { email } = (await api.get(`${pathOf(app)}/releases/1`)).user;
   return isLocalUser(email) || rows.some((row) => isAdmin(row) && sameUser(row.user.email, email));
 }
 

@@ -4,7 +4,7 @@ import type { Screen } from './print/screen.ts';
 
 export const TYPE_ARG = { type: { is: 'required', summary: 'process type, such as web' } } as const;
 
-export function checkPath(app: string, type: string): string {
+export function checkPath(app: string, type: string): `/kith/apps/${string}/health-checks/${string}` {
   return `/kith/apps/${encodeURIComponent(app)}/health-checks/${encodeURIComponent(type)}`;
 }
 

@@ -1,6 +1,5 @@
 import { X509Certificate } from 'node:crypto';
 import type { HttpsResource } from '../../src/api/https.ts';
-import type { PeerResource } from '../../src/api/peer.ts';
 import type { Context } from './line/context.ts';
 
 export const CONFIRM_DOMAIN = {
@@ -19,7 +18,7 @@ export async function printHttps(
       `This cluster has no domain. To set one up: kith https:enable ${domain ?? 'home.lan'}`,
     );
   // Users without a role may not list peers.
-  const peers = await api.get<readonly PeerResource[]>('/kith/peers').catch(() => []);
+  const peers = await api.get('/kith/peers').catch(() => []);
   const here = new URL(`http://${peers.find(({ self }) => self)?.addresses.api ?? `kith.${domain}:5001`}`);
   screen.facts({
     Apps: `APP.${domain} (\`kith open -a APP\` shows the full URL)`,

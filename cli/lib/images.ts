@@ -32,14 +32,14 @@ export async function listImages(
   api: Context['api'],
   app: string | undefined,
 ): Promise<readonly ImageResource[]> {
-  if (app === undefined) return api.get<readonly ImageResource[]>('/kith/images');
-  return [await api.get<ImageResource>(`/kith/apps/${encodeURIComponent(app)}/image`)];
+  if (app === undefined) return api.get('/kith/images');
+  return [await api.get(`/kith/apps/${encodeURIComponent(app)}/image`)];
 }
 
 export function describeUpdates({ auto_update, back_up_first }: ImageResource): string {
   return `${auto_update ? 'automatic' : 'manual'}${back_up_first ? ', after a backup' : ''}`;
 }
 
-export function registryPath(host: string, isShared: boolean): string {
+export function registryPath(host: string, isShared: boolean): `/kith/${'shared-' | ''}registries/${string}` {
   return `/kith/${isShared ? 'shared-' : ''}registries/${encodeURIComponent(parseRegistryHost(host))}`;
 }

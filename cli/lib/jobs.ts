@@ -5,6 +5,8 @@ import { jobName } from '../../src/text/job-name.ts';
 
 export const JOB_ARG = { is: 'required', summary: 'id of the job, from `kith schedule`' } as const;
 
+export function jobsPath(context: Context): Promise<`/kith/apps/${string}/jobs`>;
+export function jobsPath(context: Context, job: string): Promise<`/kith/apps/${string}/jobs/${string}`>;
 export async function jobsPath(context: Context, job?: string): Promise<string> {
   return `/kith${await context.appPath(job === undefined ? '/jobs' : `/jobs/${encodeURIComponent(job)}`)}`;
 }

@@ -29,7 +29,7 @@ export async function joinCluster(
   world: World,
   onProgress: UpdateProgress,
 ): Promise<ClusterResource> {
-  const left = await api.post<ClusterResource>('/kith/join', { token }, { timeoutMs: JOIN_MS_MAX });
+  const left = await api.post('/kith/join', { token }, { timeoutMs: JOIN_MS_MAX });
   return restartedAsMember(api, world, left, onProgress);
 }
 
@@ -65,7 +65,7 @@ async function clusterOtherThan(
   api: Client,
 ): Promise<ClusterResource | ApiError | null> {
   try {
-    const cluster = await api.get<ClusterResource>('/kith/cluster');
+    const cluster = await api.get('/kith/cluster');
     // Compare runs, because a previously removed peer learns of its admission before it restarts.
     if (left.run !== undefined) return cluster.run === left.run ? null : cluster;
     return cluster.id === left.id && placeIn(cluster) === placeIn(left) ? null : cluster;

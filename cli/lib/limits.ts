@@ -1,6 +1,5 @@
 import { SETTING_NAMES } from '../../src/api/container.ts';
 import type { ContainerChange } from '../../src/api/endpoints/containers.ts';
-import type { FormationResource } from '../../src/api/formation.ts';
 import { ownLimitsOf, type OwnLimits } from '../../src/limits/own-limits.ts';
 import { DEFAULT_SIZE, sizeOf } from '../../src/dyno-sizes.ts';
 import type { Context } from './line/context.ts';
@@ -27,9 +26,9 @@ export function describeMemory(fields: LimitFields, size: string | null): string
 export async function warnOfUnusedLimits(context: Context, type: string, change: LimitFields): Promise<void> {
   const { api, screen } = context;
   if (limitsIn(change, null) === null) return;
-  const formation = await api.get<readonly FormationResource[]>(await context.appPath('/formation'));
+  const formation = await api.get(await context.appPath('/formation'));
   const size = formation.find((entry) => entry.type === type)?.size ?? DEFAULT_SIZE.name;
-  const { sized } = await api.get<LimitFields>(`/kith${await context.appPath(`/containers/${type}`)}`);
+  const { sized } = await api.get(`/kith${await context.appPath(`/containers/${type}`)}`);
   if (sized === undefined) screen.warn('This peer runs an older version of Kith, which ignores these limits');
   else if (sized === true) screen.warn('These limits have no effect until you set sized=false');
   else if (size !== DEFAULT_SIZE.name)

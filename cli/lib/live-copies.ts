@@ -28,7 +28,7 @@ export function requestLiveCopy(
   volume: string,
   wish: Wish,
 ): Promise<ReplicatedResource> {
-  return api.put<ReplicatedResource>(`${volumesPath(app, volume)}/live-copy`, wish);
+  return api.put(`${volumesPath(app, volume)}/live-copy`, wish);
 }
 
 /**
@@ -45,9 +45,7 @@ export function awaitLiveCopy(
   let [healthyAt, incompleteAt] = [performance.now(), performance.now()];
   const look = async (): Promise<VolumeResource | null> => {
     // Reading the volume itself would measure all its files each time.
-    const volume = (await api.get<readonly VolumeResource[]>(volumesPath(app.id))).find(
-      (each) => each.id === id,
-    );
+    const volume = (await api.get(volumesPath(app.id))).find((each) => each.id === id);
     const copy = volume?.live_copy;
     if (volume === undefined || copy === undefined)
       throw new CliError(`The live copy of "${name}" was turned off meanwhile`);
@@ -93,7 +91,7 @@ export async function setWarning(
   const app = await context.app();
   const volume = await screen.progress(
     `Turning ${warn ? 'on' : 'off'} the warning that ${name} of ${screen.app(app)} has no copy on another host`,
-    () => api.patch<VolumeResource>(`${volumesPath(app, name)}/settings`, { warn }),
+    () => api.patch(`${volumesPath(app, name)}/settings`, { warn }),
   );
   if (screen.isJson) screen.json(volume);
 }

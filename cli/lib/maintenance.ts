@@ -1,4 +1,3 @@
-import type { AppResource } from '../../src/api/app.ts';
 import type { Context } from './line/context.ts';
 
 export async function setMaintenance(context: Context, maintenance: boolean): Promise<void> {
@@ -7,7 +6,7 @@ export async function setMaintenance(context: Context, maintenance: boolean): Pr
   const path = await context.appPath();
   const changed = await screen.progress(
     `${maintenance ? 'Enabling' : 'Disabling'} maintenance mode for ${screen.app(app)}`,
-    () => api.patch<AppResource>(path, { maintenance }),
+    () => api.patch(path, { maintenance }),
   );
   if (screen.isJson) screen.json(changed);
 }

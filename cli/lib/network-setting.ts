@@ -1,5 +1,3 @@
-import type { AppResource } from '../../src/api/app.ts';
-import type { FormationResource } from '../../src/api/formation.ts';
 import type { Privilege } from '../../src/ledger/containers/privileges.ts';
 import type { Client } from './api/client.ts';
 import { ApiError, UsageError } from './line/cli-error.ts';
@@ -14,10 +12,8 @@ export async function parseNetwork(text: string, api: Client): Promise<Privilege
       'For no network at all, run `kith containers:set TYPE offline=true -a APP`',
     );
   }
-  const { id } = await api.get<AppResource>(`/apps/${name}`);
-  const types = (await api.get<readonly FormationResource[]>(`/apps/${id}/formation`)).map(
-    ({ type }) => type,
-  );
+  const { id } = await api.get(`/apps/${name}`);
+  const types = (await api.get(`/apps/${id}/formation`)).map(({ type }) => type);
   const type = given ?? (types.length === 1 ? types[0] : undefined);
   if (type !== undefined && (types.length === 0 || types.some((each) => each === type)))
     return { kind: 'network_of', app: id, type };
@@ -31,7 +27,7 @@ export async function withAppNames(api: Client, privileges: readonly Privilege[]
   return Promise.all(
     privileges.map(async (each) => {
       if (each.kind !== 'network_of') return each;
-      const app = await api.get<AppResource>(`/apps/${each.app}`).catch((error: unknown) => {
+      const app = await api.get(`/apps/${each.app}`).catch((error: unknown) => {
         if (error instanceof ApiError && [403, 404].includes(error.status)) return null;
         throw error;
       });

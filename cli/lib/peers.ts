@@ -56,6 +56,6 @@ export function relayedPairs(
   return [...pairs.values()];
 }
 
-export function peerPath(name: string): string {
+export function peerPath(name: string): `/kith/peers/${string}` {
   return `/kith/peers/${encodeURIComponent(name)}`;
 }

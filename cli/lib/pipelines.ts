@@ -22,7 +22,10 @@ export const PIPELINE_FLAG = {
   summary: 'name or id of the pipeline',
 } as const;
 
-export function pipelinePath(pipeline: string, rest = ''): string {
+export function pipelinePath<Rest extends string = ''>(
+  pipeline: string,
+  rest: Rest = '' as Rest,
+): `/pipelines/${string}${Rest}` {
   return `/pipelines/${encodeURIComponent(pipeline)}${rest}`;
 }
 
@@ -44,16 +47,16 @@ export function stageFor(flag: string | undefined, app: string): Stage {
 
 /** The app's pipeline and stage. */
 export function couplingOf(api: Client, app: string): Promise<CouplingResource> {
-  return api.get<CouplingResource>(`/apps/${encodeURIComponent(app)}/pipeline-couplings`);
+  return api.get(`/apps/${encodeURIComponent(app)}/pipeline-couplings`);
 }
 
 export type Place = { readonly stage: Stage; readonly app: AppResource };
 
 /** The apps of a pipeline, by stage. */
 export async function placesIn(api: Client, pipeline: string): Promise<readonly Place[]> {
-  const couplings = await api.get<readonly CouplingResource[]>(pipelinePath(pipeline, '/pipeline-couplings'));
+  const couplings = await api.get(pipelinePath(pipeline, '/pipeline-couplings'));
   const ids = couplings.map(({ app }) => app.id);
-  const { body: apps } = await api.pages<readonly AppResource[]>('/filters/apps', {}, { in: { id: ids } });
+  const { body: apps } = await api.search('/filters/apps', { in: { id: ids } });
   return couplings.flatMap(({ app, stage }) => {
     const found = apps.find(({ id }) => id === app.id);
     return found === undefined ? [] : [{ stage, app: found }];
@@ -76,5 +79,5 @@ export function downstreamOf(places: readonly Place[], { app, stage }: CouplingR
 }
 
 export async function findPipeline(api: Client, named: string): Promise<PipelineResource> {
-  return api.get<PipelineResource>(pipelinePath(named));
+  return api.get(pipelinePath(named));
 }

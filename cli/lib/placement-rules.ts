@@ -1,6 +1,10 @@
 import type { PlacementRules } from '../../src/api/placement-rules.ts';
 
-export function rulePath(app: string, type: string, rule: keyof PlacementRules): string {
+export function rulePath<Rule extends keyof PlacementRules>(
+  app: string,
+  type: string,
+  rule: Rule,
+): `/kith/apps/${string}/formation/${string}/${Rule}` {
   return `/kith/apps/${encodeURIComponent(app)}/formation/${encodeURIComponent(type)}/${rule}`;
 }
 

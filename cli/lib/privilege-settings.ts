@@ -1,4 +1,3 @@
-import type { PeerResource } from '../../src/api/peer.ts';
 import { capabilityName } from '../../src/ledger/containers/capabilities.ts';
 import type { Privilege, PrivilegeOf } from '../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../../src/ledger/format.ts';
@@ -151,7 +150,7 @@ export function showPrivilege(privilege: Privilege): readonly [string, string] {
 
 /** The name of a peer that knows no privileges. */
 export async function findOlderPeer(api: Client): Promise<string | undefined> {
-  const peers = await api.get<readonly PeerResource[]>('/kith/peers');
+  const peers = await api.get('/kith/peers');
   return peers.find(
     ({ state, format }) => state !== 'removed' && format !== null && (format ?? 1) < FORMAT_WITH_PRIVILEGES,
   )?.name;

@@ -1,10 +1,11 @@
 import type { ReleaseResource } from '../../src/api/release.ts';
+import type { AppPath } from '../../src/api/client.ts';
 import type { Client, RequestExtras } from './api/client.ts';
 
 /** The newest releases of an app, newest first. */
 export function newestReleases(
   api: Client,
-  appPath: string,
+  appPath: AppPath,
   count: number,
 ): Promise<readonly ReleaseResource[]> {
   return api.get(`${appPath}/releases`, newestVersions(count));

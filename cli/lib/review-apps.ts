@@ -21,7 +21,7 @@ export async function findReviewApp(
   // CI systems check out a detached HEAD, so the branch is unknown.
   if (prNumber === null && branch === 'HEAD') return null;
   const path = pipelinePath(pipeline, '/review-apps');
-  const all = await api.get<readonly ReviewAppResource[]>(path, { range: 'id ..; max=1000' });
+  const all = await api.get(path, { range: 'id ..; max=1000' });
   const matching = all.filter((each) =>
     prNumber === null ? each.branch === branch : each.pr_number === prNumber,
   );
@@ -54,11 +54,11 @@ export async function updateReviewApp(
   },
 ): Promise<AppSetupResource> {
   const { api, screen } = context;
-  const appPath = `/apps/${app.id}`;
+  const appPath = `/apps/${app.id}` as const;
   screen.note(`Deploying to the review app ${screen.app(app.name)}`);
   if (Object.keys(source.env).length > 0) await api.patch(`${appPath}/config-vars`, source.env);
   const { build } = await deploySource(context, appPath, source);
-  const setup = await api.get<AppSetupResource>(`/app-setups/${app_setup.id}`);
+  const setup = await api.get(`/app-setups/${app_setup.id}`);
   const { id, status, output_stream_url, updated_at } = build;
   // The postdeploy command runs for new apps only.
   return { ...setup, build: { id, status, output_stream_url }, postdeploy: null, updated_at };

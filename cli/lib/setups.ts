@@ -49,11 +49,11 @@ function showPostdeploy(screen: Screen, { postdeploy }: AppSetupResource): void 
  */
 export async function followSetup(context: Context, id: string): Promise<AppSetupResource> {
   const { api, screen, world } = context;
-  const path = `/app-setups/${id}`;
+  const path = `/app-setups/${id}` as const;
   const ended = (setup: AppSetupResource): boolean => setup.status !== 'pending';
   const output = await poll(
     async () => {
-      const setup = await api.get<AppSetupResource>(path);
+      const setup = await api.get(path);
       if (ended(setup)) return 'none';
       try {
         return await api.stream(`${path}/output`, { timeoutMs: SILENCE_MS });
@@ -69,7 +69,7 @@ export async function followSetup(context: Context, id: string): Promise<AppSetu
   }
   const setup = await poll(
     async () => {
-      const now = await api.get<AppSetupResource>(path);
+      const now = await api.get(path);
       return ended(now) ? now : null;
     },
     {

@@ -6,7 +6,7 @@ export async function warnOfNamesakes(
   { api, screen }: Pick<Context, 'api' | 'screen'>,
   { app, group, networks = [] }: ServiceNamesResource,
 ): Promise<void> {
-  const all = await api.get<readonly ServiceNamesResource[]>('/kith/service-names');
+  const all = await api.get('/kith/service-names');
   const others = all.filter((each) => each.group !== group).flatMap((each) => each.networks ?? []);
   for (const { name, user } of networks) {
     const other = others.find((each) => each.name === name && each.user !== user);

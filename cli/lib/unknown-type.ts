@@ -1,4 +1,3 @@
-import type { FormationResource } from '../../src/api/formation.ts';
 import { JOB_TYPE } from '../../src/ledger/jobs/job-types.ts';
 import { RELEASE_TYPE } from '../../src/ledger/releases/release-status.ts';
 import type { Context } from './line/context.ts';
@@ -8,7 +7,7 @@ const ONE_OFF_TYPES: readonly string[] = ['run', RELEASE_TYPE, JOB_TYPE];
 /** A setting may precede its process type, so a misspelt type is accepted and has no effect. */
 export async function warnOfUnknownType(context: Context, type: string): Promise<void> {
   if (ONE_OFF_TYPES.includes(type)) return;
-  const formation = await context.api.get<readonly FormationResource[]>(await context.appPath('/formation'));
+  const formation = await context.api.get(await context.appPath('/formation'));
   const types = formation.map((entry) => entry.type);
   if (types.length === 0 || types.includes(type)) return;
   context.screen.warn(

@@ -1,35 +1,43 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { VolumeInfoResource, VolumeResource } from '../../src/api/volume.ts';
+import type { VolumeResource } from '../../src/api/volume.ts';
 import type { VolumeShareResource } from '../../src/api/volume-share.ts';
 import type { Client } from './api/client.ts';
 import { ApiError, UsageError } from './line/cli-error.ts';
 import type { Paint } from './print/paint.ts';
 
+export type VolumePath = `/kith/apps/${string}/volumes/${string}`;
+
 /** Terabytes take days on a slow link. Peers abort stalled transfers themselves. */
 export const COPY_MS = 14 * 24 * 3_600_000;
 const LOOK_MS = 1_000;
 
+export function volumesPath(app: string): `/kith/apps/${string}/volumes`;
+export function volumesPath(app: string, volume: string): VolumePath;
 export function volumesPath(app: string, volume = ''): string {
-  const path = `/kith/apps/${encodeURIComponent(app)}/volumes`;
+  const path = `/kith/apps/${encodeURIComponent(app)}/volumes` as const;
   return volume === '' ? path : `${path}/${encodeURIComponent(volume)}`;
 }
 
 /** The API path of an app's stored backups, or of one backup. */
+export function backupsPath(app: string): `/kith/apps/${string}/volume-backups`;
+export function backupsPath(app: string, backup: string): `/kith/apps/${string}/volume-backups/${string}`;
 export function backupsPath(app: string, backup = ''): string {
-  const path = `/kith/apps/${encodeURIComponent(app)}/volume-backups`;
+  const path = `/kith/apps/${encodeURIComponent(app)}/volume-backups` as const;
   return backup === '' ? path : `${path}/${encodeURIComponent(backup)}`;
 }
 
 /** The API path of the shares that an app takes part in, or of one share. */
+export function sharesPath(app: string): `/kith/apps/${string}/volume-shares`;
+export function sharesPath(app: string, share: string): `/kith/apps/${string}/volume-shares/${string}`;
 export function sharesPath(app: string, share = ''): string {
-  const path = `/kith/apps/${encodeURIComponent(app)}/volume-shares`;
+  const path = `/kith/apps/${encodeURIComponent(app)}/volume-shares` as const;
   return share === '' ? path : `${path}/${share}`;
 }
 
 /** Agents before format 5 lack this endpoint, and have no shares. */
 export async function readShares(api: Client, app: string): Promise<readonly VolumeShareResource[]> {
   try {
-    return await api.get<readonly VolumeShareResource[]>(sharesPath(app));
+    return await api.get(sharesPath(app));
   } catch (error) {
     if (error instanceof ApiError && error.status === 404) return [];
     throw error;
@@ -60,7 +68,7 @@ export function parseMount(text: string): { readonly type: string; readonly path
 /** Polls the volume's current activity and passes it to `update` while `work` runs. */
 export async function whileTold<T>(
   api: Client,
-  path: string,
+  path: VolumePath,
   update: (status: string) => void,
   work: () => Promise<T>,
 ): Promise<T> {
@@ -68,7 +76,7 @@ export async function whileTold<T>(
   const tell = async (): Promise<void> => {
     while (!over.signal.aborted) {
       await sleep(LOOK_MS, undefined, { signal: over.signal });
-      const { doing } = await api.get<VolumeInfoResource>(path, { signal: over.signal });
+      const { doing } = await api.get(path, { signal: over.signal });
       if (doing !== null) update(doing);
     }
   };

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DoctorResource } from '../../src/api/doctor.ts';
 import type { PeerResource } from '../../src/api/peer.ts';
 import { listPorts, type WebPorts } from '../../src/ledger/web-ports/web-port-types.ts';
 import type { Client } from './api/client.ts';
@@ -12,10 +11,10 @@ export async function closedWebPorts(api: Client, ports: WebPorts): Promise<read
   const isClosed = ({ state, web_ports: open }: PeerResource): boolean =>
     state === 'alive' && listPorts(ports).some((port) => open?.includes(port) !== true);
   for (let look = 0; look < LOOKS; look += 1) {
-    if (!(await api.get<readonly PeerResource[]>('/kith/peers')).some(isClosed)) return [];
+    if (!(await api.get('/kith/peers')).some(isClosed)) return [];
     await sleep(LOOK_MS);
   }
-  const { problems } = await api.get<DoctorResource>('/kith/doctor');
+  const { problems } = await api.get('/kith/doctor');
   return problems
     .filter(({ id }) => id === 'web_port_closed')
     .map(({ message, hint }) => `${message}\n${hint}`);

@@ -15,7 +15,7 @@ const badgeOf = ({ status }: BuildResource): VNode => (
 
 /** Follows the newest build, unless the user chooses an older one. */
 export function Builds({ app }: AppProps): VNode {
-  const builds = useHistory<BuildResource>(`/apps/${app.id}/builds`, 'created_at');
+  const builds = useHistory(`/apps/${app.id}/builds`, 'created_at');
   const [chosen, setChosen] = useState<string | null>(null);
   const newest = builds.data?.[0];
   const shown = builds.data?.find(({ id }) => id === chosen) ?? newest;

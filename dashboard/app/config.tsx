@@ -1,7 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { request } from '../lib/api.ts';
-import type { Values } from '../lib/diff.ts';
 import { UNKNOWN } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { Empty, Section } from '../parts/basics.tsx';
@@ -14,8 +13,8 @@ type ConfigVar = { readonly id: string; readonly value: string | null };
 const RESTARTS = 'This creates a release and restarts the app.';
 
 export function Config({ app }: AppProps): VNode {
-  const path = `/apps/${app.id}/config-vars`;
-  const config = useResource<Values>(app.may.read_config ? path : null, {
+  const path = `/apps/${app.id}/config-vars` as const;
+  const config = useResource(app.may.read_config ? path : null, {
     everyMs: 30_000,
     version: app.release ?? '',
   });

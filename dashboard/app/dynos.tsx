@@ -1,5 +1,4 @@
 import type { VNode } from 'preact';
-import type { DynoUsageResource } from '../../src/api/dyno-usage.ts';
 import type { FormationResource } from '../../src/api/formation.ts';
 import { request } from '../lib/api.ts';
 import { formatMiB, UNKNOWN } from '../lib/format.ts';
@@ -11,7 +10,7 @@ import { Table } from '../parts/table.tsx';
 import type { AppProps } from './props.ts';
 
 export function Dynos({ app }: AppProps): VNode {
-  const usage = useResource<readonly DynoUsageResource[]>(`/kith/apps/${app.id}/usage`, { everyMs: 10_000 });
+  const usage = useResource(`/kith/apps/${app.id}/usage`, { everyMs: 10_000 });
   const memory = new Map(usage.data?.map(({ dyno, memory_mib }) => [dyno, formatMiB(memory_mib)]));
   return (
     <>

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import type { JobResource, JobRunResource } from '../../src/api/job.ts';
+import type { JobRunResource } from '../../src/api/job.ts';
 import { formatMs, UNKNOWN } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { Badge, Prose, Section, Time } from '../parts/basics.tsx';
@@ -8,7 +8,7 @@ import { List, Table } from '../parts/table.tsx';
 import type { AppProps } from './props.ts';
 
 export function Jobs({ app }: AppProps): VNode {
-  const jobs = useResource<readonly JobResource[]>(`/kith/apps/${app.id}/jobs`);
+  const jobs = useResource(`/kith/apps/${app.id}/jobs`);
   return (
     <Section title="Scheduled jobs">
       <List

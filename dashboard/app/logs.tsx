@@ -71,7 +71,7 @@ function useTail(app: string): Tail {
   useRepeat(app, {
     async run(signal) {
       const options = { body: { tail: true, lines: BACKLOG_LINES }, signal };
-      const { body } = await request<{ logplex_url: string }>('POST', `/apps/${app}/log-sessions`, options);
+      const { body } = await request('POST', `/apps/${app}/log-sessions`, options);
       setError(null);
       const headers = { 'Last-Event-ID': buffer.resume() };
       await readStream(pathOf(body.logplex_url), { signal, headers, onText: (text) => buffer.push(text) });

@@ -2,7 +2,6 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { AppOverview } from '../../src/api/overview.ts';
 import type { ReleaseResource } from '../../src/api/release.ts';
-import type { SlugResource } from '../../src/api/slug.ts';
 import type { ApiError } from '../lib/api.ts';
 import { diff } from '../lib/diff.ts';
 import type { Values } from '../lib/diff.ts';
@@ -61,8 +60,8 @@ function useContents(app: AppOverview, release: ReleaseResource | null): Content
   const slugPath = release?.slug ? `/apps/${app.id}/slugs/${release.slug.id}` : null;
   const configPath =
     release && app.may.read_config ? `/apps/${app.id}/releases/${release.id}/config-vars` : null;
-  const slug = useResource<SlugResource>(slugPath, { everyMs: null });
-  const config = useResource<Values>(configPath, { everyMs: null });
+  const slug = useResource(slugPath, { everyMs: null });
+  const config = useResource(configPath, { everyMs: null });
   const commands = Object.entries(slug.data?.process_types ?? {}).map(
     ([type, command]) => [`${type} command`, command] as const,
   );

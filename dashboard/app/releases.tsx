@@ -13,7 +13,7 @@ import { ReleaseDiff } from './release-diff.tsx';
 type Props = AppProps & { readonly release: ReleaseResource };
 
 export function Releases({ app }: AppProps): VNode {
-  const releases = useHistory<ReleaseResource>(`/apps/${app.id}/releases`, 'version');
+  const releases = useHistory(`/apps/${app.id}/releases`, 'version');
   return (
     <Section title="Releases">
       <List
@@ -52,7 +52,7 @@ export function Releases({ app }: AppProps): VNode {
 function Changes({ app, release }: Props): VNode {
   // The previous release may not be on a page that is loaded.
   const range = `version ..${release.version}[; max=1, order=desc`;
-  const previous = useResource<readonly ReleaseResource[]>(`/apps/${app.id}/releases`, {
+  const previous = useResource(`/apps/${app.id}/releases`, {
     range,
     pages: 1,
     everyMs: null,
@@ -89,7 +89,7 @@ function RollBack({ app, release }: Props): VNode {
 }
 
 function FromCurrent({ app, release }: Props): VNode {
-  const current = useResource<ReleaseResource>(`/apps/${app.id}/releases/current`);
+  const current = useResource(`/apps/${app.id}/releases/current`);
   return (
     <Loaded from={current}>{(before) => <ReleaseDiff app={app} before={before} after={release} />}</Loaded>
   );

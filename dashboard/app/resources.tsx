@@ -1,8 +1,5 @@
 import type { VNode } from 'preact';
-import type { AddonResource } from '../../src/api/addon.ts';
 import type { BackupResource } from '../../src/api/backup.ts';
-import type { DomainResource } from '../../src/api/domain.ts';
-import type { VolumeResource } from '../../src/api/volume.ts';
 import { formatMiB, UNKNOWN } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { hostLink } from '../lib/route.ts';
@@ -25,7 +22,7 @@ export function Resources({ app }: AppProps): VNode {
 }
 
 function Addons({ app }: AppProps): VNode {
-  const addons = useResource<readonly AddonResource[]>(`/apps/${app.id}/addons`);
+  const addons = useResource(`/apps/${app.id}/addons`);
   return (
     <Section title="Add-ons">
       <List
@@ -43,7 +40,7 @@ function Addons({ app }: AppProps): VNode {
 }
 
 function Domains({ app }: AppProps): VNode {
-  const domains = useResource<readonly DomainResource[]>(`/apps/${app.id}/domains`);
+  const domains = useResource(`/apps/${app.id}/domains`);
   return (
     <Section title="Domains">
       <List
@@ -67,7 +64,7 @@ function Domains({ app }: AppProps): VNode {
 }
 
 function Volumes({ app }: AppProps): VNode {
-  const volumes = useResource<readonly VolumeResource[]>(`/kith/apps/${app.id}/volumes`);
+  const volumes = useResource(`/kith/apps/${app.id}/volumes`);
   return (
     <Section title="Volumes">
       <List
@@ -94,7 +91,7 @@ function Volumes({ app }: AppProps): VNode {
 }
 
 function Backups({ app }: AppProps): VNode {
-  const all = useResource<readonly BackupResource[]>('/kith/backups', { everyMs: 15_000 });
+  const all = useResource('/kith/backups', { everyMs: 15_000 });
   const coversApp = (backup: BackupResource): boolean =>
     backup.type === 'cluster' || backup.app?.id === app.id;
   const data = all.data && all.data.filter(coversApp).slice(0, BACKUPS_MAX);

@@ -1,5 +1,4 @@
 import type { VNode } from 'preact';
-import type { DoctorResource } from '../../src/api/doctor.ts';
 import type { OverviewResource } from '../../src/api/overview.ts';
 import type { PeerResource } from '../../src/api/peer.ts';
 import { counted, namesOf } from '../lib/format.ts';
@@ -15,7 +14,7 @@ export function Findings({ overview }: { readonly overview: OverviewResource }):
   const { peers, apps } = overview;
   // An examination asks every host, so it is rare unless a host or an app changes state.
   const version = [...peers, ...apps.map((app) => healthOf(app, peers))].map(({ state }) => state).join();
-  const { data, error } = useResource<DoctorResource>(overview.sees_cluster ? '/kith/doctor' : null, {
+  const { data, error } = useResource(overview.sees_cluster ? '/kith/doctor' : null, {
     everyMs: 30_000,
     version,
   });

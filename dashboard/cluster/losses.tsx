@@ -8,7 +8,7 @@ import { Loaded } from '../parts/notice.tsx';
 
 /** What the death of each host would cost, or that of `only`. */
 export function Losses({ only }: { readonly only?: PeerResource }): VNode {
-  const losses = useResource<readonly HostLoss[]>('/kith/losses', { everyMs: 10_000 });
+  const losses = useResource('/kith/losses', { everyMs: 10_000 });
   return (
     <Section title={`If ${only === undefined ? 'a' : 'this'} host dies now`}>
       <Loaded from={losses}>

@@ -1,4 +1,6 @@
 import type { ErrorResource } from '../../src/api/error.ts';
+import type { ApiClient, BodyAt, Known, ResultAt } from '../../src/api/client.ts';
+import type { Method } from '../../src/api/endpoint.ts';
 import { session, signOut } from './session.ts';
 
 export class ApiError extends Error {
@@ -13,8 +15,9 @@ export class ApiError extends Error {
   }
 }
 
-type Options = {
-  readonly body?: unknown;
+type Options<Body = unknown> = {
+  readonly body?: Body;
+  readonly timeoutMs?: number;
   readonly range?: string | undefined;
   readonly signal?: AbortSignal;
   /** Replaces the session's token. */
@@ -24,11 +27,34 @@ export type Page<T> = { readonly body: T; readonly nextRange: string | null };
 
 const READ_MS_MAX = 10_000;
 const WRITE_MS_MAX = 60_000;
+export const PAGES_MAX = 50;
+
+/** The same calls as in the CLI. `src/api/client.ts` explains how the compiler checks them. */
+export const api: ApiClient = {
+  get: (path, options = {}) => bodyOf(read(path, options, PAGES_MAX)),
+  post: (path, ...[body, options]) => bodyOf(send('POST', path, { ...options, body })),
+  put: (path, ...[body, options]) => bodyOf(send('PUT', path, { ...options, body })),
+  patch: (path, ...[body, options]) => bodyOf(send('PATCH', path, { ...options, body })),
+  delete: (path, ...[body, options]) => bodyOf(send('DELETE', path, { ...options, body })),
+};
+
+/** Sends one request. Unlike `api`, it can use another token. */
+export function request<M extends Method, Path extends string>(
+  method: M,
+  path: Known<M, Path>,
+  options: Options<NoInfer<BodyAt<M, Path>>> = {},
+): Promise<Page<ResultAt<M, Path>>> {
+  return send(method, path, options);
+}
+
+async function bodyOf<T>(page: Promise<Page<T>>): Promise<T> {
+  return (await page).body;
+}
 
 /** Calls the API. Signs out if the peer rejects the session's token. */
-export async function request<T>(method: string, path: string, options: Options = {}): Promise<Page<T>> {
+async function send<T>(method: Method, path: string, options: Options = {}): Promise<Page<T>> {
   const { body, range, signal, token = session.get().token } = options;
-  const late = AbortSignal.timeout(method === 'GET' ? READ_MS_MAX : WRITE_MS_MAX);
+  const late = AbortSignal.timeout(options.timeoutMs ?? (method === 'GET' ? READ_MS_MAX : WRITE_MS_MAX));
   try {
     const response = await fetch(path, {
       method,
@@ -53,9 +79,9 @@ export async function request<T>(method: string, path: string, options: Options 
 
 /** Reads a resource. For a list, follows `Next-Range` for up to `pagesMax` pages. */
 export async function read<T>(path: string, options: Options, pagesMax: number): Promise<Page<T>> {
-  let { body, nextRange } = await request<T>('GET', path, options);
+  let { body, nextRange } = await send<T>('GET', path, options);
   for (let pages = 1; pages < pagesMax && nextRange !== null; pages += 1) {
-    const next = await request<T>('GET', path, { ...options, range: nextRange });
+    const next = await send<T>('GET', path, { ...options, range: nextRange });
     body = [body, next.body].flat() as T;
     nextRange = next.nextRange;
   }

@@ -1,8 +1,9 @@
 import { useState } from 'preact/hooks';
-import { read } from './api.ts';
+import { PAGES_MAX, read } from './api.ts';
 import type { ApiError } from './api.ts';
 import { useRepeat } from './repeat.ts';
 import { Store, useStore } from './store.ts';
+import type { ItemAt, Known, ResultAt } from '../../src/api/client.ts';
 
 export type Resource<T> = {
   /** The last response. It stays while the peer does not respond. */
@@ -31,8 +32,15 @@ export function refresh(): void {
 }
 
 /** Keeps an API resource up to date. Reads nothing while `path` is null. */
-export function useResource<T>(path: string | null, options: Options = {}): Resource<T> {
-  const { everyMs = 5_000, range, pages = 50, version } = options;
+export function useResource<Path extends string>(
+  path: Known<'GET', Path> | null,
+  options: Options = {},
+): Resource<ResultAt<'GET', Path>> {
+  return usePolled(path, options);
+}
+
+function usePolled<T>(path: string | null, options: Options): Resource<T> {
+  const { everyMs = 5_000, range, pages = PAGES_MAX, version } = options;
   const [state, setState] = useState<Resource<T> & { readonly path: string | null }>({ ...EMPTY, path });
   const key = JSON.stringify([path, pages, version, useStore(refreshes)]);
   useRepeat(path === null ? null : key, {
@@ -48,9 +56,12 @@ export function useResource<T>(path: string | null, options: Options = {}): Reso
 }
 
 /** The newest items of a list that is sorted by `field`. */
-export function useHistory<T>(path: string, field: string): History<T> {
+export function useHistory<Path extends string>(
+  path: Known<'GET', Path>,
+  field: string,
+): History<ItemAt<Path>> {
   const [pages, setPages] = useState(1);
   const range = `${field} ..; max=${HISTORY_PAGE}, order=desc`;
-  const list = useResource<readonly T[]>(path, { range, pages, everyMs: 2_000 * pages });
+  const list = usePolled<readonly ItemAt<Path>[]>(path, { range, pages, everyMs: 2_000 * pages });
   return { ...list, showMore: () => setPages(pages + 1) };
 }

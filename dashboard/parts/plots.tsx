@@ -20,7 +20,7 @@ const chosenRange = new Store<MetricsRange>('10m');
 /** A grid of plots with a choice of time range, which all pages share. */
 export function Plots<T extends MetricsFrame>({ path, children }: Props<T>): VNode {
   const chosen = useStore(chosenRange);
-  const metrics = useResource<T>(path(chosen), { everyMs: chosen === '10m' ? 5_000 : 30_000 });
+  const metrics = useResource(path(chosen), { everyMs: chosen === '10m' ? 5_000 : 30_000 });
   const missing = metrics.data?.missing ?? [];
   const tools = RANGES.map(([range, name]) => (
     <button aria-pressed={range === chosen} onClick={() => chosenRange.set(range)}>

@@ -13,10 +13,10 @@ export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 export type Need = 'nothing' | 'user' | 'viewer' | 'member' | 'admin' | Permission;
 
 /** An API endpoint. The server, the CLI, the tests and the published schemas share this declaration. */
-export type Endpoint<Body = unknown> = {
-  readonly method: Method;
+export type Endpoint<Body = unknown, Result = unknown, Input = unknown, M = Method, Path = string> = {
+  readonly method: M;
   /** For example `/apps/:app/releases`. A segment that starts with a colon matches any one segment. */
-  readonly path: string;
+  readonly path: Path;
   /** A summary for the published schemas, e.g. `Add a domain`. */
   readonly title: string;
   readonly needs: Need;
@@ -24,6 +24,8 @@ export type Endpoint<Body = unknown> = {
   readonly orNeeds: Permission | null;
   /** The schema of the JSON body. Null if there is no body, or if it is a byte stream. */
   readonly body: z.ZodType<Body> | null;
+  /** Never set. Carries the types of the body before parsing, and of the response. */
+  readonly types?: { readonly input: Input; readonly result: Result };
   /** The usual success status. */
   readonly status: 200 | 201 | 202;
   /** The endpoint exposes config vars, directly or indirectly, so the scopes `read` and `write` are not enough. */
@@ -39,11 +41,22 @@ export type Endpoint<Body = unknown> = {
 /** The parsed body that an endpoint takes. */
 export type BodyOf<E extends Endpoint> = E extends Endpoint<infer Body> ? Body : never;
 
-type Fields<Body> = {
+/** The body that a client sends. */
+export type InputOf<E> = E extends { readonly types?: { readonly input: infer Input } } ? Input : never;
+export type ResultOf<E> = E extends { readonly types?: { readonly result: infer Result } } ? Result : never;
+
+export type Empty = Readonly<Record<string, never>>;
+type Json<Result> = { readonly type?: Result };
+
+/** Declares the type of a response. The compiler checks the handler and the callers against it. */
+export const json = <Result>(): Json<Result> => ({});
+
+type Fields<Body, Result, Input> = {
   readonly title: string;
   readonly needs: Need;
   readonly orNeeds?: Permission;
-  readonly body?: z.ZodType<Body>;
+  readonly body?: z.ZodType<Body, Input>;
+  readonly result?: Json<Result>;
   readonly status?: Endpoint['status'];
   readonly isProtected?: boolean;
   readonly scope?: NonNullable<Endpoint['scope']>;
@@ -51,18 +64,22 @@ type Fields<Body> = {
   readonly isStream?: boolean;
 };
 
-export const get = (path: string, fields: Omit<Fields<never>, 'body'>): Endpoint<never> =>
-  endpoint('GET', path, fields);
-export const post = <Body = never>(path: string, fields: Fields<Body>): Endpoint<Body> =>
-  endpoint('POST', path, { status: 201, ...fields });
-export const put = <Body = never>(path: string, fields: Fields<Body>): Endpoint<Body> =>
-  endpoint('PUT', path, fields);
-export const patch = <Body = never>(path: string, fields: Fields<Body>): Endpoint<Body> =>
-  endpoint('PATCH', path, fields);
-export const del = <Body = never>(path: string, fields: Fields<Body>): Endpoint<Body> =>
-  endpoint('DELETE', path, fields);
+type Declare<M extends Method> = <Path extends string, Body = never, Result = unknown, Input = Empty>(
+  path: Path,
+  fields: Fields<Body, Result, Input> & (M extends 'GET' ? { readonly body?: never } : unknown),
+) => Endpoint<Body, Result, Input, M, Path>;
 
-function endpoint<Body>(method: Method, path: string, fields: Fields<Body>): Endpoint<Body> {
+export const get: Declare<'GET'> = (path, fields) => endpoint('GET', path, fields);
+export const post: Declare<'POST'> = (path, fields) => endpoint('POST', path, { status: 201, ...fields });
+export const put: Declare<'PUT'> = (path, fields) => endpoint('PUT', path, fields);
+export const patch: Declare<'PATCH'> = (path, fields) => endpoint('PATCH', path, fields);
+export const del: Declare<'DELETE'> = (path, fields) => endpoint('DELETE', path, fields);
+
+function endpoint<Body, Result, Input, M, Path>(
+  method: M,
+  path: Path,
+  fields: Fields<Body, Result, Input>,
+): Endpoint<Body, Result, Input, M, Path> {
   const { title, needs, orNeeds = null, body = null, status = 200 } = fields;
   const { isProtected = false, scope = null, isForProviders = false, isStream = false } = fields;
   return { method, path, title, needs, orNeeds, body, status, isProtected, scope, isForProviders, isStream };

@@ -46,7 +46,7 @@ async function restartDyno(request: ApiRequest): Promise<Reply> {
   if (processTypes(app).some((type) => type === name))
     return restart(request, app, name as ProcessType, null);
   await stopEach(request, app, findDynos(dynosOf(request, app), name), name);
-  return accepted();
+  return accepted({});
 }
 
 function restartType(request: ApiRequest): Promise<Reply> {
@@ -61,14 +61,14 @@ async function restart(
   index: number | null,
 ): Promise<Reply> {
   await request.command({ type: 'formation.restart', app: app.id, process, index });
-  return accepted();
+  return accepted({});
 }
 
 async function stopDyno(request: ApiRequest): Promise<Reply> {
   const app = request.app();
   const name = request.param('dyno');
   await stopEach(request, app, findDynos(dynosOf(request, app), name), name);
-  return accepted();
+  return accepted({});
 }
 
 async function stopType(request: ApiRequest): Promise<Reply> {
@@ -78,7 +78,7 @@ async function stopType(request: ApiRequest): Promise<Reply> {
   // A process type without dynos is not an error, but an unknown type is.
   if (dynos.length === 0) mustFindProcessType(app, type);
   else await stopEach(request, app, dynos, type);
-  return accepted();
+  return accepted({});
 }
 
 async function stopEach(

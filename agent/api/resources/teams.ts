@@ -56,7 +56,7 @@ function show({ api, caller }: ApiRequest) {
 }
 
 /** Wraps a handler to check that `:team` is this cluster's name or id. */
-function ofTeam<Body>(handler: Handler<Body>): Handler<Body> {
+function ofTeam<Body, Result>(handler: Handler<Body, Result>): Handler<Body, Result> {
   return (request, body) => {
     mustBeTeam(request, request.param('team'));
     return handler(request, body);

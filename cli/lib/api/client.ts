@@ -3,6 +3,8 @@ import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders, RequestOption
 import type { Duplex, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backOffMs, type BackOff } from '../../../src/back-off.ts';
+import type { ApiClient, BodyAt, CallOptions, Known, ResultAt, Write } from '../../../src/api/client.ts';
+import type { Method } from '../../../src/api/endpoint.ts';
 import { ApiError, CliError, UnreachableError } from '../line/cli-error.ts';
 import type { World } from '../line/world.ts';
 import { connectionError, isLostConnection } from './connection-error.ts';
@@ -11,29 +13,24 @@ import { followPages, type Page, type Pages } from './follow-pages.ts';
 import { openRequest } from './open-request.ts';
 import { PeerFinder } from './peer-finder.ts';
 
-export type RequestExtras = {
-  /** Heroku's Range header for paging and sorting: `version ..; max=15, order=desc`. */
-  readonly range?: string;
+export type RequestExtras = CallOptions & {
   /** How many items of a list to read. The default is all. */
   readonly limit?: number;
   readonly headers?: Readonly<Record<string, string>>;
   /** Raw bytes to send instead of a JSON body. */
   readonly upload?: { readonly source: () => Readable; readonly bytes: number };
-  /** Idle timeout: the request fails if the connection is silent for this long. */
-  readonly timeoutMs?: number;
-  readonly signal?: AbortSignal;
 };
+
+/** A URL that the API returned cannot be checked. A path that the caller spells is checked. */
+type UrlOrKnown<M extends Method, Path extends string> = string extends Path ? Path : Known<M, Path>;
 
 const TIMEOUT_MS = 60_000;
 /** A restarting peer drops connections. Reusing the Request-Id makes writes safe to retry. */
 const RETRY: BackOff = { firstMs: 250, maxMs: 1_000 };
 const RETRIES_MAX = 3;
 
-/**
- * Client for a peer's API. Responses are not validated: `T` names the type from src/api that the peer is trusted to
- * return.
- */
-export class Client {
+/** Client for a peer's API. `src/api/client.ts` explains how the compiler checks its calls. */
+export class Client implements ApiClient {
   readonly #finder: PeerFinder;
   /** The most recently used peer. */
   #endpoint: Endpoint;
@@ -57,45 +54,50 @@ export class Client {
   }
 
   /** Reads a resource, or all pages of a list. */
-  async get<T>(path: string, extras: RequestExtras = {}): Promise<T> {
-    return (await this.pages<T>(path, extras)).body;
+  async get<Path extends string>(
+    path: Known<'GET', Path>,
+    extras: RequestExtras = {},
+  ): Promise<ResultAt<'GET', Path>> {
+    return (await this.pages<Path>(path, extras)).body;
   }
 
-  /** Reads a list up to `limit`, and tells whether it has more. A `filter` is sent with POST. */
-  pages<T>(path: string, extras: RequestExtras, filter?: object): Promise<Pages<T>> {
-    const method = filter === undefined ? 'GET' : 'POST';
-    return followPages((next) => this.#page<T>(method, path, filter, { ...extras, ...next }), extras.limit);
+  /** Reads a list up to `limit`, and tells whether it has more. */
+  pages<Path extends string>(
+    path: Known<'GET', Path>,
+    extras: RequestExtras,
+  ): Promise<Pages<ResultAt<'GET', Path>>> {
+    return followPages((next) => this.#page('GET', path, undefined, { ...extras, ...next }), extras.limit);
   }
 
-  post<T>(path: string, body?: unknown, extras: RequestExtras = {}): Promise<T> {
-    return this.#json<T>('POST', path, body, extras);
+  /** Reads all pages of a list whose filter is sent with POST. */
+  search<Path extends string>(
+    path: Known<'POST', Path>,
+    filter: NoInfer<BodyAt<'POST', Path>>,
+  ): Promise<Pages<ResultAt<'POST', Path>>> {
+    return followPages((next) => this.#page('POST', path, filter, next));
   }
 
-  patch<T>(path: string, body: unknown, extras: RequestExtras = {}): Promise<T> {
-    return this.#json<T>('PATCH', path, body, extras);
-  }
-
-  put<T>(path: string, body: unknown, extras: RequestExtras = {}): Promise<T> {
-    return this.#json<T>('PUT', path, body, extras);
-  }
-
-  delete<T>(path: string, body?: unknown): Promise<T> {
-    return this.#json<T>('DELETE', path, body, {});
-  }
+  readonly post: Write<'POST'> = (path, ...[body, options]) => this.#json('POST', path, body, options);
+  readonly put: Write<'PUT'> = (path, ...[body, options]) => this.#json('PUT', path, body, options);
+  readonly patch: Write<'PATCH'> = (path, ...[body, options]) => this.#json('PATCH', path, body, options);
+  readonly delete: Write<'DELETE'> = (path, ...[body, options]) => this.#json('DELETE', path, body, options);
 
   /**
    * Opens a streaming response, such as logs or build output.
    * @throws ApiError unless the status is 2xx
    */
-  async stream(path: string, extras: RequestExtras = {}): Promise<IncomingMessage> {
+  async stream<Path extends string>(
+    path: UrlOrKnown<'GET', Path>,
+    extras: RequestExtras = {},
+  ): Promise<IncomingMessage> {
     const response = await this.#send('GET', pathOf(path), undefined, randomUUID(), extras);
     if (isSuccess(response)) return response;
     throw this.#refusal(response, await readText(response));
   }
 
   /** Uploads a file to a URL returned by the API. */
-  async upload(
-    url: string,
+  async upload<Path extends string>(
+    url: UrlOrKnown<'PUT', Path>,
     upload: NonNullable<RequestExtras['upload']>,
     timeoutMs = TIMEOUT_MS,
   ): Promise<void> {
@@ -126,7 +128,7 @@ export class Client {
     return promise;
   }
 
-  async #json<T>(method: string, path: string, body: unknown, extras: RequestExtras): Promise<T> {
+  async #json<T>(method: string, path: string, body: unknown, extras: RequestExtras = {}): Promise<T> {
     return (await this.#page<T>(method, path, body, extras)).body;
   }
 

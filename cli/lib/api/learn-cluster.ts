@@ -1,4 +1,3 @@
-import type { ClusterResource } from '../../../src/api/cluster.ts';
 import type { PeerResource } from '../../../src/api/peer.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
@@ -23,8 +22,8 @@ export async function learnCluster(
   extras: RequestExtras = {},
 ): Promise<KnownCluster | null> {
   try {
-    const { id, ca_cert: ca } = await api.get<ClusterResource>('/kith/cluster', extras);
-    const peers = await api.get<readonly PeerResource[]>('/kith/peers', extras);
+    const { id, ca_cert: ca } = await api.get('/kith/cluster', extras);
+    const peers = await api.get('/kith/peers', extras);
     if (id === null || ca === null) return null;
     const isNear = NEAR.test(new URL(base).host);
     const apis = peers.map(({ name, addresses }): [string, readonly string[]] => {

@@ -1,8 +1,5 @@
-import type { BackupResource, BackupScheduleResource } from '../../../src/api/backup.ts';
-import type { PeerResource } from '../../../src/api/peer.ts';
 import type { VolumeResource } from '../../../src/api/volume.ts';
 import { poll } from '../api/poll.ts';
-import type { VolumeBackupResource } from '../../../src/api/volume-backup.ts';
 import { waitForApp } from '../compose/apply/wait.ts';
 import { ApiError, CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
@@ -19,7 +16,7 @@ export async function scheduleBackups(
   caches: readonly string[],
 ): Promise<void> {
   const { api, screen } = context;
-  const schedules = await api.get<readonly BackupScheduleResource[]>('/kith/backup-schedules');
+  const schedules = await api.get('/kith/backup-schedules');
   const all = await mountedVolumes(context, apps, caches);
   const volumes = all.filter(
     ({ name, app }) => !schedules.some(({ subject }) => subject === `volume ${name} of ${app.name}`),
@@ -49,11 +46,7 @@ export async function backUpNow(
     const peer = await backupHost(context, volume);
     const { id } = await screen
       .progress(`Backing up ${name} of ${screen.app(app.name)} to ${peer}`, () =>
-        api.post<VolumeBackupResource>(
-          `${volumesPath(app.name, name)}/backups`,
-          { peer },
-          { timeoutMs: COPY_MS },
-        ),
+        api.post(`${volumesPath(app.name, name)}/backups`, { peer }, { timeoutMs: COPY_MS }),
       )
       .catch((cause: unknown) => {
         if (!(cause instanceof CliError)) throw cause;
@@ -69,7 +62,7 @@ export async function backUpNow(
 
 /** Asks for live copies if another host could run the apps. The installation works without them. */
 export async function replicateIfPossible(context: Context, apps: readonly string[]): Promise<void> {
-  const peers = await context.api.get<readonly PeerResource[]>('/kith/peers');
+  const peers = await context.api.get('/kith/peers');
   if (peers.filter(({ runtime }) => runtime === 'docker').length < 2) return;
   await replicateVolumes(context, apps).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;
@@ -84,17 +77,14 @@ async function schedule(context: Context, volume: VolumeResource): Promise<void>
   const { error } = await screen.progress(
     `Scheduling nightly backups of ${name} of ${screen.app(app.name)} to ${peer}`,
     async () => {
-      const { id } = await api.post<BackupScheduleResource>('/kith/backup-schedules', {
+      const { id } = await api.post('/kith/backup-schedules', {
         subject: { type: 'volume', app: app.name, name },
         target: { type: 'peer', peer },
         engine: 'auto',
         time_zone: localZone(),
       });
       return poll(
-        async () =>
-          (await api.get<readonly BackupResource[]>('/kith/backups')).find(
-            (backup) => backup.schedule === id,
-          ) ?? null,
+        async () => (await api.get('/kith/backups')).find((backup) => backup.schedule === id) ?? null,
         {
           everyMs: world.pollMs,
           withinMs: FIRST_BACKUP_MS,
@@ -113,7 +103,7 @@ async function schedule(context: Context, volume: VolumeResource): Promise<void>
 
 /** The other running host with the most free disk space, or else the volume's own. */
 async function backupHost({ api }: Context, volume: VolumeResource): Promise<string> {
-  const [other] = (await api.get<readonly PeerResource[]>('/kith/peers'))
+  const [other] = (await api.get('/kith/peers'))
     .filter(({ id, state, draining }) => id !== volume.peer.id && state === 'alive' && !draining)
     .sort((a, b) => (b.disk?.free_mib ?? 0) - (a.disk?.free_mib ?? 0));
   return (other ?? volume.peer).name;
@@ -124,6 +114,6 @@ async function mountedVolumes(
   apps: readonly string[],
   caches: readonly string[],
 ): Promise<readonly VolumeResource[]> {
-  const volumes = await Promise.all(apps.map((app) => api.get<readonly VolumeResource[]>(volumesPath(app))));
+  const volumes = await Promise.all(apps.map((app) => api.get(volumesPath(app))));
   return volumes.flat().filter(({ name, mount }) => mount !== null && !caches.includes(name));
 }

@@ -1,6 +1,3 @@
-import type { AppResource } from '../../../src/api/app.ts';
-import type { DomainResource } from '../../../src/api/domain.ts';
-import type { RoutingResource } from '../../../src/api/routing/routing.ts';
 import { parseRegistryHost } from '../../../src/names/image-name.ts';
 import { changeIf, type Change, type UpOptions } from '../compose/apply/change.ts';
 import { comparePlan, type ServiceChanges } from '../compose/apply/compare.ts';
@@ -54,7 +51,7 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
     mirror: asked.mirror === undefined ? (before?.mirror ?? null) : parseMirror(asked.mirror),
   };
   const app = main?.app ?? project;
-  const usualUrl = (await unlessAbsent(api.get<AppResource>(`/apps/${app}`)))?.web_url;
+  const usualUrl = (await unlessAbsent(api.get(`/apps/${app}`)))?.web_url;
   const known = Object.fromEntries(apps.flatMap(({ config }) => Object.entries(config)));
   const settings = {
     project,
@@ -94,7 +91,7 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
 }
 
 export async function allowedNetworks({ api }: Context, app: string): Promise<string | undefined> {
-  return (await api.get<RoutingResource>(`/kith/apps/${app}/routing`)).rules?.['allow'];
+  return (await api.get(`/kith/apps/${app}/routing`)).rules?.['allow'];
 }
 
 /** The rule is set once and stays out of the plan, so that an update never closes an installation that is public. */
@@ -111,7 +108,7 @@ async function domainChanges(
   usualUrl: string,
 ): Promise<readonly Change[]> {
   const { hostname } = new URL(url);
-  const domains = await api.get<readonly DomainResource[]>(`/apps/${app}/domains`);
+  const domains = await api.get(`/apps/${app}/domains`);
   const isServed =
     hostname === new URL(usualUrl).hostname || domains.some((domain) => domain.hostname === hostname);
   return changeIf(!isServed, `add the domain ${hostname}`, () =>

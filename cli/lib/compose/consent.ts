@@ -1,4 +1,3 @@
-import type { Role } from '../../../src/rights.ts';
 import { ApiError, CliError, UsageError } from '../line/cli-error.ts';
 import { askYesOrNo } from '../line/confirm.ts';
 import type { Context } from '../line/context.ts';
@@ -95,7 +94,7 @@ async function mustBeAbleToGrant(context: Context): Promise<void> {
 }
 
 async function isAdmin({ api }: Context): Promise<boolean> {
-  const teams = await api.get<readonly { readonly role: Role }[]>('/teams');
+  const teams = await api.get('/teams');
   return teams.some(({ role }) => role === 'admin');
 }
 

@@ -1,6 +1,3 @@
-import type { AppResource } from '../../../src/api/app.ts';
-import type { DynoResource } from '../../../src/api/dyno.ts';
-import type { FormationResource } from '../../../src/api/formation.ts';
 import type { Client } from '../api/client.ts';
 import type { Screen } from '../print/screen.ts';
 import { stepsOf, type ServiceChanges } from './apply/compare.ts';
@@ -94,9 +91,9 @@ export function printStatus(screen: Screen, statuses: readonly ServiceStatus[]):
 
 async function statusOf(api: Client, { app, marker, config }: ProjectApp): Promise<ServiceStatus> {
   const [{ web_url }, formation, all] = await Promise.all([
-    api.get<AppResource>(`/apps/${app}`),
-    api.get<readonly FormationResource[]>(`/apps/${app}/formation`),
-    api.get<readonly DynoResource[]>(`/apps/${app}/dynos`),
+    api.get(`/apps/${app}`),
+    api.get(`/apps/${app}/formation`),
+    api.get(`/apps/${app}/dynos`),
   ]);
   const dynos = all.filter((dyno) =>
     formation.some(({ type, quantity }) => type === dyno.type && quantity > 0),

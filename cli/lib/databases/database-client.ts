@@ -1,5 +1,4 @@
 import { INTERNAL_HOST, INTERNAL_HOST_VARIABLE } from '../../../src/names/internal-host.ts';
-import type { DynoResource } from '../../../src/api/dyno.ts';
 import type { Context } from '../line/context.ts';
 import { shellQuote } from '../print/quote.ts';
 import { runAttached } from '../run/run-attached.ts';
@@ -33,7 +32,7 @@ async function inDyno(context: Context, { program, args, env }: DatabaseClient):
   const words = args.map((word, at) => (at === host ? `$${INTERNAL_HOST_VARIABLE}` : shellQuote(word)));
   const label = `Running ${screen.paintErr.cyan(program)} on ${screen.app(await context.app())}`;
   return runAttached(context, terminal, label, () =>
-    api.post<DynoResource>(path, {
+    api.post(path, {
       attach: true,
       command: [program, ...words].join(' '),
       env: { ...terminal.env, ...env },

@@ -1,8 +1,6 @@
-import type { AddonResource } from '../../../src/api/addon.ts';
 import { defineCommand, type Command } from '../line/command.ts';
 import { addressOf, findDatabase, type POSTGRESQL } from './databases.ts';
 import { ENGINE_NAMES } from '../../../src/api/servers/engines.ts';
-import type { ServerStatus } from '../../../src/api/servers/status-types.ts';
 import { orAbsent } from '../api/or-absent.ts';
 import { serversOf } from './followers/read-status.ts';
 import { showStatus, statusFacts } from './followers/show-status.ts';
@@ -24,7 +22,7 @@ export function infoCommand(kind: typeof POSTGRESQL): Command {
       );
       if (own !== undefined) return showStatus(screen, own);
       const addon = await findDatabase(api, kind, args.addon, () => context.app());
-      const server = await orAbsent(api.get<ServerStatus>(`/kith/addons/${addon.id}/server`));
+      const server = await orAbsent(api.get(`/kith/addons/${addon.id}/server`));
       if (screen.isJson) return screen.json({ ...addon, server });
       const url = await addressOf(api, addon, kind);
       screen.heading(addon.name);
@@ -57,7 +55,7 @@ export function rotateCommand(kind: typeof POSTGRESQL): Command {
       const addon = await findDatabase(api, kind, args.addon, () => context.app());
       const rotated = await screen.progress(
         `Rotating the credentials of ${screen.paintErr.cyan(addon.name)}`,
-        () => api.post<AddonResource>(`/kith/addons/${addon.id}/actions/rotate`),
+        () => api.post(`/kith/addons/${addon.id}/actions/rotate`),
       );
       if (screen.isJson) screen.json(rotated);
     },

@@ -19,7 +19,7 @@ export async function findDatabase(
 ): Promise<AddonResource> {
   const owner = await app();
   if (name !== undefined) return mustBeOf(service, await findAddon(api, name, owner));
-  const all = await api.get<readonly AddonResource[]>(`/apps/${encodeURIComponent(owner)}/addons`);
+  const all = await api.get(`/apps/${encodeURIComponent(owner)}/addons`);
   const [only, ...others] = all.filter((addon) => addon.addon_service.name === service);
   if (only === undefined) {
     throw new CliError(`"${owner}" has no ${service} add-on`, {
@@ -33,13 +33,13 @@ export async function findDatabase(
 
 /** The add-on's connection URL, including the password. */
 export async function addressOf(api: Client, addon: AddonResource, { configVar }: Kind): Promise<URL> {
-  const config = await api.get<readonly { name: string; value: string }[]>(`/addons/${addon.id}/config`);
+  const config = await api.get(`/addons/${addon.id}/config`);
   const value = config.find(({ name }) => name === configVar)?.value;
   if (value !== undefined && URL.canParse(value)) return new URL(value);
   throw new CliError(`"${addon.name}" has no address: it is ${addon.state}`);
 }
 
-export function dumpPath({ id }: AddonResource): string {
+export function dumpPath({ id }: AddonResource): `/kith/addons/${string}/dump` {
   return `/kith/addons/${id}/dump`;
 }
 

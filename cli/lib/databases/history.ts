@@ -8,7 +8,7 @@ import { localZone } from '../local-zone.ts';
 import { formatBytes } from '../print/bytes.ts';
 import { POSTGRESQL } from './databases.ts';
 
-export const HISTORY_PATH = `/kith/providers/${POSTGRESQL.service}/history`;
+export const HISTORY_PATH = `/kith/providers/${POSTGRESQL.service}/history` as const;
 
 export function historyOf(api: Client, { id }: AddonResource): Promise<HistoryResource> {
   return api.get(`/kith/addons/${id}/history`);

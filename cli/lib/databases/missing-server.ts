@@ -1,4 +1,3 @@
-import type { ProviderResource } from '../../../src/api/provider.ts';
 import { serviceForHeroku } from '../../../src/databases/heroku-names.ts';
 import { serverKind } from '../../../src/databases/servers.ts';
 import type { Client } from '../api/client.ts';
@@ -8,7 +7,7 @@ export async function missingServer(api: Client, plan: string): Promise<string |
   const [name = ''] = plan.split(':');
   const kind = serverKind(serviceForHeroku(name));
   if (kind === null) return null;
-  const providers = await api.get<readonly ProviderResource[]>('/kith/providers');
+  const providers = await api.get('/kith/providers');
   const found = providers.find(({ id }) => id === name) ?? providers.find(({ id }) => id === kind.provider);
   const isMissing = found?.settings.some((setting) => setting.name === 'server' && !setting.set) === true;
   return isMissing && found.can_set_up === true ? found.id : null;

@@ -1,11 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import type { AppResource } from '../../../src/api/app.ts';
-import type { DynoResource } from '../../../src/api/dyno.ts';
-import type { FormationResource } from '../../../src/api/formation.ts';
-import type { InternalPortResource } from '../../../src/api/internal-port.ts';
 import type { ProviderResource } from '../../../src/api/provider.ts';
-import type { MemberResource } from '../../../src/api/team.ts';
-import type { VolumeResource } from '../../../src/api/volume.ts';
 import {
   PASSWORD_BYTES,
   PASSWORD_VAR,
@@ -16,6 +10,7 @@ import {
 } from '../../../src/databases/servers.ts';
 import type { ServerAppState, ServerWish } from '../../../src/databases/setup/setup-types.ts';
 import type { SetupActions, SetupSite } from '../../../src/databases/setup/take-steps.ts';
+import type { AppPath } from '../../../src/api/client.ts';
 import { teamPath } from '../access.ts';
 import { foreignApps } from '../foreign-apps.ts';
 import { ApiError } from '../line/cli-error.ts';
@@ -34,7 +29,7 @@ export function olderAgentSite(
   { app, peer, size, stack }: ServerWish,
 ): SetupSite {
   const { api } = context;
-  const path = `/apps/${encodeURIComponent(app)}`;
+  const path = `/apps/${encodeURIComponent(app)}` as const;
   const build = new ServerBuild(context, app, kind.engine);
   const mount = { type: SERVER_TYPE, path: SERVER_VOLUME.path };
   const actions: SetupActions = {
@@ -65,24 +60,23 @@ export function olderAgentSite(
   };
 }
 
-async function readApp({ api }: Context, path: string, build: ServerBuild): Promise<ServerAppState | null> {
-  const app = await api.get<AppResource>(path).catch((error: unknown) => {
+async function readApp({ api }: Context, path: AppPath, build: ServerBuild): Promise<ServerAppState | null> {
+  const app = await api.get(path).catch((error: unknown) => {
     if (error instanceof ApiError && error.status === 404) return null;
     throw error;
   });
   if (app === null) return null;
-  const members = await api.get<readonly MemberResource[]>(await teamPath(api, '/members'));
+  const members = await api.get(await teamPath(api, '/members'));
   // An owner who is not a member used an agent's Unix socket, which grants admin rights.
   const role = members.find(({ email }) => email === app.owner.email)?.role ?? 'admin';
-  const config = await api.get<Readonly<Record<string, string>>>(`${path}/config-vars`);
-  const volumes = await api.get<readonly VolumeResource[]>(volumesPath(app.name));
+  const config = await api.get(`${path}/config-vars`);
+  const volumes = await api.get(volumesPath(app.name));
   const volume = volumes.find(({ name }) => name === SERVER_VOLUME.name);
-  const ofServer = async <T extends { readonly type: string }>(list: string): Promise<readonly T[]> =>
-    (await api.get<readonly T[]>(list)).filter(({ type }) => type === SERVER_TYPE);
+  const ofServer = async <T extends { readonly type: string }>(
+    list: Promise<readonly T[]>,
+  ): Promise<readonly T[]> => (await list).filter(({ type }) => type === SERVER_TYPE);
   const newest = (await newestReleases(api, path, RELEASES)).find(({ status }) => status !== 'failed');
-  const dynos = (await ofServer<DynoResource>(`${path}/dynos`)).filter(
-    ({ release }) => release.id === newest?.id,
-  );
+  const dynos = (await ofServer(api.get(`${path}/dynos`))).filter(({ release }) => release.id === newest?.id);
   return {
     plainOwner: role === 'admin' ? null : app.owner.email,
     whyForeign: (await foreignApps(api, [app.name]))[0]?.reason ?? null,
@@ -93,8 +87,8 @@ async function readApp({ api }: Context, path: string, build: ServerBuild): Prom
     follower: 'off',
     stack: app.build_stack.name,
     hasCurrentScripts: await build.isLatest(),
-    port: (await ofServer<InternalPortResource>(`/kith${path}/ports`))[0]?.number ?? null,
-    formation: (await ofServer<FormationResource>(`${path}/formation`))[0] ?? null,
+    port: (await ofServer(api.get(`/kith${path}/ports`)))[0]?.number ?? null,
+    formation: (await ofServer(api.get(`${path}/formation`)))[0] ?? null,
     primary: dynos.findLast(({ name }) => name === `${SERVER_TYPE}.1`)?.state ?? 'not running',
   };
 }

@@ -1,14 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { scriptsFolder } from '../../../outside/server-scripts.ts';
-import type { AppResource } from '../../../src/api/app.ts';
-import type { DynoResource } from '../../../src/api/dyno.ts';
-import type { StacksResource } from '../../../src/api/kith-stack.ts';
-import type { PeerResource } from '../../../src/api/peer.ts';
-import type { VolumeResource } from '../../../src/api/volume.ts';
 import { SERVER_TYPE, SERVER_VOLUME } from '../../../src/databases/servers.ts';
 import { RECOVERY_TIMEOUT_MS } from '../../../src/dynos/timeouts.ts';
 import type { StackSpec } from '../../../src/stacks.ts';
+import type { AppPath } from '../../../src/api/client.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { shellQuote } from '../print/quote.ts';
@@ -30,7 +26,7 @@ export class PostgresUpgrade {
   readonly #context: Context;
   readonly #server: ServerApp;
   readonly #app: string;
-  readonly #path: string;
+  readonly #path: AppPath;
   readonly #stack: StackSpec;
 
   constructor(context: Context, server: ServerApp, stack: StackSpec) {
@@ -45,7 +41,7 @@ export class PostgresUpgrade {
   async upgradedMajor(): Promise<string | null> {
     await new ServerBuild(this.#context, this.#app, 'postgresql').untilIdle();
     await this.#server.up(RECOVERY_TIMEOUT_MS);
-    const { stack } = await this.#context.api.get<AppResource>(this.#path);
+    const { stack } = await this.#context.api.get(this.#path);
     if (stack.name !== this.#stack.name) return null;
     const { status, output } = await this.#exec(MAJOR);
     return status === 0 ? output : null;
@@ -57,9 +53,9 @@ export class PostgresUpgrade {
     const { name, image, suite } = this.#stack;
     const refusal = (reason: string, hint: string): CliError =>
       new CliError(`Cannot move "${this.#app}" to ${name}: ${reason}`, { hint });
-    const volumes = await api.get<readonly VolumeResource[]>(volumesPath(this.#app));
+    const volumes = await api.get(volumesPath(this.#app));
     const volume = volumes.find((each) => each.name === SERVER_VOLUME.name);
-    const peers = await api.get<readonly PeerResource[]>('/kith/peers');
+    const peers = await api.get('/kith/peers');
     const holder = peers.find(({ id }) => id === volume?.peer.id);
     if (holder?.runtime !== 'docker') {
       throw refusal(
@@ -71,7 +67,7 @@ export class PostgresUpgrade {
     if (builder?.runtime !== 'docker' || builder.arch !== holder.arch) {
       throw refusal(`this peer cannot build for ${holder.name}`, `Run the command on ${holder.name}`);
     }
-    const { stacks } = await api.get<StacksResource>('/kith/stacks');
+    const { stacks } = await api.get('/kith/stacks');
     if (stacks.some((each) => each.name === image && each.arch === holder.arch)) return;
     throw refusal(
       `the cluster has no ${holder.arch} image for that stack`,
@@ -108,7 +104,7 @@ export class PostgresUpgrade {
   }
 
   async #exec(script: string): Promise<Captured> {
-    const dyno = await this.#context.api.post<DynoResource>(`${this.#path}/dynos/${SERVER_TYPE}.1`, {
+    const dyno = await this.#context.api.post(`${this.#path}/dynos/${SERVER_TYPE}.1`, {
       command: `bash -c ${shellQuote(script)}`,
       force_no_tty: true,
     });

@@ -21,7 +21,7 @@ export async function findProvider(
   api: Client,
   { provider }: ServerKind,
 ): Promise<ProviderResource | undefined> {
-  return (await api.get<readonly ProviderResource[]>('/kith/providers')).find(({ id }) => id === provider);
+  return (await api.get('/kith/providers')).find(({ id }) => id === provider);
 }
 
 /** Asks the agent for the steps of a server's setup, and shows their progress. */
@@ -46,8 +46,8 @@ export class ServerApp {
     try {
       if (this.#provider?.can_set_up !== true)
         return await takeSteps(olderAgentSite(this.#context, kind, this.#provider, wish), kind, wish, steps);
-      const path = `/kith/providers/${kind.provider}/actions/set-up`;
-      return await this.#context.api.post<SetupProgress>(path, { ...wish, steps }, { timeoutMs: BUILD_MS });
+      const path = `/kith/providers/${kind.provider}/actions/set-up` as const;
+      return await this.#context.api.post(path, { ...wish, steps }, { timeoutMs: BUILD_MS });
     } catch (error) {
       if (error instanceof UnreachableError && performance.now() >= deadline) {
         throw new CliError(`Timed out waiting for the build of "${this.name}"`, {

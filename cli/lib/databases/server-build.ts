@@ -1,7 +1,6 @@
 import { scriptsFolder, scriptsVersion, SERVER_BUILDPACK } from '../../../outside/server-scripts.ts';
 import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
-import type { BuildResource } from '../../../src/api/build.ts';
-import type { BuildpackInstallationResource } from '../../../src/api/buildpack-installation.ts';
+import type { AppPath } from '../../../src/api/client.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { uploadSource } from '../deploy/upload-source.ts';
@@ -21,13 +20,13 @@ export class ServerBuild {
     this.#engine = engine;
   }
 
-  get #path(): string {
+  get #path(): AppPath {
     return `/apps/${encodeURIComponent(this.#app)}`;
   }
 
   /** Whether the app's last successful build used this version. */
   async isLatest(): Promise<boolean> {
-    const builds = await this.#context.api.get<readonly BuildResource[]>(`${this.#path}/builds`);
+    const builds = await this.#context.api.get(`${this.#path}/builds`);
     const latest = builds.findLast(({ status }) => status === 'succeeded');
     return latest?.source_blob.version === (await scriptsVersion(this.#engine));
   }
@@ -35,7 +34,7 @@ export class ServerBuild {
   /** Waits for builds that an interrupted command left running. */
   async untilIdle(): Promise<void> {
     await this.#poll(async () => {
-      const builds = await this.#context.api.get<readonly BuildResource[]>(`${this.#path}/builds`);
+      const builds = await this.#context.api.get(`${this.#path}/builds`);
       return builds.every(({ status }) => status !== 'pending') || null;
     });
   }
@@ -48,9 +47,9 @@ export class ServerBuild {
     const screen: Pick<Context['screen'], 'progress'> = { progress: (_label, work) => work(() => {}) };
     const url = await uploadSource({ api, world: this.#context.world, screen }, scriptsFolder(this.#engine));
     const source_blob = { url, version: await scriptsVersion(this.#engine) };
-    const { id } = await api.post<BuildResource>(`${this.#path}/builds`, { source_blob });
+    const { id } = await api.post(`${this.#path}/builds`, { source_blob });
     const ended = await this.#poll(async () => {
-      const build = await api.get<BuildResource>(`${this.#path}/builds/${id}`);
+      const build = await api.get(`${this.#path}/builds/${id}`);
       return build.status === 'pending' ? null : build;
     });
     if (ended.status === 'succeeded') return;
@@ -70,8 +69,8 @@ export class ServerBuild {
 
   async #setBuildpack(): Promise<void> {
     const { api } = this.#context;
-    const path = `${this.#path}/buildpack-installations`;
-    const found = await api.get<readonly BuildpackInstallationResource[]>(path);
+    const path = `${this.#path}/buildpack-installations` as const;
+    const found = await api.get(path);
     if (found.length === 1 && found[0]?.buildpack.name === SERVER_BUILDPACK) return;
     await api.put(path, { updates: [{ buildpack: SERVER_BUILDPACK }] });
   }

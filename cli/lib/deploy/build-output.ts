@@ -14,7 +14,7 @@ const VERDICT_MS_MAX = 60_000;
  */
 export async function followBuild(
   context: Context,
-  buildPath: string,
+  buildPath: `/apps/${string}/builds/${string}`,
   build: BuildResource,
 ): Promise<BuildResource> {
   const { api, screen, world } = context;
@@ -22,7 +22,7 @@ export async function followBuild(
   for await (const text of shownOutput(output)) screen.output(text);
   const ended = await poll(
     async () => {
-      const now = await api.get<BuildResource>(buildPath);
+      const now = await api.get(buildPath);
       return now.status === 'pending' ? null : now;
     },
     {

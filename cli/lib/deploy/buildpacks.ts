@@ -6,7 +6,7 @@ export type Installations = readonly BuildpackInstallationResource[];
 
 export async function readBuildpacks(context: Context): Promise<readonly string[]> {
   const path = await context.appPath('/buildpack-installations');
-  const installed = await context.api.get<Installations>(path);
+  const installed = await context.api.get(path);
   return installed.map(({ buildpack }) => buildpack.url);
 }
 
@@ -18,7 +18,7 @@ export async function writeBuildpacks(
 ): Promise<void> {
   const { api, screen } = context;
   const updates = urls.map((buildpack) => ({ buildpack }));
-  const installed = await api.put<Installations>(await context.appPath('/buildpack-installations'), {
+  const installed = await api.put(await context.appPath('/buildpack-installations'), {
     updates,
   });
   if (screen.isJson) {

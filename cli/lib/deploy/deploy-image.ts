@@ -1,5 +1,5 @@
-import type { BuildResource } from '../../../src/api/build.ts';
 import type { ImageDeployBody } from '../../../src/api/endpoints/images.ts';
+import type { AppPath } from '../../../src/api/client.ts';
 import type { Context } from '../line/context.ts';
 import { followDeploy, type Deployed } from './deploy-source.ts';
 
@@ -9,9 +9,9 @@ import { followDeploy, type Deployed } from './deploy-source.ts';
  */
 export async function deployImage(
   context: Context,
-  appPath: string,
+  appPath: AppPath,
   body: ImageDeployBody,
 ): Promise<Deployed> {
-  const started = await context.api.post<BuildResource>(`/kith${appPath}/image/deploys`, body);
+  const started = await context.api.post(`/kith${appPath}/image/deploys`, body);
   return followDeploy(context, appPath, started);
 }

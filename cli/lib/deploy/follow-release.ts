@@ -1,4 +1,5 @@
 import type { ReleaseResource } from '../../../src/api/release.ts';
+import type { AppPath } from '../../../src/api/client.ts';
 import { ApiError, CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { poll } from '../api/poll.ts';
@@ -16,19 +17,19 @@ const STARTING_MS_MAX = 6 * 60_000;
  */
 export async function followRelease(
   context: Context,
-  appPath: string,
+  appPath: AppPath,
   made: ReleaseResource,
 ): Promise<ReleaseResource> {
   if (made.status !== 'pending') return made;
   const { api, screen, world } = context;
-  const path = `${appPath}/releases/${made.id}`;
+  const path = `${appPath}/releases/${made.id}` as const;
   screen.note(
     made.output_stream_url === null ? 'Waiting for the previous release...' : 'Running release command...',
   );
   if (made.output_stream_url !== null) await showOutput(context, path);
   const ended = await poll(
     async () => {
-      const now = await api.get<ReleaseResource>(path);
+      const now = await api.get(path);
       return now.status === 'pending' ? null : now;
     },
     {
@@ -45,10 +46,13 @@ export async function followRelease(
 }
 
 /** Waits for the release command to start, then streams its output. */
-async function showOutput({ api, screen, world }: Context, path: string): Promise<void> {
+async function showOutput(
+  { api, screen, world }: Context,
+  path: `${AppPath}/releases/${string}`,
+): Promise<void> {
   const stream = await poll(
     async () => {
-      const { output_stream_url, status } = await api.get<ReleaseResource>(path);
+      const { output_stream_url, status } = await api.get(path);
       try {
         return output_stream_url === null
           ? null

@@ -1,7 +1,5 @@
 import { existsSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
-import type { ClusterResource } from '../../../src/api/cluster.ts';
-import type { PeerResource } from '../../../src/api/peer.ts';
 import { askHealth } from '../api/peer-finder.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
@@ -15,7 +13,7 @@ import { shellQuote } from '../print/quote.ts';
  */
 export async function gitBase(context: Context): Promise<string> {
   if (context.endpoint.kind === 'http') return context.endpoint.base;
-  const peers = await context.api.get<readonly PeerResource[]>('/kith/peers');
+  const peers = await context.api.get('/kith/peers');
   const address = peers.find((peer) => peer.self)?.addresses.api ?? null;
   if (address === null) {
     throw new CliError('The agent did not report its API address', {
@@ -28,7 +26,7 @@ export async function gitBase(context: Context): Promise<string> {
 
 /** Another program could be listening on that port, so require a certificate from the cluster's CA. */
 async function isOfCluster(host: string, { api }: Context): Promise<boolean> {
-  const { ca_cert: ca } = await api.get<ClusterResource>('/kith/cluster');
+  const { ca_cert: ca } = await api.get('/kith/cluster');
   if (ca === null) return false;
   return (await askHealth({ kind: 'http', base: `https://${host}`, token: null, ca })) !== 'silent';
 }

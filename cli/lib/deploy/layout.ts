@@ -15,14 +15,14 @@ const SETTINGS: readonly string[] = [
 
 /** Null from an older agent. */
 export async function readLayout(context: Context): Promise<Layout | null> {
-  return await orAbsent(context.api.get<Layout>(`/kith${await context.appPath('/layout')}`));
+  return await orAbsent(context.api.get(`/kith${await context.appPath('/layout')}`));
 }
 
 /** @param pairs `NAME=VALUE`; an empty value resets the setting */
 export async function changeLayout(context: Context, pairs: readonly string[]): Promise<Layout> {
   if (pairs.length === 0) throw new UsageError(`Expected settings: ${SETTINGS.join(', ')}`);
   const body = Object.fromEntries(pairs.map(parsePair));
-  const layout = await orAbsent(context.api.patch<Layout>(`/kith${await context.appPath('/layout')}`, body));
+  const layout = await orAbsent(context.api.patch(`/kith${await context.appPath('/layout')}`, body));
   if (layout !== null) return layout;
   // Fails if it is the app that does not exist.
   await context.api.get(await context.appPath());

@@ -8,7 +8,6 @@ import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 
 type Uploader = Pick<Context, 'api' | 'world'> & { readonly screen: Pick<Context['screen'], 'progress'> };
-type Source = { readonly source_blob: { readonly get_url: string; readonly put_url: string } };
 
 /**
  * Uploads an archive, or packs and uploads a folder.
@@ -45,7 +44,7 @@ export async function sendSource(
   { api, screen }: Uploader,
   upload: NonNullable<RequestExtras['upload']>,
 ): Promise<string> {
-  const { source_blob } = await api.post<Source>('/sources');
+  const { source_blob } = await api.post('/sources');
   await screen.progress(`Sending ${Math.ceil(upload.bytes / 1_024)} KB`, () =>
     api.upload(source_blob.put_url, upload),
   );

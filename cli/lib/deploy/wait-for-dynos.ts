@@ -61,10 +61,7 @@ export async function waitForDynos(
   const look = async (update: (text: string) => void): Promise<readonly DynoResource[] | null> => {
     newest = await followNewest(context, newest);
     if (flags.type === undefined) await mustHaveRoom(context, newest);
-    const [formation, running] = await Promise.all([
-      readFormation(),
-      api.get<readonly DynoResource[]>(`${appPath}/dynos`),
-    ]);
+    const [formation, running] = await Promise.all([readFormation(), api.get(`${appPath}/dynos`)]);
     const mine = running.filter((dyno) => isWanted(dyno) && dyno.type !== 'run');
     const goals = goalsOf(formation, newest?.id ?? '', steadyMs).map((goal) => ({
       ...goal,
@@ -119,9 +116,7 @@ async function followNewest(
 /** The recorded failure may be older than a new host or a smaller formation, so this asks again. */
 async function mustHaveRoom(context: Context, release: ReleaseResource | undefined): Promise<void> {
   if (release?.outcome?.cause !== 'unplaced') return;
-  const [unplaced] = await context.api.get<readonly { readonly reason: string }[]>(
-    `/kith${await context.appPath('/unplaced')}`,
-  );
+  const [unplaced] = await context.api.get(`/kith${await context.appPath('/unplaced')}`);
   if (unplaced !== undefined && !isNormalWait(unplaced.reason, 0))
     throw new CliError(`A dyno of ${release.label} is not running. ${unplaced.reason}`, { hint: HINT });
 }

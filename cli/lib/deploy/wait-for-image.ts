@@ -1,4 +1,3 @@
-import type { HealthChecksResource } from '../../../src/api/health-check.ts';
 import type { ReleaseResource } from '../../../src/api/release.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
@@ -14,7 +13,7 @@ const RELEASES_MAX = 50;
 export async function waitForImage(context: Context, { id, label }: ReleaseResource): Promise<void> {
   const { api, screen } = context;
   const appPath = await context.appPath();
-  const types = await api.get<readonly HealthChecksResource[]>(`/kith${appPath}/health-checks`);
+  const types = await api.get(`/kith${appPath}/health-checks`);
   const releases = await newestReleases(api, appPath, RELEASES_MAX);
   const hasRun = releases.some(
     (each) => each.id !== id && each.slug !== null && (each.outcome?.state ?? 'live') === 'live',

@@ -1,5 +1,4 @@
-import type { AddonResource, AttachmentResource } from '../../../src/api/addon.ts';
-import type { AppResource } from '../../../src/api/app.ts';
+import type { AddonResource } from '../../../src/api/addon.ts';
 import type { ConfigVars } from '../../../src/api/config-vars.ts';
 import type { ContainerResource } from '../../../src/api/container.ts';
 import type { DomainResource } from '../../../src/api/domain.ts';
@@ -11,11 +10,11 @@ import type { PublishedPortResource } from '../../../src/api/published-port.ts';
 import type { FolderResource } from '../../../src/api/folder.ts';
 import type { ReleaseResource } from '../../../src/api/release.ts';
 import type { ServiceNamesResource } from '../../../src/api/service-names.ts';
-import type { VolumeResource } from '../../../src/api/volume.ts';
 import type { Client } from '../api/client.ts';
 import { POSTGRESQL, REDIS } from '../databases/databases.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
 import { readShares, volumesPath } from '../volumes.ts';
+import type { VolumePath } from '../volumes.ts';
 import type { RoutingResource } from '../../../src/api/routing/routing.ts';
 import { orAbsent } from '../api/or-absent.ts';
 
@@ -29,7 +28,7 @@ export type AppDatabase = {
 export type AppVolume = {
   /** `OWNER.NAME` for another app's volume. */
   readonly name: string;
-  readonly apiPath: string;
+  readonly apiPath: VolumePath;
   readonly mounts: readonly { readonly type: string; readonly path: string; readonly read_only?: boolean }[];
 };
 
@@ -66,18 +65,17 @@ const KINDS: Readonly<Record<string, AppDatabase['kind']>> = {
 
 /** @param skip names of volumes and add-ons */
 export async function readApp(api: Client, wanted: string, skip: readonly string[]): Promise<ExportedApp> {
-  const { id, name } = await api.get<AppResource>(`/apps/${encodeURIComponent(wanted)}`);
-  const path = `/apps/${id}`;
-  const release = await api.get<ReleaseResource>(`${path}/releases/current`);
-  const config = await api.get<ConfigVars>(`${path}/releases/${release.id}/config-vars`);
+  const { id, name } = await api.get(`/apps/${encodeURIComponent(wanted)}`);
+  const path = `/apps/${id}` as const;
+  const release = await api.get(`${path}/releases/current`);
+  const config = await api.get(`${path}/releases/${release.id}/config-vars`);
   if (release.slug === null) {
     throw new CliError(`Cannot export "${name}": it has not been deployed`, {
       hint: `To save its config vars, run \`kith config --shell -a ${name}\``,
     });
   }
-  const names = await api.get<ServiceNamesResource>(`/kith${path}/service-names`);
-  const grouped =
-    names.group === null ? [] : await api.get<readonly ServiceNamesResource[]>('/kith/service-names');
+  const names = await api.get(`/kith${path}/service-names`);
+  const grouped = names.group === null ? [] : await api.get('/kith/service-names');
   return {
     id,
     name,
@@ -95,15 +93,15 @@ export async function readApp(api: Client, wanted: string, skip: readonly string
       .map(({ app }) => app.name),
     jobs: await api.get(`/kith${path}/jobs`),
     // An older agent has no such endpoints.
-    folders: (await orAbsent(api.get<FolderResource[]>('/kith/folders'))) ?? [],
-    published: (await orAbsent(api.get<PublishedPortResource[]>(`/kith${path}/published-ports`))) ?? [],
-    rules: (await orAbsent(api.get<RoutingResource>(`/kith${path}/routing`)))?.rules ?? {},
+    folders: (await orAbsent(api.get('/kith/folders'))) ?? [],
+    published: (await orAbsent(api.get(`/kith${path}/published-ports`))) ?? [],
+    rules: (await orAbsent(api.get(`/kith${path}/routing`)))?.rules ?? {},
     ...(await readData(api, id, skip)),
   };
 }
 
 async function readVolumes(api: Client, app: string): Promise<readonly AppVolume[]> {
-  const own = await api.get<readonly VolumeResource[]>(volumesPath(app));
+  const own = await api.get(volumesPath(app));
   const volumes = new Map<string, AppVolume>(
     own.map(({ id, name, mount }) => [
       id,
@@ -128,10 +126,10 @@ async function readData(
   app: string,
   skip: readonly string[],
 ): Promise<Pick<ExportedApp, 'volumes' | 'databases' | 'otherAddons' | 'skippedVolumes'>> {
-  const path = `/apps/${app}`;
+  const path = `/apps/${app}` as const;
   const volumes = await readVolumes(api, app);
-  const attachments = await api.get<readonly AttachmentResource[]>(`${path}/addon-attachments`);
-  const addons = await api.get<AddonResource[]>(`${path}/addons`);
+  const attachments = await api.get(`${path}/addon-attachments`);
+  const addons = await api.get(`${path}/addons`);
   // That list lacks the add-ons that other apps own.
   for (const { addon } of attachments) {
     if (!addons.some(({ id }) => id === addon.id)) addons.push(await api.get(`/addons/${addon.id}`));

@@ -4,7 +4,6 @@ import { chmod } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { createZstdDecompress } from 'node:zlib';
-import type { ContainerFiles } from '../../../src/api/container.ts';
 import { failOnStall } from '../api/stall.ts';
 import { DUMP_MS, dumpPath } from '../databases/databases.ts';
 import { ApiError, CliError } from '../line/cli-error.ts';
@@ -63,7 +62,7 @@ export async function saveVolumes(parts: Parts): Promise<void> {
 export async function saveFiles({ api, app, folder }: Parts): Promise<readonly SavedFile[]> {
   const saved: SavedFile[] = [];
   for (const { type } of app.containers.filter(({ files }) => files.length > 0)) {
-    const files = await api.get<ContainerFiles>(`/kith/apps/${app.id}/containers/${type}/files`);
+    const files = await api.get(`/kith/apps/${app.id}/containers/${type}/files`);
     for (const [path, { content, mode, uid, gid }] of Object.entries(files)) {
       const file = `files/${saved.length + 1}-${posix.basename(path).replaceAll(/[^\w.-]/g, '_')}`;
       await folder.write(file, Buffer.from(content, 'base64'));

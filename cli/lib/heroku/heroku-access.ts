@@ -1,6 +1,5 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { ClusterResource } from '../../../src/api/cluster.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { readWhole } from '../line/read-whole.ts';
@@ -57,7 +56,7 @@ function readToken(path: string): string | null {
  * @returns the file's path, which is stable for each cluster
  */
 export async function writeCa({ api, world }: Context): Promise<string> {
-  const { id, ca_cert: own } = await api.get<ClusterResource>('/kith/cluster');
+  const { id, ca_cert: own } = await api.get('/kith/cluster');
   if (id === null || own === null) {
     throw new CliError("The peer does not have the cluster's CA certificate yet", {
       hint: 'Try again in a moment',

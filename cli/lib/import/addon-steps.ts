@@ -1,5 +1,4 @@
-import type { AddonResource, AttachmentResource } from '../../../src/api/addon.ts';
-import type { AppResource } from '../../../src/api/app.ts';
+import type { AttachmentResource } from '../../../src/api/addon.ts';
 import type { ImportResource } from '../../../src/api/import.ts';
 import { planForHeroku } from '../../../src/databases/heroku-names.ts';
 import { untilProvisioned } from '../addons.ts';
@@ -46,13 +45,13 @@ async function create(move: Move, addon: Database): Promise<void> {
     state,
   } = move;
   // A derived name lets the next run find an add-on that an interrupted run created.
-  const name = `kith-${addon.data.kind}-${fingerprint([(await api.get<AppResource>(state.path)).id, addon.id])}`;
+  const name = `kith-${addon.data.kind}-${fingerprint([(await api.get(state.path)).id, addon.id])}`;
   const taken = await attachmentsOf(move);
   const attachment = { name: addon.attachments.find((wanted) => !taken.has(wanted)) };
-  const path = `${state.path}/addons`;
+  const path = `${state.path}/addons` as const;
   const started =
-    (await api.get<readonly AddonResource[]>(path)).find((each) => each.name === name) ??
-    (await api.post<AddonResource>(path, { plan: planHere(addon), name, attachment, confirm: state.name }));
+    (await api.get(path)).find((each) => each.name === name) ??
+    (await api.post(path, { plan: planHere(addon), name, attachment, confirm: state.name }));
   const made = await untilProvisioned(api, world, started);
   if (made.state !== 'provisioned')
     throw new CliError(`Cannot create "${name}": it is ${made.state}`, {
@@ -80,7 +79,7 @@ async function attach(
     context: { api, world },
     state,
   } = move;
-  const imports = await api.get<readonly ImportResource[]>('/kith/imports');
+  const imports = await api.get('/kith/imports');
   const found = await attachmentsOf(move);
   // After `pg:promote`, a name moves. New names come first, because a database must keep one attachment.
   for (const { id, name } of wanted.toSorted(
@@ -95,7 +94,7 @@ async function attach(
   }
   await poll(
     async () => {
-      const config = await api.get<object>(`${state.path}/config-vars`);
+      const config = await api.get(`${state.path}/config-vars`);
       return wanted.every(({ name }) => `${name}_URL` in config) || null;
     },
     {
@@ -131,15 +130,14 @@ async function ownersAddon(
 }
 
 async function attachmentsOf({ context, state }: Move): Promise<ReadonlyMap<string, AttachmentResource>> {
-  const all = await context.api.get<readonly AttachmentResource[]>(`${state.path}/addon-attachments`);
+  const all = await context.api.get(`${state.path}/addon-attachments`);
   return new Map(all.map((each) => [each.name, each]));
 }
 
 /** Forgets databases that were destroyed here, so that the import creates them again. */
 export async function forgetDestroyed({ context, state }: Move): Promise<void> {
   for (const [id, here] of Object.entries(state.addons)) {
-    if ((await orAbsent(context.api.get<AddonResource>(`/addons/${here}`)))?.state === 'provisioned')
-      continue;
+    if ((await orAbsent(context.api.get(`/addons/${here}`)))?.state === 'provisioned') continue;
     delete state.addons[id];
     state.mark({ attachments: null, [`data:${id}`]: null });
   }

@@ -37,7 +37,7 @@ export function configSteps({ context: { api }, app, state }: Move): readonly St
   const { set, removed } = changesOf(state.progress.marks, 'config', mapConfig(app).vars);
   const changes = [...set, ...removed.map((key) => [key, null] as const)];
   if (changes.length === 0) return [];
-  const path = `${state.path}/config-vars`;
+  const path = `${state.path}/config-vars` as const;
   return [
     {
       title: `Set config vars ${changes.map(([key, value]) => (value === null ? `${key} (removed)` : key)).join(', ')}`,
@@ -45,11 +45,9 @@ export function configSteps({ context: { api }, app, state }: Move): readonly St
         changes.map(([key, value]) => [`config:${key}`, value === null ? null : fingerprint(value)]),
       ),
       async run() {
-        const here = await api.get<Record<string, string>>(path);
+        const here = await api.get(path);
         // An add-on may have taken over a var that an earlier run set.
-        const attachments = await api.get<readonly { config_vars: readonly string[] }[]>(
-          `${state.path}/addon-attachments`,
-        );
+        const attachments = await api.get(`${state.path}/addon-attachments`);
         const own = changes.filter(
           ([key, value]) => value !== null || !attachments.some((each) => each.config_vars.includes(key)),
         );

@@ -1,5 +1,3 @@
-import type { ReleaseResource } from '../../../src/api/release.ts';
-import type { SlugResource } from '../../../src/api/slug.ts';
 import { deployImage } from '../deploy/deploy-image.ts';
 import { deploySource } from '../deploy/deploy-source.ts';
 import { followRelease } from '../deploy/follow-release.ts';
@@ -56,9 +54,7 @@ export async function migrationWarnings(move: Move): Promise<readonly string[]> 
 }
 
 async function runningSlug({ context, state }: Move): Promise<string | null> {
-  return (
-    (await orAbsent(context.api.get<ReleaseResource>(`${state.path}/releases/current`)))?.slug?.id ?? null
-  );
+  return (await orAbsent(context.api.get(`${state.path}/releases/current`)))?.slug?.id ?? null;
 }
 
 function describe(code: SourceCode): string {
@@ -104,7 +100,7 @@ async function deploy(move: Move, code: SourceCode): Promise<unknown> {
       version: code.version,
       isAppOnly: code.isAppOnly === true,
     });
-  const slug = await api.post<SlugResource>(`${path}/slugs`, {
+  const slug = await api.post(`${path}/slugs`, {
     process_types: code.processTypes,
     commit: code.commit,
     stack: slugStack(move.stack).name,
@@ -114,5 +110,5 @@ async function deploy(move: Move, code: SourceCode): Promise<unknown> {
     move,
     "The slug was built for another system. Its programs may need libraries that Kith's Debian lacks, so push the source code soon",
   );
-  return followRelease(context, path, await api.post<ReleaseResource>(`${path}/releases`, { slug: slug.id }));
+  return followRelease(context, path, await api.post(`${path}/releases`, { slug: slug.id }));
 }

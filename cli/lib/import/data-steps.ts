@@ -8,7 +8,7 @@ import { ownDatabases, type Database } from './addon-steps.ts';
 import { stopDynos } from './formation.ts';
 import type { ImportState } from './import-state.ts';
 import { warn, type Move, type Step } from './move.ts';
-import type { Counts, SourceApp, SourceVolume } from './source.ts';
+import type { SourceApp, SourceVolume } from './source.ts';
 import { spool } from './spool.ts';
 
 /** A copy is `fresh` until its run has finished, so that an interrupted run does not repeat it. */
@@ -74,13 +74,13 @@ async function copyDatabase(
   update: UpdateProgress,
 ): Promise<string> {
   const { api } = move.context;
-  const path = `/kith/addons/${move.state.addons[id]}`;
+  const path = `/kith/addons/${move.state.addons[id]}` as const;
   await using dump = await spool(data.open, update);
   await prepareOverwrite(move, id);
   await api.upload(`${path}/data`, dump, DUMP_MS);
   update('counting');
   // Counting the source last reveals writes that the dump missed.
-  const here = await api.get<Counts>(`${path}/counts`, { timeoutMs: DUMP_MS });
+  const here = await api.get(`${path}/counts`, { timeoutMs: DUMP_MS });
   const source = await data.count();
   move.counts[name] = { source, here };
   const differences = countDifferences(source, here);

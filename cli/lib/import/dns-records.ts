@@ -1,14 +1,13 @@
 import { isIP } from 'node:net';
-import type { DomainResource } from '../../../src/api/domain.ts';
-import type { PeerResource } from '../../../src/api/peer.ts';
+import type { AppPath } from '../../../src/api/client.ts';
 import type { Context } from '../line/context.ts';
 
 export type DnsRecord = { readonly name: string; readonly type: string; readonly value: string };
 
 /** Points each custom domain at the routers. Address records also work at the root of a zone. */
-export async function dnsRecords({ api }: Context, appPath: string): Promise<readonly DnsRecord[]> {
-  const domains = await api.get<readonly DomainResource[]>(`${appPath}/domains`);
-  const peers = await api.get<readonly PeerResource[]>('/kith/peers');
+export async function dnsRecords({ api }: Context, appPath: AppPath): Promise<readonly DnsRecord[]> {
+  const domains = await api.get(`${appPath}/domains`);
+  const peers = await api.get('/kith/peers');
   const hosts = peers
     .filter(({ state }) => state === 'alive')
     .flatMap(({ addresses }) => addresses.http?.replace(/^\[|\]?:\d+$/g, '') ?? []);

@@ -1,5 +1,4 @@
 import type { DynoResource } from '../../../src/api/dyno.ts';
-import type { FormationResource } from '../../../src/api/formation.ts';
 import { describeCrash, hopelessDynos } from '../../../src/api/outcomes/hopeless-dynos.ts';
 import { DEFAULT_SIZE, DYNO_SIZES, parseSize } from '../../../src/dyno-sizes.ts';
 import { poll } from '../api/poll.ts';
@@ -27,7 +26,7 @@ export function describeFormation(formation: readonly SourceProcess[]): string {
 }
 
 export async function declaredTypes({ api }: Context, { path }: ImportState): Promise<readonly string[]> {
-  const formation = await api.get<readonly FormationResource[]>(`${path}/formation`);
+  const formation = await api.get(`${path}/formation`);
   return formation.filter(({ command }) => command !== '').map(({ type }) => type);
 }
 
@@ -58,7 +57,7 @@ export async function stopDynos(context: Context, state: ImportState): Promise<v
 
 /** Waits until each scaled process type has a dyno of the current release up. */
 export async function untilUp(context: Context, state: ImportState): Promise<void> {
-  const formation = await context.api.get<readonly FormationResource[]>(`${state.path}/formation`);
+  const formation = await context.api.get(`${state.path}/formation`);
   await untilDynos(context, state, 'start', (dynos, release) => {
     const [crashed] = hopelessDynos(dynos, release);
     if (crashed !== undefined)

@@ -1,4 +1,3 @@
-import type { AppResource } from '../../../src/api/app.ts';
 import type { ImportStage } from '../../../src/ledger/imports/import-types.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
@@ -138,7 +137,7 @@ export class ImportRun {
         `${state.source.name} stays at ${state.source.platform}. Its copy here is a preview.`,
       );
     if (report.error !== null && state.stage !== 'done') return;
-    const { web_url } = await api.get<AppResource>(state.path);
+    const { web_url } = await api.get(state.path);
     screen.line(
       state.stage === 'done'
         ? `${state.name} has moved to ${web_url}`

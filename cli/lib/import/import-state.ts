@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { formatFence, IMPORT_FENCE_HEADER } from '../../../src/api/import-fence.ts';
 import type { ImportResource } from '../../../src/api/import.ts';
 import type { ImportStage } from '../../../src/ledger/imports/import-types.ts';
+import type { AppPath } from '../../../src/api/client.ts';
 import type { Client } from '../api/client.ts';
 import { ApiError } from '../line/cli-error.ts';
 import type { SourceApp, SourceProcess } from './source.ts';
@@ -24,7 +25,7 @@ type Progress = {
 export class ImportState {
   readonly name: string;
   /** `/apps/NAME`. */
-  readonly path: string;
+  readonly path: AppPath;
   readonly source: ImportResource['source'];
   readonly addons: Record<string, string> = {};
   stage: ImportStage = 'preview';
@@ -46,7 +47,7 @@ export class ImportState {
 
   static async load(api: Client, record: ImportResource, run: string = randomUUID()): Promise<ImportState> {
     const state = new ImportState(api, run, record.app.name, record.source);
-    const { progress } = await api.get<{ progress: string }>(`/kith${state.path}/import/progress`);
+    const { progress } = await api.get(`/kith${state.path}/import/progress`);
     state.progress = JSON.parse(progress) as Progress;
     state.stage = record.stage;
     Object.assign(state.addons, record.addons);
@@ -86,7 +87,7 @@ export class ImportState {
 
   /** Whether the cluster says that a later run is in charge. False if it cannot be reached. */
   isTakenOver(): Promise<boolean> {
-    return this.#api.get<ImportResource>(`/kith${this.path}/import`).then(
+    return this.#api.get(`/kith${this.path}/import`).then(
       ({ run }) => run !== this.#run,
       (error: unknown) => error instanceof ApiError && error.status === 409,
     );

@@ -1,6 +1,3 @@
-import type { AccountResource } from '../../../src/api/account.ts';
-import type { ImportResource } from '../../../src/api/import.ts';
-import type { ProviderResource } from '../../../src/api/provider.ts';
 import { APP_NAME_PATTERN } from '../../../src/ids.ts';
 import { isCutOver } from '../../../src/ledger/imports/decide-import.ts';
 import { CliError } from '../line/cli-error.ts';
@@ -9,7 +6,6 @@ import { codeForms } from './code-steps.ts';
 import { type Move } from './move.ts';
 import { importOf, volumePartners } from './volume-steps.ts';
 import { orAbsent } from '../api/or-absent.ts';
-import type { PeerResource } from '../../../src/api/peer.ts';
 import { isOwnStack } from '../../../src/stacks.ts';
 
 /**
@@ -35,7 +31,7 @@ export async function mustBePossible(move: Move, together: readonly string[]): P
   await mustHaveStack(move);
   await mustShareSafely(move, together);
   await mustShareVolumesSafely(move, together);
-  const providers = await move.context.api.get<readonly ProviderResource[]>('/kith/providers');
+  const providers = await move.context.api.get('/kith/providers');
   for (const { name, data } of ownDatabases(app)) {
     const service = `kith-${data.kind}`;
     const provider = providers.find(({ id }) => id === service);
@@ -73,7 +69,7 @@ async function mustHaveStack(move: Move): Promise<void> {
   if (options.code === null && app.code.length > 0 && codeForms(move).length === 0)
     refuse(move, `it has no source code to build on ${name}`, 'Omit --stack');
   const { stacks, engine } = stack.cluster;
-  const peers = await context.api.get<readonly PeerResource[]>('/kith/peers');
+  const peers = await context.api.get('/kith/peers');
   const hasDocker = peers.some(({ runtime }) => runtime === 'docker');
   if (!isOwnStack(name) && (!hasDocker || engine.present || !engine.answers)) return;
   if (!stacks.some((each) => each.name === image))
@@ -89,7 +85,7 @@ async function mustHaveStack(move: Move): Promise<void> {
 async function mustBeAbortable(move: Move): Promise<void> {
   const { context, state } = move;
   const partners = volumePartners(move.app);
-  const imports = await context.api.get<readonly ImportResource[]>('/kith/imports');
+  const imports = await context.api.get('/kith/imports');
   const moved = imports.find(
     ({ source, stage, addons }) =>
       isCutOver(stage) &&
@@ -112,14 +108,14 @@ async function mustTrustAuthor(move: Move): Promise<void> {
     options,
   } = move;
   if (options.as !== null || state.stage === 'done') return;
-  const { author } = await api.get<ImportResource>(`/kith${state.path}/import`);
-  if (author === null || author === (await api.get<AccountResource>('/account')).email) return;
+  const { author } = await api.get(`/kith${state.path}/import`);
+  if (author === null || author === (await api.get('/account')).email) return;
   refuse(move, `its copy here belongs to ${author}`, `To continue their import, add --as ${state.name}`);
 }
 
 async function mustShareSafely(move: Move, together: readonly string[]): Promise<void> {
   const { context, app, options } = move;
-  const imports = await context.api.get<readonly ImportResource[]>('/kith/imports');
+  const imports = await context.api.get('/kith/imports');
   for (const { id, name, owner, sharedWith } of databasesOf(app)) {
     const users = imports.filter(({ addons }) => id in addons);
     const all = [...new Set([app.name, owner, ...sharedWith])];

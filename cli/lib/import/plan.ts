@@ -1,5 +1,3 @@
-import type { ImportResource } from '../../../src/api/import.ts';
-import type { PeerResource } from '../../../src/api/peer.ts';
 import { isCutOver } from '../../../src/ledger/imports/decide-import.ts';
 import type { Context } from '../line/context.ts';
 import { addonSteps, attachSteps, forgetDestroyed } from './addon-steps.ts';
@@ -27,9 +25,7 @@ export async function planImport(
   options: ImportOptions,
 ): Promise<Plan> {
   const { api } = context;
-  const record = (await api.get<readonly ImportResource[]>('/kith/imports')).find(
-    (each) => each.source.id === read.id,
-  );
+  const record = (await api.get('/kith/imports')).find((each) => each.source.id === read.id);
   const state =
     record === undefined
       ? new ImportState(api, options.run, options.as ?? read.name, {
@@ -73,7 +69,7 @@ function isServing({ isInMaintenance, formation }: SourceApp): boolean {
 
 async function noteActivity({ api }: Context, { progress }: ImportState, app: SourceApp): Promise<void> {
   const { formation, isInMaintenance, hasPausedJobs = false } = app;
-  const peers = await api.get<readonly PeerResource[]>('/kith/peers');
+  const peers = await api.get('/kith/peers');
   const hostMiB = Math.max(0, ...peers.map(({ memory_mib }) => memory_mib ?? 0)) || Infinity;
   progress.activity = { formation, isInMaintenance, hasPausedJobs };
   progress.formation = formation.map((each) => ({

@@ -1,6 +1,4 @@
-import type { CollaboratorResource } from '../../../src/api/collaborator.ts';
 import { FEATURES } from '../../../src/api/feature.ts';
-import type { JobResource } from '../../../src/api/job.ts';
 import type { LogDrainResource } from '../../../src/api/log-drain.ts';
 import { changesOf, fingerprint, type Move, type Step } from './move.ts';
 import type { SourceJob } from './source.ts';
@@ -15,8 +13,6 @@ type Collection<T> = {
   readonly set: (name: string, value: T) => Promise<unknown>;
   readonly remove: (name: string) => Promise<unknown>;
 };
-
-type Identified = { readonly id: string };
 
 /** Steps for the settings that were added, changed or removed at the source. */
 export function settingSteps(move: Move): readonly Step[] {
@@ -44,7 +40,7 @@ function stepsOf<T>({ state }: Move, collection: Collection<T>): readonly Step[]
 
 function domains(move: Move): readonly Step[] {
   const { api } = move.context;
-  const path = `${move.state.path}/domains`;
+  const path = `${move.state.path}/domains` as const;
   return stepsOf(move, {
     kind: 'domain',
     wanted: move.app.domains.map((name) => [name, true]),
@@ -55,9 +51,9 @@ function domains(move: Move): readonly Step[] {
 
 function drains(move: Move): readonly Step[] {
   const { api } = move.context;
-  const path = `${move.state.path}/log-drains`;
+  const path = `${move.state.path}/log-drains` as const;
   const find = async (url: string): Promise<LogDrainResource | undefined> =>
-    (await api.get<readonly LogDrainResource[]>(path)).find((drain) => drain.url === url);
+    (await api.get(path)).find((drain) => drain.url === url);
   return stepsOf(move, {
     kind: 'log drain',
     wanted: move.app.drains.map((url) => [url, true]),
@@ -71,15 +67,13 @@ function drains(move: Move): readonly Step[] {
 
 function collaborators(move: Move): readonly Step[] {
   const { api } = move.context;
-  const path = `${move.state.path}/collaborators`;
+  const path = `${move.state.path}/collaborators` as const;
   return stepsOf(move, {
     kind: 'collaborator',
     wanted: move.app.collaborators.map(({ user, permissions }) => [user.toLowerCase(), permissions]),
     isOptional: true,
     async set(user, permissions) {
-      const at = (await api.get<readonly CollaboratorResource[]>(path)).findIndex(
-        (each) => each.user.email === user,
-      );
+      const at = (await api.get(path)).findIndex((each) => each.user.email === user);
       if (at < 0) await api.post(path, { user, permissions });
       // The first is the owner.
       if (at > 0 && permissions !== null) await api.patch(under(path, user), { permissions });
@@ -106,7 +100,7 @@ function pipeline(move: Move): readonly Step[] {
     state,
   } = move;
   const leave = async (): Promise<void> => {
-    const coupling = await orAbsent(api.get<Identified>(`${state.path}/pipeline-couplings`));
+    const coupling = await orAbsent(api.get(`${state.path}/pipeline-couplings`));
     if (coupling !== null) await api.delete(`/pipeline-couplings/${coupling.id}`);
   };
   return stepsOf(move, {
@@ -115,8 +109,7 @@ function pipeline(move: Move): readonly Step[] {
     isOptional: true,
     async set(name, stage) {
       const { id } =
-        (await orAbsent(api.get<Identified>(under('/pipelines', name)))) ??
-        (await api.post<Identified>('/pipelines', { name }));
+        (await orAbsent(api.get(under('/pipelines', name)))) ?? (await api.post('/pipelines', { name }));
       await leave();
       await api.post('/pipeline-couplings', { app: state.name, pipeline: id, stage });
     },
@@ -126,12 +119,12 @@ function pipeline(move: Move): readonly Step[] {
 
 function jobs(move: Move): readonly Step[] {
   const { api } = move.context;
-  const path = `/kith${move.state.path}/jobs`;
+  const path = `/kith${move.state.path}/jobs` as const;
   // The command may contain a secret.
   const nameOf = (job: SourceJob): string =>
     `"${String(job['schedule'])}" (${fingerprint([job.command.trim(), job['time_zone'] ?? 'UTC'])})`;
   const remove = async (name: string): Promise<void> => {
-    for (const job of await api.get<readonly JobResource[]>(path))
+    for (const job of await api.get(path))
       if (job.source === 'user' && nameOf(job) === name) await api.delete(under(path, job.id));
   };
   return stepsOf(move, {
@@ -142,6 +135,6 @@ function jobs(move: Move): readonly Step[] {
   });
 }
 
-function under(path: string, name: string): string {
+function under<Path extends string>(path: Path, name: string): `${Path}/${string}` {
   return `${path}/${encodeURIComponent(name)}`;
 }

@@ -1,6 +1,4 @@
-import type { AccountResource } from '../../../src/api/account.ts';
 import type { ImportResource } from '../../../src/api/import.ts';
-import type { VolumeResource } from '../../../src/api/volume.ts';
 import { CliError } from '../line/cli-error.ts';
 import { readShares, sharesPath, volumesPath } from '../volumes.ts';
 import { ifChanged } from './app-steps.ts';
@@ -16,8 +14,8 @@ export function volumePartners({ id, shares = [] }: SourceApp): readonly SourceS
 
 /** The import of a source's app. Any owner can write a record, so only those of this user and of admins count. */
 export async function importOf({ context: { api } }: Move, id: string): Promise<ImportResource | undefined> {
-  const { email } = await api.get<AccountResource>('/account');
-  return (await api.get<readonly ImportResource[]>('/kith/imports')).find(
+  const { email } = await api.get('/account');
+  return (await api.get('/kith/imports')).find(
     ({ source, author }) => source.id === id && (author === null || author === email),
   );
 }
@@ -52,7 +50,7 @@ async function volumeHost(move: Move): Promise<string | undefined> {
     if (partner !== undefined) names.push(partner.app.name);
   }
   for (const name of names) {
-    const [first] = await move.context.api.get<readonly VolumeResource[]>(volumesPath(name));
+    const [first] = await move.context.api.get(volumesPath(name));
     if (first !== undefined) return first.peer.id;
   }
   return undefined;

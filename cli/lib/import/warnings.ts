@@ -1,4 +1,3 @@
-import type { AcmeResource } from '../../../src/api/acme.ts';
 import { FEATURES } from '../../../src/api/feature.ts';
 import { parseSize } from '../../../src/dyno-sizes.ts';
 import { ownDatabases } from './addon-steps.ts';
@@ -43,7 +42,7 @@ export function warningsOf(move: Move): readonly string[] {
 /** The cutover would notice this only after it has stopped the old app. */
 export async function certificateWarnings({ context, app }: Move): Promise<readonly string[]> {
   if (!app.hasAutomaticCertificates || app.domains.length === 0) return [];
-  if ((await context.api.get<AcmeResource>('/kith/acme')).directory_url !== null) return [];
+  if ((await context.api.get('/kith/acme')).directory_url !== null) return [];
   return [
     'This cluster cannot order certificates. Before the cutover, an admin must run `kith acme:set EMAIL --agree`',
   ];

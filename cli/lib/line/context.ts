@@ -80,7 +80,7 @@ export class Context<F extends FlagSpecs = FlagSpecs, A extends ArgSpecs = ArgSp
   }
 
   /** The app's API path, followed by `rest`. */
-  async appPath(rest = ''): Promise<string> {
+  async appPath<Rest extends string = ''>(rest: Rest = '' as Rest): Promise<`/apps/${string}${Rest}`> {
     return `/apps/${encodeURIComponent(await this.app())}${rest}`;
   }
 

@@ -6,7 +6,7 @@ export type UsageByDyno = ReadonlyMap<string, DynoUsageResource>;
 /** Resource usage of an app's dynos. This is optional information, so any error yields an empty map. */
 export async function usageOf(api: Client, app: string): Promise<UsageByDyno> {
   try {
-    const found = await api.get<readonly DynoUsageResource[]>(`/kith/apps/${encodeURIComponent(app)}/usage`);
+    const found = await api.get(`/kith/apps/${encodeURIComponent(app)}/usage`);
     return new Map(found.map((usage) => [usage.dyno, usage]));
   } catch {
     return new Map();

@@ -1,4 +1,3 @@
-import type { AppResource } from '../../../src/api/app.ts';
 import {
   DEFAULT_TAG,
   REPOSITORY_TYPE_PATTERN,
@@ -32,6 +31,6 @@ export function parseTypeTag(word: string): TypeTag {
 
 /** `PEER/APP`. Fails if the app does not exist, before Docker spends time on it. */
 export async function imagePrefix(context: Context): Promise<string> {
-  const { name } = await context.api.get<AppResource>(await context.appPath());
+  const { name } = await context.api.get(await context.appPath());
   return `${await registryOf(context)}/${name}`;
 }

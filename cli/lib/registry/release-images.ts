@@ -1,4 +1,3 @@
-import type { RegistryReleaseResource } from '../../../src/api/registry.ts';
 import { followRelease } from '../deploy/follow-release.ts';
 import type { Context } from '../line/context.ts';
 
@@ -17,12 +16,7 @@ export async function releaseImages(
   const appPath = await context.appPath();
   const { release } = await screen.progress(
     label,
-    () =>
-      api.post<RegistryReleaseResource>(
-        `/kith${appPath}/registry/releases`,
-        { updates },
-        { timeoutMs: RELEASE_MS },
-      ),
+    () => api.post(`/kith${appPath}/registry/releases`, { updates }, { timeoutMs: RELEASE_MS }),
     (made) => (made.release === null ? 'already released' : `done, ${made.release.label}`),
   );
   const ended = release === null ? null : await followRelease(context, appPath, release);

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backOffMs, type BackOff } from '../../../src/back-off.ts';
+import type { AppPath } from '../../../src/api/client.ts';
 import { ApiError, CliError } from '../line/cli-error.ts';
 import type { Client } from '../api/client.ts';
 import { SseParser } from '../api/sse.ts';
@@ -25,7 +26,7 @@ const RETRY: BackOff = { firstMs: RETRY_MS_DEFAULT, maxMs: 5_000 };
  */
 export async function* streamLog(
   api: Client,
-  appPath: string,
+  appPath: AppPath,
   query: LogQuery,
   onLost: (reason: string) => void,
 ): AsyncGenerator<readonly string[]> {
@@ -65,8 +66,8 @@ export async function* streamLog(
   }
 }
 
-async function openSession(api: Client, appPath: string, query: LogQuery): Promise<string> {
-  const session = await api.post<{ logplex_url: string }>(`${appPath}/log-sessions`, query);
+async function openSession(api: Client, appPath: AppPath, query: LogQuery): Promise<string> {
+  const session = await api.post(`${appPath}/log-sessions`, query);
   return session.logplex_url;
 }
 

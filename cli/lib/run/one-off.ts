@@ -66,7 +66,7 @@ export async function startOneOff(
 ): Promise<DynoResource> {
   const { size, type, env } = flags;
   const seconds = flags['time-to-live'];
-  return context.api.post<DynoResource>(
+  return context.api.post(
     await context.appPath('/dynos'),
     {
       attach: attach !== null,

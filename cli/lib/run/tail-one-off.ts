@@ -9,7 +9,7 @@ const LINES = 1_000;
 
 /** Streams a one-off dyno's log until it exits, and returns its exit status. */
 export async function tailOneOff(context: Context, dyno: string): Promise<number> {
-  const path = `${await context.appPath()}/dynos/${encodeURIComponent(dyno)}`;
+  const path = `${await context.appPath()}/dynos/${encodeURIComponent(dyno)}` as const;
   const done = new AbortController();
   // A host that loses power logs no exit.
   const lost = untilAbsent(() => context.api.get(path), done.signal).then(() => {

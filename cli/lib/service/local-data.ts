@@ -1,8 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { PeerResource } from '../../../src/api/peer.ts';
 import { describeData } from '../../../src/api/survival/describe-loss.ts';
-import type { HostLoss } from '../../../src/api/survival/loss-types.ts';
 import { Client } from '../api/client.ts';
 import { resolveEndpoint } from '../api/endpoint.ts';
 import { CliError } from '../line/cli-error.ts';
@@ -19,8 +17,8 @@ export async function describeLocalData(
   // KITH_HOST or a saved login would describe another host.
   const api = new Client(resolveEndpoint({ host: undefined, data: dir }, world.env), world);
   try {
-    const { id } = await api.get<PeerResource>(peerPath('~'), ASK);
-    const own = (await api.get<readonly HostLoss[]>('/kith/losses', ASK)).find(({ peer }) => peer.id === id);
+    const { id } = await api.get(peerPath('~'), ASK);
+    const own = (await api.get('/kith/losses', ASK)).find(({ peer }) => peer.id === id);
     if (own !== undefined)
       return own.data.map(describeData).map(({ subject, text }) => `${subject}: ${text}`);
   } catch (error) {

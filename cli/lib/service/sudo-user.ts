@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs';
-import type { PeerResource } from '../../../src/api/peer.ts';
 import { Client } from '../api/client.ts';
 import { poll } from '../api/poll.ts';
 import { UnreachableError } from '../line/cli-error.ts';
@@ -35,7 +34,7 @@ export async function logIn({ name, home }: SudoUser, api: Client, world: World)
 
 /** Prefers loopback, which survives a change of the host's address. The agent may listen on one address only. */
 async function acceptingBase(api: Client, token: string, world: World): Promise<string | null> {
-  const address = (await api.get<PeerResource>(peerPath('~'))).addresses.api;
+  const address = (await api.get(peerPath('~'))).addresses.api;
   if (address === null) return null;
   for (const base of [`http://127.0.0.1:${address.split(':').at(-1)}`, `http://${address}`]) {
     const answer = await new Client({ kind: 'http', base, token }, world)

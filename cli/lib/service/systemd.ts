@@ -67,7 +67,7 @@ export async function removeUnit(): Promise<void> {
 /** Starts a new agent and waits until it answers. Dynos and router keep running unless `mustRestart`. */
 export async function startAgent(api: Client, mustRestart: boolean): Promise<ClusterResource> {
   const look = (): Promise<ClusterResource | null> =>
-    api.get<ClusterResource>('/kith/cluster').catch((error: unknown) => {
+    api.get('/kith/cluster').catch((error: unknown) => {
       if (error instanceof ApiError && error.id === JOINING.id) throw error;
       return null;
     });

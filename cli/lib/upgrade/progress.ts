@@ -62,7 +62,7 @@ export async function watchUpgrade(context: Context, first: UpgradeResource): Pr
 /** Returns null while the peer that we ask restarts, or its progress while it rebuilds its snapshot. */
 async function poll({ api }: Context): Promise<UpgradeResource | string | null> {
   try {
-    return await api.get<UpgradeResource>('/kith/upgrade');
+    return await api.get('/kith/upgrade');
   } catch (error) {
     if (error instanceof ApiError && error.status < 500) throw error;
     return error instanceof ApiError && error.id === REBUILDING.id ? error.message : null;
@@ -71,7 +71,7 @@ async function poll({ api }: Context): Promise<UpgradeResource | string | null> 
 
 export async function readUpgrade({ api }: Context): Promise<UpgradeResource> {
   try {
-    return await api.get<UpgradeResource>('/kith/upgrade');
+    return await api.get('/kith/upgrade');
   } catch (cause) {
     if (!(cause instanceof ApiError) || cause.status !== 404) throw cause;
     throw new CliError("This peer's agent is too old to upgrade itself", {

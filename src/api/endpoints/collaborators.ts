@@ -11,7 +11,7 @@ const update = z.object({ permissions });
 const transfer = z.object({ app: label(200), recipient: userName, silent: z.boolean().nullish() });
 
 /** Heroku has separate endpoints for personal apps and team apps. In Kith, both behave the same. */
-const under = (path: string) => ({
+const under = <Path extends string>(path: Path) => ({
   list: get(`${path}/collaborators`, { title: 'List collaborators', needs: 'view' }),
   create: post(`${path}/collaborators`, {
     title: 'Add a collaborator',
@@ -35,7 +35,7 @@ const under = (path: string) => ({
 });
 
 export const collaboratorEndpoints = under('/apps/:app');
-export const teamCollaboratorEndpoints: typeof collaboratorEndpoints = under('/teams/apps/:app');
+export const teamCollaboratorEndpoints = under('/teams/apps/:app');
 
 export const transferEndpoints = {
   list: get('/account/app-transfers', { title: 'List pending app transfers', needs: 'user' }),

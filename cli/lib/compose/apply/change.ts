@@ -1,6 +1,7 @@
 import type { FormationResource } from '../../../../src/api/formation.ts';
 import type { PeerResource } from '../../../../src/api/peer.ts';
 import type { VolumeResource } from '../../../../src/api/volume.ts';
+import type { AppPath, Known, ResultAt } from '../../../../src/api/client.ts';
 import type { ConfigVars } from '../../config-vars.ts';
 import type { Context } from '../../line/context.ts';
 import type { Plan, ServicePlan } from '../plan/plan-types.ts';
@@ -44,8 +45,7 @@ export type Comparison = {
   /** With the names that its apps have in the cluster. */
   readonly plan: Plan;
   readonly service: ServicePlan;
-  /** `/apps/NAME` */
-  readonly path: string;
+  readonly path: AppPath;
   readonly isNew: boolean;
   readonly marker: Marker;
   readonly config: ConfigVars;
@@ -63,7 +63,10 @@ export function changeIf(isNeeded: boolean, text: string, apply: Change['apply']
   return isNeeded ? [{ text, apply }] : [];
 }
 
-/** Reads a path below `/kith/apps/NAME`. Null for an app that does not exist yet. */
-export async function readLive<T>({ context, path, isNew }: Comparison, rest: string): Promise<T | null> {
-  return isNew ? null : await context.api.get<T>(`/kith${path}${rest}`);
+/** Reads a resource of the service's app. Null for an app that does not exist yet. */
+export async function readLive<Path extends string>(
+  { context, isNew }: Comparison,
+  path: Known<'GET', Path>,
+): Promise<ResultAt<'GET', Path> | null> {
+  return isNew ? null : await context.api.get(path);
 }

@@ -1,4 +1,3 @@
-import type { PeerResource } from '../../../../src/api/peer.ts';
 import { demandsOf, fitWarnings, type Demand } from './fit.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
@@ -40,7 +39,7 @@ export async function comparePlan(
 ): Promise<readonly ServiceChanges[]> {
   const { api } = context;
   await mustOwnProject(context, plan, options);
-  const peers = await api.get<readonly PeerResource[]>('/kith/peers');
+  const peers = await api.get('/kith/peers');
   const apps = await projectApps(api, plan.project);
   if (apps.some(({ marker }) => marker.catalogue?.entry !== options.catalogue?.entry)) {
     throw new CliError(`Another project is already called "${plan.project}". Nothing was changed`, {

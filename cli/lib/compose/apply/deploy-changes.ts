@@ -1,8 +1,6 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { createGzip } from 'node:zlib';
-import type { BuildResource } from '../../../../src/api/build.ts';
-import type { ImageCheckResource, ImageResource } from '../../../../src/api/image.ts';
 import { parseDockerignore } from '../../../../src/builds/dockerignore.ts';
 import { commandOfWords, isSealed } from '../../../../src/settings/sealed-words.ts';
 import { deployImage } from '../../deploy/deploy-image.ts';
@@ -60,7 +58,7 @@ async function imageChanges(
   if (live?.image !== image || live.process_types[type] !== text)
     return [{ text: `deploy ${image}`, apply: deploy, outdatesPlan }];
   if (options.pulls !== true && !pullsAlways) return [];
-  const latest = await readLive<ImageCheckResource>(comparison, '/image/latest');
+  const latest = await readLive(comparison, `/kith${comparison.path}/image/latest`);
   if (latest?.status === 'held')
     context.screen.warn(
       `The newest ${image} was rolled back. To try it again: kith deploy ${image} -a ${live.app.name}`,
@@ -73,7 +71,7 @@ async function imageChanges(
 async function hasNewVolumes(comparison: Comparison): Promise<boolean> {
   const { context, path, service, options } = comparison;
   if (options.catalogue !== undefined) return false;
-  const image = await context.api.get<ImageResource>(`/kith${path}/image`);
+  const image = await context.api.get(`/kith${path}/image`);
   const paths = unlistedVolumes(service, { ...comparison, image });
   if (paths.length > 0)
     context.screen.note(
@@ -130,7 +128,7 @@ async function build(
 /** Also takes the start of a version. */
 async function runsVersion({ context: { api }, path }: Comparison, version: string): Promise<boolean> {
   const [release] = await newestReleases(api, path, 1);
-  const builds = await api.get<readonly BuildResource[]>(`${path}/builds`);
+  const builds = await api.get(`${path}/builds`);
   return builds.some(
     ({ slug, source_blob }) =>
       slug !== null && slug.id === release?.slug?.id && source_blob.version?.startsWith(version) === true,

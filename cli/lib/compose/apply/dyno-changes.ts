@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import { describeMemory } from '../../limits.ts';
-import type { DynoResource } from '../../../../src/api/dyno.ts';
 import type { FormationResource } from '../../../../src/api/formation.ts';
 import { DEFAULT_SIZE } from '../../../../src/dyno-sizes.ts';
 import { ONE_OFF_START_MS } from '../../../../src/dynos/timeouts.ts';
@@ -74,7 +73,7 @@ export async function runOnce(comparison: Comparison): Promise<void> {
     service: { type, size, service },
   } = comparison;
   const body = { attach: true, command: type, type, size, ...terminalOf(context.world, false).params };
-  const dyno = await context.api.post<DynoResource>(`${path}/dynos`, body, { timeoutMs: ONE_OFF_START_MS });
+  const dyno = await context.api.post(`${path}/dynos`, body, { timeoutMs: ONE_OFF_START_MS });
   const { status, output } = await captureOutput(context, dyno);
   for (const line of output === '' ? [] : output.split('\n')) context.screen.note(`    ${line}`);
   if (status !== 0)

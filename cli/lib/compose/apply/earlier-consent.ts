@@ -1,4 +1,3 @@
-import type { ContainerResource } from '../../../../src/api/container.ts';
 import { hasPrivilege } from '../../../../src/ledger/containers/privilege-rules.ts';
 import type { Privilege } from '../../../../src/ledger/containers/privileges.ts';
 import type { Client } from '../../api/client.ts';
@@ -8,7 +7,6 @@ import { findOlderPeer } from '../../privilege-settings.ts';
 import type { Wish } from '../plan/plan-types.ts';
 import type { Marker } from './marker.ts';
 import { projectApps } from './project-apps.ts';
-import type { PublishedPortResource } from '../../../../src/api/published-port.ts';
 import { overlaps } from '../../../../src/ledger/published-ports/port-range.ts';
 
 export type EarlierConsent = {
@@ -24,21 +22,21 @@ export async function readEarlierConsent(api: Client, project: string): Promise<
   const apps = await projectApps(api, project);
   const byService = new Map<string, Held>();
   for (const { app, marker } of apps) {
-    const containers = await api.get<readonly ContainerResource[]>(`/kith/apps/${app}/containers`);
+    const containers = await api.get(`/kith/apps/${app}/containers`);
     byService.set(marker.service, {
       marker,
       privileges: containers.flatMap(({ privileges = [] }) => privileges),
     });
   }
   const hasPorts = apps.some(({ marker }) => marker.published !== undefined);
-  const ports = hasPorts ? await api.get<readonly PublishedPortResource[]>('/kith/published-ports') : [];
+  const ports = hasPorts ? await api.get('/kith/published-ports') : [];
   // A port that an admin has unpublished needs consent again.
   const isWithdrawn = ({ range }: Wish): boolean =>
     range !== undefined && !ports.some((port) => overlaps({ ...port, first: port.port }, range));
   const hasFolders = byService
     .values()
     .some(({ privileges }) => privileges.some(({ kind }) => kind === 'folder'));
-  const folders = hasFolders ? await api.get<readonly FolderResource[]>('/kith/folders') : [];
+  const folders = hasFolders ? await api.get('/kith/folders') : [];
   return {
     // A project keeps its defaults if an older agent joins later.
     isLegacy:

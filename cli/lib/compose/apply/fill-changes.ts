@@ -1,6 +1,5 @@
 import { createReadStream, statSync } from 'node:fs';
 import { createZstdCompress } from 'node:zlib';
-import type { VolumeResource } from '../../../../src/api/volume.ts';
 import { isWithin } from '../../../../src/limits/mount-paths.ts';
 import { poll } from '../../api/poll.ts';
 import { CliError } from '../../line/cli-error.ts';
@@ -38,7 +37,7 @@ export async function fillChanges(comparison: Comparison): Promise<Filling> {
 /** Returns the volume's API path. */
 export function whenReady({ api, world }: Context, { app, name }: Home): Promise<string> {
   const look = async (): Promise<string | null> => {
-    const volumes = await api.get<readonly VolumeResource[]>(volumesPath(app));
+    const volumes = await api.get(volumesPath(app));
     return volumes.some((volume) => volume.name === name && volume.state === 'ready')
       ? volumesPath(app, name)
       : null;

@@ -37,7 +37,7 @@ export async function withHostFolders(
   options: UpOptions,
 ): Promise<readonly (Placed & { readonly folderChanges?: readonly Change[] })[]> {
   if (services.every((each) => wantedBy(each).length === 0)) return services;
-  const folders = await context.api.get<readonly FolderResource[]>('/kith/folders');
+  const folders = await context.api.get('/kith/folders');
   const survey: Survey = { context, known: folders.map(knownOf), checks: new Map(), problems: new Set() };
   const asked = peers.find(({ id }) => id === options.peer)?.name ?? options.peer;
   const done = [];

@@ -19,9 +19,9 @@ export type LiveApp = ProjectApp & {
 export async function readLiveApp(api: Client, found: ProjectApp): Promise<LiveApp> {
   const { app } = found;
   const [image, formation, volumes, shares] = await Promise.all([
-    unlessAbsent(api.get<ImageResource>(`/kith/apps/${app}/image`)),
-    api.get<readonly FormationResource[]>(`/apps/${app}/formation`),
-    api.get<readonly VolumeResource[]>(volumesPath(app)),
+    unlessAbsent(api.get(`/kith/apps/${app}/image`)),
+    api.get(`/apps/${app}/formation`),
+    api.get(volumesPath(app)),
     readShares(api, app),
   ]);
   return { ...found, image, formation, volumes, shares: shares.filter((share) => share.app.name === app) };

@@ -1,12 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { ServiceNamesResource } from '../../../../src/api/service-names.ts';
 import { warnOfNamesakes } from '../../shared-networks.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 
 export async function nameChanges(comparison: Comparison): Promise<readonly Change[]> {
   const { context, path, marker, service } = comparison;
   const { type, names, ports } = service;
-  const live = await readLive<ServiceNamesResource>(comparison, '/service-names');
+  const live = await readLive(comparison, `/kith${comparison.path}/service-names`);
   const services = names.length === 0 ? [] : [{ type, names, ports }];
   const before = live?.services.map((each) => ({ type: each.type, names: each.names, ports: each.ports }));
   const joined = (live?.networks ?? []).map(({ name }) => name);
@@ -21,7 +20,7 @@ export async function nameChanges(comparison: Comparison): Promise<readonly Chan
   const open = isNew && networks !== undefined ? true : undefined;
   return changeIf(isNew || !isSame, `let ${who} reach it as ${names.join(', ')}${where}`, async () => {
     const body = { group: marker.project, services, open, networks };
-    const after = await context.api.put<ServiceNamesResource>(`/kith${path}/service-names`, body);
+    const after = await context.api.put(`/kith${path}/service-names`, body);
     if (shared.length > 0) await warnOfNamesakes(context, after);
   });
 }

@@ -1,5 +1,4 @@
-import type { PublishedPortResource, PublishResult } from '../../../../src/api/published-port.ts';
-import type { RoutingResource } from '../../../../src/api/routing/routing.ts';
+import type { PublishedPortResource } from '../../../../src/api/published-port.ts';
 import { overlaps, rangeKey, rangeText } from '../../../../src/ledger/published-ports/port-range.ts';
 import type { PortRange } from '../../../../src/ledger/published-ports/published-types.ts';
 import { IMAGE_TIMEOUTS } from '../../../../src/ledger/traffic/image-timeouts.ts';
@@ -50,7 +49,7 @@ async function changedRules(comparison: Comparison): Promise<Readonly<Record<str
     (key) => before[key] !== wanted[key] || comparison.marker.changingRules?.includes(key) === true,
   );
   if (keys.length === 0) return {};
-  const live = (await readLive<RoutingResource>(comparison, '/routing'))?.rules ?? {};
+  const live = (await readLive(comparison, `/kith${comparison.path}/routing`))?.rules ?? {};
   const isDue = (key: string): boolean =>
     key in wanted && !(key in IMAGE_TIMEOUTS) ? live[key] !== wanted[key] : live[key] === before[key];
   return Object.fromEntries(keys.filter(isDue).map((key) => [key, wanted[key] ?? null]));
@@ -60,7 +59,7 @@ async function publishChanges(comparison: Comparison): Promise<Pick<PortChanges,
   const { context, path, service, marker } = comparison;
   const recorded = marker.published ?? [];
   if (recorded.length + service.published.length === 0) return { early: [], late: [] };
-  const all = await context.api.get<readonly PublishedPortResource[]>('/kith/published-ports');
+  const all = await context.api.get('/kith/published-ports');
   const own = all.filter(({ app }) => app.name === service.app);
   const isSame = (live: PublishedPortResource, port: PublishedPlan): boolean =>
     rangeText(rangeOf(live)) === rangeText(port);
@@ -108,7 +107,7 @@ async function publish(
   { protocol, first, count, inside }: PublishedPlan,
 ): Promise<void> {
   const body = { type: service.type, protocol, port: first, count, inside };
-  const { problems } = await api.post<PublishResult>(`/kith${path}/published-ports`, body);
+  const { problems } = await api.post(`/kith${path}/published-ports`, body);
   const shown = shownProblems.get(screen) ?? new Set<string>();
   shownProblems.set(screen, shown);
   for (const { severity, message, hint } of problems) {

@@ -1,5 +1,3 @@
-import type { AppResource } from '../../../../src/api/app.ts';
-import type { ContainerResource } from '../../../../src/api/container.ts';
 import {
   hasPrivilege,
   mergePrivileges,
@@ -21,8 +19,8 @@ import { unlessAbsent } from './project-apps.ts';
 export async function privilegeChanges(comparison: Comparison): Promise<readonly Change[]> {
   const { context, path, service, marker } = comparison;
   if (service.privileges.length === 0 && marker.privileges === undefined) return [];
-  const rest = `/containers/${service.type}`;
-  const live = (await readLive<ContainerResource>(comparison, rest))?.privileges ?? [];
+  const rest = `/containers/${service.type}` as const;
+  const live = (await readLive(comparison, `/kith${comparison.path}${rest}`))?.privileges ?? [];
   mustKeepFolders(comparison, live);
   const kept = live.filter((each) => marker.privileges?.includes(markOf(each)) !== true);
   const readWanted = async (): Promise<readonly Privilege[]> =>
@@ -84,7 +82,7 @@ async function withAppId(privilege: Privilege, { context, plan, apps }: Comparis
   const known = [...plan.services, ...apps.map(({ app, marker }) => ({ ...marker, app }))];
   const other = known.find(({ service }) => service === privilege.app);
   if (other === undefined) return privilege;
-  const app = await unlessAbsent(context.api.get<AppResource>(`/apps/${other.app}`));
+  const app = await unlessAbsent(context.api.get(`/apps/${other.app}`));
   return { ...privilege, app: app?.id ?? privilege.app, type: other.type };
 }
 

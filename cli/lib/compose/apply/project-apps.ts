@@ -1,6 +1,4 @@
-import type { AccountResource } from '../../../../src/api/account.ts';
 import type { AppResource } from '../../../../src/api/app.ts';
-import type { ServiceNamesResource } from '../../../../src/api/service-names.ts';
 import type { Client } from '../../api/client.ts';
 import type { ConfigVars } from '../../config-vars.ts';
 import { foreignApps } from '../../foreign-apps.ts';
@@ -14,7 +12,7 @@ export type ProjectApp = { readonly app: string; readonly config: ConfigVars; re
 export async function projectApps(api: Client, project: string): Promise<readonly ProjectApp[]> {
   const found: ProjectApp[] = [];
   for (const app of await groupApps(api, project)) {
-    const config = await api.get<ConfigVars>(`/apps/${app}/config-vars`);
+    const config = await api.get(`/apps/${app}/config-vars`);
     const marker = markerOf(config);
     if (marker?.project === project) found.push({ app, config, marker });
   }
@@ -23,7 +21,7 @@ export async function projectApps(api: Client, project: string): Promise<readonl
 
 /** The names of all apps in the project's group, including those that are not services. */
 export async function groupApps(api: Client, project: string): Promise<readonly string[]> {
-  const grouped = await api.get<readonly ServiceNamesResource[]>('/kith/service-names');
+  const grouped = await api.get('/kith/service-names');
   return grouped.filter(({ group }) => group === project).map(({ app }) => app.name);
 }
 
@@ -40,7 +38,7 @@ export async function mustFindProjectApps(api: Client, project: string): Promise
  * @throws CliError if the app is not this service
  */
 export async function findOwnApp(api: Client, app: string, wanted: Marker): Promise<ProjectApp | null> {
-  const config = await unlessAbsent(api.get<ConfigVars>(`/apps/${app}/config-vars`));
+  const config = await unlessAbsent(api.get(`/apps/${app}/config-vars`));
   if (config === null) return null;
   const marker = markerOf(config);
   const { project, service, catalogue } = wanted;
@@ -60,11 +58,9 @@ export async function findOwnApp(api: Client, app: string, wanted: Marker): Prom
 
 /** Gives the app its name last. An interrupted run therefore leaves no app that looks like somebody else's. */
 export async function createOwnApp(api: Client, app: string, marker: Marker): Promise<AppResource> {
-  const { email } = await api.get<AccountResource>('/account');
+  const { email } = await api.get('/account');
   const name = `compose-${fingerprint([app, email])}`;
-  const draft =
-    (await unlessAbsent(api.get<AppResource>(`/apps/${name}`))) ??
-    (await api.post<AppResource>('/apps', { name }));
+  const draft = (await unlessAbsent(api.get(`/apps/${name}`))) ?? (await api.post('/apps', { name }));
   const [foreign] = await foreignApps(api, [name]);
   const reason = draft.owner.email === email ? foreign?.reason : `belongs to ${draft.owner.email}`;
   if (reason !== undefined)
@@ -72,7 +68,7 @@ export async function createOwnApp(api: Client, app: string, marker: Marker): Pr
       hint: 'Rename that app',
     });
   await api.patch(`/apps/${name}/config-vars`, { [MARKER_VAR]: JSON.stringify(marker) });
-  return api.patch<AppResource>(`/apps/${name}`, { name: app });
+  return api.patch(`/apps/${name}`, { name: app });
 }
 
 export async function unlessAbsent<T>(request: Promise<T>): Promise<T | null> {

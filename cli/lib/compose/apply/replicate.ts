@@ -1,4 +1,3 @@
-import type { VolumeResource } from '../../../../src/api/volume.ts';
 import type { Context } from '../../line/context.ts';
 import { requestLiveCopy } from '../../live-copies.ts';
 import { volumesPath } from '../../volumes.ts';
@@ -12,7 +11,7 @@ export async function replicateVolumes(
   { api, screen }: Pick<Context, 'api' | 'screen'>,
   apps: readonly string[],
 ): Promise<void> {
-  const lists = await Promise.all(apps.map((app) => api.get<readonly VolumeResource[]>(volumesPath(app))));
+  const lists = await Promise.all(apps.map((app) => api.get(volumesPath(app))));
   for (const { id, name, app } of lists.flat().filter(({ live_copy: copy }) => copy === undefined)) {
     await screen.progress(
       `Asking for a live copy of ${name} of ${screen.app(app.name)}`,

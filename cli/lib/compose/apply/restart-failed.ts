@@ -11,10 +11,10 @@ const RESTART_MS = 60_000;
  * attempt may be minutes away.
  */
 export async function restartFailed({ api, screen, world }: Context, app: string): Promise<void> {
-  const path = `/apps/${app}`;
+  const path = `/apps/${app}` as const;
   const [release] = await newestReleases(api, path, 1);
   const findFailed = async (): Promise<readonly DynoResource[]> =>
-    failedDynos(await api.get<readonly DynoResource[]>(`${path}/dynos`), release?.id ?? '');
+    failedDynos(await api.get(`${path}/dynos`), release?.id ?? '');
   for (const { id, name } of await findFailed()) {
     screen.note(`${screen.app(app)}: restart ${name}, which has crashed`);
     await api.delete(`${path}/dynos/${name}`);

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { ContainerResource } from '../../../../src/api/container.ts';
 import { argsOf, isArg } from '../../../../src/settings/sealed-words.ts';
 import { FORMAT_WITH_SEALED_WORDS } from '../../../../src/ledger/format.ts';
 import type { ServicePlan } from '../plan/plan-types.ts';
@@ -53,7 +52,7 @@ async function obstacleOf(comparison: Comparison): Promise<string | null> {
 
 async function hasSameWords(comparison: Comparison): Promise<boolean> {
   const { type, settings } = comparison.service;
-  const live = await readLive<ContainerResource>(comparison, `/containers/${type}`);
+  const live = await readLive(comparison, `/kith${comparison.path}/containers/${type}`);
   return (
     (settings.entrypoint === undefined || isDeepStrictEqual(live?.entrypoint, settings.entrypoint)) &&
     (await checkChanges(comparison)).length === 0 &&

@@ -1,5 +1,4 @@
 import type { DynoResource } from '../../../../src/api/dyno.ts';
-import type { FormationResource } from '../../../../src/api/formation.ts';
 import {
   dynosOfGoal,
   fillsGoal,
@@ -38,17 +37,17 @@ export async function startWatch(
   service: AwaitedService,
   steadyMs: number,
 ): Promise<ServiceWatch> {
-  const path = `/apps/${service.app}`;
+  const path = `/apps/${service.app}` as const;
   const [release] = await newestReleases(api, path, 1);
-  const formation = await api.get<readonly FormationResource[]>(`${path}/formation`);
-  const dynos = service.isUnchanged === true ? await api.get<readonly DynoResource[]>(`${path}/dynos`) : [];
+  const formation = await api.get(`${path}/formation`);
+  const dynos = service.isUnchanged === true ? await api.get(`${path}/dynos`) : [];
   const goal = { release: release?.id ?? '', formation, steadyMs, isPatient: true };
   return { ...service, goal, dynos: [], hasBeenUp: false, steadiness: withUptimes(dynos, world.now()) };
 }
 
 export async function lookAgain({ api }: Context, watch: ServiceWatch): Promise<ServiceWatch> {
   const { app, goal, steadiness } = watch;
-  const dynos = dynosOfGoal(await api.get<readonly DynoResource[]>(`/apps/${app}/dynos`), goal);
+  const dynos = dynosOfGoal(await api.get(`/apps/${app}/dynos`), goal);
   const next = stepSteadiness(steadiness, dynos, goal, performance.now());
   return { ...watch, dynos, steadiness: next, hasBeenUp: watch.hasBeenUp || next.tag === 'up' };
 }
@@ -71,7 +70,7 @@ export async function describeWait(
   if (steadiness.tag === 'up') return 'checking that it stays up';
   const silent = dynos.find(({ unreachable }) => unreachable);
   if (silent !== undefined) return `"${silent.peer.name}" is not reachable`;
-  const [unplaced] = await api.get<readonly { readonly reason: string }[]>(`/kith/apps/${app}/unplaced`);
+  const [unplaced] = await api.get(`/kith/apps/${app}/unplaced`);
   return (
     unplaced?.reason ??
     (dynos.map((dyno) => dyno.check_problem ?? dyno.last_end ?? dyno.state).join(', ') || 'starting')

@@ -1,6 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { ContainerFiles, ContainerResource } from '../../../../src/api/container.ts';
-import type { HealthChecksResource } from '../../../../src/api/health-check.ts';
 import { ApiError } from '../../line/cli-error.ts';
 import { fingerprint } from '../plan/names.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
@@ -20,11 +18,11 @@ export async function containerChanges(comparison: Comparison): Promise<readonly
     service,
     marker,
   } = comparison;
-  const rest = `/containers/${service.type}`;
-  const live = await readLive<ContainerResource>(comparison, rest);
+  const rest = `/containers/${service.type}` as const;
+  const live = await readLive(comparison, `/kith${comparison.path}${rest}`);
   const settings = patchOf(live ?? {}, service.settings, marker.settings);
   const files = patchOf(
-    (await readLive<ContainerFiles>(comparison, `${rest}/files`)) ?? {},
+    (await readLive(comparison, `/kith${comparison.path}${rest}/files`)) ?? {},
     service.files,
     marker.files,
   );
@@ -55,10 +53,10 @@ export async function checkChanges(comparison: Comparison): Promise<readonly Cha
     marker,
     service: { type, check },
   } = comparison;
-  const live = (await readLive<readonly HealthChecksResource[]>(comparison, '/health-checks'))?.find(
+  const live = (await readLive(comparison, `/kith${comparison.path}/health-checks`))?.find(
     (each) => each.type === type,
   );
-  const url = `/kith${path}/health-checks/${type}`;
+  const url = `/kith${path}/health-checks/${type}` as const;
   const isSet = live?.has_setting === true;
   if (check === null)
     return changeIf(isSet && marker.check !== null, 'remove the health check', () => api.delete(url));

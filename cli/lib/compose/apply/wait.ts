@@ -1,5 +1,3 @@
-import type { DynoResource } from '../../../../src/api/dyno.ts';
-import type { FormationResource } from '../../../../src/api/formation.ts';
 import { describeCrash } from '../../../../src/api/outcomes/hopeless-dynos.ts';
 import { fillsGoal } from '../../../../src/api/steadiness.ts';
 import { poll } from '../../api/poll.ts';
@@ -109,12 +107,12 @@ function hintFor(app: string): string {
 }
 
 export async function stopApp({ api, world }: Context, app: string): Promise<void> {
-  const formation = await api.get<readonly FormationResource[]>(`/apps/${app}/formation`);
+  const formation = await api.get(`/apps/${app}/formation`);
   const updates = formation.filter(({ quantity }) => quantity > 0).map(({ type }) => ({ type, quantity: 0 }));
   if (updates.length === 0) return;
   await api.patch(`/apps/${app}/formation`, { updates });
   const look = async (): Promise<true | null> => {
-    const dynos = await api.get<readonly DynoResource[]>(`/apps/${app}/dynos`);
+    const dynos = await api.get(`/apps/${app}/dynos`);
     return dynos.some((dyno) => updates.some(({ type }) => type === dyno.type)) ? null : true;
   };
   await poll(look, {

@@ -1,4 +1,3 @@
-import type { PeerResource } from '../../../../src/api/peer.ts';
 import { ENGINE_NAMES } from '../../../../src/api/servers/engines.ts';
 import type { ServerStatus } from '../../../../src/api/servers/status-types.ts';
 import type { Engine } from '../../../../src/ledger/volumes/roles-types.ts';
@@ -33,7 +32,7 @@ export function followCommand(engine: Engine): Command {
       const seconds = parseDuration(timeout);
       if (seconds === null) throw new UsageError(`Invalid duration "${timeout}"`, 'Examples: 90s or 10m');
       const { app, needs_update: needsUpdate } = await mustStatus(api, engine);
-      const peer = flags.peer === undefined ? null : (await api.get<PeerResource>(peerPath(flags.peer))).id;
+      const peer = flags.peer === undefined ? null : (await api.get(peerPath(flags.peer))).id;
       if (flags.app !== undefined) screen.note(`This applies to every database on ${app.name}`);
       if (needsUpdate && !off)
         screen.note(`${app.name} has older scripts, so adding a follower restarts it once`);

@@ -1,7 +1,5 @@
-import type { PeerResource } from '../../../../src/api/peer.ts';
 import { ENGINE_NAMES } from '../../../../src/api/servers/engines.ts';
 import { planSwitch } from '../../../../src/api/servers/plan-switch.ts';
-import type { ServerStatus } from '../../../../src/api/servers/status-types.ts';
 import type { Engine } from '../../../../src/ledger/volumes/roles-types.ts';
 import { CliError } from '../../line/cli-error.ts';
 import { defineCommand, type Command } from '../../line/command.ts';
@@ -27,7 +25,7 @@ export function switchCommand(engine: Engine): Command {
       'While the server is up, primary and follower swap roles, and nothing is lost. While it is down, the remaining copy becomes the primary: the command first says what may be lost, and asks you to confirm. Add-ons keep their URLs. Requires an admin.',
     examples: [`kith ${topic}:switch`, `kith ${topic}:switch --peer attic --confirm ${provider}`],
     async run({ api, screen, flags, world }) {
-      const asked = flags.peer === undefined ? null : await api.get<PeerResource>(peerPath(flags.peer));
+      const asked = flags.peer === undefined ? null : await api.get(peerPath(flags.peer));
       const status = await mustStatus(api, engine);
       const { name } = status.app;
       const plan = planSwitch(status, asked);
@@ -39,7 +37,7 @@ export function switchCommand(engine: Engine): Command {
       // With the host named, a repeated request does not switch back.
       const body = { peer: plan.to.id, force: plan.tag === 'force' };
       const after = await screen.progress(`Making ${plan.to.name} the primary of ${screen.app(name)}`, () =>
-        api.post<ServerStatus>(providerPath(engine, 'actions/switch'), body, { timeoutMs: COPY_MS }),
+        api.post(providerPath(engine, 'actions/switch'), body, { timeoutMs: COPY_MS }),
       );
       showStatus(screen, after);
     },

@@ -1,5 +1,3 @@
-import type { AppResource } from '../../../../src/api/app.ts';
-import type { StacksResource } from '../../../../src/api/kith-stack.ts';
 import {
   CONTAINER_STACK,
   DEFAULT_STACK,
@@ -16,9 +14,9 @@ export async function chooseStack({
   state,
   options,
 }: Pick<Move, 'context' | 'app' | 'state' | 'options'>): Promise<StackChoice> {
-  const cluster = await api.get<StacksResource>('/kith/stacks');
+  const cluster = await api.get('/kith/stacks');
   if (!state.isNew) {
-    const here = findStack((await api.get<AppResource>(state.path)).build_stack.name);
+    const here = findStack((await api.get(state.path)).build_stack.name);
     const spec = options.stack ?? here ?? DEFAULT_STACK;
     return { spec, isChange: here !== undefined && spec !== here, cluster };
   }

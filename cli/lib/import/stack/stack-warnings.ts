@@ -1,4 +1,3 @@
-import type { PeerResource } from '../../../../src/api/peer.ts';
 import { bundledBuildpack } from '../../../../src/builds/buildpack-choice.ts';
 import { isHerokuJava } from '../../../../src/builds/java/java-names.ts';
 import { CONTAINER_STACK, NEWEST_STACK, type StackSpec } from '../../../../src/stacks.ts';
@@ -21,7 +20,7 @@ export async function stackWarnings(move: Move): Promise<readonly string[]> {
   const { context, app, stack, state } = move;
   const isDeploying = codeSteps(move).length > 0;
   if (app.stack === CONTAINER_STACK || app.hasKithStack === true || !(isDeploying || state.isNew)) return [];
-  const hosts = await context.api.get<readonly PeerResource[]>('/kith/peers');
+  const hosts = await context.api.get('/kith/peers');
   const hasDocker = hosts.some(({ runtime }) => runtime === 'docker');
   const warnings = [...systemWarnings(move, hasDocker)];
   const forms = codeForms(move);
