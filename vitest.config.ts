@@ -41,7 +41,7 @@ const SIMULATED = ['test/sim/**/*.test.ts'];
 const ENGINE = ['test/docker/**/*.test.ts'];
 
 /** Chromium aborts its requests when a network interface comes or goes, so no container may start or stop meanwhile. */
-const BROWSER = ['test/cluster/dashboard.test.ts'];
+const BROWSER = ['test/cluster/dashboard.test.ts', 'test/browser/**/*.test.ts'];
 
 /** Tests that call `vi.mock`, which requires Vite's module runner. */
 const MOCKING = globSync('test/**/*.test.ts', { cwd: import.meta.dirname }).filter((file) =>
@@ -70,7 +70,7 @@ const PROJECTS = [
     ...COMMON,
     name: 'parts',
     include: ['test/**/*.test.ts'],
-    exclude: [...TOGETHER, ...SIMULATED, ...WHOLE_PEERS, ...ENGINE, ...MOCKING],
+    exclude: [...TOGETHER, ...SIMULATED, ...WHOLE_PEERS, ...ENGINE, ...BROWSER, ...MOCKING],
   },
   {
     ...COMMON,
@@ -82,7 +82,8 @@ const PROJECTS = [
     sequence: { groupOrder: 1 },
   },
   { ...WITH_AGENTS, name: 'docker', include: ENGINE, maxWorkers: 1, sequence: { groupOrder: 2 } },
-  { ...WITH_AGENTS, name: 'browser', include: BROWSER, sequence: { groupOrder: 3 } },
+  // The files of a worker share Chromium and an agent. See `test/browser/dashboard.ts`.
+  { ...WITH_AGENTS, name: 'browser', include: BROWSER, isolate: false, sequence: { groupOrder: 3 } },
   {
     ...COMMON,
     name: 'sim',

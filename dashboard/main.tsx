@@ -1,9 +1,11 @@
 /*
  * The dashboard is a client of the API, with the rights of its token. `lib/` talks to the peer, `parts/` holds shared
- * components, and `cluster/` and `app/` hold the pages. It imports only types from the rest of the tree.
+ * components, and the other folders hold the pages that `pages.ts` and `app/tabs.ts` list. It may import those modules
+ * of `src/` that need nothing from Node.
  */
-import { render } from 'preact';
+import { options, render } from 'preact';
 import type { VNode } from 'preact';
+import { inWrittenOrder } from '../src/text/visible-text.ts';
 import { useRoute } from './lib/route.ts';
 import { session } from './lib/session.ts';
 import { useStore } from './lib/store.ts';
@@ -16,6 +18,11 @@ function Dashboard(): VNode {
   if (route.page === 'sign-in') return <SignIn secret={route.name} />;
   return token === null ? <SignIn secret={null} /> : <Shell key={token} route={route} />;
 }
+
+// U+202E and its kin can make a command or name read as another. Every text of the page passes here, as a node's props.
+options.vnode = (node: { props: unknown }): void => {
+  if (typeof node.props === 'string') node.props = inWrittenOrder(node.props);
+};
 
 document.body.replaceChildren();
 render(<Dashboard />, document.body);

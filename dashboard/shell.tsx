@@ -1,31 +1,34 @@
 import type { VNode } from 'preact';
 import type { OverviewResource } from '../src/api/overview.ts';
-import { AppPage } from './app/app-page.tsx';
 import { Activity } from './cluster/activity.tsx';
-import { ClusterPage } from './cluster/cluster-page.tsx';
 import { Findings, LostPeer } from './cluster/findings.tsx';
-import { HostPage } from './cluster/host-page.tsx';
 import { useResource } from './lib/resource.ts';
+import { setRights } from './lib/rights.ts';
 import type { Route } from './lib/route.ts';
 import { signOut } from './lib/session.ts';
-import { Badge, Title } from './parts/basics.tsx';
+import { NotFound } from './named-pages.tsx';
+import { PAGES } from './pages.ts';
+import { Badge } from './parts/basics.tsx';
 import { Loaded } from './parts/notice.tsx';
 import { ThemeButton } from './parts/theme.tsx';
+import type { PageProps } from './props.ts';
 
 /** The frame around every page of a signed-in user. */
 export function Shell({ route }: { readonly route: Route }): VNode {
   const resource = useResource('/kith/overview', { everyMs: 1_000 });
   const { data, error } = resource;
+  setRights(data);
   return (
     <>
       <header class="row spread">
-        <nav class="row" aria-label="Main">
+        <div class="row">
           <a class="brand row" href="#/">
             <img src="/dashboard/icon.svg" alt="" width={26} height={26} />
             Kith
           </a>
           {data && <Badge state={error === null ? 'live' : 'offline'} />}
-        </nav>
+        </div>
+        {data && <Navigation route={route} />}
         <div class="row">
           <span class="muted wide-only">{data?.user}</span>
           <ThemeButton />
@@ -53,19 +56,20 @@ export function Shell({ route }: { readonly route: Route }): VNode {
   );
 }
 
-function Page({ route, overview }: { readonly route: Route; readonly overview: OverviewResource }): VNode {
-  if (route.page === '') return <ClusterPage overview={overview} />;
-  const app = overview.apps.find(({ name }) => name === route.name);
-  if (route.page === 'apps' && app)
-    return <AppPage key={app.id} app={app} peers={overview.peers} tab={route.tab} />;
-  const peer = overview.peers.find(({ id }) => id === route.name);
-  if (route.page === 'hosts' && peer) return <HostPage peer={peer} overview={overview} />;
+function Navigation({ route }: { readonly route: Route }): VNode {
+  const linked = PAGES.filter(({ label, isShown }) => label !== undefined && (isShown?.() ?? true));
   return (
-    <div>
-      <Title text="Not found" />
-      <p>
-        This app or host does not exist, or your token cannot see it. <a href="#/">Show the cluster</a>
-      </p>
-    </div>
+    <nav class="pages" aria-label="Main">
+      {linked.map(({ path, label }) => (
+        <a key={path} href={`#/${path}`} aria-current={path === route.page ? 'page' : undefined}>
+          {label}
+        </a>
+      ))}
+    </nav>
   );
+}
+
+function Page({ route, overview }: PageProps): VNode {
+  const page = PAGES.find(({ path, hasName }) => path === route.page && (!hasName || route.name !== ''));
+  return page ? <page.View route={route} overview={overview} /> : <NotFound />;
 }

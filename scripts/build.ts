@@ -17,7 +17,10 @@ await bundleCli(join(dist, 'cli', 'main.js'), join(dist, 'cli', 'bundle'));
 for (const path of ['cli/kith', 'scripts/stack', 'buildpacks', 'dashboard', 'services'])
   cpSync(join(root, path), join(dist, path), { recursive: true });
 const bundler = [join(root, 'agent/api/dashboard/bundle.ts'), join(root, 'dashboard/main.tsx')];
-writeFileSync(join(dist, 'dashboard/bundle.js'), execFileSync(process.execPath, bundler));
+writeFileSync(
+  join(dist, 'dashboard/bundle.json'),
+  execFileSync(process.execPath, bundler, { maxBuffer: Infinity }),
+);
 
 const { name, version, type } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Record<
   string,

@@ -9,6 +9,11 @@ export type Permission = (typeof PERMISSIONS)[number];
 export const ROLES = ['admin', 'member', 'viewer', 'collaborator'] as const;
 export type Role = (typeof ROLES)[number];
 
+/** A user without a role counts as a collaborator. */
+export function isAtLeast(role: Role | null, least: Role): boolean {
+  return ROLES.indexOf(role ?? 'collaborator') <= ROLES.indexOf(least);
+}
+
 /**
  * Scopes limit what a token can do, regardless of its user.
  * @see https://devcenter.heroku.com/articles/oauth#scopes

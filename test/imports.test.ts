@@ -59,11 +59,9 @@ test('HTTP requests that leave the cluster go through send()', () => {
   ]);
 });
 
-test('the dashboard imports only types from other folders, except for the back-off and texts shared with the CLI', () => {
+test('the dashboard imports only types from the agent and the CLI', () => {
   const wrong = globSync('dashboard/**/*.{ts,tsx}', { cwd: root }).filter((file) =>
-    /^import (?!type )[^;]*\.\.\/(?:src|agent|cli)\/(?!back-off|api\/survival\/describe-)/m.test(
-      readFileSync(join(root, file), 'utf8'),
-    ),
+    /^import (?!type )[^;]*\.\.\/(?:agent|cli)\//m.test(readFileSync(join(root, file), 'utf8')),
   );
   expect(wrong).toEqual([]);
 });

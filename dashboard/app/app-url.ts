@@ -5,3 +5,6 @@ export function appUrl({ web_url, local_url }: AppOverview): string {
   const isOnHost = /^(127\.|\[::1\]$|localhost$)/.test(location.hostname);
   return !isOnHost && new URL(web_url).hostname.endsWith('.localhost') ? (local_url ?? web_url) : web_url;
 }
+
+/** Database servers and workers have a URL too, but nothing answers there. */
+export const hasWeb = ({ formation }: AppOverview): boolean => formation.some(({ type }) => type === 'web');

@@ -1,3 +1,4 @@
-import type { AppOverview } from '../../src/api/overview.ts';
+import type { AppOverview, OverviewResource } from '../../src/api/overview.ts';
 
 export type AppProps = { readonly app: AppOverview };
+export type TabProps = AppProps & { readonly overview: OverviewResource };

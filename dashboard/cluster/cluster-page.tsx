@@ -1,4 +1,4 @@
-import { appUrl } from '../app/app-url.ts';
+import { appUrl, hasWeb } from '../app/app-url.ts';
 import type { VNode } from 'preact';
 import type { OverviewResource } from '../../src/api/overview.ts';
 import type { PeerResource } from '../../src/api/peer.ts';
@@ -33,6 +33,7 @@ export function ClusterPage({ overview }: { readonly overview: OverviewResource 
       </Section>
       <Section title="Apps">
         <Table
+          isCompact
           rows={apps.map((app) => ({ ...app, ...healthOf(app, peers) }))}
           empty="No apps yet. Create one with `kith apps:create`."
           columns={{
@@ -44,11 +45,12 @@ export function ClusterPage({ overview }: { readonly overview: OverviewResource 
             State: ({ state }) => <Badge state={state} />,
             Dynos: ({ up, wanted }) => `${up} of ${wanted}`,
             Release: ({ release }) => release ?? UNKNOWN,
-            Address: (app) => (
-              <a href={appUrl(app)} target="_blank">
-                {appUrl(app)}
-              </a>
-            ),
+            Address: (app) =>
+              hasWeb(app) && (
+                <a href={appUrl(app)} target="_blank">
+                  {appUrl(app)}
+                </a>
+              ),
           }}
         />
       </Section>

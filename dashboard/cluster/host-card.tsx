@@ -22,7 +22,7 @@ export function HostCard({ peer, apps }: Props): VNode {
           </a>
         </h3>
         <div class="row">
-          {peer.draining && <Badge state="draining" />}
+          {peer.draining && peer.state === 'alive' && <Badge state="draining" />}
           <Badge state={peer.state} />
         </div>
       </div>

@@ -7,6 +7,8 @@ type Layout<T> = {
   /** Cells by heading. The heading `Actions` is only for screen readers. */
   readonly columns: Readonly<Record<string, (row: T) => ComponentChildren>>;
   readonly empty: string;
+  /** On a phone, puts the cells of a row side by side. The first cell has no label. */
+  readonly isCompact?: boolean;
 };
 type Row = { readonly id: string };
 
@@ -15,11 +17,12 @@ export function Table<T extends Row>({
   rows,
   columns,
   empty,
+  isCompact = false,
 }: Layout<T> & { readonly rows: readonly T[] }): VNode {
   if (rows.length === 0) return <Empty text={empty} />;
   const cells = Object.entries(columns);
   return (
-    <table>
+    <table class={isCompact ? 'compact' : undefined}>
       <thead>
         <tr>
           {cells.map(([name]) => (

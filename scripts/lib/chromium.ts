@@ -5,7 +5,7 @@ import type { Browser } from 'playwright-core';
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
 
-/** Starts the system's Chromium without a window. It resolves no names, so its traffic stays on this host. */
+/** Starts the system's Chromium without a window. It resolves only `localhost`, so its traffic stays on this host. */
 export function startChromium(): Promise<Browser> {
   const paths = (process.env['PATH'] ?? '')
     .split(delimiter)
@@ -20,7 +20,7 @@ export function startChromium(): Promise<Browser> {
     '--disable-gpu',
     '--disable-quic',
     '--no-proxy-server',
-    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
+    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost',
   ];
   return chromium.launch({ executablePath, args });
 }

@@ -32,10 +32,11 @@ import type { UserEmail } from '../ledger/values.ts';
 import type { View } from '../ledger/view.ts';
 import type { ProviderCaller } from '../interfaces/addons.ts';
 import { permissionsOn } from '../ledger/access/permissions.ts';
-import type { Permission, Role, Scope } from '../rights.ts';
+import { isAtLeast, type Permission, type Role, type Scope } from '../rights.ts';
 import { findApp, liveApps, mustFindApp } from './app.ts';
 import type { Endpoint } from './endpoint.ts';
 import type { ImportFence } from './import-fence.ts';
+import { isInScope, type Use } from './scopes.ts';
 
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
@@ -174,41 +175,10 @@ export function authorize(
   mustBeAllowed(caller, needs, app);
 }
 
-/** The properties of an endpoint or git request that determine the required scope. */
-type Use = Pick<Endpoint, 'method' | 'scope' | 'isProtected'> & Partial<Pick<Endpoint, 'needs'>>;
-
 /** @throws PlatformError `forbidden` if the caller's token lacks the required scope */
 export function mustBeInScope({ scopes }: Caller, use: Use): void {
   if (!isInScope(scopes, use)) throw outOfScope(scopes);
 }
-
-/**
- * Whether the scopes allow a request. Unless the endpoint sets `scope`, the method and `isProtected` decide. Admin
- * endpoints and those that grant access require `global`, so that a limited token cannot escalate its own rights.
- *
- * | scope             | identity | reads | reads config | writes | writes config | admin, granting access|
- * |-------------------|----------|-------|--------------|--------|---------------|-----------------------|
- * | `global`          | x        | x     | x            | x      | x             | x                     |
- * | `identity`        | x        |       |              |        |               |                       |
- * | `read`            | x        | x     |              |        |               |                       |
- * | `read-protected`  | x        | x     | x            |        |               |                       |
- * | `write`           | x        | x     |              | x      |               |                       |
- * | `write-protected` | x        | x     | x            | x      | x             |                       |
- */
-export function isInScope(scopes: readonly Scope[], { method, needs, scope, isProtected }: Use): boolean {
-  if (scopes.includes('global')) return true;
-  if (scope === 'global' || needs === 'admin') return false;
-  if (scope === 'identity') return scopes.length > 0;
-  const isRead = scope === 'read' || method === 'GET';
-  const fitting = isRead ? READING : WRITING;
-  return scopes.some((each) => (isProtected ? fitting.protected : fitting.plain).includes(each));
-}
-
-const READING: Readonly<Record<'plain' | 'protected', readonly Scope[]>> = {
-  plain: ['read', 'write', 'read-protected', 'write-protected'],
-  protected: ['read-protected', 'write-protected'],
-};
-const WRITING: typeof READING = { plain: ['write', 'write-protected'], protected: ['write-protected'] };
 
 function outOfScope(scopes: readonly Scope[]): PlatformError {
   return new PlatformError(
@@ -235,11 +205,10 @@ const WHO = {
   member: 'a member or an admin',
   admin: 'an admin',
 } as const;
-const RANKS: Readonly<Record<Role, number>> = { admin: 3, member: 2, viewer: 1, collaborator: 0 };
 
 /** @throws PlatformError `forbidden` */
 export function mustHaveRole(view: View, { role }: Caller, least: 'viewer' | 'member' | 'admin'): void {
-  if (RANKS[role ?? 'collaborator'] >= RANKS[least]) return;
+  if (isAtLeast(role, least)) return;
   const found = role === null ? 'you have no role' : `you are a ${role}`;
   throw new PlatformError(
     'forbidden',

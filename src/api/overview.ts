@@ -1,3 +1,4 @@
+import type { Permission, Role, Scope } from '../rights.ts';
 import type { DynoResource } from './dyno.ts';
 import type { FormationResource } from './formation.ts';
 import type { PeerResource } from './peer.ts';
@@ -20,6 +21,8 @@ export type AppOverview = {
   readonly release: string | null;
   readonly formation: readonly FormationResource[];
   readonly dynos: readonly DynoResource[];
+  /** The caller's permissions. The token's scopes may allow less. */
+  readonly permissions: readonly Permission[];
   /** The actions that both the caller's permissions and their token's scopes allow. */
   readonly may: Readonly<Record<AppAction, boolean>>;
 };
@@ -28,6 +31,8 @@ export type AppOverview = {
 export type OverviewResource = {
   readonly cluster: string;
   readonly user: string;
+  readonly role: Role | null;
+  readonly scopes: readonly Scope[];
   /** Whether the caller may see `doctor`'s findings and the hosts' history. */
   readonly sees_cluster: boolean;
   readonly peers: readonly PeerResource[];

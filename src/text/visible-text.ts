@@ -9,6 +9,7 @@ const CONTROLS = /[\0-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g;
 const CONTROL = new RegExp(CONTROLS.source);
 /** Characters that protocols or viewers treat as line breaks. */
 const LINE_ENDS = /[\n\v\f\r\x85\u2028\u2029]/g;
+const DIRECTIONS = /[\u202a-\u202e\u2066-\u2069]/g;
 /** An SGR (Select Graphic Rendition) sequence. It sets colour and style, and cannot move the cursor. */
 // oxlint-disable-next-line no-control-regex
 const COLOUR = /(\x1b\[[\d;:]*m)/;
@@ -27,6 +28,11 @@ export function hasControls(text: string): boolean {
 /** Escapes line breaks only. */
 export function onOneLine(text: string): string {
   return text.replace(LINE_ENDS, nameOf);
+}
+
+/** Escapes text direction controls only. */
+export function inWrittenOrder(text: string): string {
+  return text.replace(DIRECTIONS, nameOf);
 }
 
 /** Makes a line of program output safe for a terminal. Keeps its colours, and resets them at the end of the line. */

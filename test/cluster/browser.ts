@@ -19,7 +19,8 @@ export async function audit(page: Page, name: string): Promise<void> {
     await page.setViewportSize({ width, height });
     await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
     await page.locator(`html[style*=${colorScheme}]`).waitFor();
-    if (pictures !== undefined) await page.screenshot({ path: join(pictures, `${name}-${colorScheme}.png`) });
+    if (pictures !== undefined)
+      await page.screenshot({ path: join(pictures, `${name}-${colorScheme}.png`), fullPage: true });
     expect.soft(await page.evaluate(VIOLATIONS), name).toEqual([]);
     expect.soft(await page.evaluate('document.documentElement.scrollWidth'), name).toBeLessThanOrEqual(width);
   }

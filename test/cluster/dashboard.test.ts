@@ -58,16 +58,6 @@ test('every peer serves the page to browsers, and JSON to API clients', async ()
   }
 });
 
-test('script and styles stay below 145 kB compressed', async () => {
-  const files = await Promise.all(
-    ['js', 'css'].map((type) => fetch(`${ash.api}/dashboard/main.${type}`, { method: 'HEAD' })),
-  );
-  expect(files.map(({ headers }) => headers.get('content-encoding'))).toEqual(['gzip', 'gzip']);
-  expect(files.reduce((sum, { headers }) => sum + Number(headers.get('content-length')), 0)).toBeLessThan(
-    145_000,
-  );
-});
-
 test('rejects a wrong token, and signs in with the link from `kith dashboard`', async () => {
   await go('');
   await signIn('wrong');

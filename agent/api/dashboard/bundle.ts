@@ -1,6 +1,19 @@
-/* Prints the bundle of the entry file in the first argument. A separate process keeps the bundler out of the agent's memory. */
+/*
+ * Bundles the entry file in the first argument, and prints the scripts by file name as JSON. Each `import()` becomes a
+ * script of its own. A separate process keeps the bundler out of the agent's memory.
+ */
 import { dirname } from 'node:path';
-import { build } from 'rolldown';
+import { build, type Plugin } from 'rolldown';
+
+const NO_NODE: Plugin = {
+  name: 'no-node',
+  resolveId: {
+    filter: { id: /^node:/ },
+    handler(id, importer) {
+      throw new Error(`The dashboard cannot use "${importer}", because it imports "${id}"`);
+    },
+  },
+};
 
 const input = process.argv[2] ?? '';
 const { output } = await build({
@@ -8,8 +21,13 @@ const { output } = await build({
   cwd: dirname(input),
   platform: 'browser',
   tsconfig: false,
+  plugins: [NO_NODE],
+  preserveEntrySignatures: false,
+  // Warnings would mix with the JSON.
+  logLevel: 'silent',
   transform: { target: 'es2022', jsx: { runtime: 'automatic', importSource: 'preact' } },
   output: { format: 'esm', minify: true },
   write: false,
 });
-process.stdout.write(output[0].code);
+const scripts = output.filter((file) => file.type === 'chunk').map(({ fileName, code }) => [fileName, code]);
+process.stdout.write(JSON.stringify(Object.fromEntries(scripts)));

@@ -4,11 +4,12 @@
  */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { extname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
+import { PlatformError } from '../../../src/errors.ts';
 import { etagOf } from '../conditional.ts';
 
 export type DashboardFile = {
@@ -21,6 +22,12 @@ type Recipe = { readonly type: string; readonly make: () => Promise<string> };
 
 const SOURCES = join(import.meta.dirname, '..', '..', '..', 'dashboard');
 const BUNDLER = join(import.meta.dirname, `bundle${extname(import.meta.filename)}`);
+const ENTRY = join(SOURCES, 'main.tsx');
+const SCRIPT_PATH = /^\/dashboard\/([\w.-]+\.js)$/;
+const LIBRARY_STYLES = ['uplot/dist/uPlot.min.css'];
+/** The other style sheets build on these. */
+const FIRST_STYLES = ['base.css', 'layout.css', 'parts.css', 'data.css'];
+const BUNDLE_BYTES_MAX = 16 * 2 ** 20;
 const BUNDLE_MS_MAX = 120_000;
 /** The files need no token, so requests must not be able to start a failing bundler in a loop. */
 const RETRY_MS = 10_000;
@@ -29,40 +36,59 @@ const RECIPES: ReadonlyMap<string, Recipe> = new Map([
   ['/', { type: 'text/html', make: () => readFile(join(SOURCES, 'index.html'), 'utf8') }],
   ['/dashboard/icon.svg', { type: 'image/svg+xml', make: () => readFile(join(SOURCES, 'icon.svg'), 'utf8') }],
   ['/dashboard/main.css', { type: 'text/css', make: styles }],
-  ['/dashboard/main.js', { type: 'text/javascript', make: script }],
 ]);
 
 const files = new Map<string, Promise<DashboardFile>>();
+const bundles = new Map<string, Promise<ReadonlyMap<string, string>>>();
 
 /** Returns null if the path is not one of the dashboard's. */
 export function dashboardFile(path: string): Promise<DashboardFile> | null {
+  const name = SCRIPT_PATH.exec(path)?.[1];
+  if (name !== undefined) return script(name);
   const recipe = RECIPES.get(path);
-  if (recipe === undefined) return null;
-  const known = files.get(path);
-  if (known !== undefined) return known;
-  const file = makeFile(recipe);
-  files.set(path, file);
-  file.catch(() => setTimeout(() => files.delete(path), RETRY_MS).unref());
-  return file;
+  return recipe === undefined
+    ? null
+    : once(files, path, async () => toFile(recipe.type, await recipe.make()));
 }
 
-async function makeFile({ type, make }: Recipe): Promise<DashboardFile> {
-  const text = await make();
+function once<T>(made: Map<string, Promise<T>>, key: string, make: () => Promise<T>): Promise<T> {
+  const known = made.get(key);
+  if (known !== undefined) return known;
+  const making = make();
+  made.set(key, making);
+  making.catch(() => setTimeout(() => made.delete(key), RETRY_MS).unref());
+  return making;
+}
+
+async function toFile(type: string, text: string): Promise<DashboardFile> {
   return { type, etag: etagOf(text), plain: Buffer.from(text), gzipped: await promisify(gzip)(text) };
 }
 
 async function styles(): Promise<string> {
+  const own = (await readdir(join(SOURCES, 'styles'))).filter((name) => name.endsWith('.css'));
   const paths = [
-    createRequire(import.meta.url).resolve('uplot/dist/uPlot.min.css'),
-    ...['base', 'layout', 'parts', 'data'].map((name) => join(SOURCES, 'styles', `${name}.css`)),
+    ...LIBRARY_STYLES.map((name) => createRequire(import.meta.url).resolve(name)),
+    ...[...new Set([...FIRST_STYLES, ...own.toSorted()])].map((name) => join(SOURCES, 'styles', name)),
   ];
   return (await Promise.all(paths.map((path) => readFile(path, 'utf8')))).join('\n');
 }
 
-async function script(): Promise<string> {
+async function script(name: string): Promise<DashboardFile> {
+  const code = (await once(bundles, ENTRY, bundle)).get(name);
+  if (code === undefined)
+    throw new PlatformError('not_found', `The dashboard has no script "${name}"`, {
+      hint: 'Reload the page',
+    });
+  return once(files, name, () => toFile('text/javascript', code));
+}
+
+/** All scripts by file name. */
+async function bundle(): Promise<ReadonlyMap<string, string>> {
   // A package brings the bundle, because npm under an old Node leaves out the bundler's binary.
-  const built = join(SOURCES, 'bundle.js');
-  if (existsSync(built)) return readFile(built, 'utf8');
-  const args = [BUNDLER, join(SOURCES, 'main.tsx')];
-  return (await promisify(execFile)(process.execPath, args, { timeout: BUNDLE_MS_MAX })).stdout;
+  const built = join(SOURCES, 'bundle.json');
+  const limits = { timeout: BUNDLE_MS_MAX, maxBuffer: BUNDLE_BYTES_MAX };
+  const json = existsSync(built)
+    ? await readFile(built, 'utf8')
+    : (await promisify(execFile)(process.execPath, [BUNDLER, ENTRY], limits)).stdout;
+  return new Map(Object.entries(JSON.parse(json) as Record<string, string>));
 }

@@ -1,4 +1,5 @@
-import { isAllowed, isInScope, seesAllApps, visibleApps } from '../../../src/api/access.ts';
+import { isAllowed, seesAllApps, visibleApps } from '../../../src/api/access.ts';
+import { isInScope } from '../../../src/api/scopes.ts';
 import { dynoResource } from '../../../src/api/dyno.ts';
 import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import type { Endpoint } from '../../../src/api/endpoint.ts';
@@ -10,7 +11,7 @@ import { releaseEndpoints } from '../../../src/api/endpoints/releases.ts';
 import { formationResource, processTypes } from '../../../src/api/formation.ts';
 import type { AppOverview, OverviewResource } from '../../../src/api/overview.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import type { Permission } from '../../../src/rights.ts';
+import { PERMISSIONS, type Permission } from '../../../src/rights.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import { route } from '../router.ts';
@@ -39,6 +40,8 @@ function overview(request: ApiRequest): OverviewResource {
   return {
     cluster: view.clusterName,
     user: caller.user,
+    role: caller.role,
+    scopes: caller.scopes,
     sees_cluster: seesAllApps(caller),
     peers: visiblePeers(request),
     apps: visibleApps(view, caller).map((app) => ({
@@ -64,6 +67,7 @@ function appOverview({ api, caller }: ApiRequest, app: App, peers: readonly Peer
     formation: processTypes(app).map((type) => formationResource(app, type)),
     ...(reportedSleep(app, peers) === null ? {} : { idle: true }),
     dynos: listedDynos(app, peers).map((dyno) => dynoResource(view, app, dyno)),
+    permissions: PERMISSIONS.filter((permission) => isAllowed(caller, permission, app)),
     may: {
       scale: may(formationEndpoints.update),
       restart: may(dynoEndpoints.restartAll),

@@ -3,7 +3,8 @@ import { resolveOutside } from '../../../outside/resolve-outside.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { RepositoryId } from '../../../src/ids.ts';
 import type { Repository } from '../../../src/ledger/repositories/repository-types.ts';
-import { isAllowed, isInScope } from '../../../src/api/access.ts';
+import { isAllowed } from '../../../src/api/access.ts';
+import { isInScope } from '../../../src/api/scopes.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { repositoryEndpoints } from '../../../src/api/endpoints/repositories.ts';
 import {

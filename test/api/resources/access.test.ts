@@ -1,7 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ALL_ROUTES } from '../../../agent/api/resources/all-routes.ts';
-import { authorize, isAllowed, isInScope, mustBeAllowed } from '../../../src/api/access.ts';
+import { authorize, isAllowed, mustBeAllowed } from '../../../src/api/access.ts';
+import { isInScope } from '../../../src/api/scopes.ts';
 import { permissionsOn } from '../../../src/ledger/access/permissions.ts';
 import type { Caller } from '../../../src/api/access.ts';
 import { get } from '../../../src/api/endpoint.ts';

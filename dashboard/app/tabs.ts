@@ -1,0 +1,18 @@
+import type { ComponentChildren } from 'preact';
+import { lazy } from '../parts/lazy.tsx';
+import { Dynos } from './dynos.tsx';
+import type { TabProps } from './props.ts';
+
+type Tab = { readonly label: string; readonly View: (props: TabProps) => ComponentChildren };
+
+/** A tab's route is its label in lower case. */
+export const TABS: readonly [Tab, ...Tab[]] = [
+  { label: 'Dynos', View: Dynos },
+  { label: 'Metrics', View: lazy(async () => (await import('./metrics.tsx')).Metrics) },
+  { label: 'Logs', View: lazy(async () => (await import('./logs.tsx')).Logs) },
+  { label: 'Releases', View: lazy(async () => (await import('./releases.tsx')).Releases) },
+  { label: 'Builds', View: lazy(async () => (await import('./builds.tsx')).Builds) },
+  { label: 'Config', View: lazy(async () => (await import('./config.tsx')).Config) },
+  { label: 'Jobs', View: lazy(async () => (await import('./jobs.tsx')).Jobs) },
+  { label: 'Resources', View: lazy(async () => (await import('./resources.tsx')).Resources) },
+];

@@ -1,0 +1,28 @@
+import type { VNode } from 'preact';
+import { Title } from './parts/basics.tsx';
+import { lazy } from './parts/lazy.tsx';
+import type { PageProps } from './props.ts';
+
+const AppPage = lazy(async () => (await import('./app/app-page.tsx')).AppPage);
+const HostPage = lazy(async () => (await import('./cluster/host-page.tsx')).HostPage);
+
+export function NamedApp({ route, overview }: PageProps): VNode {
+  const app = overview.apps.find(({ name }) => name === route.name);
+  return app ? <AppPage key={app.id} app={app} overview={overview} tab={route.tab} /> : <NotFound />;
+}
+
+export function NamedHost({ route, overview }: PageProps): VNode {
+  const peer = overview.peers.find(({ id }) => id === route.name);
+  return peer ? <HostPage peer={peer} overview={overview} /> : <NotFound />;
+}
+
+export function NotFound(): VNode {
+  return (
+    <div>
+      <Title text="Not found" />
+      <p>
+        This app or host does not exist, or your token cannot see it. <a href="#/">Show the cluster</a>
+      </p>
+    </div>
+  );
+}

@@ -1,0 +1,23 @@
+import type { ComponentChildren } from 'preact';
+import { ClusterPage } from './cluster/cluster-page.tsx';
+import { NamedApp, NamedHost } from './named-pages.tsx';
+import type { PageProps } from './props.ts';
+
+type Page = {
+  /** The route's first segment. */
+  readonly path: string;
+  /** The page matches only if a second segment follows. */
+  readonly hasName?: true;
+  /** The link in the main navigation, if there is one. */
+  readonly label?: string;
+  /** Whether the token gets that link. */
+  readonly isShown?: () => boolean;
+  readonly View: (props: PageProps) => ComponentChildren;
+};
+
+/** In the order of the navigation. The first match is shown. */
+export const PAGES: readonly Page[] = [
+  { path: '', label: 'Overview', View: ClusterPage },
+  { path: 'apps', hasName: true, View: NamedApp },
+  { path: 'hosts', hasName: true, View: NamedHost },
+];

@@ -1,0 +1,103 @@
+import type { ComponentChildren, VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { ApiError, toApiError } from '../lib/api.ts';
+import { refresh } from '../lib/resource.ts';
+import { Field, textOf } from './fields.tsx';
+import { Failure } from './notice.tsx';
+
+export type Action<T = unknown> = {
+  /** The text of the submit button. */
+  readonly name: string;
+  readonly run: (form: FormData) => Promise<T>;
+  /** For a step that loses data: the name that the user must type. */
+  readonly confirm?: string | undefined;
+  /** Replaces the fields after a success. */
+  readonly result?: (value: T) => ComponentChildren;
+};
+
+type Props<T> = {
+  /** Absent if the form only shows something. */
+  readonly action?: Action<T> | undefined;
+  /** Adds a button to cancel or close. Also called after a success that has no result to show. */
+  readonly onClose?: () => void;
+  readonly children?: ComponentChildren;
+};
+
+/** A fault in a form that the page finds without asking the peer. */
+export class InputError extends ApiError {
+  constructor(message: string, hint?: string) {
+    super(422, message, hint);
+  }
+}
+
+export function Form<T>({ action, onClose, children }: Props<T>): VNode {
+  const [error, setError] = useState<ApiError | null>(null);
+  const [isBusy, setBusy] = useState(false);
+  const [done, setDone] = useState<{ readonly value: T } | null>(null);
+  const offered = done === null ? action : undefined;
+
+  async function submit(event: Event): Promise<void> {
+    event.preventDefault();
+    // A dialog may be inside another form.
+    event.stopPropagation();
+    if (isBusy || offered === undefined) return;
+    setBusy(true);
+    setError(null);
+    try {
+      const value = await runConfirmed(offered, new FormData(event.target as HTMLFormElement));
+      if (offered.result === undefined) onClose?.();
+      else setDone({ value });
+    } catch (failure) {
+      setError(toShown(failure));
+    }
+    setBusy(false);
+    refresh();
+  }
+
+  return (
+    <form class="stack" onSubmit={(event) => void submit(event)}>
+      {done === null ? (
+        children
+      ) : (
+        <div key="result" ref={focus} class="stack result" tabIndex={-1}>
+          {action?.result?.(done.value)}
+        </div>
+      )}
+      {offered?.confirm !== undefined && (
+        <Field label={`Type ${offered.confirm} to confirm`} name="confirm" />
+      )}
+      <Failure error={error} />
+      <div class="row end">
+        {onClose && (
+          <button type="button" onClick={onClose}>
+            {/* Closing does not take back a request. */}
+            {offered && !isBusy ? 'Cancel' : 'Close'}
+          </button>
+        )}
+        {offered && (
+          <button class={offered.confirm === undefined ? 'primary' : 'danger'} aria-disabled={isBusy}>
+            {offered.name}
+          </button>
+        )}
+      </div>
+    </form>
+  );
+}
+
+function runConfirmed<T>({ confirm, run }: Action<T>, form: FormData): Promise<T> {
+  const typed = textOf(form, 'confirm');
+  if (confirm !== undefined && typed !== confirm)
+    throw new InputError(`Expected "${confirm}", got "${typed}"`, 'Nothing was changed');
+  return run(form);
+}
+
+/** Code that is shared with the CLI throws its own errors, which have a hint too. */
+function toShown(failure: unknown): ApiError {
+  if (failure instanceof ApiError || !(failure instanceof Error && 'hint' in failure))
+    return toApiError(failure);
+  return new InputError(failure.message, typeof failure.hint === 'string' ? failure.hint : undefined);
+}
+
+function focus(element: HTMLElement | null): void {
+  element?.focus();
+}

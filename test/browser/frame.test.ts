@@ -1,0 +1,35 @@
+// @module-tag chromium
+import { expect, test } from 'vitest';
+import { useDashboard } from './dashboard.ts';
+
+const ui = useDashboard();
+
+test('the files of the first page stay below 150 kB compressed', async () => {
+  const urls = await ui.page.evaluate<string[]>(
+    "performance.getEntriesByType('resource').map(({ name }) => name)",
+  );
+  const files = [...new Set(urls)].filter((url) => url.includes('/dashboard/'));
+  const heads = await Promise.all(files.map((url) => fetch(url, { method: 'HEAD' })));
+  const bytes = heads.reduce((sum, { headers }) => sum + Number(headers.get('content-length')), 0);
+  expect(files).toContain(`${ui.ash.api}/dashboard/main.js`);
+  expect(bytes).toBeLessThan(150_000);
+});
+
+test("offers a reload when a page's script is gone, as after an upgrade", async () => {
+  await ui.send('POST', '/apps', { name: 'framed' });
+  const url = `${ui.ash.api}/dashboard/config-older.js`;
+  expect((await fetch(url)).status).toBe(404);
+  await ui.page.route('**/dashboard/config-*.js', (route) => route.continue({ url }), { times: 1 });
+  await ui.go('apps/framed/config');
+  await ui.button('Reload').click();
+  await ui.sees('No config vars');
+});
+
+test('escapes characters that reverse text, but keeps them in a value that is edited', async () => {
+  const FILE = 'photo\u202egpj.exe';
+  await ui.send('PATCH', '/apps/framed/config-vars', { FILE });
+  await ui.button('Show FILE').click();
+  await ui.sees(String.raw`photo\u202egpj.exe`);
+  await ui.act('Edit FILE', {}, 'Save');
+  expect(await ui.send('GET', '/apps/framed/config-vars')).toEqual({ FILE });
+});
