@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { PlatformError } from '../../src/errors.ts';
 import { encodeFrame, FRAME } from '../../src/api/attach-frames.ts';
+import { reasonOf } from './open-streams.ts';
 
 export type AttachSession = {
   /** Carries the frames defined in `src/api/attach-frames.ts`. */
@@ -73,6 +74,17 @@ export class AttachSessions implements Disposable {
     this.#waiting.delete(secret);
     this.#attached.delete(stream);
   }
+}
+
+/** When the client loses access, sends it the reason and disconnects the process. */
+export function onAbort(ended: AbortSignal, stream: Duplex, tell: (error: PlatformError) => void): void {
+  const end = (): void => {
+    tell(reasonOf(ended));
+    stream.destroy();
+  };
+  if (ended.aborted) end();
+  else ended.addEventListener('abort', end, { once: true });
+  stream.once('close', () => ended.removeEventListener('abort', end));
 }
 
 /** Reports that no client attached, so that the dyno's peer can log R13, then closes the stream. */

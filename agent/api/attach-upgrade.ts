@@ -5,19 +5,21 @@ import type { Duplex } from 'node:stream';
 import { PlatformError } from '../../src/errors.ts';
 import { errorResource } from '../../src/api/error.ts';
 import { FRAME, encodeFrame } from '../../src/api/attach-frames.ts';
-import type { AttachSession, AttachSessions } from './attach-sessions.ts';
-import { reasonOf } from './open-streams.ts';
+import { onAbort, type AttachSession, type AttachSessions } from './attach-sessions.ts';
+import { serveTerminal } from './dashboard/terminal-socket.ts';
 
 const PATH = /^\/kith\/attach\/([A-Za-z0-9_-]+)$/;
 const PROTOCOL = 'kith-attach';
 const KEEP_ALIVE_MS = 30_000;
 
-/** Whether a request is an upgrade to the attach protocol. Other upgrades are served as plain HTTP. */
+const protocolOf = ({ headers }: IncomingMessage): string => headers.upgrade?.toLowerCase() ?? '';
+
+/** Whether a request attaches to a command. Other upgrades are served as plain HTTP. */
 export function isAttachUpgrade(message: IncomingMessage): boolean {
-  return message.headers.upgrade?.toLowerCase() === PROTOCOL && PATH.test(message.url ?? '');
+  return [PROTOCOL, 'websocket'].includes(protocolOf(message)) && PATH.test(message.url ?? '');
 }
 
-/** Handles `GET /kith/attach/SECRET`. After the 101 response, frames pass through unchanged in both directions. */
+/** Handles `GET /kith/attach/SECRET`. Frames pass through unchanged in both directions, except to a browser. */
 export function attachByUpgrade(
   sessions: AttachSessions,
   message: IncomingMessage,
@@ -29,9 +31,13 @@ export function attachByUpgrade(
     refuse(socket, attachNotFound());
     return;
   }
+  keepAlive(socket);
+  if (protocolOf(message) !== PROTOCOL) {
+    serveTerminal(session, message, socket, head).catch(() => socket.destroy());
+    return;
+  }
   socket.write(`HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${PROTOCOL}\r\n\r\n`);
   if (head.length > 0) socket.unshift(head);
-  keepAlive(socket);
   join(socket, session);
 }
 
@@ -62,17 +68,6 @@ function join(client: Duplex, { stream, ended }: AttachSession): void {
     stream.unpipe(client);
     client.write(encodeFrame(FRAME.error, error.toRecord()));
   });
-}
-
-/** When the client loses access, sends it the reason and disconnects the process. */
-export function onAbort(ended: AbortSignal, stream: Duplex, tell: (error: PlatformError) => void): void {
-  const end = (): void => {
-    tell(reasonOf(ended));
-    stream.destroy();
-  };
-  if (ended.aborted) end();
-  else ended.addEventListener('abort', end, { once: true });
-  stream.once('close', () => ended.removeEventListener('abort', end));
 }
 
 function refuse(socket: Duplex, error: PlatformError): void {

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { encodeFrame, decodeFrames, FRAME, FRAME_BYTES_MAX } from '../../src/api/attach-frames.ts';
-import type { AttachSessions, AttachSession } from './attach-sessions.ts';
-import { keepAlive, onAbort } from './attach-upgrade.ts';
+import { onAbort, type AttachSessions, type AttachSession } from './attach-sessions.ts';
+import { keepAlive } from './attach-upgrade.ts';
 
 const SECRET_LINE_BYTES_MAX = 512;
 const SECRET_WITHIN_MS = 15_000;

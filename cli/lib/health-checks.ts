@@ -1,4 +1,5 @@
-import type { CheckResource, HealthChecksResource } from '../../src/api/health-check.ts';
+import type { HealthChecksResource } from '../../src/api/health-check.ts';
+import { describeCheck } from '../../src/text/describe-check.ts';
 import { visibleText } from '../../src/text/visible-text.ts';
 import type { Screen } from './print/screen.ts';
 
@@ -25,12 +26,6 @@ function rowsOf({ type, source, has_setting: hasSetting, checks }: HealthChecksR
     `${check.timeout}s`,
     String(check.retries),
     `${check.start_period}s`,
-    `${visibleText(describe(check))}${check.start_only ? ' (only at the start)' : ''}`,
+    `${visibleText(describeCheck(check))}${check.start_only ? ' (only at the start)' : ''}`,
   ]);
-}
-
-function describe({ path, content, command, uptime }: CheckResource): string {
-  if (path !== undefined) return `GET ${path}${content ? ` contains "${content}"` : ''}`;
-  if (command === undefined) return `runs for ${uptime}s`;
-  return typeof command === 'string' ? command : JSON.stringify(command);
 }

@@ -1,12 +1,13 @@
 import type { VNode } from 'preact';
-import type { FormationResource } from '../../src/api/formation.ts';
-import { request } from '../lib/api.ts';
 import { formatMiB, UNKNOWN } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { hostLink } from '../lib/route.ts';
 import { Badge, Section, Time } from '../parts/basics.tsx';
-import { DialogButton, fieldOf } from '../parts/dialog.tsx';
 import { Table } from '../parts/table.tsx';
+import { Maintenance, Restart, Scale, Stop } from '../running/dyno-actions.tsx';
+import { HealthChecks } from '../running/health-checks.tsx';
+import { mayOperate } from '../running/rights.ts';
+import { hasWeb } from './app-url.ts';
 import type { AppProps } from './props.ts';
 
 export function Dynos({ app }: AppProps): VNode {
@@ -14,21 +15,27 @@ export function Dynos({ app }: AppProps): VNode {
   const memory = new Map(usage.data?.map(({ dyno, memory_mib }) => [dyno, formatMiB(memory_mib)]));
   return (
     <>
-      <Section title="Formation">
+      <Section
+        title="Formation"
+        tools={mayOperate(app) && (hasWeb(app) || app.maintenance) && <Maintenance app={app} />}
+      >
         <Table
+          isCompact
           rows={app.formation}
           empty="No process types yet. Deploy with `git push kith main`."
           columns={{
             Type: ({ type }) => <b>{type}</b>,
             Command: ({ command }) => <code>{command}</code>,
             Size: ({ size }) => size,
-            Dynos: ({ quantity }) => quantity,
-            Actions: (formation) => app.may.scale && <Scale formation={formation} />,
+            Dynos: ({ type, quantity }) => (type === 'release' ? 'once per release' : quantity),
+            Actions: (formation) =>
+              app.may.scale && formation.type !== 'release' && <Scale formation={formation} />,
           }}
         />
       </Section>
       <Section title="Dynos" tools={app.may.restart && app.dynos.length > 0 && <Restart app={app} />}>
         <Table
+          isCompact
           rows={app.dynos}
           empty="No dynos are running."
           columns={{
@@ -42,33 +49,13 @@ export function Dynos({ app }: AppProps): VNode {
             Release: ({ release }) => `v${release.version}`,
             Memory: ({ id }) => memory.get(id) ?? UNKNOWN,
             Since: ({ updated_at }) => <Time at={updated_at} />,
+            Actions: (dyno) =>
+              mayOperate(app) &&
+              !app.formation.some(({ type }) => type === dyno.type) && <Stop dyno={dyno} />,
           }}
         />
       </Section>
+      {app.formation.length > 0 && <HealthChecks app={app} />}
     </>
-  );
-}
-
-function Scale({ formation: { app, type, quantity } }: { readonly formation: FormationResource }): VNode {
-  const run = (form: FormData): Promise<unknown> =>
-    request('PATCH', `/apps/${app.id}/formation/${type}`, {
-      body: { quantity: Number(fieldOf(form, 'quantity')) },
-    });
-  return (
-    <DialogButton label="Scale" title={`Scale ${type}`} action={{ name: 'Scale', run }}>
-      <label>
-        Number of dynos
-        <input name="quantity" type="number" min={0} defaultValue={String(quantity)} required />
-      </label>
-    </DialogButton>
-  );
-}
-
-function Restart({ app }: AppProps): VNode {
-  const run = (): Promise<unknown> => request('DELETE', `/apps/${app.id}/dynos`);
-  return (
-    <DialogButton label="Restart" title={`Restart ${app.name}`} action={{ name: 'Restart', run }}>
-      <p>This replaces every dyno in the formation.</p>
-    </DialogButton>
   );
 }

@@ -5,15 +5,24 @@ import { useResource } from '../lib/resource.ts';
 import { Badge, Prose, Section, Time } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { List, Table } from '../parts/table.tsx';
+import { AddJob, PauseJobs, RemoveJob, RunJob } from '../running/job-actions.tsx';
+import { mayOperate, mayRunCommands } from '../running/rights.ts';
 import type { AppProps } from './props.ts';
 
 export function Jobs({ app }: AppProps): VNode {
-  const jobs = useResource(`/kith/apps/${app.id}/jobs`);
+  const jobs = useResource(`/kith/apps/${app.id}/jobs`, { everyMs: 2_000 });
+  const [first] = jobs.data ?? [];
+  const tools = (
+    <>
+      {first && mayOperate(app) && <PauseJobs app={app} isPaused={first.paused === true} />}
+      {mayRunCommands(app) && <AddJob app={app} />}
+    </>
+  );
   return (
-    <Section title="Scheduled jobs">
+    <Section title="Scheduled jobs" tools={tools}>
       <List
         from={jobs}
-        empty={`No jobs. Add one with \`kith schedule:add SCHEDULE COMMAND -a ${app.name}\`.`}
+        empty="No jobs. A job runs a command on a schedule."
         columns={{
           Command: ({ command }) => <code>{command}</code>,
           Schedule: (job) => (
@@ -29,9 +38,10 @@ export function Jobs({ app }: AppProps): VNode {
             ) : (
               UNKNOWN
             ),
-          'Next run': ({ next_run_at, problem }) => (
+          'Next run': ({ next_run_at, problem, paused }) => (
             <>
-              {next_run_at === null ? UNKNOWN : <Time at={next_run_at} />}
+              {paused && <Badge state="paused" />}
+              {!paused && (next_run_at === null ? UNKNOWN : <Time at={next_run_at} />)}
               {problem !== null && (
                 <p>
                   <Prose text={problem} />
@@ -39,10 +49,14 @@ export function Jobs({ app }: AppProps): VNode {
               )}
             </>
           ),
-          Actions: ({ command, runs }) => (
-            <DialogButton label="History" title={`History of ${command}`}>
-              <Runs runs={runs} />
-            </DialogButton>
+          Actions: (job) => (
+            <>
+              <DialogButton label="History" title={`History of ${job.command}`}>
+                <Runs runs={job.runs} />
+              </DialogButton>
+              {mayOperate(app) && <RunJob job={job} />}
+              {mayOperate(app) && job.source !== 'app.json' && <RemoveJob job={job} />}
+            </>
           ),
         }}
       />

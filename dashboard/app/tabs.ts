@@ -10,6 +10,7 @@ export const TABS: readonly [Tab, ...Tab[]] = [
   { label: 'Dynos', View: Dynos },
   { label: 'Metrics', View: lazy(async () => (await import('./metrics.tsx')).Metrics) },
   { label: 'Logs', View: lazy(async () => (await import('./logs.tsx')).Logs) },
+  { label: 'Console', View: lazy(async () => (await import('../running/console.tsx')).Console) },
   { label: 'Releases', View: lazy(async () => (await import('./releases.tsx')).Releases) },
   { label: 'Builds', View: lazy(async () => (await import('./builds.tsx')).Builds) },
   { label: 'Config', View: lazy(async () => (await import('./config.tsx')).Config) },

@@ -15,13 +15,26 @@ const NO_NODE: Plugin = {
   },
 };
 
+/** The content security policy forbids inline styles, but allows the same styles through the CSS object model. */
+const NO_INLINE_STYLES: Plugin = {
+  name: 'no-inline-styles',
+  transform: {
+    filter: { id: /@xterm\/xterm\// },
+    handler: (code) =>
+      code
+        // See `dashboard/running/adopted-style.ts`.
+        .replaceAll('.createElement("style")', '.createElement("adopted-style")')
+        .replaceAll('.setAttribute("style",', '.style.cssText=('),
+  },
+};
+
 const input = process.argv[2] ?? '';
 const { output } = await build({
   input,
   cwd: dirname(input),
   platform: 'browser',
   tsconfig: false,
-  plugins: [NO_NODE],
+  plugins: [NO_NODE, NO_INLINE_STYLES],
   preserveEntrySignatures: false,
   // Warnings would mix with the JSON.
   logLevel: 'silent',

@@ -24,7 +24,7 @@ const SOURCES = join(import.meta.dirname, '..', '..', '..', 'dashboard');
 const BUNDLER = join(import.meta.dirname, `bundle${extname(import.meta.filename)}`);
 const ENTRY = join(SOURCES, 'main.tsx');
 const SCRIPT_PATH = /^\/dashboard\/([\w.-]+\.js)$/;
-const LIBRARY_STYLES = ['uplot/dist/uPlot.min.css'];
+const LIBRARY_STYLES = ['uplot/dist/uPlot.min.css', '@xterm/xterm/css/xterm.css'];
 /** The other style sheets build on these. */
 const FIRST_STYLES = ['base.css', 'layout.css', 'parts.css', 'data.css'];
 const BUNDLE_BYTES_MAX = 16 * 2 ** 20;

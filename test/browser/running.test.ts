@@ -1,0 +1,164 @@
+// @module-tag chromium
+// @module-tag python
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, expect, test } from 'vitest';
+import { WebSocket } from 'ws';
+import type { AuthorizationResource } from '../../src/api/authorization.ts';
+import type { DynoResource } from '../../src/api/dyno.ts';
+import { writeApp } from '../cluster/apps.ts';
+import { SOON } from '../cluster/cluster.ts';
+import { useDashboard } from './dashboard.ts';
+
+const ui = useDashboard();
+const APP = '/apps/runner';
+const prints = (text: string | RegExp): Promise<void> => ui.sees(text, '.xterm-rows');
+const enter = (line: string): Promise<void> => ui.page.keyboard.type(`${line}\n`);
+const oneOffs = async (): Promise<readonly DynoResource[]> =>
+  (await ui.ash.dynos('runner')).filter(({ type }) => type === 'run');
+
+async function run(fields: Readonly<Record<string, string | boolean>>): Promise<void> {
+  await ui.go('apps/runner/console');
+  await ui.fill(fields);
+  await ui.button('Run').click();
+}
+
+async function socketUrl(command: string): Promise<string> {
+  const { attach_url } = await ui.send<DynoResource>('POST', `${APP}/dynos/web.1`, { command });
+  return `${ui.ash.api.replace('http', 'ws')}/kith/attach${new URL(attach_url ?? '').pathname}`;
+}
+
+beforeAll(async () => {
+  const source = writeApp(join(ui.cluster.dir, 'runner'));
+  writeFileSync(join(source, 'Procfile'), 'web: python3 server.py\nrelease: true\n');
+  await ui.send('POST', '/apps', { name: 'runner' });
+  await ui.send('PUT', `${APP}/buildpack-installations`, { updates: [{ buildpack: 'procfile' }] });
+  await ui.ash.kith(['builds:create', '--source', source, '-a', 'runner']);
+  await ui.go('apps/runner');
+  await ui.sees('1 of 1 dyno up');
+});
+
+test('opens a shell in a dyno, in colour under the content security policy', async () => {
+  await run({ Where: 'web.1 on ash' });
+  await ui.sees('Connected to web.1');
+  await enter(String.raw`printf '\e[38;2;255;200;0m%s\e[0m\n' in-$DYNO`);
+  await prints('in-web.1');
+  const colours =
+    "[...document.querySelectorAll('.xterm-rows span')].map((span) => getComputedStyle(span).color)";
+  expect(await ui.page.evaluate(colours)).toContain('rgb(255, 200, 0)');
+  await ui.audit('terminal');
+});
+
+test('fits the terminal to a phone, whose extra keys end a flood of output and the shell', async () => {
+  await ui.page.setViewportSize({ width: 390, height: 800 });
+  await enter('while :; do stty size; sleep .1; done | sed "s/.* /columns=/;s/$/./"');
+  await prints(/columns=[34]\d\./);
+  await ui.button('Ctrl-C').click();
+  await prints(/\$\s*$/);
+  await enter('seq 9999999999');
+  await prints(/\d{40}/);
+  await ui.button('Ctrl-C').click();
+  await prints(/\$\s*$/);
+  await ui.button('Ctrl-D').click();
+  await ui.sees('Exited with status 130');
+  await ui.button('Close').click();
+});
+
+test('shows the end of long output from a one-off dyno, and its status', async () => {
+  await run({ Command: 'printf "%0600000d\\n" 0; echo end of $DYNO; exit 3' });
+  await ui.sees('Exited with status 3');
+  await prints('end of run.');
+  await ui.button('Close').click();
+});
+
+test('leaving the page stops a command, unless it runs in the background', async () => {
+  await run({ Command: 'echo waiting; sleep 600' });
+  await prints('waiting');
+  await ui.go('apps/runner');
+  await expect.poll(oneOffs, SOON).toEqual([]);
+  await run({ Command: 'sleep 600', 'Run in the background': true });
+  await ui.sees('Created run.');
+  await ui.go('apps/runner');
+  await expect.poll(oneOffs, SOON).toMatchObject([{ state: 'up' }]);
+  await ui.act(`Stop ${(await oneOffs())[0]?.name}`, {}, 'Stop');
+  await expect.poll(oneOffs, SOON).toEqual([]);
+});
+
+test("a terminal's URL works once, and an invalid message ends the session", async () => {
+  const url = await socketUrl('sleep 600');
+  const socket = new WebSocket(url);
+  await once(socket, 'open');
+  await expect(once(new WebSocket(url), 'open')).rejects.toThrow('404');
+  socket.send('{"type":"resize","columns":0}');
+  expect(String(await once(socket, 'message'))).toContain('invalid message');
+});
+
+test('revoking a token closes its terminal', async () => {
+  const { id, access_token } = await ui.send<AuthorizationResource>('POST', '/oauth/authorizations', {});
+  await ui.signIn(access_token?.token ?? '');
+  await run({ Where: 'web.1 on ash' });
+  await ui.sees('Connected to web.1');
+  // The page would otherwise sign out and hang up by itself.
+  const json = await ui.send('GET', '/kith/overview');
+  await ui.page.route('**/kith/overview', (route) => route.fulfill({ json }));
+  await ui.page.route('**/kith/doctor*', (route) => route.abort());
+  await ui.page.waitForResponse('**/kith/overview');
+  await ui.send('DELETE', `/oauth/authorizations/${id}`);
+  await ui.sees(/revoked/);
+  await ui.page.unrouteAll({ behavior: 'wait' });
+  await ui.sees('Your token has expired or was revoked');
+  await ui.signIn(ui.ash.token);
+});
+
+test('starts and ends maintenance', async () => {
+  await ui.go('apps/runner');
+  await ui.act('Start maintenance', {}, 'Start');
+  await expect.poll(() => ui.ash.request('runner', '/'), SOON).toMatchObject({ status: 503 });
+  await ui.act('End maintenance', {}, 'End');
+  await expect.poll(() => ui.ash.request('runner', '/'), SOON).toMatchObject({ status: 200 });
+});
+
+test('changes the size, and does not offer to scale the release command', async () => {
+  await ui.act('Scale web', { Size: 'Standard-1X' }, 'Scale');
+  expect(await ui.send('GET', `${APP}/formation/web`)).toMatchObject({ quantity: 1, size: 'Standard-1X' });
+  await ui.sees('release', 'td');
+  expect(await ui.button('Scale release').count()).toBe(0);
+});
+
+test('sets a health check after a wrong path, and turns it off', async () => {
+  const title = 'Edit the health check of web';
+  await expect(ui.act(title, { Path: 'up', 'Seconds between checks': '7' }, 'Save')).rejects.toThrow(
+    '/health',
+  );
+  await ui.fill({ Path: '/up' });
+  await ui.audit('health-check');
+  await ui.submit('Save');
+  await ui.sees('GET /up every 7 s');
+  await ui.act(title, { Check: 'Off' }, 'Save');
+  await ui.sees(/^off$/, 'td');
+});
+
+test('adds, runs, pauses and removes a job', async () => {
+  await ui.go('apps/runner/jobs');
+  await ui.act('Add a job', { Command: 'echo report', Schedule: '0 3 29 2 *' }, 'Add');
+  await ui.act('Run echo report', {}, 'Run now');
+  await ui.sees('succeeded', 'td');
+  await ui.act('Pause all jobs', {}, 'Pause');
+  await ui.sees('paused', 'td');
+  await ui.act('Remove echo report', {}, 'Remove');
+  await ui.sees('No jobs');
+});
+
+test('a token that cannot read config vars may scale, but not run commands', async () => {
+  const { access_token } = await ui.send<AuthorizationResource>('POST', '/oauth/authorizations', {
+    scope: ['write'],
+  });
+  await ui.signIn(access_token?.token ?? '');
+  await ui.sees('No jobs');
+  expect(await ui.button('Add a job').count()).toBe(0);
+  await ui.go('apps/runner/console');
+  await ui.sees('Your token cannot run commands');
+  await ui.go('apps/runner');
+  await ui.act('Scale web', { 'Number of dynos': '0' }, 'Scale');
+});
