@@ -1,4 +1,5 @@
 import type { PeerId } from './ids.ts';
+import type { Remedy } from './reports/remedy.ts';
 
 /** A detected problem and how to fix it. */
 export type Problem = {
@@ -6,6 +7,8 @@ export type Problem = {
   readonly severity: 'error' | 'warning' | 'info';
   readonly message: string;
   readonly hint: string;
+  /** The hint's step as data, if the API can take it. */
+  readonly remedy?: Remedy | undefined;
   /** Identifies the subject for notifications. By default, the quoted names before the message's first colon do. */
   readonly about?: string | undefined;
   /** The host without which nobody can tell whether the problem lasts. */

@@ -43,6 +43,7 @@ import type { SlugUploads } from './slug-uploads.ts';
 import type { OpenStreams } from './open-streams.ts';
 import type { Sources } from './sources.ts';
 import type { Replicas } from '../../src/interfaces/replicas.ts';
+import type { PackageUpgrades } from './installs/package-upgrades.ts';
 
 /** The dependencies of all handlers: the local peer, and the short-lived sessions that this server issues URLs for. */
 export type Api = {
@@ -78,6 +79,7 @@ export type Api = {
   readonly sources: Sources;
   readonly slugUploads: SlugUploads;
   readonly pushes: Pushes;
+  readonly packageUpgrades: PackageUpgrades;
   /** Aborts when the server closes, so that streams can end cleanly. */
   readonly closing: AbortSignal;
 };

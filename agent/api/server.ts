@@ -8,6 +8,7 @@ import { createServer } from 'node:http';
 import type { RequestListener, Server, ServerOptions } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hostname } from 'node:os';
+import { resolve } from 'node:path';
 import type { Logger } from 'pino';
 import type { Images } from '../../src/interfaces/images.ts';
 import type { Backups } from '../../src/interfaces/backups.ts';
@@ -47,6 +48,7 @@ import { SlugUploads } from './slug-uploads.ts';
 import { Sources } from './sources.ts';
 import { TrackedServer } from './tracked-server.ts';
 import type { Replicas } from '../../src/interfaces/replicas.ts';
+import { PackageUpgrades } from './installs/package-upgrades.ts';
 
 export type ApiOptions = {
   readonly localPeer: LocalPeer;
@@ -81,6 +83,7 @@ export type ApiOptions = {
   readonly webUrl: (app: App) => string;
   readonly localUrl?: (app: App) => string | null;
   readonly hostDomain?: string | null;
+  readonly takesUpgrades?: boolean;
 };
 
 export type ApiServer = { readonly port: number } & AsyncDisposable;
@@ -142,6 +145,12 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     sources,
     slugUploads,
     pushes,
+    packageUpgrades: new PackageUpgrades({
+      dir: resolve(options.socketPath, '..', 'upgrade-package'),
+      isAllowed: options.takesUpgrades ?? false,
+      apiUrl: () => fallbackUrl(),
+      closing: closing.signal,
+    }),
     closing: closing.signal,
   };
   const dispatcher = new Dispatcher(api, options.git, [...ALL_ROUTES, ...DISTRIBUTION_ROUTES]);

@@ -137,6 +137,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       started: loop.started,
       peerSources: { ...agent, log: apiLog },
       socketPath: dir.socket,
+      takesUpgrades: config.takesUpgrades,
       tls: (name = '') => domainTls.forApi(name) ?? tls.current(),
       log: apiLog,
       listen: { host: config.host, port: await pickPort(config.host, config.api, past.ports.api) },

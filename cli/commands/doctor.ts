@@ -2,6 +2,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { describeLoss } from '../../src/api/survival/describe-loss.ts';
 import type { HostLoss } from '../../src/api/survival/loss-types.ts';
 import type { Screen } from '../lib/print/screen.ts';
+import type { MissingStep } from '../../src/api/hosts/missing-steps.ts';
 
 export default defineCommand({
   details:
@@ -23,6 +24,7 @@ export default defineCommand({
     for (const { op, reason } of found.quarantined)
       screen.line(`  op ${op.slice(0, 12)}… was quarantined: ${reason}`);
     printLosses(screen, found.losses ?? []);
+    printMissing(screen, found.missing ?? []);
     return hasErrors ? 1 : 0;
   },
 });
@@ -38,4 +40,11 @@ function printLosses(screen: Screen, losses: readonly HostLoss[]): void {
     if (lines.length === 0) screen.line(green('No app stops, and no volume or database is lost'));
     for (const { tone, subject, text } of lines) screen.line(`${subject}: ${paint[tone](text)}`);
   }
+}
+
+function printMissing(screen: Screen, steps: readonly MissingStep[]): void {
+  if (steps.length === 0) return;
+  screen.line();
+  screen.heading('Not set up yet');
+  screen.facts(Object.fromEntries(steps.map(({ title, command }) => [title, command])));
 }

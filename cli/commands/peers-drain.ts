@@ -4,6 +4,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { describeDrain, peerPath } from '../lib/peers.ts';
 import { poll } from '../lib/api/poll.ts';
 import { parseDuration } from '../../src/text/duration.ts';
+import { describeDrained, isDrained, leftToMove } from '../../src/api/hosts/describe-drain.ts';
 
 export default defineCommand({
   args: { peer: { is: 'optional', summary: 'peer name or id (default: the peer you are connected to)' } },
@@ -29,7 +30,7 @@ export default defineCommand({
             return poll(
               async () => {
                 const peer = await api.get(path);
-                update(`${Math.max(movable(peer), peer.leaving_volumes ?? 0)} left`);
+                update(`${leftToMove(peer)} left`);
                 return isDrained(peer) ? peer : null;
               },
               {
@@ -40,12 +41,7 @@ export default defineCommand({
               },
             );
           },
-          ({ name, staying, pinned }) =>
-            pinned !== undefined
-              ? `done, ${name} runs only dynos that cannot move`
-              : staying.length === 0
-                ? `done, ${name} runs no dynos`
-                : `done, ${name} runs only dynos with volumes`,
+          (peer) => `done, ${describeDrained(peer)}`,
         );
     if (!flags.off && !screen.isJson) {
       const lasting = describeDrain(drained);
@@ -64,12 +60,3 @@ export default defineCommand({
     if (screen.isJson) screen.json(drained);
   },
 });
-
-/** Whether every dyno, volume and floating address that can move has left the peer. */
-function isDrained(peer: PeerResource): boolean {
-  return movable(peer) <= 0 && peer.leaving_addresses === undefined && peer.leaving_volumes === undefined;
-}
-
-function movable({ dynos, staying, pinned = [] }: PeerResource): number {
-  return dynos - staying.length - pinned.length;
-}

@@ -1,6 +1,7 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { peerPath } from '../lib/peers.ts';
+import { describeLostCopies, describeRemoval } from '../../src/api/hosts/describe-removal.ts';
 
 export default defineCommand({
   args: { peer: { is: 'required', summary: 'name or id' } },
@@ -12,15 +13,8 @@ export default defineCommand({
     'All peers disconnect from the removed peer immediately, and the key that encrypts new config vars is rotated. Removing a peer that has volumes requires --force and loses them, so move them first, or use `kith peers:replace` if the host is dead. A follower is built again elsewhere. To take a host out of service temporarily, use `kith peers:drain`.',
   async run({ api, screen, args, flags, world }) {
     const peer = await api.get(peerPath(args.peer));
-    const lost = flags.force
-      ? peer.volumes.map(
-          ({ app, name, follower, live_copy }) =>
-            `${name} of ${app}${follower ? ` (its follower on ${follower} stays)` : ''}${live_copy ? ` (its live copy on ${live_copy} stays)` : ''}`,
-        )
-      : [];
-    const what = `This permanently removes the peer ${peer.name}${lost.length === 0 ? '' : ` and its volumes ${lost.join(', ')}`}`;
-    for (const { app, name } of peer.live_copies ?? [])
-      screen.warn(`The volume ${name} of ${app} loses its live copy with ${peer.name}`);
+    const what = describeRemoval(peer.name, flags.force ? peer.volumes : []);
+    for (const loss of describeLostCopies(peer)) screen.warn(loss);
     for (const { app, name } of peer.volumes.filter(
       ({ live_copy }) => flags.force && live_copy !== undefined,
     ))

@@ -9,6 +9,8 @@ import { warnOfPromotion } from '../lib/databases/followers/show-status.ts';
 import type { Client } from '../lib/api/client.ts';
 import type { VolumeResource } from '../../src/api/volume.ts';
 import { volumesPath } from '../lib/volumes.ts';
+import { describeReplacement } from '../../src/api/hosts/describe-removal.ts';
+import { recoverHost } from '../../src/api/hosts/recover-host.ts';
 
 export default defineCommand({
   args: { peer: { is: 'required', summary: 'name or id of the dead peer' } },
@@ -25,7 +27,8 @@ export default defineCommand({
   examples: ['kith peers:replace pi --with attic'],
   async run(context) {
     const { api, screen, args, flags, world } = context;
-    const { id, name, state, volumes, recovering = [], failed_over = [] } = await findDead(api, args.peer);
+    const dead = await findDead(api, args.peer);
+    const { id, name, state, volumes } = dead;
     if (state === 'alive') {
       throw new CliError(`Cannot replace "${name}": it is alive`, {
         hint: 'Use `kith volumes:move NAME PEER -a APP` and `kith peers:remove PEER`, which lose no data',
@@ -34,30 +37,13 @@ export default defineCommand({
     for (const app of new Set(volumes.map((volume) => volume.app)))
       warnOfPromotion(screen, app, await serversOf(api, app));
     for (const volume of volumes) await warnOfLosses(context, volume);
-    await confirm(
-      world,
-      name,
-      flags.confirm,
-      `This permanently removes ${name}, and returns its data to the newest backups, unless a live copy or follower has it`,
+    await confirm(world, name, flags.confirm, describeReplacement(name));
+    const { notes, failures } = await recoverHost(
+      dead,
+      (volume) =>
+        requestRecovery(context, volume, { peer: flags.with, ...(state !== null && { replaces: id }) }),
+      (error) => error instanceof ApiError,
     );
-    const notes: string[] = [];
-    const failures: ApiError[] = [];
-    for (const volume of [...recovering, ...volumes, ...failed_over]) {
-      try {
-        notes.push(
-          ...(
-            await requestRecovery(context, volume, {
-              peer: flags.with,
-              ...(state !== null && { replaces: id }),
-            })
-          ).notes,
-        );
-      } catch (error) {
-        // One volume without a backup must not keep the other apps down.
-        if (!(error instanceof ApiError)) throw error;
-        failures.push(error);
-      }
-    }
     if (failures.length > 0) {
       throw new CliError(
         `"${name}" was not ${state === null ? 'replaced' : 'removed'}. ${failures.map(({ message }) => message).join('. ')}`,

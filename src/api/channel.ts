@@ -45,6 +45,7 @@ export function channelProblems({ channels }: View): readonly Problem[] {
       severity: 'warning',
       message: `The last notification to the channel "${channelName(channel)}" was not delivered`,
       hint: `See why with \`kith notify\`, and check the channel with \`kith notify:test ${channelName(channel)}\``,
+      remedy: { type: 'test_channel', channel: channel.id },
     }));
 }
 

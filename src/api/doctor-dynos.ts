@@ -225,6 +225,8 @@ function unplacedProblem(view: View, { slot, reason }: Unplaced, isNormal: boole
     ...found,
     severity: isNormal ? 'info' : 'error',
     hint: isNormal ? 'It starts when the wait is over' : unplacedHint(reason, app, parseSlotKey(slot).type),
+    ...(!isNormal &&
+      reason.startsWith('Pinned') && { remedy: { type: 'unpin', app, process: parseSlotKey(slot).type } }),
   };
 }
 

@@ -56,6 +56,7 @@ export function diskProblems(view: View, { peer, disk }: PeerFacts): readonly Pr
         message: `The disk of "${name}" ${trouble}: nothing can be written or started there`,
         // The data directory may not be on the system disk.
         hint: `Free some space there: \`df -h\` on "${name}" shows which disk is full, and \`kith peers:collect ${name}\` removes what Kith does not need`,
+        remedy: { type: 'free_space', peer },
       },
     ];
   }
@@ -66,6 +67,7 @@ export function diskProblems(view: View, { peer, disk }: PeerFacts): readonly Pr
       severity: 'warning',
       message: `The disk of "${name}" has ${disk.freeMiB} MiB free, too little for new slugs`,
       hint: `Free some space there; \`kith peers:collect ${name}\` removes what Kith does not need`,
+      remedy: { type: 'free_space', peer },
     },
   ];
 }
@@ -107,6 +109,7 @@ function oldVersions(view: View, live: readonly PeerFacts[]): readonly Problem[]
           formatOf(facts) < UPGRADE_FORMAT
             ? 'Upgrade it. A cluster with mixed versions works, but new features are unavailable'
             : 'See `kith upgrade:status`. A cluster with mixed versions works, but new features are unavailable',
+        ...(formatOf(facts) >= UPGRADE_FORMAT && { remedy: { type: 'upgrade' } }),
       };
     });
 }

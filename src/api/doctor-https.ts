@@ -14,6 +14,7 @@ export function httpsProblems(view: View, now: number): readonly Problem[] {
     severity: 'warning',
     message: `The removed peer "${peer}" may still have the private key for "*.${domain}"`,
     hint: replaceHint(view),
+    remedy: { type: 'rotate_https' },
   }));
   if (failure !== null) {
     problems.push({
@@ -21,6 +22,7 @@ export function httpsProblems(view: View, now: number): readonly Problem[] {
       severity: 'warning',
       message: `No certificate could be ordered for "*.${domain}": ${failure}`,
       hint: `Fix the cause, then retry with \`kith https:enable ${domain} --public\``,
+      ...(domain !== null && { remedy: { type: 'order_wildcard', domain } }),
     });
   }
   return [...problems, ...httpsExpiry(view, now)];
@@ -37,6 +39,7 @@ export function httpsExpiry(view: View, now: number): readonly Problem[] {
       severity: isOver ? 'error' : 'warning',
       message: `The certificate for "*.${view.https.domain?.name}" ${isOver ? 'expired' : 'expires'} at ${isoTime(pair.expiresAt)}`,
       hint: replaceHint(view),
+      remedy: { type: 'rotate_https' },
     },
   ];
 }

@@ -32,6 +32,7 @@ export function reservedNameProblems(
       severity: 'info',
       message: "Any user with an app can take the dashboard's name, or names in the DNS hook's zones",
       hint: 'See `kith zones`, then reserve them for admins: `kith cluster:set reserve-names=on`',
+      remedy: { type: 'set_safeguard', safeguard: 'reserve-names' },
     },
   ];
 }

@@ -12,6 +12,7 @@ export function reuseProblems({ name, routing }: App): readonly Problem[] {
       hint:
         'Look for a request that is answered twice, a wrong Content-Length or an unread request body. ' +
         `Once it is fixed, run \`kith routing:set keepalive=safe -a ${name}\`. To leave reuse off, set \`keepalive=off\``,
+      remedy: { type: 'reuse_connections', app: name },
     },
   ];
 }

@@ -28,6 +28,7 @@ function unevenPort80(statuses: readonly PeerStatus[]): readonly Problem[] {
       severity: 'info',
       message: `"${usual.name}" serves apps on port 80, but "${other.name}" does not, so the same URL does not work on both`,
       hint: 'Open ports 80 and 443 on all hosts: `kith cluster:set web-ports=80,443`',
+      remedy: { type: 'open_web_ports' },
     },
   ];
 }

@@ -27,6 +27,7 @@ import { findAddonById } from '../ledger/addons/attachments.ts';
 import type { HostLoss } from './survival/loss-types.ts';
 import { unattendedProblems } from './unattended/doctor-unattended.ts';
 import { folderProblems } from './folder.ts';
+import type { MissingStep } from './hosts/missing-steps.ts';
 
 export type DoctorResource = {
   readonly problems: readonly Problem[];
@@ -36,6 +37,8 @@ export type DoctorResource = {
   readonly waiting: number;
   /** Older agents leave it out. */
   readonly losses?: readonly HostLoss[];
+  /** What is not set up yet. Older agents leave it out. */
+  readonly missing?: readonly MissingStep[];
 };
 
 /** The cluster's problems as this peer sees them, most severe first. `now` is in wall-clock ms. */
@@ -121,6 +124,7 @@ function acmProblems({ https }: View, app: App): readonly Problem[] {
         hint: isHopeless
           ? `Until then, the domain uses a certificate from the cluster's CA. List certificates with \`kith certs -a ${app.name}\``
           : `Fix the cause, then retry with \`kith certs:auto:refresh -a ${app.name}\``,
+        ...(!isHopeless && { remedy: { type: 'order_certificates', app: app.name } }),
       },
     ];
   });
@@ -149,12 +153,13 @@ function peerProblems(peer: PeerResource): readonly Problem[] {
       hint: isDown
         ? `Start its agent. If the host is gone for good, run \`kith peers:${peer.volumes.length > 0 ? 'replace' : 'remove'} ${peer.name}\``
         : 'It may be restarting or disconnected. Check again in a moment',
+      ...(isDown && { remedy: { type: 'retire_host', peer: peer.id } }),
     },
   ];
 }
 
 /** A drain outlasts a reboot, so it is easy to forget. A peer also reports `draining` while its agent stops. */
-function drainProblems({ name, draining }: PeerResource): readonly Problem[] {
+function drainProblems({ id, name, draining }: PeerResource): readonly Problem[] {
   if (!draining) return [];
   return [
     {
@@ -162,6 +167,7 @@ function drainProblems({ name, draining }: PeerResource): readonly Problem[] {
       severity: 'warning',
       message: `The peer "${name}" is draining: it accepts only dynos that are pinned to it or have a volume there`,
       hint: `A drained host stays empty, even after a reboot, until you run \`kith peers:drain ${name} --off\`. If its agent is only shutting down, do nothing`,
+      remedy: { type: 'end_drain', peer: id },
     },
   ];
 }
@@ -175,6 +181,7 @@ function portProblems(app: App): readonly Problem[] {
       severity: 'warning' as const,
       message: `Internal port ${wantedNumber} was assigned twice during a network partition: "${type}" of "${app.name}" now has ${number}`,
       hint: `Update references to the old number, then run \`kith ports:open ${type} --number ${number} -a ${app.name}\``,
+      remedy: { type: 'keep_port', app: app.name, process: type, number },
     }));
 }
 
@@ -186,15 +193,17 @@ function appProblems(app: App): readonly Problem[] {
       severity: 'warning',
       message: `"${app.wantedName}" was created twice during a network partition: the newer app is shown as "${app.name}"`,
       hint: `Rename it: \`kith apps:rename NEW --app ${app.name}\``,
+      remedy: { type: 'rename_app', app: app.name },
     });
   }
-  for (const { name, wantedName, state } of app.addons.values()) {
+  for (const { id, name, wantedName, state } of app.addons.values()) {
     if (name === wantedName || state === 'deprovisioned') continue;
     problems.push({
       id: 'addon_name_taken_twice',
       severity: 'info',
       message: `Two add-ons were named "${wantedName}" at the same time: the newer one, on "${app.name}", is shown as "${name}"`,
       hint: `Rename it: \`kith addons:rename ${name} NEW\``,
+      remedy: { type: 'rename_addon', app: app.name, id },
     });
   }
   if (app.heads.length > 1) {
@@ -214,7 +223,8 @@ function volumeProblems(view: View, app: App): readonly Problem[] {
     if (host === null) return [];
     const { found, hint } = lostVolumeText(app.name, volume.name, host, mirrorHostName(view, volume));
     const message = `The volume "${volume.name}" of "${app.name}" ${found}`;
-    return [{ id: 'volume_lost', severity: 'error' as const, message, hint }];
+    const remedy = { type: 'recover_volume', app: app.name, volume: volume.name } as const;
+    return [{ id: 'volume_lost', severity: 'error' as const, message, hint, remedy }];
   });
 }
 
@@ -226,6 +236,7 @@ function recoveryProblem(view: View, { app, volume, recovery }: Recovering): Pro
     severity: 'error',
     message: `The recovery of "${app.name}" is not finished, so these databases are closed: ${names.join(', ')}`,
     hint: `Unless it is still running, run \`${recoverCommand(app, volume)}\``,
+    remedy: { type: 'recover_volume', app: app.name, volume: volume.name },
   };
 }
 
@@ -236,6 +247,7 @@ function dumpProblems(app: App): readonly Problem[] {
     severity: 'warning' as const,
     message: `The database of the destroyed add-on "${name}" of "${app.name}" still exists, because a copy for the trash could not be made: ${dump?.fault ?? ''}`,
     hint: `Kith keeps trying. To drop the database without a copy: \`kith addons:discard ${name}\``,
+    remedy: { type: 'discard_addon', addon: name },
   }));
 }
 

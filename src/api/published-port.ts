@@ -68,6 +68,7 @@ export function publishedPortProblems(view: View, peers: readonly PeerStatus[]):
             severity: 'warning',
             message: `Port ${rangeText(port)} of "${app.name}" has no effect: "${lostTo.app.name}" published ${rangeText(lostTo.port)} first, during a network partition`,
             hint: `Run \`kith ports:unpublish ${rangeText(port)} -a ${app.name}\`, or unpublish the other`,
+            remedy: { type: 'unpublish_port', app: app.name, protocol: port.protocol, port: port.first },
           },
         ],
   );

@@ -23,6 +23,9 @@ export type UpgradeResource = {
   readonly hosts: readonly UpgradeHostResource[];
 };
 
+/** What came of an uploaded package. No upgrade starts if all hosts already run its version. */
+export type PackageResource = { readonly started: boolean; readonly warnings: readonly string[] };
+
 const TOO_OLD =
   'This agent cannot upgrade itself. Install the package on that host once, and restart its agent';
 const REVERTED = 'Back on an older version since its upgrade. See its log, then run `kith upgrade:retry`';

@@ -12,6 +12,14 @@ export function jobProblems(app: App, runsOf: RunsOf): readonly Problem[] {
     if (last === undefined || last.state === 'succeeded') return [];
     const message = `App "${app.name}": ${describeRun(job, last)}`;
     const hint = `Fix the cause, then run \`kith schedule:run ${job.id} --tail -a ${app.name}\``;
-    return [{ id: 'job_failed', severity: 'warning', message, hint }];
+    return [
+      {
+        id: 'job_failed',
+        severity: 'warning',
+        message,
+        hint,
+        remedy: { type: 'run_job', app: app.name, id: job.id },
+      },
+    ];
   });
 }

@@ -294,6 +294,7 @@ admin          global          DELETE /kith/upgrade
 admin          global          GET    /kith/upgrade
 admin          global          PUT    /kith/upgrade
 admin          global          PUT    /kith/upgrade/bundles/:sha256
+admin          global          PUT    /kith/upgrade/packages/:format
 admin          global          POST   /kith/upgrade/retries
 admin          global          GET    /kith/tokens
 admin          global          POST   /kith/tokens

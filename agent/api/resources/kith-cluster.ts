@@ -26,6 +26,7 @@ import { watchedServers } from '../../../src/api/servers/watched-servers.ts';
 import { copyProblems } from '../../../src/api/survival/doctor-copies.ts';
 import { hostLosses } from '../../../src/api/survival/host-losses.ts';
 import { lossesOf } from './live-copies.ts';
+import { missingSteps } from '../../../src/api/hosts/missing-steps.ts';
 
 export const clusterRoutes = [
   route(clusterEndpoints.info, show),
@@ -109,6 +110,16 @@ async function doctor({ api: { localPeer, addons, jobs, hostDomain, metrics } }:
       ...routingProblems(localPeer.view(), localPeer.peers(), hostDomain),
     ],
   );
-  const problems = found.problems.map(({ id, severity, message, hint }) => ({ id, severity, message, hint }));
-  return ok(withTwins({ ...found, problems, losses }, localPeer.twins()));
+  const problems = found.problems.map(({ id, severity, message, hint, remedy }) => ({
+    id,
+    severity,
+    message,
+    hint,
+    remedy,
+  }));
+  const missing = missingSteps(
+    localPeer.view(),
+    servers.map(({ app }) => app.id),
+  );
+  return ok(withTwins({ ...found, problems, losses, missing }, localPeer.twins()));
 }

@@ -1,7 +1,8 @@
+import { Readable } from 'node:stream';
 import valid from 'semver/functions/valid.js';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { upgradeEndpoints } from '../../../src/api/endpoints/kith-upgrade.ts';
-import { upgradeResource, type UpgradeResource } from '../../../src/api/upgrade.ts';
+import { upgradeResource, type PackageResource, type UpgradeResource } from '../../../src/api/upgrade.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import type { UpgradeTarget } from '../../../src/ledger/upgrades/upgrade-types.ts';
@@ -9,10 +10,12 @@ import { created, ok, type ApiRequest } from '../api.ts';
 import { limitBytes } from '../limit-bytes.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { tokenOf } from '../auth.ts';
 
 export const upgradeRoutes = [
   route(upgradeEndpoints.info, (request) => ok(resource(request))),
   route(upgradeEndpoints.upload, upload),
+  route(upgradeEndpoints.package, takePackage),
   route(upgradeEndpoints.start, start),
   route(upgradeEndpoints.retry, retry),
   route(upgradeEndpoints.cancel, async (request) => ok(await setTarget(request, null))),
@@ -23,15 +26,34 @@ const SILENCE_MS = 60_000;
 
 /** Garbage collection removes a bundle that no upgrade uses. */
 async function upload(request: ApiRequest): Promise<Reply> {
+  const { id, bytes } = await request.api.blobs.write(Readable.from(bytesOf(request)));
+  if (id === request.param('sha256')) return created({ id, bytes });
+  throw new PlatformError('invalid_params', `The upload has an unexpected SHA-256: ${id}`, {
+    hint: 'Send it again',
+  });
+}
+
+async function takePackage(request: ApiRequest): Promise<Reply<PackageResource>> {
   const { api, message } = request;
+  const format = request.param('format');
+  if (format !== 'deb' && format !== 'tgz')
+    throw new PlatformError('invalid_params', `Expected the format "deb" or "tgz", got "${format}"`);
+  const token = tokenOf(message.headers.authorization);
+  if (token === null)
+    throw new PlatformError('invalid_params', 'This request needs a token', {
+      hint: 'On the host itself, run `kith upgrade PACKAGE`',
+    });
+  const signature = new URL(message.url ?? '', 'http://peer').searchParams.get('signature');
+  const before = request.view().upgrade?.id;
+  const warnings = await api.packageUpgrades.start({ format, bytes: bytesOf(request), signature, token });
+  return ok({ started: request.view().upgrade?.id !== before, warnings });
+}
+
+async function* bytesOf({ message }: ApiRequest): AsyncGenerator<Uint8Array> {
   const { socket } = message;
   socket.setTimeout(SILENCE_MS, () => socket.destroy());
   try {
-    const { id, bytes } = await api.blobs.write(message.compose(limitBytes('package', BYTES_MAX)));
-    if (id === request.param('sha256')) return created({ id, bytes });
-    throw new PlatformError('invalid_params', `The upload has an unexpected SHA-256: ${id}`, {
-      hint: 'Send it again',
-    });
+    yield* message.compose(limitBytes('package', BYTES_MAX));
   } finally {
     socket.setTimeout(0);
   }

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { del, get, post, put } from '../endpoint.ts';
+import { del, get, json, post, put } from '../endpoint.ts';
+import type { PackageResource } from '../upgrade.ts';
 
 export const upgradeEndpoints = {
   info: get('/kith/upgrade', { title: "Show the progress of Kith's upgrade", needs: 'admin' }),
@@ -7,6 +8,12 @@ export const upgradeEndpoints = {
     title: 'Upload Kith with its dependencies',
     needs: 'admin',
     status: 201,
+  }),
+  /** `format` is `deb` or `tgz`. The query may have the `signature`. */
+  package: put('/kith/upgrade/packages/:format', {
+    title: 'Upload a package of Kith and upgrade to it',
+    needs: 'admin',
+    result: json<PackageResource>(),
   }),
   start: put('/kith/upgrade', {
     title: 'Upgrade Kith on all hosts',

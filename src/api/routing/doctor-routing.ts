@@ -53,6 +53,7 @@ function exposedNames(view: View, apps: readonly App[], hostDomain: string | nul
       severity: 'info',
       message: `If a port is forwarded to a host, anyone on the internet can reach these apps as ${hosts.map((suffix) => `APP.${suffix}`).join(' or ')}: ${names.slice(0, APPS_NAMED_MAX).join(', ')}${more}`,
       hint: 'Give the public apps a custom domain, then run `kith cluster:set private-names=on`',
+      remedy: { type: 'set_safeguard', safeguard: 'private-names' },
     },
   ];
 }
@@ -69,6 +70,7 @@ function brokenRules(view: View, app: App): readonly Problem[] {
         severity: 'warning',
         message: `The app in the rule ${key} of "${name}" is gone, so ${effect}`,
         hint: `Set the rule again, or run \`kith routing:unset '${key}' -a ${name}\``,
+        remedy: { type: 'remove_rule', app: name, key },
       },
     ];
   });
@@ -78,6 +80,7 @@ function brokenRules(view: View, app: App): readonly Problem[] {
     severity: 'warning',
     message: `Every dyno can bypass the routing rules of "${name}" through the internal port of web`,
     hint: `Close it: \`kith ports:close web -a ${name}\``,
+    remedy: { type: 'close_port', app: name, process: 'web' },
   };
   return [...problems, backDoor];
 }

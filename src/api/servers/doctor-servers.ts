@@ -7,6 +7,8 @@ import { ENGINE_NAMES } from './engines.ts';
 import { mayReturnUnaided, planSwitch } from './plan-switch.ts';
 import { isScaledToZero } from './server-status.ts';
 import type { WatchedServer } from './watched-servers.ts';
+import type { Remedy } from '../../reports/remedy.ts';
+import { SERVER_TYPE } from '../../databases/servers.ts';
 
 const NAMES_MAX = 10;
 
@@ -50,6 +52,16 @@ export function outageHint(server: WatchedServer): string {
   return `Start "${status.primary.peer.name}". If it is gone for good, run \`kith volumes:recover ${volume.name} -a ${app.name}\``;
 }
 
+function outageRemedy(server: WatchedServer): Remedy | undefined {
+  const { app, engine, volume, status } = server;
+  if (isScaledToZero(server)) return { type: 'start_process', app: app.name, process: SERVER_TYPE };
+  if (planSwitch(status, null).tag === 'force')
+    return { type: 'promote_follower', provider: ENGINE_NAMES[engine].provider };
+  return status.primary.state === 'unreachable'
+    ? { type: 'recover_volume', app: app.name, volume: volume.name }
+    : undefined;
+}
+
 /** A restart, a switch or a deliberate stop is not an error, because scripts rely on the exit status of `doctor`. */
 function outageProblems(server: WatchedServer, peers: readonly PeerStatus[]): readonly Problem[] {
   const { status, users } = server;
@@ -64,12 +76,13 @@ function outageProblems(server: WatchedServer, peers: readonly PeerStatus[]): re
       severity: !isStopped && (isStuck || status.primary.problem !== null) ? 'error' : 'warning',
       message: `${outageTitle(server)}. ${status.why_down}`,
       hint: outageHint(server),
+      remedy: outageRemedy(server),
     },
   ];
 }
 
 function protectionProblems({ app, engine, volume, status }: WatchedServer): readonly Problem[] {
-  const { title, topic } = ENGINE_NAMES[engine];
+  const { title, topic, provider } = ENGINE_NAMES[engine];
   const { primary, follower, witness, survives, reason } = status;
   if (volume.replication?.isOn === false) return [];
   const message = `The ${title} server would not survive the loss of "${primary.peer.name}". ${reason}`;
@@ -77,7 +90,10 @@ function protectionProblems({ app, engine, volume, status }: WatchedServer): rea
     const hint = status.follows
       ? `Kith builds one as soon as a host suits. To do without, run \`kith ${topic}:follow --off\``
       : `Add one with \`kith ${topic}:follow\`, which may restart the server once. To do without, add --off`;
-    return [{ id: 'database_no_follower', severity: volume.roles ? 'warning' : 'info', message, hint }];
+    const remedy: Remedy | undefined = status.follows ? undefined : { type: 'add_follower', provider };
+    return [
+      { id: 'database_no_follower', severity: volume.roles ? 'warning' : 'info', message, hint, remedy },
+    ];
   }
   const hint = `If this lasts, see \`kith ${topic}:info -a ${app.name}\` and \`kith logs -a ${app.name}\``;
   if (survives === 'no') return [{ id: 'database_follower_behind', severity: 'warning', message, hint }];
@@ -95,5 +111,6 @@ function protectionProblems({ app, engine, volume, status }: WatchedServer): rea
     severity: witness === null ? 'info' : 'warning',
     message: `If "${primary.peer.name}" is lost, the ${title} server stays down until you run \`kith ${topic}:switch\`. ${reason}`,
     hint: 'Two hosts cannot tell a dead host from a broken link. With a third, the follower takes over by itself within seconds. That host stores no database, so a Raspberry Pi is enough. Start it, or add one with `kith invite`',
+    remedy: { type: 'invite_host' },
   });
 }

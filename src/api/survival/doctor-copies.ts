@@ -14,6 +14,7 @@ import { hostCount, isAlive, liveCopyOf } from './live-copy.ts';
 import type { DataLoss, HostLoss } from './loss-types.ts';
 import { takeoverOf } from './takeover.ts';
 import type { LiveCopyResource } from './live-copy-types.ts';
+import { ENGINE_NAMES } from '../servers/engines.ts';
 
 /** Reports data that depends on one host. None of this is an error, because scripts rely on the exit status of `doctor`. */
 export function copyProblems(
@@ -64,6 +65,9 @@ export function liveCopyProblem(
       message: `${subject} is failing (${state}): ${copy.problem}`,
       // A problem that names its own remedy may be a copy with newer files, which a change of host would delete.
       hint: copy.problem.includes('`kith ') ? `See ${info}` : hint,
+      ...(!copy.problem.includes('`kith ') && {
+        remedy: { type: 'replicate_volume', app: app.name, volume: name },
+      }),
     };
   if (copy.state === 'stale' || copy.state === 'unreachable')
     return {
@@ -71,6 +75,7 @@ export function liveCopyProblem(
       severity: 'warning',
       message: `${subject} is not current (${state})`,
       hint,
+      remedy: { type: 'replicate_volume', app: app.name, volume: name },
     };
   if (copy.state !== 'current')
     return {
@@ -85,6 +90,7 @@ export function liveCopyProblem(
     severity: 'warning',
     message: `The volume "${name}" of "${app.name}" would not fail over, because ${copy.why_no_failover}`,
     hint: `See "Automatic failover" in docs/live-copies.md. To do without it, run \`kith volumes:replicate ${name} --failover manual -a ${app.name}\``,
+    remedy: { type: 'replicate_volume', app: app.name, volume: name },
   };
 }
 
@@ -98,10 +104,10 @@ function noCopyProblem(
   const host = peerRef(view, writerOf(volume)).name;
   const replicate =
     server === undefined ? `kith volumes:replicate ${name} -a ${app.name}` : followCommand(server.engine);
-  const mend =
-    hostCount(view) > 1 && server?.status.obstacle == null
-      ? `Keep a copy on another host with \`${replicate}\``
-      : `Back it up elsewhere with \`kith backups:schedule volume ${name} --to https://HOST/BUCKET -a ${app.name}\``;
+  const canCopy = hostCount(view) > 1 && server?.status.obstacle == null;
+  const mend = canCopy
+    ? `Keep a copy on another host with \`${replicate}\``
+    : `Back it up elsewhere with \`kith backups:schedule volume ${name} --to https://HOST/BUCKET -a ${app.name}\``;
   const subject =
     server === undefined
       ? `The volume "${name}" of "${app.name}"`
@@ -111,6 +117,10 @@ function noCopyProblem(
     severity: 'warning',
     message: `${subject} has no copy outside "${host}"`,
     hint: `${mend}. To accept the risk, run \`kith volumes:set ${name} warn=off -a ${app.name}\``,
+    remedy:
+      canCopy && server !== undefined
+        ? { type: 'add_follower', provider: ENGINE_NAMES[server.engine].provider }
+        : { type: canCopy ? 'replicate_volume' : 'schedule_backups', app: app.name, volume: name },
   };
 }
 
@@ -127,6 +137,7 @@ function strandedProblems(
       severity: 'warning',
       message: `The volume "${volume.name}" of "${app.name}" is on "${host}", which is not reachable. Its live copy on "${copy.peer?.name}" is ${formatDuration(copy.age_seconds * 1_000)} old`,
       hint: `${copy.fails_over ? 'Unless the copy takes over within a minute, start' : 'Start'} "${host}", which loses nothing. To go on with the copy, run \`kith volumes:recover ${volume.name} -a ${app.name}\``,
+      remedy: { type: 'recover_volume', app: app.name, volume: volume.name },
     },
   ];
 }

@@ -14,11 +14,14 @@ export function unattendedProblems(view: View): readonly Problem[] {
   return [
     ...liveApps(view).flatMap((app) => releaseProblem(app) ?? []),
     ...liveApps(view).flatMap((app) => [
-      ...repositoryProblems(app),
+      ...repositoryProblems(app).map((problem): Problem => ({
+        ...problem,
+        remedy: { type: 'deploy_repository', app: app.name },
+      })),
       ...setupProblems(app),
       ...updateProblems(app),
     ]),
-    ...upgradeProblems(view),
+    ...upgradeProblems(view).map((problem): Problem => ({ ...problem, remedy: { type: 'upgrade' } })),
   ];
 }
 

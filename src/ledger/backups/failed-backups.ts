@@ -28,6 +28,7 @@ function* problemsOf(view: View, schedule: BackupSchedule): Generator<Problem> {
       severity: 'warning',
       message: `${backup} has lost its target, because that host was removed`,
       hint: `Schedule it to another target, then run \`kith backups:unschedule ${id}\``,
+      remedy: { type: 'end_schedule', schedule: id },
     };
   if (last?.error != null)
     yield {
@@ -35,6 +36,7 @@ function* problemsOf(view: View, schedule: BackupSchedule): Generator<Problem> {
       severity: 'warning',
       message: `${backup} failed: ${last.error}`,
       hint: `Fix the cause, then run \`kith backups:run ${id}\``,
+      remedy: { type: 'run_backup', schedule: id },
     };
   if (damage !== null)
     yield {
@@ -42,6 +44,7 @@ function* problemsOf(view: View, schedule: BackupSchedule): Generator<Problem> {
       severity: 'warning',
       message: `${backup} failed its check: ${damage}`,
       hint: `Check again with \`kith backups:run ${id}\`. To start a new repository, run \`kith backups:unschedule ${id}\` and schedule it again`,
+      remedy: { type: 'run_backup', schedule: id },
     };
   if (last?.file?.isVersioned === true)
     yield {

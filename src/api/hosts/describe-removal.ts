@@ -1,0 +1,21 @@
+import type { PeerVolume } from '../peer-volumes.ts';
+import type { PeerResource } from '../peer.ts';
+
+export function describeRemoval(host: string, volumes: readonly PeerVolume[]): string {
+  const lost = volumes.map(
+    ({ app, name, follower, live_copy }) =>
+      `${name} of ${app}${follower ? ` (its follower on ${follower} stays)` : ''}${live_copy ? ` (its live copy on ${live_copy} stays)` : ''}`,
+  );
+  return `This permanently removes the peer ${host}${lost.length === 0 ? '' : ` and its volumes ${lost.join(', ')}`}`;
+}
+
+export function describeLostCopies({
+  name: host,
+  live_copies: copies = [],
+}: PeerResource): readonly string[] {
+  return copies.map(({ app, name }) => `The volume ${name} of ${app} loses its live copy with ${host}`);
+}
+
+export function describeReplacement(host: string): string {
+  return `This permanently removes ${host}, and returns its data to the newest backups, unless a live copy or follower has it`;
+}

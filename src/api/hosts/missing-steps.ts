@@ -1,0 +1,81 @@
+import type { AppId } from '../../ids.ts';
+import { activeBackupSchedules } from '../../ledger/backups/backup-duties.ts';
+import type { BackupSchedule } from '../../ledger/backups/backup-types.ts';
+import { pairInUse } from '../../ledger/https/cluster-domain.ts';
+import type { View } from '../../ledger/view.ts';
+import { writerOf } from '../../ledger/volumes/holders.ts';
+import { liveApps } from '../app.ts';
+import { hostCount } from '../survival/live-copy.ts';
+
+export type MissingStep = {
+  readonly id: 'host' | 'address' | 'https' | 'backup_target' | 'channel' | 'app';
+  readonly title: string;
+  readonly reason: string;
+  readonly command: string;
+};
+
+const STEPS: readonly MissingStep[] = [
+  {
+    id: 'host',
+    title: 'A second host',
+    reason: 'It takes over when the first one dies',
+    command: 'kith invite',
+  },
+  {
+    id: 'address',
+    title: 'An address',
+    reason: 'One IP address always leads to a live host',
+    command: 'kith addresses:add ADDRESS',
+  },
+  {
+    id: 'https',
+    title: 'HTTPS',
+    reason: 'Passwords cross your network encrypted',
+    command: 'kith https:enable DOMAIN',
+  },
+  {
+    id: 'backup_target',
+    title: 'A backup target',
+    reason: 'Your data outlives a broken disk',
+    command: 'kith backups:schedule cluster --to TARGET',
+  },
+  {
+    id: 'channel',
+    title: 'A notification channel',
+    reason: 'Kith tells you when something fails',
+    command: 'kith notify:add URL',
+  },
+  {
+    id: 'app',
+    title: 'A first app',
+    reason: 'Take one from the catalogue, or bring your own',
+    command: 'kith apps:create NAME',
+  },
+];
+
+/**
+ * What a cluster still lacks, in a good order to add it. These are not problems: a cluster works without them.
+ * @param servers the apps that are Kith's own database servers
+ */
+export function missingSteps(view: View, servers: readonly AppId[]): readonly MissingStep[] {
+  const apps = liveApps(view);
+  const has: Readonly<Record<MissingStep['id'], boolean>> = {
+    host: hostCount(view) > 1,
+    address: view.addresses.size > 0,
+    https: pairInUse(view.https) !== null || apps.some(({ certs }) => certs.size > 0),
+    backup_target: activeBackupSchedules(view).some((schedule) => mayOutliveDisk(view, schedule)),
+    channel: view.channels.size > 0,
+    app: apps.some(({ id }) => !servers.includes(id)),
+  };
+  return STEPS.filter(({ id }) => !has[id]);
+}
+
+/** A directory may be on another disk. A peer stores backups on the same disk as its volumes. */
+function mayOutliveDisk(view: View, { subject, target }: BackupSchedule): boolean {
+  if (target.type === 's3') return true;
+  if (view.members.get(target.peer)?.state !== 'member') return false;
+  if (target.type === 'directory') return true;
+  if (subject.type !== 'volume') return hostCount(view) > 1;
+  const volumes = [...(view.apps.get(subject.app)?.volumes.values() ?? [])];
+  return volumes.some((volume) => volume.name === subject.name && writerOf(volume) !== target.peer);
+}

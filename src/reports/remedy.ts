@@ -1,0 +1,43 @@
+/** The step that mends a problem. `app` is an app's name, and `peer` a peer's id. Clients ignore types that they do not know. */
+export type Remedy = HostRemedy | DataRemedy | AppRemedy | ClusterRemedy;
+
+export type HostRemedy =
+  | { readonly type: 'end_drain' | 'retire_host' | 'free_space'; readonly peer: string }
+  | { readonly type: 'invite_host' }
+  | { readonly type: 'upgrade' };
+
+export type DataRemedy =
+  | {
+      readonly type: 'recover_volume' | 'replicate_volume' | 'schedule_backups';
+      readonly app: string;
+      readonly volume: string;
+    }
+  | { readonly type: 'promote_follower' | 'add_follower'; readonly provider: string };
+
+export type AppRemedy = { readonly app: string } & (
+  | {
+      readonly type:
+        | 'rename_app'
+        | 'order_certificates'
+        | 'deploy_repository'
+        | 'reuse_connections'
+        | 'leave_group';
+    }
+  | { readonly type: 'start_process' | 'unpin' | 'close_port'; readonly process: string }
+  | { readonly type: 'keep_port'; readonly process: string; readonly number: number }
+  | { readonly type: 'unpublish_port'; readonly protocol: string; readonly port: number }
+  | { readonly type: 'retry_release'; readonly release: string; readonly slug: string }
+  | { readonly type: 'remove_rule'; readonly key: string }
+  | {
+      readonly type: 'run_job' | 'rename_addon' | 'detach_addon' | 'end_share' | 'leave_pipeline';
+      readonly id: string;
+    }
+);
+
+export type ClusterRemedy =
+  | { readonly type: 'rotate_https' | 'open_web_ports' }
+  | { readonly type: 'order_wildcard'; readonly domain: string }
+  | { readonly type: 'set_safeguard'; readonly safeguard: 'private-names' | 'reserve-names' | 'end-links' }
+  | { readonly type: 'run_backup' | 'end_schedule'; readonly schedule: string }
+  | { readonly type: 'test_channel'; readonly channel: string }
+  | { readonly type: 'discard_addon'; readonly addon: string };
