@@ -39,6 +39,8 @@ import type { BuildJobs } from './build-jobs.ts';
 import type { SignIns } from './dashboard/sign-ins.ts';
 import type { LogSessions } from './log-sessions.ts';
 import type { Reply } from './reply.ts';
+import type { Challenges } from './sign-in/challenges.ts';
+import type { UserPasswords } from './sign-in/user-passwords.ts';
 import type { SlugUploads } from './slug-uploads.ts';
 import type { OpenStreams } from './open-streams.ts';
 import type { Sources } from './sources.ts';
@@ -75,6 +77,8 @@ export type Api = {
   readonly buildJobs: BuildJobs;
   readonly logSessions: LogSessions;
   readonly signIns: SignIns;
+  readonly passwords: UserPasswords;
+  readonly challenges: Challenges;
   readonly openStreams: OpenStreams;
   readonly sources: Sources;
   readonly slugUploads: SlugUploads;

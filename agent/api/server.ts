@@ -44,6 +44,8 @@ import { serveRendezvous } from './rendezvous.ts';
 import { OpenStreams } from './open-streams.ts';
 import { ALL_ROUTES } from './resources/all-routes.ts';
 import type { PeerSourcesParts } from './peer-sources.ts';
+import { Challenges } from './sign-in/challenges.ts';
+import { UserPasswords } from './sign-in/user-passwords.ts';
 import { SlugUploads } from './slug-uploads.ts';
 import { Sources } from './sources.ts';
 import { TrackedServer } from './tracked-server.ts';
@@ -71,7 +73,7 @@ export type ApiOptions = {
   readonly stack: LocalStack;
   readonly volumes: Volumes;
   readonly replicas: Replicas;
-  /** For finding source archives uploaded to other peers. Omit it if there are no other peers. */
+  /** For finding source archives on other peers, and reporting wrong passwords. Omit it if there are no other peers. */
   readonly peerSources?: PeerSourcesParts;
   readonly log: Logger;
   readonly listen: { readonly host: string; readonly port: number };
@@ -151,6 +153,8 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
       apiUrl: () => fallbackUrl(),
       closing: closing.signal,
     }),
+    passwords: new UserPasswords({ localPeer, peers: options.peerSources, log, closing: closing.signal }),
+    challenges: new Challenges(),
     closing: closing.signal,
   };
   const dispatcher = new Dispatcher(api, options.git, [...ALL_ROUTES, ...DISTRIBUTION_ROUTES]);

@@ -29,6 +29,7 @@ import type { RepositoryBody, RepositoryCommand } from './repositories/repositor
 import type { VolumeBody, VolumeCommand } from './volumes/volume-types.ts';
 import type { UpgradeBody, UpgradeCommand } from './upgrades/upgrade-types.ts';
 import type { TrafficBody, TrafficCommand } from './traffic/traffic-types.ts';
+import type { CredentialBody, CredentialCommand } from './credentials/credential-types.ts';
 import type { SafeguardBody, SafeguardCommand } from './safeguards/safeguard-types.ts';
 import type { WebPortsBody, WebPortsCommand } from './web-ports/web-port-types.ts';
 import type { ZoneBody, ZoneCommand } from './zones/zone-types.ts';
@@ -57,6 +58,7 @@ export type Areas = {
   readonly registry: Area<RegistryBody, RegistryCommand>;
   readonly releases: Area<ReleaseBody, ReleaseCommand>;
   readonly repositories: Area<RepositoryBody, RepositoryCommand>;
+  readonly credentials: Area<CredentialBody, CredentialCommand>;
   readonly safeguards: Area<SafeguardBody, SafeguardCommand>;
   readonly traffic: Area<TrafficBody, TrafficCommand>;
   readonly upgrades: Area<UpgradeBody, UpgradeCommand>;

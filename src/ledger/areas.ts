@@ -31,6 +31,7 @@ import type { View } from './view.ts';
 import { volumeArea } from './volumes/volume-area.ts';
 import { upgradeArea } from './upgrades/upgrade-area.ts';
 import { trafficArea } from './traffic/traffic-area.ts';
+import { credentialArea } from './credentials/credential-area.ts';
 import { safeguardArea } from './safeguards/safeguard-area.ts';
 import { webPortArea } from './web-ports/web-port-area.ts';
 import { zoneArea } from './zones/zone-area.ts';
@@ -59,6 +60,7 @@ const AREAS: { readonly [Name in keyof Areas]: Area<Areas[Name]['body'], Areas[N
   registry: registryArea,
   releases: releaseArea,
   repositories: repositoryArea,
+  credentials: credentialArea,
   safeguards: safeguardArea,
   traffic: trafficArea,
   upgrades: upgradeArea,

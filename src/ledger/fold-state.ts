@@ -14,6 +14,7 @@ import type { NetworksState } from './cluster/fold-networks.ts';
 import { toStacks } from './cluster/fold-stacks.ts';
 import type { StacksState } from './cluster/fold-stacks.ts';
 import { toRegistries, type RegistriesState } from './images/registries.ts';
+import { toCredentials, type CredentialsState } from './credentials/fold-credentials.ts';
 import { toAcme } from './domains/fold-acm.ts';
 import { toFolders, type FoldersState } from './folders/fold-folders.ts';
 import type { AcmeState } from './domains/fold-acm.ts';
@@ -77,6 +78,7 @@ export type FoldState = ClusterState & {
 /** State that belongs to the cluster rather than to one app. */
 export type ClusterState = {
   readonly access: AccessState;
+  readonly credentials: CredentialsState;
   readonly backups: BackupsState;
   readonly histories: HistoriesState;
   readonly upgrade: UpgradeState;
@@ -104,6 +106,7 @@ export function emptyState(): FoldState {
     addonNames: new Map(),
     ports: NO_PORT_NUMBERS,
     access: noAccess(),
+    credentials: new Map(),
     backups: NO_BACKUPS,
     histories: new Map(),
     upgrade: { target: [], reports: new Map() },
@@ -150,6 +153,10 @@ export function toView(
     invites: hasSameAccess && hasSameMembers ? previous.view.invites : toInvites(access, membership),
     tokens: hasSameAccess ? previous.view.tokens : toTokens(access),
     users: hasSameAccess ? previous.view.users : toUsers(access),
+    credentials:
+      hasSameAccess && previous.state.credentials === state.credentials
+        ? previous.view.credentials
+        : toCredentials(state.credentials, access),
     dataKey: access.dataKey[0]?.value ?? null,
     backups: previous?.state.backups === state.backups ? previous.view.backups : toBackupsView(state.backups),
     histories:

@@ -5,6 +5,7 @@ import type { Provider } from './addons/provider-types.ts';
 import type { FloatingAddresses } from './addresses/address-types.ts';
 import type { App } from './apps/app-types.ts';
 import type { Member, Stack } from './cluster/cluster-types.ts';
+import type { Credential } from './credentials/credential-types.ts';
 import type { Acme } from './domains/acm-types.ts';
 import type { KnownRegistry } from './images/image-types.ts';
 import type { Channel } from './notifications/notify-types.ts';
@@ -32,6 +33,8 @@ export type View = {
   readonly tokens: ReadonlyMap<string, Token>;
   /** Users with a role, by lower-case email. */
   readonly users: ReadonlyMap<UserEmail, User>;
+  /** Passwords, passkeys and invitations of users. */
+  readonly credentials: readonly Credential[];
   /** Data key that new config values are sealed with. */
   readonly dataKey: string | null;
   /** Live apps and destroyed ones (`destroyed`): tombstones keep late ops from reviving them. */

@@ -15,6 +15,7 @@ export const ACCESS_HAPPENINGS = [
   'token',
   'retoken',
   'untoken',
+  'password',
 ] as const;
 export type AccessHappening = (typeof ACCESS_HAPPENINGS)[number];
 
@@ -41,6 +42,10 @@ export function accessCommand(what: AccessHappening, n: number, salt: number): C
       return { type: 'token.update', token: TOKEN, hash: `hash ${salt}`, description: `at ${salt}` };
     case 'untoken':
       return { type: 'token.revoke', token: TOKEN };
+    case 'password': {
+      const verifier = { type: 'password', hash: Uint8Array.of(salt) } as const;
+      return { type: 'credential.set', user: EVE, id: 'password', verifier, keptToken: null };
+    }
     default:
       throw new Error('Nothing of that sort happens');
   }

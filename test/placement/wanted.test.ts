@@ -60,6 +60,7 @@ function view(...apps: readonly App[]): View {
     members: new Map(),
     invites: new Map(),
     tokens: new Map(),
+    credentials: [],
     users: new Map(),
     backups: { checks: new Map(), schedules: new Map(), runs: [] },
     histories: new Map(),

@@ -49,6 +49,8 @@ import { upgradeRoutes } from './kith-upgrade.ts';
 import { stackArchiveRoutes } from './stack-archives.ts';
 import { teamRoutes } from './teams.ts';
 import { providerRoutes } from './kith-providers.ts';
+import { credentialRoutes } from './kith-credentials.ts';
+import { sessionRoutes } from './kith-sessions.ts';
 import { tokenRoutes } from './kith-tokens.ts';
 import { logInputRoutes } from './log-input.ts';
 import { logDrainRoutes } from './log-drains.ts';
@@ -124,6 +126,8 @@ const RESOURCES: readonly Route[] = [
   ...addressRoutes,
   ...folderRoutes,
   ...tokenRoutes,
+  ...credentialRoutes,
+  ...sessionRoutes,
   ...kithAppRoutes,
   ...trafficRoutes,
   ...routingRoutes,

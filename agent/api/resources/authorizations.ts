@@ -6,6 +6,7 @@ import { authorizationResource } from '../../../src/api/authorization.ts';
 import type { AuthorizationResource } from '../../../src/api/authorization.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { authorizationEndpoints } from '../../../src/api/endpoints/authorizations.ts';
+import { LINK_SESSION, accessEnd } from '../../../src/api/sign-in/access-end.ts';
 import { isExpired, tokenHash, tokenText } from '../../../src/api/token.ts';
 import { sameUser } from '../../../src/rights.ts';
 import { created, ok } from '../api.ts';
@@ -26,7 +27,7 @@ export const authorizationRoutes = [
   route(authorizationEndpoints.regenerate, regenerate),
   route(authorizationEndpoints.sessions, () => ok([])),
   route(authorizationEndpoints.endSession, () => {
-    throw new PlatformError('not_found', 'Kith has no sessions, only tokens', {
+    throw new PlatformError('not_found', 'Kith has no OAuth sessions, only tokens', {
       resource: 'session',
       hint: 'Revoke a token with `kith authorizations:revoke ID`',
     });
@@ -35,12 +36,12 @@ export const authorizationRoutes = [
 ];
 
 /**
- * Creates a token for the caller. Kith has no passwords: `auth:login` sends an existing token as the password and
- * receives an additional one. The new token expires no later than the one used to create it.
+ * Creates a token for the caller. `auth:login` sends an existing token as the password and
+ * receives an additional one. The new token expires no later than the caller's access.
  */
 async function create(
   request: ApiRequest,
-  { description, expires_in, scope }: BodyOf<typeof authorizationEndpoints.create>,
+  { description, expires_in, scope, kith_session }: BodyOf<typeof authorizationEndpoints.create>,
 ): Promise<Reply> {
   const { caller } = request;
   if (ownTokens(request).length >= AUTHORIZATIONS_MAX) {
@@ -62,6 +63,7 @@ async function create(
     description: description ?? '',
     scopes: scope ?? ['global'],
     expiresAt: endOf(request, expires_in ?? null),
+    ...(kith_session === true && { session: LINK_SESSION }),
     // The local socket's user has no role in the ledger. Record one, so that the token has the same admin rights.
     role: caller.token === null && roleOf(request.view(), caller.user) === null ? caller.role : null,
   });
@@ -74,7 +76,7 @@ function endOf(request: ApiRequest, seconds: number | null): number | null {
 }
 
 function endOfOwn({ api, caller }: ApiRequest): number | null {
-  return caller.token === null ? null : (api.localPeer.view().tokens.get(caller.token)?.expiresAt ?? null);
+  return accessEnd(api.localPeer.view(), caller, Date.now());
 }
 
 /** Null means never. */

@@ -34,6 +34,7 @@ import type { peerEndpoints } from './kith-peers.ts';
 import type { providerEndpoints } from './kith-providers.ts';
 import type { stackEndpoints } from './kith-stacks.ts';
 import type { tokenEndpoints } from './kith-tokens.ts';
+import type { credentialEndpoints, sessionEndpoints } from './kith-credentials.ts';
 import type { upgradeEndpoints } from './kith-upgrade.ts';
 import type { zoneEndpoints } from './kith-zones.ts';
 import type { logDrainEndpoints } from './log-drains.ts';
@@ -100,6 +101,8 @@ type Group =
   | typeof providerEndpoints
   | typeof stackEndpoints
   | typeof tokenEndpoints
+  | typeof credentialEndpoints
+  | typeof sessionEndpoints
   | typeof upgradeEndpoints
   | typeof zoneEndpoints
   | typeof logDrainEndpoints

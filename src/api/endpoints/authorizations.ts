@@ -15,6 +15,8 @@ const create = z.object({
   description: label(2_000).nullish(),
   expires_in: seconds.nullish(),
   scope: scopes.nullish(),
+  /** Signing out of the dashboard revokes the token. */
+  kith_session: z.boolean().nullish(),
 });
 const update = z.object({ description: label(2_000).nullish(), client: z.null().optional() });
 

@@ -14,6 +14,7 @@ export const accessBodies: BodySchemas<AccessBody> = {
     description: text(2_000),
     scopes: z.array(text(64)).max(32).exactOptional(),
     expiresAt: z.number().exactOptional(),
+    session: name.exactOptional(),
   }),
   'token.update': z.object({
     token: name,

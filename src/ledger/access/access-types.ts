@@ -30,6 +30,7 @@ export type AccessBody =
       readonly scopes?: readonly string[];
       /** Wall ms. If absent, the token is valid until revoked. */
       readonly expiresAt?: number;
+      readonly session?: string;
     }
   | ({ readonly kind: 'token.update' } & TokenChange)
   | { readonly kind: 'token.revoke'; readonly token: string }
@@ -59,12 +60,13 @@ export type AccessCommand =
       readonly description: string;
       readonly scopes: readonly Scope[];
       readonly expiresAt: number | null;
+      readonly session?: string;
       /** The user's new role, or null to leave it unchanged. */
       readonly role: Role | null;
     }
   | ({ readonly type: 'token.update' } & TokenChange)
   | { readonly type: 'token.revoke'; readonly token: string }
-  /** A null role removes the user's role, tokens and collaborator permissions. */
+  /** A null role removes the user's role, tokens, credentials and collaborator permissions. */
   | { readonly type: 'user.set'; readonly user: UserEmail; readonly role: Role | null }
   | {
       readonly type: 'collaborator.set';
@@ -91,6 +93,8 @@ export type Token = {
   readonly createdAt: number;
   readonly updatedAt: number;
   readonly revoked: boolean;
+  /** Present if signing out revokes the token: the id of the credential that signed in, or `link`. */
+  readonly session?: string;
 };
 
 export type User = {

@@ -12,7 +12,7 @@ import { noChanges } from './fold-access.ts';
  * from before roles existed is recorded, so that it survives that token's revocation.
  */
 export function createToken(fold: Fold, command: CommandOf<'token.create'>): readonly OpDraft[] {
-  const { token, hash, user, description, scopes, expiresAt, role } = command;
+  const { token, hash, user, description, scopes, expiresAt, role, session } = command;
   if (fold.view.tokens.has(token)) {
     throw new PlatformError(
       'conflict',
@@ -26,7 +26,7 @@ export function createToken(fold: Fold, command: CommandOf<'token.create'>): rea
   const name = user.toLowerCase();
   const isSaid = fold.state.access.users.has(name);
   const wanted = role ?? (isSaid ? null : (fold.view.users.get(name)?.role ?? null));
-  const ends = expiresAt === null ? {} : { expiresAt };
+  const ends = { ...(expiresAt !== null && { expiresAt }), ...(session !== undefined && { session }) };
   return [
     { parents: [], body: { kind: 'token.create', token, hash, user, description, scopes, ...ends } },
     ...(wanted === null ? [] : roleDraft(fold, user, wanted)),

@@ -19,6 +19,8 @@ export type AccessState = {
   /** Updates to tokens after their creation. */
   readonly changes: ReadonlyMap<string, TokenChanges>;
   readonly users: ReadonlyMap<UserEmail, Register<Role | null>>;
+  /** How often each user has been removed. */
+  readonly removals: ReadonlyMap<UserEmail, number>;
   readonly dataKey: Register<string>;
 };
 
@@ -38,6 +40,7 @@ export function noAccess(): AccessState {
     revoked: new Set(),
     changes: new Map(),
     users: new Map(),
+    removals: new Map(),
     dataKey: [],
   };
 }
@@ -59,7 +62,10 @@ export function applyAccess(state: AccessState, op: FoldOp, body: TokenBody): Ac
     case 'user.set': {
       const write = { id: op.id, hlc: op.hlc, value: body.role };
       const register = writeRegister(state.users.get(body.user), write, op.parents);
-      return { ...state, users: new Map(state.users).set(body.user, register) };
+      const users = new Map(state.users).set(body.user, register);
+      if (body.role !== null) return { ...state, users };
+      const count = (state.removals.get(body.user) ?? 0) + 1;
+      return { ...state, users, removals: new Map(state.removals).set(body.user, count) };
     }
     case 'token.revoke':
       return { ...state, revoked: new Set([...state.revoked, body.token]) };
@@ -113,6 +119,7 @@ export function toTokens({ tokens, changes, revoked }: AccessState): ReadonlyMap
       createdAt: hlc.ms,
       updatedAt: Math.max(...times),
       revoked: revoked.has(id),
+      ...(body.session === undefined ? {} : { session: body.session }),
     });
   }
   return shown;

@@ -25,6 +25,7 @@ const view: View = {
   members: new Map([member(self, 'attic'), member(other, 'cellar'), member(gone, 'shed', 'removed')]),
   invites: new Map(),
   tokens: new Map(),
+  credentials: [],
   users: new Map(),
   backups: { checks: new Map(), schedules: new Map(), runs: [] },
   histories: new Map(),

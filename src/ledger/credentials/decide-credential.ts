@@ -1,0 +1,97 @@
+import { PlatformError } from '../../errors.ts';
+import type { OpId } from '../../ids.ts';
+import { sameUser } from '../../rights.ts';
+import type { Token } from '../access/access-types.ts';
+import type { CommandOf } from '../command.ts';
+import type { Fold } from '../fold-state.ts';
+import type { OpDraft } from '../op.ts';
+import { headsOf } from '../register.ts';
+import type { UserEmail } from '../values.ts';
+import type { Credential, Passkey, Verifier } from './credential-types.ts';
+import { credentialKey } from './fold-credentials.ts';
+
+/** Both per user. */
+const PASSKEYS_MAX = 20;
+const SESSIONS_MAX = 20;
+
+export function setCredential(
+  fold: Fold,
+  { user, id, verifier, keptToken }: CommandOf<'credential.set'>,
+): readonly OpDraft[] {
+  if (!fold.view.users.has(user)) {
+    throw new PlatformError('invalid_params', `"${user}" needs a role to sign in`, {
+      hint: `An admin can run \`kith members:add ${user} --role collaborator\``,
+    });
+  }
+  if (verifier?.type === 'passkey') mustTakePasskey(fold, user, verifier);
+  const ended = sessionsOf(fold, user).filter(({ session, token }) => session === id && token !== keptToken);
+  return [credentialDraft(fold, user, id, verifier), ...ended.map(revokeDraft)];
+}
+
+/** Replaces all credentials and sessions with one password, so that an invitation also shuts out a thief. */
+export function acceptInvitation(
+  fold: Fold,
+  { proven, hash }: CommandOf<'invitation.accept'>,
+): readonly OpDraft[] {
+  const { user } = mustStillBeValid(fold, proven);
+  const others = fold.view.credentials.filter((each) => each.user === user && each.type !== 'password');
+  return [
+    credentialDraft(fold, user, 'password', { type: 'password', hash }),
+    ...others.map(({ id }) => credentialDraft(fold, user, id, null)),
+    ...sessionsOf(fold, user).map(revokeDraft),
+  ];
+}
+
+/** A session is an ordinary token, so older agents accept it too. */
+export function startSession(fold: Fold, command: CommandOf<'session.start'>): readonly OpDraft[] {
+  const { proven, token, hash, description, expiresAt } = command;
+  const { user, id: session } = mustStillBeValid(fold, proven);
+  const surplus = sessionsOf(fold, user)
+    .toSorted((a, b) => (b.expiresAt ?? 0) - (a.expiresAt ?? 0))
+    .slice(SESSIONS_MAX - 1);
+  return [
+    {
+      parents: [],
+      body: { kind: 'token.create', token, hash, user, description, scopes: ['global'], expiresAt, session },
+    },
+    ...surplus.map(revokeDraft),
+  ];
+}
+
+/** A check takes time, during which the credential or its user may be removed. */
+function mustStillBeValid({ view }: Fold, proven: OpId): Credential {
+  const credential = view.credentials.find(({ op }) => op === proven);
+  if (credential !== undefined && view.users.has(credential.user)) return credential;
+  throw new PlatformError('forbidden', 'This password, passkey or link is no longer valid');
+}
+
+function mustTakePasskey({ view }: Fold, user: UserEmail, { keyId }: Passkey): void {
+  const passkeys = view.credentials.filter((each) => each.type === 'passkey');
+  if (passkeys.some((each) => each.keyId === keyId)) {
+    throw new PlatformError('conflict', 'This passkey was already added');
+  }
+  if (passkeys.filter((each) => each.user === user).length >= PASSKEYS_MAX) {
+    throw new PlatformError('invalid_params', `You have reached the limit of ${PASSKEYS_MAX} passkeys`, {
+      hint: 'Remove one that you no longer use',
+    });
+  }
+}
+
+function credentialDraft({ state }: Fold, user: UserEmail, id: string, verifier: Verifier | null): OpDraft {
+  const { users, removals } = state.access;
+  return {
+    // The role's ops are parents, so that every peer has counted the same removals first.
+    parents: [...headsOf(state.credentials.get(credentialKey(user, id))), ...headsOf(users.get(user))],
+    body: { kind: 'credential.set', user, id, verifier, removals: removals.get(user) ?? 0 },
+  };
+}
+
+function sessionsOf({ view }: Fold, user: UserEmail): readonly Token[] {
+  return [...view.tokens.values()].filter(
+    (each) => each.session !== undefined && !each.revoked && sameUser(each.user, user),
+  );
+}
+
+function revokeDraft({ token }: Token): OpDraft {
+  return { parents: [], body: { kind: 'token.revoke', token } };
+}

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import type { OpId } from '../../src/ids.ts';
+import type { Command } from '../../src/ledger/command.ts';
+import { EVE, accessCommand } from './access-history.ts';
+import { cluster, refusal, sync, type TestPeer } from './builders.ts';
+
+const ADD: Command = { type: 'user.set', user: EVE, role: 'member' };
+const PASSWORD = accessCommand('password', 1, 1);
+
+function sessionAt({ view }: TestPeer, n: number): Command {
+  const proven = view.credentials[0]?.op as OpId;
+  return { type: 'session.start', proven, token: `t${n}`, hash: `h${n}`, description: '', expiresAt: n };
+}
+
+test('a user who is removed and added again has no password, even one set across a split', () => {
+  const [a, b] = cluster(2) as [TestPeer, TestPeer];
+  a.run(ADD);
+  a.run(PASSWORD);
+  a.run({ type: 'user.set', user: EVE, role: 'viewer' });
+  sync(a, b);
+  expect(b.view.credentials).toHaveLength(1);
+  a.run({ type: 'user.set', user: EVE, role: null });
+  a.run(ADD);
+  b.run(PASSWORD);
+  sync(a, b);
+  expect([a.view.credentials, b.view.credentials]).toEqual([[], []]);
+  b.run(PASSWORD);
+  expect(b.view.credentials).toHaveLength(1);
+});
+
+test('keeps 20 sessions, and starts none with a password that was just replaced', () => {
+  const [peer] = cluster(1) as [TestPeer];
+  peer.run(ADD);
+  peer.run(PASSWORD);
+  for (let n = 0; n <= 20; n += 1) peer.run(sessionAt(peer, n));
+  expect([...peer.view.tokens.values()].filter(({ revoked }) => revoked)).toMatchObject([{ token: 't0' }]);
+  const late = sessionAt(peer, 21);
+  peer.run(PASSWORD);
+  expect(refusal(peer.decide(late)).code).toBe('forbidden');
+});
