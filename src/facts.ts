@@ -106,6 +106,7 @@ export type PeerFacts = {
   readonly isolation: string;
   /** Non-default stacks that the peer can build and run. Absent if its agent knows none. */
   readonly stacks?: readonly string[];
+  readonly docker?: DockerFact;
   /** The NVIDIA GPUs that containers can use. Absent if there are none. */
   readonly gpus?: number;
   /** Why the runtime cannot start dynos now, e.g. because Docker is not responding. Absent while it can. */
@@ -175,6 +176,18 @@ export type PeerFacts = {
   readonly blobs: readonly BlobId[];
   /** Slots that this peer avoids because they recently failed here three times. The peer ranks last for them. */
   readonly shy: readonly SlotKey[];
+};
+
+/** Whether a host can use Docker, and how far its build of a stack is. Older agents do not say. */
+export type DockerFact = {
+  /** `off` by its settings, `absent`, `broken` or `usable`. A usable one may be `building`, `failed` or `switching`. */
+  readonly state: string;
+  /** The reason, or the step of the build. */
+  readonly detail: string;
+  /** The id of the build's `StackOrder`. */
+  readonly order?: string;
+  /** When the running build began, in wall-clock ms. */
+  readonly since?: number;
 };
 
 /** A peer's advertised addresses: the facts that change when its host gets a new address. */

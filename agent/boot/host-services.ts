@@ -22,6 +22,7 @@ import { openFloating, type Floating } from './floating-addresses.ts';
 import { pickPort } from './ports.ts';
 import { prepareStack } from './prepare-stack.ts';
 import { openHostStacks, type HostStacks } from './host-stacks.ts';
+import { openHostDocker, type HostDocker } from './host-docker.ts';
 
 /** The parts that use this host: its disk, its runtime for dynos, and its HTTP ports. */
 export type HostServices = {
@@ -29,6 +30,7 @@ export type HostServices = {
   readonly stack: StackKeeper;
   readonly stacks: HostStacks;
   readonly runtime: Runtime;
+  readonly hostDocker: HostDocker;
   readonly router: RouterHandle;
   readonly networkHelper: NetworkHelper;
   readonly forwards: ForwardKeeper;
@@ -53,6 +55,7 @@ export async function openHostServices(
   const hostFolders = await openFolders(parts, context, stacks.base.image);
   const isImporting = (await prepareStack(context, stacks.base)) === 'importing';
   const runtimeLog = log.child({ component: 'runtime' });
+  let dockerFailure: unknown = null;
   const runtime = parts.use(
     isImporting
       ? waitingRuntime()
@@ -63,8 +66,12 @@ export async function openHostServices(
           slugImage: stackImage,
           dynoDiskMiB,
           folders: hostFolders.watch,
+          onFallback: (cause) => {
+            dockerFailure = cause;
+          },
         }),
   );
+  const hostDocker = await openHostDocker(context, runtime.kind, dockerFailure);
   const router = parts.use(await openConfiguredRouter(context));
   const networkHelper = parts.use(new NetworkHelper(dir.path));
   const addressHolder = parts.use(
@@ -88,6 +95,7 @@ export async function openHostServices(
     stack: stacks.stack,
     stacks,
     runtime,
+    hostDocker,
     router,
     routerHost,
     networkHelper,

@@ -11,6 +11,8 @@ export type HostStacks = {
   readonly stack: StackKeeper;
   /** Keeps the image that the Docker runtime opens with. Usually the same. */
   readonly base: StackKeeper;
+  /** The `base` of an agent that starts with this view. */
+  readonly baseIn: (view: View) => StackKeeper;
   readonly follow: StackKeeper['follow'];
 };
 
@@ -23,7 +25,12 @@ export async function openHostStacks(
   const shared = { arch: process.arch, blobs, holders, setbacks, log: log.child({ component: 'stack' }) };
   const stack = parts.use(new StackKeeper({ ...shared, image: config.stackImage }));
   if (config.runtime === 'process' || config.stackImage !== DEFAULT_STACK.image)
-    return { stack, base: stack, follow: (view, onReady) => stack.follow(view, onReady) };
+    return {
+      stack,
+      base: stack,
+      baseIn: () => stack,
+      follow: (view, onReady) => stack.follow(view, onReady),
+    };
 
   const newest = parts.use(new StackKeeper({ ...shared, image: NEWEST_STACK.image, spec: NEWEST_STACK }));
   // `openRuntime` reports an Engine that does not answer.
@@ -37,6 +44,7 @@ export async function openHostStacks(
   return {
     stack,
     base: baseIn(context.view()),
+    baseIn,
     follow(view, onReady) {
       stack.follow(view, onReady);
       if (baseIn(view) === newest) newest.follow(view, onReady);

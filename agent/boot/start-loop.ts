@@ -32,6 +32,7 @@ export async function startLoop(parts: AsyncDisposableStack, agent: AllServices)
   const identity = {
     ...loop.state.identity,
     ...describeRuntime(runtime),
+    docker: agent.hostDocker.fact(),
     ...own.reach(ports),
     webPorts: openWebPorts(agent.view(), router),
     hasOldRouter: router.isOtherVersion,

@@ -38,7 +38,7 @@ export async function stackOf(
 ): Promise<BuildStack> {
   const { sandbox, localPeer, blobs, arch, others } = parts;
   const chosen = await settleStack(parts, app, print);
-  const { name, suite, image } = chosen;
+  const { name, image } = chosen;
   if (chosen === DEFAULT_STACK) return { name, sandbox, root: null };
   const back = `kith stack:set ${DEFAULT_STACK.name} -a APP`;
   if (sandbox.kind !== 'docker') {
@@ -49,7 +49,7 @@ export async function stackOf(
   const known = localPeer.view().stacks.get(stackKey(arch, chosen));
   if (known === undefined) {
     throw new PlatformError('build_failed', `the cluster has no image of the stack ${name} for ${arch}`, {
-      hint: `Build it with scripts/stack --suite ${suite} and import it with kith stack:import FILE, or run: ${back}`,
+      hint: `Build it with kith stack:build ${name}, or run: ${back}`,
     });
   }
   const { blob, bytes } = known;
@@ -77,7 +77,7 @@ async function settleStack(
   const missing = `the cluster has no image of the stack ${DEFAULT_STACK.name} for ${arch}`;
   if (chosen === DEFAULT_STACK && isNewestOnly) {
     throw new PlatformError('build_failed', missing, {
-      hint: `Build it with scripts/stack and import it with kith stack:import FILE, or run: kith stack:set ${NEWEST_STACK.name} -a APP`,
+      hint: `Build it with kith stack:build ${DEFAULT_STACK.name}, or run: kith stack:set ${NEWEST_STACK.name} -a APP`,
     });
   }
   if (chosen === DEFAULT_STACK || app.stack === chosen.name || !hasNewest) return chosen;

@@ -56,6 +56,7 @@ import { recordBuild } from './record-build.ts';
 import { releaseSlug } from './release-slug.ts';
 import { containerSandbox, describeSandbox, probeSandbox, type Sandbox } from './sandbox.ts';
 import { nameApp } from '../../src/text/name-app.ts';
+import { awaitedStack } from '../../src/stack/host-runtimes.ts';
 
 export type BuilderOptions = {
   /** The peer's data directory. Caches are in its `build-cache` folder. */
@@ -217,6 +218,7 @@ export class Builder implements Builds {
   async pack(source: Readable, signal: AbortSignal): Promise<PackedSlug> {
     // After a refusal nothing reads the upload, and its error would crash the agent.
     source.on('error', () => {});
+    this.#mustNotAwaitStack();
     await mustHaveRoom(this.#root, this.#options.hostName);
     const until = AbortSignal.any([signal, this.#stop.signal]);
     const { runtimeArch, blobs } = this.#options;
@@ -264,6 +266,7 @@ export class Builder implements Builds {
     let outcome: BuildOutcome;
     try {
       signal.throwIfAborted();
+      this.#mustNotAwaitStack();
       await mustHaveRoom(this.#root, this.#options.hostName);
       const slug = isImage
         ? { ref: await request.make(report, signal), buildpacks }
@@ -296,6 +299,12 @@ export class Builder implements Builds {
       }),
     );
     return outcome;
+  }
+
+  #mustNotAwaitStack(): void {
+    const { localPeer } = this.#options;
+    const awaited = this.#parts.engine === null ? awaitedStack(localPeer.view(), localPeer.peers()) : null;
+    if (awaited !== null) throw awaited;
   }
 
   async #compile(

@@ -23,27 +23,39 @@ export type FollowStackParts = {
  * the image restarts with containers when the image arrives. If the agent is busy, it switches at its next start.
  */
 export function followStack(parts: FollowStackParts): () => void {
-  const { stack, choice, runtime, localPeer, loop, tasks, log, startOver } = parts;
+  const { stack, choice, runtime, localPeer, loop, log } = parts;
   const onReady = (): void => {
     if (choice !== 'auto' || runtime.kind !== 'process') return;
-    if (!isIdle(parts)) {
+    // agent/boot/follow-order.ts then makes the switch.
+    if (localPeer.view().stackOrder !== null) return;
+    if (loop.state.dynos.size > 0 || isWorking(parts)) {
       log.info('stack image received; dynos will run in containers after the next agent restart');
       return;
     }
-    log.info('stack image received; restarting to run dynos in containers');
-    loop.dispatch({ tag: 'runtime', on: false, reason: 'it is switching to containers' });
-    tasks.run('restart with containers', async () => {
-      await runtime.shutdown();
-      startOver();
-    });
+    restartWithContainers(parts);
   };
   return () => {
     if (choice !== 'process') stack.follow(localPeer.view(), onReady);
   };
 }
 
-function isIdle({ loop, localPeer, builds }: FollowStackParts): boolean {
-  const { dynos, oneOffs } = loop.state;
+/** Only for a host without dynos. */
+export function restartWithContainers(parts: Omit<FollowStackParts, 'stack' | 'choice'>): void {
+  const { runtime, loop, tasks, log, startOver } = parts;
+  log.info('stack image received; restarting to run dynos in containers');
+  loop.dispatch({ tag: 'runtime', on: false, reason: 'it is switching to containers' });
+  tasks.run('restart with containers', async () => {
+    await runtime.shutdown();
+    startOver();
+  });
+}
+
+/** Whether a restart would end a build or a one-off dyno. */
+export function isWorking({
+  loop,
+  localPeer,
+  builds,
+}: Pick<FollowStackParts, 'loop' | 'localPeer' | 'builds'>): boolean {
   const isBuilding = [...localPeer.view().names.values()].some((app) => builds.pending(app).length > 0);
-  return dynos.size === 0 && oneOffs.length === 0 && !isBuilding;
+  return loop.state.oneOffs.length > 0 || isBuilding;
 }

@@ -6,6 +6,7 @@ import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { every } from '../lib/waiting/timers.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { hasOnlyNewest } from '../../src/stack/default-stack.ts';
+import type { Stack } from '../../src/ledger/cluster/cluster-types.ts';
 
 /** Packing the image occupies a CPU for half a minute, so the first check waits until well after boot. */
 const CHECK_EVERY_MS = 10 * 60_000;
@@ -56,15 +57,23 @@ export function isToShare(localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers'>)
   return first === localPeer.self;
 }
 
-export async function shareNow({ localPeer, stack, blobs, others, log }: ShareStackParts): Promise<void> {
+export async function shareNow(parts: ShareStackParts): Promise<void> {
+  const { localPeer, stack, log } = parts;
   const shared = await stack.share();
   // A stack may have been imported in the meantime.
   if (shared === null || localPeer.view().stacks.has(shared.arch)) return;
   log.info("sharing this host's stack image because the cluster has none for this architecture");
-  await localPeer.command(
-    { type: 'stack.set', name: STACK_IMAGE, ...shared },
-    { user: 'kith', request: null },
-  );
+  await publishStack(parts, { name: STACK_IMAGE, ...shared });
+}
+
+/** Records a local blob as a stack image, and copies it to other peers. */
+export async function publishStack(
+  { localPeer, blobs, others }: ShareStackParts,
+  image: Omit<Stack, 'setAt'>,
+  closing?: AbortSignal,
+): Promise<void> {
+  await localPeer.command({ type: 'stack.set', ...image }, { user: 'kith', request: null });
   const to = others();
-  if (to.length > 0) await blobs.replicate(shared.blob, to, COPIES, AbortSignal.timeout(COPY_MS));
+  const signal = AbortSignal.any([AbortSignal.timeout(COPY_MS), closing ?? []].flat());
+  if (to.length > 0) await blobs.replicate(image.blob, to, COPIES, signal);
 }

@@ -26,6 +26,8 @@ export type RuntimeOptions = {
   readonly folders?: HostFolders;
   /** How long `auto` waits for the Engine if this peer last used Docker. */
   readonly engineWaitMs?: number;
+  /** Receives the error that makes `auto` fall back to processes. */
+  readonly onFallback?: (cause: unknown) => void;
 };
 
 /** Opens the requested runtime. `auto` picks Docker if an Engine responds and has the stack, otherwise processes. */
@@ -59,6 +61,7 @@ async function openChosen(
     return runtime;
   } catch (cause) {
     if (choice === 'docker') throw mustBeDocker(cause);
+    options.onFallback?.(cause);
     const reason = cause instanceof Error ? cause.message : String(cause);
     const runtime = await openProcesses(reason, { dir, log });
     if (hadDocker) log.warn({ reason }, "this peer's previous dynos may still be running in containers");

@@ -4,6 +4,7 @@
  * 1. scripts/stack builds it from Debian packages, and `kith stack:import` uploads it to a peer
  *    (agent/api/resources/kith-stacks.ts). That peer checks it (inspect.ts), stores it as a blob, copies it to two
  *    other peers and records it for its architecture with a `stack.set` op (src/ledger/cluster/fold-stacks.ts).
+ *    A cluster can also build it by itself (src/stack/stack-order.ts).
  * 2. On every peer with an Engine, `StackKeeper` fetches and imports the blob (ensure-stack.ts). The image's
  *    `kith.stack` label names the blob, which reveals an outdated image. At startup, a blob already on this host is
  *    imported if dynos cannot run without it (agent/boot/prepare-stack.ts).

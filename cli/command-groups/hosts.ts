@@ -49,6 +49,11 @@ export const hosts: CommandGroup = {
     'upgrade:retry': entry('try the last upgrade again', () => import('../commands/upgrade-retry.ts')),
     'upgrade:cancel': entry('stop upgrading further hosts', () => import('../commands/upgrade-cancel.ts')),
     stack: entry('show the stack image that containers run on', () => import('../commands/stack.ts')),
+    'stack:build': entry(
+      'build the stack, and move dynos into containers',
+      () => import('../commands/stack-build.ts'),
+    ),
+    'stack:cancel': entry('stop building the stack', () => import('../commands/stack-cancel.ts')),
     'stack:import': entry(
       'import a stack image into the cluster',
       () => import('../commands/stack-import.ts'),

@@ -1,12 +1,9 @@
 import { isLoopback } from '../../src/place.ts';
-import type { Client } from '../lib/api/client.ts';
 import type { Endpoint } from '../lib/api/endpoint.ts';
-import { ApiError } from '../lib/line/cli-error.ts';
+import { shortToken } from '../lib/api/short-token.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { World } from '../lib/line/world.ts';
 import { PRINT_FLAG, showUrl } from '../lib/open-browser.ts';
-
-const TOKEN_SECONDS = 12 * 3_600;
 
 export default defineCommand({
   flags: PRINT_FLAG,
@@ -34,15 +31,4 @@ function sharedBase(endpoint: Endpoint, env: World['env']): string | null {
   const { protocol, hostname } = new URL(endpoint.base);
   const isOverSsh = (env['SSH_CONNECTION'] ?? '') !== '';
   return isOverSsh && protocol === 'http:' && isLoopback(hostname) ? null : endpoint.base;
-}
-
-/** Keeps the host's permanent token off the network. Returns `own` if its scope cannot create tokens. */
-async function shortToken(api: Client, own: string | null): Promise<string | null> {
-  const body = { description: 'Dashboard', expires_in: TOKEN_SECONDS };
-  try {
-    return (await api.post('/oauth/authorizations', body)).access_token?.token ?? null;
-  } catch (error) {
-    if (error instanceof ApiError && error.status === 403) return own;
-    throw error;
-  }
 }

@@ -3,6 +3,7 @@ import { describeLoss } from '../../src/api/survival/describe-loss.ts';
 import type { HostLoss } from '../../src/api/survival/loss-types.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import type { MissingStep } from '../../src/api/hosts/missing-steps.ts';
+import { printRuntimes } from '../lib/host-runtimes.ts';
 
 export default defineCommand({
   details:
@@ -23,6 +24,11 @@ export default defineCommand({
     }
     for (const { op, reason } of found.quarantined)
       screen.line(`  op ${op.slice(0, 12)}… was quarantined: ${reason}`);
+    // The other states are among the problems.
+    printRuntimes(
+      screen,
+      found.runtimes?.filter(({ state }) => state === 'settled'),
+    );
     printLosses(screen, found.losses ?? []);
     printMissing(screen, found.missing ?? []);
     return hasErrors ? 1 : 0;

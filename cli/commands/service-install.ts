@@ -23,6 +23,7 @@ import {
 import { logIn, sudoUser, type SudoUser } from '../lib/service/sudo-user.ts';
 import { arePortsFree, useStandardPorts } from '../lib/service/standard-ports.ts';
 import { installUnit, isActive, mustManageService, startAgent } from '../lib/service/systemd.ts';
+import { prepareWelcome, printWelcome } from '../lib/service/welcome.ts';
 
 export default defineCommand({
   flags: {
@@ -34,7 +35,7 @@ export default defineCommand({
     },
     ...SETTING_FLAGS,
   },
-  details: `Requires root and systemd. Copies Kith to ${PROGRAM_DIR}, creates the user kith and ${DATA_DIR}, starts the agent now and at every boot, and logs you in. A new cluster also serves apps on ports 80 and 443, if they are free. You can run it again at any time. Dynos keep running unless a setting or the unit changes.`,
+  details: `Requires root and systemd. Copies Kith to ${PROGRAM_DIR}, creates the user kith and ${DATA_DIR}, starts the agent now and at every boot, and logs you in. A new cluster also serves apps on ports 80 and 443, if they are free, and builds its stack if the host has Docker. You can run it again at any time. Dynos keep running unless a setting or the unit changes.`,
   examples: ['kith service:install', 'kith service:install --join TOKEN'],
   async run({ screen, commands, flags, world }) {
     const settings = parseSettings(flags);
@@ -58,13 +59,20 @@ export default defineCommand({
     const cluster = isBooted
       ? await start({ mustRestart, invite, user, takesPorts: areFree && invite === null }, screen, world)
       : null;
-    if (screen.isJson) return screen.json({ data: DATA_DIR, settings: settingsFile(DATA_DIR), cluster });
+    const welcome =
+      cluster &&
+      (await prepareWelcome(localClient(world), cluster).catch((error: Error) => {
+        screen.warn(`${error.message}\nRun \`kith stack\` and \`kith dashboard\``);
+        return null;
+      }));
+    if (screen.isJson)
+      return screen.json({ data: DATA_DIR, settings: settingsFile(DATA_DIR), cluster, ...welcome });
     if (cluster === null)
       return screen.line('systemd is not running. The agent will start when this system boots');
     screen.line(`${cluster.self.name} is ready. Its settings are in ${settingsFile(DATA_DIR)}`);
     if (choosesPorts && !areFree)
       screen.line('Another program uses port 80 or 443, so apps are on port 8001 here');
-    if (cluster.members.length === 1) screen.line('Next: kith apps:create NAME, or kith peers:add USER@HOST');
+    if (welcome !== null) printWelcome(screen, welcome);
   },
 });
 
@@ -115,7 +123,7 @@ async function start(
   screen: Screen,
   world: World,
 ): Promise<ClusterResource> {
-  const api = new Client(resolveEndpoint({ host: undefined, data: DATA_DIR }, {}), world);
+  const api = localClient(world);
   await screen.progress('Starting the agent', () => startAgent(api, mustRestart));
   if (invite !== null)
     await screen.progress('Joining', (update) => joinCluster(api, invite, world, update).catch(unlessMember));
@@ -126,6 +134,10 @@ async function start(
       .catch((error: Error) => screen.warn(`${error.message}\nUse \`sudo kith\` on this host`));
   }
   return api.get('/kith/cluster');
+}
+
+function localClient(world: World): Client {
+  return new Client(resolveEndpoint({ host: undefined, data: DATA_DIR }, {}), world);
 }
 
 function unlessMember(error: unknown): void {

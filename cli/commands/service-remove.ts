@@ -8,6 +8,7 @@ import { runProgram } from '../lib/service/program.ts';
 import { DELETE_DATA, mustBeUnused } from '../lib/service/service-data.ts';
 import { mustManageService, removeUnit } from '../lib/service/systemd.ts';
 import { describeLocalData } from '../lib/service/local-data.ts';
+import { removeNetworkTraces } from '../lib/service/network-traces.ts';
 
 export default defineCommand({
   flags: {
@@ -18,7 +19,7 @@ export default defineCommand({
     confirm: { kind: 'string', short: 'c', value: 'HOSTNAME', summary: 'hostname, to confirm --delete-data' },
   },
   details:
-    'Requires root. Hands the dynos over to other hosts, stops the agent, and removes the unit and the program. The data is kept by default, so a later installation continues as the same peer. The host remains a member until you run `kith peers:remove` on another one.',
+    'Requires root. Hands the dynos over to other hosts, stops the agent, and removes the unit and the program. Also removes the Docker network and firewall chains, unless another agent uses them. The data is kept by default, so a later installation continues as the same peer. The host remains a member until you run `kith peers:remove` on another one.',
   async run({ screen, flags, world }) {
     await mustManageService('service:remove', flags);
     const deletesData = flags['delete-data'];
@@ -32,6 +33,7 @@ export default defineCommand({
       );
     }
     await screen.progress('Stopping and removing the service', removeUnit);
+    await removeNetworkTraces(screen);
     if (deletesData) {
       await mustBeUnused(DATA_DIR);
       await screen.progress(`Deleting ${DATA_DIR}`, () => runProgram('sh', ['-ec', DELETE_DATA]));

@@ -2,41 +2,51 @@ import type { StacksResource } from '../../src/api/kith-stack.ts';
 import { DEFAULT_STACK, NEWEST_STACK } from '../../src/stacks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatAgo } from '../lib/print/time.ts';
+import { awaitStacks, printRuntimes } from '../lib/host-runtimes.ts';
+import type { Screen } from '../lib/print/screen.ts';
 
 export default defineCommand({
+  flags: { wait: { kind: 'boolean', summary: 'follow a build to its end; exit with 1 if it fails' } },
   details:
-    'On peers with Docker, dynos and builds run in containers based on the stack image. Build an image with `scripts/stack` and upload it with `kith stack:import`. Peers then fetch it from each other.',
-  async run({ api, screen }) {
-    const found = await api.get('/kith/stacks');
-    if (screen.isJson) return screen.json(found);
-    if (found.stacks.length === 0)
-      screen.line('The cluster has no stack image. Add one with `kith stack:import FILE`.');
-    else {
-      screen.table(
-        ['STACK', 'ARCH', 'SIZE', 'IMPORTED', 'PEERS', 'SHA-256'],
-        found.stacks.map(({ name, arch, bytes, updated_at, peers, blob }) => [
-          name,
-          arch,
-          `${Math.ceil(bytes / 1024 ** 2)} MB`,
-          formatAgo(Date.now() - Date.parse(updated_at)),
-          peers.join(', '),
-          blob.slice(0, 12),
-        ]),
-      );
-    }
-    screen.line();
-    const { image, present } = found.engine;
-    const isUnused = found.default === NEWEST_STACK.name && !found.stacks.some(({ name }) => name === image);
-    if (present || !isUnused) screen.line(describeEngine(found.engine));
-    if (found.default !== undefined) screen.line(`New apps get the stack ${found.default}.`);
-    const isNewestOnly =
-      found.stacks.length > 0 && found.stacks.every(({ name }) => name === NEWEST_STACK.image);
-    if (isNewestOnly && !present && found.default === DEFAULT_STACK.name)
-      screen.line(
-        `In an upgraded cluster, or one with apps on ${DEFAULT_STACK.name}, hosts switch to containers only once you import that stack too.`,
-      );
+    'On peers with Docker, dynos and builds run in containers based on the stack image. Build an image with `kith stack:build`, or upload one with `kith stack:import`. Peers then fetch it from each other.',
+  async run({ api, screen, flags }) {
+    const found = flags.wait ? await awaitStacks(api, screen) : await api.get('/kith/stacks');
+    if (screen.isJson) screen.json(found);
+    else printStacks(screen, found);
+    return flags.wait && found.hosts?.some(({ state }) => state === 'failed' || state === 'broken') ? 1 : 0;
   },
 });
+
+function printStacks(screen: Screen, found: StacksResource): void {
+  if (found.stacks.length === 0) screen.line('The cluster has no stack image.');
+  else {
+    screen.table(
+      ['STACK', 'ARCH', 'SIZE', 'IMPORTED', 'PEERS', 'SHA-256'],
+      found.stacks.map(({ name, arch, bytes, updated_at, peers, blob }) => [
+        name,
+        arch,
+        `${Math.ceil(bytes / 1024 ** 2)} MB`,
+        formatAgo(Date.now() - Date.parse(updated_at)),
+        peers.join(', '),
+        blob.slice(0, 12),
+      ]),
+    );
+  }
+  screen.line();
+  const isPending = found.hosts?.some(({ state }) => state === 'pending') ?? false;
+  if (isPending) return printRuntimes(screen, found.hosts);
+  const { image, present } = found.engine;
+  const isUnused = found.default === NEWEST_STACK.name && !found.stacks.some(({ name }) => name === image);
+  if (present || !isUnused) screen.line(describeEngine(found.engine));
+  if (found.default !== undefined) screen.line(`New apps get the stack ${found.default}.`);
+  const isNewestOnly =
+    found.stacks.length > 0 && found.stacks.every(({ name }) => name === NEWEST_STACK.image);
+  if (isNewestOnly && !present && found.default === DEFAULT_STACK.name)
+    screen.line(
+      `In an upgraded cluster, or one with apps on ${DEFAULT_STACK.name}, hosts switch to containers only once you import that stack too.`,
+    );
+  printRuntimes(screen, found.hosts);
+}
 
 function describeEngine({ answers, image, present, blob }: StacksResource['engine']): string {
   if (!answers) return 'This peer has no Docker Engine.';

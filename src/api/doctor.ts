@@ -28,6 +28,7 @@ import type { HostLoss } from './survival/loss-types.ts';
 import { unattendedProblems } from './unattended/doctor-unattended.ts';
 import { folderProblems } from './folder.ts';
 import type { MissingStep } from './hosts/missing-steps.ts';
+import { hostRuntimes, runtimeProblems, type HostRuntime } from '../stack/host-runtimes.ts';
 
 export type DoctorResource = {
   readonly problems: readonly Problem[];
@@ -39,6 +40,8 @@ export type DoctorResource = {
   readonly losses?: readonly HostLoss[];
   /** What is not set up yet. Older agents leave it out. */
   readonly missing?: readonly MissingStep[];
+  /** Which runtime each host uses, and why. Older agents leave it out. */
+  readonly runtimes?: readonly HostRuntime[];
 };
 
 /** The cluster's problems as this peer sees them, most severe first. `now` is in wall-clock ms. */
@@ -53,9 +56,11 @@ export function doctorResource(
 ): DoctorResource {
   const removal = removalProblem(view, self);
   if (removal !== null) return { problems: [removal], quarantined: [], waiting: 0 };
+  const runtimes = hostRuntimes(view, statuses);
   const problems = [
     ...peerResources(view, statuses, self).flatMap(peerProblems),
     ...hostProblems(view, statuses, examinations),
+    ...runtimeProblems(view, runtimes),
     ...addressProblems(view, statuses),
     ...dynoProblems(view, statuses, unplaced, now),
     ...liveApps(view).flatMap(appProblems),
@@ -82,6 +87,7 @@ export function doctorResource(
     problems: problems.sort((a, b) => gravity[a.severity] - gravity[b.severity]),
     quarantined: [...view.quarantined].map(([op, reason]) => ({ op, reason })),
     waiting: view.waiting,
+    ...(runtimes.length > 0 && { runtimes }),
   };
 }
 

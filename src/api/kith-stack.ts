@@ -4,6 +4,7 @@ import type { EngineStack } from '../interfaces/stack.ts';
 import { archOfKey } from '../stacks.ts';
 import { peerRef } from './peer-names.ts';
 import { isoTime } from './time.ts';
+import type { HostRuntime } from '../stack/host-runtimes.ts';
 
 /** The stack images in the ledger, and the state of the responding peer's Docker Engine. */
 export type StacksResource = {
@@ -20,6 +21,12 @@ export type StacksResource = {
   /** The stack of new apps, and the stacks that every host can run. Older agents omit both. */
   readonly default?: string;
   readonly on_all_hosts?: readonly string[];
+  /** Older agents omit these three. */
+  readonly hosts?: readonly HostRuntime[];
+  /** The cluster has no image and no deployed app, and gives new apps the newest stack. */
+  readonly is_new?: boolean;
+  /** The stack to which an order would move apps that run as processes. */
+  readonly moves_to?: string | null;
   readonly engine: {
     readonly answers: boolean;
     readonly image: string;

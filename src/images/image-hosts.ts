@@ -8,6 +8,7 @@ import { slugFor } from '../ledger/releases/type-images.ts';
 import type { View } from '../ledger/view.ts';
 import { sharedVolume } from '../ledger/volumes/shares.ts';
 import { dockerArch } from './manifest.ts';
+import { awaitedStack } from '../stack/host-runtimes.ts';
 
 type Apps = Pick<View, 'apps'>;
 
@@ -79,10 +80,9 @@ export function imageArchs(
     refuse('its volumes and pins are on hosts of different architectures', move);
   const hosts = bound.length > 0 ? bound : known.filter(({ runtime }) => runtime === 'docker');
   if (hosts.length === 0) {
-    refuse(
-      'no peer has a Docker Engine as its runtime',
-      'Install Docker on a host, and restart its agent with KITH_RUNTIME=docker',
-    );
+    const awaited = awaitedStack(view, peers);
+    if (awaited !== null) throw awaited;
+    refuse('no peer has a Docker Engine as its runtime', 'See why with `kith stack`');
   }
   const running = runningImage(app)?.arch;
   const rank = (wanted: string): number => {

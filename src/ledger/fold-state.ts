@@ -12,7 +12,7 @@ import type { Membership } from './cluster/fold-members.ts';
 import { toNetworks } from './cluster/fold-networks.ts';
 import type { NetworksState } from './cluster/fold-networks.ts';
 import { toStacks } from './cluster/fold-stacks.ts';
-import type { StacksState } from './cluster/fold-stacks.ts';
+import type { StackOrderState, StacksState } from './cluster/fold-stacks.ts';
 import { toRegistries, type RegistriesState } from './images/registries.ts';
 import { toCredentials, type CredentialsState } from './credentials/fold-credentials.ts';
 import { toAcme } from './domains/fold-acm.ts';
@@ -83,6 +83,7 @@ export type ClusterState = {
   readonly histories: HistoriesState;
   readonly upgrade: UpgradeState;
   readonly stacks: StacksState;
+  readonly stackOrder: StackOrderState;
   readonly networks: NetworksState;
   readonly addresses: AddressesState;
   readonly folders: FoldersState;
@@ -111,6 +112,7 @@ export function emptyState(): FoldState {
     histories: new Map(),
     upgrade: { target: [], reports: new Map() },
     stacks: new Map(),
+    stackOrder: [],
     networks: new Map(),
     addresses: new Map(),
     folders: new Map(),
@@ -182,6 +184,7 @@ export function toView(
     acme: previous?.state.acme === state.acme ? previous.view.acme : toAcme(state.acme),
     upgrade: previous?.state.upgrade === state.upgrade ? previous.view.upgrade : toUpgrade(state.upgrade),
     stacks: previous?.state.stacks === state.stacks ? previous.view.stacks : toStacks(state.stacks),
+    stackOrder: state.stackOrder[0]?.value ?? null,
     channels:
       previous?.state.channels === state.channels ? previous.view.channels : toChannels(state.channels),
     registries:

@@ -4,8 +4,8 @@ import type { Invite, Token, User } from './access/access-types.ts';
 import type { Provider } from './addons/provider-types.ts';
 import type { FloatingAddresses } from './addresses/address-types.ts';
 import type { App } from './apps/app-types.ts';
-import type { Member, Stack } from './cluster/cluster-types.ts';
 import type { Credential } from './credentials/credential-types.ts';
+import type { Member, Stack, StackOrder } from './cluster/cluster-types.ts';
 import type { Acme } from './domains/acm-types.ts';
 import type { KnownRegistry } from './images/image-types.ts';
 import type { Channel } from './notifications/notify-types.ts';
@@ -67,6 +67,7 @@ export type View = {
   readonly upgrade: Upgrade | null;
   /** The stack image of each architecture. */
   readonly stacks: ReadonlyMap<string, Stack>;
+  readonly stackOrder: StackOrder | null;
   /** Destinations of notifications, by id. */
   readonly channels: ReadonlyMap<string, Channel>;
   /** Logins and connection settings for external image registries. */

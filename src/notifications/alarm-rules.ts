@@ -49,6 +49,7 @@ export const ALARM_RULES: Readonly<Record<string, AlarmRule>> = {
   repository_failing: { event: 'repository.failed', holdMs: DOWN_MS },
   repository_status_failing: { event: 'status.failed', holdMs: REPAIR_MS },
   setup_failed: { event: 'setup.failed', holdMs: 0 },
+  stack_failed: { event: 'work.failed', holdMs: 0 },
   update_failing: { event: 'update.failed', holdMs: 0 },
   upgrade_failed: { event: 'upgrade.failed', holdMs: 0 },
   work_failing: { event: 'work.failed', holdMs: 0 },

@@ -1,5 +1,5 @@
 import type { ErrorRecord } from '../errors.ts';
-import type { DiskFact, OneOffFact, Reach, TookOneOff, UnsentFact } from '../facts.ts';
+import type { DockerFact, DiskFact, OneOffFact, Reach, TookOneOff, UnsentFact } from '../facts.ts';
 import type { AppId, BlobId, DynoId, PeerId } from '../ids.ts';
 import type { Command, CommandContext } from '../ledger/command.ts';
 import type { DynoEvent } from '../dynos/types.ts';
@@ -67,6 +67,7 @@ export type PeerEvent =
   | { readonly tag: 'runtime'; readonly on: boolean; readonly reason: string }
   /** One sentence that describes how this peer isolates dynos. */
   | { readonly tag: 'isolation'; readonly sentence: string }
+  | { readonly tag: 'docker'; readonly fact: DockerFact }
   | { readonly tag: 'mirrors'; readonly facts: Readonly<Record<string, MirrorFact>> }
   | { readonly tag: 'folders'; readonly states: Readonly<Record<string, string>> }
   /** `lasts` is set if a user requested the change, which then persists across agent restarts. */

@@ -91,6 +91,7 @@ function saysMore(said: PeerFacts, next: PeerFacts): boolean {
     said.elders !== next.elders ||
     said.runtimeDown !== next.runtimeDown ||
     said.isolation !== next.isolation ||
+    said.docker !== next.docker ||
     said.dynosLost !== next.dynosLost ||
     said.disk !== next.disk ||
     said.memoryUsedMiB !== next.memoryUsedMiB ||

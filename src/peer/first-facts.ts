@@ -14,6 +14,7 @@ export function firstFacts(identity: PeerIdentity): PeerFacts {
     isolation,
     ...(stacks === undefined ? {} : { stacks }),
     ...(identity.gpus === undefined ? {} : { gpus: identity.gpus }),
+    ...(identity.docker === undefined ? {} : { docker: identity.docker }),
     labels,
     ...reachOf(identity),
     capacity,

@@ -86,6 +86,14 @@ const facts = z.looseObject({
   runtime: z.string().max(64),
   isolation: z.string().max(512),
   stacks: z.array(z.string().max(64)).max(32).exactOptional(),
+  docker: z
+    .looseObject({
+      state: z.string().max(64),
+      detail: z.string().max(1_000),
+      order: z.string().max(64).exactOptional(),
+      since: z.number().exactOptional(),
+    })
+    .exactOptional(),
   gpus: z.number().int().min(0).exactOptional(),
   runtimeDown: z.string().max(512).exactOptional(),
   dynosLost: z.literal(true).exactOptional(),

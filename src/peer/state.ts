@@ -40,7 +40,16 @@ export type PeerIdentity = {
 } & Reach &
   Pick<
     PeerFacts,
-    'name' | 'version' | 'arch' | 'runtime' | 'isolation' | 'stacks' | 'gpus' | 'labels' | 'capacity'
+    | 'name'
+    | 'version'
+    | 'arch'
+    | 'runtime'
+    | 'isolation'
+    | 'stacks'
+    | 'gpus'
+    | 'docker'
+    | 'labels'
+    | 'capacity'
   >;
 
 /** A write that could conflict with others of its key. `attempt` counts the requests for a turn that failed. */

@@ -150,6 +150,9 @@ function take(work: Work, event: PeerEvent): void {
       state.folders = event.states;
       work.replan = true;
       break;
+    case 'docker':
+      state.identity = { ...state.identity, docker: event.fact };
+      break;
     case 'isolation':
       state.identity = { ...state.identity, isolation: event.sentence };
       break;

@@ -24,7 +24,7 @@ export function hostStack(view: View, { arch, present, usesDocker }: StackHost):
     : DEFAULT_STACK;
 }
 
-function needsDefault({ apps }: View): boolean {
+export function needsDefault({ apps }: View): boolean {
   for (const app of apps.values()) if (!app.destroyed && lastStack(app) === DEFAULT_STACK.name) return true;
   return false;
 }

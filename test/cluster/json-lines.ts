@@ -268,7 +268,13 @@ export const WITHOUT_JSON: Readonly<Record<string, readonly string[]>> = {
     'providers:run',
     'providers:set',
   ],
-  'needs a Docker Engine': ['volumes:share', 'volumes:unshare', 'stack:import'],
+  'needs a Docker Engine': [
+    'volumes:share',
+    'volumes:unshare',
+    'stack:build',
+    'stack:cancel',
+    'stack:import',
+  ],
   'downloads a stack image': ['export'],
   'needs a running build': ['builds:cancel'],
 };

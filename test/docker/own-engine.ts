@@ -75,7 +75,7 @@ export class OwnEngine implements AsyncDisposable {
 
   /** Spawns a program in the Engine's network and mount namespaces. It is killed on disposal. */
   beside(program: string, args: readonly string[]): ChildProcess {
-    return spawn('nsenter', [...this.#namespace(), program, ...args], { stdio: ['pipe', 'pipe', 'inherit'] });
+    return spawn('nsenter', [...this.namespace(), program, ...args], { stdio: ['pipe', 'pipe', 'inherit'] });
   }
 
   async startDaemon(): Promise<void> {
@@ -141,7 +141,8 @@ export class OwnEngine implements AsyncDisposable {
     await this.#inside('mount', ['-t', type, '-o', options, file, this.#data]);
   }
 
-  #namespace(): string[] {
+  /** The arguments for `nsenter`. */
+  namespace(): string[] {
     const of = (kind: string): string => `/proc/${this.#holder.pid}/ns/${kind}`;
     return [`--net=${of('net')}`, `--mount=${of('mnt')}`, '--'];
   }
@@ -158,11 +159,11 @@ export class OwnEngine implements AsyncDisposable {
   async #spawn(program: string, args: readonly string[]): Promise<ChildProcess> {
     const log = createWriteStream(join(this.#dir, `${program}.log`), { flags: 'a' });
     await once(log, 'open');
-    return spawn('nsenter', [...this.#namespace(), program, ...args], { stdio: ['ignore', log, log] });
+    return spawn('nsenter', [...this.namespace(), program, ...args], { stdio: ['ignore', log, log] });
   }
 
   async #inside(program: string, args: readonly string[]): Promise<string> {
-    return (await eventually(() => run('nsenter', [...this.#namespace(), program, ...args]))).stdout;
+    return (await eventually(() => run('nsenter', [...this.namespace(), program, ...args]))).stdout;
   }
 
   /** Kills everything in the namespace, including shims orphaned when the Engine died while creating a container. */

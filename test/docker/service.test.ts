@@ -27,6 +27,8 @@ test('after one command, the user deploys an app on port 80 without sudo', async
   const output = await host.sh('sudo /checkout/cli/kith service:install --json');
   expect(JSON.parse(output)).toMatchObject({
     settings: '/var/lib/kith/kith.json',
+    runtime: { runtime: 'process', message: expect.stringContaining('Cannot reach a Docker Engine') },
+    sign_in: expect.stringContaining('http://'),
     cluster: { self: { name: 'attic' }, web_ports: { http: 80, https: 443 } },
   });
   await host.sh(DEPLOY_HELLO);

@@ -73,6 +73,7 @@ function view(...apps: readonly App[]): View {
     acme: null,
     upgrade: null,
     stacks: new Map(),
+    stackOrder: null,
     channels: new Map(),
     registries: [],
     addresses: new Map(),

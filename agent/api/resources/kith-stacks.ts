@@ -1,20 +1,42 @@
+import { randomUUID } from 'node:crypto';
+import { dequal } from 'dequal';
 import { blobsInReach } from '../../../src/blobs/reach.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import { stacksResource, type StacksResource } from '../../../src/api/kith-stack.ts';
 import { defaultStack, runsEverywhere } from '../../../src/stack/default-stack.ts';
-import { stackKey, STACKS } from '../../../src/stacks.ts';
+import {
+  DEFAULT_STACK,
+  findStack,
+  NEWEST_STACK,
+  STACK_NAMES,
+  stackKey,
+  STACKS,
+} from '../../../src/stacks.ts';
 import type { LocalStack, StackFile } from '../../../src/interfaces/stack.ts';
 import { stackEndpoints } from '../../../src/api/endpoints/kith-stacks.ts';
-import { created, ok } from '../api.ts';
+import { accepted, created, ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { limitBytes } from '../limit-bytes.ts';
 import { route } from '../router.ts';
+import type { BodyOf } from '../../../src/api/endpoint.ts';
+import type { StackOrder } from '../../../src/ledger/cluster/cluster-types.ts';
+import { hostRuntimes } from '../../../src/stack/host-runtimes.ts';
+import { needsDefault } from '../../../src/stack/host-stack.ts';
+import { canUseDocker, hasGivenUp, neededStack } from '../../../src/stack/stack-order.ts';
 
 export const stackRoutes = [
   route(stackEndpoints.list, async (request) => ok(await resource(request))),
   route(stackEndpoints.put, put),
+  route(stackEndpoints.order, async (request, body) => {
+    await request.command({ type: 'stack.order', order: newOrder(request, body) });
+    return accepted(await resource(request));
+  }),
+  route(stackEndpoints.cancel, async (request) => {
+    await request.command({ type: 'stack.order', order: null });
+    return ok(await resource(request));
+  }),
 ];
 
 /** Detect the architecture from the file. */
@@ -47,6 +69,34 @@ async function put(request: ApiRequest): Promise<Reply> {
   return created(await resource(request));
 }
 
+function newOrder(
+  { api: { localPeer } }: ApiRequest,
+  asked: BodyOf<typeof stackEndpoints.order>,
+): StackOrder {
+  const [view, peers] = [localPeer.view(), localPeer.peers()];
+  const named = findStack(asked.stack ?? null);
+  if (asked.stack !== undefined && named === undefined)
+    throw new PlatformError('invalid_params', `Unknown stack "${asked.stack}"`, {
+      hint: `Available stacks: ${STACK_NAMES}`,
+    });
+  if (!peers.some(({ facts }) => facts !== null && canUseDocker(facts)))
+    throw new PlatformError('conflict', 'Cannot build the stack: no host can use Docker', {
+      hint: 'See why with `kith stack`',
+    });
+  const last = view.stackOrder;
+  const stacks = [...new Set([...(last?.stacks ?? []), neededStack(view).name, named?.name ?? []].flat())];
+  const replaces = [...view.stacks.values()]
+    .filter(({ name, blob }) => name === named?.image || last?.replaces.includes(blob) === true)
+    .map(({ blob }) => blob);
+  const order = { stacks, replaces, base: asked.base ?? last?.base ?? 'debian' };
+  // Asking twice must not discard a build that is under way.
+  const isRepeat =
+    last !== null &&
+    dequal(last, { ...order, id: last.id }) &&
+    !peers.some(({ facts }) => facts !== null && hasGivenUp(view, facts));
+  return isRepeat ? last : { ...order, id: randomUUID() };
+}
+
 async function mustFit(stack: LocalStack, path: string, asked: string): Promise<StackFile> {
   const found = await stack.inspect(path);
   if (asked === ANY_ARCH || asked === found.arch) return found;
@@ -68,8 +118,13 @@ async function replicate({ localPeer, blobs }: Api, id: BlobId): Promise<void> {
 
 async function resource({ api: { localPeer, stack } }: ApiRequest): Promise<StacksResource> {
   const [view, peers] = [localPeer.view(), localPeer.peers()];
+  const hosts = hostRuntimes(view, peers);
+  const movesApps = needsDefault(view) && hosts.some(({ state }) => state === 'unused');
   return {
     ...stacksResource(view, peers, await stack.status()),
+    hosts,
+    is_new: view.stacks.size === 0 && neededStack(view) === NEWEST_STACK,
+    moves_to: movesApps ? DEFAULT_STACK.name : null,
     default: defaultStack(view, peers).name,
     on_all_hosts: STACKS.filter((each) => runsEverywhere(view, peers, each)).map(({ name }) => name),
   };

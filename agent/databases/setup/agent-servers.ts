@@ -30,6 +30,7 @@ import { LedgerSite, type SiteParts } from './ledger-site.ts';
 import { packScripts } from './pack-scripts.ts';
 import type { HostSurvey } from './survey-hosts.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
+import { awaitedStack } from '../../../src/stack/host-runtimes.ts';
 
 export type ServersParts = SiteParts & { readonly survey: HostSurvey };
 
@@ -82,6 +83,11 @@ export class AgentServers implements Servers {
     const kind = serverKind(service);
     if (kind === null) return;
     const wish = { app: kind.provider };
+    // The add-on stays in `provisioning`, and gets the stack's version of the server.
+    await localPeer.when(() => awaitedStack(localPeer.view(), localPeer.peers()) === null, {
+      withinMs: Infinity,
+      signal,
+    });
     const hosts = await survey(kind.engine);
     const app = findApp(localPeer.view(), wish.app);
     const volume = app && serverVolume(app);

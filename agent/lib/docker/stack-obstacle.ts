@@ -7,7 +7,7 @@ import { isOwnStack, type StackSpec } from '../../../src/stacks.ts';
 export function stackObstacle(
   localPeer: Pick<LocalPeer, 'view' | 'peers'>,
   app: string,
-  { name, image, suite }: StackSpec,
+  { name, image }: StackSpec,
 ): PlatformError | null {
   if (!isOwnStack(name)) return null;
   const cannot = `Cannot build "${app}" on the stack "${name}"`;
@@ -24,6 +24,6 @@ export function stackObstacle(
   }
   if (view.stacks.values().some((known) => known.name === image)) return null;
   return new PlatformError('conflict', `${cannot}: the cluster has no image for that stack`, {
-    hint: `Build one with scripts/stack --suite ${suite}, and import it: kith stack:import FILE`,
+    hint: `Build one with kith stack:build ${name}, or import one: kith stack:import FILE`,
   });
 }

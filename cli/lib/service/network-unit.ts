@@ -2,7 +2,7 @@ import { NETWORK_HELPER_SOCKET } from '../../../src/settings/network-helper.ts';
 import { LAUNCHER, SERVICE_USER } from './paths.ts';
 import { UNIT_HEADER } from './unit.ts';
 
-const STATE_DIR = '/run/kith-network';
+export const STATE_DIR = '/run/kith-network';
 
 /** bubblewrap and containers hide /run from dynos. */
 export const NETWORK_SOCKET_UNIT = `${UNIT_HEADER}

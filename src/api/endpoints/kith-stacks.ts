@@ -1,8 +1,23 @@
-import { get, put } from '../endpoint.ts';
+import { z } from 'zod';
+import { del, get, post, put } from '../endpoint.ts';
 
 export const stackEndpoints = {
   list: get('/kith/stacks', { title: 'List stack images', needs: 'user' }),
   put: put('/kith/stacks/:arch', { title: 'Upload a stack image', needs: 'admin', status: 201 }),
+  order: post('/kith/stacks/order', {
+    title: 'Build the stack, and move dynos into containers',
+    needs: 'admin',
+    status: 202,
+    body: z.object({
+      stack: z.string().max(64).optional(),
+      base: z
+        .string()
+        .max(255)
+        .regex(/^(?:[\w.-]+:\d+\/)?[a-z0-9][a-z0-9_./-]*$/, 'expected a repository without a tag')
+        .optional(),
+    }),
+  }),
+  cancel: del('/kith/stacks/order', { title: 'Stop building the stack', needs: 'admin' }),
   /** A `.tar.zst` of the root file system. The app's dynos can read the same files. */
   archive: get('/kith/apps/:app/stacks/:stack/:arch', {
     title: 'Download a stack image to run an app elsewhere',

@@ -13,5 +13,10 @@ export const clusterBodies: BodySchemas<ClusterBody> = {
   'member.admit': z.object({ peer, invite: name.nullable(), name }),
   'member.remove': z.object({ peer, cut: z.record(text(64), z.number().int().min(-1)) }),
   'stack.set': z.object({ name, arch: text(32), blob, bytes: count }),
+  'stack.order': z.object({
+    order: z
+      .object({ id: text(64), stacks: z.array(text(64)), replaces: z.array(blob), base: text(255) })
+      .nullable(),
+  }),
   'network.allow': z.object({ network: text(100), isAllowed: z.boolean() }),
 };

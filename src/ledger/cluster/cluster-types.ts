@@ -31,6 +31,8 @@ export type ClusterBody =
       readonly blob: BlobId;
       readonly bytes: number;
     }
+  /** Asks the hosts to build stack images. Null withdraws the order. */
+  | { readonly kind: 'stack.order'; readonly order: StackOrder | null }
   /** Sets whether user-supplied URLs may point to `network`, an IP address or CIDR range. */
   | { readonly kind: 'network.allow'; readonly network: string; readonly isAllowed: boolean };
 
@@ -59,6 +61,7 @@ export type ClusterCommand =
       readonly blob: BlobId;
       readonly bytes: number;
     }
+  | { readonly type: 'stack.order'; readonly order: StackOrder | null }
   | { readonly type: 'network.allow'; readonly network: string; readonly isAllowed: boolean };
 
 export type Member = {
@@ -78,4 +81,15 @@ export type Stack = {
   readonly blob: BlobId;
   readonly bytes: number;
   readonly setAt: number;
+};
+
+/** It stays when it is done, for hosts of other architectures. See `src/stack/stack-order.ts`. */
+export type StackOrder = {
+  readonly id: string;
+  /** The names of the stacks that each architecture needs. */
+  readonly stacks: readonly string[];
+  /** Images to build again. */
+  readonly replaces: readonly BlobId[];
+  /** The repository of Debian's base image. */
+  readonly base: string;
 };

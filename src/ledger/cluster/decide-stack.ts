@@ -12,3 +12,11 @@ export function setStack(
   if (known?.blob === blob && known.name === name) return [];
   return [{ parents: headsOf(state.stacks.get(arch)), body: { kind: 'stack.set', name, arch, blob, bytes } }];
 }
+
+export function orderStack(
+  { view, state }: Fold,
+  { order }: Extract<Command, { type: 'stack.order' }>,
+): readonly OpDraft[] {
+  if (view.stackOrder?.id === order?.id) return [];
+  return [{ parents: headsOf(state.stackOrder), body: { kind: 'stack.order', order } }];
+}

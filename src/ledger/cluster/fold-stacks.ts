@@ -2,10 +2,11 @@ import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
 import { writeRegister } from '../register.ts';
 import type { Register } from '../register.ts';
-import type { Stack } from './cluster-types.ts';
+import type { Stack, StackOrder } from './cluster-types.ts';
 
 /** The stack image of each architecture, as registers. */
 export type StacksState = ReadonlyMap<string, Register<StackBody>>;
+export type StackOrderState = Register<StackOrder | null>;
 type StackBody = OpBodyOf<'stack.set'>;
 
 export function applyStack(state: StacksState, op: FoldOp, body: StackBody): StacksState {

@@ -38,6 +38,7 @@ const view: View = {
   acme: null,
   upgrade: null,
   stacks: new Map(),
+  stackOrder: null,
   channels: new Map(),
   registries: [],
   addresses: new Map(),

@@ -1,0 +1,51 @@
+import { realpath } from 'node:fs/promises';
+import { join } from 'node:path';
+import { dequal } from 'dequal';
+import { PlatformError } from '../../src/errors.ts';
+import type { DockerFact } from '../../src/facts.ts';
+import { DEFAULT_STACK } from '../../src/stacks.ts';
+import { plainLine } from '../../src/text/plain-text.ts';
+import { connectEngine, reasonOf } from '../lib/docker/engine.ts';
+import { peerHash } from '../runtimes/docker/labels.ts';
+import { BuildContainer } from '../stack/build-container.ts';
+import { StackBuilder } from '../stack/stack-builder.ts';
+import type { AgentContext } from './context.ts';
+
+export type HostDocker = { readonly builder: StackBuilder; readonly fact: () => DockerFact };
+
+const DETAIL_CHARS_MAX = 400;
+
+/** @param failure why the Docker runtime did not open, or null if it did or was not tried */
+export async function openHostDocker(
+  context: AgentContext,
+  runtime: string,
+  failure: unknown,
+): Promise<HostDocker> {
+  const { dir, loop, log } = context;
+  const atStart = await examine(context, runtime, failure);
+  const fact = (): DockerFact => (atStart.state === 'usable' ? builder.fact : null) ?? atStart;
+  const builder: StackBuilder = new StackBuilder({
+    path: join(dir.path, 'stack-build.json'),
+    container: async () => new BuildContainer(await connectEngine(), peerHash(await realpath(dir.path))),
+    onChange() {
+      if (!dequal(fact(), loop.state.identity.docker)) loop.dispatch({ tag: 'docker', fact: fact() });
+    },
+    log: log.child({ component: 'stack' }),
+  });
+  return { builder, fact };
+}
+
+async function examine({ config }: AgentContext, runtime: string, failure: unknown): Promise<DockerFact> {
+  if (config.runtime === 'process') return { state: 'off', detail: '' };
+  if (runtime === 'docker') return { state: 'usable', detail: '' };
+  try {
+    await connectEngine();
+  } catch (error) {
+    return { state: 'absent', detail: plainLine(reasonOf(error), DETAIL_CHARS_MAX) };
+  }
+  if (failure === null) return { state: 'usable', detail: 'its dynos were started as processes' };
+  const lacksImage = failure instanceof PlatformError && failure.code === 'not_found';
+  return lacksImage && config.stackImage === DEFAULT_STACK.image
+    ? { state: 'usable', detail: 'the agent started without a stack image' }
+    : { state: 'broken', detail: plainLine(reasonOf(failure), DETAIL_CHARS_MAX) };
+}

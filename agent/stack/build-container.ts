@@ -1,0 +1,134 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createZstdCompress } from 'node:zlib';
+import type { Container, ContainerInspectInfo } from 'dockerode';
+import { buildFailure, buildProgress } from '../../src/stack/build-output.ts';
+import { reasonOf, statusOf, unlessGone, within, type Engine } from '../lib/docker/engine.ts';
+import { StackEngine } from '../lib/docker/stack-engine.ts';
+import { freeBytesOf } from '../lib/files/keep-room.ts';
+
+const SCRIPT = join(import.meta.dirname, '..', '..', 'scripts', 'stack');
+const LABEL = 'kith.stack-build';
+const LOOK_MS = 1_000;
+/** Removing the container deletes 50,000 files, perhaps on an SD card. */
+const ASK_MS = 5 * 60_000;
+/** The files (1.5 GB), the tar that the Engine keeps while it imports them, and the blob. */
+const ROOM_GB = 4;
+/** A quarter of the default, so that apps come first. */
+const CPU_SHARES = 256;
+const PROXY_KEY = /^(?:https?|no)_proxy$/i;
+
+export type BuildJob = {
+  /** A container of the same order and suite is continued. */
+  readonly order: string;
+  readonly suite: string;
+  /** The repository of Debian's base image. */
+  readonly base: string;
+};
+
+/** The container that `scripts/stack` turns into a stack. It keeps running while the agent restarts. */
+export class BuildContainer {
+  readonly #engine: Engine;
+  readonly #name: string;
+  readonly #container: Container;
+
+  /** @param owner tells apart the peers that share an Engine */
+  constructor(engine: Engine, owner: string) {
+    this.#engine = engine;
+    this.#name = `kith-stack-${owner}`;
+    this.#container = engine.getContainer(this.#name);
+  }
+
+  /**
+   * @returns the stack as a `.tar.zst`
+   * @throws Error with a lowercase clause for users
+   */
+  async run(job: BuildJob, report: (step: string) => void, signal: AbortSignal): Promise<Readable> {
+    if ((await this.#inspect())?.Config.Labels[LABEL] !== labelOf(job)) {
+      await this.remove();
+      await this.#mustHaveRoom();
+      report("fetching Debian's base image");
+      await this.#create(job, signal);
+    }
+    report('reading package lists');
+    await this.#finish(report, signal);
+    report('packing the image');
+    const files = (await this.#container.export({ abortSignal: signal })) as Readable;
+    return files.compose(createZstdCompress(), { signal }) as Readable;
+  }
+
+  async remove(): Promise<void> {
+    await ask(unlessGone(this.#container.remove({ force: true, v: true })));
+  }
+
+  async #mustHaveRoom(): Promise<void> {
+    const { DockerRootDir: dir = '' } = (await ask(this.#engine.info())) as { DockerRootDir?: string };
+    // The folder may be hidden from this user.
+    const freeGB = (await freeBytesOf(dir).catch(() => Infinity)) / 1e9;
+    if (freeGB < ROOM_GB)
+      throw new Error(`it needs ${ROOM_GB} GB in "${dir}", which has ${freeGB.toFixed(1)} GB free`);
+  }
+
+  async #create(job: BuildJob, signal: AbortSignal): Promise<void> {
+    const image = `${job.base}:${job.suite}`;
+    const images = new StackEngine(this.#engine);
+    // An old base image will do, because the script upgrades its packages.
+    if ((await images.image(image)) === null) {
+      await images.pull(image, signal).catch((cause: unknown) => {
+        throw new Error(`Docker cannot fetch "${image}" (${reasonOf(cause).trim()})`, { cause });
+      });
+    }
+    const script = await readFile(SCRIPT, 'utf8');
+    await ask(
+      this.#engine.createContainer({
+        name: this.#name,
+        Image: image,
+        Cmd: ['nice', 'sh', '-c', script, 'stack', '--in-container', '--suite', job.suite],
+        // apt reads only the lower-case names.
+        Env: Object.entries(process.env).flatMap(([key, value = '']) =>
+          PROXY_KEY.test(key) ? `${key.toLowerCase()}=${value}` : [],
+        ),
+        // The log is then plain text instead of frames.
+        Tty: true,
+        Labels: { [LABEL]: labelOf(job) },
+        HostConfig: { Init: false, CpuShares: CPU_SHARES, LogConfig: { Type: 'json-file', Config: {} } },
+      }),
+    );
+  }
+
+  async #finish(report: (step: string) => void, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      const state = (await this.#inspect())?.State;
+      if (state === undefined) throw new Error('its container was removed');
+      const output = String(await ask(this.#container.logs({ stdout: true, stderr: true, tail: 30 })));
+      if (state.Status === 'created') await ask(this.#container.start());
+      else if (!state.Running && state.ExitCode === 0) return;
+      else if (!state.Running)
+        throw new Error(
+          state.OOMKilled ? 'the host ran out of memory' : buildFailure(output, state.ExitCode),
+        );
+      const step = buildProgress(output);
+      if (step !== null) report(step);
+      await sleep(LOOK_MS, undefined, { signal });
+    }
+  }
+
+  async #inspect(): Promise<ContainerInspectInfo | null> {
+    try {
+      return await ask(this.#container.inspect());
+    } catch (error) {
+      if (statusOf(error) === 404) return null;
+      throw error;
+    }
+  }
+}
+
+function labelOf({ order, suite }: BuildJob): string {
+  return `${order}/${suite}`;
+}
+
+function ask<T>(request: Promise<T>): Promise<T> {
+  return within(ASK_MS, 'a request about the build of the stack', request);
+}

@@ -1,0 +1,42 @@
+import type { StacksResource } from '../../src/api/kith-stack.ts';
+import type { HostRuntime } from '../../src/stack/host-runtimes.ts';
+import type { Client } from './api/client.ts';
+import { poll } from './api/poll.ts';
+import { ApiError } from './line/cli-error.ts';
+import type { Screen } from './print/screen.ts';
+
+const WAIT_HOURS = 6;
+/** An agent restarts when it switches to containers. */
+const SILENCE_MS = 5 * 60_000;
+
+export function printRuntimes(screen: Screen, hosts: readonly HostRuntime[] = []): void {
+  for (const { message } of hosts) screen.line(message);
+  for (const hint of new Set(hosts.flatMap((host) => host.hint ?? [])))
+    screen.line(`  ${screen.paint.dim(hint)}`);
+}
+
+/** Shows the progress until no host waits for a stack. */
+export function awaitStacks(api: Client, screen: Screen): Promise<StacksResource> {
+  let answeredAt = -Infinity;
+  let shown = '';
+  const look = async (): Promise<StacksResource | null> => {
+    const found = await api.get('/kith/stacks').catch((error: unknown) => {
+      if ((error instanceof ApiError && error.status < 500) || performance.now() - answeredAt > SILENCE_MS)
+        throw error;
+      return null;
+    });
+    if (found === null) return null;
+    answeredAt = performance.now();
+    const pending = found.hosts?.find(({ state }) => state === 'pending');
+    if (pending === undefined) return found;
+    if (pending.message !== shown) screen.note(pending.message);
+    shown = pending.message;
+    return null;
+  };
+  return poll(look, {
+    everyMs: 1_000,
+    withinMs: WAIT_HOURS * 3_600_000,
+    lateMessage: `The stack is not ready after ${WAIT_HOURS} hours`,
+    hint: 'See `kith doctor`',
+  });
+}

@@ -1,0 +1,39 @@
+import type { ClusterResource } from '../../../src/api/cluster.ts';
+import type { StacksResource } from '../../../src/api/kith-stack.ts';
+import type { HostRuntime } from '../../../src/stack/host-runtimes.ts';
+import type { Client } from '../api/client.ts';
+import { shortToken } from '../api/short-token.ts';
+import { printRuntimes } from '../host-runtimes.ts';
+import type { Screen } from '../print/screen.ts';
+
+/** What the installer ends with. */
+export type Welcome = {
+  readonly runtime: HostRuntime | null;
+  readonly dashboard: string;
+  readonly sign_in: string | null;
+};
+
+/** In a cluster without apps, also orders the stack and creates a sign-in link. Upgrades often end up in logs. */
+export async function prepareWelcome(api: Client, { self, members }: ClusterResource): Promise<Welcome> {
+  const ownIn = ({ hosts }: StacksResource): HostRuntime | null =>
+    hosts?.find(({ name }) => name === self.name) ?? null;
+  const isEmpty = (await api.get('/apps')).length === 0;
+  let stacks = await api.get('/kith/stacks');
+  if (isEmpty && stacks.is_new === true && ownIn(stacks)?.state === 'unused')
+    stacks = await api.post('/kith/stacks/order', {});
+  const base = `http://${(await api.get('/kith/peers/~')).addresses.api}`;
+  const link =
+    isEmpty && members.length === 1
+      ? await api.post('/kith/sign-ins', { token: await shortToken(api, null) })
+      : null;
+  return { runtime: ownIn(stacks), dashboard: `${base}/`, sign_in: link && new URL(link.path, base).href };
+}
+
+export function printWelcome(screen: Screen, { runtime, dashboard, sign_in: link }: Welcome): void {
+  if (runtime !== null) printRuntimes(screen, [runtime]);
+  screen.line();
+  screen.line(`Dashboard: ${dashboard}`);
+  if (link === null) return screen.line('For a sign-in link, run: kith dashboard');
+  screen.line(`Sign in:   ${link}`);
+  screen.line('The link works once, within five minutes. For another, run: kith dashboard');
+}

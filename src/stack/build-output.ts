@@ -1,0 +1,21 @@
+/* Reads the last lines that `scripts/stack --in-container` has printed. */
+import { plainLine } from '../text/plain-text.ts';
+
+/** Each change of progress is sent to all peers. */
+const PERCENT_STEP = 5;
+const CAUSE_CHARS_MAX = 160;
+
+export function buildProgress(output: string): string | null {
+  // The lines of APT::Status-Fd. A package's name may include its architecture.
+  const last = [...output.matchAll(/^(dl|pm)status:\S+?:(\d+)(?:\.\d+)?:/gm)].at(-1);
+  if (last === undefined) return null;
+  const percent = Math.floor(Number(last[2]) / PERCENT_STEP) * PERCENT_STEP;
+  return `${last[1] === 'dl' ? 'downloading' : 'installing'} packages, ${percent}%`;
+}
+
+export function buildFailure(output: string, status: number): string {
+  if (/No space left|enough free space/i.test(output)) return "Docker's disk is full";
+  const step = /Cannot build the stack: (.+)/.exec(output)?.[1] ?? `the build ended with status ${status}`;
+  const cause = /^E: (.+)/m.exec(output)?.[1];
+  return cause === undefined ? step : `${step} (${plainLine(cause, CAUSE_CHARS_MAX)})`;
+}

@@ -1,0 +1,121 @@
+import { PlatformError } from '../errors.ts';
+import type { Problem } from '../examination.ts';
+import type { View } from '../ledger/view.ts';
+import { needsDefault } from './host-stack.ts';
+import {
+  builderOf,
+  canUseDocker,
+  hasGivenUp,
+  missingStack,
+  ordersContainers,
+  type OrderHost,
+  type OrderPeer,
+} from './stack-order.ts';
+
+/** Which runtime a host uses, and why. */
+export type HostRuntime = {
+  readonly name: string;
+  readonly runtime: string;
+  /** `pending`: a stack is on its way. `unused`: Docker lacks only a stack. `broken`: it cannot run dynos. */
+  readonly state: 'settled' | 'pending' | 'failed' | 'unused' | 'broken';
+  readonly message: string;
+  readonly hint: string | null;
+};
+
+const WAIT_HINT = 'This takes some minutes. Follow it with `kith stack --wait`';
+const FINDINGS = {
+  pending: { id: 'stack_pending', severity: 'info' },
+  failed: { id: 'stack_failed', severity: 'warning' },
+  unused: { id: 'docker_unused', severity: 'info' },
+  broken: { id: 'docker_unfit', severity: 'warning' },
+} as const;
+
+/** Leaves out older agents, which give no reason. */
+export function hostRuntimes(view: View, peers: readonly OrderPeer[]): readonly HostRuntime[] {
+  return peers
+    .flatMap(({ verdict, facts }) =>
+      verdict === 'alive' && facts?.docker !== undefined ? hostRuntime(view, peers, facts) : [],
+    )
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+export function runtimeProblems(view: View, hosts: readonly HostRuntime[]): readonly Problem[] {
+  return hosts.flatMap(({ state, message, hint }): Problem[] => {
+    if (state === 'settled') return [];
+    // Moving deployed apps needs the checks that `kith stack:build` lists.
+    const hasRemedy = (state === 'failed' || state === 'unused') && !needsDefault(view);
+    const remedy = {
+      type: 'call',
+      label: 'Build the stack',
+      effect: 'One host downloads about 500 MB from Debian. Hosts with Docker then run dynos in containers.',
+      method: 'POST',
+      path: '/kith/stacks/order',
+      body: {},
+    } as const;
+    return [{ ...FINDINGS[state], message, hint: hint ?? '', ...(hasRemedy && { remedy }) }];
+  });
+}
+
+/**
+ * Why a new cluster takes no deploys yet, or null if it does. An app built now would depend on its host's languages
+ * and database versions, and keep the cluster on processes.
+ */
+export function awaitedStack(view: View, peers: readonly OrderPeer[]): PlatformError | null {
+  if (!ordersContainers(view) || needsDefault(view)) return null;
+  const waiting = hostRuntimes(view, peers).find(
+    ({ state, runtime }) => state === 'pending' && runtime !== 'docker',
+  );
+  if (waiting === undefined) return null;
+  return new PlatformError('conflict', `Containers are not ready yet. ${waiting.message}`, {
+    hint: 'Try again after `kith stack --wait`. To do without containers, run `kith stack:cancel`',
+  });
+}
+
+function hostRuntime(view: View, peers: readonly OrderPeer[], host: OrderHost): HostRuntime {
+  const { name, runtime, arch, docker } = host;
+  const says = (state: HostRuntime['state'], text: string, hint: string | null = null): HostRuntime => ({
+    name,
+    runtime,
+    state,
+    message: `Host "${name}" ${text}`,
+    hint,
+  });
+  const isDocker = runtime === 'docker';
+  const runs = isDocker ? 'runs dynos in containers' : 'runs dynos as processes';
+  if (docker?.state === 'broken')
+    return says(
+      'broken',
+      `${runs}. ${docker.detail}`,
+      'Fix that, then run `sudo systemctl restart kith` there',
+    );
+  if (docker?.state === 'absent')
+    return says(
+      'settled',
+      `${runs}. ${docker.detail}`,
+      'For containers and the catalogue, install Docker and run `sudo kith service:install` there',
+    );
+  if (!canUseDocker(host)) return says('settled', `${runs}, because its settings say so`);
+  if (!isDocker && !ordersContainers(view))
+    return says(
+      'unused',
+      `${runs}, although it has Docker: ${docker?.detail}`,
+      'To move dynos into containers, run `kith stack:build`',
+    );
+  const stack = missingStack(view, arch);
+  if (stack === undefined) {
+    return isDocker
+      ? says('settled', `${runs}, because it has Docker and the stack`)
+      : says('pending', 'is installing the stack, and then switches to containers', WAIT_HINT);
+  }
+  const builder = builderOf(view, peers, arch);
+  if (builder === undefined && hasGivenUp(view, host))
+    return says(
+      'failed',
+      `${runs}, and cannot build the stack ${stack.name}: ${docker?.detail}`,
+      'Fix that and run `kith stack:build`. Without internet access, use `kith stack:import FILE`',
+    );
+  const step = builder?.docker?.state === 'building' ? builder.docker.detail : 'starting';
+  const who = builder?.peer === host.peer ? 'it has' : `"${builder?.name}" has`;
+  const then = isDocker ? `${runs}, and gets a new image` : 'will run dynos in containers';
+  return says('pending', `${then} once ${who} built the stack ${stack.name}: ${step}`, WAIT_HINT);
+}

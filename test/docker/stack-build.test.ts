@@ -1,0 +1,122 @@
+// @module-tag docker
+import { hash } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { beforeAll, expect, test, vi } from 'vitest';
+import { connectEngine } from '../../agent/lib/docker/engine.ts';
+import { BuildContainer } from '../../agent/stack/build-container.ts';
+import { StackBuilder } from '../../agent/stack/stack-builder.ts';
+import { REMOVE_DOCKER_TRACES, REMOVE_PORT_RULES } from '../../cli/lib/service/network-traces.ts';
+import { KITH } from '../../scripts/lib/agent-process.ts';
+import { must, run } from '../../scripts/lib/kith.ts';
+import { Peer } from '../cluster/peer.ts';
+import { eventually } from '../helpers/eventually.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
+import { OwnEngine } from './own-engine.ts';
+import { STATE_DIR } from '../../cli/lib/service/network-unit.ts';
+import { prepareWelcome } from '../../cli/lib/service/welcome.ts';
+import { Client } from '../../cli/lib/api/client.ts';
+import { resolveEndpoint } from '../../cli/lib/api/endpoint.ts';
+import type { World } from '../../cli/lib/line/world.ts';
+
+// The tests follow one host without internet access from its first start to its removal.
+const STAND_IN = 'echo pmstatus:bash:42.0:Unpacking; until [ -e /tmp/go ]; do sleep 0.1; done';
+const SOON = { withinMs: 120_000, everyMs: 300 };
+let dir: string;
+let engine: OwnEngine;
+let ash: Peer;
+
+vi.setConfig({ hookTimeout: 300_000, testTimeout: 300_000 });
+
+const start = (): Promise<void> => ash.start({ program: join(dir, 'kith') });
+const builds = async (): Promise<string> =>
+  (await engine.docker('ps', '-aq', '--filter=name=kith-stack')).trim();
+
+async function onHost(script: string, ...args: string[]): Promise<string> {
+  const shell = ['env', `DOCKER_HOST=${engine.host}`, 'sh', '-c', script, 'sh', ...args];
+  return must(await run('nsenter', [...engine.namespace(), ...shell])).stdout;
+}
+
+beforeAll(async () => {
+  await using parts = new AsyncDisposableStack();
+  dir = parts.use(await tempDir('kith-stack-')).path;
+  engine = parts.use(await OwnEngine.start(join(dir, 'engine'), { type: 'tmpfs', mib: 500 }));
+  await engine.docker('create', '--pull=never', '--name=base', engine.image, 'true');
+  await engine.docker('commit', `--change=ENTRYPOINT ["sh","-c","${STAND_IN}"]`, 'base', 'debian:trixie');
+  const launcher = `#!/bin/sh\nexec nsenter ${engine.namespace().join(' ')} '${process.env['KITH_TEST_AGENT'] ?? KITH}' "$@"\n`;
+  await writeFile(join(dir, 'kith'), launcher, { mode: 0o755 });
+  ash = new Peer(join(dir, 'ash'), 'ash', { KITH_RUNTIME: 'auto', DOCKER_HOST: engine.host });
+  parts.defer(() => ash.kill());
+  await start();
+  const opened = parts.move();
+  return () => opened.disposeAsync();
+});
+
+test('gives up without a base image, and remembers why after a restart', async () => {
+  const open = (): StackBuilder =>
+    new StackBuilder({
+      path: join(dir, 'attempts.json'),
+      container: async () => new BuildContainer(await connectEngine(engine.host), 'test'),
+      onChange: () => {},
+      log: pino({ level: 'silent' }),
+      retry: { firstMs: 1, maxMs: 1 },
+    });
+  await open().build(
+    { order: 'a', suite: 'trixie', base: '127.0.0.1:1/debian' },
+    async () => {},
+    new AbortController().signal,
+  );
+  expect(open().fact).toMatchObject({
+    state: 'failed',
+    detail: expect.stringMatching(/cannot fetch|needs 4 GB/),
+  });
+});
+
+test('builds nothing unasked, and says that Docker is unused', async () => {
+  expect(await ash.kith(['doctor'])).toMatch(/although it has Docker[^]*kith stack:build/);
+  expect(await builds()).toBe('');
+});
+
+test('the installer orders the stack, which fails on a small disk', async () => {
+  const api = new Client(resolveEndpoint({ host: undefined, data: ash.dir }, {}), { env: {} } as World);
+  expect(await prepareWelcome(api, await api.get('/kith/cluster'))).toMatchObject({
+    runtime: { state: 'pending' },
+    sign_in: expect.stringContaining(`${ash.api}/#/sign-in/`),
+  });
+  await eventually(async () => (await ash.kith(['stack'])).includes('needs 4 GB'), SOON);
+  expect(await ash.kith(['stack:cancel'])).toContain('although it has Docker');
+});
+
+test('a build survives a killed agent, holds up deploys, and ends in containers', async () => {
+  await engine.resizeDisk(8_000);
+  await ash.kith(['stack:build']);
+  await eventually(async () => (await ash.kith(['doctor'])).includes('installing packages, 40%'), SOON);
+  const container = await builds();
+  ash.kill();
+  await start();
+  await ash.kith(['apps:create', 'blog']);
+  const { stdout, stderr } = await ash.tryKith(['deploy', '127.0.0.1:1/blog:1', '-a', 'blog']);
+  expect(stdout + stderr).toContain('Containers are not ready yet');
+  await engine.docker('exec', '--detach', container, 'mkdir', '/tmp/go');
+  const shown = await eventually(() => ash.kith(['stack', '--wait']), SOON);
+  expect(shown).toContain('runs dynos in containers, because');
+  expect(shown).toContain('New apps get the stack debian-13');
+  expect(await builds()).toBe('');
+});
+
+test('removes network, bridge and chains only when no other agent uses them', async () => {
+  const traces = (): Promise<string> => onHost('iptables-save; ip6tables-save; ip link; docker network ls');
+  await eventually(async () => (await engine.docker('ps', '-q', '--filter=network=kith')) !== '', SOON);
+  expect(await onHost(REMOVE_DOCKER_TRACES, join(dir, 'other'))).toContain('kept');
+  expect(await traces()).toContain('KITH-IN-kith0');
+  await ash.stop();
+  await onHost(
+    'iptables -N $1 && iptables -A INPUT -j $1',
+    `KITH-PUB-${hash('sha256', STATE_DIR).slice(0, 8)}-IN`,
+  );
+  await onHost(REMOVE_PORT_RULES);
+  expect(await onHost(REMOVE_DOCKER_TRACES, ash.dir)).toBe('done\n');
+  expect(await traces()).not.toMatch(/kith/i);
+  expect(await onHost(REMOVE_DOCKER_TRACES, ash.dir)).toBe('done\n');
+});

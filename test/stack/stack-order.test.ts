@@ -1,0 +1,79 @@
+import { expect, test } from 'vitest';
+import type { DockerFact, Verdict } from '../../src/facts.ts';
+import type { BlobId, PeerId } from '../../src/ids.ts';
+import type { View } from '../../src/ledger/view.ts';
+import { buildFailure, buildProgress } from '../../src/stack/build-output.ts';
+import { awaitedStack, hostRuntimes } from '../../src/stack/host-runtimes.ts';
+import { builderOf, missingStack, neededStack, type OrderPeer } from '../../src/stack/stack-order.ts';
+
+const BLOB = 'b' as BlobId;
+const ORDER = { id: 'first', stacks: ['debian-13'], replaces: [], base: 'debian' };
+const FAILED = { state: 'failed', order: 'first', detail: 'no internet' };
+
+function cluster(changes: object = {}): View {
+  return {
+    stackOrder: ORDER,
+    stacks: new Map(),
+    apps: new Map(),
+    safeguards: new Set(['newest-stack']),
+    ...changes,
+  } as unknown as View;
+}
+
+function host(name: string, docker: Partial<DockerFact> = {}, verdict: Verdict = 'alive'): OrderPeer {
+  const fixed = { arch: 'x64', runtime: 'process', capacity: { memoryMiB: 1_024, cpus: 1 } };
+  return {
+    verdict,
+    facts: { ...fixed, peer: name as PeerId, name, docker: { state: 'usable', detail: '', ...docker } },
+  };
+}
+
+test.each([
+  [
+    'stays where it began',
+    [host('a'), host('b', { state: 'building', since: 1, order: 'first' }, 'restarting')],
+    'b',
+  ],
+  [
+    'leaves a dead host',
+    [host('a', { state: 'building', since: 1, order: 'first' }, 'down'), host('b')],
+    'b',
+  ],
+  ['leaves a host that gave up', [host('a', FAILED), host('b')], 'b'],
+  ['forgets failures of an earlier order', [host('a', { ...FAILED, order: 'earlier' }), host('b')], 'a'],
+  ['needs Docker', [host('a', { state: 'absent' }), host('b', { state: 'off' })], undefined],
+])('the build %s', (_, peers, name) => {
+  expect(builderOf(cluster(), peers, 'x64')?.name).toBe(name);
+});
+
+test('builds once per architecture, and only on order', () => {
+  const stacks = new Map([['x64/trixie', { blob: BLOB }]]);
+  expect(missingStack(cluster({ stackOrder: null }), 'x64')).toBeUndefined();
+  expect(missingStack(cluster({ stacks }), 'x64')).toBeUndefined();
+  expect(missingStack(cluster({ stacks }), 'arm64')?.name).toBe('debian-13');
+  expect(missingStack(cluster({ stacks, stackOrder: { ...ORDER, replaces: [BLOB] } }), 'x64')).toBeDefined();
+});
+
+test('takes deploys again when every host has given up', () => {
+  expect(awaitedStack(cluster(), [host('a', FAILED), host('b')])?.message).toContain('once "b" has built');
+  expect(awaitedStack(cluster(), [host('a', FAILED)])).toBeNull();
+  expect(hostRuntimes(cluster(), [host('a', FAILED)])[0]?.message).toContain('debian-13: no internet');
+});
+
+test('apps that were deployed as processes move only on a new order', () => {
+  const view = cluster({
+    apps: new Map([['blog', { recent: { slugs: [{ slug: { stack: 'heroku-24' } }] } }]]),
+  });
+  expect(hostRuntimes(view, [host('a')])).toMatchObject([{ state: 'unused' }]);
+  expect(neededStack(view).name).toBe('heroku-24');
+});
+
+test("reads progress and failures from apt's output", () => {
+  expect(buildProgress('dlstatus:1:0:a\r\npmstatus:libc6:amd64:47.5:Unpacking\r\n')).toBe(
+    'installing packages, 45%',
+  );
+  expect(buildFailure('dpkg: No space left on device', 1)).toBe("Docker's disk is full");
+  expect(buildFailure('E: Failed to fetch\r\n !  Cannot build the stack: no mirror\r\n', 1)).toBe(
+    'no mirror (Failed to fetch)',
+  );
+});
