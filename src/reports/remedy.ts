@@ -35,7 +35,7 @@ export type AppRemedy = { readonly app: string } & (
 );
 
 export type ClusterRemedy =
-  | { readonly type: 'rotate_https' | 'open_web_ports' }
+  | { readonly type: 'rotate_https' | 'open_web_ports' | 'build_stack' }
   | { readonly type: 'order_wildcard'; readonly domain: string }
   | { readonly type: 'set_safeguard'; readonly safeguard: 'private-names' | 'reserve-names' | 'end-links' }
   | { readonly type: 'run_backup' | 'end_schedule'; readonly schedule: string }

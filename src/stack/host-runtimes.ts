@@ -44,15 +44,14 @@ export function runtimeProblems(view: View, hosts: readonly HostRuntime[]): read
     if (state === 'settled') return [];
     // Moving deployed apps needs the checks that `kith stack:build` lists.
     const hasRemedy = (state === 'failed' || state === 'unused') && !needsDefault(view);
-    const remedy = {
-      type: 'call',
-      label: 'Build the stack',
-      effect: 'One host downloads about 500 MB from Debian. Hosts with Docker then run dynos in containers.',
-      method: 'POST',
-      path: '/kith/stacks/order',
-      body: {},
-    } as const;
-    return [{ ...FINDINGS[state], message, hint: hint ?? '', ...(hasRemedy && { remedy }) }];
+    return [
+      {
+        ...FINDINGS[state],
+        message,
+        hint: hint ?? '',
+        ...(hasRemedy && { remedy: { type: 'build_stack' } }),
+      },
+    ];
   });
 }
 

@@ -1,15 +1,16 @@
 // @module-tag docker
 import { hash } from 'node:crypto';
-import { writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pino } from 'pino';
-import { beforeAll, expect, test, vi } from 'vitest';
+import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { connectEngine } from '../../agent/lib/docker/engine.ts';
 import { BuildContainer } from '../../agent/stack/build-container.ts';
 import { StackBuilder } from '../../agent/stack/stack-builder.ts';
 import { REMOVE_DOCKER_TRACES, REMOVE_PORT_RULES } from '../../cli/lib/service/network-traces.ts';
 import { KITH } from '../../scripts/lib/agent-process.ts';
 import { must, run } from '../../scripts/lib/kith.ts';
+import { deploy } from '../cluster/apps.ts';
 import { Peer } from '../cluster/peer.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
@@ -119,4 +120,25 @@ test('removes network, bridge and chains only when no other agent uses them', as
   expect(await onHost(REMOVE_DOCKER_TRACES, ash.dir)).toBe('done\n');
   expect(await traces()).not.toMatch(/kith/i);
   expect(await onHost(REMOVE_DOCKER_TRACES, ash.dir)).toBe('done\n');
+});
+
+test('dynos that ran as processes move into containers after a confirmation', async () => {
+  const [oak, source] = [
+    new Peer(join(dir, 'oak'), 'oak', { KITH_RUNTIME: 'auto', DOCKER_HOST: engine.host }),
+    join(dir, 'app'),
+  ];
+  onTestFinished(() => oak.kill());
+  await oak.start({ program: join(dir, 'kith') });
+  await engine.docker('commit', '--change=ENTRYPOINT ["true"]', 'base', 'debian:bookworm');
+  await mkdir(source);
+  await writeFile(join(source, 'Procfile'), 'worker: sleep 1000\n');
+  await deploy(oak, 'blog', source);
+  await oak.kith(['ps:scale', 'worker=1', '-a', 'blog']);
+  await eventually(async () => (await oak.kith(['ps', '-a', 'blog', '--json'])).includes('"up"'), SOON);
+  expect((await oak.tryKith(['stack:build'])).stderr).toContain('--confirm heroku-24');
+  await oak.kith(['stack:build', '--confirm', 'heroku-24']);
+  await eventually(
+    async () => (await engine.docker('ps', '-q', '--filter=label=kith.name=worker.1')) !== '',
+    SOON,
+  );
 });

@@ -33,7 +33,7 @@ function dockerHost(peers: readonly PeerResource[], asked: string | undefined, h
   );
   if (hosts.length === 0)
     throw new CliError('No running host has a Docker Engine, which images require', {
-      hint: 'See `kith peers`',
+      hint: 'A new cluster may still be building its stack. See `kith doctor`',
     });
   const hint = `Choose one with --peer: ${hosts.map(({ name }) => name).join(', ')}`;
   if (asked === undefined && hasDevices && hosts.length > 1)
