@@ -39,7 +39,8 @@ const { output } = await build({
   // Warnings would mix with the JSON.
   logLevel: 'silent',
   transform: { target: 'es2022', jsx: { runtime: 'automatic', importSource: 'preact' } },
-  output: { format: 'esm', minify: true },
+  // Without the group, the first page would fetch each part that it shares with another page separately.
+  output: { format: 'esm', minify: true, codeSplitting: { groups: [{ name: 'first', tags: ['$initial'] }] } },
   write: false,
 });
 const scripts = output.filter((file) => file.type === 'chunk').map(({ fileName, code }) => [fileName, code]);
