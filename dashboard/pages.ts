@@ -1,6 +1,8 @@
 import type { ComponentChildren } from 'preact';
 import { ClusterPage } from './cluster/cluster-page.tsx';
 import { NamedApp, NamedHost } from './named-pages.tsx';
+import { hasRole } from './lib/rights.ts';
+import { lazy } from './parts/lazy.tsx';
 import type { PageProps } from './props.ts';
 
 type Page = {
@@ -20,4 +22,16 @@ export const PAGES: readonly Page[] = [
   { path: '', label: 'Overview', View: ClusterPage },
   { path: 'apps', hasName: true, View: NamedApp },
   { path: 'hosts', hasName: true, View: NamedHost },
+  {
+    path: 'network',
+    label: 'Network',
+    isShown: () => hasRole('viewer'),
+    View: lazy(async () => (await import('./network/network-page.tsx')).NetworkPage),
+  },
+  {
+    path: 'data',
+    label: 'Data',
+    isShown: () => hasRole('viewer'),
+    View: lazy(async () => (await import('./data/data-page.tsx')).DataPage),
+  },
 ];

@@ -36,6 +36,7 @@ import type { Tasks } from '../lib/waiting/tasks.ts';
 import type { AttachSessions } from './attach-sessions.ts';
 import { parseJson } from './body.ts';
 import type { BuildJobs } from './build-jobs.ts';
+import type { DownloadLinks } from './dashboard/download-links.ts';
 import type { SignIns } from './dashboard/sign-ins.ts';
 import type { LogSessions } from './log-sessions.ts';
 import type { Reply } from './reply.ts';
@@ -76,6 +77,7 @@ export type Api = {
   readonly attachSessions: AttachSessions;
   readonly buildJobs: BuildJobs;
   readonly logSessions: LogSessions;
+  readonly downloadLinks: DownloadLinks;
   readonly signIns: SignIns;
   readonly passwords: UserPasswords;
   readonly challenges: Challenges;

@@ -70,6 +70,7 @@ export class Dispatcher {
     const requestId = asked ?? randomUUID();
     response.setHeader('Request-Id', requestId);
     response.setHeader('RateLimit-Remaining', '4500');
+    const onRefusal = this.#api.downloadLinks.follow(message, response);
     const path = (message.url ?? '').split('?', 1)[0] ?? '';
     const isGit = GIT_PATH.test(path);
     try {
@@ -79,6 +80,7 @@ export class Dispatcher {
       else await this.#handleApi(message, response, door, path, asked);
     } catch (error) {
       const known = withAppOf(path, toPlatformError(error));
+      onRefusal?.(known);
       if (known.code === 'internal' && !response.destroyed) {
         this.#api.log.error({ requestId, method: message.method, path, err: error }, 'request failed');
       }

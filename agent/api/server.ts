@@ -34,6 +34,7 @@ import type { Api } from './api.ts';
 import { AttachSessions } from './attach-sessions.ts';
 import { isAttachUpgrade } from './attach-upgrade.ts';
 import { BuildJobs } from './build-jobs.ts';
+import { DownloadLinks } from './dashboard/download-links.ts';
 import { SignIns } from './dashboard/sign-ins.ts';
 import { Dispatcher } from './dispatch.ts';
 import type { Door } from './dispatch.ts';
@@ -143,6 +144,7 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     buildJobs: new BuildJobs(builds, options.releases, closing.signal),
     logSessions,
     openStreams,
+    downloadLinks: new DownloadLinks(),
     signIns: new SignIns(),
     sources,
     slugUploads,

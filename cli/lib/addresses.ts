@@ -1,4 +1,5 @@
 import type { AddressResource } from '../../src/api/addresses/address.ts';
+import { holderText } from '../../src/api/addresses/holder-text.ts';
 import type { Screen } from './print/screen.ts';
 
 export function printAddresses(screen: Screen, addresses: readonly AddressResource[]): void {
@@ -13,10 +14,4 @@ export function printAddresses(screen: Screen, addresses: readonly AddressResour
   );
   for (const { address, unable } of addresses)
     for (const { peer, reason } of unable) screen.line(`${peer.name} cannot hold ${address}: it ${reason}`);
-}
-
-function holderText({ state, holder, at_dyno: isAtDyno }: AddressResource): string {
-  if (holder === null) return state === 'answering' ? 'an unknown device' : 'no host';
-  if (state === 'answering') return `${holder.name} (agent away)`;
-  return isAtDyno === false ? `${holder.name} (no dyno there)` : holder.name;
 }

@@ -15,5 +15,6 @@ export const TABS: readonly [Tab, ...Tab[]] = [
   { label: 'Builds', View: lazy(async () => (await import('./builds.tsx')).Builds) },
   { label: 'Config', View: lazy(async () => (await import('./config.tsx')).Config) },
   { label: 'Jobs', View: lazy(async () => (await import('./jobs.tsx')).Jobs) },
-  { label: 'Resources', View: lazy(async () => (await import('./resources.tsx')).Resources) },
+  { label: 'Network', View: lazy(async () => (await import('../network/network-tab.tsx')).NetworkTab) },
+  { label: 'Data', View: lazy(async () => (await import('../data/data-tab.tsx')).DataTab) },
 ];

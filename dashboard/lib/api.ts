@@ -17,6 +17,9 @@ export class ApiError extends Error {
 
 type Options<Body = unknown> = {
   readonly body?: Body;
+  /** Sent instead of a JSON body. The browser streams it from disk. */
+  readonly file?: Blob;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
   readonly range?: string | undefined;
   readonly signal?: AbortSignal;
@@ -53,18 +56,19 @@ async function bodyOf<T>(page: Promise<Page<T>>): Promise<T> {
 
 /** Calls the API. Signs out if the peer rejects the session's token. */
 async function send<T>(method: Method, path: string, options: Options = {}): Promise<Page<T>> {
-  const { body, range, signal, token = session.get().token } = options;
+  const { body, file, range, signal, token = session.get().token } = options;
   const late = AbortSignal.timeout(options.timeoutMs ?? (method === 'GET' ? READ_MS_MAX : WRITE_MS_MAX));
   try {
     const response = await fetch(path, {
       method,
       headers: {
         Accept: 'application/vnd.heroku+json; version=3',
-        'Content-Type': 'application/json',
+        'Content-Type': file === undefined ? 'application/json' : 'application/octet-stream',
         ...(token === null ? {} : { Authorization: `Bearer ${token}` }),
         ...(range === undefined ? {} : { Range: range }),
+        ...options.headers,
       },
-      body: body === undefined ? null : JSON.stringify(body),
+      body: file ?? (body === undefined ? null : JSON.stringify(body)),
       // Keeps config vars out of the browser's disk cache.
       cache: 'no-store',
       signal: signal === undefined ? late : AbortSignal.any([signal, late]),

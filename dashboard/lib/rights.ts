@@ -20,6 +20,8 @@ export const hasRole = (least: Role): boolean => isAtLeast(rights?.role ?? null,
 
 export const mayAdminister = (): boolean => may({ method: 'POST', needs: 'admin' });
 
+export const mayOperate = (app: AppOverview): boolean => may({ method: 'POST', needs: 'operate' }, app);
+
 /** @param app the app in the endpoint's path */
 export function may(endpoint: Needs, app?: AppOverview): boolean {
   const { needs, orNeeds } = endpoint;

@@ -235,6 +235,9 @@ admin          global          PUT    /kith/cluster/backup
 user           read            GET    /kith/copies
 user           read-protected  GET    /kith/copies/:backup/file
 user           write           POST   /kith/copies/:backup/restore
+user           read            POST   /kith/downloads
+user           read            GET    /kith/downloads/:download
+nothing        -               GET    /kith/downloads/:download/file
 user           read            GET    /kith/running-backups
 admin          global          GET    /kith/providers/:provider/history
 admin          global          PATCH  /kith/providers/:provider/history

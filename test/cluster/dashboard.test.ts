@@ -216,16 +216,14 @@ test('a hidden tab closes its stream, and later catches up without repeating lin
   expect(await page.getByText('mark-two').count()).toBe(1);
 });
 
-test("lists an app's add-ons, domains, volumes and jobs", async () => {
+test("lists an app's add-ons, volumes and jobs", async () => {
   await using acme = await new Acme().start();
   await send('POST', '/kith/providers', acme.manifest);
   await send('POST', '/apps/slow/addons', { plan: 'acme-redis' });
-  await send('POST', '/apps/slow/domains', { hostname: 'blog.example.com' });
   await ash.kith(['volumes:create', 'uploads', '-a', 'slow']);
   const job = await ash.json<{ id: string }>(['schedule:add', '0 3 29 2 *', 'echo report', '-a', 'blog']);
-  await go('apps/slow/resources');
-  await sees(/acme-redis.*blog\.example\.com.*uploads/);
-  await audit(page, 'resources');
+  await go('apps/slow/data');
+  await sees(/acme-redis.*uploads/);
   await go('apps/blog/jobs');
   await ash.kith(['schedule:run', job.id, '-a', 'blog']);
   await button('History of echo report').click();
@@ -240,7 +238,7 @@ test("lists the cluster's backups among those of an app", async () => {
     passphrase: 'a long passphrase',
   });
   await expect.poll(() => ash.call('/kith/backups'), SOON).not.toEqual([]);
-  await go('apps/blog/resources');
+  await go('apps/blog/data');
   await sees(/the cluster\s*succeeded\s*ash/);
 });
 

@@ -23,6 +23,7 @@ import { couplingRoutes } from './couplings.ts';
 import { configVarRoutes } from './config-vars.ts';
 import { containerRoutes } from './containers.ts';
 import { domainRoutes } from './domains.ts';
+import { downloadRoutes } from './downloads.ts';
 import { dynoRoutes } from './dynos.ts';
 import { featureRoutes } from './features.ts';
 import { followerRoutes } from './followers.ts';
@@ -136,6 +137,7 @@ const RESOURCES: readonly Route[] = [
   ...liveCopyRoutes,
   ...backupRoutes,
   ...copyRoutes,
+  ...downloadRoutes,
   ...backupScheduleRoutes,
   ...historyRoutes,
   ...authorizationRoutes,

@@ -14,6 +14,7 @@ import type { collaboratorEndpoints, teamCollaboratorEndpoints, transferEndpoint
 import type { configVarEndpoints } from './config-vars.ts';
 import type { containerEndpoints } from './containers.ts';
 import type { domainEndpoints } from './domains.ts';
+import type { downloadEndpoints } from './downloads.ts';
 import type { dynoEndpoints } from './dynos.ts';
 import type { featureEndpoints } from './features.ts';
 import type { followerEndpoints } from './followers.ts';
@@ -79,6 +80,7 @@ type Group =
   | typeof configVarEndpoints
   | typeof containerEndpoints
   | typeof domainEndpoints
+  | typeof downloadEndpoints
   | typeof dynoEndpoints
   | typeof featureEndpoints
   | typeof followerEndpoints

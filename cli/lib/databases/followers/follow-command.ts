@@ -8,7 +8,9 @@ import { defineCommand, type Command } from '../../line/command.ts';
 import { peerPath } from '../../peers.ts';
 import { SERVER_FLAGS } from '../server-flags.ts';
 import { mustStatus, providerPath } from './read-status.ts';
-import { describeFollower, showStatus } from './show-status.ts';
+import { describeFollower } from '../../../../src/api/servers/describe-server.ts';
+import { formatBytes } from '../../print/bytes.ts';
+import { showStatus } from './show-status.ts';
 
 /** The agent may first build and deploy the server's scripts. */
 const UPDATE_MS = 15 * 60_000;
@@ -42,7 +44,7 @@ export function followCommand(engine: Engine): Command {
         return poll(
           async () => {
             const status = await mustStatus(api, engine);
-            if (status.follower !== null) update(describeFollower(status.follower));
+            if (status.follower !== null) update(describeFollower(status.follower, formatBytes));
             return (off ? status.follower === null : isFollowed(status, peer)) ? status : null;
           },
           {

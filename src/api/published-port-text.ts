@@ -1,5 +1,5 @@
-import type { PublishedPortResource } from '../../src/api/published-port.ts';
-import { numbersText, rangeText } from '../../src/ledger/published-ports/port-range.ts';
+import type { PublishedPortResource } from './published-port.ts';
+import { numbersText, rangeText } from '../ledger/published-ports/port-range.ts';
 
 export function outsideText({ protocol, port, count }: PublishedPortResource): string {
   return rangeText({ protocol, first: port, count });

@@ -1,0 +1,74 @@
+import { randomBytes } from 'node:crypto';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { PASSPHRASE_HEADER } from '../../../src/api/backup.ts';
+import type { DownloadResource } from '../../../src/api/download.ts';
+import type { BodyOf } from '../../../src/api/endpoint.ts';
+import type { downloadEndpoints } from '../../../src/api/endpoints/downloads.ts';
+import { errorResource } from '../../../src/api/error.ts';
+import { PlatformError } from '../../../src/errors.ts';
+
+const LINK_PATH = /^\/kith\/downloads\/([\w-]+)\/file$/;
+const VALID_MS = 60_000;
+const LINKS_PER_USER_MAX = 20;
+
+type Wish = BodyOf<typeof downloadEndpoints.create> & { readonly authorization: string | undefined };
+type Link = { readonly user: string; wish: Wish | null; shown: DownloadResource };
+
+/**
+ * A browser streams a file to disk only from a plain link, which cannot carry a token. Each link stands for one request
+ * of its creator. Token and rights are checked when it is followed, as for any other request.
+ */
+export class DownloadLinks {
+  readonly #byId = new Map<string, Link>();
+
+  /** Drops the user's oldest link if they have too many. */
+  create(user: string, wish: Wish): DownloadResource {
+    const own = [...this.#byId].filter(([, link]) => link.user === user);
+    for (const [old] of own.slice(0, 1 - LINKS_PER_USER_MAX)) this.#byId.delete(old);
+    const id = randomBytes(24).toString('base64url');
+    const shown: DownloadResource = { id, state: 'waiting', error: null };
+    this.#byId.set(id, { user, wish, shown });
+    setTimeout(() => {
+      if (this.#byId.get(id)?.wish !== null) this.#byId.delete(id);
+    }, VALID_MS).unref();
+    return shown;
+  }
+
+  show(user: string, id: string): DownloadResource {
+    const link = this.#byId.get(id);
+    if (link?.user !== user) throw expiredLink();
+    return link.shown;
+  }
+
+  /**
+   * Turns a request for a valid link into the request that it stands for.
+   * @returns a function that records a refusal, which browsers do not show. Null for all other requests
+   */
+  follow(message: IncomingMessage, response: ServerResponse): ((error: PlatformError) => void) | null {
+    const link = this.#byId.get(LINK_PATH.exec(message.url ?? '')?.[1] ?? '');
+    if (link?.wish == null || message.method !== 'GET') return null;
+    const { path, file_name: name, authorization, passphrase = '' } = link.wish;
+    const update = (change: Partial<DownloadResource>): void => {
+      link.shown = { ...link.shown, ...change };
+    };
+    link.wish = null;
+    message.url = path;
+    message.headers.authorization = authorization;
+    message.headers[PASSPHRASE_HEADER] = Buffer.from(passphrase).toString('base64');
+    // A dyno's file must never open as a page of the dashboard's origin.
+    response.setHeader('Content-Disposition', `attachment; filename="${name}"`);
+    response.setHeader('X-Content-Type-Options', 'nosniff');
+    update({ state: 'sending' });
+    response.once('close', () =>
+      update({ state: response.writableFinished && response.statusCode === 200 ? 'sent' : 'failed' }),
+    );
+    return (error) => update({ state: 'failed', error: errorResource(error) });
+  }
+}
+
+export function expiredLink(): PlatformError {
+  return new PlatformError('not_found', 'This download link has expired or was already used', {
+    resource: 'download',
+    hint: 'Start the download again',
+  });
+}

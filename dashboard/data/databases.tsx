@@ -1,0 +1,117 @@
+import type { VNode } from 'preact';
+import type { AddonResource } from '../../src/api/addon.ts';
+import { ENGINE_NAMES } from '../../src/api/servers/engines.ts';
+import type { ServerStatus } from '../../src/api/servers/status-types.ts';
+import type { AppProps } from '../app/props.ts';
+import { api } from '../lib/api.ts';
+import { useResource } from '../lib/resource.ts';
+import { may, mayAdminister, mayOperate } from '../lib/rights.ts';
+import { Empty, Section } from '../parts/basics.tsx';
+import { DialogButton } from '../parts/dialog.tsx';
+import { Field, More, Select, optionalOf, textOf } from '../parts/fields.tsx';
+import { Loaded } from '../parts/notice.tsx';
+import { Card } from './card.tsx';
+import { createDatabase } from './create-database.ts';
+import { Download, today } from './download.tsx';
+import { RollBack } from './roll-back.tsx';
+import { Schedule } from './schedule.tsx';
+import { ServerCards } from './servers.tsx';
+
+type Props = AppProps & { readonly addon: AddonResource };
+
+const ENGINES = Object.values(ENGINE_NAMES);
+
+export function Databases({ app }: AppProps): VNode {
+  const addons = useResource(`/apps/${app.id}/addons`, { everyMs: 2_000 });
+  const servers = useResource(`/kith/apps/${app.id}/servers`, { everyMs: 2_000 }).data ?? [];
+  const serverOf = ({ addon_service: service }: AddonResource): ServerStatus | undefined =>
+    servers.find(({ engine }) => ENGINE_NAMES[engine].provider === service.name);
+  return (
+    <Section title="Databases and add-ons" tools={mayOperate(app) && <Add app={app} />}>
+      <Loaded from={addons}>
+        {(all) => (
+          <div class="stack">
+            {all.length + servers.length === 0 && <Empty text="No databases." />}
+            {all.map((addon) => (
+              <AddonCard key={addon.id} app={app} addon={addon} server={serverOf(addon)} />
+            ))}
+            <ServerCards servers={servers} />
+          </div>
+        )}
+      </Loaded>
+    </Section>
+  );
+}
+
+function AddonCard({ app, addon, server }: Props & { readonly server: ServerStatus | undefined }): VNode {
+  const { id, name, state, plan } = addon;
+  const isOwn = addon.app.id === app.id;
+  const hasDumps =
+    isOwn && state === 'provisioned' && addon.addon_service.name === ENGINE_NAMES.postgresql.provider;
+  const facts = {
+    Plan: plan.name,
+    'Config vars': addon.config_vars.join(', ') || undefined,
+    'Belongs to': isOwn ? undefined : addon.app.name,
+  };
+  return (
+    <Card
+      name={name}
+      state={server?.accepts_writes === false && state === 'provisioned' ? 'down' : state}
+      facts={facts}
+    >
+      {hasDumps && mayAdminister() && (
+        <Schedule subject={{ type: 'database', app: app.name, name }} holder={server?.primary.peer.id} />
+      )}
+      {hasDumps && server && may({ method: 'POST', needs: 'operate', isProtected: true }, app) && (
+        <RollBack app={app} addon={addon} />
+      )}
+      {hasDumps && may({ method: 'GET', needs: 'deploy', isProtected: true }, app) && (
+        <Download
+          title={`Download ${name}`}
+          path={`/kith/addons/${id}/dump`}
+          fileName={`${name}-${today()}.dump`}
+        >
+          <p>
+            You get a dump of the current data, for <code>pg_restore</code>. The app keeps running.
+          </p>
+        </Download>
+      )}
+      {isOwn && mayOperate(app) && <Destroy app={app} addon={addon} />}
+    </Card>
+  );
+}
+
+function Add({ app }: AppProps): VNode {
+  const run = (form: FormData): Promise<AddonResource> =>
+    createDatabase(app.id, textOf(form, 'plan'), optionalOf(form, 'prefix'));
+  return (
+    <DialogButton label="Add" title="Add a database" action={{ name: 'Add', run }}>
+      <Select
+        label="Kind"
+        name="plan"
+        options={ENGINES.map(({ provider, title }) => ({ value: provider, label: title }))}
+      />
+      <More>
+        <Field label="Prefix of the config var" name="prefix" hint="CACHE gives CACHE_URL." isOptional />
+      </More>
+      <p class="muted">
+        The app restarts with the database's URL in a config var. The first database of a kind also starts its
+        server, which needs an admin and can take a few minutes.
+      </p>
+    </DialogButton>
+  );
+}
+
+function Destroy({ app, addon: { id, name, addon_service: service } }: Props): VNode {
+  const run = (): Promise<unknown> => api.delete(`/apps/${app.id}/addons/${id}`, {});
+  return (
+    <DialogButton label="Destroy" title={`Destroy ${name}`} action={{ name: 'Destroy', run, confirm: name }}>
+      <p>
+        This destroys {name} with all its data, and restarts {app.name} without it.
+      </p>
+      {ENGINES.some(({ provider }) => provider === service.name) && (
+        <p>A last dump stays under Backups for a week.</p>
+      )}
+    </DialogButton>
+  );
+}

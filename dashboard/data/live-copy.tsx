@@ -1,0 +1,75 @@
+import type { VNode } from 'preact';
+import { api } from '../lib/api.ts';
+import { useResource } from '../lib/resource.ts';
+import { DialogButton } from '../parts/dialog.tsx';
+import { Select, optionalOf } from '../parts/fields.tsx';
+import { Loaded } from '../parts/notice.tsx';
+import { HostSelect } from './host-select.tsx';
+
+/** Both are names. */
+type Props = { readonly app: string; readonly volume: string };
+
+const MODES = [
+  { value: 'manual', label: 'Wait until I recover the volume' },
+  { value: 'auto', label: 'Take over (needs three hosts)' },
+] as const;
+
+export function LiveCopy({ app, volume }: Props): VNode {
+  const run = (form: FormData): Promise<unknown> =>
+    api.put(`/kith/apps/${app}/volumes/${volume}/live-copy`, {
+      enabled: true,
+      peer: optionalOf(form, 'peer'),
+      failover: MODES.find(({ value }) => value === form.get('failover'))?.value,
+    });
+  return (
+    <DialogButton label="Live copy" title={`Live copy of ${volume}`} action={{ name: 'Save', run }}>
+      <p>
+        Another host gets all changes within seconds, also of volumes that are mounted together with this one.
+        A live copy is not a backup: it copies deletions too.
+      </p>
+      <Settings app={app} volume={volume} />
+    </DialogButton>
+  );
+}
+
+function Settings({ app, volume }: Props): VNode {
+  const volumes = useResource(`/kith/apps/${app}/volumes`, { everyMs: null });
+  const { peer, live_copy: copy } = volumes.data?.find(({ name }) => name === volume) ?? {};
+  return (
+    <Loaded from={volumes}>
+      {() => (
+        <>
+          <HostSelect
+            none={copy?.peer ? `Stay on ${copy.peer.name}` : 'Let Kith choose'}
+            holder={peer?.id}
+            isOther
+          />
+          <Select
+            label="If the volume's host dies"
+            name="failover"
+            options={MODES}
+            value={copy?.failover ?? 'manual'}
+            hint="To take over, the dynos restart once, and then run only while their host reaches most other hosts."
+          />
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+export function RemoveLiveCopy({ app, volume }: Props): VNode {
+  const run = (): Promise<unknown> =>
+    api.put(`/kith/apps/${app}/volumes/${volume}/live-copy`, { enabled: false });
+  return (
+    <DialogButton
+      label="Remove the live copy"
+      title={`Remove the live copy of ${volume}`}
+      action={{ name: 'Remove', run, confirm: volume }}
+    >
+      <p>
+        This deletes the live copy of {volume}, and of volumes that are mounted together with it. The
+        originals stay.
+      </p>
+    </DialogButton>
+  );
+}

@@ -1,0 +1,95 @@
+import type { VNode } from 'preact';
+import type { CopyResource } from '../../src/api/copy.ts';
+import { ENGINE_NAMES } from '../../src/api/servers/engines.ts';
+import { api } from '../lib/api.ts';
+import { useResource } from '../lib/resource.ts';
+import { Dialog } from '../parts/dialog.tsx';
+import { Checkbox, Field, Select, isChecked, optionalOf, textOf } from '../parts/fields.tsx';
+import { InputError } from '../parts/form.tsx';
+import { Notice } from '../parts/notice.tsx';
+import { provisioned } from './create-database.ts';
+import { WHILE_COPYING } from './limits.ts';
+import { type Opened, Opener } from './opener.tsx';
+
+type Props = { readonly copy: CopyResource };
+
+export function Restore({ copy }: Props): VNode {
+  const View = copy.kind === 'trash' ? FromTrash : Overwrite;
+  return (
+    <Opener label="Restore" title={`Restore backup ${copy.id}`}>
+      {(opened) => <View copy={copy} {...opened} />}
+    </Opener>
+  );
+}
+
+function FromTrash({ copy, ...opened }: Props & Opened): VNode {
+  const run = async (): Promise<unknown> =>
+    provisioned(await api.post(`/kith/addon-trash/${copy.id}/actions/restore`, {}));
+  return (
+    <Dialog {...opened} action={{ name: 'Restore', run }}>
+      <p>This creates the {copy.subject} again, with its last data. The app restarts.</p>
+    </Dialog>
+  );
+}
+
+/** A backup of the cluster restores one volume here. `RestoreCluster` restores all of it. */
+function Overwrite({ copy, ...opened }: Props & Opened): VNode {
+  const { id, type, subject, created_at: at } = copy;
+  const [app, setApp] = useState<string>(copy.app?.name ?? '');
+  async function run(form: FormData): Promise<string> {
+    const into = type === 'cluster' ? { app, name: textOf(form, 'volume') } : null;
+    if (into?.name === '') throw new InputError('Choose an app that has a volume');
+    const path = optionalOf(form, 'path');
+    await api.post(
+      `/kith/copies/${id}/restore`,
+      { into, path, reset: isChecked(form, 'reset') },
+      WHILE_COPYING,
+    );
+    return `Restored ${path === undefined ? '' : `${path} in `}${into === null ? subject : `volume ${into.name} of ${app}`}.`;
+  }
+  return (
+    <Dialog
+      {...opened}
+      action={{ name: 'Restore', run, result: (text) => <p>{text}</p>, ...(app !== '' && { confirm: app }) }}
+    >
+      <p>
+        This overwrites {type === 'cluster' ? 'one volume' : `the ${subject}`} with data from{' '}
+        {at === null ? 'this backup' : new Date(at).toLocaleString()}. Later changes are lost.
+        {type !== 'database' && ' Replaced files stay in the trash on their host for a week.'}
+      </p>
+      {copy.error !== null && <Notice tone="warning" message="This backup is partial" hint={copy.error} />}
+      {type === 'cluster' && <VolumeChoice app={app} onChange={setApp} />}
+      {type === 'database' ? (
+        <Checkbox label="Also drop tables that the backup lacks" name="reset" />
+      ) : (
+        <Field label="Only this file or folder" name="path" placeholder="photos/2026" isOptional />
+      )}
+    </Dialog>
+  );
+}
+
+function VolumeChoice({
+  app,
+  onChange,
+}: {
+  readonly app: string;
+  readonly onChange: (app: string) => void;
+}): VNode {
+  const apps = useResource('/kith/overview', { everyMs: null }).data?.apps ?? [];
+  const volumes = useResource(app === '' ? null : `/kith/apps/${app}/volumes`, { everyMs: null }).data ?? [];
+  const options = [
+    { value: '', label: 'Choose an app' },
+    ...apps.map(({ name }) => ({ value: name, label: name })),
+  ];
+  return (
+    <>
+      <Select label="App" name="app" options={options} onChange={onChange} />
+      {volumes.length > 0 && (
+        <Select label="Volume" name="volume" options={volumes.map(({ name }) => name)} />
+      )}
+      {Object.values(ENGINE_NAMES).some(({ provider }) => provider === app) && (
+        <Notice tone="warning" message="This volume holds the databases of all apps that use this server" />
+      )}
+    </>
+  );
+}

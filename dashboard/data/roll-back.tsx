@@ -1,0 +1,94 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { AddonResource } from '../../src/api/addon.ts';
+import type { RollbackResource } from '../../src/api/history.ts';
+import { skewOf } from '../../src/history/wal.ts';
+import { formatTime } from '../../src/text/zoned-time.ts';
+import type { AppProps } from '../app/props.ts';
+import { api } from '../lib/api.ts';
+import { useResource } from '../lib/resource.ts';
+import { may } from '../lib/rights.ts';
+import { Dialog } from '../parts/dialog.tsx';
+import { Checkbox, textOf } from '../parts/fields.tsx';
+import { Loaded } from '../parts/notice.tsx';
+import { createDatabase } from './create-database.ts';
+import { WHILE_COPYING } from './limits.ts';
+import { Notes } from './notes.tsx';
+import { type Opened, Opener } from './opener.tsx';
+
+type Props = AppProps & { readonly addon: AddonResource };
+
+const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
+const local = (time: string): string => formatTime(Date.parse(time), ZONE);
+
+export function RollBack(props: Props): VNode {
+  return (
+    <Opener label="Roll back" title={`Roll back ${props.addon.name}`}>
+      {(opened) => <RollBackDialog {...props} {...opened} />}
+    </Opener>
+  );
+}
+
+function RollBackDialog({ app, addon, ...opened }: Props & Opened): VNode {
+  const history = useResource(`/kith/addons/${addon.id}/history`);
+  const mayCopy = may({ method: 'POST', needs: 'deploy' }, app);
+  const [isInPlace, setInPlace] = useState(!mayCopy);
+  // A second attempt fills the database that the first one created.
+  const beside = useRef<AddonResource | null>(null);
+
+  async function run(form: FormData): Promise<RollbackResource> {
+    const askedAt = Date.now();
+    const serverAt = Date.parse((await api.get(`/kith/addons/${addon.id}/history`)).now);
+    const clock = {
+      time_zone: ZONE,
+      client_ahead_ms: -skewOf({ askedAt, serverAt, answeredAt: Date.now() }),
+    };
+    const path = `/kith/addons/${addon.id}/actions/rollback` as const;
+    // Without `into`, the agent only checks the time, so a wrong one creates no database.
+    const { to } = await api.post(
+      path,
+      { ...clock, to: textOf(form, 'to').replace('T', ' ') },
+      WHILE_COPYING,
+    );
+    const into = isInPlace ? addon : (beside.current ??= await createDatabase(app.id, addon.plan.name));
+    return api.post(path, { ...clock, to, into: into.id }, WHILE_COPYING);
+  }
+
+  const result = ({ to, into, undo_to: undo }: RollbackResource): VNode => (
+    <p>
+      {into?.name} now has the data of {local(to)}.{' '}
+      {into?.id === addon.id && undo !== null
+        ? `To undo this, roll back to ${local(undo)}.`
+        : `${addon.name} is unchanged.`}
+    </p>
+  );
+  return (
+    <Dialog
+      {...opened}
+      action={{ name: 'Roll back', run, result, ...(isInPlace && { confirm: addon.name }) }}
+    >
+      <Loaded from={history}>
+        {({ periods, problems }) => (
+          <Notes
+            notes={problems}
+            outcome={
+              periods.length === 0
+                ? 'This database has no history yet.'
+                : `Available: ${periods.map(({ from, to }) => `${local(from)} to ${local(to)}`).join(', ')}.`
+            }
+          />
+        )}
+      </Loaded>
+      <label>
+        Time ({ZONE})
+        <input name="to" type="datetime-local" step={1} required />
+      </label>
+      {mayCopy && <Checkbox label="Replace the current data" name="in-place" onChange={setInPlace} />}
+      <p>
+        {isInPlace
+          ? `This discards all later changes to ${addon.name}, and empties any unlogged tables for good. Keep this page open, or the rollback is cancelled.`
+          : 'The earlier data goes into a new database of this app, which restarts once.'}
+      </p>
+    </Dialog>
+  );
+}

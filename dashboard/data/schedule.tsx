@@ -1,0 +1,95 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { BackupScheduleResource } from '../../src/api/backup.ts';
+import type { BodyAt } from '../../src/api/client.ts';
+import { api } from '../lib/api.ts';
+import { DialogButton } from '../parts/dialog.tsx';
+import { Field, Select, numberOf, textOf } from '../parts/fields.tsx';
+import { HostSelect } from './host-select.tsx';
+import { Notes } from './notes.tsx';
+import { NewPassphrase, newPassphraseOf } from './passphrase.tsx';
+
+type Wish = BodyAt<'POST', '/kith/backup-schedules'>;
+type Props = {
+  readonly subject: Wish['subject'];
+  /** The id of the host that has the data. */
+  readonly holder?: string | undefined;
+};
+
+export const TIMES = [
+  { value: '0 3 * * *', label: 'Daily at 03:00' },
+  { value: '0 * * * *', label: 'Every hour' },
+  { value: '0 3 * * 0', label: 'Sundays at 03:00' },
+] as const;
+const TARGETS = [
+  { value: 'peer', label: 'On a host' },
+  { value: 'directory', label: 'In a folder, such as a NAS' },
+  { value: 's3', label: 'In an S3 bucket' },
+] as const;
+
+export function Schedule({ subject, holder }: Props): VNode {
+  const run = (form: FormData): Promise<BackupScheduleResource> =>
+    api.post('/kith/backup-schedules', {
+      subject,
+      target: targetOf(form),
+      cron: textOf(form, 'cron'),
+      time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+      keep: numberOf(form, 'keep'),
+      engine: 'auto',
+      passphrase: newPassphraseOf(form),
+    });
+  const result = ({ subject: what, location, notes }: BackupScheduleResource): VNode => (
+    <Notes outcome={`Scheduled backups of ${what} to ${location}.`} notes={notes} />
+  );
+  return (
+    <DialogButton
+      label="Schedule backups"
+      title={`Schedule backups of ${subject.type === 'cluster' ? 'the cluster' : subject.name}`}
+      action={{ name: 'Schedule', run, result }}
+    >
+      <Target subject={subject} holder={holder} />
+      <Select label="When" name="cron" options={TIMES} />
+      <Field label="Backups to keep" name="keep" type="number" value="7" min={1} max={1_000} />
+      <p class="muted">
+        The first backup starts now. This replaces a schedule with the same target.
+        {subject.type === 'cluster' && ' Dynos that mount a volume may stop while it is packed.'}
+      </p>
+    </DialogButton>
+  );
+}
+
+function Target({ subject, holder }: Props): VNode {
+  const [type, setType] = useState('peer');
+  return (
+    <>
+      <Select label="Keep them" name="target" options={TARGETS} onChange={setType} />
+      {type !== 's3' && <HostSelect holder={holder} />}
+      {type === 'directory' && <Field label="Folder" name="path" placeholder="/mnt/nas/kith" />}
+      {type === 's3' && (
+        <>
+          <Field label="Bucket URL" name="url" type="url" placeholder="https://HOST/BUCKET/PREFIX" />
+          <Field label="Region" name="region" value="us-east-1" />
+          <Field label="Access key ID" name="key" />
+          <Field label="Secret access key" name="secret" type="password" />
+        </>
+      )}
+      {(subject.type === 'cluster' || type !== 'peer') && <NewPassphrase />}
+    </>
+  );
+}
+
+function targetOf(form: FormData): Wish['target'] {
+  const text = (name: string): string => textOf(form, name);
+  const type = text('target');
+  if (type === 's3')
+    return {
+      type,
+      url: text('url'),
+      region: text('region'),
+      access_key_id: text('key'),
+      secret_access_key: text('secret'),
+    };
+  return type === 'directory'
+    ? { type, peer: text('peer'), path: text('path') }
+    : { type: 'peer', peer: text('peer') };
+}

@@ -1,0 +1,116 @@
+import type { ComponentChildren, VNode } from 'preact';
+import type { BackupResource, BackupScheduleResource } from '../../src/api/backup.ts';
+import type { RunningBackupResource } from '../../src/api/copy.ts';
+import type { AppOverview } from '../../src/api/overview.ts';
+import type { AppProps } from '../app/props.ts';
+import { api } from '../lib/api.ts';
+import { formatMiB } from '../lib/format.ts';
+import { useResource } from '../lib/resource.ts';
+import { mayAdminister } from '../lib/rights.ts';
+import { Badge, Section } from '../parts/basics.tsx';
+import { DialogButton } from '../parts/dialog.tsx';
+import { InputError } from '../parts/form.tsx';
+import { List } from '../parts/table.tsx';
+import { WHILE_COPYING } from './limits.ts';
+import { TIMES } from './schedule.tsx';
+
+type Props = { readonly schedule: BackupScheduleResource };
+
+/** With an app, lists only its schedules and the cluster's. */
+export function Schedules({ app, tools }: Partial<AppProps> & { readonly tools?: ComponentChildren }): VNode {
+  const all = useResource('/kith/backup-schedules');
+  const data = all.data && all.data.filter((schedule) => covers(schedule, app));
+  const running = useResource(data?.length ? '/kith/running-backups' : null).data ?? [];
+  const runOf = (id: string): RunningBackupResource | undefined =>
+    running.find(({ schedule }) => schedule === id);
+  return (
+    <Section title="Backup schedules" tools={tools}>
+      <List
+        from={{ ...all, data }}
+        empty="No backups are scheduled."
+        columns={{
+          Of: ({ id, subject, without = [] }) => (
+            <>
+              <b>{subject}</b>
+              {without.length > 0 && ` without ${without.join(', ')}`} <Progress run={runOf(id)} />
+            </>
+          ),
+          To: ({ location }) => location,
+          When: ({ cron, time_zone }) =>
+            `${TIMES.find(({ value }) => value === cron)?.label ?? cron} (${time_zone})`,
+          Keeps: ({ keep }) => keep,
+          Actions: (schedule) =>
+            mayAdminister() && (
+              <>
+                <Run schedule={schedule} />
+                {runOf(schedule.id) && <Stop schedule={schedule} />}
+                <End schedule={schedule} />
+              </>
+            ),
+        }}
+      />
+    </Section>
+  );
+}
+
+export function covers(backup: Pick<BackupResource, 'type' | 'app'>, app: AppOverview | undefined): boolean {
+  return app === undefined || backup.type === 'cluster' || backup.app?.id === app.id;
+}
+
+function Progress({ run }: { readonly run: RunningBackupResource | undefined }): VNode | null {
+  if (run === undefined) return null;
+  const { done_bytes: done, total_bytes: total } = run;
+  return (
+    <>
+      <Badge state="running" /> {formatMiB(done / 2 ** 20)}{' '}
+      {total === null ? 'so far' : `of ${formatMiB(total / 2 ** 20)}`}
+    </>
+  );
+}
+
+function Run({ schedule: { id, subject, location, keep } }: Props): VNode {
+  async function run(): Promise<void> {
+    const { status, error } = await api.post(
+      `/kith/backup-schedules/${id}/backups`,
+      undefined,
+      WHILE_COPYING,
+    );
+    if (error !== null)
+      throw new InputError(status === 'partial' ? 'The backup is partial' : 'The backup failed', error);
+  }
+  return (
+    <DialogButton
+      label="Back up"
+      title={`Back up ${subject} to ${location}`}
+      action={{ name: 'Back up now', run }}
+    >
+      <p>The backup goes on if you close this page. It counts among the {keep} that are kept.</p>
+    </DialogButton>
+  );
+}
+
+function Stop({ schedule: { id, subject, location } }: Props): VNode {
+  const run = (): Promise<unknown> => api.post(`/kith/backup-schedules/${id}/cancel`);
+  return (
+    <DialogButton
+      label="Stop"
+      title={`Stop the backup of ${subject} to ${location}`}
+      action={{ name: 'Stop', run }}
+    >
+      <p>The schedule and earlier backups stay.</p>
+    </DialogButton>
+  );
+}
+
+function End({ schedule: { id, subject, location } }: Props): VNode {
+  const run = (): Promise<unknown> => api.delete(`/kith/backup-schedules/${id}`);
+  return (
+    <DialogButton
+      label="End"
+      title={`End backups of ${subject} to ${location}`}
+      action={{ name: 'End', run }}
+    >
+      <p>Existing backups stay until you delete them.</p>
+    </DialogButton>
+  );
+}

@@ -1,0 +1,60 @@
+import type { VNode } from 'preact';
+import { type Wording, describeServer } from '../../src/api/servers/describe-server.ts';
+import { ENGINE_NAMES } from '../../src/api/servers/engines.ts';
+import type { ServerStatus } from '../../src/api/servers/status-types.ts';
+import { api } from '../lib/api.ts';
+import { formatMiB } from '../lib/format.ts';
+import { mayAdminister } from '../lib/rights.ts';
+import { DialogButton } from '../parts/dialog.tsx';
+import { Card } from './card.tsx';
+import { AddFollower, Promote } from './promote.tsx';
+import { Recover } from './recover.tsx';
+
+const WORDING: Wording = {
+  promotion: 'when an admin promotes the follower',
+  size: (bytes) => formatMiB(bytes / 2 ** 20),
+};
+
+/** The database servers that an app uses or runs. */
+export function ServerCards({ servers }: { readonly servers: readonly ServerStatus[] }): VNode {
+  return (
+    <>
+      {servers.map((status) => (
+        <ServerCard key={status.app.id} status={status} />
+      ))}
+    </>
+  );
+}
+
+function ServerCard({ status }: { readonly status: ServerStatus }): VNode {
+  const { app, primary, follower, accepts_writes: isUp } = status;
+  const { provider, title } = ENGINE_NAMES[status.engine];
+  const remove = (): Promise<unknown> => api.put(`/kith/providers/${provider}/follower`, { enabled: false });
+  return (
+    <Card name={`${title} server`} state={isUp ? 'up' : 'down'} facts={describeServer(status, WORDING)}>
+      {mayAdminister() && (
+        <>
+          {follower !== null && <Promote provider={provider} />}
+          {isUp && follower === null && <AddFollower provider={provider} holder={primary.peer.id} />}
+          {isUp && follower !== null && (
+            <DialogButton
+              label="Remove the follower"
+              title={`Remove the follower of ${provider}`}
+              action={{ name: 'Remove', run: remove, confirm: app.name }}
+            >
+              <p>
+                This gives up the copy on {follower.peer.name}. The databases then depend on{' '}
+                {primary.peer.name} alone.
+              </p>
+            </DialogButton>
+          )}
+          <Recover
+            app={app.name}
+            volume="data"
+            isHidden={primary.state !== 'unreachable' || follower !== null}
+          />
+        </>
+      )}
+    </Card>
+  );
+}

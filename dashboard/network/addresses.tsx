@@ -1,0 +1,86 @@
+import type { VNode } from 'preact';
+import type { AddressResource } from '../../src/api/addresses/address.ts';
+import { holderText } from '../../src/api/addresses/holder-text.ts';
+import type { AppOverview } from '../../src/api/overview.ts';
+import { api } from '../lib/api.ts';
+import { namesOf } from '../lib/format.ts';
+import { useResource } from '../lib/resource.ts';
+import { mayAdminister } from '../lib/rights.ts';
+import { Prose, Section } from '../parts/basics.tsx';
+import { DialogButton } from '../parts/dialog.tsx';
+import { Field, Select, optionalOf, textOf } from '../parts/fields.tsx';
+import { Notice } from '../parts/notice.tsx';
+import { List } from '../parts/table.tsx';
+import { Remove } from './remove.tsx';
+
+type Props = { readonly apps: readonly AppOverview[] };
+
+export function Addresses({ apps }: Props): VNode {
+  const all = useResource('/kith/addresses');
+  const data = all.data && all.data.map((each) => ({ ...each, id: each.address }));
+  return (
+    <Section title="Floating addresses" tools={mayAdminister() && <AddAddress apps={apps} />}>
+      <List
+        from={{ ...all, data }}
+        empty="None. A floating address keeps working when a host dies."
+        columns={{
+          Address: ({ address }) => <b>{address}</b>,
+          For: ({ app }) => app?.name ?? 'the cluster',
+          'Held by': holderText,
+          'Could take over': ({ standbys, unable }) => (
+            <>
+              {namesOf(standbys) || 'no host'}
+              {unable.map(({ peer, reason }) => (
+                <p class="muted">
+                  <Prose text={`${peer.name} ${reason}`} />
+                </p>
+              ))}
+            </>
+          ),
+          Actions: ({ address }) =>
+            mayAdminister() && (
+              <Remove
+                name={address}
+                effect="DNS names and port forwards that point at it stop working."
+                run={() => api.delete(`/kith/addresses/${encodeURIComponent(address)}`)}
+              />
+            ),
+        }}
+      />
+    </Section>
+  );
+}
+
+export function AddAddress({ apps = [] }: Partial<Props>): VNode {
+  const run = (form: FormData): Promise<AddressResource> =>
+    api.post('/kith/addresses', { address: textOf(form, 'address'), app: optionalOf(form, 'app') });
+  const result = ({ address, state, holder }: AddressResource): VNode =>
+    state === 'held' ? (
+      <p>
+        {holder?.name} holds {address}. Point your DNS names and port forwards at it.
+      </p>
+    ) : (
+      <Notice
+        tone="warning"
+        message={`${address} was added, but no host holds it yet`}
+        hint="The hosts keep trying"
+      />
+    );
+  const options = [
+    { value: '', label: 'The cluster' },
+    ...apps.map(({ name }) => ({ value: name, label: name })),
+  ];
+  return (
+    <DialogButton label="Add" title="Add a floating address" action={{ name: 'Add', run, result }}>
+      <Field
+        label="Address"
+        name="address"
+        placeholder="192.168.1.50"
+        hint="An unused address of the hosts' network, outside your DHCP server's range."
+      />
+      {apps.length > 0 && (
+        <Select label="For" name="app" options={options} hint="An app's address follows its dyno." />
+      )}
+    </DialogButton>
+  );
+}

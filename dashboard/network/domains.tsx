@@ -1,0 +1,88 @@
+import type { VNode } from 'preact';
+import type { DomainResource } from '../../src/api/domain.ts';
+import type { HttpsResource } from '../../src/api/https.ts';
+import type { SniEndpointResource } from '../../src/api/sni-endpoint.ts';
+import { coversName } from '../../src/names/covers-name.ts';
+import type { AppProps } from '../app/props.ts';
+import { api } from '../lib/api.ts';
+import { useResource } from '../lib/resource.ts';
+import { mayOperate } from '../lib/rights.ts';
+import { Badge, Section } from '../parts/basics.tsx';
+import { DialogButton } from '../parts/dialog.tsx';
+import { Field, textOf } from '../parts/fields.tsx';
+import { List } from '../parts/table.tsx';
+import { homeState } from './home-https.tsx';
+import { Remove } from './remove.tsx';
+
+type Known = { readonly certificates: readonly SniEndpointResource[] | null };
+
+export function Domains({ app, certificates }: AppProps & Known): VNode {
+  const path = `/apps/${app.id}/domains` as const;
+  const domains = useResource(path);
+  const https = useResource('/kith/https', { everyMs: 30_000 }).data;
+  const run = (form: FormData): Promise<unknown> => api.post(path, { hostname: textOf(form, 'hostname') });
+  const add = (
+    <DialogButton label="Add" title="Add a domain" action={{ name: 'Add', run }}>
+      <Field
+        label="Hostname"
+        name="hostname"
+        placeholder="www.example.com"
+        hint="Point its DNS record at a floating address, or at any host."
+      />
+      <p>The domain answers everyone who can reach a host, unless a routing rule limits that.</p>
+    </DialogButton>
+  );
+  return (
+    <Section title="Domains" tools={mayOperate(app) && add}>
+      <List
+        from={domains}
+        empty="No domains."
+        columns={{
+          Hostname: ({ hostname }) => <b>{hostname}</b>,
+          Certificate: (domain) =>
+            https &&
+            certificates && <Certificate domain={domain} https={https} certificates={certificates} />,
+          Actions: ({ id, kind, hostname }) =>
+            kind === 'custom' &&
+            mayOperate(app) && (
+              <Remove
+                name={hostname}
+                effect={`${app.name} stops answering under this name.`}
+                run={() => api.delete(`${path}/${id}`)}
+              />
+            ),
+        }}
+      />
+    </Section>
+  );
+}
+
+function Certificate({
+  domain,
+  https,
+  certificates,
+}: Known & { readonly domain: DomainResource; readonly https: HttpsResource }): VNode {
+  const { hostname, acm_status: status } = domain;
+  if (status !== null)
+    return (
+      <>
+        <Badge state={status} /> {domain.acm_status_reason}
+      </>
+    );
+  const own =
+    domain.sni_endpoint ??
+    certificates?.find(({ ssl_cert: facts }) =>
+      facts.cert_domains.some((name) => coversName(name, hostname)),
+    );
+  if (own !== undefined) return <>{own.name}</>;
+  // The private authority also signs deeper names.
+  const isCovered = https.public
+    ? coversName(`*.${https.domain}`, hostname)
+    : `.${hostname}`.endsWith(`.${https.domain}`);
+  if (!https.enabled || !isCovered) return <>none</>;
+  return (
+    <>
+      <Badge state={homeState(https)} /> HTTPS at home
+    </>
+  );
+}

@@ -1,0 +1,130 @@
+import type { VNode } from 'preact';
+import type { HttpsResource } from '../../src/api/https.ts';
+import { Card } from '../data/card.tsx';
+import { type Opened, Opener } from '../data/opener.tsx';
+import { api } from '../lib/api.ts';
+import { useResource } from '../lib/resource.ts';
+import { mayAdminister } from '../lib/rights.ts';
+import { Empty, Section } from '../parts/basics.tsx';
+import { Dialog, DialogButton } from '../parts/dialog.tsx';
+import { Checkbox, Field } from '../parts/fields.tsx';
+import { Loaded, Notice } from '../parts/notice.tsx';
+
+export function HomeHttps(): VNode {
+  const https = useResource('/kith/https');
+  return (
+    <Section
+      title="HTTPS at home"
+      tools={mayAdminister() && https.data?.enabled === false && <EnableHttps />}
+    >
+      <Loaded from={https}>
+        {(now) =>
+          now.enabled ? (
+            <Domain https={now} />
+          ) : (
+            <Empty text="Off. Turn it on to give every app a name such as `https://blog.home.lan`." />
+          )
+        }
+      </Loaded>
+    </Section>
+  );
+}
+
+export function homeState({ expires_at: end, failure }: HttpsResource): string {
+  if (end === null) return failure === null ? 'pending' : 'failed';
+  return Date.parse(end) > Date.now() ? 'cert issued' : 'expired';
+}
+
+export function EnableHttps(): VNode {
+  return (
+    <Opener label="Turn on" title="Turn on HTTPS at home">
+      {(opened) => <EnableDialog {...opened} />}
+    </Opener>
+  );
+}
+
+function EnableDialog(opened: Opened): VNode {
+  const https = useResource('/kith/https', { everyMs: null });
+  const hasHook = useResource('/kith/acme', { everyMs: null }).data?.dns_hook != null;
+  const [changes, setChanges] = useState<{ readonly domain?: string; readonly public?: boolean }>({});
+  const old = https.data;
+  if (old === null)
+    return (
+      <Dialog {...opened}>
+        <Loaded from={https}>{() => null}</Loaded>
+      </Dialog>
+    );
+  const wish = { domain: old.domain ?? 'home.lan', public: old.public, ...changes };
+  const replaced = wish.domain === old.domain && wish.public === old.public ? null : old.domain;
+  const run = (): Promise<unknown> => api.put('/kith/https', wish);
+  return (
+    <Dialog {...opened} action={{ name: 'Turn on', run, ...(replaced !== null && { confirm: replaced }) }}>
+      <Field
+        label="Domain"
+        name="domain"
+        value={old.domain ?? 'home.lan'}
+        onInput={(domain) => setChanges({ ...changes, domain })}
+      />
+      {(hasHook || old.public) && (
+        <Checkbox
+          label="Order a public certificate"
+          name="public"
+          isChecked={old.public}
+          onChange={(isOn) => setChanges({ ...changes, public: isOn })}
+        />
+      )}
+      {!wish.public && (
+        <p>Kith creates a certificate authority for this domain only, which each device installs once.</p>
+      )}
+      {replaced !== null && (
+        <Notice tone="warning" message={`This replaces ${replaced} and its certificates`} />
+      )}
+    </Dialog>
+  );
+}
+
+function Domain({ https }: { readonly https: HttpsResource }): VNode {
+  const domain = https.domain ?? '';
+  const facts = {
+    DNS: `Point \`*.${domain}\` at a floating address, or at any host`,
+    Expires: https.expires_at?.slice(0, 10),
+    'SHA-256': https.fingerprint ?? undefined,
+    Problem: https.failure ?? undefined,
+  };
+  const rotate = (): Promise<unknown> => api.post('/kith/https/actions/rotate');
+  return (
+    <Card name={domain} state={homeState(https)} facts={facts}>
+      {!https.public && (
+        <a class="button" href="/trust" target="_blank">
+          Trust it on this device
+        </a>
+      )}
+      {mayAdminister() && (
+        <>
+          <DialogButton
+            label="Replace the key"
+            title={`Replace the key of ${domain}`}
+            action={{ name: 'Replace', run: rotate, confirm: domain }}
+          >
+            <p>
+              Do this after removing a lost or stolen host.{' '}
+              {https.public
+                ? 'Kith orders a new certificate.'
+                : 'Every device shows warnings until it installs the new certificate.'}
+            </p>
+          </DialogButton>
+          <DialogButton
+            label="Turn off"
+            title="Turn off HTTPS at home"
+            action={{ name: 'Turn off', run: () => api.delete('/kith/https') }}
+          >
+            <p>
+              Apps and this dashboard stop answering under {domain}. If you turn it on again, devices still
+              trust it.
+            </p>
+          </DialogButton>
+        </>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,28 @@
+import { z } from 'zod';
+import type { DownloadResource } from '../download.ts';
+import { get, json, post } from '../endpoint.ts';
+import { passphraseShape } from './backups.ts';
+
+export const downloadEndpoints = {
+  create: post('/kith/downloads', {
+    title: 'Create a single-use link to a download, for a browser',
+    needs: 'user',
+    scope: 'read',
+    body: z.object({
+      path: z.string().regex(/^\/kith\/[!-~]{1,8000}$/, 'must be a path below /kith/'),
+      file_name: z.string().regex(/^\w[\w.-]{0,249}$/, 'must consist of letters, digits and . _ -'),
+      passphrase: passphraseShape.optional(),
+    }),
+    result: json<DownloadResource>(),
+  }),
+  info: get('/kith/downloads/:download', {
+    title: 'Show the state of a download',
+    needs: 'user',
+    result: json<DownloadResource>(),
+  }),
+  file: get('/kith/downloads/:download/file', {
+    title: 'Use a download link',
+    needs: 'nothing',
+    isStream: true,
+  }),
+};

@@ -1,0 +1,55 @@
+import { planSwitch } from './plan-switch.ts';
+import type { CopyStatus, FollowerStatus, ServerStatus } from './status-types.ts';
+
+/** What the CLI and the dashboard say differently. `promotion` says how a manual failover happens. */
+export type Wording = { readonly promotion: string; readonly size: (bytes: number) => string };
+
+const STATES: Readonly<Record<CopyStatus['state'], string>> = {
+  unknown: 'not ready',
+  empty: 'no complete data yet',
+  idle: 'waiting',
+  following: 'not connected',
+  streaming: 'catching up',
+  leading: 'up',
+  stopped: 'not running',
+  unreachable: 'not reachable',
+};
+
+export function describeServer(
+  status: ServerStatus,
+  { promotion, size }: Wording,
+): Readonly<Record<string, string | undefined>> {
+  const { primary, follower, witness, reason } = status;
+  const failover = {
+    automatic: 'automatic',
+    manual: `${promotion}. ${reason}`,
+    no: `not possible. ${reason}`,
+  };
+  return {
+    Status: status.accepts_writes ? 'accepts writes' : `down. ${status.why_down}`,
+    Primary: describeCopy(primary, STATES[primary.state]),
+    Follower: follower === null ? 'none' : describeFollower(follower, size),
+    Witness: witness === null ? undefined : `${witness.peer.name}${witness.alive ? '' : ' (not reachable)'}`,
+    Failover: status.accepts_writes ? failover[status.survives] : undefined,
+  };
+}
+
+export function describeFollower(follower: FollowerStatus, size: Wording['size']): string {
+  const { state, in_sync: isInSync, lag_bytes: lag } = follower;
+  const doing = isInSync && state === 'streaming' ? 'in sync' : STATES[state];
+  return describeCopy(follower, lag === null || lag === 0 ? doing : `${doing}, ${size(lag)} behind`);
+}
+
+function describeCopy({ peer, problem }: CopyStatus, doing: string): string {
+  return `${peer.name} (${doing})${problem === null ? '' : `. ${problem}`}`;
+}
+
+/** What may be lost if a recovery promotes the follower of this app. */
+export function promotionWarnings(app: string, servers: readonly ServerStatus[]): readonly string[] {
+  return servers.flatMap((status) => {
+    const plan = planSwitch(status, null);
+    return status.app.name === app && status.primary.state === 'unreachable' && plan.tag === 'force'
+      ? `${app} goes on with its follower, instead of a backup. ${plan.warning}`
+      : [];
+  });
+}

@@ -1,0 +1,86 @@
+// @module-tag chromium
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { zstdDecompressSync } from 'node:zlib';
+import { expect, test } from 'vitest';
+import type { AuthorizationResource } from '../../src/api/authorization.ts';
+import type { DownloadResource } from '../../src/api/download.ts';
+import { useCluster, WAIT_MS } from '../cluster/cluster.ts';
+import { useDashboard } from './dashboard.ts';
+
+const SOON = { timeout: WAIT_MS, interval: 200 };
+const VOLUME = '/kith/apps/notes/volumes/files';
+
+const ui = useDashboard(useCluster(2));
+const close = (): Promise<void> => ui.button('Close').click();
+
+async function store(text: string): Promise<void> {
+  writeFileSync(join(ui.cluster.dir, 'note'), text);
+  await ui.ash.call(`${VOLUME}/restore`, {
+    method: 'PUT',
+    body: execFileSync('tar', ['-cC', ui.cluster.dir, 'note']),
+  });
+}
+
+/** @returns the text of the archive */
+async function download(title: string): Promise<string> {
+  const [file] = await Promise.all([ui.page.waitForEvent('download'), ui.act(title, {}, 'Download')]);
+  await ui.sees('The whole file was sent', 'dialog');
+  await close();
+  // A link of the agent, not a blob in memory. It works once.
+  expect((await fetch(file.url())).status).toBe(404);
+  return zstdDecompressSync(readFileSync(await file.path())).toString();
+}
+
+test('creates a volume, backs it up, and downloads and restores the backup', async () => {
+  await ui.send('POST', '/apps', { name: 'notes' });
+  await ui.go('apps/notes/data');
+  await ui.act('Create a volume', { Name: 'files' }, 'Create');
+  await ui.act('Mount files', {}, 'Mount');
+  await store('monday');
+  await ui.act('Schedule backups of files', { Host: 'birch' }, 'Schedule');
+  await close();
+  await expect.poll(() => ui.send('GET', '/kith/backups'), SOON).toMatchObject([{ status: 'succeeded' }]);
+  const [{ id }] = await ui.send<[{ id: string }]>('GET', '/kith/backups');
+  await store('tuesday');
+  await ui.act('Back up volume files of notes to birch', {}, 'Back up now');
+  expect(await download(`Download backup ${id}`)).toContain('monday');
+  await ui.act(`Restore backup ${id}`, { 'Type notes to confirm': 'notes' }, 'Restore');
+  await close();
+  expect(await download('Download files')).toContain('monday');
+});
+
+test('gives a volume a live copy', async () => {
+  await ui.act('Live copy of files', { Host: 'birch' }, 'Save');
+  await ui.sees(/(on|to) birch/, '.store');
+  await ui.audit('app-data');
+});
+
+test('a token that only reads gets no buttons, and no more from a download link', async () => {
+  const made = await ui.send<AuthorizationResource>('POST', '/oauth/authorizations', { scope: ['read'] });
+  const token = made.access_token?.token ?? '';
+  await ui.signIn(token);
+  await ui.sees(/web:\/app\/files.*Daily.*succeeded/);
+  expect(await ui.page.locator('section button[aria-haspopup]').count()).toBe(0);
+  await ui.signIn(ui.ash.token);
+  const response = await fetch(`${ui.ash.api}/kith/downloads`, {
+    method: 'POST',
+    headers: { Authorization: `Bearer ${token}`, 'Content-Type': 'application/json' },
+    body: JSON.stringify({ path: `${VOLUME}/backup`, file_name: 'files' }),
+  });
+  const link = `/kith/downloads/${((await response.json()) as DownloadResource).id}`;
+  expect((await fetch(`${ui.ash.api}${link}/file`)).status).toBe(403);
+  expect(await ui.send('GET', link)).toMatchObject({ state: 'failed', error: { id: 'forbidden' } });
+});
+
+test('adds the first database with its server, and promotes the follower', { tags: ['redis'] }, async () => {
+  await ui.act('Add a database', { Kind: 'Redis' }, 'Add');
+  await ui.sees('REDIS_URL');
+  await ui.go('data');
+  await ui.sees('in sync');
+  const [, follower] = /Follower\s*(\w+)/.exec(await ui.page.locator('.store').innerText()) ?? [];
+  await ui.audit('data');
+  await ui.act('Promote the follower of kith-redis', {}, 'Promote');
+  await ui.sees(new RegExp(`Primary\\s*${follower}`));
+});

@@ -1,0 +1,62 @@
+// @module-tag chromium
+import { expect, test } from 'vitest';
+import { useCluster } from '../cluster/cluster.ts';
+import { useDashboard } from './dashboard.ts';
+
+const ui = useDashboard(useCluster(1));
+
+test('turns on HTTPS at home, and asks before another domain replaces it', async () => {
+  await ui.go('network');
+  await ui.act('Turn on HTTPS at home', { Domain: 'old.lan' }, 'Turn on');
+  await ui.act('Turn off HTTPS at home', {}, 'Turn off');
+  await ui.act(
+    'Turn on HTTPS at home',
+    { Domain: 'home.lan', 'Type old.lan to confirm': 'old.lan' },
+    'Turn on',
+  );
+  await ui.sees(/home\.lan\s*cert issued/);
+  await ui.audit('network');
+});
+
+test('says why an address cannot float', async () => {
+  await expect(ui.act('Add a floating address', { Address: 'attic' }, 'Add')).rejects.toThrow('attic');
+  await ui.button('Cancel').click();
+});
+
+test('adds domains, and shows which ones the home certificate covers', async () => {
+  await ui.send('POST', '/apps', { name: 'shop' });
+  await ui.go('apps/shop/network');
+  await ui.act('Add a domain', { Hostname: 'shop.example.com' }, 'Add');
+  await ui.sees(/shop\.home\.lan\s*cert issued/);
+  await ui.sees(/shop\.example\.com\s*none/);
+});
+
+test('adds, edits and removes routing rules', async () => {
+  await ui.act('Add a routing rule', { Rule: 'Ask for a password', User: 'ada', Password: 'secret' }, 'Save');
+  await ui.act('Add a routing rule', { Networks: 'home' }, 'Save');
+  await ui.act('Edit allow', { Value: 'dynos' }, 'Save');
+  await ui.sees(/basic-auth:ada\s*\(hidden\)/);
+  await ui.audit('app-network');
+  await ui.act('Remove basic-auth:ada', {}, 'Remove');
+  expect(await ui.send('GET', '/kith/apps/shop/routing')).toHaveProperty('rules', { allow: 'dynos' });
+  await ui.act('Require HTTPS', {}, 'Save');
+  await ui.act('Allow HTTP', {}, 'Save');
+});
+
+test('rejects a malformed port', async () => {
+  await expect(ui.act('Publish a port', { Port: 'ssh' }, 'Publish')).rejects.toThrow('"ssh"');
+  await ui.button('Cancel').click();
+});
+
+test('asks for the authority when the first app automates its certificates', async () => {
+  // Without a custom domain, nothing is ordered.
+  await ui.act('Remove shop.example.com', {}, 'Remove');
+  const directory = ui.ash.api.replace('http:', 'https:');
+  await ui.act(
+    'Automate certificates',
+    { 'ACME directory': directory, "I agree to the authority's terms of service": true },
+    'Turn on',
+  );
+  await ui.sees('Automatic certificates are on');
+  await ui.act('Turn off automatic certificates', {}, 'Turn off');
+});
