@@ -738,6 +738,12 @@ test('ps:wait returns when all dynos run the newest release', async () => {
   expect(looks).toBe(3);
 });
 
+test('ps:wait warns if the app has no code yet', async () => {
+  await using stub = await StubApi.start();
+  stub.on(newest, []).on('GET /apps/blog/formation', []).on('GET /apps/blog/dynos', []);
+  expect((await kith(stub, 'ps:wait')).stderr).toContain('no code to run yet');
+});
+
 test('ps:wait does not count a dyno that a restart or setting has outdated', async () => {
   await using stub = await StubApi.start();
   stub

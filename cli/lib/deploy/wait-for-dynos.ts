@@ -35,6 +35,7 @@ export async function waitForDynos(
   let newest = releases.find(canRun);
   if (releases[0] !== undefined && releases[0] !== newest)
     screen.warn(`The release command of ${releases[0].label} failed, so that release does not run`);
+  if (newest?.slug == null) screen.warn('This app has no code to run yet. See `kith builds -a APP`');
   const readFormation = (): Promise<readonly FormationResource[]> => api.get(`${appPath}/formation`);
   const declared = await readFormation();
   if (declared.length === 0 && newest?.status === 'succeeded' && newest.slug !== null) {
