@@ -31,7 +31,7 @@ export function Terminal({
     return () => observer.disconnect();
   }, []);
   return (
-    <div ref={box} class="terminal" role="log" aria-live="off" aria-label={label} tabIndex={0}>
+    <div ref={box} class="output" role="log" aria-live="off" aria-label={label} tabIndex={0}>
       {children}
     </div>
   );

@@ -25,6 +25,10 @@ test("offers a reload when a page's script is gone, as after an upgrade", async 
   await ui.sees('No config vars');
 });
 
+test('an app without a web process has no web link', async () => {
+  expect(await ui.page.getByRole('link', { name: '//framed.' }).count()).toBe(0);
+});
+
 test('escapes characters that reverse text, but keeps them in a value that is edited', async () => {
   const FILE = 'photo\u202egpj.exe';
   await ui.send('PATCH', '/apps/framed/config-vars', { FILE });

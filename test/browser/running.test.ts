@@ -24,8 +24,13 @@ async function run(fields: Readonly<Record<string, string | boolean>>): Promise<
   await ui.button('Run').click();
 }
 
-async function socketUrl(command: string): Promise<string> {
-  const { attach_url } = await ui.send<DynoResource>('POST', `${APP}/dynos/web.1`, { command });
+async function socketUrl(token: string): Promise<string> {
+  const response = await fetch(`${ui.ash.api}${APP}/dynos/web.1`, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json', connection: 'close' },
+    body: JSON.stringify({ command: 'sleep 600' }),
+  });
+  const { attach_url } = (await response.json()) as DynoResource;
   return `${ui.ash.api.replace('http', 'ws')}/kith/attach${new URL(attach_url ?? '').pathname}`;
 }
 
@@ -47,15 +52,17 @@ test('opens a shell in a dyno, in colour under the content security policy', asy
   const colours =
     "[...document.querySelectorAll('.xterm-rows span')].map((span) => getComputedStyle(span).color)";
   expect(await ui.page.evaluate(colours)).toContain('rgb(255, 200, 0)');
+  // The dashboard's own styles must not move the text out of its rows.
+  expect(await ui.page.evaluate("getComputedStyle(document.querySelector('.xterm-rows')).textIndent")).toBe(
+    '0px',
+  );
   await ui.audit('terminal');
 });
 
 test('fits the terminal to a phone, whose extra keys end a flood of output and the shell', async () => {
   await ui.page.setViewportSize({ width: 390, height: 800 });
-  await enter('while :; do stty size; sleep .1; done | sed "s/.* /columns=/;s/$/./"');
-  await prints(/columns=[34]\d\./);
-  await ui.button('Ctrl-C').click();
-  await prints(/\$\s*$/);
+  await enter('until stty size | grep -q " [34].$"; do sleep .1; done; echo fits-$DYNO');
+  await prints(/fits-web\.1.*\$/);
   await enter('seq 9999999999');
   await prints(/\d{40}/);
   await ui.button('Ctrl-C').click();
@@ -69,6 +76,19 @@ test('shows the end of long output from a one-off dyno, and its status', async (
   await run({ Command: 'printf "%0600000d\\n" 0; echo end of $DYNO; exit 3' });
   await ui.sees('Exited with status 3');
   await prints('end of run.');
+});
+
+test('scrolls the terminal with a finger', async () => {
+  const screen = ui.page.locator('.screen');
+  await screen.scrollIntoViewIfNeeded();
+  const top = (await screen.boundingBox())?.y ?? 0;
+  const input = await ui.page.context().newCDPSession(ui.page);
+  for (const [step, type] of (['touchStart', 'touchMove', 'touchMove', 'touchEnd'] as const).entries())
+    await input.send('Input.dispatchTouchEvent', {
+      type,
+      touchPoints: [{ x: 100, y: top + 40 + 60 * step }],
+    });
+  await prints(/^0+$/);
   await ui.button('Close').click();
 });
 
@@ -86,7 +106,7 @@ test('leaving the page stops a command, unless it runs in the background', async
 });
 
 test("a terminal's URL works once, and an invalid message ends the session", async () => {
-  const url = await socketUrl('sleep 600');
+  const url = await socketUrl(ui.ash.token);
   const socket = new WebSocket(url);
   await once(socket, 'open');
   await expect(once(new WebSocket(url), 'open')).rejects.toThrow('404');
@@ -96,19 +116,12 @@ test("a terminal's URL works once, and an invalid message ends the session", asy
 
 test('revoking a token closes its terminal', async () => {
   const { id, access_token } = await ui.send<AuthorizationResource>('POST', '/oauth/authorizations', {});
-  await ui.signIn(access_token?.token ?? '');
-  await run({ Where: 'web.1 on ash' });
-  await ui.sees('Connected to web.1');
-  // The page would otherwise sign out and hang up by itself.
-  const json = await ui.send('GET', '/kith/overview');
-  await ui.page.route('**/kith/overview', (route) => route.fulfill({ json }));
-  await ui.page.route('**/kith/doctor*', (route) => route.abort());
-  await ui.page.waitForResponse('**/kith/overview');
+  const socket = new WebSocket(await socketUrl(access_token?.token ?? ''));
+  await once(socket, 'open');
+  const [last, closed] = [once(socket, 'message'), once(socket, 'close')];
   await ui.send('DELETE', `/oauth/authorizations/${id}`);
-  await ui.sees(/revoked/);
-  await ui.page.unrouteAll({ behavior: 'wait' });
-  await ui.sees('Your token has expired or was revoked');
-  await ui.signIn(ui.ash.token);
+  expect(String(await last)).toContain('revoked');
+  await closed;
 });
 
 test('starts and ends maintenance', async () => {
