@@ -1,18 +1,34 @@
-/* Builds the Debian package in the current folder: `npm run deb -- [--arch amd64|arm64]`. */
+/* Builds a release in the current folder: `npm run deb -- [--arch amd64|arm64|all] [--sign KEY] [--url URL]`. */
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ROOT } from './lib/agent-process.ts';
 import { buildDebianPackage } from './lib/debian-package.ts';
+import { writeReleaseFiles } from './lib/release-files.ts';
 
-const { arch = process.arch === 'x64' ? 'amd64' : process.arch } = parseArgs({
-  options: { arch: { type: 'string' } },
-}).values;
-if (arch !== 'amd64' && arch !== 'arm64') {
-  process.stderr.write(`Unsupported architecture "${arch}". Use amd64 or arm64\n`);
+const { values } = parseArgs({
+  options: { arch: { type: 'string' }, sign: { type: 'string' }, url: { type: 'string' } },
+});
+const wanted = values.arch ?? (process.arch === 'x64' ? 'amd64' : process.arch);
+const architectures = (['amd64', 'arm64'] as const).filter((arch) => wanted === arch || wanted === 'all');
+if (architectures.length === 0) fail(`Unsupported architecture "${wanted}". Use amd64, arm64 or all`);
+const key = values.sign === undefined ? undefined : resolve(values.sign);
+if (key !== undefined && !String(spawnSync('ssh-keygen', ['-lf', key]).stdout).includes('(ED25519)'))
+  fail(`ssh-keygen finds no Ed25519 key in "${key}". Create one with: ssh-keygen -t ed25519 -f FILE`);
+
+const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string };
+const packages: string[] = [];
+for (const arch of architectures) {
+  const name = `kith_${version}_${arch}.deb`;
+  await buildDebianPackage(resolve(name), { arch, version, compression: 'xz' });
+  packages.push(name);
+  process.stdout.write(`${resolve(name)}\n`);
+}
+const files = writeReleaseFiles(process.cwd(), { version, packages, url: values.url, key });
+process.stderr.write(`The release consists of: ${files.join(' ')}\n`);
+
+function fail(message: string): never {
+  process.stderr.write(`${message}\n`);
   process.exit(2);
 }
-const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string };
-const file = resolve(`kith_${version}_${arch}.deb`);
-await buildDebianPackage(file, { arch, version, compression: 'xz' });
-process.stdout.write(`${file}\n`);

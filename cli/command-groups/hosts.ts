@@ -47,6 +47,11 @@ export const hosts: CommandGroup = {
       () => import('../commands/upgrade-status.ts'),
     ),
     'upgrade:retry': entry('try the last upgrade again', () => import('../commands/upgrade-retry.ts')),
+    'upgrade:set': entry(
+      'pin the key that must have signed packages',
+      () => import('../commands/upgrade-set.ts'),
+    ),
+    'upgrade:unset': entry('accept unsigned packages again', () => import('../commands/upgrade-unset.ts')),
     'upgrade:cancel': entry('stop upgrading further hosts', () => import('../commands/upgrade-cancel.ts')),
     stack: entry('show the stack image that containers run on', () => import('../commands/stack.ts')),
     'stack:build': entry(

@@ -2,8 +2,7 @@ import { rmSync, statSync } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import gt from 'semver/functions/gt.js';
-import type { UpgradeHostResource } from '../../src/api/upgrade.ts';
+import { newerVersion, type UpgradeHostResource } from '../../src/api/upgrade.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
@@ -11,6 +10,7 @@ import { mustHaveIntegrity, openPackage } from '../lib/upgrade/kith-package.ts';
 import { downloadPackage, type NpmSettings } from '../lib/upgrade/npm.ts';
 import { NO_WAIT, printUpgrade, readUpgrade, watchUpgrade } from '../lib/upgrade/progress.ts';
 import { sendBundles } from '../lib/upgrade/send-bundle.ts';
+import { sendSigned } from '../lib/upgrade/send-signed.ts';
 
 export default defineCommand({
   args: { source: { is: 'required', summary: 'package file (.tgz or .deb), or a version or tag on npm' } },
@@ -26,7 +26,7 @@ export default defineCommand({
     'no-wait': NO_WAIT,
   },
   details:
-    'Hosts switch one at a time while apps keep serving. If the new agent does not come up, its host goes back and the upgrade stops.',
+    'Hosts switch one at a time while apps keep serving. If the new agent does not come up, its host goes back and the upgrade stops. With a key pinned by `kith upgrade:set`, the source must be a .deb with its signature beside it, as FILE.sig.',
   examples: ['kith upgrade kith-0.2.0.tgz', 'kith upgrade 0.2.0 --package @example/kith'],
   async run(context) {
     const {
@@ -36,7 +36,7 @@ export default defineCommand({
       screen,
       world: { env },
     } = context;
-    const { hosts, state } = await readUpgrade(context);
+    const { hosts, state, key } = await readUpgrade(context);
     if (state === 'rolling')
       throw new CliError('An upgrade is already in progress', {
         hint: 'See `kith upgrade:status`, or run `kith upgrade:cancel`',
@@ -49,6 +49,7 @@ export default defineCommand({
     const started = await inTempDir(async (dir) => {
       const file = await findFile(context, args.source, dir, npm);
       if (flags.integrity !== undefined) await mustHaveIntegrity(file, flags.integrity);
+      if (key != null) return sendSigned(context, file, hosts, flags.downgrade);
       const kith = await openPackage(file, join(dir, 'kith'));
       const { version } = kith;
       if (!flags.downgrade) mustNotBeOlder(version, hosts);
@@ -78,9 +79,8 @@ async function findFile(
 }
 
 function mustNotBeOlder(version: string, hosts: readonly UpgradeHostResource[]): void {
-  const running = hosts.flatMap((host) => host.version ?? []);
-  const newer = running.find((other) => gt(other, version));
-  if (newer !== undefined && !running.some((other) => gt(version, other)))
+  const newer = newerVersion(version, hosts);
+  if (newer !== null)
     throw new UsageError(
       `Kith ${version} is older than the running version, ${newer}`,
       'Add --downgrade to go back to it',

@@ -4,6 +4,7 @@ import type { PeerStatus } from '../interfaces/local-peer.ts';
 import { UPGRADE_FORMAT } from '../ledger/upgrades/plan-upgrade.ts';
 import type { Upgrade, UpgradeStage } from '../ledger/upgrades/upgrade-types.ts';
 import type { View } from '../ledger/view.ts';
+import { keyFingerprint } from './package-signature.ts';
 import { peerRef } from './peer-names.ts';
 
 export type UpgradeHostResource = {
@@ -21,6 +22,8 @@ export type UpgradeResource = {
   /** `done` means that no live host has anything left to do. */
   readonly state: 'none' | 'rolling' | 'done' | 'failed';
   readonly hosts: readonly UpgradeHostResource[];
+  /** The fingerprint of the key that must have signed a package. Older agents omit it. */
+  readonly key?: string | null;
 };
 
 /** What came of an uploaded package. No upgrade starts if all hosts already run its version. */
@@ -43,10 +46,18 @@ export function upgradeResource(view: View, peers: readonly PeerStatus[]): Upgra
       ...progressOf(upgrade, status, isFailed),
     }))
     .toSorted((a, b) => a.name.localeCompare(b.name, 'en'));
-  if (upgrade === null) return { id: null, version: null, state: 'none', hosts };
+  const key = view.upgradeKey === null ? null : keyFingerprint(view.upgradeKey);
+  if (upgrade === null) return { id: null, version: null, state: 'none', hosts, key };
   const isRolling = hosts.some(({ state }) => ['fetching', 'ready', 'switching'].includes(state));
   const state = isRolling ? 'rolling' : 'done';
-  return { id: upgrade.id, version: upgrade.version, state: isFailed ? 'failed' : state, hosts };
+  return { id: upgrade.id, version: upgrade.version, state: isFailed ? 'failed' : state, hosts, key };
+}
+
+/** A running version above `version`, unless `version` would still be an upgrade for some host. */
+export function newerVersion(version: string, hosts: readonly UpgradeHostResource[]): string | null {
+  const running = hosts.flatMap((host) => host.version ?? []);
+  if (running.some((other) => isOlder(other, version))) return null;
+  return running.find((other) => isOlder(version, other)) ?? null;
 }
 
 function progressOf(

@@ -110,7 +110,7 @@ export function emptyState(): FoldState {
     credentials: new Map(),
     backups: NO_BACKUPS,
     histories: new Map(),
-    upgrade: { target: [], reports: new Map() },
+    upgrade: { key: [], target: [], reports: new Map() },
     stacks: new Map(),
     stackOrder: [],
     networks: new Map(),
@@ -183,6 +183,7 @@ export function toView(
     zones: previous?.state.zones === state.zones ? previous.view.zones : toZones(state.zones),
     acme: previous?.state.acme === state.acme ? previous.view.acme : toAcme(state.acme),
     upgrade: previous?.state.upgrade === state.upgrade ? previous.view.upgrade : toUpgrade(state.upgrade),
+    upgradeKey: state.upgrade.key[0]?.value ?? null,
     stacks: previous?.state.stacks === state.stacks ? previous.view.stacks : toStacks(state.stacks),
     stackOrder: state.stackOrder[0]?.value ?? null,
     channels:

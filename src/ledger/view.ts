@@ -65,6 +65,8 @@ export type View = {
   readonly zones: Zones;
   /** The latest `kith upgrade`. It stays when it is done, so that hosts that were off catch up. */
   readonly upgrade: Upgrade | null;
+  /** The SSH public key that must have signed the package of an upgrade. */
+  readonly upgradeKey: string | null;
   /** The stack image of each architecture. */
   readonly stacks: ReadonlyMap<string, Stack>;
   readonly stackOrder: StackOrder | null;

@@ -311,8 +311,11 @@ admin          global          DELETE /kith/upgrade
 admin          global          GET    /kith/upgrade
 admin          global          PUT    /kith/upgrade
 admin          global          PUT    /kith/upgrade/bundles/:sha256
+admin          global          DELETE /kith/upgrade/key
+admin          global          PUT    /kith/upgrade/key
 admin          global          PUT    /kith/upgrade/packages/:format
 admin          global          POST   /kith/upgrade/retries
+admin          global          PUT    /kith/upgrade/signed
 admin          global          GET    /kith/tokens
 admin          global          POST   /kith/tokens
 admin          global          DELETE /kith/tokens/:token

@@ -72,6 +72,7 @@ function view(...apps: readonly App[]): View {
     https: { domain: null, wildcard: null, failure: null, hook: null },
     acme: null,
     upgrade: null,
+    upgradeKey: null,
     stacks: new Map(),
     stackOrder: null,
     channels: new Map(),

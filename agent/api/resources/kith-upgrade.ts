@@ -2,14 +2,22 @@ import { Readable } from 'node:stream';
 import valid from 'semver/functions/valid.js';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { upgradeEndpoints } from '../../../src/api/endpoints/kith-upgrade.ts';
-import { upgradeResource, type PackageResource, type UpgradeResource } from '../../../src/api/upgrade.ts';
+import { parseSigningKey } from '../../../src/api/package-signature.ts';
+import {
+  newerVersion,
+  upgradeResource,
+  type PackageResource,
+  type UpgradeResource,
+} from '../../../src/api/upgrade.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
+import { FORMAT_WITH_OUTCOMES } from '../../../src/ledger/format.ts';
 import type { UpgradeTarget } from '../../../src/ledger/upgrades/upgrade-types.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import { limitBytes } from '../limit-bytes.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { bundleSignedPackage, type Bundle } from '../signed-package.ts';
 import { tokenOf } from '../auth.ts';
 
 export const upgradeRoutes = [
@@ -17,6 +25,9 @@ export const upgradeRoutes = [
   route(upgradeEndpoints.upload, upload),
   route(upgradeEndpoints.package, takePackage),
   route(upgradeEndpoints.start, start),
+  route(upgradeEndpoints.startSigned, startSigned),
+  route(upgradeEndpoints.pin, pin),
+  route(upgradeEndpoints.unpin, async (request) => ok(await setKey(request, null))),
   route(upgradeEndpoints.retry, retry),
   route(upgradeEndpoints.cancel, async (request) => ok(await setTarget(request, null))),
 ];
@@ -60,18 +71,86 @@ async function* bytesOf({ message }: ApiRequest): AsyncGenerator<Uint8Array> {
 }
 
 async function start(request: ApiRequest, body: BodyOf<typeof upgradeEndpoints.start>): Promise<Reply> {
+  if (request.view().upgradeKey !== null)
+    throw new PlatformError(
+      'conflict',
+      'This cluster has a pinned key, so it takes only signed Debian packages',
+      {
+        hint: 'Use a newer CLI or the dashboard, with the .deb and its .sig file',
+      },
+    );
+  return ok(await begin(request, body));
+}
+
+async function startSigned(
+  request: ApiRequest,
+  { packages, downgrade = false }: BodyOf<typeof upgradeEndpoints.startSigned>,
+): Promise<Reply<UpgradeResource>> {
+  const key = request.view().upgradeKey;
+  if (key === null)
+    throw new PlatformError('conflict', 'Cannot verify the package: no key is pinned', {
+      hint: 'Pin one with `kith upgrade:set key=FILE`',
+    });
+  mustHaveReceived(
+    request,
+    packages.map(({ sha256 }) => sha256 as BlobId),
+  );
+  const made: Bundle[] = [];
+  for (const { sha256, signature } of packages)
+    made.push(await bundleSignedPackage(request.api.blobs, sha256 as BlobId, signature, key));
+  const [version = '', other] = new Set(made.map((bundle) => bundle.version));
+  if (other !== undefined)
+    throw new PlatformError(
+      'invalid_params',
+      `The packages have different versions: ${version} and ${other}`,
+    );
+  const newer = newerVersion(version, resource(request).hosts);
+  if (newer !== null && !downgrade)
+    throw new PlatformError('conflict', `Kith ${version} is older than the running version, ${newer}`, {
+      hint: 'To go back to it, run `kith upgrade FILE --downgrade`',
+    });
+  const bundles = Object.fromEntries(made.map(({ arch, blob }) => [arch, blob]));
+  return ok(await begin(request, { version, bundles, downgrade }));
+}
+
+async function begin(
+  request: ApiRequest,
+  body: BodyOf<typeof upgradeEndpoints.start>,
+): Promise<UpgradeResource> {
   const { version, downgrade = false } = body;
   if (valid(version) === null)
     throw new PlatformError('invalid_params', `Expected a version such as 1.2.3, got "${version}"`);
   const bundles = body.bundles as Readonly<Record<string, BlobId>>;
-  const blobs = Object.values(bundles);
+  mustHaveReceived(request, Object.values(bundles));
+  return setTarget(request, { id: request.freshId('upgrade'), version, bundles, mayDowngrade: downgrade });
+}
+
+function mustHaveReceived(request: ApiRequest, blobs: readonly BlobId[]): void {
   if (blobs.length === 0 || !blobs.every((blob) => request.api.blobs.has(blob)))
     throw new PlatformError('invalid_params', 'This peer has not received the package', {
       hint: 'Run `kith upgrade PACKAGE` again',
     });
-  return ok(
-    await setTarget(request, { id: request.freshId('upgrade'), version, bundles, mayDowngrade: downgrade }),
-  );
+}
+
+async function pin(
+  request: ApiRequest,
+  body: BodyOf<typeof upgradeEndpoints.pin>,
+): Promise<Reply<UpgradeResource>> {
+  const key = parseSigningKey(body.key);
+  for (const { facts } of request.api.localPeer.peers()) {
+    if (facts !== null && (facts.format ?? 1) < FORMAT_WITH_OUTCOMES)
+      throw new PlatformError(
+        'conflict',
+        `Cannot pin a key: "${facts.name}" runs an older agent, which accepts unsigned packages`,
+        { hint: 'Upgrade that host first' },
+      );
+  }
+  return ok(await setKey(request, key));
+}
+
+async function setKey(request: ApiRequest, key: string | null): Promise<UpgradeResource> {
+  await request.command({ type: 'upgrade.key', key });
+  return resource(request);
 }
 
 async function retry(request: ApiRequest): Promise<Reply> {

@@ -21,6 +21,7 @@ export function printUpgrade({ screen }: Context, upgrade: UpgradeResource): voi
     ['Host', 'Version', 'State', 'Note'],
     hosts.map((host) => [host.name, host.version ?? '', stateOf(host), host.note]),
   );
+  if (upgrade.key != null) screen.line(`Packages must be signed by ${upgrade.key}`);
 }
 
 /** Only watches. The agents carry out the upgrade. */

@@ -46,10 +46,15 @@ export async function sendBundles(
   });
 }
 
-async function send({ api, screen }: Context, home: string): Promise<string> {
+async function send(context: Context, home: string): Promise<string> {
   const file = `${home}.tar.zst`;
   await pack(home, file);
   await rm(home, { recursive: true });
+  return sendFile(context, file);
+}
+
+/** @returns the id of the uploaded blob */
+export async function sendFile({ api, screen }: Context, file: string): Promise<string> {
   const id = await digest(file, 'sha256', 'hex');
   const { size: bytes } = await stat(file);
   await screen.progress(`Sending ${Math.ceil(bytes / 1024 ** 2)} MB`, () =>

@@ -24,6 +24,29 @@ export const upgradeEndpoints = {
       downgrade: z.boolean().optional(),
     }),
   }),
+  startSigned: put('/kith/upgrade/signed', {
+    title: 'Upgrade Kith from signed Debian packages that were uploaded',
+    needs: 'admin',
+    body: z.object({
+      packages: z
+        .array(z.object({ sha256: z.string().regex(/^[0-9a-f]{64}$/), signature: z.string().max(4_096) }))
+        .min(1)
+        .max(2),
+      downgrade: z.boolean().optional(),
+    }),
+    result: json<UpgradeResource>(),
+  }),
+  pin: put('/kith/upgrade/key', {
+    title: 'Pin the key that signs packages',
+    needs: 'admin',
+    body: z.object({ key: z.string().max(4_096) }),
+    result: json<UpgradeResource>(),
+  }),
+  unpin: del('/kith/upgrade/key', {
+    title: 'Remove the pinned key',
+    needs: 'admin',
+    result: json<UpgradeResource>(),
+  }),
   retry: post('/kith/upgrade/retries', { title: 'Try the upgrade again', needs: 'admin', status: 201 }),
   cancel: del('/kith/upgrade', { title: 'Cancel the upgrade', needs: 'admin' }),
 };

@@ -3,6 +3,7 @@ import type { Register } from '../register.ts';
 import type { Upgrade, UpgradeReport, UpgradeTarget } from './upgrade-types.ts';
 
 export type UpgradeState = {
+  readonly key: Register<string | null>;
   readonly target: Register<UpgradeTarget | null>;
   readonly reports: ReadonlyMap<PeerId, Register<UpgradeReport>>;
 };

@@ -6,6 +6,9 @@ import type { UpgradeBody, UpgradeCommand } from './upgrade-types.ts';
 export const upgradeArea: Area<UpgradeBody, UpgradeCommand> = {
   bodies: upgradeBodies,
   folds: {
+    'upgrade.key': ({ upgrade }, op, { key }) => ({
+      upgrade: { ...upgrade, key: writtenBy(op, upgrade.key, key) },
+    }),
     'upgrade.set': ({ upgrade }, op, { target }) => ({
       upgrade: { ...upgrade, target: writtenBy(op, upgrade.target, target) },
     }),
@@ -15,6 +18,13 @@ export const upgradeArea: Area<UpgradeBody, UpgradeCommand> = {
     },
   },
   commands: {
+    'upgrade.key': {
+      home: anywhere,
+      decide: ({ state, view }, { key }) =>
+        view.upgradeKey === key
+          ? []
+          : [{ parents: headsOf(state.upgrade.key), body: { kind: 'upgrade.key', key } }],
+    },
     'upgrade.set': {
       home: anywhere,
       decide: ({ state, view }, { target }) =>

@@ -5,6 +5,7 @@ import { NOTE_LENGTH_MAX, UPGRADE_STAGES, type UpgradeBody } from './upgrade-typ
 const id = matching<string>(UUID);
 
 export const upgradeBodies: BodySchemas<UpgradeBody> = {
+  'upgrade.key': z.object({ key: text(200).nullable() }),
   'upgrade.set': z.object({
     target: z
       .object({ id, version: text(100), bundles: z.record(text(32), blob), mayDowngrade: z.boolean() })

@@ -20,12 +20,16 @@ export type Upgrade = UpgradeTarget & { readonly reports: ReadonlyMap<PeerId, Up
 
 /** A null target cancels the upgrade. */
 type SetFields = { readonly target: UpgradeTarget | null };
+/** The SSH public key that must have signed a package. Null accepts every package. */
+type KeyFields = { readonly key: string | null };
 type ReportFields = { readonly peer: PeerId; readonly report: UpgradeReport };
 
 export type UpgradeBody =
+  | ({ readonly kind: 'upgrade.key' } & KeyFields)
   | ({ readonly kind: 'upgrade.set' } & SetFields)
   | ({ readonly kind: 'upgrade.report' } & ReportFields);
 
 export type UpgradeCommand =
+  | ({ readonly type: 'upgrade.key' } & KeyFields)
   | ({ readonly type: 'upgrade.set' } & SetFields)
   | ({ readonly type: 'upgrade.report' } & ReportFields);

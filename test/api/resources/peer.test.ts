@@ -37,6 +37,7 @@ const view: View = {
   https: { domain: null, wildcard: null, failure: null, hook: null },
   acme: null,
   upgrade: null,
+  upgradeKey: null,
   stacks: new Map(),
   stackOrder: null,
   channels: new Map(),
