@@ -9,13 +9,17 @@ import { inWrittenOrder } from '../src/text/visible-text.ts';
 import { useRoute } from './lib/route.ts';
 import { session } from './lib/session.ts';
 import { useStore } from './lib/store.ts';
+import { lazy } from './parts/lazy.tsx';
 import { Shell } from './shell.tsx';
 import { SignIn } from './sign-in.tsx';
+
+const Welcome = lazy(async () => (await import('./people/welcome.tsx')).Welcome);
 
 function Dashboard(): VNode {
   const { token } = useStore(session);
   const route = useRoute();
   if (route.page === 'sign-in') return <SignIn secret={route.name} />;
+  if (route.page === 'welcome') return <Welcome route={route} />;
   return token === null ? <SignIn secret={null} /> : <Shell key={token} route={route} />;
 }
 

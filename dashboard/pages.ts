@@ -34,4 +34,15 @@ export const PAGES: readonly Page[] = [
     isShown: () => hasRole('viewer'),
     View: lazy(async () => (await import('./data/data-page.tsx')).DataPage),
   },
+  {
+    path: 'people',
+    label: 'People',
+    isShown: () => hasRole('viewer'),
+    View: lazy(async () => (await import('./people/people-page.tsx')).PeoplePage),
+  },
+  {
+    path: 'account',
+    label: 'Account',
+    View: lazy(async () => (await import('./people/account-page.tsx')).AccountPage),
+  },
 ];

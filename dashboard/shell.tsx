@@ -5,7 +5,7 @@ import { Findings, LostPeer } from './cluster/findings.tsx';
 import { useResource } from './lib/resource.ts';
 import { setRights } from './lib/rights.ts';
 import type { Route } from './lib/route.ts';
-import { signOut } from './lib/session.ts';
+import { endSession } from './lib/sign-out.ts';
 import { NotFound } from './named-pages.tsx';
 import { PAGES } from './pages.ts';
 import { Badge } from './parts/basics.tsx';
@@ -32,7 +32,7 @@ export function Shell({ route }: { readonly route: Route }): VNode {
         <div class="row">
           <span class="muted wide-only">{data?.user}</span>
           <ThemeButton />
-          <button class="quiet" onClick={() => signOut({ wasRejected: false })}>
+          <button class="quiet" onClick={() => void endSession()}>
             Sign out
           </button>
         </div>

@@ -2,6 +2,13 @@
 export const PERMISSIONS = ['view', 'deploy', 'operate', 'manage'] as const;
 export type Permission = (typeof PERMISSIONS)[number];
 
+export const PERMISSION_DESCRIPTIONS: Readonly<Record<Permission, string>> = {
+  view: 'See the app, its releases, dynos and logs',
+  deploy: 'Fetch and push code, read and change config vars, release and roll back',
+  operate: 'Scale and restart dynos, run commands, change add-ons, domains and maintenance mode',
+  manage: 'Rename, transfer and destroy the app, and manage access to it',
+};
+
 /**
  * Cluster roles, most privileged first. An admin can do everything. A member can create apps and view all apps. A
  * viewer can view all apps. A collaborator sees only the apps that they own or were added to.

@@ -17,4 +17,5 @@ export const TABS: readonly [Tab, ...Tab[]] = [
   { label: 'Jobs', View: lazy(async () => (await import('./jobs.tsx')).Jobs) },
   { label: 'Network', View: lazy(async () => (await import('../network/network-tab.tsx')).NetworkTab) },
   { label: 'Data', View: lazy(async () => (await import('../data/data-tab.tsx')).DataTab) },
+  { label: 'Access', View: lazy(async () => (await import('../people/access-tab.tsx')).AccessTab) },
 ];

@@ -17,6 +17,8 @@ export const session = new Store<Session>({
 
 /** @param isKept whether the token outlives this tab */
 export function signIn(token: string, isKept: boolean): void {
+  // The tab's earlier token would win at the next load.
+  save('sessionStorage', KEY, null);
   save(isKept ? 'localStorage' : 'sessionStorage', KEY, token);
   session.set({ token, wasRejected: false });
 }

@@ -1,6 +1,6 @@
 import type { User } from '../ledger/access/access-types.ts';
 import type { View } from '../ledger/view.ts';
-import { PERMISSIONS, sameUser } from '../rights.ts';
+import { PERMISSIONS, PERMISSION_DESCRIPTIONS, sameUser } from '../rights.ts';
 import type { Permission, Role } from '../rights.ts';
 import { userResource } from './account.ts';
 import { userUuid, uuidOf } from './ids.ts';
@@ -55,15 +55,8 @@ export function findMember(view: View, asked: string): User | null {
   return membersOf(view).find(({ user }) => sameUser(user, asked) || userUuid(user) === asked) ?? null;
 }
 
-const DESCRIPTIONS: Readonly<Record<Permission, string>> = {
-  view: 'See the app, its releases, dynos and logs',
-  deploy: 'Fetch and push code, read and change config vars, release and roll back',
-  operate: 'Scale and restart dynos, run commands, change add-ons, domains and maintenance mode',
-  manage: 'Rename, transfer and destroy the app, and manage access to it',
-};
-
 export function permissionResource(name: Permission) {
-  return { name, description: DESCRIPTIONS[name] };
+  return { name, description: PERMISSION_DESCRIPTIONS[name] };
 }
 
 export const PERMISSION_RESOURCES = PERMISSIONS.map(permissionResource);

@@ -30,6 +30,7 @@ const sees = (text: string | RegExp, within = 'main'): Promise<void> =>
   page.locator(within, { hasText: text }).first().waitFor();
 
 async function signIn(token: string): Promise<void> {
+  await button('Use a token').click();
   await page.getByLabel('Token').fill(token);
   await page.keyboard.press('Enter');
 }

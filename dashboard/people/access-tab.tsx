@@ -1,0 +1,102 @@
+import type { VNode } from 'preact';
+import type { CollaboratorResource } from '../../src/api/collaborator.ts';
+import {
+  PERMISSIONS,
+  PERMISSIONS_DEFAULT,
+  PERMISSION_DESCRIPTIONS,
+  type Permission,
+} from '../../src/rights.ts';
+import type { AppProps } from '../app/props.ts';
+import { api } from '../lib/api.ts';
+import { namesOf } from '../lib/format.ts';
+import { useResource } from '../lib/resource.ts';
+import { may } from '../lib/rights.ts';
+import { Section } from '../parts/basics.tsx';
+import { DialogButton } from '../parts/dialog.tsx';
+import { Checkbox, Field, isChecked, textOf } from '../parts/fields.tsx';
+import { List } from '../parts/table.tsx';
+
+export function AccessTab({ app }: AppProps): VNode {
+  const list = useResource(`/apps/${app.id}/collaborators`);
+  const mayManage = may({ method: 'POST', needs: 'manage', scope: 'global' }, app);
+  // The API lists the owner first.
+  const isOwner = ({ id }: CollaboratorResource): boolean => id === list.data?.[0]?.id;
+  const run = (form: FormData): Promise<unknown> =>
+    api.post(`/apps/${app.id}/collaborators`, {
+      user: textOf(form, 'user'),
+      permissions: permissionsOf(form),
+    });
+  const add = (
+    <DialogButton label="Add" title="Add a collaborator" action={{ name: 'Add', run }}>
+      <Field
+        label="User"
+        name="user"
+        hint="To let a new user sign in, an admin also adds them under People"
+      />
+      <Permissions given={PERMISSIONS_DEFAULT} />
+    </DialogButton>
+  );
+  return (
+    <Section title="Collaborators" tools={mayManage && add}>
+      <List
+        from={list}
+        empty="No collaborators"
+        isCompact
+        columns={{
+          User: ({ user }) => user.email,
+          Permissions: (row) => (isOwner(row) ? 'owner' : namesOf(row.permissions)),
+          ...(mayManage && {
+            Actions: (row: CollaboratorResource) => !isOwner(row) && <Actions app={app} row={row} />,
+          }),
+        }}
+      />
+      <p class="muted">Admins can do everything. Members and viewers see every app.</p>
+    </Section>
+  );
+}
+
+function Actions({
+  app,
+  row: { user, permissions },
+}: AppProps & { readonly row: CollaboratorResource }): VNode {
+  const path = `/apps/${app.id}/collaborators/${user.id}` as const;
+  const change = (form: FormData): Promise<unknown> => api.patch(path, { permissions: permissionsOf(form) });
+  return (
+    <div class="row end">
+      <DialogButton
+        label="Change"
+        title={`Change the permissions of ${user.email}`}
+        action={{ name: 'Save', run: change }}
+      >
+        <Permissions given={permissions.map(({ name }) => name)} />
+      </DialogButton>
+      <DialogButton
+        label="Remove"
+        title={`Remove ${user.email}`}
+        action={{ name: 'Remove', run: () => api.delete(path) }}
+      >
+        <p>On {app.name}, they keep only the rights of their role.</p>
+      </DialogButton>
+    </div>
+  );
+}
+
+function Permissions({ given }: { readonly given: readonly Permission[] }): VNode {
+  return (
+    <>
+      {PERMISSIONS.filter((name) => name !== 'view').map((name) => (
+        <Checkbox
+          key={name}
+          label={`May ${name}`}
+          name={name}
+          hint={PERMISSION_DESCRIPTIONS[name]}
+          isChecked={given.includes(name)}
+        />
+      ))}
+    </>
+  );
+}
+
+function permissionsOf(form: FormData): Permission[] {
+  return PERMISSIONS.filter((name) => name === 'view' || isChecked(form, name));
+}

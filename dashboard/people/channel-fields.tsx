@@ -1,0 +1,58 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { fieldOf } from '../parts/dialog.tsx';
+import { Field, More, Select, textOf } from '../parts/fields.tsx';
+
+const KINDS = [
+  { value: 'ntfy', label: 'A phone, through ntfy' },
+  { value: 'email', label: 'Email' },
+  { value: 'url', label: 'A webhook or another URL' },
+];
+
+export function ChannelFields(): VNode {
+  const [kind, setKind] = useState('ntfy');
+  return (
+    <>
+      <Select label="Send to" name="kind" options={KINDS} value={kind} onChange={setKind} />
+      {kind === 'ntfy' && (
+        <>
+          <Field label="Server" name="server" value="ntfy.sh" />
+          <Field
+            label="Topic"
+            name="topic"
+            hint="Subscribe to it in the ntfy app. Choose a name that nobody can guess."
+          />
+        </>
+      )}
+      {kind === 'email' && (
+        <>
+          <Field label="Recipient" name="to" type="email" />
+          <Field label="Mail server" name="server" placeholder="mail.example.com:587" />
+          <Field label="Login" name="login" isOptional />
+          <Field label="Password" name="password" type="password" autocomplete="new-password" isOptional />
+        </>
+      )}
+      {kind === 'url' && <Field label="URL" name="url" placeholder="https://example.com/hook" />}
+      <More>
+        <Field
+          label="Allow a private address"
+          name="network"
+          placeholder="192.168.1.20"
+          hint="For a server in your own network. Other users' URLs, such as log drains, may then reach it too."
+          isOptional
+        />
+      </More>
+    </>
+  );
+}
+
+/** The form that `src/names/channel-url.ts` reads. */
+export function channelUrlOf(form: FormData): string {
+  const kind = textOf(form, 'kind');
+  if (kind === 'url') return textOf(form, 'url');
+  const encoded = (name: string): string => encodeURIComponent(textOf(form, name));
+  const server = textOf(form, 'server').replace(/\/$/, '');
+  if (kind === 'ntfy') return `${/^https?:/.test(server) ? 'ntfy+' : 'ntfy://'}${server}/${encoded('topic')}`;
+  const login = encoded('login') && `${encoded('login')}:${encodeURIComponent(fieldOf(form, 'password'))}@`;
+  return `smtp://${login}${server}?to=${encoded('to')}`;
+}

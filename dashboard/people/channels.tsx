@@ -1,0 +1,92 @@
+import type { ComponentChildren, VNode } from 'preact';
+import type { ChannelResource, ChannelTestResource } from '../../src/api/channel.ts';
+import { api } from '../lib/api.ts';
+import { useResource } from '../lib/resource.ts';
+import { Badge, Section, Time } from '../parts/basics.tsx';
+import { DialogButton } from '../parts/dialog.tsx';
+import { optionalOf } from '../parts/fields.tsx';
+import { Notice } from '../parts/notice.tsx';
+import { List } from '../parts/table.tsx';
+import { ChannelFields, channelUrlOf } from './channel-fields.tsx';
+
+export function Channels(): VNode {
+  const channels = useResource('/kith/notifications');
+  return (
+    <Section title="Notifications" tools={<AddChannel />}>
+      <List
+        from={channels}
+        empty="Add a channel to hear when a host, an app or a backup fails"
+        isCompact
+        columns={{
+          Destination: ({ destination }) => destination,
+          Channel: ({ name, kind }) => `${name} (${kind})`,
+          'Last message': lastMessage,
+          Actions: (channel) => <Actions channel={channel} />,
+        }}
+      />
+    </Section>
+  );
+}
+
+export function AddChannel(): VNode {
+  return (
+    <DialogButton
+      label="Add"
+      title="Add a channel"
+      action={{ name: 'Add and test', run: add, result: showTest }}
+    >
+      <ChannelFields />
+    </DialogButton>
+  );
+}
+
+async function add(form: FormData): Promise<ChannelTestResource> {
+  const network = optionalOf(form, 'network');
+  if (network !== undefined) await api.put('/kith/networks', { network, allowed: true });
+  return sendTest(await api.post('/kith/notifications', { url: channelUrlOf(form) }));
+}
+
+function Actions({ channel }: { readonly channel: ChannelResource }): VNode {
+  const { id, name, destination } = channel;
+  return (
+    <div class="row end">
+      <DialogButton
+        label="Test"
+        title={`Test the channel ${name}`}
+        action={{ name: 'Send', run: () => sendTest(channel), result: showTest }}
+      >
+        <p>Sends a test message to {destination}.</p>
+      </DialogButton>
+      <DialogButton
+        label="Remove"
+        title={`Remove the channel ${name}`}
+        action={{ name: 'Remove', run: () => api.delete(`/kith/notifications/${id}`) }}
+      >
+        <p>Kith sends no more messages to {destination}.</p>
+      </DialogButton>
+    </div>
+  );
+}
+
+function sendTest({ id }: ChannelResource): Promise<ChannelTestResource> {
+  return api.post(`/kith/notifications/${id}/test`);
+}
+
+function showTest({ destination, error }: ChannelTestResource): VNode {
+  if (error === null) return <Notice tone="good" message={`Sent a test message to ${destination}`} />;
+  return <Notice tone="error" message="The channel is saved, but the test message failed" hint={error} />;
+}
+
+function lastMessage({ last_message: last }: ChannelResource): ComponentChildren {
+  if (last === null) return 'none yet';
+  return (
+    <>
+      {last.title}, <Time at={last.at} />
+      {last.error !== null && (
+        <p>
+          <Badge state="failed" /> {last.error}
+        </p>
+      )}
+    </>
+  );
+}

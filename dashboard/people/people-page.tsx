@@ -1,0 +1,28 @@
+import type { VNode } from 'preact';
+import { mayAdminister } from '../lib/rights.ts';
+import { Title } from '../parts/basics.tsx';
+import type { PageProps } from '../props.ts';
+import { Channels } from './channels.tsx';
+import { AllTokens } from './tokens.tsx';
+import { Users } from './users.tsx';
+import { useResource } from '../lib/resource.ts';
+
+export function PeoplePage({ overview }: PageProps): VNode {
+  const team = encodeURIComponent(overview.cluster);
+  const members = useResource(`/teams/${team}/members`);
+  return (
+    <>
+      <Title text="People" />
+      <Users team={team} members={members} />
+      {mayAdminister() && (
+        <>
+          <Channels />
+          <AllTokens
+            self={overview.user}
+            users={members.data?.map(({ email }) => email) ?? [overview.user]}
+          />
+        </>
+      )}
+    </>
+  );
+}

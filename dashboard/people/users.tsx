@@ -1,0 +1,118 @@
+import type { VNode } from 'preact';
+import type { SignInResource } from '../../src/api/overview.ts';
+import type { CredentialResource } from '../../src/api/sign-in/credential.ts';
+import type { MemberResource } from '../../src/api/team.ts';
+import { ROLES, sameUser, type Role } from '../../src/rights.ts';
+import { api } from '../lib/api.ts';
+import { useResource, type Resource } from '../lib/resource.ts';
+import { mayAdminister } from '../lib/rights.ts';
+import { Section } from '../parts/basics.tsx';
+import { DialogButton } from '../parts/dialog.tsx';
+import { Field, Select, textOf } from '../parts/fields.tsx';
+import { InputError } from '../parts/form.tsx';
+import { Secret } from '../parts/secret.tsx';
+import { List } from '../parts/table.tsx';
+
+/** `team` is a segment of a path. */
+type Props = { readonly team: string; readonly members: Resource<readonly MemberResource[]> };
+
+const ROLE_LABELS: Readonly<Record<Role, string>> = {
+  admin: 'Admin: can do everything',
+  member: 'Member: sees and creates apps',
+  viewer: 'Viewer: sees all apps',
+  collaborator: 'Collaborator: only chosen apps',
+};
+const ROLE_OPTIONS = ROLES.map((value) => ({ value, label: ROLE_LABELS[value] }));
+
+export function Users({ team, members }: Props): VNode {
+  const isAdmin = mayAdminister();
+  const credentials = useResource(isAdmin ? '/kith/credentials' : null).data;
+  const forAdmins = {
+    'Signs in with': ({ email }: MemberResource) => credentials && waysOf(credentials, email),
+    Actions: (member: MemberResource) => <Actions team={team} member={member} />,
+  };
+  return (
+    <Section title="Users" tools={isAdmin && <AddUser team={team} />}>
+      <List
+        from={members}
+        empty="No users"
+        isCompact
+        columns={{ User: ({ email }) => email, Role: ({ role }) => role, ...(isAdmin && forAdmins) }}
+      />
+    </Section>
+  );
+}
+
+function waysOf(credentials: readonly CredentialResource[], email: string): string {
+  const types = credentials
+    .filter(({ user }) => user === email)
+    .map(({ type }) => (type === 'invitation' ? 'unused link' : type));
+  return [...new Set(types)].join(', ') || 'tokens only';
+}
+
+function AddUser({ team }: Pick<Props, 'team'>): VNode {
+  async function run(form: FormData): Promise<SignInResource> {
+    const user = textOf(form, 'user');
+    // The same call would silently change an existing user's role.
+    if ((await api.get(`/teams/${team}/members`)).some(({ email }) => sameUser(email, user)))
+      throw new InputError(`"${user}" is already a user`, 'Use "New link" in the list to let them in');
+    await api.put(`/teams/${team}/members`, { email: user, role: textOf(form, 'role') as Role });
+    return api.post('/kith/invitations', { user });
+  }
+  return (
+    <DialogButton label="Add" title="Add a user" action={{ name: 'Add', run, result: showLink }}>
+      <Field
+        label="User"
+        name="user"
+        hint="A name or an email address. Kith sends no mail: you get a link to pass on."
+      />
+      <Select label="Role" name="role" options={ROLE_OPTIONS} value="member" />
+    </DialogButton>
+  );
+}
+
+function Actions({ team, member }: Pick<Props, 'team'> & { readonly member: MemberResource }): VNode {
+  const { id, email, role } = member;
+  const change = (form: FormData): Promise<unknown> =>
+    api.patch(`/teams/${team}/members`, { email, role: textOf(form, 'role') as Role });
+  const invite = (): Promise<SignInResource> => api.post('/kith/invitations', { user: email });
+  const remove = (): Promise<unknown> => api.delete(`/teams/${team}/members/${id}`);
+  return (
+    <div class="row end">
+      <DialogButton label="Role" title={`Change the role of ${email}`} action={{ name: 'Save', run: change }}>
+        <Select label="Role" name="role" options={ROLE_OPTIONS} value={role} />
+      </DialogButton>
+      <DialogButton
+        label="New link"
+        title={`New link for ${email}`}
+        action={{ name: 'Create', run: invite, result: showLink }}
+      >
+        <p>
+          The link lets them choose a new password. Using it removes their passkeys and ends their sessions.
+          An earlier link stops working.
+        </p>
+      </DialogButton>
+      <DialogButton
+        label="Remove"
+        title={`Remove ${email}`}
+        action={{ name: 'Remove', run: remove, confirm: email }}
+      >
+        <p>
+          They lose their password, passkeys, tokens and permissions on apps. Apps that they own keep running.
+        </p>
+      </DialogButton>
+    </div>
+  );
+}
+
+function showLink({ path, expires_at }: SignInResource): VNode {
+  return (
+    <>
+      <p>Send this link in private. It works once, until {new Date(expires_at).toLocaleString()}.</p>
+      <Secret label="Link" text={location.origin + path} />
+      {['localhost', '127.0.0.1', '[::1]'].includes(location.hostname) && (
+        <p class="muted">For another computer, replace {location.hostname} with the address of any host.</p>
+      )}
+    </>
+  );
+}

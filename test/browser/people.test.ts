@@ -1,0 +1,146 @@
+// @module-tag chromium
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { expect, test } from 'vitest';
+import { useCluster } from '../cluster/cluster.ts';
+import { eventually } from '../helpers/eventually.ts';
+import { useDashboard } from './dashboard.ts';
+
+const ui = useDashboard(useCluster(2));
+const ADA = 'ada+kith@example.com';
+const PASSWORD = 'four quiet hosts';
+
+const other = (): string => ui.cluster.peers[1]?.api ?? '';
+const named = (api: string): string => api.replace('127.0.0.1', 'localhost');
+const tabToken = (): Promise<string> => ui.page.evaluate("sessionStorage.getItem('kith-token')");
+
+async function statusOf(api: string, token: string): Promise<number> {
+  return (await fetch(`${api}/account`, { headers: { authorization: `Bearer ${token}` } })).status;
+}
+
+async function signIn(password: string): Promise<void> {
+  await ui.fill({ User: ADA, Password: password });
+  await ui.button('Sign in').click();
+}
+
+/** Ops of one peer arrive in order, so `to` then knows all that happened before. */
+async function signOut(to: string): Promise<void> {
+  const token = await tabToken();
+  await eventually(async () => (await statusOf(to, token)) === 200);
+  await ui.button('Sign out').click();
+  await eventually(async () => (await statusOf(to, token)) === 401);
+}
+
+async function shown(label: string): Promise<string> {
+  const value = await ui.page.getByLabel(label, { exact: true }).inputValue();
+  await ui.button('Close').click();
+  return value;
+}
+
+test('a new user chooses a password with a link, and signs in at another peer', async () => {
+  await ui.go('people');
+  await ui.act('Add a user', { User: ADA, Role: 'viewer' }, 'Add');
+  await ui.page.goto(await shown('Link'));
+  await ui.fill({ 'New password': PASSWORD, 'Repeat the password': PASSWORD });
+  await ui.audit('welcome');
+  await ui.button('Save and sign in').click();
+  await ui.sees(ADA, 'header');
+  await ui.go('people');
+  await ui.sees('viewer', 'table');
+  expect(await ui.page.locator('section[aria-label=Users] button').count()).toBe(0);
+  await signOut(other());
+  await ui.sees('Browsers allow passkeys only over HTTPS');
+  await ui.page.goto(`${named(other())}/#/account`);
+  await signIn('not the password');
+  await ui.sees('Wrong user or password');
+  await ui.audit('password');
+  await signIn(PASSWORD);
+  await ui.sees(`Signed in as ${ADA} (viewer)`);
+});
+
+test('a passkey from one peer signs in at another, until it is removed', async () => {
+  const devtools = await ui.page.context().newCDPSession(ui.page);
+  await devtools.send('WebAuthn.enable');
+  await devtools.send('WebAuthn.addVirtualAuthenticator', {
+    options: {
+      protocol: 'ctap2',
+      transport: 'internal',
+      hasResidentKey: true,
+      hasUserVerification: true,
+      isUserVerified: true,
+    },
+  });
+  await ui.act('Add a passkey', { Name: 'Phone' }, 'Add');
+  await ui.sees('Phone', 'table');
+  await ui.audit('account');
+  await signOut(ui.ash.api);
+  await ui.page.goto(`${named(ui.ash.api)}/#/account`);
+  const sent = ui.page.waitForRequest('**/kith/sessions/passkey');
+  await ui.button('Use a passkey').click();
+  await ui.sees(`Signed in as ${ADA}`);
+  const repeated = await fetch(`${ui.ash.api}/kith/sessions/passkey`, {
+    method: 'POST',
+    body: (await sent).postData(),
+  });
+  expect(repeated.status).toBe(403);
+  await ui.act('Remove Phone', {}, 'Remove');
+  await signOut(ui.ash.api);
+  await ui.button('Use a passkey').click();
+  await ui.sees('This passkey was not accepted');
+});
+
+test('wrong passwords count at all peers, but a known browser still gets in', async () => {
+  const body = JSON.stringify({ user: ADA, password: 'wrong' });
+  const guess = async (api: string): Promise<number> =>
+    (await fetch(`${api}/kith/sessions/password`, { method: 'POST', body })).status;
+  await eventually(async () => (await guess(ui.ash.api)) === 429, { withinMs: 60_000 });
+  expect(await guess(other())).toBe(429);
+  await signIn(PASSWORD);
+  await ui.sees('Too many wrong passwords');
+  await ui.go('account');
+  await signIn(PASSWORD);
+  await ui.sees(`Signed in as ${ADA}`);
+});
+
+test('adds, changes and removes a collaborator', async () => {
+  await ui.send('POST', '/apps', { name: 'diary' });
+  await ui.signIn(ui.ash.token);
+  await ui.go('apps/diary/access');
+  await ui.act('Add a collaborator', { User: ADA, 'May operate': false }, 'Add');
+  await ui.act(`Change the permissions of ${ADA}`, { 'May manage': true }, 'Save');
+  await ui.sees('view, deploy, manage');
+  await ui.act(`Remove ${ADA}`, {}, 'Remove');
+  expect(await ui.send('GET', '/apps/diary/collaborators')).toHaveLength(1);
+});
+
+test('adds, tests and removes a channel', async () => {
+  const bodies: Promise<string>[] = [];
+  await using server = createServer((request, response) => {
+    bodies.push(text(request).finally(() => response.end()));
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  await ui.go('people');
+  await ui.act('Add a channel', { Server: `http://127.0.0.1:${port}`, Topic: 'attic' }, 'Add and test');
+  await ui.sees('Sent a test message');
+  expect(await bodies[0]).toContain('"topic":"attic"');
+  await ui.button('Close').click();
+  await ui.audit('people');
+  await ui.page.getByRole('button', { name: 'Remove the channel' }).click();
+  await ui.submit('Remove');
+  await ui.sees('Add a channel to hear');
+});
+
+test("creates and revokes a token, changes a user's role, and removes the user", async () => {
+  await ui.act('Create a token', { Description: 'Tablet', User: ADA }, 'Create');
+  const token = await shown('Token');
+  expect(await statusOf(ui.ash.api, token)).toBe(200);
+  await ui.act('Revoke Tablet', {}, 'Revoke');
+  expect(await statusOf(ui.ash.api, token)).toBe(401);
+  await ui.act(`Change the role of ${ADA}`, { Role: 'member' }, 'Save');
+  await ui.sees('member', 'table');
+  await ui.act(`Remove ${ADA}`, { [`Type ${ADA} to confirm`]: ADA }, 'Remove');
+  expect(await ui.send('GET', '/kith/credentials')).toEqual([]);
+});
