@@ -23,6 +23,11 @@ export const PAGES: readonly Page[] = [
   { path: 'apps', hasName: true, View: NamedApp },
   { path: 'hosts', hasName: true, View: NamedHost },
   {
+    path: 'hosts',
+    label: 'Hosts',
+    View: lazy(async () => (await import('./hosts/hosts-page.tsx')).HostsPage),
+  },
+  {
     path: 'network',
     label: 'Network',
     isShown: () => hasRole('viewer'),

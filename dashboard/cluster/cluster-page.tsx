@@ -10,6 +10,7 @@ import { Notice } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
 import { HostCard } from './host-card.tsx';
 import { Losses } from './losses.tsx';
+import { FirstSteps } from './first-steps.tsx';
 
 export function ClusterPage({ overview }: { readonly overview: OverviewResource }): VNode {
   const { peers, apps } = overview;
@@ -23,6 +24,7 @@ export function ClusterPage({ overview }: { readonly overview: OverviewResource 
           {namesOf(peers.filter(({ self }) => self))}
         </p>
       </div>
+      <FirstSteps peers={peers} />
       <Section title="Hosts">
         <Split peers={peers} />
         <div class="hosts">

@@ -1,28 +1,43 @@
 import type { VNode } from 'preact';
+import { useEffect } from 'preact/hooks';
 import type { OverviewResource } from '../../src/api/overview.ts';
 import type { PeerResource } from '../../src/api/peer.ts';
 import { counted, namesOf } from '../lib/format.ts';
 import { healthOf } from '../lib/health.ts';
 import { useResource } from '../lib/resource.ts';
 import { Notice } from '../parts/notice.tsx';
+import { lazy } from '../parts/lazy.tsx';
+import { useSteady } from '../lib/steady.ts';
+import { missing } from './first-steps.tsx';
 
 const SEVERITIES = ['error', 'warning', 'info'] as const;
 const SHOWN_MAX = 2;
+const RemedyButton = lazy(async () => (await import('../remedies/remedy-button.tsx')).RemedyButton);
 
 /** The findings of `kith doctor`, worst first. */
 export function Findings({ overview }: { readonly overview: OverviewResource }): VNode | null {
   const { peers, apps } = overview;
   // An examination asks every host, so it is rare unless a host or an app changes state.
   const version = [...peers, ...apps.map((app) => healthOf(app, peers))].map(({ state }) => state).join();
-  const { data, error } = useResource(overview.sees_cluster ? '/kith/doctor' : null, {
+  const doctor = useResource(overview.sees_cluster ? '/kith/doctor' : null, {
     everyMs: 30_000,
     version,
   });
+  const { data, error } = useSteady(doctor);
+  useEffect(() => missing.set(doctor.data?.missing ?? []), [doctor.data]);
   if (!overview.sees_cluster) return null;
   const notices = SEVERITIES.flatMap((tone) =>
     (data?.problems ?? [])
       .filter(({ severity }) => severity === tone)
-      .map(({ message, hint }) => <Notice tone={tone} message={message} hint={hint} />),
+      .map(({ message, hint, remedy }) => (
+        <Notice tone={tone} message={message} hint={hint}>
+          {remedy && (
+            <div class="remedy">
+              <RemedyButton remedy={remedy} overview={overview} />
+            </div>
+          )}
+        </Notice>
+      )),
   );
   return (
     <section class="findings" aria-label="Findings">

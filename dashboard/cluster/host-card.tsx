@@ -1,4 +1,4 @@
-import type { VNode } from 'preact';
+import type { ComponentChildren, VNode } from 'preact';
 import type { AppOverview } from '../../src/api/overview.ts';
 import type { PeerResource } from '../../src/api/peer.ts';
 import { counted, formatMiB, formatNumber, UNKNOWN } from '../lib/format.ts';
@@ -12,7 +12,7 @@ const NEARLY_FULL = 0.9;
 const loadText = (load: number, cpus: number): string => `${formatNumber(load)} on ${counted(cpus, 'core')}`;
 const sizeText = (used: number, total: number): string => `${formatMiB(used)} of ${formatMiB(total)}`;
 
-export function HostCard({ peer, apps }: Props): VNode {
+export function HostCard({ peer, apps, children }: Props & { readonly children?: ComponentChildren }): VNode {
   return (
     <article class={`card stack host ${peer.state}`} aria-label={peer.name}>
       <div class="row spread">
@@ -28,6 +28,7 @@ export function HostCard({ peer, apps }: Props): VNode {
       </div>
       <Gauges peer={peer} />
       <HostDynos peer={peer} apps={apps} />
+      {children}
     </article>
   );
 }

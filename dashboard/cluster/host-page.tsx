@@ -8,6 +8,7 @@ import { Table } from '../parts/table.tsx';
 import { Gauges, HostDynos } from './host-card.tsx';
 import { HostMetrics } from './host-metrics.tsx';
 import { Losses } from './losses.tsx';
+import { HostActions } from '../hosts/host-actions.tsx';
 
 type Props = { readonly peer: PeerResource; readonly overview: OverviewResource };
 
@@ -22,7 +23,7 @@ export function HostPage({ peer, overview }: Props): VNode {
     <>
       <div>
         <div class="row">
-          <a class="crumb" href="#/">
+          <a class="crumb" href="#/hosts">
             Hosts
           </a>
           <Title text={peer.name} />
@@ -30,6 +31,7 @@ export function HostPage({ peer, overview }: Props): VNode {
         </div>
         <p class="muted">{facts.filter((fact) => fact !== null).join(' · ')}</p>
       </div>
+      <HostActions peer={peer} peers={overview.peers} />
       <div class="card halves">
         <Gauges peer={peer} />
         <HostDynos peer={peer} apps={overview.apps} />
@@ -39,7 +41,7 @@ export function HostPage({ peer, overview }: Props): VNode {
       <Section title="Links">
         <Table
           rows={overview.peers.filter(({ id }) => id !== peer.id)}
-          empty="This is the only host. Add another with `kith invite`."
+          empty="This is the only host. Invite another on the page Hosts."
           columns={{
             To: (other) => (
               <a class="name" href={hostLink(other)}>

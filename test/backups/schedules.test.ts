@@ -9,6 +9,7 @@ import { expiredRuns } from '../../src/backups/retention.ts';
 import { blobsInReach } from '../../src/blobs/reach.ts';
 import type { OpId } from '../../src/ids.ts';
 import type { BackupRun } from '../../src/ledger/backups/backup-types.ts';
+import { missingSteps } from '../../src/api/hosts/missing-steps.ts';
 
 const NIGHTLY = { cron: '0 3 * * *', zone: 'Europe/Berlin' };
 const AT = Date.parse('2026-01-05T02:00:10Z');
@@ -147,5 +148,24 @@ test.each(['peer', 'directory'] as const)(
     expect(backupProblems(a.view)).toMatchObject([{ id: 'backup_target_removed' }]);
     a.run({ type: 'backup.schedule', schedule: { ...schedule, isEnded: true } });
     expect(backupProblems(a.view)).toEqual([]);
+  },
+);
+
+test.each([
+  { hosts: 1, place: { type: 'peer' }, isEnded: false, isMissing: true },
+  { hosts: 1, place: { type: 'directory', path: '/mnt/nas' }, isEnded: false, isMissing: false },
+  { hosts: 2, place: { type: 'peer' }, isEnded: false, isMissing: false },
+  { hosts: 2, place: { type: 'peer' }, isEnded: true, isMissing: true },
+] as const)(
+  'a backup target counts only if it is in use and may outlive the disk: %j',
+  ({ hosts, place, isEnded, isMissing }) => {
+    const [a] = cluster(hosts);
+    if (a === undefined) throw new Error('No peers');
+    const what = { subject: { type: 'cluster' }, target: { ...place, peer: a.id } } as const;
+    a.run({
+      type: 'backup.schedule',
+      schedule: { id: GOOD.schedule, ...what, ...NIGHTLY, keep: 1, passphrase: null, isEnded },
+    });
+    expect(missingSteps(a.view, []).some(({ id }) => id === 'backup_target')).toBe(isMissing);
   },
 );

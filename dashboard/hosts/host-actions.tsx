@@ -1,0 +1,22 @@
+import type { VNode } from 'preact';
+import { mayAdminister } from '../lib/rights.ts';
+import { Drain, DrainProgress, EndDrain } from './drain.tsx';
+import type { HostProps, HostsProps } from './props.ts';
+import { Remove } from './remove.tsx';
+import { Replace } from './replace.tsx';
+
+export function HostActions({ peer, peers }: HostProps & HostsProps): VNode | null {
+  if (!mayAdminister()) return null;
+  const isAlive = peer.state === 'alive';
+  return (
+    <div class="stack">
+      {isAlive && peer.draining && <DrainProgress peer={peer} />}
+      <div class="row">
+        {isAlive && (peer.draining ? <EndDrain peer={peer} /> : <Drain peer={peer} peers={peers} />)}
+        {!isAlive && peer.state !== 'unreachable' && !peer.self && <Replace peer={peer} peers={peers} />}
+        {!peer.self && <Remove peer={peer} />}
+        {peer.self && peers.length > 1 && <span class="muted">To remove it, sign in at another host.</span>}
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,45 @@
+import type { VNode } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { HostCard } from '../cluster/host-card.tsx';
+import { mayAdminister } from '../lib/rights.ts';
+import { useStore } from '../lib/store.ts';
+import { Prose, Title } from '../parts/basics.tsx';
+import { Notice } from '../parts/notice.tsx';
+import type { PageProps } from '../props.ts';
+import { HostActions } from './host-actions.tsx';
+import { Invite } from './invite.tsx';
+import { lastRemoval } from './remove.tsx';
+import { Upgrade } from './upgrade.tsx';
+
+export function HostsPage({ overview: { peers, apps } }: PageProps): VNode {
+  const removal = useStore(lastRemoval);
+  useEffect(() => () => lastRemoval.set(null), []);
+  return (
+    <>
+      <div class="row spread">
+        <Title text="Hosts" />
+        {mayAdminister() && <Invite peers={peers} />}
+      </div>
+      {removal && (
+        <div role="status">
+          <Notice tone="good" message={`${removal.name} was removed`}>
+            {removal.notes.map((note) => (
+              <p>
+                <Prose text={note} />
+              </p>
+            ))}
+          </Notice>
+        </div>
+      )}
+      <h2 class="unseen">All hosts</h2>
+      <div class="hosts">
+        {peers.map((peer) => (
+          <HostCard key={peer.id} peer={peer} apps={apps}>
+            <HostActions peer={peer} peers={peers} />
+          </HostCard>
+        ))}
+      </div>
+      {mayAdminister() && <Upgrade />}
+    </>
+  );
+}

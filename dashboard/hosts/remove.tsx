@@ -1,0 +1,51 @@
+import type { VNode } from 'preact';
+import { describeLostCopies, describeRemoval } from '../../src/api/hosts/describe-removal.ts';
+import type { PeerResource } from '../../src/api/peer.ts';
+import { api } from '../lib/api.ts';
+import { Store } from '../lib/store.ts';
+import { DialogButton } from '../parts/dialog.tsx';
+import { Checkbox, isChecked } from '../parts/fields.tsx';
+import { Notice } from '../parts/notice.tsx';
+import type { HostProps } from './props.ts';
+
+/** A host's dialogs disappear with it, so the list of hosts shows the outcome. */
+export const lastRemoval = new Store<{ readonly name: string; readonly notes: readonly string[] } | null>(
+  null,
+);
+
+export function Remove({ peer }: HostProps): VNode {
+  const { name, volumes } = peer;
+  return (
+    <DialogButton
+      label="Remove"
+      title={`Remove ${name}`}
+      action={{
+        name: 'Remove',
+        confirm: name,
+        run: (form) => removeHost(peer, { force: isChecked(form, 'force'), notes: [] }),
+      }}
+    >
+      <p>{describeRemoval(name, volumes)}. Backups that are stored on it are lost too.</p>
+      {describeLostCopies(peer).map((loss) => (
+        <Notice tone="warning" message={loss} />
+      ))}
+      {volumes.length > 0 && (
+        <Checkbox
+          label="Give up these volumes"
+          name="force"
+          isRequired
+          hint="To keep them, move them first, or replace the host if it is dead."
+        />
+      )}
+    </DialogButton>
+  );
+}
+
+export async function removeHost(
+  { id, name }: PeerResource,
+  { force, notes }: { readonly force: boolean; readonly notes: readonly string[] },
+): Promise<void> {
+  await api.delete(`/kith/peers/${id}`, { force });
+  lastRemoval.set({ name, notes });
+  location.hash = '#/hosts';
+}

@@ -1,0 +1,74 @@
+import type { VNode } from 'preact';
+import { describeLostCopies, describeReplacement } from '../../src/api/hosts/describe-removal.ts';
+import { recoverHost } from '../../src/api/hosts/recover-host.ts';
+import type { PeerResource } from '../../src/api/peer.ts';
+import { promotionWarnings } from '../../src/api/servers/describe-server.ts';
+import { WHILE_COPYING } from '../data/limits.ts';
+import { api, ApiError } from '../lib/api.ts';
+import { DialogButton } from '../parts/dialog.tsx';
+import { optionalOf, Select } from '../parts/fields.tsx';
+import { InputError } from '../parts/form.tsx';
+import { useResource } from '../lib/resource.ts';
+import { Loaded, Notice } from '../parts/notice.tsx';
+import type { HostProps, HostsProps } from './props.ts';
+import { removeHost } from './remove.tsx';
+
+export function Replace({ peer, peers }: HostProps & HostsProps): VNode {
+  const heirs = peers
+    .filter(({ state }) => state === 'alive')
+    .map(({ id, name }) => ({ value: id, label: name }));
+  return (
+    <DialogButton
+      label="Replace"
+      title={`Replace ${peer.name}`}
+      action={{ name: 'Replace', confirm: peer.name, run: (form) => replace(peer, optionalOf(form, 'heir')) }}
+    >
+      <p>{describeReplacement(peer.name)}. If you can start the host again, do that instead.</p>
+      {peer.volumes.map(({ app, name }) => (
+        <RecoveryLosses key={`${app}/${name}`} app={app} volume={name} />
+      ))}
+      {describeLostCopies(peer).map((loss) => (
+        <Notice tone="warning" message={loss} />
+      ))}
+      {heirs.length > 1 && (
+        <Select
+          label="Restore backups on"
+          name="heir"
+          options={[{ value: '', label: 'Any host' }, ...heirs]}
+        />
+      )}
+      <p class="muted">Keep this page open. If it closes, replace the host again to finish.</p>
+    </DialogButton>
+  );
+}
+
+function RecoveryLosses({ app, volume }: { readonly app: string; readonly volume: string }): VNode {
+  const preview = useResource(`/kith/apps/${app}/volumes/${volume}/recover`, { everyMs: null });
+  const servers = useResource(`/kith/apps/${app}/servers`, { everyMs: null });
+  const warn = (losses: readonly string[]): VNode[] =>
+    losses.map((loss) => <Notice tone="warning" message={loss} />);
+  return (
+    <>
+      <b>
+        {volume} of {app}
+      </b>
+      <Loaded from={servers}>{(all) => warn(promotionWarnings(app, all))}</Loaded>
+      <Loaded from={preview}>{({ losses }) => warn(losses)}</Loaded>
+    </>
+  );
+}
+
+async function replace({ id }: PeerResource, heir: string | undefined): Promise<void> {
+  const peer = await api.get(`/kith/peers/${id}`);
+  if (peer.state === 'alive') throw new InputError(`Cannot replace "${peer.name}": it is alive again`);
+  const { notes, failures } = await recoverHost(
+    peer,
+    ({ app, name }) =>
+      api.post(`/kith/apps/${app}/volumes/${name}/recover`, { peer: heir, replaces: id }, WHILE_COPYING),
+    (error) => error instanceof ApiError,
+  );
+  const reasons = failures.map(({ message }) => message).join('. ');
+  if (failures.length > 0)
+    throw new InputError(`"${peer.name}" was not removed. ${reasons}`, failures[0]?.hint);
+  await removeHost(peer, { force: false, notes });
+}

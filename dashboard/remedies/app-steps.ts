@@ -1,0 +1,135 @@
+import type { AppRemedy } from '../../src/reports/remedy.ts';
+import { api } from '../lib/api.ts';
+import type { Step } from './step.ts';
+
+/** Null for a remedy of a newer agent. */
+export function appStep(remedy: AppRemedy): Step | null {
+  const { app } = remedy;
+  switch (remedy.type) {
+    case 'rename_app':
+      return {
+        label: 'Rename the app',
+        effect: `The address of ${app} changes with its name.`,
+        needs: 'manage',
+        asks: 'New name',
+        run: (name) => api.patch(`/apps/${app}`, { name }),
+      };
+    case 'rename_addon':
+      return {
+        label: 'Rename the add-on',
+        effect: 'Its data and config vars stay the same.',
+        needs: 'operate',
+        asks: 'New name',
+        run: (name) => api.patch(`/apps/${app}/addons/${remedy.id}`, { name }),
+      };
+    case 'order_certificates':
+      return {
+        label: 'Order again',
+        effect: `Kith orders the missing certificates of ${app} in the background.`,
+        needs: 'operate',
+        run: () => api.patch(`/apps/${app}/acm`, { acm_refresh: true }),
+      };
+    case 'deploy_repository':
+      return {
+        label: 'Deploy again',
+        effect: `Kith builds and releases the newest commit of ${app} in the background.`,
+        needs: 'deploy',
+        run: () => api.post(`/kith/apps/${app}/repository/deploys`),
+      };
+    case 'retry_release':
+      return {
+        label: 'Retry the release',
+        effect: `This releases the code of ${remedy.release} again, with the current config vars of ${app}.`,
+        needs: 'deploy',
+        run: () =>
+          api.post(`/apps/${app}/releases`, { slug: remedy.slug, description: `Retry of ${remedy.release}` }),
+      };
+    case 'run_job':
+      return {
+        label: 'Run the job',
+        effect: `The job starts now. The tab Jobs of ${app} shows its result.`,
+        needs: 'operate',
+        run: () => api.post(`/kith/apps/${app}/jobs/${remedy.id}/runs`),
+      };
+    case 'start_process':
+      return {
+        label: 'Start it',
+        effect: `This scales ${remedy.process} of ${app} to one dyno.`,
+        needs: 'operate',
+        run: () => api.patch(`/apps/${app}/formation/${remedy.process}`, { quantity: 1 }),
+      };
+    case 'unpin':
+      return {
+        label: 'Remove the pin',
+        effect: `${remedy.process} of ${app} may then run on other hosts.`,
+        needs: 'operate',
+        run: () => api.delete(`/kith/apps/${app}/formation/${remedy.process}/pin`),
+      };
+    case 'reuse_connections':
+      return {
+        label: 'Reuse connections',
+        effect: `Fix ${app} first. Otherwise, one visitor may get bytes that were meant for another.`,
+        needs: 'operate',
+        run: () => api.patch(`/kith/apps/${app}/routing`, { rules: { keepalive: 'safe' } }),
+      };
+    case 'remove_rule':
+      return {
+        label: 'Remove the rule',
+        effect: `This removes the rule ${remedy.key} of ${app}.${remedy.key === 'forward-auth' ? ' Visitors then get in without that login.' : ''}`,
+        needs: 'operate',
+        run: () => api.patch(`/kith/apps/${app}/routing`, { rules: { [remedy.key]: null } }),
+      };
+    case 'close_port':
+      return {
+        label: 'Close the port',
+        effect: `Other dynos lose the internal port of ${remedy.process} of ${app}.`,
+        needs: 'operate',
+        run: () => api.delete(`/kith/apps/${app}/ports/${remedy.process}`),
+      };
+    case 'keep_port':
+      return {
+        label: 'Keep the new number',
+        effect: `${remedy.process} of ${app} keeps port ${remedy.number}. First update config vars that have the old number.`,
+        needs: 'operate',
+        run: () => api.post(`/kith/apps/${app}/ports`, { type: remedy.process, number: remedy.number }),
+      };
+    case 'unpublish_port':
+      return {
+        label: 'Unpublish the port',
+        effect: `${app} gives up port ${remedy.port}/${remedy.protocol}.`,
+        needs: 'admin',
+        run: () => api.delete(`/kith/apps/${app}/published-ports/${remedy.protocol}/${remedy.port}`),
+      };
+    case 'leave_group':
+      return {
+        label: 'Leave the group',
+        effect: `${app} and the other apps of its group no longer reach each other by name.`,
+        needs: 'manage',
+        run: () => api.delete(`/kith/apps/${app}/service-names`),
+      };
+    case 'end_share':
+      return {
+        label: 'End the share',
+        effect: `The other app loses its mount. The files stay with ${app}.`,
+        needs: 'operate',
+        run: () => api.delete(`/kith/apps/${app}/volume-shares/${remedy.id}`),
+      };
+    case 'detach_addon':
+      return {
+        label: 'Detach the add-on',
+        effect: `${app} restarts without the add-on's config vars. The data stays.`,
+        needs: 'manage',
+        run: () => api.delete(`/addon-attachments/${remedy.id}`),
+      };
+    case 'leave_pipeline':
+      return {
+        label: 'Leave the pipeline',
+        effect: `${app} leaves its pipeline and keeps running.`,
+        needs: 'manage',
+        run: () => api.delete(`/pipeline-couplings/${remedy.id}`),
+      };
+    default:
+      remedy satisfies never;
+      return null;
+  }
+}

@@ -1,0 +1,91 @@
+import type { ClusterRemedy } from '../../src/reports/remedy.ts';
+import { WHILE_COPYING } from '../data/limits.ts';
+import { api } from '../lib/api.ts';
+import { InputError } from '../parts/form.tsx';
+import type { Step } from './step.ts';
+
+const SAFEGUARDS = {
+  'private-names': {
+    label: 'Make names private',
+    effect: 'Visitors from the internet will reach only apps that have a custom domain.',
+  },
+  'reserve-names': { label: 'Reserve the names', effect: 'Only admins will be able to take these names.' },
+  'end-links': {
+    label: 'End such links',
+    effect: "From now on, a user who loses access to an app also loses their own apps' links to it.",
+  },
+} as const;
+
+/** Null for a remedy of a newer agent. */
+export function clusterStep(remedy: ClusterRemedy): Step | null {
+  switch (remedy.type) {
+    case 'set_safeguard':
+      return {
+        ...SAFEGUARDS[remedy.safeguard],
+        run: () => api.patch('/kith/cluster', { safeguards: { [remedy.safeguard]: true } }),
+      };
+    case 'build_stack':
+      return {
+        label: 'Build the stack',
+        effect:
+          'One host downloads about 500 MB from Debian. Hosts with Docker then run dynos in containers.',
+        run: () => api.post('/kith/stacks/order', {}),
+      };
+    case 'open_web_ports':
+      return {
+        label: 'Open the ports',
+        effect: 'Every host will also serve apps on ports 80 and 443.',
+        run: () => api.patch('/kith/cluster', { web_ports: { http: 80, https: 443 } }),
+      };
+    case 'rotate_https':
+      return {
+        label: 'Replace the certificate',
+        effect:
+          'Unless the certificate is a public one, each device then needs the new profile from the page Network.',
+        run: () => api.post('/kith/https/actions/rotate'),
+      };
+    case 'order_wildcard':
+      return {
+        label: 'Order again',
+        effect: `Kith orders a certificate for *.${remedy.domain} in the background.`,
+        run: () => api.put('/kith/https', { domain: remedy.domain, public: true }),
+      };
+    case 'run_backup':
+      return {
+        label: 'Back up now',
+        effect: 'This runs the schedule once, and waits for the result.',
+        run: () =>
+          mustSucceed(
+            api.post(`/kith/backup-schedules/${remedy.schedule}/backups`, undefined, WHILE_COPYING),
+          ),
+      };
+    case 'end_schedule':
+      return {
+        label: 'End the schedule',
+        effect: 'This schedule stops. Add one with another target on the page Data.',
+        run: () => api.delete(`/kith/backup-schedules/${remedy.schedule}`),
+      };
+    case 'test_channel':
+      return {
+        label: 'Send a test',
+        effect: 'This sends a test message to the channel.',
+        run: () => mustSucceed(api.post(`/kith/notifications/${remedy.channel}/test`)),
+      };
+    case 'discard_addon':
+      return {
+        label: 'Drop the database',
+        effect: `All data in ${remedy.addon} is lost, and the trash keeps no copy.`,
+        confirm: remedy.addon,
+        run: () => api.delete(`/kith/addon-trash/${remedy.addon}`),
+      };
+    default:
+      remedy satisfies never;
+      return null;
+  }
+}
+
+/** These calls report a failure in a successful response. */
+async function mustSucceed(call: Promise<{ readonly error: string | null }>): Promise<void> {
+  const { error } = await call;
+  if (error !== null) throw new InputError(error);
+}

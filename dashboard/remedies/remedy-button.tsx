@@ -1,0 +1,97 @@
+import type { VNode } from 'preact';
+import type { Need } from '../../src/api/endpoint.ts';
+import { volumesToRecover } from '../../src/api/hosts/recover-host.ts';
+import type { AppOverview, OverviewResource } from '../../src/api/overview.ts';
+import type { DataRemedy, Remedy } from '../../src/reports/remedy.ts';
+import { LiveCopy } from '../data/live-copy.tsx';
+import { AddFollower, Promote } from '../data/promote.tsx';
+import { Recover } from '../data/recover.tsx';
+import { Schedule } from '../data/schedule.tsx';
+import { EndDrain } from '../hosts/drain.tsx';
+import { FreeSpace } from '../hosts/free-space.tsx';
+import { Invite } from '../hosts/invite.tsx';
+import type { HostProps, HostsProps } from '../hosts/props.ts';
+import { Remove } from '../hosts/remove.tsx';
+import { Replace } from '../hosts/replace.tsx';
+import { may } from '../lib/rights.ts';
+import { useSteady } from '../lib/steady.ts';
+import { DialogButton } from '../parts/dialog.tsx';
+import { Field, textOf } from '../parts/fields.tsx';
+import { appStep } from './app-steps.ts';
+import { clusterStep } from './cluster-steps.ts';
+import type { Step } from './step.ts';
+
+type Props = { readonly remedy: Remedy; readonly overview: OverviewResource };
+
+/** The button of a finding, if the token has the right to its step. */
+export function RemedyButton({ remedy, overview: { peers, apps } }: Props): VNode | null {
+  if ('app' in remedy) {
+    const app = apps.find(({ name }) => name === remedy.app);
+    return 'volume' in remedy ? volumeButton(remedy, app) : stepButton(appStep(remedy), app);
+  }
+  if (!mayChange('admin')) return null;
+  if ('peer' in remedy) {
+    const peer = peers.find(({ id }) => id === remedy.peer);
+    if (peer === undefined) return null;
+    return {
+      end_drain: <EndDrain peer={peer} />,
+      free_space: <FreeSpace peer={peer} />,
+      retire_host: <Retire peer={peer} peers={peers} />,
+    }[remedy.type];
+  }
+  if ('provider' in remedy) {
+    const { provider, type } = remedy;
+    return {
+      add_follower: <AddFollower provider={provider} />,
+      promote_follower: <Promote provider={provider} />,
+    }[type];
+  }
+  if (remedy.type === 'invite_host') return <Invite peers={peers} />;
+  if (remedy.type === 'upgrade')
+    return (
+      <a class="button" href="#/hosts">
+        Show the upgrade
+      </a>
+    );
+  return stepButton(clusterStep(remedy));
+}
+
+function Retire({ peer, peers }: HostProps & HostsProps): VNode {
+  const hasData = useSteady(volumesToRecover(peer).length > 0);
+  return hasData ? <Replace peer={peer} peers={peers} /> : <Remove peer={peer} />;
+}
+
+function volumeButton(
+  { type, app, volume }: Extract<DataRemedy, { volume: string }>,
+  owner: AppOverview | undefined,
+): VNode | null {
+  if (!mayChange(type === 'schedule_backups' ? 'admin' : 'operate', owner)) return null;
+  return {
+    recover_volume: <Recover app={app} volume={volume} />,
+    replicate_volume: <LiveCopy app={app} volume={volume} />,
+    schedule_backups: <Schedule subject={{ type: 'volume', app, name: volume }} />,
+  }[type];
+}
+
+function stepButton(step: Step | null, app?: AppOverview): VNode | null {
+  if (step === null || !mayChange(step.needs ?? 'admin', app)) return null;
+  const { label, effect, confirm, asks, run } = step;
+  return (
+    <DialogButton
+      label={label}
+      title={label}
+      action={{
+        name: label,
+        run: (form) => run(textOf(form, 'answer')),
+        ...(confirm !== undefined && { confirm }),
+      }}
+    >
+      <p>{effect}</p>
+      {asks !== undefined && <Field label={asks} name="answer" />}
+    </DialogButton>
+  );
+}
+
+function mayChange(needs: Need, app?: AppOverview): boolean {
+  return may({ method: 'POST', needs }, app);
+}

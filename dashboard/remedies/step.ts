@@ -1,0 +1,15 @@
+import type { Need } from '../../src/api/endpoint.ts';
+
+/** A remedy that is one call of the API. */
+export type Step = {
+  readonly label: string;
+  /** What will happen, and what is lost. */
+  readonly effect: string;
+  /** By default, the role `admin`. */
+  readonly needs?: Need;
+  /** The name to type, if the step loses data. */
+  readonly confirm?: string;
+  /** The label of a field, whose text goes to `run`. */
+  readonly asks?: string;
+  readonly run: (answer: string) => Promise<unknown>;
+};

@@ -1,0 +1,92 @@
+// @module-tag chromium
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { AuthorizationResource } from '../../src/api/authorization.ts';
+import { SOON, useCluster } from '../cluster/cluster.ts';
+import { BROKEN, packAgent, packFiles } from '../upgrades/packages.ts';
+import { useDashboard } from './dashboard.ts';
+
+const cluster = useCluster(2);
+const ui = useDashboard(cluster);
+
+async function mend(label: string): Promise<void> {
+  await ui.sees(label, '.findings');
+  // Findings about the host that runs this test may fold it away.
+  for (const more of await ui.page.locator('.findings > details:not([open]) > summary').all())
+    await more.click();
+  await ui.page.locator('.remedy').getByText(label).click();
+  await ui.submit(label);
+}
+
+async function upgradeWith(file: string): Promise<void> {
+  await ui.page.getByLabel('Package', { exact: true }).setInputFiles(file);
+  await ui.submit('Upgrade');
+}
+
+test('the first visit and doctor list what is missing, and a dismissal lasts', async () => {
+  await ui.sees('A backup target');
+  const titles = await ui.page.locator('.first-step b').allInnerTexts();
+  expect(titles).toEqual(['An address', 'HTTPS', 'A backup target', 'A notification channel', 'A first app']);
+  expect((await ui.ash.tryKith(['doctor'])).stdout).toMatch(new RegExp(titles.join('.*\n')));
+  await ui.button('Dismiss').click();
+  await ui.page.reload();
+  await ui.page.locator('.findings', { hasNotText: 'Checking' }).waitFor();
+  expect(await ui.button('Dismiss').count()).toBe(0);
+});
+
+test('drains a host, and a token that only reads gets no buttons', async () => {
+  await ui.go('hosts');
+  await ui.act('Drain birch', {}, 'Drain');
+  await ui.sees('birch runs no dynos');
+  await ui.sees('End the drain', '.findings');
+  await ui.audit('hosts');
+  const { access_token: reader } = await ui.send<AuthorizationResource>('POST', '/oauth/authorizations', {
+    scope: ['read'],
+  });
+  await ui.signIn(reader?.token ?? '');
+  await ui.sees('"birch" is draining');
+  await ui.page.locator('main', { hasNotText: 'Loading…' }).waitFor();
+  expect(await ui.page.locator('main button').count()).toBe(0);
+  await ui.signIn(ui.ash.token);
+});
+
+test("a finding's button ends the drain", async () => {
+  await mend('End the drain');
+  await expect.poll(() => ui.ash.peers(), SOON).toMatchObject([{ draining: false }, { draining: false }]);
+});
+
+test("a finding's button removes a rule whose app is gone", async () => {
+  for (const name of ['blog', 'shop']) await ui.send('POST', '/apps', { name });
+  await ui.send('PATCH', '/kith/apps/blog/routing', { rules: { 'path:/shop': 'shop' } });
+  await ui.send('DELETE', '/apps/shop');
+  await ui.page.reload();
+  await mend('Remove the rule');
+  expect(JSON.stringify(await ui.send('GET', '/kith/apps/blog/routing'))).not.toContain('/shop');
+});
+
+test('removes a host only after its name is typed', async () => {
+  await expect(ui.act('Remove birch', { 'Type birch to confirm': 'ash' }, 'Remove')).rejects.toThrow(
+    'Nothing was changed',
+  );
+  expect(await ui.ash.peers()).toHaveLength(2);
+  await ui.fill({ 'Type birch to confirm': 'birch' });
+  await ui.submit('Remove');
+  await ui.sees('birch was removed');
+  expect(await ui.ash.peers()).toHaveLength(1);
+});
+
+test('rejects a foreign package, and shows why the upgrade to a broken one failed', async () => {
+  await ui.button('Upgrade the cluster').click();
+  const foreign = packFiles(join(cluster.dir, 'foreign'), { 'package.json': '{}' });
+  await expect(upgradeWith(foreign)).rejects.toThrow('is not a package of Kith');
+  await ui.audit('upgrade');
+  await upgradeWith(packAgent(cluster.dir, '98.0.0', BROKEN.atImport));
+  await ui.sees('The upgrade has started');
+  expect(existsSync(join(ui.ash.dir, 'upgrade-package'))).toBe(false);
+  await ui.button('Close').click();
+  await ui.sees('0 of 1 host upgraded, then it failed');
+  await ui.sees('a-missing-dependency', 'table');
+  await ui.act('Stop the upgrade', {}, 'Stop');
+  expect(await ui.send('GET', '/kith/upgrade')).toMatchObject({ state: 'none' });
+});
