@@ -21,6 +21,12 @@ type Page = {
 export const PAGES: readonly Page[] = [
   { path: '', label: 'Overview', View: ClusterPage },
   { path: 'apps', hasName: true, View: NamedApp },
+  { path: 'new', View: lazy(async () => (await import('./create/new-page.tsx')).NewPage) },
+  {
+    path: 'installs',
+    hasName: true,
+    View: lazy(async () => (await import('./create/progress.tsx')).InstallPage),
+  },
   { path: 'hosts', hasName: true, View: NamedHost },
   {
     path: 'hosts',

@@ -38,6 +38,7 @@ import { parseJson } from './body.ts';
 import type { BuildJobs } from './build-jobs.ts';
 import type { DownloadLinks } from './dashboard/download-links.ts';
 import type { SignIns } from './dashboard/sign-ins.ts';
+import type { Installs } from './installs/installs.ts';
 import type { LogSessions } from './log-sessions.ts';
 import type { Reply } from './reply.ts';
 import type { Challenges } from './sign-in/challenges.ts';
@@ -76,6 +77,7 @@ export type Api = {
   readonly hostDomain: string | null;
   readonly attachSessions: AttachSessions;
   readonly buildJobs: BuildJobs;
+  readonly installs: Installs;
   readonly logSessions: LogSessions;
   readonly downloadLinks: DownloadLinks;
   readonly signIns: SignIns;

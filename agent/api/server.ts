@@ -38,6 +38,7 @@ import { DownloadLinks } from './dashboard/download-links.ts';
 import { SignIns } from './dashboard/sign-ins.ts';
 import { Dispatcher } from './dispatch.ts';
 import type { Door } from './dispatch.ts';
+import { Installs } from './installs/installs.ts';
 import { LogSessions } from './log-sessions.ts';
 import { serveOnePort } from './one-port.ts';
 import type { TlsPair } from './one-port.ts';
@@ -142,6 +143,15 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     attachSessions,
     releases: options.releases,
     buildJobs: new BuildJobs(builds, options.releases, closing.signal),
+    installs: new Installs({
+      dir: resolve(options.socketPath, '..', 'installs'),
+      apiUrl: () => fallbackUrl(),
+      sources,
+      openStreams,
+      tasks,
+      log,
+      closing: closing.signal,
+    }),
     logSessions,
     openStreams,
     downloadLinks: new DownloadLinks(),

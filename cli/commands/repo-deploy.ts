@@ -1,10 +1,7 @@
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { poll } from '../lib/api/poll.ts';
-import { describeStatus } from '../lib/deploy/repository.ts';
-
-/** A build can wait behind others and then run for up to two hours. */
-const DEPLOY_MS = 4 * 3_600_000;
+import { DEPLOY_MS, describeStatus } from '../lib/deploy/repository.ts';
 
 export default defineCommand({
   ofApp: true,

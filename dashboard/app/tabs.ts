@@ -18,4 +18,5 @@ export const TABS: readonly [Tab, ...Tab[]] = [
   { label: 'Network', View: lazy(async () => (await import('../network/network-tab.tsx')).NetworkTab) },
   { label: 'Data', View: lazy(async () => (await import('../data/data-tab.tsx')).DataTab) },
   { label: 'Access', View: lazy(async () => (await import('../people/access-tab.tsx')).AccessTab) },
+  { label: 'Settings', View: lazy(async () => (await import('./settings.tsx')).Settings) },
 ];

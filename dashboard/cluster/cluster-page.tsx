@@ -11,6 +11,7 @@ import { Table } from '../parts/table.tsx';
 import { HostCard } from './host-card.tsx';
 import { Losses } from './losses.tsx';
 import { FirstSteps } from './first-steps.tsx';
+import { mayInstall } from '../create/may-install.ts';
 
 export function ClusterPage({ overview }: { readonly overview: OverviewResource }): VNode {
   const { peers, apps } = overview;
@@ -33,11 +34,20 @@ export function ClusterPage({ overview }: { readonly overview: OverviewResource 
           ))}
         </div>
       </Section>
-      <Section title="Apps">
+      <Section
+        title="Apps"
+        tools={
+          mayInstall() && (
+            <a class="button" href="#/new">
+              New app
+            </a>
+          )
+        }
+      >
         <Table
           isCompact
           rows={apps.map((app) => ({ ...app, ...healthOf(app, peers) }))}
-          empty="No apps yet. Create one with `kith apps:create`."
+          empty="No apps yet."
           columns={{
             App: ({ name }) => (
               <a class="name" href={appLink(name)}>

@@ -244,10 +244,16 @@ admin          global          PATCH  /kith/providers/:provider/history
 user           read            GET    /kith/addons/:addon/history
 user           write-protected POST   /kith/addons/:addon/actions/rollback
 nothing        -               GET    /kith/ca.pem
+user           read            GET    /kith/catalogue
 user           read            GET    /kith/cluster
 admin          global          POST   /kith/collections
 viewer         read            GET    /kith/doctor
 viewer         read            GET    /kith/losses
+member         write-protected POST   /kith/installs
+member         read-protected  GET    /kith/installs
+member         read-protected  GET    /kith/installs/:install
+member         write-protected DELETE /kith/installs/:install
+member         write-protected POST   /kith/installs/:install/answer
 admin          global          POST   /kith/invites
 admin          global          POST   /kith/join
 view           read            GET    /kith/apps/:app/metrics

@@ -1,10 +1,12 @@
 // @module-tag docker
+import { execFileSync } from 'node:child_process';
 import { copyFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { RunReport, ServiceStatus } from '../../cli/lib/compose/report.ts';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { run } from '../../scripts/lib/kith.ts';
+import type { InstallResource } from '../../src/api/install.ts';
 import type { ReleaseResource } from '../../src/api/release.ts';
 import { answers } from '../cluster/apps.ts';
 import { useCluster } from '../cluster/cluster.ts';
@@ -212,6 +214,43 @@ test('installs a catalogue entry with backups, and keeps its secrets and edits i
   ]);
   expect(await ash.call('/kith/apps/feeds-db/volume-backups')).toHaveLength(1);
   await answers(ash, 'feeds', /two/);
+});
+
+test('the agent installs an image, and an uploaded project with the consent of an admin', async () => {
+  const post = <T>(path: string, body: object): Promise<T> =>
+    ash.call(path, { method: 'POST', body: JSON.stringify(body) });
+  const settled = async (path: string, body: object): Promise<InstallResource> => {
+    const { id } = await post<InstallResource>(path, body);
+    const read = (): Promise<InstallResource> => ash.call(`/kith/installs/${id}`);
+    await expect.poll(read, { timeout: 200_000, interval: 250 }).not.toMatchObject({ status: 'running' });
+    return read();
+  };
+  const image = await registry.push('plain', webImage('of the image'));
+  const pulled = settled('/kith/installs', { name: 'pulled', source: { type: 'image', image } });
+
+  const dir = join(cluster.dir, 'sent');
+  const site = { image: '${IMAGE}', ports: ['80'], cap_add: ['IPC_LOCK'], volumes: ['./www:/www:ro'] };
+  writeFiles(dir, {
+    'compose.yaml': JSON.stringify({ services: { site } }),
+    'www/index.html': 'of the folder',
+  });
+  const { source_blob } = await post<{ source_blob: { put_url: string } }>('/sources', {});
+  await fetch(source_blob.put_url, { method: 'PUT', body: execFileSync('tar', ['-c', '-C', dir, '.']) });
+  const source = {
+    type: 'compose_folder',
+    upload: basename(source_blob.put_url),
+    variables: `IMAGE=${image}`,
+  };
+  const asking = await settled('/kith/installs', { name: 'sent', source });
+  expect(asking).toMatchObject({ question: { wishes: [{ service: 'site' }] } });
+  expect(await settled(`/kith/installs/${asking.id}/answer`, { yes: true })).toEqual(
+    expect.objectContaining({ status: 'succeeded' }),
+  );
+  await answers(ash, 'sent-site', /of the folder/);
+  expect(await ash.call('/kith/apps/sent-site/containers')).toMatchObject([
+    { privileges: [{ kind: 'capability' }] },
+  ]);
+  expect(await pulled).toMatchObject({ apps: [{ name: 'pulled', up: 1 }] });
 });
 
 test('fails with the log of a service that never comes up', async () => {

@@ -32,6 +32,7 @@ import { kithAppRoutes } from './kith-apps.ts';
 import { insideRoutes } from './inside.ts';
 import { jobRoutes } from './jobs.ts';
 import { importRoutes } from './imports.ts';
+import { installRoutes } from './installs.ts';
 import { slugTransferRoutes } from './slug-transfers.ts';
 import { acmeRoutes } from './kith-acme.ts';
 import { httpsRoutes } from './kith-https.ts';
@@ -98,6 +99,7 @@ const RESOURCES: readonly Route[] = [
   ...insideRoutes,
   ...jobRoutes,
   ...importRoutes,
+  ...installRoutes,
   ...slugTransferRoutes,
   ...buildRoutes,
   ...sourceRoutes,

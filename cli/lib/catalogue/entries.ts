@@ -47,11 +47,11 @@ export const MAIN_SERVICE = 'app';
 export const AS_INSTALLED: Consent = { isLegacy: false, allows: () => true };
 /** Dynos are admitted, because such programs call each other. */
 export const AT_HOME = 'home,dynos';
-const FOLDER = join(import.meta.dirname, '..', '..', '..', 'services', 'catalogue');
+export const CATALOGUE_FOLDER = join(import.meta.dirname, '..', '..', '..', 'services', 'catalogue');
 const SECRET_BYTES = 20;
 
 export function entryNames(): readonly string[] {
-  return readdirSync(FOLDER)
+  return readdirSync(CATALOGUE_FOLDER)
     .map((file) => basename(file, '.yaml'))
     .sort();
 }
@@ -94,7 +94,7 @@ export function planEntry(
     ...secrets.map((key) => [key, known[key] ?? randomBytes(SECRET_BYTES).toString('hex')] as const),
   ]);
   const plan = planProject(
-    loadProject({ name: project, dir: FOLDER, files: [fileOf(name)], variables, unset: new Set() }),
+    loadProject({ name: project, dir: CATALOGUE_FOLDER, files: [fileOf(name)], variables, unset: new Set() }),
     consent,
   );
   const services = plan.services
@@ -118,5 +118,5 @@ function fromMirror(service: ServicePlan, mirror: string): ServicePlan {
 }
 
 function fileOf(name: string): string {
-  return join(FOLDER, `${name}.yaml`);
+  return join(CATALOGUE_FOLDER, `${name}.yaml`);
 }

@@ -48,21 +48,42 @@ export async function planWithConsent(
   if (plan.granted.some(isNew)) await mustBeAbleToGrant(context);
   printWishes(context, 'Allowed by --allow:', plan.granted.filter(isNew));
   const open = plan.wishes.filter((wish) => isNew(wish) && !kinds.includes(wish.kind));
-  if (isLegacy || open.every(isDeclined)) return plan;
+  const isRemote = world.remoteUser !== undefined;
+  // A remote user has no --allow with which to take back an earlier no.
+  if (isLegacy || open.every((wish) => !isRemote && isDeclined(wish))) return plan;
   const isAttended = world.stdin.isTTY === true && world.stderr.isTTY === true && !screen.isJson;
-  if (!isAttended || isDry || kinds.length > 0 || !(await isAdmin(context))) {
+  if (!isRemote && (!isAttended || isDry || kinds.length > 0 || !(await isAdmin(context)))) {
     const wanted = KINDS.filter((kind) => kinds.includes(kind) || open.some((wish) => wish.kind === kind));
     printWishes(context, `Not granted. An admin can add --allow ${wanted.join(',')}:`, open);
     return plan;
   }
   const full = planWith({ isLegacy, allows: () => true });
   const asked = full.wishes.filter(isNew);
-  printWishes(context, `The project "${project}" needs your consent:`, asked);
-  const otherwise = isRequired ? 'nothing is changed' : 'the services start without it';
-  if (!(await askYesOrNo(world, `Allow all of this? Otherwise ${otherwise}.`)))
+  if (!(await askForConsent(context, project, asked, isRequired)))
     return { ...plan, declined: [...open, ...asked] };
   await mustKnowPrivileges(api);
   return full;
+}
+
+function askForConsent(
+  context: Context,
+  project: string,
+  asked: readonly Wish[],
+  isRequired: boolean,
+): Promise<boolean> {
+  const { world } = context;
+  if (world.remoteUser !== undefined) {
+    const wishes = asked.map(({ service, text, equalsRoot }) => ({ service, text, equals_root: equalsRoot }));
+    return world.remoteUser.ask({
+      type: 'consent',
+      wishes,
+      cautions: cautionsFor(asked),
+      required: isRequired,
+    });
+  }
+  printWishes(context, `The project "${project}" needs your consent:`, asked);
+  const otherwise = isRequired ? 'nothing is changed' : 'the services start without it';
+  return askYesOrNo(world, `Allow all of this? Otherwise ${otherwise}.`);
 }
 
 function planAgain({ isLegacy, granted, declined = [] }: Plan, planWith: (consent: Consent) => Plan): Plan {
@@ -107,13 +128,19 @@ function printWishes({ screen }: Context, title: string, wishes: readonly Wish[]
     for (const line of new Set(own.map(({ text, equalsRoot }) => text + (equalsRoot ? root : ''))))
       screen.note(`    - ${line}`);
   }
+  for (const caution of cautionsFor(wishes)) screen.note(caution);
+  screen.note('');
+}
+
+function cautionsFor(wishes: readonly Wish[]): readonly string[] {
+  const cautions: string[] = [];
   if (wishes.some(({ privilege }) => privilege?.kind === 'capability'))
-    screen.note(
+    cautions.push(
       "Any capability also brings Docker's defaults AUDIT_WRITE, MKNOD and SETFCAP, and lets setuid programs work.",
     );
   if (wishes.some(({ equalsRoot }) => equalsRoot))
-    screen.note(
+    cautions.push(
       'Root on one host controls the whole cluster. Only admins can change an app with such a privilege.',
     );
-  screen.note('');
+  return cautions;
 }

@@ -1,6 +1,9 @@
 import type { RepositoryResource } from '../../../src/api/repository.ts';
 import type { Screen } from '../print/screen.ts';
 
+/** A build can wait behind others and then run for up to two hours. */
+export const DEPLOY_MS = 4 * 3_600_000;
+
 export function describeStatus({ status, commit, reason, outcome }: RepositoryResource): string {
   const short = commit?.slice(0, 8) ?? '';
   const texts: Readonly<Record<typeof status, string>> = {

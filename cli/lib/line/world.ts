@@ -1,4 +1,5 @@
 import type { Readable, Writable } from 'node:stream';
+import type { InstallQuestion } from '../../../src/api/install.ts';
 
 export type InputStream = Readable & { isTTY?: boolean; setRawMode?: (isRaw: boolean) => unknown };
 export type OutputStream = Writable & { isTTY?: boolean; columns?: number; rows?: number };
@@ -14,6 +15,11 @@ export type World = {
   readonly now: () => number;
   /** Polling interval for long-running operations. */
   readonly pollMs: number;
+  /** Set if an agent runs the command for a user of the dashboard. */
+  readonly remoteUser?: {
+    readonly ask: (question: InstallQuestion) => Promise<boolean>;
+    readonly warn: (text: string) => void;
+  };
 };
 
 export function processWorld(): World {

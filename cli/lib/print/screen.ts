@@ -90,6 +90,7 @@ export class Screen {
   }
 
   warn(text: string): void {
+    this.#world.remoteUser?.warn(nameApp(text, this.appName));
     const arrow = this.paintErr.yellow(' ›');
     for (const line of text.split('\n')) this.note(`${arrow}   ${this.paintErr.yellow('Warning:')} ${line}`);
   }

@@ -23,6 +23,7 @@ import type { healthCheckEndpoints } from './health-checks.ts';
 import type { historyEndpoints } from './history.ts';
 import type { imageEndpoints, registryAccessEndpoints } from './images.ts';
 import type { importEndpoints, slugTransferEndpoints } from './imports.ts';
+import type { installEndpoints } from './installs.ts';
 import type { jobEndpoints } from './jobs.ts';
 import type { acmeEndpoints } from './kith-acme.ts';
 import type { addressEndpoints } from './kith-addresses.ts';
@@ -90,6 +91,7 @@ type Group =
   | typeof imageEndpoints
   | typeof registryAccessEndpoints
   | typeof importEndpoints
+  | typeof installEndpoints
   | typeof slugTransferEndpoints
   | typeof jobEndpoints
   | typeof acmeEndpoints

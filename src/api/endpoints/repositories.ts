@@ -7,7 +7,7 @@ const branch = z
   .max(255)
   .regex(/^(?![-/.])(?!.*(?:\.\.|\/\/|@\{|[\s~^:?*[\\\p{Cc}]))\S*[^/.]$/u, 'is not a valid branch name');
 
-const connect = z.object({
+export const connect = z.object({
   url: z.string().min(1).max(1_500),
   branch: branch.nullish(),
   /** Used to fetch over HTTPS and to report statuses to the git host. */

@@ -8,6 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import { pack, type Header, type Pack } from 'tar-stream';
 import { CliError } from '../../line/cli-error.ts';
 import { fileError } from '../../line/file-error.ts';
+import { mustBeVisible } from '../file/confinement.ts';
 
 /** `content` is absent for folders and links. */
 export type Entry = {
@@ -25,6 +26,7 @@ const ENTRIES_MAX = 500_000;
 
 /** Lists the files, folders and links of a folder, itself included. Stops as soon as it is too large. */
 export function listFolder(root: string, { mibMax, hint, skips }: ListLimits): readonly Entry[] {
+  mustBeVisible(root);
   const entries: Entry[] = [];
   const pending = ['.'];
   let bytes = 0;

@@ -1,6 +1,7 @@
 import { UsageError } from '../../line/cli-error.ts';
 import { mustBeShallow, type Budget } from './budget.ts';
 import { isList, isMap, mapValues, type Tree } from './tree.ts';
+import { isConfined } from './confinement.ts';
 
 export type Scope = {
   readonly variables: ReadonlyMap<string, string>;
@@ -75,7 +76,10 @@ function expand(expression: string, scope: Scope, at: string, depth: number): st
   if (operator === '-') return interpolate(operand, scope, at, depth + 1);
   if (operator === '?') {
     const reason = operand === '' ? '' : `: ${interpolate(operand, scope, at, depth + 1)}`;
-    throw new UsageError(`${at} requires the variable ${name}${reason}`, 'Set it in .env or in your shell');
+    throw new UsageError(
+      `${at} requires the variable ${name}${reason}`,
+      isConfined() ? 'Add it to the variables' : 'Set it in .env or in your shell',
+    );
   }
   scope.unset.add(name);
   return '';

@@ -1,9 +1,11 @@
 import { posix, resolve } from 'node:path';
 import type { Field } from './field.ts';
 import { isMap, mapValues, type Tree, type TreeMap } from './tree.ts';
+import { UsageError } from '../../line/cli-error.ts';
 
 /** The folders that relative paths and `~` start from. */
-export type Origin = { readonly dir: string; readonly home: string };
+/** `home` is null if the user is not on this computer. */
+export type Origin = { readonly dir: string; readonly home: string | null };
 
 /** Marks a bind mount whose source was written as an absolute path, or with `~`. */
 export const ABSOLUTE = 'x-absolute';
@@ -21,7 +23,10 @@ export function longService(service: Field, origin: Origin): TreeMap {
 export function localPath(path: string, { dir, home }: Origin): string {
   return resolve(
     dir,
-    path.replaceAll('\\', '/').replace(/^~(?=\/|$)/, () => home),
+    path.replaceAll('\\', '/').replace(/^~(?=\/|$)/, () => {
+      if (home !== null) return home;
+      throw new UsageError(`Cannot use "${path}": your home folder is unknown`, 'Write the full path');
+    }),
   );
 }
 

@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
+import { COMPOSE_FILES } from '../../../../src/names/compose-files.ts';
 import { UsageError } from '../../line/cli-error.ts';
 import type { FlagSpecs, FlagValues } from '../../line/specs.ts';
 import type { World } from '../../line/world.ts';
@@ -11,6 +11,7 @@ import { loadFiles, withEnvFiles } from './load-files.ts';
 import { readLocalText } from './read-local.ts';
 import { parseLayers } from './layers.ts';
 import type { TreeMap } from './tree.ts';
+import { existsLocally, isConfined } from './confinement.ts';
 
 export const PROJECT_FLAGS = {
   file: { kind: 'list', short: 'f', value: 'FILE', summary: 'Compose file; repeat to merge several' },
@@ -33,14 +34,14 @@ export type Project = ProjectFiles & { readonly tree: TreeMap; readonly budget: 
 
 type Place = Pick<World, 'cwd' | 'env'>;
 
-const FILE_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
 const OVERRIDE_NAMES = ['compose', 'docker-compose'].flatMap((name) => [
   `${name}.override.yml`,
   `${name}.override.yaml`,
 ]);
 
 /** Finds the files, variables and name of a project as Compose does. */
-export function findProject({ cwd, env }: Place, flags: ProjectFlags): ProjectFiles {
+export function findProject({ cwd, env: own }: Place, flags: ProjectFlags): ProjectFiles {
+  const env: Place['env'] = isConfined() ? { PWD: '.' } : own;
   const defined = Object.entries(env).filter((pair): pair is [string, string] => pair[1] !== undefined);
   const shell: Scope = { variables: new Map(defined), unset: new Set(), budget: new Budget() };
   const envFiles = (
@@ -76,7 +77,7 @@ export function loadProject(found: ProjectFiles): Project {
     budget: new Budget(),
     variables: new Map(found.variables).set('COMPOSE_PROJECT_NAME', found.name),
   };
-  const home = found.variables.get('HOME') ?? homedir();
+  const home = found.variables.get('HOME') ?? (isConfined() ? null : homedir());
   const templates: Scope['templates'] = new Map();
   return {
     ...project,
@@ -108,9 +109,9 @@ function usualFiles(dir: string): readonly string[] {
   const first = (names: readonly string[]): readonly string[] =>
     names
       .map((name) => join(dir, name))
-      .filter(existsSync)
+      .filter(existsLocally)
       .slice(0, 1);
-  const main = first(FILE_NAMES);
+  const main = first(COMPOSE_FILES);
   if (main.length > 0) return [...main, ...first(OVERRIDE_NAMES)];
   return dirname(dir) === dir ? [] : usualFiles(dirname(dir));
 }

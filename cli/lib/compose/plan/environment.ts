@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { CONFIG_KEY_PATTERN } from '../../../../src/ids.ts';
 import type { ConfigVars } from '../../config-vars.ts';
 import { parseDotenv } from '../file/dotenv.ts';
@@ -7,6 +6,7 @@ import { variablesOf } from '../file/load-files.ts';
 import { readLocalText } from '../file/read-local.ts';
 import type { Planning } from './plan-types.ts';
 import { storedName } from '../../../../src/settings/dotted-names.ts';
+import { existsLocally } from '../file/confinement.ts';
 
 /** `environment` wins over `env_file`, and a later file over an earlier one. */
 export function planConfig(service: Field, planning: Planning): ConfigVars {
@@ -18,7 +18,7 @@ export function planConfig(service: Field, planning: Planning): ConfigVars {
   for (const item of service.get('env_file').items()) {
     const path = item.get('path').mustText();
     const isRaw = item.get('format').text() === 'raw';
-    if (item.get('required').flag() === false && !existsSync(path)) continue;
+    if (item.get('required').flag() === false && !existsLocally(path)) continue;
     const scope = { variables: new Map([...given, ...variables]), unset, budget };
     for (const [key, value] of parseDotenv(readLocalText(path), path, scope, vars, isRaw))
       vars.set(key, value);

@@ -1,5 +1,6 @@
 import type { ConfigVars } from '../../config-vars.ts';
 import type { Field } from '../file/field.ts';
+import { isConfined } from '../file/confinement.ts';
 
 /** How to build a context, wherever it lies. */
 export type Recipe = {
@@ -28,6 +29,11 @@ export function planGitSource(context: Field, recipe: Recipe): GitSource {
     throw context.invalid(
       'expected a folder or a git repository',
       'Write a repository as https://example.com/shop.git#BRANCH:FOLDER',
+    );
+  if (isConfined())
+    throw context.invalid(
+      'only the CLI can build from a git repository',
+      'Upload a folder that contains the code, or run `kith compose:up`',
     );
   return { tag: 'git', url, ref: ref || 'HEAD', folder: folder || '.', recipe };
 }

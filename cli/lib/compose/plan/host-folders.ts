@@ -1,4 +1,3 @@
-import { statSync } from 'node:fs';
 import { resolve } from 'node:path/posix';
 import { mayBeFolder } from '../../../../src/folders/folder-paths.ts';
 import type { PrivilegeOf } from '../../../../src/ledger/containers/privileges.ts';
@@ -7,6 +6,7 @@ import { isSystemPath } from '../../../../src/ledger/containers/system-paths.ts'
 import { Field } from '../file/field.ts';
 import { ABSOLUTE } from '../file/long-syntax.ts';
 import type { Planning } from './plan-types.ts';
+import { statLocal } from '../file/confinement.ts';
 
 /** Files that a laptop may lack, so that only their names tell them from folders. */
 const KNOWN_FILE = /^\/etc\/(?:localtime|timezone)$/;
@@ -75,7 +75,7 @@ function isUsable(source: string, item: Field): boolean {
 
 function isLocalFile(path: string): boolean {
   try {
-    return !statSync(path).isDirectory();
+    return statLocal(path)?.isDirectory() === false;
   } catch {
     // Only the host needs to have the folder.
     return false;

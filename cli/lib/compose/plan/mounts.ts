@@ -19,6 +19,7 @@ import { readLocal } from '../file/read-local.ts';
 import { shortName } from './names.ts';
 import type { Planning, ServicePlan, VolumePlan } from './plan-types.ts';
 import { systemPathOf } from './privileges.ts';
+import { isConfined, statLocal } from '../file/confinement.ts';
 
 type MountedFile = ContainerFiles[string];
 
@@ -73,7 +74,8 @@ export function planMounts(
 }
 
 function copyText({ source, seed, isReadOnly }: VolumePlan): string {
-  if (seed === null) return `${source} does not exist on this computer, so a new volume starts empty`;
+  const place = isConfined() ? 'in the project' : 'on this computer';
+  if (seed === null) return `${source} does not exist ${place}, so a new volume starts empty`;
   return isReadOnly
     ? `${source} is copied into a volume, so the service does not see changes as they happen`
     : `${source} is copied into a volume once. Later changes on either side do not reach the other`;
@@ -118,7 +120,7 @@ function bound(item: Field, path: string, planning: Planning): VolumePlan | Moun
   if (found?.isFile() === true) return boundFile(item, source, found, planning);
   if (found !== undefined && !found.isDirectory()) return unreachable;
   if (found === undefined && /^\/etc\/(?:localtime|timezone)$/.test(source))
-    return 'this computer lacks the file. Set TZ instead';
+    return `${isConfined() ? 'the project' : 'this computer'} lacks the file. Set TZ instead`;
   // The name must survive a move of the project, and a run by another user.
   const home = project.variables.get('HOME') ?? project.dir;
   const bases = [
@@ -202,7 +204,7 @@ function declared(kind: string, item: Field, { root }: Planning): Field {
 
 function statOf(path: string): Stats | undefined {
   try {
-    return statSync(path, { throwIfNoEntry: false });
+    return statLocal(path);
   } catch (cause) {
     throw fileError(path, cause);
   }

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { PlatformError } from '../../../../src/errors.ts';
 import { parseImageName } from '../../../../src/names/image-name.ts';
@@ -8,6 +7,7 @@ import { readLocalText } from '../file/read-local.ts';
 import { inherited } from './environment.ts';
 import type { BuildSource, Planning, Source } from './plan-types.ts';
 import { planGitSource, type Recipe } from './git-source.ts';
+import { existsLocally, mustBeVisible } from '../file/confinement.ts';
 
 const STAGE = /^[ \t]*FROM[ \t]+(?:--\S+[ \t]+)*\S+(?:[ \t]+AS[ \t]+(\S+))?[ \t\r]*$/gim;
 
@@ -55,9 +55,10 @@ function planBuild(service: Field, planning: Planning): Source {
 }
 
 export function readContext(context: string, { file, inline, target, args }: Recipe): BuildSource {
+  mustBeVisible(context);
   const path = resolve(context, file);
   const text = inline ?? readLocalText(path);
-  const ignoreFile = [`${path}.dockerignore`, resolve(context, '.dockerignore')].find(existsSync);
+  const ignoreFile = [`${path}.dockerignore`, resolve(context, '.dockerignore')].find(existsLocally);
   return {
     tag: 'build',
     context,

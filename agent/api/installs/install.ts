@@ -1,0 +1,79 @@
+import { randomUUID } from 'node:crypto';
+import type { InstallOrder, Report } from '../../../src/api/install-messages.ts';
+import type { InstallResource, InstallState } from '../../../src/api/install.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { UserEmail } from '../../../src/ledger/values.ts';
+import { startChild, type Child } from './child.ts';
+
+const TEXT_CHARS_MAX = 50_000;
+const WARNINGS_MAX = 20;
+
+/** One install: its process, and what that has reported. */
+export class Install {
+  readonly id: string = randomUUID();
+  readonly user: UserEmail;
+  readonly name: string;
+  readonly #createdAt = new Date().toISOString();
+  readonly #stopped = new AbortController();
+  readonly #warnings = new Set<string>();
+  #state: InstallState = { status: 'running' };
+  #output = '';
+  #child: Child | null = null;
+
+  constructor(user: UserEmail, name: string) {
+    this.user = user;
+    this.name = name;
+  }
+
+  get isActive(): boolean {
+    return this.#state.status === 'running' || this.#state.status === 'asking';
+  }
+
+  get stopped(): AbortSignal {
+    return this.#stopped.signal;
+  }
+
+  get resource(): InstallResource {
+    const { id, name } = this;
+    return {
+      id,
+      name,
+      created_at: this.#createdAt,
+      ...this.#state,
+      warnings: [...this.#warnings],
+      output: this.#output,
+    };
+  }
+
+  /** Returns the outcome. Users see it only after `end`, when the name is free for another attempt. */
+  async run(order: InstallOrder, workDir: string, signal: AbortSignal): Promise<InstallState> {
+    let outcome: InstallState = { status: 'failed', message: 'The install ended without a result' };
+    const onReport = (report: Report): void => {
+      if (report.tag === 'output') this.#output = (this.#output + report.text).slice(-TEXT_CHARS_MAX);
+      if (report.tag === 'warning' && this.#warnings.size < WARNINGS_MAX) this.#warnings.add(report.text);
+      if (report.tag !== 'state') return;
+      if (report.state.status === 'asking') this.#state = report.state;
+      else outcome = report.state;
+    };
+    this.#child = startChild(order, { workDir, signal, onReport });
+    await this.#child.ended;
+    return outcome;
+  }
+
+  answer(isYes: boolean): void {
+    if (this.#state.status !== 'asking')
+      throw new PlatformError('conflict', `The install of "${this.name}" is not waiting for an answer`);
+    this.#state = { status: 'running' };
+    this.#child?.answer(isYes);
+  }
+
+  stop(reason: string): void {
+    const hint = 'Apps that it has created stay, and a build that has begun continues';
+    this.#stopped.abort(new PlatformError('conflict', reason, { hint }));
+  }
+
+  end(outcome: InstallState): void {
+    this.#state = outcome;
+    this.#child = null;
+  }
+}

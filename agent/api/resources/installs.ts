@@ -1,0 +1,58 @@
+import { mustBeInScope, mustHaveRole } from '../../../src/api/access.ts';
+import { installEndpoints, type InstallBody } from '../../../src/api/endpoints/installs.ts';
+import { entryOf } from '../../../src/api/grant.ts';
+import type { InstallResource } from '../../../src/api/install.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import { accepted, ok, type ApiRequest } from '../api.ts';
+import { tokenOf } from '../auth.ts';
+import { readCatalogue } from '../installs/catalogue.ts';
+import type { Install } from '../installs/install.ts';
+import { route } from '../router.ts';
+
+export const installRoutes = [
+  route(installEndpoints.catalogue, async () => ok(await readCatalogue())),
+  route(installEndpoints.list, ({ api, caller }) =>
+    ok(api.installs.of(caller.user).map(({ resource }) => ({ ...resource, output: '' }))),
+  ),
+  route(installEndpoints.create, (request, body) => accepted(create(request, body))),
+  route(installEndpoints.info, (request) => ok(mustFind(request).resource)),
+  route(installEndpoints.answer, (request, { yes }) => ok(answer(request, yes))),
+  route(installEndpoints.stop, (request) => {
+    const install = mustFind(request);
+    install.stop('You stopped the install');
+    return ok(install.resource);
+  }),
+];
+
+function create(request: ApiRequest, body: InstallBody): InstallResource {
+  const { api, caller, message } = request;
+  const token = caller.token === null ? null : tokenOf(message.headers.authorization);
+  if (token === null)
+    throw new PlatformError('invalid_params', 'An install needs a token, and the local socket has none', {
+      hint: "Send the request to the API's port",
+    });
+  return api.installs.start({ user: caller.user, token, entry: entryOf(request.view(), caller) }, body)
+    .resource;
+}
+
+function answer(request: ApiRequest, isYes: boolean): InstallResource {
+  const install = mustFind(request);
+  const { resource } = install;
+  // The install may run with a stronger token of the same user.
+  if (isYes && resource.status === 'asking' && resource.question.type === 'consent') {
+    mustHaveRole(request.view(), request.caller, 'admin');
+    mustBeInScope(request.caller, { ...installEndpoints.answer, scope: 'global' });
+  }
+  install.answer(isYes);
+  return install.resource;
+}
+
+function mustFind(request: ApiRequest): Install {
+  const found = request.api.installs
+    .of(request.caller.user)
+    .find(({ id }) => id === request.param('install'));
+  if (found !== undefined) return found;
+  throw new PlatformError('not_found', "Couldn't find that install.", {
+    hint: 'An install ends when its agent restarts. Repeat it with the same name to continue',
+  });
+}

@@ -1,0 +1,42 @@
+/*
+ * On a user's own computer, a Compose file may name any path. When an agent reads one for a user, only the project's
+ * folder exists. Every look at a path from a Compose file must therefore ask here first.
+ */
+import { existsSync, statSync, type Stats } from 'node:fs';
+import { resolve } from 'node:path';
+import { UsageError } from '../../line/cli-error.ts';
+
+let root: string | null = null;
+
+/**
+ * Hides all other files, the environment and git from the Compose code of this process.
+ * @param dir must not contain links
+ */
+export function confineTo(dir: string): Disposable {
+  root = resolve(dir);
+  return { [Symbol.dispose]: () => void (root = null) };
+}
+
+export function isConfined(): boolean {
+  return root !== null;
+}
+
+export function existsLocally(path: string): boolean {
+  return isVisible(path) && existsSync(path);
+}
+
+export function statLocal(path: string): Stats | undefined {
+  return isVisible(path) ? statSync(path, { throwIfNoEntry: false }) : undefined;
+}
+
+export function mustBeVisible(path: string): void {
+  if (isVisible(path)) return;
+  throw new UsageError(
+    `Cannot use "${path}": it is outside the project`,
+    'Put it into the folder of the Compose file, and upload that folder',
+  );
+}
+
+function isVisible(path: string): boolean {
+  return root === null || `${resolve(path)}/`.startsWith(`${root}/`);
+}

@@ -1,0 +1,43 @@
+import type { InstallSource } from '../../../src/api/endpoints/installs.ts';
+import type { RepositoryResource } from '../../../src/api/repository.ts';
+import { poll } from '../api/poll.ts';
+import { followBuild } from '../deploy/build-output.ts';
+import { changeFolder } from '../deploy/layout.ts';
+import { DEPLOY_MS, describeStatus } from '../deploy/repository.ts';
+import { CliError } from '../line/cli-error.ts';
+import type { Context } from '../line/context.ts';
+
+/** Connects a repository, and follows the deploy of its latest commit. The cluster fetches it under its address rules. */
+export async function deployRepository(
+  context: Context,
+  { url, branch = null, token = null, folder }: Extract<InstallSource, { type: 'git' }>,
+): Promise<void> {
+  const { api, screen, world } = context;
+  const app = await context.app();
+  const path = `/kith/apps/${app}/repository` as const;
+  const shown = new Set((await api.get(`/apps/${app}/builds`)).map(({ id }) => id));
+  if (folder !== undefined) await changeFolder(context, folder);
+  const { deploy_key: key, status } = await screen.progress('Connecting the repository', () =>
+    api.put(path, { url, branch, token }),
+  );
+  if (key !== null && (await world.remoteUser?.ask({ type: 'deploy_key', key })) !== true)
+    throw new CliError('The repository cannot be read without its deploy key');
+  // The cluster does not repeat an earlier attempt at once.
+  if (key !== null || shown.size > 0 || status === 'unreachable') await api.post(`${path}/deploys`);
+  const look = async (): Promise<RepositoryResource | null> => {
+    const now = await api.get(path);
+    for (const build of await api.get(`/apps/${app}/builds`)) {
+      if (shown.has(build.id)) continue;
+      shown.add(build.id);
+      await followBuild(context, `/apps/${app}/builds/${build.id}`, build);
+    }
+    return now.status === 'waiting' || now.status === 'building' ? null : now;
+  };
+  const ended = await poll(look, {
+    everyMs: world.pollMs,
+    withinMs: DEPLOY_MS,
+    lateMessage: 'Timed out waiting for the deploy',
+  });
+  if (ended.status !== 'deployed')
+    throw new CliError(`The ${ended.status === 'failed' ? 'commit' : 'repository'} ${describeStatus(ended)}`);
+}

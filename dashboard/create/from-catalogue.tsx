@@ -1,0 +1,126 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { InstallSource } from '../../src/api/endpoints/installs.ts';
+import type { CatalogueEntryResource } from '../../src/api/install.ts';
+import { useResource } from '../lib/resource.ts';
+import { Empty } from '../parts/basics.tsx';
+import { Checkbox, Field, isChecked, More, optionalOf, textOf } from '../parts/fields.tsx';
+import { Loaded } from '../parts/notice.tsx';
+import type { PageProps } from '../props.ts';
+import { HostChoice, InstallForm } from './install-form.tsx';
+import { RecentInstalls } from './recent-installs.tsx';
+
+type EntryProps = Pick<PageProps, 'overview'> & { readonly entry: CatalogueEntryResource };
+
+export function FromCatalogue({ overview, route }: PageProps): VNode {
+  return (
+    <Loaded from={useResource('/kith/catalogue', { everyMs: null })}>
+      {(entries) => {
+        const entry = entries.find(({ name }) => name === route.tab);
+        return entry ? <EntryForm entry={entry} overview={overview} /> : <Entries entries={entries} />;
+      }}
+    </Loaded>
+  );
+}
+
+function Entries({ entries }: { readonly entries: readonly CatalogueEntryResource[] }): VNode {
+  const [search, setSearch] = useState('');
+  const found = entries.filter(({ name, summary }) =>
+    search
+      .toLowerCase()
+      .split(' ')
+      .every((word) => `${name} ${summary}`.toLowerCase().includes(word)),
+  );
+  return (
+    <>
+      <RecentInstalls />
+      <Field label="Search the catalogue" name="search" placeholder="photos" onInput={setSearch} isOptional />
+      {found.length === 0 && (
+        <Empty text="Nothing matches. Other programs run from an image or a Compose file." />
+      )}
+      <div class="catalogue">
+        {found.map(({ name, summary }) => (
+          <a key={name} class="card" href={`#/new/catalogue/${name}`}>
+            <b>{name}</b> <span class="muted">{summary}</span>
+          </a>
+        ))}
+      </div>
+    </>
+  );
+}
+
+function EntryForm({ entry, overview }: EntryProps): VNode {
+  return (
+    <>
+      <div>
+        <h2>{entry.name}</h2>
+        <p class="muted">
+          {entry.summary} ·{' '}
+          <a href={entry.source} target="_blank">
+            Home page
+          </a>
+        </p>
+      </div>
+      <InstallForm
+        overview={overview}
+        verb="Install"
+        usualName={entry.name}
+        sourceOf={(form) => sourceOf(entry, form)}
+        isProject
+      >
+        {entry.asks.filter((ask) => ask.default === null).map(askField)}
+        <HostChoice overview={overview} />
+        <More>
+          {entry.asks.filter((ask) => ask.default !== null).map(askField)}
+          <Field
+            label="Address"
+            name="url"
+            placeholder="https://notes.example.com"
+            hint="By default, the app's own URL."
+            isOptional
+          />
+          <Field
+            label="Registry mirror"
+            name="mirror"
+            hint="Pulls all images from this registry."
+            isOptional
+          />
+          <Checkbox label="Back up every night" name="backups" isChecked />
+          <Checkbox
+            label="Keep live copies on another host"
+            name="copies"
+            hint="Needs two hosts with Docker."
+            isChecked
+          />
+        </More>
+      </InstallForm>
+    </>
+  );
+}
+
+function askField(ask: CatalogueEntryResource['asks'][number]): VNode {
+  const named = { label: ask.question, name: `ask-${ask.name}` };
+  return ask.kind === 'consent' ? (
+    <Checkbox {...named} isRequired />
+  ) : (
+    <Field {...named} placeholder={ask.example} isOptional={ask.default !== null} />
+  );
+}
+
+function sourceOf({ name: entry, asks }: CatalogueEntryResource, form: FormData): InstallSource {
+  // An empty field keeps the answer of an earlier install, or else the default.
+  const answers = asks.flatMap(({ name, kind }) => {
+    const text = textOf(form, `ask-${name}`);
+    return text === '' ? [] : [[name, kind === 'consent' ? 'yes' : text] as const];
+  });
+  return {
+    type: 'catalogue',
+    entry,
+    answers: Object.fromEntries(answers),
+    url: optionalOf(form, 'url'),
+    mirror: optionalOf(form, 'mirror'),
+    peer: optionalOf(form, 'peer'),
+    backups: isChecked(form, 'backups'),
+    live_copies: isChecked(form, 'copies'),
+  };
+}

@@ -1,0 +1,104 @@
+import type { ComponentChildren, VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { InstallSource } from '../../src/api/endpoints/installs.ts';
+import type { OverviewResource } from '../../src/api/overview.ts';
+import { APP_NAME_PATTERN } from '../../src/ids.ts';
+import { api } from '../lib/api.ts';
+import { Checkbox, Field, isChecked, Select, TextArea, textOf } from '../parts/fields.tsx';
+import { Form, InputError } from '../parts/form.tsx';
+import { Progress } from './progress.tsx';
+import { RecentInstalls } from './recent-installs.tsx';
+
+type Props = {
+  readonly overview: OverviewResource;
+  readonly verb?: string;
+  readonly usualName?: string;
+  /** A project's apps are named `NAME-SERVICE`. */
+  readonly isProject?: boolean;
+  readonly sourceOf: (form: FormData) => InstallSource | Promise<InstallSource>;
+  readonly children: ComponentChildren;
+};
+
+const NAME_RULE = 'Use 3 to 30 lower-case letters, digits and dashes, and start with a letter.';
+
+/** Starts an install and shows its progress. The form stays mounted, so that a failure loses nothing that was typed. */
+export function InstallForm({
+  overview,
+  verb = 'Create',
+  usualName = '',
+  isProject = false,
+  sourceOf,
+  children,
+}: Props): VNode {
+  const [name, setName] = useState(usualName);
+  const [id, setId] = useState<string | null>(null);
+  /** A name that was free when this form first used it. */
+  const [ownName, setOwnName] = useState<string | null>(null);
+  const isTaken = overview.apps.some(
+    (app) => app.name === name || (isProject && app.name.startsWith(`${name}-`)),
+  );
+
+  async function run(form: FormData): Promise<void> {
+    // The peer would say so only after an upload.
+    if (!APP_NAME_PATTERN.test(textOf(form, 'name')))
+      throw new InputError(`Invalid name "${name}"`, NAME_RULE);
+    const started = await api.post('/kith/installs', {
+      name: textOf(form, 'name'),
+      source: await sourceOf(form),
+      update: isChecked(form, 'update'),
+      time_zone: new Intl.DateTimeFormat().resolvedOptions().timeZone,
+    });
+    if (!isTaken) setOwnName(started.name);
+    setId(started.id);
+  }
+
+  return (
+    <>
+      {id === null ? (
+        <RecentInstalls />
+      ) : (
+        <Progress id={id} overview={overview} onRetry={() => setId(null)} />
+      )}
+      <div class="card new-app" hidden={id !== null}>
+        <Form action={{ name: verb, run }}>
+          <Field
+            label="Name"
+            name="name"
+            value={usualName}
+            hint={NAME_RULE}
+            onInput={(text) => setName(text.trim())}
+          />
+          {isTaken && (
+            <Checkbox
+              key={name}
+              label={`Update the existing ${name}`}
+              name="update"
+              isChecked={name === ownName}
+              hint="Replaces what it runs, or continues an unfinished install."
+            />
+          )}
+          {children}
+        </Form>
+      </div>
+    </>
+  );
+}
+
+export function Variables({ isCompose = false }: { readonly isCompose?: boolean }): VNode {
+  return (
+    <TextArea
+      label={isCompose ? 'Variables' : 'Config vars'}
+      name="variables"
+      placeholder="KEY=value"
+      hint={isCompose ? 'Optional. The lines of your `.env` file.' : 'Optional. One on each line.'}
+      isOptional
+    />
+  );
+}
+
+export function HostChoice({ overview }: Pick<Props, 'overview'>): VNode | null {
+  const hosts = overview.peers.filter(({ runtime, state }) => runtime === 'docker' && state === 'alive');
+  if (hosts.length < 2) return null;
+  const options = [{ value: '', label: 'Automatic' }, ...hosts.map(({ name }) => name)];
+  return <Select label="Host for data and devices" name="peer" options={options} />;
+}

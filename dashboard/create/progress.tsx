@@ -1,0 +1,122 @@
+import type { VNode } from 'preact';
+import type { InstallResource, InstallResult } from '../../src/api/install.ts';
+import { appUrl } from '../app/app-url.ts';
+import { api } from '../lib/api.ts';
+import { withoutCodes } from '../lib/format.ts';
+import { healthOf } from '../lib/health.ts';
+import { useResource } from '../lib/resource.ts';
+import { appLink } from '../lib/route.ts';
+import { Badge, Prose, Title } from '../parts/basics.tsx';
+import { DialogButton } from '../parts/dialog.tsx';
+import { Failure, Loaded, Notice } from '../parts/notice.tsx';
+import { Terminal } from '../parts/terminal.tsx';
+import type { PageProps } from '../props.ts';
+import { Question } from './question.tsx';
+
+type Props = Pick<PageProps, 'overview'> & { readonly id: string; readonly onRetry: () => void };
+
+export function InstallPage({ overview, route }: PageProps): VNode {
+  return (
+    <>
+      <Title text="Install" />
+      <Progress id={route.name} overview={overview} onRetry={() => location.assign('#/new')} />
+    </>
+  );
+}
+
+export function Progress({ id, overview, onRetry }: Props): VNode {
+  const resource = useResource(`/kith/installs/${id}`, { everyMs: 1_000 });
+  const retry = (
+    <div class="row">
+      <button onClick={onRetry}>Change and try again</button>
+    </div>
+  );
+  // The last known state would say for ever that it is running.
+  if (resource.error?.status === 404 && resource.data?.status !== 'succeeded')
+    return (
+      <>
+        <Failure error={resource.error} />
+        {retry}
+      </>
+    );
+  return (
+    <Loaded from={resource}>
+      {(install) => (
+        <section aria-label="Progress">
+          <div role="status">
+            <Headline {...install} />
+          </div>
+          {install.status === 'asking' && <Question id={id} question={install.question} />}
+          {install.status === 'succeeded' && <Result {...install} overview={overview} />}
+          {install.status === 'failed' && retry}
+          {install.warnings.map((text) => (
+            <Notice tone="warning" message={text} />
+          ))}
+          {install.output !== '' && <Terminal label="Output">{withoutCodes(install.output)}</Terminal>}
+          {install.status === 'running' && (
+            <div class="row end">
+              <DialogButton
+                label="Stop"
+                title="Stop the install"
+                action={{ name: 'Stop', run: () => api.delete(`/kith/installs/${id}`) }}
+              >
+                <p>
+                  Apps that it has created stay. To continue later, repeat the install with the same name.
+                </p>
+              </DialogButton>
+            </div>
+          )}
+        </section>
+      )}
+    </Loaded>
+  );
+}
+
+function Headline(install: InstallResource): VNode {
+  const { name } = install;
+  if (install.status === 'running')
+    return (
+      <Notice
+        tone="info"
+        message={`Installing ${name}…`}
+        hint="This continues if you close the page. Find it again under New app."
+      />
+    );
+  if (install.status === 'asking') return <Notice tone="warning" message={`${name} needs your answer`} />;
+  if (install.status === 'failed')
+    return <Notice tone="error" message={install.message} hint={install.hint} />;
+  return install.apps.some(({ up }) => up > 0) ? (
+    <Notice tone="good" message={`${name} is running`} />
+  ) : (
+    <Notice tone="warning" message={`${name} is deployed, but runs no dyno`} />
+  );
+}
+
+function Result({ apps, notes, overview }: InstallResult & Pick<Props, 'overview'>): VNode {
+  return (
+    <div class="card stack">
+      {apps.map(({ name, url }) => {
+        const app = overview.apps.find((each) => each.name === name);
+        const address = app !== undefined && url === app.web_url ? appUrl(app) : url;
+        return (
+          <div class="row">
+            <a class="name" href={appLink(name)}>
+              {name}
+            </a>
+            {app && <Badge state={healthOf(app, overview.peers).state} />}
+            {address !== null && /^https?:/.test(address) && (
+              <a href={address} target="_blank">
+                {address}
+              </a>
+            )}
+          </div>
+        );
+      })}
+      {notes.map((text) => (
+        <p>
+          <Prose text={text} />
+        </p>
+      ))}
+    </div>
+  );
+}

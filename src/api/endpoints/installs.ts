@@ -1,0 +1,79 @@
+import { z } from 'zod';
+import { del, get, json, post } from '../endpoint.ts';
+import { appName, label } from '../fields.ts';
+import type { CatalogueEntryResource, InstallResource } from '../install.ts';
+import { connect } from './repositories.ts';
+
+/** The text of an `.env` file. */
+const variables = z.string().optional();
+/** The last segment of a URL that this peer has returned from `POST /sources`. */
+const upload = z.string().regex(/^[\w-]{1,100}$/, 'must be the last segment of a source URL');
+/** The host for new volumes and devices. */
+const peer = label(200).optional();
+
+const source = z.discriminatedUnion('type', [
+  z.object({
+    type: z.literal('catalogue'),
+    entry: label(100),
+    answers: z.record(label(100), label(1_000)).optional(),
+    url: label(300).optional(),
+    mirror: label(300).optional(),
+    peer,
+    backups: z.boolean().optional(),
+    live_copies: z.boolean().optional(),
+  }),
+  z.object({ type: z.literal('compose'), file: z.string().min(1), variables, peer }),
+  z.object({ type: z.literal('compose_folder'), upload, variables, peer }),
+  z.object({ type: z.literal('folder'), upload, variables }),
+  z.object({
+    type: z.literal('image'),
+    image: label(500),
+    port: z.int().min(1).max(65_535).optional(),
+    variables,
+  }),
+  connect.extend({ type: z.literal('git'), folder: label(500).optional(), variables }),
+]);
+
+const create = z.object({
+  name: appName,
+  source,
+  /** Allows changes to an app or project that already has this name. */
+  update: z.boolean().optional(),
+  /** For nightly backups, and for the programs of the catalogue. */
+  time_zone: z
+    .string()
+    .regex(/^\w[\w/+-]{0,63}$/, 'must be a time zone like "Europe/Paris"')
+    .optional(),
+});
+
+export type InstallBody = z.infer<typeof create>;
+export type InstallSource = InstallBody['source'];
+
+const OWN = { needs: 'member', isProtected: true, result: json<InstallResource>() } as const;
+
+export const installEndpoints = {
+  catalogue: get('/kith/catalogue', {
+    title: 'List the programs in the catalogue',
+    needs: 'user',
+    result: json<readonly CatalogueEntryResource[]>(),
+  }),
+  list: get('/kith/installs', {
+    ...OWN,
+    title: 'List your installs on this peer',
+    result: json<readonly InstallResource[]>(),
+  }),
+  create: post('/kith/installs', {
+    ...OWN,
+    title: 'Create apps from the catalogue, an image, a repository, a Compose file or a folder',
+    status: 202,
+    body: create,
+  }),
+  info: get('/kith/installs/:install', { ...OWN, title: 'Show the progress of an install' }),
+  answer: post('/kith/installs/:install/answer', {
+    ...OWN,
+    title: 'Answer the question of an install',
+    status: 200,
+    body: z.object({ yes: z.boolean() }),
+  }),
+  stop: del('/kith/installs/:install', { ...OWN, title: 'Stop an install, and keep what it has created' }),
+};

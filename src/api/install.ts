@@ -1,0 +1,50 @@
+/** Something that a service wants from its host, and that only an admin can grant. */
+export type InstallWish = { readonly service: string; readonly text: string; readonly equals_root: boolean };
+
+/** What an install needs a yes or no for. */
+export type InstallQuestion =
+  | {
+      readonly type: 'consent';
+      readonly wishes: readonly InstallWish[];
+      /** What else a yes means. */
+      readonly cautions: readonly string[];
+      /** A no ends the install. Otherwise the services start without their wishes. */
+      readonly required: boolean;
+    }
+  | { readonly type: 'deploy_key'; readonly key: string };
+
+export type InstallResult = {
+  readonly apps: readonly { readonly name: string; readonly url: string | null; readonly up: number }[];
+  /** What to do next. */
+  readonly notes: readonly string[];
+};
+
+export type InstallState =
+  | { readonly status: 'running' }
+  | { readonly status: 'asking'; readonly question: InstallQuestion }
+  | ({ readonly status: 'succeeded' } & InstallResult)
+  | { readonly status: 'failed'; readonly message: string; readonly hint?: string | undefined };
+
+/** A run that creates apps and waits until they are up. Only the peer that runs it knows it, until its agent restarts. */
+export type InstallResource = InstallState & {
+  readonly id: string;
+  readonly name: string;
+  readonly created_at: string;
+  readonly warnings: readonly string[];
+  /** The end of the output. Empty in a list. */
+  readonly output: string;
+};
+
+export type CatalogueEntryResource = {
+  readonly name: string;
+  readonly summary: string;
+  /** The program's home page. */
+  readonly source: string;
+  readonly asks: readonly {
+    readonly name: string;
+    readonly kind: string;
+    readonly question: string;
+    readonly default: string | null;
+    readonly example: string;
+  }[];
+};
