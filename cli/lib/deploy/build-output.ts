@@ -17,9 +17,8 @@ export async function followBuild(
   buildPath: `/apps/${string}/builds/${string}`,
   build: BuildResource,
 ): Promise<BuildResource> {
-  const { api, screen, world } = context;
-  const output = await api.stream(build.output_stream_url, { timeoutMs: SILENCE_MS });
-  for await (const text of shownOutput(output)) screen.output(text);
+  const { api, world } = context;
+  await printBuildOutput(context, build);
   const ended = await poll(
     async () => {
       const now = await api.get(buildPath);
@@ -37,4 +36,9 @@ export async function followBuild(
       hint: 'Nothing was released. See the build output for the cause',
     });
   return ended;
+}
+
+export async function printBuildOutput({ api, screen }: Context, build: BuildResource): Promise<void> {
+  const output = await api.stream(build.output_stream_url, { timeoutMs: SILENCE_MS });
+  for await (const text of shownOutput(output)) screen.output(text);
 }

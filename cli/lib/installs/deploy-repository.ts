@@ -1,7 +1,8 @@
 import type { InstallSource } from '../../../src/api/endpoints/installs.ts';
 import type { RepositoryResource } from '../../../src/api/repository.ts';
 import { poll } from '../api/poll.ts';
-import { followBuild } from '../deploy/build-output.ts';
+import { unlessAbsent } from '../compose/apply/project-apps.ts';
+import { printBuildOutput } from '../deploy/build-output.ts';
 import { changeFolder } from '../deploy/layout.ts';
 import { DEPLOY_MS, describeStatus } from '../deploy/repository.ts';
 import { CliError } from '../line/cli-error.ts';
@@ -28,8 +29,8 @@ export async function deployRepository(
     const now = await api.get(path);
     for (const build of await api.get(`/apps/${app}/builds`)) {
       if (shown.has(build.id)) continue;
-      shown.add(build.id);
-      await followBuild(context, `/apps/${app}/builds/${build.id}`, build);
+      // A build that has just ended is absent until the ledger records it.
+      await unlessAbsent(printBuildOutput(context, build).then(() => shown.add(build.id)));
     }
     return now.status === 'waiting' || now.status === 'building' ? null : now;
   };
