@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import type { AddonResource } from '../../src/api/addon.ts';
 import type { RollbackResource } from '../../src/api/history.ts';
 import { skewOf } from '../../src/history/wal.ts';

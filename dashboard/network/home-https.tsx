@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
 import type { HttpsResource } from '../../src/api/https.ts';
 import { Card } from '../data/card.tsx';
 import { type Opened, Opener } from '../data/opener.tsx';
