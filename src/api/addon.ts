@@ -43,6 +43,8 @@ export type AttachmentResource = {
   readonly updated_at: string;
 };
 
+export type AddonConfigResource = { readonly name: string; readonly value: string };
+
 /** A placeholder for a plan or service that was removed, because clients expect every add-on to have one. */
 const NO_PLAN = { humanName: 'No longer offered', description: '', cents: 0 };
 

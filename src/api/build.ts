@@ -34,6 +34,8 @@ export type BuildResource = {
   readonly updated_at: string;
 };
 
+export type SourceResource = { readonly source_blob: { readonly get_url: string; readonly put_url: string } };
+
 export function buildResource(app: App, build: AnyBuild, outputUrl: string): BuildResource {
   const slug = build.release === null ? null : (app.releases.get(build.release)?.slug ?? null);
   return {

@@ -21,6 +21,8 @@ export type ClusterResource = {
   readonly web_ports?: WebPorts | null;
 };
 
+export type InviteResource = { readonly token: string; readonly expires_at: string };
+
 export function clusterResource(view: View, self: PeerId, run: string): ClusterResource {
   return {
     id: view.cluster,

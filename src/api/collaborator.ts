@@ -6,12 +6,24 @@ import type { Permission } from '../rights.ts';
 import { roleOf } from './access.ts';
 import { permissionsOn } from '../ledger/access/permissions.ts';
 import { userResource } from './account.ts';
+import type { UserResource } from './account.ts';
 import { appRef } from './app.ts';
+import type { AppRef } from './app.ts';
 import { userUuid, uuidOf } from './ids.ts';
 import { permissionResource } from './team.ts';
 import { isoTime } from './time.ts';
 
 export type CollaboratorResource = ReturnType<typeof collaboratorResource>;
+
+export type AppTransferResource = {
+  readonly id: string;
+  readonly app: AppRef;
+  readonly owner: UserResource;
+  readonly recipient: UserResource;
+  readonly state: string;
+  readonly created_at: string;
+  readonly updated_at: string;
+};
 
 /** A user who has permissions on an app beyond those of their role. */
 type Row = { readonly user: UserEmail; readonly permissions: readonly Permission[]; readonly at: number };

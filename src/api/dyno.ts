@@ -64,6 +64,8 @@ export type RunningDyno = {
   readonly replica?: ReplicaFact | undefined;
 };
 
+export type UnplacedResource = { readonly dyno: string; readonly reason: string };
+
 // Heroku's clients know `starting`, `up`, `crashed`, `idle` and `down`. They print other states verbatim.
 const STATES: Readonly<Record<DynoPhase, string>> = {
   fetching: 'starting',

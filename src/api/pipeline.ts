@@ -33,6 +33,18 @@ export type CouplingResource = {
 /** An app that is in a pipeline. */
 export type Coupled = { readonly app: App; readonly pipeline: Pipeline; readonly coupling: Coupling };
 
+export type PipelineTransferResource = {
+  readonly pipeline: { readonly id: string };
+  readonly previous_owner: { readonly id: string; readonly type: string };
+  readonly new_owner: { readonly id: string; readonly type: string };
+};
+
+export type PipelineRepoResource = {
+  readonly id: string;
+  readonly full_name: string;
+  readonly pipeline: { readonly id: string };
+};
+
 export function pipelineResource({ id, name, owner, createdAt, updatedAt }: Pipeline): PipelineResource {
   return {
     id,

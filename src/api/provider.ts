@@ -1,9 +1,7 @@
 import { liveAddons } from '../ledger/addons/attachments.ts';
 import type { App } from '../ledger/apps/app-types.ts';
-import type { ProviderManifest } from '../ledger/addons/provider-types.ts';
 import type { AddonService } from '../interfaces/addon-provider.ts';
 import type { View } from '../ledger/view.ts';
-import type { ManifestBody } from './endpoints/kith-providers.ts';
 
 export type ProviderResource = {
   readonly id: string;
@@ -27,6 +25,13 @@ export type ProviderResource = {
   }[];
 };
 
+export type ProviderTokenResource = {
+  readonly access_token: string;
+  readonly refresh_token: string;
+  readonly expires_in: number;
+  readonly token_type: string;
+};
+
 export function providerResource(
   view: View,
   service: AddonService,
@@ -48,37 +53,5 @@ export function providerResource(
       description,
       set: provider !== undefined && Object.hasOwn(provider.settings, name),
     })),
-  };
-}
-
-const PLANS_UNTOLD = [{ name: 'test', humanName: 'Test', description: '', cents: 0 }] as const;
-
-/** Converts a manifest to its stored form. As on Heroku, the default prefix is derived from the id: `ACME_REDIS`. */
-export function manifestOf(
-  { id, name, api, plans }: ManifestBody,
-  secrets: Pick<ProviderManifest, 'password' | 'ssoSalt'>,
-): ProviderManifest {
-  return {
-    title: name ?? id,
-    prefix: api.config_vars_prefix ?? id.toUpperCase().replaceAll('-', '_'),
-    configVars: api.config_vars,
-    baseUrl: api.production.base_url,
-    ssoUrl: api.production.sso_url ?? null,
-    ...secrets,
-    plans:
-      plans?.map((plan) => {
-        const {
-          name: planName,
-          human_name,
-          description,
-          cents,
-        } = typeof plan === 'string' ? { name: plan } : plan;
-        return {
-          name: planName,
-          humanName: human_name ?? planName,
-          description: description ?? '',
-          cents: cents ?? 0,
-        };
-      }) ?? PLANS_UNTOLD,
   };
 }

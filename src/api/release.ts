@@ -38,6 +38,8 @@ export type ReleaseResource = {
   readonly updated_at: string;
 };
 
+export type VerificationResource = { readonly checked: number; readonly problems: readonly string[] };
+
 /** Whether a release command has run or will run. Add-on config releases may skip it, even if the slug declares one. */
 function mayHaveOutput({ slug, status, attempts, settled }: Release): boolean {
   if (releaseCommandOf(slug) === null) return false;

@@ -11,6 +11,10 @@ export const STACK_IMAGE = DEFAULT_STACK.image;
 
 export type NamedResource = { readonly id: string; readonly name: string };
 
+export type StackResource = ReturnType<typeof stackResource>;
+
+export type RegionResource = ReturnType<typeof regionResource>;
+
 export function stackRef(name: string): NamedResource {
   return { id: uuidOf('stack', name), name };
 }

@@ -10,6 +10,10 @@ export type TeamRef = { readonly id: string; readonly name: string };
 export type MemberResource = ReturnType<typeof memberResource>;
 export type TeamResource = ReturnType<typeof teamResource>;
 
+export type PermissionResource = ReturnType<typeof permissionResource>;
+
+export type TeamFeatureResource = (typeof TEAM_FEATURES)[number];
+
 /** The cluster, as the one team that all apps belong to. */
 export function teamRef({ cluster, clusterName }: Pick<View, 'cluster' | 'clusterName'>): TeamRef {
   return { id: uuidOf('team', cluster ?? ''), name: clusterName };

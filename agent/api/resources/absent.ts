@@ -16,7 +16,7 @@ export const absentRoutes = [
   route(absentEndpoints.keys, () => ok([])),
 ];
 
-function noneOfApp(request: ApiRequest): Reply {
+function noneOfApp(request: ApiRequest): Reply<readonly never[]> {
   request.app();
   return ok([]);
 }
@@ -28,7 +28,9 @@ function noneOfApp(request: ApiRequest): Reply {
 const REPOSITORIES_API = 'dashboard-repositories-api';
 
 /** Accounts have no configurable features. Clients try this endpoint first to tell account and app features apart. */
-function accountFeature(request: ApiRequest): Reply {
+function accountFeature(
+  request: ApiRequest,
+): Reply<{ readonly name: string; readonly enabled: boolean; readonly state: string }> {
   const name = request.param('feature');
   if (name === REPOSITORIES_API) return ok({ name, enabled: true, state: 'general' });
   throw new PlatformError('not_found', `Couldn't find the account feature "${name}".`, {

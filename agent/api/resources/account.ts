@@ -1,5 +1,6 @@
 import { PlatformError } from '../../../src/errors.ts';
 import { accountResource, userResource } from '../../../src/api/account.ts';
+import type { AccountResource, UserResource } from '../../../src/api/account.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { accountEndpoints } from '../../../src/api/endpoints/account.ts';
 import { userUuid } from '../../../src/api/ids.ts';
@@ -18,12 +19,15 @@ export const accountRoutes = [
   route(accountEndpoints.user, user),
 ];
 
-function show({ context }: ApiRequest): Reply {
+function show({ context }: ApiRequest): Reply<AccountResource> {
   return ok(accountResource(context.user));
 }
 
 /** Rejects renames, because everything a user has done is recorded under their name. */
-function update(request: ApiRequest, { email, name }: BodyOf<typeof accountEndpoints.update>): Reply {
+function update(
+  request: ApiRequest,
+  { email, name }: BodyOf<typeof accountEndpoints.update>,
+): Reply<AccountResource> {
   const { user } = request.caller;
   const wanted = [email, name].find((each) => each != null && !sameUser(each, user));
   if (wanted != null) {
@@ -39,7 +43,7 @@ function update(request: ApiRequest, { email, name }: BodyOf<typeof accountEndpo
 }
 
 /** Only callers who may list the members can look up other users. This prevents probing for user names. */
-function user(request: ApiRequest): Reply {
+function user(request: ApiRequest): Reply<UserResource> {
   const asked = request.param('user');
   const { caller } = request;
   if (asked === '~' || sameUser(asked, caller.user) || asked === userUuid(caller.user)) return show(request);

@@ -1,5 +1,6 @@
 import { PlatformError } from '../../../src/errors.ts';
 import { acmEndpoints } from '../../../src/api/endpoints/sni-endpoints.ts';
+import type { AppResource } from '../../../src/api/app.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -14,14 +15,14 @@ export const acmRoutes = [
   route(acmEndpoints.disable, (request) => turn(request, false)),
 ];
 
-async function turn(request: ApiRequest, on: boolean): Promise<Reply> {
+async function turn(request: ApiRequest, on: boolean): Promise<Reply<AppResource>> {
   const { id, acm } = request.app();
   if (acm.on !== on) await request.command({ type: 'acm.set', app: id, on });
   return ok(presentApp(request, request.app()));
 }
 
 /** Retries failed orders. */
-async function refresh(request: ApiRequest): Promise<Reply> {
+async function refresh(request: ApiRequest): Promise<Reply<AppResource>> {
   const { id, name, acm } = request.app();
   if (!acm.on) {
     throw new PlatformError(

@@ -55,7 +55,7 @@ export const attachmentRoutes = [
 
 type Found = { readonly app: App; readonly attachment: Attachment };
 
-function list(request: ApiRequest, all: readonly Found[]): Reply {
+function list(request: ApiRequest, all: readonly Found[]): Reply<readonly AttachmentResource[]> {
   return request.list(
     all.map((each) => shown(request, each)),
     ['name', 'id', 'created_at'],
@@ -63,7 +63,10 @@ function list(request: ApiRequest, all: readonly Found[]): Reply {
 }
 
 /** Requires `operate` on both the app that owns the add-on and the app it is attached to. */
-async function create(request: ApiRequest, body: BodyOf<typeof attachmentEndpoints.create>): Promise<Reply> {
+async function create(
+  request: ApiRequest,
+  body: BodyOf<typeof attachmentEndpoints.create>,
+): Promise<Reply<AttachmentResource>> {
   const app = request.appNamed(nameIn(body.app), 'operate');
   const addon = mustFindAddon(request.view(), app, nameIn(body.addon));
   if (!maySee(request, addon)) throw noAddon(nameIn(body.addon));
@@ -85,7 +88,7 @@ async function create(request: ApiRequest, body: BodyOf<typeof attachmentEndpoin
 }
 
 /** Either side may end an attachment. */
-async function destroy(request: ApiRequest): Promise<Reply> {
+async function destroy(request: ApiRequest): Promise<Reply<AttachmentResource>> {
   const { app, attachment } = found(request, null);
   const isEviction = !isAllowed(request.caller, 'operate', app);
   if (!lends(request, attachment)) mustBeAllowed(request.caller, 'operate', app);
@@ -99,7 +102,10 @@ async function destroy(request: ApiRequest): Promise<Reply> {
   return ok(resource);
 }
 
-function resolve(request: ApiRequest, body: BodyOf<typeof attachmentEndpoints.resolve>): Reply {
+function resolve(
+  request: ApiRequest,
+  body: BodyOf<typeof attachmentEndpoints.resolve>,
+): Reply<readonly AttachmentResource[]> {
   const app = body.app == null ? null : request.appNamed(body.app, 'view');
   const service = body.addon_service == null ? null : nameIn(body.addon_service);
   const all = resolveAttachments(request.view(), app, body.addon_attachment).filter(

@@ -7,6 +7,8 @@ import { mustBeAllowed } from '../../../src/api/access.ts';
 import { addonDataEndpoints } from '../../../src/api/endpoints/addon-data.ts';
 import { grantOf } from '../../../src/api/grant.ts';
 import type { Permission } from '../../../src/rights.ts';
+import type { AddonResource } from '../../../src/api/addon.ts';
+import type { Counts } from '../../../src/databases/data-counts.ts';
 import { accepted, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import { bodyUntil } from '../body-until.ts';
@@ -29,7 +31,7 @@ const ROTATE_WAIT_MS = 25_000;
 const SILENCE_MS = 150_000;
 
 /** Normally responds once the apps have the new credentials. The peer with the add-on's duty finishes the rotation. */
-async function rotate(request: ApiRequest): Promise<Reply> {
+async function rotate(request: ApiRequest): Promise<Reply<AddonResource>> {
   const addon = ownAddon(request, 'operate');
   if (!request.api.addons.rotates(addon.service)) {
     throw new PlatformError(
@@ -63,14 +65,14 @@ async function dump(request: ApiRequest): Promise<null> {
   return null;
 }
 
-async function counts(request: ApiRequest): Promise<Reply> {
+async function counts(request: ApiRequest): Promise<Reply<Counts>> {
   const { api, response } = request;
   const gone = new AbortController();
   response.once('close', () => gone.abort());
   return ok(await api.addons.count(ownAddon(request, 'deploy'), AbortSignal.any([gone.signal, api.closing])));
 }
 
-async function restore(request: ApiRequest, resets: boolean): Promise<Reply> {
+async function restore(request: ApiRequest, resets: boolean): Promise<Reply<AddonResource>> {
   const { api, message, response } = request;
   const addon = ownAddon(request, 'operate');
   using watch = api.openStreams.watch(grantOf(request.view(), request.caller, 'operate', addon.app));

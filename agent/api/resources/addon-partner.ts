@@ -4,6 +4,7 @@ import { nextAddonStep } from '../../../src/ledger/addons/addon-work.ts';
 import { mustBeAllowed } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { addonEndpoints } from '../../../src/api/endpoints/addons.ts';
+import type { AddonConfigResource, AddonResource } from '../../../src/api/addon.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -23,7 +24,7 @@ export const partnerRoutes = [
   route(addonEndpoints.deprovisioned, deprovisioned),
 ];
 
-function config(request: ApiRequest): Reply {
+function config(request: ApiRequest): Reply<readonly AddonConfigResource[]> {
   const addon = seenAddon(request);
   const owner = request.view().apps.get(addon.app);
   if (!isProvider(request, addon) && owner !== undefined) mustBeAllowed(request.caller, 'deploy', owner);
@@ -33,7 +34,7 @@ function config(request: ApiRequest): Reply {
 async function setConfig(
   request: ApiRequest,
   { config: changes }: BodyOf<typeof addonEndpoints.setConfig>,
-): Promise<Reply> {
+): Promise<Reply<readonly AddonConfigResource[]>> {
   const addon = mustBeItsProvider(request);
   const { localPeer, addons } = request.api;
   // Undeclared vars may still be unset, because the manifest may have changed.
@@ -55,7 +56,7 @@ async function setConfig(
   return ok(configOf(request, mustAddon(request, addon.id)));
 }
 
-async function provisioned(request: ApiRequest): Promise<Reply> {
+async function provisioned(request: ApiRequest): Promise<Reply<AddonResource>> {
   const addon = mustBeItsProvider(request);
   if (addon.state === 'deprovisioning' || addon.state === 'deprovisioned') {
     throw new PlatformError('invalid_params', `Cannot provision "${addon.name}": it is ${addon.state}`);
@@ -74,7 +75,7 @@ async function provisioned(request: ApiRequest): Promise<Reply> {
   return ok(shown(request, mustAddon(request, addon.id)));
 }
 
-async function deprovisioned(request: ApiRequest): Promise<Reply> {
+async function deprovisioned(request: ApiRequest): Promise<Reply<AddonResource>> {
   const addon = mustBeItsProvider(request);
   const reason = 'Its provider could not make it.';
   await request.command({ type: 'addon.destroy', app: addon.app, addon: addon.id, force: true, reason });

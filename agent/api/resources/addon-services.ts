@@ -8,6 +8,7 @@ import {
 import { addonServiceEndpoints } from '../../../src/api/endpoints/addons.ts';
 import { label } from '../../../src/api/fields.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
+import type { ProviderTokenResource } from '../../../src/api/provider.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -50,7 +51,7 @@ const grant = z.discriminatedUnion('grant_type', [
   }),
 ]);
 
-async function token(request: ApiRequest): Promise<Reply> {
+async function token(request: ApiRequest): Promise<Reply<ProviderTokenResource>> {
   const body = parseParams(grant, await readFields(request.message));
   const tokens = request.api.addons.exchange({
     type: body.grant_type,

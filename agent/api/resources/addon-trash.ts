@@ -5,6 +5,7 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { FORMAT_WITH_DUMPS } from '../../../src/ledger/format.ts';
 import { isAllowed, mustBeAllowed } from '../../../src/api/access.ts';
 import { mustFindTrashed, trashedAddonResource, trashedAddons } from '../../../src/api/addon-trash.ts';
+import type { TrashedAddonResource } from '../../../src/api/addon-trash.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { addonTrashEndpoints } from '../../../src/api/endpoints/addon-trash.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
@@ -14,6 +15,7 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { make, nameIn } from './addons.ts';
 import { unsuitableCopy } from '../../../src/api/copy.ts';
+import type { AddonResource } from '../../../src/api/addon.ts';
 import { findCopy } from './copies.ts';
 
 export const addonTrashRoutes = [
@@ -28,7 +30,7 @@ export const addonTrashRoutes = [
 async function restore(
   request: ApiRequest,
   body: BodyOf<typeof addonTrashEndpoints.restore>,
-): Promise<Reply> {
+): Promise<Reply<AddonResource>> {
   const { addon, owner } = mustFind(request);
   if (addon.dump?.stored == null) {
     throw new PlatformError('conflict', `Cannot restore "${addon.name}": there is no copy of its data yet`, {
@@ -79,7 +81,7 @@ function targetOf(request: ApiRequest, { app }: BodyOf<typeof addonTrashEndpoint
   );
 }
 
-async function discard(request: ApiRequest): Promise<Reply> {
+async function discard(request: ApiRequest): Promise<Reply<TrashedAddonResource>> {
   const { addon } = mustFind(request);
   const resource = trashedAddonResource(request.view(), addon);
   await request.command({ type: 'addon.discard', app: addon.app, addon: addon.id });

@@ -53,7 +53,10 @@ export const addonRoutes = [
 
 const FIELDS = ['name', 'id', 'created_at'];
 
-async function create(request: ApiRequest, body: BodyOf<typeof addonEndpoints.create>): Promise<Reply> {
+async function create(
+  request: ApiRequest,
+  body: BodyOf<typeof addonEndpoints.create>,
+): Promise<Reply<AddonResource>> {
   return make(request, request.app(), { ...body, plan: nameIn(body.plan), config: body.config ?? {} });
 }
 
@@ -65,7 +68,7 @@ type Wish = Pick<BodyOf<typeof addonEndpoints.create>, 'attachment' | 'confirm' 
 };
 
 /** Creates an add-on for an app, and waits up to `PROVISION_WAIT_MS` for its provider. */
-export async function make(request: ApiRequest, app: App, body: Wish): Promise<Reply> {
+export async function make(request: ApiRequest, app: App, body: Wish): Promise<Reply<AddonResource>> {
   const { addons, localPeer } = request.api;
   const { service, plan } = mustFindPlan(addons.services(), body.plan);
   const id = request.freshId('addon') as AddonId;
@@ -105,7 +108,10 @@ function isSettled(request: ApiRequest, addon: Addon): boolean {
   return addon.state === 'provisioned' && nextAddonStep(request.view(), addon) === null;
 }
 
-async function update(request: ApiRequest, body: BodyOf<typeof addonEndpoints.update>): Promise<Reply> {
+async function update(
+  request: ApiRequest,
+  body: BodyOf<typeof addonEndpoints.update>,
+): Promise<Reply<AddonResource>> {
   const addon = addonOfApp(request);
   mustOperate(request, addon);
   if (body.name != null) {
@@ -155,7 +161,7 @@ function answerTo(
 async function destroy(
   request: ApiRequest,
   { force }: BodyOf<typeof addonEndpoints.destroy>,
-): Promise<Reply> {
+): Promise<Reply<AddonResource>> {
   const addon = addonOfApp(request);
   mustOperate(request, addon);
   const { id, app } = addon;
@@ -168,7 +174,7 @@ async function destroy(
 }
 
 /** The provider also gets `log_input_url`, which changes with the cluster's data key. */
-function show(request: ApiRequest): Reply {
+function show(request: ApiRequest): Reply<AddonResource> {
   const addon = seenAddon(request);
   const resource = shown(request, addon);
   if (!isProvider(request, addon)) return ok(resource);
@@ -176,7 +182,9 @@ function show(request: ApiRequest): Reply {
   return ok({ ...resource, log_input_url: logInputUrl(request.api.localPeer, addon.id, host) });
 }
 
-function sso(request: ApiRequest): Reply {
+function sso(
+  request: ApiRequest,
+): Reply<{ readonly method: string; readonly action: string; readonly params: null }> {
   const addon = seenAddon(request);
   mustOperate(request, addon);
   const url = request.api.addons.ssoUrl(addon, request.context.user);
@@ -184,7 +192,10 @@ function sso(request: ApiRequest): Reply {
   throw new PlatformError('not_found', `"${addon.name}" has no dashboard.`, { resource: 'add_on' });
 }
 
-function resolve(request: ApiRequest, body: BodyOf<typeof addonEndpoints.resolve>): Reply {
+function resolve(
+  request: ApiRequest,
+  body: BodyOf<typeof addonEndpoints.resolve>,
+): Reply<readonly AddonResource[]> {
   const app = body.app == null ? null : request.appNamed(body.app, 'view');
   const service = body.addon_service == null ? null : nameIn(body.addon_service);
   const found = resolveAddons(request.view(), app, body.addon).filter(

@@ -30,7 +30,10 @@ export const appSetupRoutes = [
 const COPIES = 2;
 const REPLICATE_MS = 60_000;
 
-async function create(request: ApiRequest, body: BodyOf<typeof appSetupEndpoints.create>): Promise<Reply> {
+async function create(
+  request: ApiRequest,
+  body: BodyOf<typeof appSetupEndpoints.create>,
+): Promise<Reply<AppSetupResource>> {
   const stack = body.app?.stack ?? null;
   if (stack !== null && !isSetupStack(stack)) {
     throw new PlatformError('invalid_params', `Cannot create an app on the stack "${stack}"`, {

@@ -33,12 +33,12 @@ export const appRoutes = [
   route(appEndpoints.destroy, destroyApp),
 ];
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly AppResource[]> {
   return listApps(request, visibleApps(request.view(), request.caller));
 }
 
 /** Lists the apps that the caller may view. For another user, keeps only those they own or collaborate on. */
-function listOfUser(request: ApiRequest): Reply {
+function listOfUser(request: ApiRequest): Reply<readonly AppResource[]> {
   const asked = request.param('user');
   const apps = visibleApps(request.view(), request.caller);
   const isSelf =
@@ -52,7 +52,7 @@ function isOf(app: App, asked: string): boolean {
   );
 }
 
-function listApps(request: ApiRequest, apps: readonly App[]): Reply {
+function listApps(request: ApiRequest, apps: readonly App[]): Reply<readonly AppResource[]> {
   return request.list(
     apps.map((app) => ({ app, name: app.name, id: app.id, updated_at: isoTime(app.updatedAt) })),
     ['name', 'id', 'updated_at'],
@@ -63,7 +63,7 @@ function listApps(request: ApiRequest, apps: readonly App[]): Reply {
 export async function createApp(
   request: ApiRequest,
   { name, stack }: BodyOf<typeof appEndpoints.create>,
-): Promise<Reply> {
+): Promise<Reply<AppResource>> {
   if (name != null) mustNotTakeName(request, name);
   const app = request.freshId('app') as AppId;
   const fallbackName = randomAppName([random(), random(), random()]);
@@ -81,7 +81,7 @@ export async function createApp(
 async function update(
   request: ApiRequest,
   { name, maintenance, build_stack, upgrade_database = false }: BodyOf<typeof appEndpoints.update>,
-): Promise<Reply> {
+): Promise<Reply<AppResource>> {
   const app = request.app();
   if (build_stack !== undefined) mustFitStack(request, app, build_stack, upgrade_database);
   // As on Heroku, renaming requires `manage` and other changes `operate`. Neither permission implies the other.
@@ -106,7 +106,7 @@ export function mustNotTakeName(request: ApiRequest, name: string): void {
   mustNotTakeAppName(request.view(), request.caller, name, request.api.hostDomain);
 }
 
-export async function destroyApp(request: ApiRequest): Promise<Reply> {
+export async function destroyApp(request: ApiRequest): Promise<Reply<AppResource>> {
   const app = request.app();
   mustServeNobody(request, app);
   const resource = presentApp(request, app);

@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { parseBackupTimes } from '../../../src/backups/next-backup.ts';
 import { isAllowed, seesAllApps } from '../../../src/api/access.ts';
 import { backupScheduleResource } from '../../../src/api/backup.ts';
+import type { BackupScheduleResource } from '../../../src/api/backup.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { backupEndpoints } from '../../../src/api/endpoints/backups.ts';
 import { mustFindAddon } from '../../../src/api/find-addon.ts';
@@ -66,12 +67,12 @@ export function mustBePostgresql(request: ApiRequest, app: App, name: string): A
   });
 }
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly BackupScheduleResource[]> {
   const visible = activeBackupSchedules(request.view()).filter((each) => seesBackupsOf(request, each));
   return ok(visible.map((each) => backupScheduleResource(request.view(), each)));
 }
 
-async function set(request: ApiRequest, asked: Asked): Promise<Reply> {
+async function set(request: ApiRequest, asked: Asked): Promise<Reply<BackupScheduleResource>> {
   const { localPeer, backups } = request.api;
   const { cron, zone } = parseBackupTimes(asked.cron, asked.time_zone);
   const [subject, target] = [subjectOf(request, asked), targetOf(request, asked)];
@@ -113,7 +114,7 @@ async function set(request: ApiRequest, asked: Asked): Promise<Reply> {
 }
 
 /** The backup of an ended schedule may still run. */
-async function cancel(request: ApiRequest): Promise<Reply> {
+async function cancel(request: ApiRequest): Promise<Reply<{ readonly cancelled: boolean }>> {
   const { id } =
     request.view().backups.schedules.get(request.param('schedule')) ?? mustBackupSchedule(request);
   return ok({ cancelled: await request.api.backups.cancel(id) });
@@ -132,7 +133,7 @@ function leftOut(request: ApiRequest, { subject, without }: Asked): Pick<BackupS
   };
 }
 
-async function end(request: ApiRequest): Promise<Reply> {
+async function end(request: ApiRequest): Promise<Reply<BackupScheduleResource>> {
   const schedule = { ...mustBackupSchedule(request), isEnded: true };
   await request.command({ type: 'backup.schedule', schedule });
   request.api.backups.release(schedule);

@@ -1,6 +1,8 @@
+import assert from 'node:assert/strict';
 import { z } from 'zod';
 import { entryOf } from '../../../src/api/grant.ts';
 import { type BackupResource, backupResource, PASSPHRASE_HEADER } from '../../../src/api/backup.ts';
+import type { RecoveryResource } from '../../../src/api/backup.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { backupEndpoints, passphraseShape } from '../../../src/api/endpoints/backups.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
@@ -19,6 +21,7 @@ import {
   undeletableCopy,
   unsuitableCopy,
 } from '../../../src/api/copy.ts';
+import type { CopyResource } from '../../../src/api/copy.ts';
 import { planRecovery } from '../../../src/backups/plan-recovery.ts';
 import { recoveryLosses } from '../../../src/backups/recovery-notes.ts';
 import type { BackupId } from '../../../src/ids.ts';
@@ -53,18 +56,23 @@ function visible(request: ApiRequest): readonly BackupResource[] {
     });
 }
 
-async function runNow(request: ApiRequest): Promise<Reply> {
+async function runNow(request: ApiRequest): Promise<Reply<BackupResource>> {
   const op = await request.api.backups.run(mustBackupSchedule(request).id);
-  return created(visible(request).find(({ id }) => op.startsWith(id)));
+  const backup = visible(request).find(({ id }) => op.startsWith(id));
+  assert(backup !== undefined);
+  return created(backup);
 }
 
-async function restore(request: ApiRequest, body: BodyOf<typeof backupEndpoints.restore>): Promise<Reply> {
+async function restore(
+  request: ApiRequest,
+  body: BodyOf<typeof backupEndpoints.restore>,
+): Promise<Reply<BackupResource | CopyResource>> {
   const copy = mustFindCopy(request);
   await restoreCopy(request, copy, body);
   return shown(request, copy);
 }
 
-async function destroy(request: ApiRequest): Promise<Reply> {
+async function destroy(request: ApiRequest): Promise<Reply<BackupResource | CopyResource>> {
   const copy = mustFindCopy(request);
   const app = ownerOfCopy(request.view(), copy);
   if (copy.kind === 'scheduled') await request.api.backups.destroy(copy.stored);
@@ -82,7 +90,7 @@ async function destroy(request: ApiRequest): Promise<Reply> {
   return shown(request, copy);
 }
 
-function previewRecovery(request: ApiRequest): Reply {
+function previewRecovery(request: ApiRequest): Reply<RecoveryPreviewResource> {
   const [view, present, app] = [request.view(), presentOf(request), request.app()];
   const owned = { app, volume: mustFindVolume(app, request.param('volume')) };
   const plan = planRecovery(view, present, owned, { backup: queryOf(request)['backup'] ?? null });
@@ -95,7 +103,7 @@ function previewRecovery(request: ApiRequest): Reply {
 async function recover(
   request: ApiRequest,
   { peer, backup, replaces }: BodyOf<typeof backupEndpoints.recover>,
-): Promise<Reply> {
+): Promise<Reply<RecoveryResource>> {
   const app = request.app();
   const { id: volume, name } = mustFindVolume(app, request.param('volume'));
   const copy = backup == null ? undefined : findCopy(request, backup);
@@ -123,7 +131,7 @@ function backUpCluster(request: ApiRequest): Promise<null> {
   return send(request, request.api.backups.backUpCluster(passphrase, isPartial));
 }
 
-async function restoreCluster(request: ApiRequest): Promise<Reply> {
+async function restoreCluster(request: ApiRequest): Promise<Reply<RecoveryResource>> {
   const { api, message } = request;
   const { socket } = message;
   socket.setTimeout(SILENCE_MS, () => socket.destroy());
@@ -151,7 +159,7 @@ function passphraseOf({ message }: ApiRequest): string {
   return Buffer.from(String(message.headers[PASSPHRASE_HEADER] ?? ''), 'base64').toString();
 }
 
-function shown(request: ApiRequest, copy: Copy): Reply {
+function shown(request: ApiRequest, copy: Copy): Reply<BackupResource | CopyResource> {
   const view = request.view();
   return ok(
     copy.kind === 'scheduled'

@@ -6,6 +6,7 @@ import {
 } from '../../../src/builds/buildpack-choice.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { buildpackInstallations } from '../../../src/api/buildpack-installation.ts';
+import type { BuildpackInstallationResource } from '../../../src/api/buildpack-installation.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { buildpackEndpoints } from '../../../src/api/endpoints/buildpacks.ts';
 import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/names/secret-url.ts';
@@ -26,14 +27,14 @@ export const buildpackRoutes = [
   route(buildpackEndpoints.setLayout, setLayout),
 ];
 
-function showLayout(request: ApiRequest): Reply {
+function showLayout(request: ApiRequest): Reply<Layout> {
   return ok(request.app().layout ?? NO_LAYOUT);
 }
 
 async function setLayout(
   request: ApiRequest,
   body: BodyOf<typeof buildpackEndpoints.setLayout>,
-): Promise<Reply> {
+): Promise<Reply<Layout>> {
   const change: { -readonly [Key in keyof Layout]?: Layout[Key] } = {};
   for (const name of ['folder', 'dockerfile', 'procfile'] as const)
     if (body[name] !== undefined) change[name] = parseRepositoryPath(name, body[name] ?? '') || null;
@@ -51,14 +52,14 @@ function parsePattern(text: string): string {
 }
 
 /** Ignores `Range`, to keep the order in which the buildpacks run. */
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly BuildpackInstallationResource[]> {
   return ok(buildpackInstallations(request.app().buildpacks));
 }
 
 async function replace(
   request: ApiRequest,
   { updates }: BodyOf<typeof buildpackEndpoints.update>,
-): Promise<Reply> {
+): Promise<Reply<readonly BuildpackInstallationResource[]>> {
   const { id, buildpacks: known } = request.app();
   const given = updates.map((update) => mustMean(update.buildpack));
   const buildpacks = sealUrls(given, known, (secret) =>
@@ -81,7 +82,7 @@ function mustMean(buildpack: string): string {
 }
 
 /** Stands in for the buildpack registry that the Heroku CLI queries. Every peer knows bundled buildpacks by name. */
-function lookUp(request: ApiRequest): Reply {
+function lookUp(request: ApiRequest): Reply<{ readonly name: string; readonly blob_url: string }> {
   const name = request.param('name');
   if (!isBuildpackName(name)) {
     throw new PlatformError('not_found', `Couldn't find the buildpack "${name}".`, {

@@ -33,7 +33,7 @@ export const buildRoutes = [
   route(buildEndpoints.purgeCache, purgeCache),
 ];
 
-async function list(request: ApiRequest): Promise<Reply> {
+async function list(request: ApiRequest): Promise<Reply<readonly BuildResource[]>> {
   const app = request.app();
   const fields = ['created_at', 'id', 'started_at'];
   const range = parseRange(request.message.headers.range, fields);
@@ -46,7 +46,7 @@ async function list(request: ApiRequest): Promise<Reply> {
 async function create(
   request: ApiRequest,
   { source_blob, buildpacks, ignore_layout }: BodyOf<typeof buildEndpoints.create>,
-): Promise<Reply> {
+): Promise<Reply<BuildResource>> {
   const { api, context } = request;
   const app = request.app();
   const build = request.freshId('build');
@@ -74,7 +74,7 @@ async function create(
 }
 
 /** Runs a build in the background, and responds with it. */
-export function startBuild(request: ApiRequest, wanted: AnyBuildRequest): Reply {
+export function startBuild(request: ApiRequest, wanted: AnyBuildRequest): Reply<BuildResource> {
   const { api } = request;
   const app = request.app();
   api.tasks.run('build', () => api.buildJobs.run(wanted));
@@ -124,14 +124,14 @@ async function openOutput(api: Api, app: App, build: AnyBuild, signal: AbortSign
   );
 }
 
-async function purgeCache(request: ApiRequest): Promise<Reply> {
+async function purgeCache(request: ApiRequest): Promise<Reply<{ readonly app: { readonly id: AppId } }>> {
   const app = request.app();
   await request.api.clusterBuilds.purgeCaches(app.id);
   return ok({ app: { id: app.id } });
 }
 
 /** Cancels the build on the peer that runs it, and responds once it has stopped. */
-async function cancel(request: ApiRequest): Promise<Reply> {
+async function cancel(request: ApiRequest): Promise<Reply<BuildResource>> {
   const { api } = request;
   const app = request.app();
   const found = await mustFindBuild(request, app);

@@ -21,7 +21,9 @@ export const catalogRoutes = [
 ];
 
 /** Returns 503 if this peer is no longer in its cluster or cannot write, so that clients choose another peer. */
-function health({ api: { localPeer } }: ApiRequest): Reply {
+function health({
+  api: { localPeer },
+}: ApiRequest): Reply<{ readonly ok: boolean; readonly fault?: string }> {
   const isOut =
     localPeer.twins().copyOf !== null || localPeer.view().members.get(localPeer.self)?.state === 'removed';
   const disk = localPeer.peers().find(({ peer }) => peer === localPeer.self)?.facts?.disk;

@@ -4,7 +4,7 @@ import { mustBeAllowed, roleOf } from '../../../src/api/access.ts';
 import { userResource } from '../../../src/api/account.ts';
 import { appRef } from '../../../src/api/app.ts';
 import { collaboratorsOf, findCollaborator } from '../../../src/api/collaborator.ts';
-import type { CollaboratorResource } from '../../../src/api/collaborator.ts';
+import type { CollaboratorResource, AppTransferResource } from '../../../src/api/collaborator.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import {
   collaboratorEndpoints,
@@ -36,7 +36,7 @@ export const transferRoutes = [
 async function create(
   request: ApiRequest,
   { user, permissions }: BodyOf<typeof collaboratorEndpoints.create>,
-): Promise<Reply> {
+): Promise<Reply<CollaboratorResource>> {
   const app = request.app();
   if (app.collaborators.has(user)) {
     throw new PlatformError(
@@ -55,7 +55,7 @@ async function create(
 async function update(
   request: ApiRequest,
   { permissions }: BodyOf<typeof collaboratorEndpoints.update>,
-): Promise<Reply> {
+): Promise<Reply<CollaboratorResource>> {
   const app = request.app();
   const { user } = mustFind(request, app);
   await request.command({ type: 'collaborator.set', app: app.id, user: user.email, permissions });
@@ -63,7 +63,7 @@ async function update(
 }
 
 /** Collaborators may remove themselves. Removing someone else requires `manage`. */
-async function remove(request: ApiRequest): Promise<Reply> {
+async function remove(request: ApiRequest): Promise<Reply<CollaboratorResource>> {
   const app = request.app();
   const found = mustFind(request, app);
   if (!sameUser(found.user.email, request.caller.user)) mustBeAllowed(request.caller, 'manage', app);
@@ -88,7 +88,7 @@ function mustFind(request: ApiRequest, app: App, asked = request.param('user')):
 async function transfer(
   request: ApiRequest,
   { app: asked, recipient }: BodyOf<typeof transferEndpoints.create>,
-): Promise<Reply> {
+): Promise<Reply<AppTransferResource>> {
   const app = request.appNamed(asked, 'manage');
   await transferApp(request, app, recipient);
   const now = isoTime(Date.now());

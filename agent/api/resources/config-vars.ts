@@ -20,7 +20,10 @@ export const configVarRoutes = [
   }),
 ];
 
-async function patch(request: ApiRequest, changes: BodyOf<typeof configVarEndpoints.update>): Promise<Reply> {
+async function patch(
+  request: ApiRequest,
+  changes: BodyOf<typeof configVarEndpoints.update>,
+): Promise<Reply<ConfigVars>> {
   const { api } = request;
   const app = request.app();
   checkConfigSize(currentVars(api, app), changes);

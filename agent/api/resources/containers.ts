@@ -3,6 +3,7 @@ import { mustKnowOwnLimits } from '../../../src/containers/limit-hosts.ts';
 import { hasLimitSettings } from '../../../src/limits/own-limits.ts';
 import { mustBeInScope, mustHaveRole } from '../../../src/api/access.ts';
 import { containerResource, SETTING_NAMES, type ContainerFiles } from '../../../src/api/container.ts';
+import type { ContainerResource } from '../../../src/api/container.ts';
 import { containerEndpoints, type ContainerChange } from '../../../src/api/endpoints/containers.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { PROCESS_TYPE_PATTERN, type ProcessType } from '../../../src/ids.ts';
@@ -26,12 +27,12 @@ export const containerRoutes = [
   route(containerEndpoints.files, (request) => ok(openFiles(request))),
 ];
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly ContainerResource[]> {
   const app = request.app();
   return ok([...app.containers.keys()].sort().map((type) => containerResource(app, type)));
 }
 
-async function update(request: ApiRequest, change: ContainerChange): Promise<Reply> {
+async function update(request: ApiRequest, change: ContainerChange): Promise<Reply<ContainerResource>> {
   const app = request.app();
   const process = typeOf(request);
   const settings = settingsOf(change);

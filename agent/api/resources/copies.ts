@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { mustBeAllowedCopy, visibleCopies } from '../../../src/api/copy-access.ts';
 import { copyResource, runningBackupResource, unsuitableCopy } from '../../../src/api/copy.ts';
+import type { CopyResource, RunningBackupResource } from '../../../src/api/copy.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { backupEndpoints, volumePathShape } from '../../../src/api/endpoints/backups.ts';
 import { entryOf, grantOf } from '../../../src/api/grant.ts';
@@ -124,12 +125,12 @@ export function queryOf({ message }: ApiRequest): Readonly<Record<string, string
   return Object.fromEntries(new URLSearchParams(message.url?.replace(/^[^?]*/, '')));
 }
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly CopyResource[]> {
   const [view, present] = [request.view(), presentOf(request)];
   return ok(visibleCopies(view, present, request.caller).map((copy) => copyResource(view, present, copy)));
 }
 
-async function running(request: ApiRequest): Promise<Reply> {
+async function running(request: ApiRequest): Promise<Reply<readonly RunningBackupResource[]>> {
   const shown = (await request.api.backups.running()).flatMap((backup) => {
     const schedule = request.view().backups.schedules.get(backup.schedule);
     return schedule !== undefined && seesBackupsOf(request, schedule)

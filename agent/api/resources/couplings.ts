@@ -10,7 +10,7 @@ import {
   mustFindPipeline,
   mustWorkWithPipeline,
 } from '../../../src/api/pipeline.ts';
-import type { Coupled } from '../../../src/api/pipeline.ts';
+import type { Coupled, CouplingResource } from '../../../src/api/pipeline.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -18,6 +18,7 @@ import { route } from '../router.ts';
 import { presentApp } from './apps.ts';
 import { pipelineOf } from './pipelines.ts';
 import { sameUser } from '../../../src/rights.ts';
+import type { AppResource } from '../../../src/api/app.ts';
 
 export const couplingRoutes = [
   route(couplingEndpoints.list, (request) => listed(request, visible(request))),
@@ -41,13 +42,13 @@ function ownsPipeline({ caller }: ApiRequest, { pipeline }: Coupled): boolean {
   return sameUser(pipeline.owner, caller.user);
 }
 
-function listed(request: ApiRequest, coupled: readonly Coupled[]): Reply {
+function listed(request: ApiRequest, coupled: readonly Coupled[]): Reply<readonly CouplingResource[]> {
   // Keep the stage order unless the client sends a Range: no sortable field expresses it.
   if (request.message.headers.range === undefined) return ok(coupled.map(couplingResource));
   return request.list(coupled.map(couplingResource), ['id', 'created_at', 'updated_at']);
 }
 
-function listOfPipeline(request: ApiRequest): Reply {
+function listOfPipeline(request: ApiRequest): Reply<readonly CouplingResource[]> {
   const { id } = pipelineOf(request);
   return listed(
     request,
@@ -55,7 +56,7 @@ function listOfPipeline(request: ApiRequest): Reply {
   );
 }
 
-function ofApp(request: ApiRequest): Reply {
+function ofApp(request: ApiRequest): Reply<CouplingResource> {
   const app = request.app();
   const coupled = coupledOf(request.view(), app);
   if (coupled !== null) return ok(couplingResource(coupled));
@@ -68,7 +69,7 @@ function ofApp(request: ApiRequest): Reply {
 async function create(
   request: ApiRequest,
   { app: named, pipeline: wanted, stage }: BodyOf<typeof couplingEndpoints.create>,
-): Promise<Reply> {
+): Promise<Reply<CouplingResource>> {
   const app = request.appNamed(named, 'operate');
   const pipeline = mustFindPipeline(request.view(), wanted, request.caller);
   mustWorkWithPipeline(request.view(), pipeline, request.caller);
@@ -87,14 +88,14 @@ async function create(
 async function update(
   request: ApiRequest,
   { stage }: BodyOf<typeof couplingEndpoints.update>,
-): Promise<Reply> {
+): Promise<Reply<CouplingResource>> {
   const { app, pipeline } = mustFind(request);
   mustBeAllowed(request.caller, 'operate', app);
   await request.command({ type: 'coupling.set', app: app.id, coupling: { pipeline: pipeline.id, stage } });
   return ok(couplingResource(mustFindOf(request, app.id)));
 }
 
-async function destroy(request: ApiRequest): Promise<Reply> {
+async function destroy(request: ApiRequest): Promise<Reply<CouplingResource>> {
   const coupled = mustFind(request);
   if (!ownsPipeline(request, coupled)) mustBeAllowed(request.caller, 'operate', coupled.app);
   await request.command({ type: 'coupling.set', app: coupled.app.id, coupling: null });
@@ -102,7 +103,10 @@ async function destroy(request: ApiRequest): Promise<Reply> {
 }
 
 /** Clients use this to fetch all the apps of a pipeline in one request. */
-function filterApps(request: ApiRequest, body: BodyOf<typeof couplingEndpoints.filterApps>): Reply {
+function filterApps(
+  request: ApiRequest,
+  body: BodyOf<typeof couplingEndpoints.filterApps>,
+): Reply<readonly AppResource[]> {
   const ids = new Set(body.in.id);
   const names = new Set(body.in.name);
   const found = visibleApps(request.view(), request.caller).filter(

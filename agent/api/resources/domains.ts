@@ -22,7 +22,7 @@ export const domainRoutes = [
 async function create(
   request: ApiRequest,
   { hostname, sni_endpoint: endpoint = null }: BodyOf<typeof domainEndpoints.create>,
-): Promise<Reply> {
+): Promise<Reply<DomainResource>> {
   mustNotTakeDomain(request.view(), request.caller, hostname, request.api.hostDomain);
   await request.command({
     type: 'domain.add',
@@ -37,7 +37,7 @@ async function create(
 async function update(
   request: ApiRequest,
   { sni_endpoint: endpoint }: BodyOf<typeof domainEndpoints.update>,
-): Promise<Reply> {
+): Promise<Reply<DomainResource>> {
   const { hostname, kind } = mustFind(request, request.param('domain'));
   const cert = endpoint === null ? null : mustFindCert(request.app(), endpoint);
   if (kind === 'custom') {
@@ -50,7 +50,7 @@ async function update(
   return ok(mustFind(request, hostname));
 }
 
-async function remove(request: ApiRequest): Promise<Reply> {
+async function remove(request: ApiRequest): Promise<Reply<DomainResource>> {
   const domain = mustFind(request, request.param('domain'));
   if (domain.kind === 'heroku') {
     throw new PlatformError(

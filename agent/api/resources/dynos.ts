@@ -1,7 +1,8 @@
+import assert from 'node:assert/strict';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { ProcessType } from '../../../src/ids.ts';
 import { dynoNotFound, findDynos } from '../../../src/api/dyno.ts';
-import type { RunningDyno } from '../../../src/api/dyno.ts';
+import type { RunningDyno, DynoResource } from '../../../src/api/dyno.ts';
 import { mustFindProcessType, processTypes } from '../../../src/api/formation.ts';
 import { dynoEndpoints } from '../../../src/api/endpoints/dynos.ts';
 import { accepted, ok } from '../api.ts';
@@ -12,6 +13,7 @@ import { listedDynos } from '../../../src/api/autosleep.ts';
 import { canaryIndexes } from '../../../src/ledger/traffic/canary-dynos.ts';
 import { isFollowerIndex } from '../../../src/ledger/volumes/roles.ts';
 import { shownDynos } from '../../../src/peer/outcomes/shown-dynos.ts';
+import type { Empty } from '../../../src/api/endpoint.ts';
 
 export const dynoRoutes = [
   route(dynoEndpoints.list, list),
@@ -23,22 +25,24 @@ export const dynoRoutes = [
   route(dynoEndpoints.stopType, stopType),
 ];
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly DynoResource[]> {
   const app = request.app();
   const view = request.api.localPeer.view();
   const dynos = shownDynos(view, app, request.api.localPeer.peers(), dynosOf(request, app));
   return request.list(dynos, ['name', 'id', 'updated_at']);
 }
 
-function show(request: ApiRequest): Reply {
+function show(request: ApiRequest): Reply<DynoResource> {
   const app = request.app();
   const dyno = findDynos(dynosOf(request, app), request.param('dyno')).at(-1);
   if (dyno === undefined) throw dynoNotFound(app, request.param('dyno'));
-  return ok(shownDynos(request.view(), app, request.api.localPeer.peers(), [dyno])[0]);
+  const [shown] = shownDynos(request.view(), app, request.api.localPeer.peers(), [dyno]);
+  assert(shown !== undefined);
+  return ok(shown);
 }
 
 /** Restarts a dyno, even one that is not currently running. Older clients also pass a process type here. */
-async function restartDyno(request: ApiRequest): Promise<Reply> {
+async function restartDyno(request: ApiRequest): Promise<Reply<Empty>> {
   const app = request.app();
   const name = request.param('dyno');
   const slot = slotOf(request, app, name);
@@ -49,7 +53,7 @@ async function restartDyno(request: ApiRequest): Promise<Reply> {
   return accepted({});
 }
 
-function restartType(request: ApiRequest): Promise<Reply> {
+function restartType(request: ApiRequest): Promise<Reply<Empty>> {
   const app = request.app();
   return restart(request, app, mustFindProcessType(app, request.param('type')), null);
 }
@@ -59,19 +63,19 @@ async function restart(
   app: App,
   process: ProcessType | null,
   index: number | null,
-): Promise<Reply> {
+): Promise<Reply<Empty>> {
   await request.command({ type: 'formation.restart', app: app.id, process, index });
   return accepted({});
 }
 
-async function stopDyno(request: ApiRequest): Promise<Reply> {
+async function stopDyno(request: ApiRequest): Promise<Reply<Empty>> {
   const app = request.app();
   const name = request.param('dyno');
   await stopEach(request, app, findDynos(dynosOf(request, app), name), name);
   return accepted({});
 }
 
-async function stopType(request: ApiRequest): Promise<Reply> {
+async function stopType(request: ApiRequest): Promise<Reply<Empty>> {
   const app = request.app();
   const type = request.param('type');
   const dynos = dynosOf(request, app).filter((dyno) => dyno.type === type);

@@ -1,4 +1,5 @@
 import { FEATURES, featureResource, mustFindFeature } from '../../../src/api/feature.ts';
+import type { FeatureResource } from '../../../src/api/feature.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { featureEndpoints } from '../../../src/api/endpoints/features.ts';
 import { ok } from '../api.ts';
@@ -13,7 +14,7 @@ export const featureRoutes = [
   route(featureEndpoints.update, update),
 ];
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly FeatureResource[]> {
   const app = request.app();
   return request.list(
     FEATURES.map((feature) => featureResource(app, feature)),
@@ -21,7 +22,7 @@ function list(request: ApiRequest): Reply {
   );
 }
 
-function show(request: ApiRequest): Reply {
+function show(request: ApiRequest): Reply<FeatureResource> {
   const app = request.app();
   return ok(featureResource(app, mustFindFeature(app, request.param('feature'))));
 }
@@ -29,7 +30,7 @@ function show(request: ApiRequest): Reply {
 async function update(
   request: ApiRequest,
   { enabled }: BodyOf<typeof featureEndpoints.update>,
-): Promise<Reply> {
+): Promise<Reply<FeatureResource>> {
   const app = request.app();
   const feature = mustFindFeature(app, request.param('feature'));
   if (enabled && feature.name === 'http-session-affinity') mustHaveNewAgents(request, 'session affinity');

@@ -14,6 +14,7 @@ import { seenAddon } from './addons.ts';
 import { peerNamed } from './backup-schedules.ts';
 import { whyNotOn } from '../../../src/databases/follower-hosts.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
+import type { ServerStatus } from '../../../src/api/servers/status-types.ts';
 
 export const followerRoutes = [
   route(followerEndpoints.status, (request) => ok(mustServer(request).status)),
@@ -27,12 +28,15 @@ export function serversOf({ api: { localPeer, addons } }: ApiRequest): readonly 
   return watchedServers(localPeer.view(), localPeer.peers(), addons);
 }
 
-function ofApp(request: ApiRequest): Reply {
+function ofApp(request: ApiRequest): Reply<readonly ServerStatus[]> {
   const { id } = request.app();
   return ok(serversOf(request).flatMap((server) => (concerns(server, id) ? server.status : [])));
 }
 
-async function follow(request: ApiRequest, body: BodyOf<typeof followerEndpoints.follow>): Promise<Reply> {
+async function follow(
+  request: ApiRequest,
+  body: BodyOf<typeof followerEndpoints.follow>,
+): Promise<Reply<ServerStatus>> {
   const { api, context } = request;
   const server = mustServer(request);
   const { app, volume, engine, status } = server;
@@ -66,7 +70,7 @@ async function follow(request: ApiRequest, body: BodyOf<typeof followerEndpoints
 async function switchPrimary(
   request: ApiRequest,
   { peer, force = false }: BodyOf<typeof followerEndpoints.switch>,
-): Promise<Reply> {
+): Promise<Reply<ServerStatus>> {
   const { api } = request;
   const { app, volume, status } = mustServer(request);
   // The host is chosen before the wait, so that a failover in the meantime is not reversed.

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import type { PeerId, ProcessType } from '../../../src/ids.ts';
 import type { App, Pin } from '../../../src/ledger/apps/app-types.ts';
 import {
@@ -20,6 +21,7 @@ import { PlatformError } from '../../../src/errors.ts';
 import { mustRunImageOn } from '../../../src/images/image-hosts.ts';
 import { mustFindPeer, peerResources } from '../../../src/api/peer.ts';
 import { autosleepResource } from '../../../src/api/autosleep.ts';
+import type { AutosleepResource } from '../../../src/api/autosleep.ts';
 import { canaryResource } from '../../../src/api/traffic.ts';
 
 export const formationRoutes = [
@@ -31,6 +33,7 @@ export const formationRoutes = [
   }),
   route(formationEndpoints.update, async (request, update) => {
     const [changed] = await change(request, [{ ...update, type: request.param('type') }]);
+    assert(changed !== undefined);
     return ok(changed);
   }),
   route(formationEndpoints.autosleep, showAutosleep),
@@ -62,11 +65,11 @@ function show(request: ApiRequest, app: App, type: ProcessType): FormationResour
   };
 }
 
-function showAutosleep(request: ApiRequest): Reply {
+function showAutosleep(request: ApiRequest): Reply<AutosleepResource> {
   return ok(autosleepResource(request.view(), request.app(), request.api.localPeer.peers()));
 }
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly FormationResource[]> {
   const app = request.app();
   return request.list(
     processTypes(app).map((type) => show(request, app, type)),
@@ -115,7 +118,7 @@ async function scale(request: ApiRequest, app: App, updates: readonly Update[]):
 function pin(
   request: ApiRequest,
   { peer: name, devices = [] }: BodyOf<typeof formationEndpoints.pin>,
-): Promise<Reply> {
+): Promise<Reply<FormationResource>> {
   if (devices.length > 0) {
     mustHaveRole(request.view(), request.caller, 'admin');
     mustBeInScope(request.caller, { ...formationEndpoints.pin, needs: 'admin' });
@@ -128,7 +131,7 @@ function pin(
   return setRule(request, { type: 'formation.pin', pin: { peer, devices: [...new Set(devices)].sort() } });
 }
 
-async function setRule(request: ApiRequest, rule: Rule): Promise<Reply> {
+async function setRule(request: ApiRequest, rule: Rule): Promise<Reply<FormationResource>> {
   const app = request.app();
   const process = mustFindProcessType(app, request.param('type'));
   await request.command({ ...rule, app: app.id, process });

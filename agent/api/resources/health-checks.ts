@@ -1,5 +1,6 @@
 import { healthCheckEndpoints } from '../../../src/api/endpoints/health-checks.ts';
 import { healthChecksOf, healthChecksResource } from '../../../src/api/health-check.ts';
+import type { HealthChecksResource } from '../../../src/api/health-check.ts';
 import { toSetting } from '../../../src/ledger/health-checks/check-fields.ts';
 import type { ProcessType } from '../../../src/ids.ts';
 import { FORMAT_WITH_HEALTH_CHECKS } from '../../../src/ledger/format.ts';
@@ -18,7 +19,7 @@ export const healthCheckRoutes = [
   route(healthCheckEndpoints.reset, (request) => set(request, null)),
 ];
 
-async function set(request: ApiRequest, setting: CheckSetting | null): Promise<Reply> {
+async function set(request: ApiRequest, setting: CheckSetting | null): Promise<Reply<HealthChecksResource>> {
   const process = request.param('type');
   await request.command({ type: 'check.set', app: request.app().id, process, setting });
   return ok(healthChecksResource(request.app(), process as ProcessType));

@@ -32,7 +32,10 @@ export const historyRoutes = [
   route(historyEndpoints.rollback, rollBack),
 ];
 
-async function set(request: ApiRequest, asked: BodyOf<typeof historyEndpoints.set>): Promise<Reply> {
+async function set(
+  request: ApiRequest,
+  asked: BodyOf<typeof historyEndpoints.set>,
+): Promise<Reply<HistoryResource>> {
   const server = serverOf(request, request.param('provider'));
   const target = asked.target && targetOf(request, { target: asked.target });
   if (target != null) {
@@ -51,7 +54,7 @@ async function set(request: ApiRequest, asked: BodyOf<typeof historyEndpoints.se
 }
 
 /** Collaborators do not learn where the cluster keeps its backups. */
-async function ofAddon(request: ApiRequest): Promise<Reply> {
+async function ofAddon(request: ApiRequest): Promise<Reply<HistoryResource>> {
   const addon = seenAddon(request);
   const whole = await resource(request, serverOf(request, addon.service), addon.createdAt);
   return ok(seesAllApps(request.caller) ? whole : { ...whole, target: null, locations: [], problems: [] });
@@ -60,7 +63,7 @@ async function ofAddon(request: ApiRequest): Promise<Reply> {
 async function rollBack(
   request: ApiRequest,
   asked: BodyOf<typeof historyEndpoints.rollback>,
-): Promise<Reply> {
+): Promise<Reply<RollbackResource>> {
   const { api, response } = request;
   const gone = new AbortController();
   response.once('close', () => gone.abort());

@@ -7,10 +7,12 @@ import {
   mustRunImage,
   type ImageCheckResource,
 } from '../../../src/api/image.ts';
+import type { ImageResource } from '../../../src/api/image.ts';
 import { parseImageName, type ImageName } from '../../../src/names/image-name.ts';
 import { nodeArch } from '../../../src/images/manifest.ts';
 import type { ImageUpdates } from '../../../src/ledger/images/image-types.ts';
 import { runningImage } from '../../../src/ledger/images/running-image.ts';
+import type { BuildResource } from '../../../src/api/build.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
@@ -26,12 +28,12 @@ export const imageRoutes = [
   route(imageEndpoints.check, check),
 ];
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly ImageResource[]> {
   const apps = visibleApps(request.view(), request.caller);
   return ok(apps.filter((app) => runningImage(app) !== null).map(imageResource));
 }
 
-function deploy(request: ApiRequest, body: BodyOf<typeof imageEndpoints.deploy>): Reply {
+function deploy(request: ApiRequest, body: BodyOf<typeof imageEndpoints.deploy>): Reply<BuildResource> {
   const { process_types: types, architecture, port, size, quantity } = body;
   const app = request.app();
   const name = parseImageName(body.image);
@@ -60,14 +62,17 @@ function deploy(request: ApiRequest, body: BodyOf<typeof imageEndpoints.deploy>)
   return startBuild(request, build);
 }
 
-async function update(request: ApiRequest, body: BodyOf<typeof imageEndpoints.update>): Promise<Reply> {
+async function update(
+  request: ApiRequest,
+  body: BodyOf<typeof imageEndpoints.update>,
+): Promise<Reply<ImageResource>> {
   const app = request.app();
   const updates = updatesOf(request, parseImageName(mustRunImage(app).origin.image), body);
   await request.command({ type: 'image.updates', app: app.id, updates });
   return ok(imageResource(request.app()));
 }
 
-async function check(request: ApiRequest): Promise<Reply> {
+async function check(request: ApiRequest): Promise<Reply<ImageCheckResource>> {
   const app = request.app();
   const shown = imageResource(app);
   // Shows the same errors that automatic updates meet.

@@ -3,6 +3,7 @@ import { liveApps } from '../../../src/api/app.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { importEndpoints } from '../../../src/api/endpoints/imports.ts';
 import { importResource } from '../../../src/api/import.ts';
+import type { ImportResource } from '../../../src/api/import.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { importedReleasesOf } from '../../../src/ledger/imports/decide-import.ts';
@@ -28,12 +29,12 @@ export const importRoutes = [
 
 const PROGRESS_KEY = 'import progress';
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly ImportResource[]> {
   const apps = liveApps(request.view()).filter((app) => isAllowed(request.caller, 'view', app));
   return ok(apps.flatMap((app) => (app.imported === null ? [] : [importResource(app, app.imported)])));
 }
 
-function info(request: ApiRequest): Reply {
+function info(request: ApiRequest): Reply<ImportResource> {
   const app = request.app();
   return ok(importResource(app, mustImport(app)));
 }
@@ -41,7 +42,7 @@ function info(request: ApiRequest): Reply {
 async function set(
   request: ApiRequest,
   { replaces, ...body }: BodyOf<typeof importEndpoints.set>,
-): Promise<Reply> {
+): Promise<Reply<ImportResource>> {
   const app = request.app().id;
   const progress = request.api.localPeer.seal(app, PROGRESS_KEY, body.progress);
   const author = request.caller.role === 'admin' ? null : request.caller.user;

@@ -1,6 +1,6 @@
 import { PlatformError } from '../../../src/errors.ts';
 import { dynoNotFound, dynoResource, findDynos, runningDynos } from '../../../src/api/dyno.ts';
-import type { RunningDyno } from '../../../src/api/dyno.ts';
+import type { RunningDyno, DynoResource } from '../../../src/api/dyno.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { copyQuery, dynoEndpoints } from '../../../src/api/endpoints/dynos.ts';
@@ -16,7 +16,10 @@ import { reportedSleep } from '../../../src/reports/reported-sleep.ts';
 export const insideRoutes = [route(dynoEndpoints.exec, exec), route(dynoEndpoints.copy, copy)];
 
 /** Runs a command in a running dyno, for `heroku run:inside` and `kith ps:exec`. */
-async function exec(request: ApiRequest, params: BodyOf<typeof dynoEndpoints.exec>): Promise<Reply> {
+async function exec(
+  request: ApiRequest,
+  params: BodyOf<typeof dynoEndpoints.exec>,
+): Promise<Reply<DynoResource>> {
   const { api, context } = request;
   const app = request.app();
   const dyno = mustFindRunning(request);

@@ -1,6 +1,7 @@
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { jobEndpoints } from '../../../src/api/endpoints/jobs.ts';
 import { jobResource, jobRunResource, type JobResource } from '../../../src/api/job.ts';
+import type { JobRunResource } from '../../../src/api/job.ts';
 import { FORMAT_WITH_JOB_PAUSES } from '../../../src/ledger/format.ts';
 import type { Job } from '../../../src/ledger/jobs/job-types.ts';
 import { jobIdOf, jobsOf, mustFindJob } from '../../../src/ledger/jobs/jobs-of.ts';
@@ -20,7 +21,10 @@ export const jobRoutes = [
   route(jobEndpoints.pause, pause),
 ];
 
-async function create(request: ApiRequest, fields: BodyOf<typeof jobEndpoints.create>): Promise<Reply> {
+async function create(
+  request: ApiRequest,
+  fields: BodyOf<typeof jobEndpoints.create>,
+): Promise<Reply<JobResource>> {
   const id = jobIdOf(request.freshId('job'));
   await request.command({
     type: 'job.add',
@@ -33,7 +37,7 @@ async function create(request: ApiRequest, fields: BodyOf<typeof jobEndpoints.cr
   return created(shown(request, job));
 }
 
-async function destroy(request: ApiRequest): Promise<Reply> {
+async function destroy(request: ApiRequest): Promise<Reply<JobResource>> {
   const job = found(request);
   const resource = shown(request, job);
   await request.command({ type: 'job.remove', app: job.app, job: job.id });
@@ -41,14 +45,17 @@ async function destroy(request: ApiRequest): Promise<Reply> {
   return ok(resource);
 }
 
-async function runNow(request: ApiRequest): Promise<Reply> {
+async function runNow(request: ApiRequest): Promise<Reply<JobRunResource>> {
   const job = found(request);
   const run = await request.api.jobs.runNow(job, request.freshId('run'));
   logAction(request, job, 'started');
   return created(jobRunResource(request.view(), run));
 }
 
-async function pause(request: ApiRequest, { paused }: BodyOf<typeof jobEndpoints.pause>): Promise<Reply> {
+async function pause(
+  request: ApiRequest,
+  { paused }: BodyOf<typeof jobEndpoints.pause>,
+): Promise<Reply<{ readonly paused: boolean }>> {
   if (paused) mustHaveNewAgents(request, 'paused jobs', FORMAT_WITH_JOB_PAUSES);
   await request.command({ type: 'job.pause', app: request.app().id, isPaused: paused });
   return ok({ paused });

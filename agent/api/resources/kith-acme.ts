@@ -4,6 +4,7 @@ import { resolveOutside } from '../../../outside/resolve-outside.ts';
 import { portOf } from '../../../src/outside/ip-address.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { acmeResource, LETS_ENCRYPT } from '../../../src/api/acme.ts';
+import type { AcmeResource } from '../../../src/api/acme.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { acmeEndpoints } from '../../../src/api/endpoints/kith-acme.ts';
 import { DNS_HOOK_NAME } from '../../../src/ledger/https/cluster-domain.ts';
@@ -24,7 +25,7 @@ export const acmeRoutes = [
 async function set(
   request: ApiRequest,
   { email, directory_url: directory = LETS_ENCRYPT, ca = null }: BodyOf<typeof acmeEndpoints.set>,
-): Promise<Reply> {
+): Promise<Reply<AcmeResource>> {
   if (ca !== null) mustBeCertificates(ca);
   const known = request.view().acme;
   const key =
@@ -38,14 +39,14 @@ async function set(
 async function setDns(
   request: ApiRequest,
   { zones, webhook_url: webhook, wait_seconds: waitSeconds }: BodyOf<typeof acmeEndpoints.setDns>,
-): Promise<Reply> {
+): Promise<Reply<AcmeResource>> {
   if (webhook !== null) await mustBeAllowed(new URL(webhook), request.view().allowedNetworks);
   const url = webhook === null ? null : request.api.localPeer.seal('cluster', DNS_HOOK_NAME, webhook);
   await request.command({ type: 'acme.dns', hook: { zones, url, waitSeconds } });
   return ok(acmeResource(request.view()));
 }
 
-async function removeDns(request: ApiRequest): Promise<Reply> {
+async function removeDns(request: ApiRequest): Promise<Reply<AcmeResource>> {
   await request.command({ type: 'acme.dns', hook: null });
   return ok(acmeResource(request.view()));
 }

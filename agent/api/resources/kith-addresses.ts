@@ -23,7 +23,11 @@ export const addressRoutes = [
   route(addressEndpoints.remove, remove),
 ];
 
-async function add(request: ApiRequest, text: string, appName: string | null): Promise<Reply> {
+async function add(
+  request: ApiRequest,
+  text: string,
+  appName: string | null,
+): Promise<Reply<AddressResource>> {
   const { localPeer, closing } = request.api;
   const address = parseFloatingAddress(text);
   const app = appName === null ? null : request.appNamed(appName, 'manage').id;
@@ -62,7 +66,7 @@ async function mustBeUsable(localPeer: LocalPeer, address: string): Promise<void
   );
 }
 
-async function remove(request: ApiRequest): Promise<Reply> {
+async function remove(request: ApiRequest): Promise<Reply<AddressResource>> {
   const { localPeer, closing } = request.api;
   const address = parseFloatingAddress(request.param('address'));
   const before = present(request, request.view().addresses.get(address) ?? { address, app: null });

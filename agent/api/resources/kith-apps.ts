@@ -1,4 +1,5 @@
 import { usageResource } from '../../../src/api/dyno-usage.ts';
+import type { DynoUsageResource } from '../../../src/api/dyno-usage.ts';
 import { dynoEndpoints } from '../../../src/api/endpoints/dynos.ts';
 import { clusterEndpoints } from '../../../src/api/endpoints/kith-cluster.ts';
 import { ok } from '../api.ts';
@@ -7,6 +8,8 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { slotDyno } from '../../../src/api/slot-dyno.ts';
 import { nameApp } from '../../../src/text/name-app.ts';
+import type { VerificationResource } from '../../../src/api/release.ts';
+import type { UnplacedResource } from '../../../src/api/dyno.ts';
 
 export const kithAppRoutes = [
   route(clusterEndpoints.verify, verify),
@@ -14,17 +17,17 @@ export const kithAppRoutes = [
   route(dynoEndpoints.usage, usage),
 ];
 
-async function verify(request: ApiRequest): Promise<Reply> {
+async function verify(request: ApiRequest): Promise<Reply<VerificationResource>> {
   const { checked, problems } = await request.api.localPeer.verify(request.app().id);
   return ok({ checked, problems });
 }
 
 /** Each dyno's current resource usage. Omits dynos whose peer did not respond in time. */
-async function usage(request: ApiRequest): Promise<Reply> {
+async function usage(request: ApiRequest): Promise<Reply<readonly DynoUsageResource[]>> {
   return ok((await request.api.localPeer.usage(request.app().id)).map(usageResource));
 }
 
-function unplaced(request: ApiRequest): Reply {
+function unplaced(request: ApiRequest): Reply<readonly UnplacedResource[]> {
   const app = request.app();
   const found = request.api.localPeer
     .unplaced()

@@ -1,8 +1,10 @@
 import { PlatformError } from '../../../src/errors.ts';
 import { liveApps } from '../../../src/api/app.ts';
 import { clusterResource } from '../../../src/api/cluster.ts';
+import type { ClusterResource, InviteResource } from '../../../src/api/cluster.ts';
 import { withTwins } from '../../../src/api/doctor-members.ts';
 import { doctorResource } from '../../../src/api/doctor.ts';
+import type { DoctorResource } from '../../../src/api/doctor.ts';
 import { isoTime } from '../../../src/api/time.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { clusterEndpoints } from '../../../src/api/endpoints/kith-cluster.ts';
@@ -38,14 +40,14 @@ export const clusterRoutes = [
   route(clusterEndpoints.losses, (request) => ok(lossesOf(request))),
 ];
 
-function show({ api: { localPeer } }: ApiRequest): Reply {
+function show({ api: { localPeer } }: ApiRequest): Reply<ClusterResource> {
   return ok(clusterResource(localPeer.view(), localPeer.self, localPeer.run));
 }
 
 async function update(
   request: ApiRequest,
   { safeguards, web_ports: ports }: BodyOf<typeof clusterEndpoints.update>,
-): Promise<Reply> {
+): Promise<Reply<ClusterResource>> {
   if (Object.values(safeguards).includes(true))
     mustHaveNewAgents(request, 'safeguards', FORMAT_WITH_SAFEGUARDS);
   if (safeguards['local-names'] === true) mustHaveNewAgents(request, 'local names', FORMAT_WITH_WAYS_IN);
@@ -78,18 +80,23 @@ function ca({ api, response }: ApiRequest): null {
 async function invite(
   request: ApiRequest,
   { ttl_seconds }: BodyOf<typeof clusterEndpoints.invite>,
-): Promise<Reply> {
+): Promise<Reply<InviteResource>> {
   const ttlMs = ttl_seconds * 1_000;
   const token = await request.api.localPeer.invite(request.context, ttlMs);
   return created({ token, expires_at: isoTime(Date.now() + ttlMs) });
 }
 
-async function join(request: ApiRequest, { token }: BodyOf<typeof clusterEndpoints.join>): Promise<Reply> {
+async function join(
+  request: ApiRequest,
+  { token }: BodyOf<typeof clusterEndpoints.join>,
+): Promise<Reply<ClusterResource>> {
   await request.api.localPeer.join(token);
   return show(request);
 }
 
-async function doctor({ api: { localPeer, addons, jobs, hostDomain, metrics } }: ApiRequest): Promise<Reply> {
+async function doctor({
+  api: { localPeer, addons, jobs, hostDomain, metrics },
+}: ApiRequest): Promise<Reply<DoctorResource>> {
   const [examinations, failing] = await Promise.all([localPeer.examine(), metrics.problems()]);
   const servers = watchedServers(localPeer.view(), localPeer.peers(), addons);
   const losses = hostLosses(localPeer.view(), localPeer.peers(), servers, Date.now());

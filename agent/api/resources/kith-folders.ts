@@ -28,7 +28,7 @@ export const folderRoutes = [
   route(folderEndpoints.removeHost, (request) => remove(request, idOf(request, request.param('peer')))),
 ];
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly FolderResource[]> {
   const visible = new Set<string>(visibleApps(request.view(), request.caller).map(({ id }) => id));
   const folders = [...request.view().folders.keys()]
     .map((name) => present(request, name))
@@ -39,7 +39,7 @@ function list(request: ApiRequest): Reply {
 async function add(
   request: ApiRequest,
   { name, path, peers = [] }: BodyOf<typeof folderEndpoints.add>,
-): Promise<Reply> {
+): Promise<Reply<FolderResource>> {
   const able = ableHosts(request);
   const unable = peers.find((peer) => !able.includes(idOf(request, peer)));
   if (unable !== undefined || able.length === 0) {
@@ -75,7 +75,7 @@ async function add(
   return created({ ...present(request, name), warnings: emptyWarnings(checks, path) });
 }
 
-async function remove(request: ApiRequest, only: PeerId | null): Promise<Reply> {
+async function remove(request: ApiRequest, only: PeerId | null): Promise<Reply<FolderResource>> {
   const name = request.param('folder');
   const hosts = [...mustFindFolder(request.view(), name).keys()].filter(
     (host) => only === null || host === only,

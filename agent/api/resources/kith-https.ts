@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { httpsEndpoints } from '../../../src/api/endpoints/kith-https.ts';
 import { httpsResource } from '../../../src/api/https.ts';
+import type { HttpsResource } from '../../../src/api/https.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { ClusterDomain, SealedPair } from '../../../src/ledger/https/https-types.ts';
 import { sealPair } from '../../lib/certificates/seal-pair.ts';
@@ -33,7 +34,7 @@ export const httpsRoutes = [
   ),
 ];
 
-function show(request: ApiRequest): Reply {
+function show(request: ApiRequest): Reply<HttpsResource> {
   return ok(httpsResource(request.view()));
 }
 
@@ -41,7 +42,7 @@ function show(request: ApiRequest): Reply {
 async function enable(
   request: ApiRequest,
   { domain: name, public: isPublic }: BodyOf<typeof httpsEndpoints.enable>,
-): Promise<Reply> {
+): Promise<Reply<HttpsResource>> {
   const known = httpsResource(request.view());
   if (known.enabled && known.domain === name && known.public === isPublic && known.failure === null)
     return ok(known);
@@ -50,13 +51,13 @@ async function enable(
   return await set(request, { name, isOn: true, authority });
 }
 
-async function disable(request: ApiRequest): Promise<Reply> {
+async function disable(request: ApiRequest): Promise<Reply<HttpsResource>> {
   const { domain } = request.view().https;
   if (domain?.isOn !== true) return show(request);
   return await set(request, { name: domain.name, isOn: false, authority: domain.authority });
 }
 
-async function rotate(request: ApiRequest): Promise<Reply> {
+async function rotate(request: ApiRequest): Promise<Reply<HttpsResource>> {
   const { domain } = request.view().https;
   if (domain?.isOn !== true)
     throw new PlatformError('invalid_params', 'This cluster has no domain', { hint: ENABLE_HINT });
@@ -64,7 +65,7 @@ async function rotate(request: ApiRequest): Promise<Reply> {
   return await set(request, { name: domain.name, isOn: true, authority });
 }
 
-async function set(request: ApiRequest, domain: ClusterDomain): Promise<Reply> {
+async function set(request: ApiRequest, domain: ClusterDomain): Promise<Reply<HttpsResource>> {
   await request.command({ type: 'https.set', domain });
   return show(request);
 }

@@ -8,14 +8,14 @@ import { route } from '../router.ts';
 
 export const networkRoutes = [route(networkEndpoints.list, list), route(networkEndpoints.set, set)];
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly NetworkResource[]> {
   return ok(request.view().allowedNetworks.map((network): NetworkResource => ({ network })));
 }
 
 async function set(
   request: ApiRequest,
   { network, allowed }: BodyOf<typeof networkEndpoints.set>,
-): Promise<Reply> {
+): Promise<Reply<readonly NetworkResource[]>> {
   await request.command({ type: 'network.allow', network, isAllowed: allowed });
   return list(request);
 }

@@ -4,6 +4,7 @@ import type { PeerId } from '../../../src/ids.ts';
 import { visibleApps } from '../../../src/api/access.ts';
 import { mustFindPeer, peerResources } from '../../../src/api/peer.ts';
 import { collectionResource } from '../../../src/api/collection.ts';
+import type { CollectionResource } from '../../../src/api/collection.ts';
 import type { PeerResource } from '../../../src/api/peer.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { peerEndpoints } from '../../../src/api/endpoints/kith-peers.ts';
@@ -41,7 +42,10 @@ function withVisible(request: ApiRequest, peer: PeerResource): PeerResource {
 }
 
 /** With `force`, removes the peer even if it holds the only copy of a volume. */
-async function remove(request: ApiRequest, { force }: BodyOf<typeof peerEndpoints.remove>): Promise<Reply> {
+async function remove(
+  request: ApiRequest,
+  { force }: BodyOf<typeof peerEndpoints.remove>,
+): Promise<Reply<PeerResource>> {
   const peer = mustFind(request);
   if (peer.self && peersOf(request).length > 1) {
     throw new PlatformError('invalid_params', `Cannot remove "${peer.name}": a peer cannot remove itself`, {
@@ -53,7 +57,10 @@ async function remove(request: ApiRequest, { force }: BodyOf<typeof peerEndpoint
 }
 
 /** Starts or stops draining a peer. Responds with 202 during the handover; `dynos` is the number remaining. */
-async function drain(request: ApiRequest, { draining }: BodyOf<typeof peerEndpoints.update>): Promise<Reply> {
+async function drain(
+  request: ApiRequest,
+  { draining }: BodyOf<typeof peerEndpoints.update>,
+): Promise<Reply<PeerResource>> {
   const peer = mustAnswer(mustFind(request));
   const { api } = request;
   const drained = api.localPeer.drain(peer.id as PeerId, draining);
@@ -75,7 +82,10 @@ async function drain(request: ApiRequest, { draining }: BodyOf<typeof peerEndpoi
 }
 
 /** Collects garbage on the peer given in the body, by default this one. */
-async function collect(request: ApiRequest, { peer }: BodyOf<typeof peerEndpoints.collect>): Promise<Reply> {
+async function collect(
+  request: ApiRequest,
+  { peer }: BodyOf<typeof peerEndpoints.collect>,
+): Promise<Reply<CollectionResource>> {
   const { id, name, disk } = mustAnswer(mustFindPeer(peersOf(request), peer));
   if (disk?.trouble === 'read-only') {
     throw new PlatformError('unavailable', `Cannot free disk space on "${name}": the disk is read-only`, {

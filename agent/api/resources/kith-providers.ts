@@ -2,12 +2,14 @@ import { isDeepStrictEqual } from 'node:util';
 import { findApp } from '../../../src/api/app.ts';
 import { serverKind } from '../../../src/databases/servers.ts';
 import { SETUP_STEPS } from '../../../src/databases/setup/setup-types.ts';
+import type { SetupProgress } from '../../../src/databases/setup/setup-types.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AddonService } from '../../../src/interfaces/addon-provider.ts';
 import { mustFindService } from '../../../src/api/addon-service.ts';
-import type { BodyOf } from '../../../src/api/endpoint.ts';
+import type { BodyOf, Empty } from '../../../src/api/endpoint.ts';
 import { providerEndpoints } from '../../../src/api/endpoints/kith-providers.ts';
-import { manifestOf, providerResource } from '../../../src/api/provider.ts';
+import { manifestOf } from '../../../src/api/provider-manifest.ts';
+import { providerResource } from '../../../src/api/provider.ts';
 import type { ProviderResource } from '../../../src/api/provider.ts';
 import { accepted, created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
@@ -25,7 +27,10 @@ export const providerRoutes = [
   route(providerEndpoints.remove, remove),
 ];
 
-async function add(request: ApiRequest, body: BodyOf<typeof providerEndpoints.add>): Promise<Reply> {
+async function add(
+  request: ApiRequest,
+  body: BodyOf<typeof providerEndpoints.add>,
+): Promise<Reply<ProviderResource>> {
   const { addons } = request.api;
   if (addons.settingsOf(body.id) !== null) {
     throw new PlatformError('invalid_params', `Cannot register "${body.id}": it is a built-in provider`, {
@@ -39,7 +44,10 @@ async function add(request: ApiRequest, body: BodyOf<typeof providerEndpoints.ad
 }
 
 /** Changes only the given settings. Null removes a setting. */
-async function set(request: ApiRequest, { settings }: BodyOf<typeof providerEndpoints.set>): Promise<Reply> {
+async function set(
+  request: ApiRequest,
+  { settings }: BodyOf<typeof providerEndpoints.set>,
+): Promise<Reply<ProviderResource>> {
   const { addons } = request.api;
   const id = request.param('provider');
   const known = addons.settingsOf(id);
@@ -68,7 +76,10 @@ async function set(request: ApiRequest, { settings }: BodyOf<typeof providerEndp
 }
 
 /** Responds with 202 while the server starts. The client then repeats the request. */
-async function setUp(request: ApiRequest, body: BodyOf<typeof providerEndpoints.setUp>): Promise<Reply> {
+async function setUp(
+  request: ApiRequest,
+  body: BodyOf<typeof providerEndpoints.setUp>,
+): Promise<Reply<SetupProgress>> {
   const kind = serverKind(request.param('provider'));
   if (kind === null) {
     throw new PlatformError('not_found', `Kith cannot run a server for "${request.param('provider')}".`, {
@@ -89,7 +100,7 @@ async function setUp(request: ApiRequest, body: BodyOf<typeof providerEndpoints.
   return progress.waiting === null ? ok(progress) : accepted(progress);
 }
 
-async function remove(request: ApiRequest): Promise<Reply> {
+async function remove(request: ApiRequest): Promise<Reply<Empty>> {
   const id = request.param('provider');
   const service = request.api.addons.services().find((each) => each.id === id);
   const resource = service === undefined ? {} : shown(request, service);

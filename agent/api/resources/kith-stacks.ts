@@ -49,7 +49,7 @@ const REPLICATE_MS = 30 * 60_000;
 const SILENCE_MS = 60_000;
 
 /** Stores an uploaded root file system (`.tar.zst`) as the stack image for its architecture. */
-async function put(request: ApiRequest): Promise<Reply> {
+async function put(request: ApiRequest): Promise<Reply<StacksResource>> {
   const { api, message } = request;
   message.socket.setTimeout(SILENCE_MS, () => message.socket.destroy());
   try {

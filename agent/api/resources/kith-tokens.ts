@@ -3,6 +3,7 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { Token } from '../../../src/ledger/access/access-types.ts';
 import { roleOf } from '../../../src/api/access.ts';
 import { tokenHash, tokenResource, tokenText } from '../../../src/api/token.ts';
+import type { TokenResource } from '../../../src/api/token.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { tokenEndpoints } from '../../../src/api/endpoints/kith-tokens.ts';
 import { created, ok } from '../api.ts';
@@ -24,7 +25,7 @@ export const tokenRoutes = [
 async function create(
   request: ApiRequest,
   { user, description, role, scope, expires_in }: BodyOf<typeof tokenEndpoints.create>,
-): Promise<Reply> {
+): Promise<Reply<TokenResource & { readonly token: string }>> {
   const id = request.freshId('token');
   const text = tokenText(randomBytes(32));
   await request.command({
@@ -42,7 +43,7 @@ async function create(
   return created({ ...tokenResource(token), token: text });
 }
 
-async function revoke(request: ApiRequest): Promise<Reply> {
+async function revoke(request: ApiRequest): Promise<Reply<TokenResource>> {
   const id = request.param('token');
   const token = liveTokens(request).find((each) => each.token === id);
   if (token === undefined) {

@@ -1,5 +1,6 @@
 import { zoneEndpoints } from '../../../src/api/endpoints/kith-zones.ts';
 import { zoneResources } from '../../../src/api/zone.ts';
+import type { ZoneResource } from '../../../src/api/zone.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
@@ -13,11 +14,16 @@ export const zoneRoutes = [
   ),
 ];
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly ZoneResource[]> {
   return ok(zoneResources(request.view(), request.caller, request.api.hostDomain));
 }
 
-async function set(request: ApiRequest, zone: string, user: string | null, isSet: boolean): Promise<Reply> {
+async function set(
+  request: ApiRequest,
+  zone: string,
+  user: string | null,
+  isSet: boolean,
+): Promise<Reply<readonly ZoneResource[]>> {
   await request.command({ type: 'zone.set', zone: zone.toLowerCase(), user, isSet });
   return list(request);
 }

@@ -33,7 +33,7 @@ export function lossesOf(request: ApiRequest): readonly HostLoss[] {
 async function replicate(
   request: ApiRequest,
   { enabled, peer, failover }: BodyOf<typeof volumeEndpoints.replicate>,
-): Promise<Reply> {
+): Promise<Reply<ReplicatedResource>> {
   const { localPeer } = request.api;
   const [view, peers] = [localPeer.view(), localPeer.peers()];
   const owned = mustFind(request);
@@ -61,7 +61,7 @@ async function replicate(
 async function settings(
   request: ApiRequest,
   { warn }: BodyOf<typeof volumeEndpoints.settings>,
-): Promise<Reply> {
+): Promise<Reply<VolumeResource>> {
   const owned = mustFind(request);
   await request.command({
     type: 'volume.silence',

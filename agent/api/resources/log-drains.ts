@@ -22,12 +22,15 @@ export const logDrainRoutes = [
   route(logDrainEndpoints.destroy, destroy),
 ];
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly LogDrainResource[]> {
   const drains = drainsOf(request).map((drain) => shown(request, drain));
   return request.list(drains, ['url', 'id']);
 }
 
-async function create(request: ApiRequest, { url }: BodyOf<typeof logDrainEndpoints.create>): Promise<Reply> {
+async function create(
+  request: ApiRequest,
+  { url }: BodyOf<typeof logDrainEndpoints.create>,
+): Promise<Reply<LogDrainResource>> {
   const drain = request.freshId('drain') as LogDrainId;
   const token = `d.${request.freshId('drain token')}`;
   mustBeNew(request, drain, url);
@@ -44,7 +47,10 @@ async function create(request: ApiRequest, { url }: BodyOf<typeof logDrainEndpoi
   return created(shown(request, mustFindLogDrain(drainsOf(request), drain)));
 }
 
-async function update(request: ApiRequest, { url }: BodyOf<typeof logDrainEndpoints.update>): Promise<Reply> {
+async function update(
+  request: ApiRequest,
+  { url }: BodyOf<typeof logDrainEndpoints.update>,
+): Promise<Reply<LogDrainResource>> {
   const { drain } = ownFound(request);
   mustBeNew(request, drain.id, url);
   await mustLeadOutside(request, url);
@@ -53,7 +59,7 @@ async function update(request: ApiRequest, { url }: BodyOf<typeof logDrainEndpoi
   return ok(shown(request, mustFindLogDrain(drainsOf(request), drain.id)));
 }
 
-async function destroy(request: ApiRequest): Promise<Reply> {
+async function destroy(request: ApiRequest): Promise<Reply<LogDrainResource>> {
   const drain = ownFound(request);
   const resource = shown(request, drain);
   await request.command({ type: 'drain.remove', app: request.app().id, drain: drain.drain.id });

@@ -15,7 +15,7 @@ export const logInputRoutes = [route(logInputEndpoints.input, input)];
 const LINES_MAX = 1_500;
 
 /** Appends lines to the owning app's log on this peer, as `app[SERVICE]`. They are stamped with the current time. */
-async function input(request: ApiRequest): Promise<Reply> {
+async function input(request: ApiRequest): Promise<Reply<{ readonly lines: number }>> {
   const { localPeer, logs } = request.api;
   const id = request.param('addon') as AddonId;
   const addon = findAddonById(request.view(), id);

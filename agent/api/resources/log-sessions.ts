@@ -5,6 +5,7 @@ import { isoTime } from '../../../src/api/time.ts';
 import type { LogFilter } from '../../../src/logs/line.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { logSessionEndpoints } from '../../../src/api/endpoints/log-sessions.ts';
+import type { LogSessionResource } from '../../../src/api/log-session.ts';
 import { created } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -22,7 +23,7 @@ const LINES_DEFAULT = 100;
 async function create(
   request: ApiRequest,
   { lines, tail, source, dyno }: BodyOf<typeof logSessionEndpoints.create>,
-): Promise<Reply> {
+): Promise<Reply<LogSessionResource>> {
   const { session, secret } = request.api.logSessions.open({
     app: request.app().id,
     grant: request.grant('view'),

@@ -52,7 +52,7 @@ async function scrape(request: ApiRequest): Promise<null> {
   return null;
 }
 
-async function ofApp(request: ApiRequest): Promise<Reply> {
+async function ofApp(request: ApiRequest): Promise<Reply<AppMetricsResource>> {
   const { range } = queryOf(request);
   const app = request.app();
   const answers = await request.api.metrics.history(range, [app.id]);
@@ -63,7 +63,7 @@ async function ofApp(request: ApiRequest): Promise<Reply> {
   } satisfies AppMetricsResource);
 }
 
-async function ofCluster(request: ApiRequest): Promise<Reply> {
+async function ofCluster(request: ApiRequest): Promise<Reply<MetricsResource>> {
   const { range, apps: wantsApps } = queryOf(request);
   const view = request.view();
   const waiting = wantsApps === 'true' ? [...visibleApps(view, request.caller)] : [];

@@ -21,7 +21,7 @@ export const notificationRoutes = [
 async function create(
   request: ApiRequest,
   { url }: BodyOf<typeof notificationEndpoints.create>,
-): Promise<Reply> {
+): Promise<Reply<ChannelResource>> {
   const { host, port } = parseChannelUrl(url);
   // Every delivery checks the address again. A name that does not resolve here may resolve on another host.
   await resolveOutside(host, port, { allowed: request.view().allowedNetworks }).catch((error: unknown) => {
@@ -34,13 +34,13 @@ async function create(
   return created(mustFind(request, channel));
 }
 
-async function destroy(request: ApiRequest): Promise<Reply> {
+async function destroy(request: ApiRequest): Promise<Reply<ChannelResource>> {
   const channel = mustFind(request, request.param('channel'));
   await request.command({ type: 'notify.remove', channel: channel.id });
   return ok(channel);
 }
 
-async function test(request: ApiRequest): Promise<Reply> {
+async function test(request: ApiRequest): Promise<Reply<ChannelTestResource>> {
   const channel = mustFind(request, request.param('channel'));
   return ok({
     ...channel,

@@ -1,6 +1,7 @@
 import type { DynoId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { dynoResource } from '../../../src/api/dyno.ts';
+import type { DynoResource } from '../../../src/api/dyno.ts';
 import type { Grant } from '../../../src/api/grant.ts';
 import type { OneOff, OneOffRequest } from '../../../src/interfaces/local-peer.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
@@ -17,7 +18,7 @@ export const oneOffRoutes = [route(dynoEndpoints.create, run)];
 type Params = BodyOf<typeof dynoEndpoints.create>;
 
 /** Runs a command in a one-off dyno. With `attach`, the response includes the URL to attach to. */
-async function run(request: ApiRequest, params: Params): Promise<Reply> {
+async function run(request: ApiRequest, params: Params): Promise<Reply<DynoResource>> {
   const { api, context } = request;
   const app = request.app();
   const grant = request.grant('operate');

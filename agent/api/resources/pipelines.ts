@@ -16,7 +16,10 @@ import {
   stageResources,
   visiblePipelines,
 } from '../../../src/api/pipeline.ts';
+import type { PipelineResource, PipelineTransferResource } from '../../../src/api/pipeline.ts';
 import { isAllowed } from '../../../src/api/access.ts';
+import type { ConfigVars } from '../../../src/api/config-vars.ts';
+import type { ReleaseResource } from '../../../src/api/release.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -49,7 +52,7 @@ export function ownPipelineOf(request: ApiRequest): Pipeline {
 }
 
 /** Lists pipelines, optionally filtered by `?eq[name]=`. */
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly PipelineResource[]> {
   const wanted = new URL(request.message.url ?? '/', 'http://kith').searchParams.get('eq[name]');
   const found = visiblePipelines(request.view(), request.caller).filter(
     ({ name, id }) => wanted === null || name === wanted || id === wanted,
@@ -60,7 +63,7 @@ function list(request: ApiRequest): Reply {
 async function create(
   request: ApiRequest,
   { name, owner }: BodyOf<typeof pipelineEndpoints.create>,
-): Promise<Reply> {
+): Promise<Reply<PipelineResource>> {
   const pipeline = request.freshId('pipeline') as PipelineId;
   const given = owner == null ? {} : { owner: ownerNamed(request, owner) };
   await request.command({ type: 'pipeline.set', pipeline, name, ...given });
@@ -70,13 +73,13 @@ async function create(
 async function update(
   request: ApiRequest,
   { name }: BodyOf<typeof pipelineEndpoints.update>,
-): Promise<Reply> {
+): Promise<Reply<PipelineResource>> {
   const { id: pipeline } = ownPipelineOf(request);
   if (name !== undefined) await request.command({ type: 'pipeline.set', pipeline, name });
   return ok(pipelineResource(mustFindPipeline(request.view(), pipeline, request.caller)));
 }
 
-async function destroy(request: ApiRequest): Promise<Reply> {
+async function destroy(request: ApiRequest): Promise<Reply<PipelineResource>> {
   const pipeline = ownPipelineOf(request);
   await request.command({ type: 'pipeline.remove', pipeline: pipeline.id });
   return ok(pipelineResource(pipeline));
@@ -85,7 +88,7 @@ async function destroy(request: ApiRequest): Promise<Reply> {
 async function transfer(
   request: ApiRequest,
   { pipeline: named, new_owner }: BodyOf<typeof pipelineEndpoints.transfer>,
-): Promise<Reply> {
+): Promise<Reply<PipelineTransferResource>> {
   const pipeline = mustFindPipeline(request.view(), named, request.caller);
   mustOwnPipeline(pipeline, request.caller);
   const owner = ownerNamed(request, new_owner);
@@ -120,7 +123,7 @@ function configOf(request: ApiRequest): Readonly<Record<string, string>> {
 async function setConfig(
   request: ApiRequest,
   body: BodyOf<typeof pipelineEndpoints.setConfig>,
-): Promise<Reply> {
+): Promise<Reply<ConfigVars>> {
   const stage = mustBeStage(request.param('stage'));
   const { id: pipeline } = ownPipelineOf(request);
   const { localPeer } = request.api;
@@ -133,7 +136,7 @@ async function setConfig(
 }
 
 /** The current release of each app in the pipeline, in stage order. */
-function latestReleases(request: ApiRequest): Reply {
+function latestReleases(request: ApiRequest): Reply<readonly ReleaseResource[]> {
   const { id } = pipelineOf(request);
   const apps = couplingsIn(request.view())
     .filter(({ pipeline, app }) => pipeline.id === id && isAllowed(request.caller, 'view', app))

@@ -27,7 +27,7 @@ export const portRoutes = [
 async function open(
   request: ApiRequest,
   { type, number }: BodyOf<typeof internalPortEndpoints.open>,
-): Promise<Reply> {
+): Promise<Reply<InternalPortResource>> {
   const { id: app } = request.app();
   const before = portsOf(request.app()).find((port) => port.type === type)?.number;
   if (before !== undefined && before !== (number ?? before)) mustNotServeFollower(request.app(), type);
@@ -35,7 +35,7 @@ async function open(
   return created(shown(request, request.app(), mustFindInternalPort(request.app(), type)));
 }
 
-async function close(request: ApiRequest): Promise<Reply> {
+async function close(request: ApiRequest): Promise<Reply<InternalPortResource>> {
   const app = request.app();
   const port = mustFindInternalPort(app, request.param('type'));
   mustNotServeFollower(app, port.type);

@@ -4,6 +4,7 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { promotionEndpoints } from '../../../src/api/endpoints/pipelines.ts';
 import { mustFindPipeline } from '../../../src/api/pipeline.ts';
 import { mustFindPromotion, promotionResource, promotionTargets } from '../../../src/api/promotion.ts';
+import type { PromotionResource } from '../../../src/api/promotion.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -16,7 +17,10 @@ export const promotionRoutes = [
 ];
 
 /** Only records the promotion. The peer that gets the duty creates the releases. */
-async function create(request: ApiRequest, body: BodyOf<typeof promotionEndpoints.create>): Promise<Reply> {
+async function create(
+  request: ApiRequest,
+  body: BodyOf<typeof promotionEndpoints.create>,
+): Promise<Reply<PromotionResource>> {
   const pipeline = mustFindPipeline(request.view(), body.pipeline.id, request.caller);
   // Requires `deploy`, because the targets receive the source app's code.
   const source = request.appNamed(body.source.app.id, 'deploy');

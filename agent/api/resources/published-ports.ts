@@ -27,7 +27,7 @@ export const publishedPortRoutes = [
 async function publish(
   request: ApiRequest,
   body: BodyOf<typeof publishedPortEndpoints.publish>,
-): Promise<Reply> {
+): Promise<Reply<PublishResult>> {
   const { localPeer } = request.api;
   const range = { protocol: body.protocol ?? 'tcp', first: body.port, count: body.count ?? 1 };
   await request.command({
@@ -52,7 +52,7 @@ async function publish(
   return created(result);
 }
 
-async function unpublish(request: ApiRequest): Promise<Reply> {
+async function unpublish(request: ApiRequest): Promise<Reply<PublishedPortResource>> {
   const claim = mustFind(request, `${request.param('port')}/${request.param('protocol')}`);
   const { protocol, first } = claim.port;
   await request.command({ type: 'port.unpublish', app: claim.app.id, protocol, first });

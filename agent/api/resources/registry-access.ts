@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { registryAccessEndpoints as endpoints } from '../../../src/api/endpoints/images.ts';
 import { registriesOf, registryAccessResource, registryOwner } from '../../../src/api/image.ts';
+import type { RegistryAccessResource } from '../../../src/api/image.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { parseRegistryHost } from '../../../src/names/image-name.ts';
 import { registryKey } from '../../../src/ledger/images/registries.ts';
@@ -42,7 +43,7 @@ async function set(
   request: ApiRequest,
   owner: UserEmail | null,
   body: BodyOf<typeof endpoints.set>,
-): Promise<Reply> {
+): Promise<Reply<RegistryAccessResource>> {
   const { images, localPeer } = request.api;
   const { username, password, plain_http: isPlainHttp } = body;
   const host = parseRegistryHost(request.param('host'));
@@ -58,7 +59,7 @@ async function set(
   return ok(registryAccessResource({ host, owner, ...access }));
 }
 
-async function remove(request: ApiRequest, owner: UserEmail | null): Promise<Reply> {
+async function remove(request: ApiRequest, owner: UserEmail | null): Promise<Reply<RegistryAccessResource>> {
   const host = parseRegistryHost(request.param('host'));
   const found = request.view().registries.find((known) => known.host === host && known.owner === owner);
   if (found === undefined) {

@@ -32,7 +32,7 @@ export const releaseRoutes = [
   route(releaseEndpoints.output, output),
 ];
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly ReleaseResource[]> {
   const app = request.app();
   const fields = ['version', 'id', 'created_at'];
   const range = parseRange(request.message.headers.range, fields);
@@ -40,7 +40,10 @@ function list(request: ApiRequest): Reply {
   return request.list(releases, fields);
 }
 
-async function create(request: ApiRequest, params: BodyOf<typeof releaseEndpoints.create>): Promise<Reply> {
+async function create(
+  request: ApiRequest,
+  params: BodyOf<typeof releaseEndpoints.create>,
+): Promise<Reply<ReleaseResource>> {
   const ops = await request.command(commandOf(request.app(), params));
   const app = request.app();
   return created(presentRelease(request, app, madeRelease(app, ops)));

@@ -34,7 +34,7 @@ const SECRET_BYTES = 24;
 async function connect(
   request: ApiRequest,
   { url: text, branch = null, token = null }: BodyOf<typeof repositoryEndpoints.connect>,
-): Promise<Reply> {
+): Promise<Reply<RepositoryResource>> {
   const { localPeer } = request.api;
   const app = request.app();
   const place = parseRepositoryUrl(text);
@@ -71,13 +71,13 @@ function newKey(app: string, seal: (name: string, value: string) => Uint8Array):
   return { public: made.public, private: seal(DEPLOY_KEY, made.private) };
 }
 
-async function disconnect(request: ApiRequest): Promise<Reply> {
+async function disconnect(request: ApiRequest): Promise<Reply<RepositoryResource>> {
   const resource = shown(request, mustBeConnected(request));
   await request.command({ type: 'repository.set', app: request.app().id, settings: null });
   return ok(resource);
 }
 
-async function deploy(request: ApiRequest): Promise<Reply> {
+async function deploy(request: ApiRequest): Promise<Reply<RepositoryResource>> {
   const { repository } = mustBeConnected(request);
   await request.command({
     type: 'repository.ask',

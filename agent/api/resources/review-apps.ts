@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { PlatformError } from '../../../src/errors.ts';
 import type { ReviewSettings, Pipeline } from '../../../src/ledger/pipelines/pipeline-types.ts';
 import { isAllowed, mustBeAllowed } from '../../../src/api/access.ts';
@@ -6,6 +7,7 @@ import type { ReviewAppResource, SetUp } from '../../../src/api/app-setup.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { reviewAppEndpoints } from '../../../src/api/endpoints/app-setups.ts';
 import { mustFindPipeline, mustWorkWithPipeline } from '../../../src/api/pipeline.ts';
+import type { PipelineRepoResource } from '../../../src/api/pipeline.ts';
 import { reviewSourceOf } from '../../../src/api/plan-reviews.ts';
 import { STALE_DAYS_DEFAULT, reviewAppName, reviewConfigResource } from '../../../src/api/review-app.ts';
 import type { ReviewConfigResource } from '../../../src/api/review-app.ts';
@@ -59,7 +61,7 @@ function mustHaveRequests(request: ApiRequest, pipeline: Pipeline): void {
   );
 }
 
-async function disable(request: ApiRequest): Promise<Reply> {
+async function disable(request: ApiRequest): Promise<Reply<ReviewConfigResource>> {
   const { id } = ownPipelineOf(request);
   const resource = mustBeOn(pipelineOf(request));
   await request.command({ type: 'pipeline.review', pipeline: id, review: null });
@@ -76,18 +78,21 @@ function mustBeOn(pipeline: Pipeline): ReviewConfigResource {
 }
 
 /** The Heroku CLI requests this before enabling review apps. Without it, the CLI would contact Heroku. */
-function repo(request: ApiRequest): Reply {
+function repo(request: ApiRequest): Reply<PipelineRepoResource> {
   const { id, name } = pipelineOf(request);
   return ok({ id, full_name: `kith/${name}`, pipeline: { id } });
 }
 
 /** Accepts any branch name: the client uploads the source, so there is no repository to check. */
-function branch(request: ApiRequest): Reply {
+function branch(request: ApiRequest): Reply<{ readonly name: string }> {
   pipelineOf(request);
   return ok({ name: request.param('branch') });
 }
 
-async function create(request: ApiRequest, body: BodyOf<typeof reviewAppEndpoints.create>): Promise<Reply> {
+async function create(
+  request: ApiRequest,
+  body: BodyOf<typeof reviewAppEndpoints.create>,
+): Promise<Reply<ReviewAppResource>> {
   const pipeline = mustFindPipeline(request.view(), body.pipeline, request.caller);
   mustWorkWithPipeline(request.view(), pipeline, request.caller);
   if (body.source_blob.url === 'resolve')
@@ -106,10 +111,12 @@ async function create(request: ApiRequest, body: BodyOf<typeof reviewAppEndpoint
     buildpacks: null,
     review,
   });
-  return created(reviewAppResource(made));
+  const resource = reviewAppResource(made);
+  assert(resource !== null);
+  return created(resource);
 }
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly ReviewAppResource[]> {
   const { id } = pipelineOf(request);
   const found = [...request.view().apps.values()].flatMap((app) => {
     const { setup } = app;
@@ -119,7 +126,7 @@ function list(request: ApiRequest): Reply {
   return request.list(found, ['id', 'created_at', 'updated_at']);
 }
 
-function ofApp(request: ApiRequest): Reply {
+function ofApp(request: ApiRequest): Reply<ReviewAppResource> {
   const app = request.app();
   const resource = app.setup === null ? null : reviewAppResource({ app, setup: app.setup });
   if (resource !== null) return ok(resource);
@@ -128,7 +135,7 @@ function ofApp(request: ApiRequest): Reply {
   });
 }
 
-async function destroy(request: ApiRequest): Promise<Reply> {
+async function destroy(request: ApiRequest): Promise<Reply<ReviewAppResource>> {
   const { app, setup, resource } = mustFind(request);
   mustBeAllowed(request.caller, 'manage', app);
   if (!app.destroyed) {

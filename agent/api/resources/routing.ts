@@ -10,6 +10,7 @@ import {
   type RuleChecks,
 } from '../../../src/api/routing/parse-rule.ts';
 import { routingResource } from '../../../src/api/routing/routing.ts';
+import type { RoutingResource } from '../../../src/api/routing/routing.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import { FORMAT_WITH_PRIVILEGES, FORMAT_WITH_WAYS_IN } from '../../../src/ledger/format.ts';
@@ -42,14 +43,14 @@ export const routingRoutes = [
   route(trafficEndpoints.setRouting, update),
 ];
 
-function show(request: ApiRequest, hasHashes: boolean): Reply {
+function show(request: ApiRequest, hasHashes: boolean): Reply<RoutingResource> {
   return ok(routingResource(request.view(), request.app(), request.api.hostDomain, hasHashes));
 }
 
 async function update(
   request: ApiRequest,
   { rules }: BodyOf<typeof trafficEndpoints.setRouting>,
-): Promise<Reply> {
+): Promise<Reply<RoutingResource>> {
   const entries = Object.entries(rules);
   const isGuest = ([key, value]: readonly [string, string | null]): boolean =>
     key.startsWith('from:') && value === null;

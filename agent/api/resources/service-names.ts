@@ -3,6 +3,7 @@ import { liveApps } from '../../../src/api/app.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { serviceNameEndpoints } from '../../../src/api/endpoints/service-names.ts';
 import { mustJoinableGroup, ownsGroupOf, serviceNamesResource } from '../../../src/api/service-names.ts';
+import type { ServiceNamesResource } from '../../../src/api/service-names.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { FORMAT_WITH_GROUPS, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import type { AppGroup } from '../../../src/ledger/groups/group-types.ts';
@@ -26,7 +27,10 @@ export const serviceNameRoutes = [
   route(serviceNameEndpoints.leave, leave),
 ];
 
-async function join(request: ApiRequest, body: BodyOf<typeof serviceNameEndpoints.set>): Promise<Reply> {
+async function join(
+  request: ApiRequest,
+  body: BodyOf<typeof serviceNameEndpoints.set>,
+): Promise<Reply<ServiceNamesResource>> {
   const id = mustJoinableGroup(request.view(), request.caller, request.app(), body.group);
   mustHaveNewAgents(request, 'service names', FORMAT_WITH_GROUPS);
   mustKeepRunning(request);
@@ -53,7 +57,7 @@ function reachOf(
   return { ...(isOpen ? { isOpen } : {}), ...(networks.length === 0 ? {} : { networks }) };
 }
 
-async function leave(request: ApiRequest): Promise<Reply> {
+async function leave(request: ApiRequest): Promise<Reply<ServiceNamesResource>> {
   const app = mustFindAppFor(request.view(), request.caller, request.param('app'));
   if (!ownsGroupOf(request.view(), request.caller, app)) mustBeAllowed(request.caller, 'operate', app);
   return await write(request, null);
@@ -69,7 +73,7 @@ function mustKeepRunning(request: ApiRequest): void {
   });
 }
 
-async function write(request: ApiRequest, group: AppGroup | null): Promise<Reply> {
+async function write(request: ApiRequest, group: AppGroup | null): Promise<Reply<ServiceNamesResource>> {
   await request.command({ type: 'group.set', app: request.app().id, group });
   return ok(serviceNamesResource(request.view(), request.app()));
 }

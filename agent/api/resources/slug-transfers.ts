@@ -7,6 +7,7 @@ import type { Pack } from 'tar-stream';
 import { slugTransferEndpoints } from '../../../src/api/endpoints/imports.ts';
 import { grantOf } from '../../../src/api/grant.ts';
 import { mustFindSlug } from '../../../src/api/release.ts';
+import type { ReleaseResource } from '../../../src/api/release.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -59,7 +60,7 @@ async function fill({ blobs }: Api, archive: Pack, slug: SlugRef): Promise<void>
   archive.finalize();
 }
 
-async function receive(request: ApiRequest): Promise<Reply> {
+async function receive(request: ApiRequest): Promise<Reply<ReleaseResource>> {
   const { api, message } = request;
   const app = request.appNamed(request.param('target'), 'deploy').id;
   using watch = api.openStreams.watch(grantOf(request.view(), request.caller, 'deploy', app));

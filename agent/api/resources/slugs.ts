@@ -5,7 +5,7 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
 import { isAllowed } from '../../../src/api/access.ts';
 import { isInScope } from '../../../src/api/scopes.ts';
-import type { BodyOf } from '../../../src/api/endpoint.ts';
+import type { BodyOf, Empty } from '../../../src/api/endpoint.ts';
 import { slugEndpoints } from '../../../src/api/endpoints/slugs.ts';
 import { mustFindSlug } from '../../../src/api/release.ts';
 import { slugIdOf, slugResource } from '../../../src/api/slug.ts';
@@ -34,7 +34,7 @@ const COPIES = 2;
 // An idle timeout, because the total duration of a transfer is unpredictable.
 const SILENCE_MS = 60_000;
 
-function create(request: ApiRequest, body: BodyOf<typeof slugEndpoints.create>): Reply {
+function create(request: ApiRequest, body: BodyOf<typeof slugEndpoints.create>): Reply<SlugResource> {
   const app = request.app();
   const upload: SlugUpload = {
     id: request.freshId('slug'),
@@ -52,7 +52,7 @@ function create(request: ApiRequest, body: BodyOf<typeof slugEndpoints.create>):
 }
 
 /** Repacks the upload as a Kith slug and copies it to two other peers before recording it in the ledger. */
-async function put(request: ApiRequest): Promise<Reply> {
+async function put(request: ApiRequest): Promise<Reply<Empty>> {
   const { api, message } = request;
   const upload = api.slugUploads.mustFind(request.param('secret'));
   using watch = api.openStreams.watch(upload.grant);
@@ -81,7 +81,7 @@ async function put(request: ApiRequest): Promise<Reply> {
   return ok({});
 }
 
-function info(request: ApiRequest): Reply {
+function info(request: ApiRequest): Reply<SlugResource> {
   const app = request.app();
   const id = request.param('slug').toLowerCase();
   // Anyone who knows the upload URL controls the slug's content.

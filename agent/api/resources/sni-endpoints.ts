@@ -4,6 +4,7 @@ import type { Cert } from '../../../src/ledger/domains/cert-types.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { sniEndpointEndpoints } from '../../../src/api/endpoints/sni-endpoints.ts';
 import { certName, mustFindCert, sniEndpointResource } from '../../../src/api/sni-endpoint.ts';
+import type { SniEndpointResource } from '../../../src/api/sni-endpoint.ts';
 import { certKeyName } from '../../lib/certificates/cert-key-name.ts';
 import { mustBeGood, type GoodCertificate } from '../../lib/certificates/check-certificate.ts';
 import { created, ok } from '../api.ts';
@@ -19,13 +20,16 @@ export const sniEndpointRoutes = [
   route(sniEndpointEndpoints.destroy, destroy),
 ];
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly SniEndpointResource[]> {
   const app = request.app();
   const certs = [...app.certs.values()].map((cert) => sniEndpointResource(app, cert));
   return request.list(certs, ['name', 'id']);
 }
 
-async function create(request: ApiRequest, body: BodyOf<typeof sniEndpointEndpoints.create>): Promise<Reply> {
+async function create(
+  request: ApiRequest,
+  body: BodyOf<typeof sniEndpointEndpoints.create>,
+): Promise<Reply<SniEndpointResource>> {
   const id = request.freshId('certificate') as CertId;
   const checked = mustBeGood(body.certificate_chain, body.private_key);
   await set(request, { id, name: certName(id), displayName: body.display_name ?? null }, checked);
@@ -36,7 +40,7 @@ async function create(request: ApiRequest, body: BodyOf<typeof sniEndpointEndpoi
 async function update(
   request: ApiRequest,
   { certificate_chain: chain, private_key: key, display_name }: BodyOf<typeof sniEndpointEndpoints.update>,
-): Promise<Reply> {
+): Promise<Reply<SniEndpointResource>> {
   const cert = found(request);
   const displayName = display_name === undefined ? cert.displayName : display_name;
   const named = { ...cert, displayName };
@@ -49,7 +53,7 @@ async function update(
   return ok(sniEndpointResource(request.app(), found(request)));
 }
 
-async function destroy(request: ApiRequest): Promise<Reply> {
+async function destroy(request: ApiRequest): Promise<Reply<SniEndpointResource>> {
   const cert = found(request);
   const app = request.app();
   await request.command({ type: 'cert.remove', app: app.id, cert: cert.id });

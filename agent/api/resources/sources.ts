@@ -1,5 +1,7 @@
 import { sourceEndpoints } from '../../../src/api/endpoints/builds.ts';
 import { entryOf } from '../../../src/api/grant.ts';
+import type { SourceResource } from '../../../src/api/build.ts';
+import type { Empty } from '../../../src/api/endpoint.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import { bodyUntil } from '../body-until.ts';
@@ -16,13 +18,13 @@ export const sourceRoutes = [
 // An idle timeout, because the total duration of a transfer is unpredictable.
 const SILENCE_MS = 60_000;
 
-function create(request: ApiRequest): Reply {
+function create(request: ApiRequest): Reply<SourceResource> {
   const { api, baseUrl, caller } = request;
   const url = `${baseUrl}/sources/${api.sources.open(caller.user, entryOf(request.view(), caller))}`;
   return created({ source_blob: { get_url: url, put_url: url } });
 }
 
-async function put(request: ApiRequest): Promise<Reply> {
+async function put(request: ApiRequest): Promise<Reply<Empty>> {
   const { api, message } = request;
   const secret = request.param('secret');
   using watch = api.openStreams.watch(api.sources.entryOf(secret));

@@ -12,6 +12,8 @@ import {
   teamRef,
   teamResource,
 } from '../../../src/api/team.ts';
+import type { MemberResource } from '../../../src/api/team.ts';
+import type { AppResource } from '../../../src/api/app.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest, Handler } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -72,7 +74,7 @@ function mustBeTeam(request: ApiRequest, asked: string): void {
   });
 }
 
-function apps(request: ApiRequest): Reply {
+function apps(request: ApiRequest): Reply<readonly AppResource[]> {
   const found = visibleApps(request.view(), request.caller).map((app) => presentApp(request, app));
   return request.list(found, ['name', 'id', 'updated_at']);
 }
@@ -80,7 +82,7 @@ function apps(request: ApiRequest): Reply {
 async function createTeamApp(
   request: ApiRequest,
   { name, stack, team }: BodyOf<typeof teamEndpoints.createApp>,
-): Promise<Reply> {
+): Promise<Reply<AppResource>> {
   if (team != null) mustBeTeam(request, team);
   return createApp(request, { name, stack });
 }
@@ -92,7 +94,7 @@ function presentTeamApp(request: ApiRequest) {
 async function updateTeamApp(
   request: ApiRequest,
   { owner, locked }: BodyOf<typeof teamEndpoints.updateApp>,
-): Promise<Reply> {
+): Promise<Reply<AppResource>> {
   const app = request.app();
   if (locked === true) {
     throw new PlatformError(
@@ -118,7 +120,7 @@ async function updateTeamApp(
 async function setMember(
   request: ApiRequest,
   { email, role }: BodyOf<typeof teamEndpoints.putMember>,
-): Promise<Reply> {
+): Promise<Reply<MemberResource>> {
   await request.command({ type: 'user.set', user: email, role });
   return ok(memberResource(mustFindMember(request, email)));
 }
@@ -126,12 +128,12 @@ async function setMember(
 async function updateMember(
   request: ApiRequest,
   body: BodyOf<typeof teamEndpoints.updateMember>,
-): Promise<Reply> {
+): Promise<Reply<MemberResource>> {
   mustFindMember(request, body.email);
   return setMember(request, body);
 }
 
-async function removeMember(request: ApiRequest): Promise<Reply> {
+async function removeMember(request: ApiRequest): Promise<Reply<MemberResource>> {
   const member = mustFindMember(request, request.param('member'));
   await request.command({ type: 'user.set', user: member.user, role: null });
   return ok(memberResource(member));

@@ -1,6 +1,7 @@
 import { trafficEndpoints } from '../../../src/api/endpoints/traffic.ts';
 import { mustFindRelease } from '../../../src/api/release.ts';
 import { trafficResource } from '../../../src/api/traffic.ts';
+import type { TrafficResource } from '../../../src/api/traffic.ts';
 import type { TrafficCommand } from '../../../src/ledger/traffic/traffic-types.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -41,7 +42,7 @@ export const trafficRoutes = [
   ),
 ];
 
-async function change(request: ApiRequest, command: TrafficCommand): Promise<Reply> {
+async function change(request: ApiRequest, command: TrafficCommand): Promise<Reply<TrafficResource>> {
   await request.command(command);
   return ok(trafficResource(request.app()));
 }

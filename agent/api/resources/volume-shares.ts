@@ -2,6 +2,7 @@ import { mustBeAllowed, mustFindAppFor } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { volumeEndpoints } from '../../../src/api/endpoints/volumes.ts';
 import { shareId, sharesAround, volumeShareResource } from '../../../src/api/volume-share.ts';
+import type { VolumeShareResource } from '../../../src/api/volume-share.ts';
 import { mustFindVolume, mustNotBeLost } from '../../../src/api/volume.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
@@ -35,7 +36,10 @@ export function mustSuitShares(request: ApiRequest, peer: PeerId, what: string):
   );
 }
 
-async function share(request: ApiRequest, body: BodyOf<typeof volumeEndpoints.share>): Promise<Reply> {
+async function share(
+  request: ApiRequest,
+  body: BodyOf<typeof volumeEndpoints.share>,
+): Promise<Reply<VolumeShareResource>> {
   const { type, path, read_only } = body;
   const owner = request.app();
   const volume = mustFindVolume(owner, request.param('volume'));
@@ -50,7 +54,7 @@ async function share(request: ApiRequest, body: BodyOf<typeof volumeEndpoints.sh
 }
 
 /** Either side may end a share. */
-async function unshare(request: ApiRequest): Promise<Reply> {
+async function unshare(request: ApiRequest): Promise<Reply<VolumeShareResource>> {
   const found = mustFindShare(request, request.param('share'));
   const resource = volumeShareResource(request.view(), found);
   const { app, type, path } = found;

@@ -51,7 +51,7 @@ const ARCHIVE_BYTES_MAX = 1024 ** 4;
 // An idle timeout, because the total duration of a transfer is unpredictable.
 const SILENCE_MS = 60_000;
 
-function list(request: ApiRequest): Reply {
+function list(request: ApiRequest): Reply<readonly VolumeResource[]> {
   return ok(volumesOf(request.app()).map((volume) => shown(request, volume)));
 }
 
@@ -59,7 +59,7 @@ function list(request: ApiRequest): Reply {
 async function create(
   request: ApiRequest,
   { name, peer }: BodyOf<typeof volumeEndpoints.create>,
-): Promise<Reply> {
+): Promise<Reply<VolumeResource>> {
   const { localPeer } = request.api;
   const host =
     peer == null
@@ -75,7 +75,7 @@ async function create(
 async function mount(
   request: ApiRequest,
   { mount: wanted }: BodyOf<typeof volumeEndpoints.update>,
-): Promise<Reply> {
+): Promise<Reply<VolumeResource>> {
   const ref = refOf(request);
   const { name, place } = mustFind(request);
   if (wanted != null)
@@ -85,7 +85,7 @@ async function mount(
   return ok(shown(request, mustFindVolume(request.app(), ref.volume)));
 }
 
-async function destroy(request: ApiRequest): Promise<Reply> {
+async function destroy(request: ApiRequest): Promise<Reply<VolumeResource>> {
   const volume = mustFind(request);
   const resource = shown(request, volume);
   await request.command({ type: 'volume.destroy', ...refOf(request) });
@@ -93,7 +93,10 @@ async function destroy(request: ApiRequest): Promise<Reply> {
 }
 
 /** Responds when the move is complete. Meanwhile, a `GET` of the volume shows progress. */
-async function move(request: ApiRequest, { peer }: BodyOf<typeof volumeEndpoints.move>): Promise<Reply> {
+async function move(
+  request: ApiRequest,
+  { peer }: BodyOf<typeof volumeEndpoints.move>,
+): Promise<Reply<VolumeResource>> {
   const ref = heldRefOf(request);
   const to = mustBeAlive(request, peer);
   const { name, mount: mounted } = mustFind(request);
@@ -120,7 +123,7 @@ async function backup(request: ApiRequest): Promise<null> {
   return null;
 }
 
-async function restore(request: ApiRequest, path: string | null): Promise<Reply> {
+async function restore(request: ApiRequest, path: string | null): Promise<Reply<VolumeResource>> {
   if (path !== null) mustTakePaths(request.app());
   const { api, message } = request;
   const ref = heldRefOf(request);
@@ -143,13 +146,16 @@ async function restore(request: ApiRequest, path: string | null): Promise<Reply>
 }
 
 /** Lists backups newest first, including those of destroyed volumes. */
-function backups(request: ApiRequest): Reply {
+function backups(request: ApiRequest): Reply<readonly VolumeBackupResource[]> {
   const app = request.app();
   return ok(backupsInReach(app).map((backup) => shownBackup(request, backup)));
 }
 
 /** Responds once the other peer has the backup. Meanwhile, a `GET` of the volume shows progress. */
-async function store(request: ApiRequest, { peer }: BodyOf<typeof volumeEndpoints.store>): Promise<Reply> {
+async function store(
+  request: ApiRequest,
+  { peer }: BodyOf<typeof volumeEndpoints.store>,
+): Promise<Reply<VolumeBackupResource>> {
   const id = await request.api.volumes.store(heldRefOf(request), mustBeAlive(request, peer));
   // The volume's peer records the backup, so wait for its op to arrive.
   await inView(request, READY_MS, () => request.app().backups.has(id));
@@ -159,7 +165,7 @@ async function store(request: ApiRequest, { peer }: BodyOf<typeof volumeEndpoint
 async function restoreBackup(
   request: ApiRequest,
   { backup }: BodyOf<typeof volumeEndpoints.restoreBackup>,
-): Promise<Reply> {
+): Promise<Reply<VolumeResource>> {
   const ref = heldRefOf(request);
   const copy = mustFindCopy(request, backup);
   if (copy.subject.type === 'database')
@@ -169,7 +175,7 @@ async function restoreBackup(
 }
 
 /** Garbage collection removes the archive later, once it is at least a day old. */
-async function forget(request: ApiRequest): Promise<Reply> {
+async function forget(request: ApiRequest): Promise<Reply<VolumeBackupResource>> {
   const app = request.app();
   const backup = mustFindBackup(app, request.param('backup'));
   const resource = shownBackup(request, backup);
@@ -224,7 +230,7 @@ function newCopy(): string {
   return randomBytes(8).toString('hex');
 }
 
-function restorePath(request: ApiRequest): Promise<Reply> {
+function restorePath(request: ApiRequest): Promise<Reply<VolumeResource>> {
   // An unknown app is reported before a bad path.
   request.app();
   return restore(request, parseParams(z.object({ path: volumePathShape }), queryOf(request)).path);

@@ -18,7 +18,7 @@ export const webhookRoutes = [route(webhookEndpoints.take, take)];
 const BODY_BYTES_MAX = 5 * 1024 * 1024;
 
 /** Records the event in the ledger, so that it reaches the peer that polls the repository. */
-async function take(request: ApiRequest): Promise<Reply> {
+async function take(request: ApiRequest): Promise<Reply<{ readonly message: string }>> {
   const { localPeer } = request.api;
   const app = request.view().apps.get(request.param('app') as AppId);
   const repository = app?.destroyed === false ? app.repository : null;

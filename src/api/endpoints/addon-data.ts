@@ -1,4 +1,6 @@
-import { get, post, put } from '../endpoint.ts';
+import { get, json, post, put } from '../endpoint.ts';
+import type { AddonResource } from '../addon.ts';
+import type { Counts } from '../../databases/data-counts.ts';
 
 /** Kith extensions for the add-ons of built-in providers. */
 export const addonDataEndpoints = {
@@ -6,6 +8,7 @@ export const addonDataEndpoints = {
     title: "Rotate an add-on's credentials",
     needs: 'user',
     status: 200,
+    result: json<AddonResource>(),
   }),
   dump: get('/kith/addons/:addon/dump', {
     title: "Download a dump of an add-on's data",
@@ -17,16 +20,19 @@ export const addonDataEndpoints = {
     title: "Count an add-on's rows or keys",
     needs: 'user',
     isProtected: true,
+    result: json<Counts>(),
   }),
   /** PostgreSQL also takes a script from `pg_restore --single-transaction`, which older servers can read. */
   replace: put('/kith/addons/:addon/data', {
     title: 'Empty an add-on and load a dump',
     needs: 'user',
     isProtected: true,
+    result: json<AddonResource>(),
   }),
   restore: put('/kith/addons/:addon/dump', {
     title: "Replace an add-on's data with a dump",
     needs: 'user',
     isProtected: true,
+    result: json<AddonResource>(),
   }),
 };

@@ -1,7 +1,9 @@
 import { z } from 'zod';
-import { del, get, post } from '../endpoint.ts';
+import { del, get, json, post } from '../endpoint.ts';
 import { attachmentName, named } from './addons.ts';
 import { label } from '../fields.ts';
+import type { AddonResource } from '../addon.ts';
+import type { TrashedAddonResource } from '../addon-trash.ts';
 
 const name = label(100);
 
@@ -15,14 +17,20 @@ const restore = z.object({
 
 /** Data of destroyed add-ons. */
 export const addonTrashEndpoints = {
-  list: get('/kith/addon-trash', { title: 'List destroyed add-ons in the trash', needs: 'user' }),
+  list: get('/kith/addon-trash', {
+    title: 'List destroyed add-ons in the trash',
+    needs: 'user',
+    result: json<readonly TrashedAddonResource[]>(),
+  }),
   restore: post('/kith/addon-trash/:addon/actions/restore', {
     title: 'Create an add-on with the data of a destroyed one',
     needs: 'user',
     body: restore,
+    result: json<AddonResource>(),
   }),
   discard: del('/kith/addon-trash/:addon', {
     title: "Delete a destroyed add-on's data from the trash",
     needs: 'user',
+    result: json<TrashedAddonResource>(),
   }),
 };

@@ -1,7 +1,10 @@
 import { z } from 'zod';
-import { del, get, patch, post } from '../endpoint.ts';
+import { del, get, json, patch, post } from '../endpoint.ts';
 import { appName, configKey, envValue, label } from '../fields.ts';
 import { ref } from './pipelines.ts';
+import type { AppSetupResource, ReviewAppResource } from '../app-setup.ts';
+import type { PipelineRepoResource } from '../pipeline.ts';
+import type { ReviewConfigResource } from '../review-app.ts';
 
 const sourceBlob = z.object({
   url: z.string().min(1).max(4_096),
@@ -45,8 +48,13 @@ export const appSetupEndpoints = {
     needs: 'member',
     body: create,
     status: 202,
+    result: json<AppSetupResource>(),
   }),
-  info: get('/app-setups/:setup', { title: 'Show an app setup', needs: 'user' }),
+  info: get('/app-setups/:setup', {
+    title: 'Show an app setup',
+    needs: 'user',
+    result: json<AppSetupResource>(),
+  }),
   output: get('/app-setups/:setup/output', {
     title: 'Stream the build output of an app setup',
     needs: 'user',
@@ -58,23 +66,60 @@ export const reviewAppEndpoints = {
   showConfig: get('/pipelines/:pipeline/review-app-config', {
     title: 'Show review app settings',
     needs: 'user',
+    result: json<ReviewConfigResource>(),
   }),
   enable: post('/pipelines/:pipeline/review-app-config', {
     title: 'Enable review apps',
     needs: 'user',
     body: reviewConfig,
+    result: json<ReviewConfigResource>(),
   }),
   updateConfig: patch('/pipelines/:pipeline/review-app-config', {
     title: 'Change review app settings',
     needs: 'user',
     body: reviewConfig,
+    result: json<ReviewConfigResource>(),
   }),
-  disable: del('/pipelines/:pipeline/review-app-config', { title: 'Disable review apps', needs: 'user' }),
-  repo: get('/pipelines/:pipeline/repo', { title: "Show a pipeline's repository", needs: 'user' }),
-  branch: get('/pipelines/:pipeline/repo/branches/:branch', { title: 'Show a branch', needs: 'user' }),
-  create: post('/review-apps', { title: 'Create a review app', needs: 'user', body: createReview }),
-  info: get('/review-apps/:review', { title: 'Show a review app', needs: 'user' }),
-  destroy: del('/review-apps/:review', { title: 'Destroy a review app', needs: 'user', status: 202 }),
-  list: get('/pipelines/:pipeline/review-apps', { title: 'List review apps', needs: 'user' }),
-  ofApp: get('/apps/:app/review-app', { title: "Show an app's review app details", needs: 'view' }),
+  disable: del('/pipelines/:pipeline/review-app-config', {
+    title: 'Disable review apps',
+    needs: 'user',
+    result: json<ReviewConfigResource>(),
+  }),
+  repo: get('/pipelines/:pipeline/repo', {
+    title: "Show a pipeline's repository",
+    needs: 'user',
+    result: json<PipelineRepoResource>(),
+  }),
+  branch: get('/pipelines/:pipeline/repo/branches/:branch', {
+    title: 'Show a branch',
+    needs: 'user',
+    result: json<{ readonly name: string }>(),
+  }),
+  create: post('/review-apps', {
+    title: 'Create a review app',
+    needs: 'user',
+    body: createReview,
+    result: json<ReviewAppResource>(),
+  }),
+  info: get('/review-apps/:review', {
+    title: 'Show a review app',
+    needs: 'user',
+    result: json<ReviewAppResource>(),
+  }),
+  destroy: del('/review-apps/:review', {
+    title: 'Destroy a review app',
+    needs: 'user',
+    status: 202,
+    result: json<ReviewAppResource>(),
+  }),
+  list: get('/pipelines/:pipeline/review-apps', {
+    title: 'List review apps',
+    needs: 'user',
+    result: json<readonly ReviewAppResource[]>(),
+  }),
+  ofApp: get('/apps/:app/review-app', {
+    title: "Show an app's review app details",
+    needs: 'view',
+    result: json<ReviewAppResource>(),
+  }),
 };

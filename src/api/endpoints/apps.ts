@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { del, get, patch, post } from '../endpoint.ts';
+import { del, get, json, patch, post } from '../endpoint.ts';
 import { appName, label, newAppStack } from '../fields.ts';
+import type { AppResource } from '../app.ts';
 
 /** Heroku's `region` and similar fields are ignored. */
 const create = z.object({ name: appName.nullish(), stack: newAppStack });
@@ -13,15 +14,29 @@ const update = z.object({
 });
 
 export const appEndpoints = {
-  list: get('/apps', { title: 'List apps', needs: 'user' }),
-  listOfUser: get('/users/:user/apps', { title: "List a user's apps", needs: 'user' }),
-  create: post('/apps', { title: 'Create an app', needs: 'member', body: create }),
-  info: get('/apps/:app', { title: 'Show an app', needs: 'view' }),
+  list: get('/apps', { title: 'List apps', needs: 'user', result: json<readonly AppResource[]>() }),
+  listOfUser: get('/users/:user/apps', {
+    title: "List a user's apps",
+    needs: 'user',
+    result: json<readonly AppResource[]>(),
+  }),
+  create: post('/apps', {
+    title: 'Create an app',
+    needs: 'member',
+    body: create,
+    result: json<AppResource>(),
+  }),
+  info: get('/apps/:app', { title: 'Show an app', needs: 'view', result: json<AppResource>() }),
   update: patch('/apps/:app', {
     title: 'Rename an app, or set its maintenance mode or stack',
     needs: 'operate',
     orNeeds: 'manage',
     body: update,
+    result: json<AppResource>(),
   }),
-  destroy: del('/apps/:app', { title: 'Permanently destroy an app', needs: 'manage' }),
+  destroy: del('/apps/:app', {
+    title: 'Permanently destroy an app',
+    needs: 'manage',
+    result: json<AppResource>(),
+  }),
 };

@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { del, get, patch, post } from '../endpoint.ts';
+import { del, get, json, patch, post } from '../endpoint.ts';
 import { label, scopes } from '../fields.ts';
+import type { AuthorizationResource } from '../authorization.ts';
 
 // 100 years is effectively forever. Unbounded values could overflow the date range.
 export const EXPIRES_IN_SECONDS_MAX = 100 * 365 * 24 * 3_600;
@@ -21,36 +22,61 @@ const create = z.object({
 const update = z.object({ description: label(2_000).nullish(), client: z.null().optional() });
 
 export const authorizationEndpoints = {
-  list: get('/oauth/authorizations', { title: 'List your tokens', needs: 'user', scope: 'global' }),
+  list: get('/oauth/authorizations', {
+    title: 'List your tokens',
+    needs: 'user',
+    scope: 'global',
+    result: json<readonly AuthorizationResource[]>(),
+  }),
   create: post('/oauth/authorizations', {
     title: 'Create a token for yourself',
     needs: 'user',
     scope: 'global',
     body: create,
+    result: json<AuthorizationResource>(),
   }),
   info: get('/oauth/authorizations/:authorization', {
     title: 'Show one of your tokens',
     needs: 'user',
     scope: 'global',
+    result: json<AuthorizationResource>(),
   }),
   update: patch('/oauth/authorizations/:authorization', {
     title: "Change a token's description",
     needs: 'user',
     scope: 'global',
     body: update,
+    result: json<AuthorizationResource>(),
   }),
   revoke: del('/oauth/authorizations/:authorization', {
     title: 'Revoke one of your tokens',
     needs: 'user',
     scope: 'global',
+    result: json<AuthorizationResource>(),
   }),
   regenerate: post('/oauth/authorizations/:authorization/actions/regenerate-tokens', {
     title: 'Regenerate a token',
     needs: 'user',
     scope: 'global',
     status: 200,
+    result: json<AuthorizationResource>(),
   }),
-  sessions: get('/oauth/sessions', { title: 'List sessions', needs: 'user', scope: 'global' }),
-  endSession: del('/oauth/sessions/:session', { title: 'End a session', needs: 'user', scope: 'identity' }),
-  clients: get('/oauth/clients', { title: 'List OAuth clients', needs: 'user', scope: 'global' }),
+  sessions: get('/oauth/sessions', {
+    title: 'List sessions',
+    needs: 'user',
+    scope: 'global',
+    result: json<readonly never[]>(),
+  }),
+  endSession: del('/oauth/sessions/:session', {
+    title: 'End a session',
+    needs: 'user',
+    scope: 'identity',
+    result: json<never>(),
+  }),
+  clients: get('/oauth/clients', {
+    title: 'List OAuth clients',
+    needs: 'user',
+    scope: 'global',
+    result: json<readonly never[]>(),
+  }),
 };

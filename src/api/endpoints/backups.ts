@@ -1,7 +1,9 @@
 import { z } from 'zod';
-import { del, get, post, put } from '../endpoint.ts';
+import { del, get, json, post, put } from '../endpoint.ts';
 import { label } from '../fields.ts';
 import { PASSPHRASE_LENGTH_MIN } from '../backup.ts';
+import type { BackupResource, BackupScheduleResource, RecoveryResource } from '../backup.ts';
+import type { CopyResource, RecoveryPreviewResource, RunningBackupResource } from '../copy.ts';
 
 export const passphraseShape = z
   .string()
@@ -69,33 +71,61 @@ const recover = z.object({
 });
 
 export const backupEndpoints = {
-  schedules: get('/kith/backup-schedules', { title: 'List backup schedules', needs: 'user' }),
+  schedules: get('/kith/backup-schedules', {
+    title: 'List backup schedules',
+    needs: 'user',
+    result: json<readonly BackupScheduleResource[]>(),
+  }),
   schedule: post('/kith/backup-schedules', {
     title: 'Create or update a backup schedule',
     needs: 'admin',
     body: schedule,
+    result: json<BackupScheduleResource>(),
   }),
-  unschedule: del('/kith/backup-schedules/:schedule', { title: 'End a backup schedule', needs: 'admin' }),
+  unschedule: del('/kith/backup-schedules/:schedule', {
+    title: 'End a backup schedule',
+    needs: 'admin',
+    result: json<BackupScheduleResource>(),
+  }),
   run: post('/kith/backup-schedules/:schedule/backups', {
     title: 'Run a backup schedule now',
     needs: 'admin',
+    result: json<BackupResource>(),
   }),
   cancel: post('/kith/backup-schedules/:schedule/cancel', {
     title: 'Cancel a running backup',
     needs: 'admin',
     status: 200,
+    result: json<{ readonly cancelled: boolean }>(),
   }),
-  list: get('/kith/backups', { title: 'List scheduled backups', needs: 'user' }),
+  list: get('/kith/backups', {
+    title: 'List scheduled backups',
+    needs: 'user',
+    result: json<readonly BackupResource[]>(),
+  }),
   download: get('/kith/backups/:backup/file', { title: 'Download a backup', needs: 'admin', isStream: true }),
   restore: post('/kith/backups/:backup/restore', {
     title: 'Restore a database or volume from a backup',
     needs: 'admin',
     body: restore,
     status: 200,
+    result: json<BackupResource | CopyResource>(),
   }),
-  destroy: del('/kith/backups/:backup', { title: 'Delete a backup', needs: 'admin' }),
-  copies: get('/kith/copies', { title: 'List all copies of data', needs: 'user' }),
-  running: get('/kith/running-backups', { title: 'List running backups', needs: 'user' }),
+  destroy: del('/kith/backups/:backup', {
+    title: 'Delete a backup',
+    needs: 'admin',
+    result: json<BackupResource | CopyResource>(),
+  }),
+  copies: get('/kith/copies', {
+    title: 'List all copies of data',
+    needs: 'user',
+    result: json<readonly CopyResource[]>(),
+  }),
+  running: get('/kith/running-backups', {
+    title: 'List running backups',
+    needs: 'user',
+    result: json<readonly RunningBackupResource[]>(),
+  }),
   downloadCopy: get('/kith/copies/:backup/file', {
     title: 'Download a copy, or a part of it',
     needs: 'user',
@@ -107,21 +137,28 @@ export const backupEndpoints = {
     needs: 'user',
     body: restore.extend({ path: volumePathShape.nullish() }),
     status: 200,
+    result: json<CopyResource>(),
   }),
   previewRecovery: get('/kith/apps/:app/volumes/:volume/recover', {
     title: 'Show what the recovery of a volume would lose',
     needs: 'operate',
+    result: json<RecoveryPreviewResource>(),
   }),
   recover: post('/kith/apps/:app/volumes/:volume/recover', {
     title: "Recover a dead host's volume",
     needs: 'operate',
     body: recover,
     status: 200,
+    result: json<RecoveryResource>(),
   }),
   backUpCluster: get('/kith/cluster/backup', {
     title: 'Download a sealed backup of the cluster',
     needs: 'admin',
     isStream: true,
   }),
-  restoreCluster: put('/kith/cluster/backup', { title: 'Restore a cluster on a new host', needs: 'admin' }),
+  restoreCluster: put('/kith/cluster/backup', {
+    title: 'Restore a cluster on a new host',
+    needs: 'admin',
+    result: json<RecoveryResource>(),
+  }),
 };

@@ -1,7 +1,9 @@
 import { z } from 'zod';
-import { get, patch, put } from '../endpoint.ts';
+import { get, json, patch, put } from '../endpoint.ts';
 import { label } from '../fields.ts';
 import { layoutFields } from '../../ledger/apps/layout.ts';
+import type { Layout } from '../../ledger/apps/layout.ts';
+import type { BuildpackInstallationResource } from '../buildpack-installation.ts';
 
 // The Heroku CLI omits the value if it cannot find the name in the registry.
 const buildpack = z
@@ -10,21 +12,32 @@ const buildpack = z
 const update = z.object({ updates: z.array(z.object({ buildpack })).max(50) });
 
 export const buildpackEndpoints = {
-  list: get('/apps/:app/buildpack-installations', { title: 'List the buildpacks of an app', needs: 'view' }),
+  list: get('/apps/:app/buildpack-installations', {
+    title: 'List the buildpacks of an app',
+    needs: 'view',
+    result: json<readonly BuildpackInstallationResource[]>(),
+  }),
   update: put('/apps/:app/buildpack-installations', {
     title: 'Set the buildpacks of an app',
     needs: 'deploy',
     body: update,
+    result: json<readonly BuildpackInstallationResource[]>(),
   }),
   layout: get('/kith/apps/:app/layout', {
     title: "Show where an app's files are in its repository",
     needs: 'view',
+    result: json<Layout>(),
   }),
   /** Null resets a path or the context. */
   setLayout: patch('/kith/apps/:app/layout', {
     title: "Set where an app's files are in its repository",
     needs: 'deploy',
     body: layoutFields.partial(),
+    result: json<Layout>(),
   }),
-  registered: get('/buildpacks/:name', { title: 'Look up a buildpack by name', needs: 'nothing' }),
+  registered: get('/buildpacks/:name', {
+    title: 'Look up a buildpack by name',
+    needs: 'nothing',
+    result: json<{ readonly name: string; readonly blob_url: string }>(),
+  }),
 };

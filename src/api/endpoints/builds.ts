@@ -1,6 +1,9 @@
 import { z } from 'zod';
-import { del, get, post, put } from '../endpoint.ts';
+import { del, get, json, post, put } from '../endpoint.ts';
+import type { Empty } from '../endpoint.ts';
 import { label } from '../fields.ts';
+import type { AppId } from '../../ids.ts';
+import type { BuildResource, SourceResource } from '../build.ts';
 
 const create = z.object({
   source_blob: z.object({
@@ -18,23 +21,45 @@ const create = z.object({
 });
 
 export const buildEndpoints = {
-  list: get('/apps/:app/builds', { title: 'List builds', needs: 'view' }),
-  create: post('/apps/:app/builds', { title: 'Build and release an archive', needs: 'deploy', body: create }),
-  info: get('/apps/:app/builds/:build', { title: 'Show a build', needs: 'view' }),
+  list: get('/apps/:app/builds', {
+    title: 'List builds',
+    needs: 'view',
+    result: json<readonly BuildResource[]>(),
+  }),
+  create: post('/apps/:app/builds', {
+    title: 'Build and release an archive',
+    needs: 'deploy',
+    body: create,
+    result: json<BuildResource>(),
+  }),
+  info: get('/apps/:app/builds/:build', {
+    title: 'Show a build',
+    needs: 'view',
+    result: json<BuildResource>(),
+  }),
   output: get('/apps/:app/builds/:build/output/:secret', {
     title: 'Stream build output',
     needs: 'nothing',
     isStream: true,
   }),
-  cancel: del('/apps/:app/builds/:build', { title: 'Cancel a build', needs: 'deploy' }),
+  cancel: del('/apps/:app/builds/:build', {
+    title: 'Cancel a build',
+    needs: 'deploy',
+    result: json<BuildResource>(),
+  }),
   purgeCache: del('/apps/:app/build-cache', {
     title: 'Purge the build cache',
     needs: 'deploy',
+    result: json<{ readonly app: { readonly id: AppId } }>(),
   }),
 };
 
 export const sourceEndpoints = {
-  create: post('/sources', { title: 'Get URLs to upload an archive to', needs: 'user' }),
-  put: put('/sources/:secret', { title: 'Upload an archive', needs: 'nothing' }),
+  create: post('/sources', {
+    title: 'Get URLs to upload an archive to',
+    needs: 'user',
+    result: json<SourceResource>(),
+  }),
+  put: put('/sources/:secret', { title: 'Upload an archive', needs: 'nothing', result: json<Empty>() }),
   get: get('/sources/:secret', { title: 'Download an archive', needs: 'nothing', isStream: true }),
 };

@@ -1,9 +1,23 @@
-import { get } from '../endpoint.ts';
+import { get, json } from '../endpoint.ts';
+import type { DynoSizeResource } from '../dyno-sizes.ts';
+import type { RegionResource, StackResource } from '../stack.ts';
 
 /** Resources that do not depend on an app. */
 export const catalogEndpoints = {
-  health: get('/health', { title: "Check the agent's health", needs: 'nothing' }),
-  dynoSizes: get('/dyno-sizes', { title: 'List dyno sizes', needs: 'user' }),
-  stacks: get('/stacks', { title: 'List stacks', needs: 'user' }),
-  regions: get('/regions', { title: 'List regions', needs: 'user' }),
+  health: get('/health', {
+    title: "Check the agent's health",
+    needs: 'nothing',
+    result: json<{ readonly ok: boolean; readonly fault?: string }>(),
+  }),
+  dynoSizes: get('/dyno-sizes', {
+    title: 'List dyno sizes',
+    needs: 'user',
+    result: json<readonly DynoSizeResource[]>(),
+  }),
+  stacks: get('/stacks', { title: 'List stacks', needs: 'user', result: json<readonly StackResource[]>() }),
+  regions: get('/regions', {
+    title: 'List regions',
+    needs: 'user',
+    result: json<readonly RegionResource[]>(),
+  }),
 };

@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { get, patch } from '../endpoint.ts';
+import { get, json, patch } from '../endpoint.ts';
 import { configKey, envValue } from '../fields.ts';
+import type { ConfigVars } from '../config-vars.ts';
 
 /** Null unsets a var. `__proto__` is rejected, because parsing would silently drop it. */
 const update = z
@@ -9,16 +10,23 @@ const update = z
   .pipe(z.record(configKey, envValue.nullable()));
 
 export const configVarEndpoints = {
-  show: get('/apps/:app/config-vars', { title: 'Show config vars', needs: 'deploy', isProtected: true }),
+  show: get('/apps/:app/config-vars', {
+    title: 'Show config vars',
+    needs: 'deploy',
+    isProtected: true,
+    result: json<ConfigVars>(),
+  }),
   update: patch('/apps/:app/config-vars', {
     title: 'Set and unset config vars',
     needs: 'deploy',
     body: update,
     isProtected: true,
+    result: json<ConfigVars>(),
   }),
   ofRelease: get('/apps/:app/releases/:release/config-vars', {
     title: 'Show the config vars of a release',
     needs: 'deploy',
     isProtected: true,
+    result: json<ConfigVars>(),
   }),
 };

@@ -3,8 +3,9 @@ import { isCapability } from '../../ledger/containers/capabilities.ts';
 import { CPUS_MAX, CPUS_MIN, MEMORY_MIB_MAX, MEMORY_MIB_MIN, PIDS_MAX } from '../../limits/own-limits.ts';
 import { isPlainPath, isReservedPath } from '../../limits/mount-paths.ts';
 import { FILE_BYTES_MAX } from '../../ledger/containers/container-types.ts';
-import { get, patch } from '../endpoint.ts';
+import { get, json, patch } from '../endpoint.ts';
 import { privilege } from '../../ledger/containers/privileges.ts';
+import type { ContainerFiles, ContainerResource } from '../container.ts';
 
 const SIGNAL = /^SIG(HUP|INT|QUIT|ABRT|KILL|USR[12]|ALRM|TERM|WINCH|PWR|RTMIN(\+([1-9]|1[0-5]))?)$/;
 const word = z
@@ -73,10 +74,15 @@ export type ContainerChange = z.infer<typeof change>;
 
 /** How a process type runs its image. Settings may precede the app's first release, and do not affect slugs. */
 export const containerEndpoints = {
-  list: get('/kith/apps/:app/containers', { title: "List an app's container settings", needs: 'view' }),
+  list: get('/kith/apps/:app/containers', {
+    title: "List an app's container settings",
+    needs: 'view',
+    result: json<readonly ContainerResource[]>(),
+  }),
   info: get('/kith/apps/:app/containers/:type', {
     title: 'Show the container settings of a process type',
     needs: 'view',
+    result: json<ContainerResource>(),
   }),
   /** Only an admin may turn `root` on. A request that changes nothing replaces no dynos. */
   update: patch('/kith/apps/:app/containers/:type', {
@@ -84,11 +90,13 @@ export const containerEndpoints = {
     needs: 'deploy',
     isProtected: true,
     body: change,
+    result: json<ContainerResource>(),
   }),
   /** Responds with `ContainerFiles`. */
   files: get('/kith/apps/:app/containers/:type/files', {
     title: 'Read the files that a process type mounts',
     needs: 'deploy',
     isProtected: true,
+    result: json<ContainerFiles>(),
   }),
 };

@@ -1,6 +1,9 @@
 import { z } from 'zod';
-import { del, get, post } from '../endpoint.ts';
+import { del, get, json, post } from '../endpoint.ts';
+import type { Empty } from '../endpoint.ts';
 import { configKey, dynoSize, envValue, processType } from '../fields.ts';
+import type { DynoResource, UnplacedResource } from '../dyno.ts';
+import type { DynoUsageResource } from '../dyno-usage.ts';
 
 const COMMAND_CHARS_MAX = 32_768;
 export const PATH_CHARS_MAX = 4_096;
@@ -30,20 +33,26 @@ export const dynoExec = z.object({
 export const copyQuery = z.object({ path: envValue.min(1).max(PATH_CHARS_MAX) });
 
 export const dynoEndpoints = {
-  list: get('/apps/:app/dynos', { title: 'List dynos', needs: 'view' }),
+  list: get('/apps/:app/dynos', {
+    title: 'List dynos',
+    needs: 'view',
+    result: json<readonly DynoResource[]>(),
+  }),
   // Protected, because the command can read the dyno's config vars.
   create: post('/apps/:app/dynos', {
     title: 'Run a one-off dyno',
     needs: 'operate',
     body: dynoCreate,
     isProtected: true,
+    result: json<DynoResource>(),
   }),
-  info: get('/apps/:app/dynos/:dyno', { title: 'Show a dyno', needs: 'view' }),
+  info: get('/apps/:app/dynos/:dyno', { title: 'Show a dyno', needs: 'view', result: json<DynoResource>() }),
   exec: post('/apps/:app/dynos/:dyno', {
     title: 'Run a command inside a running dyno',
     needs: 'operate',
     isProtected: true,
     body: dynoExec,
+    result: json<DynoResource>(),
   }),
   copy: get('/kith/apps/:app/dynos/:dyno/copy', {
     title: 'Copy files out of a running dyno',
@@ -51,22 +60,44 @@ export const dynoEndpoints = {
     isStream: true,
     isProtected: true,
   }),
-  restartAll: del('/apps/:app/dynos', { title: 'Restart all dynos', needs: 'operate', status: 202 }),
-  restart: del('/apps/:app/dynos/:dyno', { title: 'Restart a dyno', needs: 'operate', status: 202 }),
+  restartAll: del('/apps/:app/dynos', {
+    title: 'Restart all dynos',
+    needs: 'operate',
+    status: 202,
+    result: json<Empty>(),
+  }),
+  restart: del('/apps/:app/dynos/:dyno', {
+    title: 'Restart a dyno',
+    needs: 'operate',
+    status: 202,
+    result: json<Empty>(),
+  }),
   restartType: del('/apps/:app/formations/:type', {
     title: 'Restart the dynos of a process type',
     needs: 'operate',
     status: 202,
+    result: json<Empty>(),
   }),
-  stop: post('/apps/:app/dynos/:dyno/actions/stop', { title: 'Stop a dyno', needs: 'operate', status: 202 }),
+  stop: post('/apps/:app/dynos/:dyno/actions/stop', {
+    title: 'Stop a dyno',
+    needs: 'operate',
+    status: 202,
+    result: json<Empty>(),
+  }),
   stopType: post('/apps/:app/formations/:type/actions/stop', {
     title: 'Stop the dynos of a process type',
     needs: 'operate',
     status: 202,
+    result: json<Empty>(),
   }),
-  usage: get('/kith/apps/:app/usage', { title: 'Show the current resource usage of dynos', needs: 'view' }),
+  usage: get('/kith/apps/:app/usage', {
+    title: 'Show the current resource usage of dynos',
+    needs: 'view',
+    result: json<readonly DynoUsageResource[]>(),
+  }),
   unplaced: get('/kith/apps/:app/unplaced', {
     title: 'List dynos that no peer can run, and why',
     needs: 'view',
+    result: json<readonly UnplacedResource[]>(),
   }),
 };

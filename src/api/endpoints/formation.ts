@@ -1,9 +1,11 @@
 import { z } from 'zod';
-import { del, get, patch, put } from '../endpoint.ts';
+import { del, get, json, patch, put } from '../endpoint.ts';
 import { dynoSize, processType } from '../fields.ts';
 import { dockerImage } from './registry.ts';
 import { DEVICE_PATTERN, DEVICES_MAX } from '../../ledger/apps/placement-rules.ts';
 import { AUTOSLEEP_SECONDS } from '../../ledger/apps/autosleep.ts';
+import type { AutosleepResource } from '../autosleep.ts';
+import type { FormationResource } from '../formation.ts';
 
 /** `2`, `"2"`, or relative: `"+1"`, `"-1"`. */
 const QUANTITY_RULE = 'must be a whole number like 2, or relative like "+1"';
@@ -26,30 +28,43 @@ export const formationEndpoints = {
   list: get('/apps/:app/formation', {
     title: 'List process types and how many dynos each has',
     needs: 'view',
+    result: json<readonly FormationResource[]>(),
   }),
   updateAll: patch('/apps/:app/formation', {
     title: 'Scale several process types, or release their images',
     needs: 'operate',
     orNeeds: 'deploy',
     body: z.object({ updates: updates.min(1).max(100) }),
+    result: json<readonly FormationResource[]>(),
   }),
-  info: get('/apps/:app/formation/:type', { title: 'Show a process type', needs: 'view' }),
+  info: get('/apps/:app/formation/:type', {
+    title: 'Show a process type',
+    needs: 'view',
+    result: json<FormationResource>(),
+  }),
   update: patch('/apps/:app/formation/:type', {
     title: 'Scale a process type, or release its image',
     needs: 'operate',
     orNeeds: 'deploy',
     body: update,
+    result: json<FormationResource>(),
   }),
-  autosleep: get('/kith/apps/:app/autosleep', { title: 'Show when an app sleeps', needs: 'view' }),
+  autosleep: get('/kith/apps/:app/autosleep', {
+    title: 'Show when an app sleeps',
+    needs: 'view',
+    result: json<AutosleepResource>(),
+  }),
   setAutosleep: put('/kith/apps/:app/autosleep', {
     title: 'Set after how many minutes without a request an app sleeps',
     needs: 'operate',
     body: z.object({ setting: z.union([minutes, z.enum(['off', 'auto'])], AUTOSLEEP_RULE) }),
+    result: json<AutosleepResource>(),
   }),
   singleton: put('/kith/apps/:app/formation/:type/singleton', {
     title: 'Set whether a process type is a singleton',
     needs: 'operate',
     body: z.object({ enabled: z.boolean() }),
+    result: json<FormationResource>(),
   }),
   pin: put('/kith/apps/:app/formation/:type/pin', {
     title: 'Pin a process type to a peer; only admins may add devices',
@@ -58,6 +73,11 @@ export const formationEndpoints = {
       peer: z.string().min(1).max(256),
       devices: z.array(device).max(DEVICES_MAX).optional(),
     }),
+    result: json<FormationResource>(),
   }),
-  unpin: del('/kith/apps/:app/formation/:type/pin', { title: 'Unpin a process type', needs: 'operate' }),
+  unpin: del('/kith/apps/:app/formation/:type/pin', {
+    title: 'Unpin a process type',
+    needs: 'operate',
+    result: json<FormationResource>(),
+  }),
 };

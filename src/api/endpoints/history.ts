@@ -1,7 +1,8 @@
 import { z } from 'zod';
-import { get, patch, post } from '../endpoint.ts';
+import { get, json, patch, post } from '../endpoint.ts';
 import { label } from '../fields.ts';
 import { targetShape } from './backups.ts';
+import type { HistoryResource, RollbackResource } from '../history.ts';
 
 /** Null restores a default. */
 const settings = z.object({
@@ -33,15 +34,18 @@ export const historyEndpoints = {
   info: get('/kith/providers/:provider/history', {
     title: "Show a server's rollback history",
     needs: 'admin',
+    result: json<HistoryResource>(),
   }),
   set: patch('/kith/providers/:provider/history', {
     title: "Configure a server's rollback history",
     needs: 'admin',
     body: settings,
+    result: json<HistoryResource>(),
   }),
   ofAddon: get('/kith/addons/:addon/history', {
     title: 'Show how far a database can be rolled back',
     needs: 'user',
+    result: json<HistoryResource>(),
   }),
   rollback: post('/kith/addons/:addon/actions/rollback', {
     title: 'Restore a database as it was at a time',
@@ -49,5 +53,6 @@ export const historyEndpoints = {
     isProtected: true,
     body: rollback,
     status: 200,
+    result: json<RollbackResource>(),
   }),
 };

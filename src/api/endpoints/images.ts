@@ -1,8 +1,10 @@
 import { z } from 'zod';
 import { QUANTITY_MAX } from '../../ledger/apps/placement-rules.ts';
 import { privilege } from '../../ledger/containers/privileges.ts';
-import { del, get, patch, post, put } from '../endpoint.ts';
+import { del, get, json, patch, post, put } from '../endpoint.ts';
 import { dynoSize, envValue, label, processType } from '../fields.ts';
+import type { BuildResource } from '../build.ts';
+import type { ImageCheckResource, ImageResource } from '../image.ts';
 
 /** A shell command, or the words that replace the image's `CMD`. Null keeps `CMD`. */
 const command = z
@@ -58,20 +60,34 @@ const registry = z
 export type ImageDeployBody = z.input<typeof deploy>;
 
 export const imageEndpoints = {
-  list: get('/kith/images', { title: 'List the apps that run images from registries', needs: 'user' }),
-  info: get('/kith/apps/:app/image', { title: 'Show the image that an app runs', needs: 'view' }),
+  list: get('/kith/images', {
+    title: 'List the apps that run images from registries',
+    needs: 'user',
+    result: json<readonly ImageResource[]>(),
+  }),
+  info: get('/kith/apps/:app/image', {
+    title: 'Show the image that an app runs',
+    needs: 'view',
+    result: json<ImageResource>(),
+  }),
   update: patch('/kith/apps/:app/image', {
     title: 'Change how an image is updated',
     needs: 'deploy',
     body: updates,
+    result: json<ImageResource>(),
   }),
   /** Responds with a pending build. */
   deploy: post('/kith/apps/:app/image/deploys', {
     title: 'Pull and release an image',
     needs: 'deploy',
     body: deploy,
+    result: json<BuildResource>(),
   }),
-  check: get('/kith/apps/:app/image/latest', { title: "Check an image's tag for an update", needs: 'view' }),
+  check: get('/kith/apps/:app/image/latest', {
+    title: "Check an image's tag for an update",
+    needs: 'view',
+    result: json<ImageCheckResource>(),
+  }),
 };
 
 /** How to reach external registries. A setting serves the user who made it, unless an admin shares it. */

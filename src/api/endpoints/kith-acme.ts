@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { HOSTNAME_PATTERN } from '../../ledger/domains/decide-domain.ts';
-import { del, get, put } from '../endpoint.ts';
+import { del, get, json, put } from '../endpoint.ts';
+import type { AcmeResource } from '../acme.ts';
 
 const directory = z
   .string()
@@ -31,7 +32,7 @@ const webhook = z
   .refine((text) => /^https?:\/\//.test(text) && URL.canParse(text), 'must be an http or https URL');
 
 export const acmeEndpoints = {
-  info: get('/kith/acme', { title: 'Show the ACME settings', needs: 'user' }),
+  info: get('/kith/acme', { title: 'Show the ACME settings', needs: 'user', result: json<AcmeResource>() }),
   set: put('/kith/acme', {
     title: 'Set the ACME directory and account',
     needs: 'admin',
@@ -41,6 +42,7 @@ export const acmeEndpoints = {
       directory_url: directory.optional(),
       ca: z.string().max(60_000).nullable().optional(),
     }),
+    result: json<AcmeResource>(),
   }),
   setDns: put('/kith/acme/dns', {
     title: 'Set the hook for DNS challenges',
@@ -50,6 +52,11 @@ export const acmeEndpoints = {
       webhook_url: webhook.nullable(),
       wait_seconds: z.int().min(0).max(3_600).default(60),
     }),
+    result: json<AcmeResource>(),
   }),
-  removeDns: del('/kith/acme/dns', { title: 'Remove the hook for DNS challenges', needs: 'admin' }),
+  removeDns: del('/kith/acme/dns', {
+    title: 'Remove the hook for DNS challenges',
+    needs: 'admin',
+    result: json<AcmeResource>(),
+  }),
 };

@@ -1,7 +1,11 @@
 import { z } from 'zod';
-import { get, patch, post } from '../endpoint.ts';
+import { get, json, patch, post } from '../endpoint.ts';
 import { label } from '../fields.ts';
 import { SAFEGUARDS } from '../../ledger/safeguards/safeguard-types.ts';
+import type { ClusterResource, InviteResource } from '../cluster.ts';
+import type { DoctorResource } from '../doctor.ts';
+import type { HostLoss } from '../survival/loss-types.ts';
+import type { VerificationResource } from '../release.ts';
 
 export const INVITE_TTL_SECONDS_MAX = 7 * 24 * 3_600;
 
@@ -11,7 +15,7 @@ const webPorts = z
   .refine(({ http, https }) => http !== https, 'must be two different ports');
 
 export const clusterEndpoints = {
-  info: get('/kith/cluster', { title: 'Show the cluster', needs: 'user' }),
+  info: get('/kith/cluster', { title: 'Show the cluster', needs: 'user', result: json<ClusterResource>() }),
   update: patch('/kith/cluster', {
     title: "Change the cluster's settings",
     needs: 'admin',
@@ -19,6 +23,7 @@ export const clusterEndpoints = {
       safeguards: z.partialRecord(z.enum(SAFEGUARDS), z.boolean()).default({}),
       web_ports: webPorts.nullable().optional(),
     }),
+    result: json<ClusterResource>(),
   }),
   // Public, because every TLS handshake reveals it anyway.
   ca: get('/kith/ca.pem', {
@@ -30,17 +35,28 @@ export const clusterEndpoints = {
     title: 'Invite a host into the cluster',
     needs: 'admin',
     body: z.object({ ttl_seconds: z.int().min(1).max(INVITE_TTL_SECONDS_MAX).default(3_600) }),
+    result: json<InviteResource>(),
   }),
   join: post('/kith/join', {
     title: 'Join a cluster with an invite',
     needs: 'admin',
     body: z.object({ token: label(16_384) }),
     status: 200,
+    result: json<ClusterResource>(),
   }),
-  losses: get('/kith/losses', { title: 'List what the death of each host would cost', needs: 'viewer' }),
-  doctor: get('/kith/doctor', { title: 'Diagnose cluster problems', needs: 'viewer' }),
+  losses: get('/kith/losses', {
+    title: 'List what the death of each host would cost',
+    needs: 'viewer',
+    result: json<readonly HostLoss[]>(),
+  }),
+  doctor: get('/kith/doctor', {
+    title: 'Diagnose cluster problems',
+    needs: 'viewer',
+    result: json<DoctorResource>(),
+  }),
   verify: get('/kith/apps/:app/verify', {
     title: "Verify an app's release history",
     needs: 'view',
+    result: json<VerificationResource>(),
   }),
 };

@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import { FOLDER_NAME_PATTERN } from '../../ledger/folders/folder-types.ts';
 import { isPlainPath } from '../../limits/mount-paths.ts';
-import { del, get, post } from '../endpoint.ts';
+import { del, get, json, post } from '../endpoint.ts';
+import type { FolderCheckResource, FolderResource } from '../folder.ts';
 
 const path = z.string().max(1_024).refine(isPlainPath, 'must be an absolute path such as /mnt/films');
 
@@ -10,11 +11,13 @@ export const folderEndpoints = {
   list: get('/kith/folders', {
     title: 'List the host folders; only admins see unused ones',
     needs: 'user',
+    result: json<readonly FolderResource[]>(),
   }),
   check: post('/kith/folder-checks', {
     title: 'Show what each Docker host has at a path',
     needs: 'admin',
     body: z.object({ path }),
+    result: json<readonly FolderCheckResource[]>(),
   }),
   add: post('/kith/folders', {
     title: 'Name a host folder, or add hosts to it',
@@ -25,10 +28,16 @@ export const folderEndpoints = {
       peers: z.array(z.string().max(256)).max(100).optional(),
     }),
     status: 201,
+    result: json<FolderResource>(),
   }),
-  remove: del('/kith/folders/:folder', { title: 'Forget a host folder', needs: 'admin' }),
+  remove: del('/kith/folders/:folder', {
+    title: 'Forget a host folder',
+    needs: 'admin',
+    result: json<FolderResource>(),
+  }),
   removeHost: del('/kith/folders/:folder/peers/:peer', {
     title: 'Forget a folder on one host',
     needs: 'admin',
+    result: json<FolderResource>(),
   }),
 };

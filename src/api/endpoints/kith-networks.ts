@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { get, put } from '../endpoint.ts';
+import { get, json, put } from '../endpoint.ts';
+import type { NetworkResource } from '../network.ts';
 
 const network = z
   .union(
@@ -9,10 +10,15 @@ const network = z
   .transform((text) => text.toLowerCase());
 
 export const networkEndpoints = {
-  list: get('/kith/networks', { title: 'List the networks allowed in user-supplied URLs', needs: 'admin' }),
+  list: get('/kith/networks', {
+    title: 'List the networks allowed in user-supplied URLs',
+    needs: 'admin',
+    result: json<readonly NetworkResource[]>(),
+  }),
   set: put('/kith/networks', {
     title: 'Allow or disallow a network in user-supplied URLs',
     needs: 'admin',
     body: z.object({ network, allowed: z.boolean() }),
+    result: json<readonly NetworkResource[]>(),
   }),
 };

@@ -1,7 +1,10 @@
 import { z } from 'zod';
 import { SETUP_STEPS } from '../../databases/setup/setup-types.ts';
-import { del, get, patch, post } from '../endpoint.ts';
+import type { SetupProgress } from '../../databases/setup/setup-types.ts';
+import { del, get, json, patch, post } from '../endpoint.ts';
+import type { Empty } from '../endpoint.ts';
 import { configKey, envValue, label } from '../fields.ts';
+import type { ProviderResource } from '../provider.ts';
 
 const httpUrl = z
   .string()
@@ -58,17 +61,23 @@ export type ManifestBody = z.infer<typeof manifestBody>;
 const settings = z.record(label(100), envValue.max(10_000).nullable());
 
 export const providerEndpoints = {
-  list: get('/kith/providers', { title: 'List add-on providers', needs: 'user' }),
+  list: get('/kith/providers', {
+    title: 'List add-on providers',
+    needs: 'user',
+    result: json<readonly ProviderResource[]>(),
+  }),
   add: post('/kith/providers', {
     title: 'Register or update an add-on provider',
     needs: 'admin',
     body: manifestBody,
+    result: json<ProviderResource>(),
   }),
   set: patch('/kith/providers/:provider', {
     title: 'Change settings of a built-in provider',
     needs: 'admin',
     body: z.object({ settings }),
     isProtected: true,
+    result: json<ProviderResource>(),
   }),
   setUp: post('/kith/providers/:provider/actions/set-up', {
     title: "Set up or update a built-in provider's server",
@@ -82,6 +91,11 @@ export const providerEndpoints = {
       rebuild: z.boolean().optional(),
       steps: z.array(z.enum(SETUP_STEPS)).min(1).max(SETUP_STEPS.length).optional(),
     }),
+    result: json<SetupProgress>(),
   }),
-  remove: del('/kith/providers/:provider', { title: 'Remove an add-on provider', needs: 'admin' }),
+  remove: del('/kith/providers/:provider', {
+    title: 'Remove an add-on provider',
+    needs: 'admin',
+    result: json<Empty>(),
+  }),
 };

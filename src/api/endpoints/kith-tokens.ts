@@ -1,7 +1,8 @@
 import { z } from 'zod';
-import { del, get, post } from '../endpoint.ts';
+import { del, get, json, post } from '../endpoint.ts';
 import { EXPIRES_IN_SECONDS_MAX } from './authorizations.ts';
 import { label, role, scopes, userName } from '../fields.ts';
+import type { TokenResource } from '../token.ts';
 
 /** A user without a role becomes a member, unless `role` is given. */
 const create = z.object({
@@ -13,7 +14,20 @@ const create = z.object({
 });
 
 export const tokenEndpoints = {
-  list: get('/kith/tokens', { title: 'List tokens of all users', needs: 'admin' }),
-  create: post('/kith/tokens', { title: 'Create a token for a user', needs: 'admin', body: create }),
-  revoke: del('/kith/tokens/:token', { title: 'Revoke a token', needs: 'admin' }),
+  list: get('/kith/tokens', {
+    title: 'List tokens of all users',
+    needs: 'admin',
+    result: json<readonly TokenResource[]>(),
+  }),
+  create: post('/kith/tokens', {
+    title: 'Create a token for a user',
+    needs: 'admin',
+    body: create,
+    result: json<TokenResource & { readonly token: string }>(),
+  }),
+  revoke: del('/kith/tokens/:token', {
+    title: 'Revoke a token',
+    needs: 'admin',
+    result: json<TokenResource>(),
+  }),
 };

@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { get, post } from '../endpoint.ts';
+import { get, json, post } from '../endpoint.ts';
 import { label } from '../fields.ts';
+import type { LogSessionResource } from '../log-session.ts';
 
 export const LOG_LINES_MAX = 1_500;
 
@@ -17,6 +18,7 @@ export const logSessionEndpoints = {
     needs: 'view',
     scope: 'read',
     body: create,
+    result: json<LogSessionResource>(),
   }),
   read: get('/log-sessions/:secret', {
     title: 'Read logs as server-sent events',

@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { get } from '../endpoint.ts';
+import { get, json } from '../endpoint.ts';
 import { METRICS_RANGES, type MetricsRange } from '../metrics.ts';
+import type { AppMetricsResource, MetricsResource } from '../metrics.ts';
 
 export const metricsRange = z.enum(Object.keys(METRICS_RANGES) as MetricsRange[]);
 
@@ -11,6 +12,14 @@ export const metricsQuery = z.object({
 
 export const metricsEndpoints = {
   scrape: get('/metrics', { title: 'Show current metrics for Prometheus', needs: 'user', isStream: true }),
-  cluster: get('/kith/metrics', { title: 'Show the recent metrics of hosts and apps', needs: 'user' }),
-  app: get('/kith/apps/:app/metrics', { title: 'Show the recent metrics of an app', needs: 'view' }),
+  cluster: get('/kith/metrics', {
+    title: 'Show the recent metrics of hosts and apps',
+    needs: 'user',
+    result: json<MetricsResource>(),
+  }),
+  app: get('/kith/apps/:app/metrics', {
+    title: 'Show the recent metrics of an app',
+    needs: 'view',
+    result: json<AppMetricsResource>(),
+  }),
 };

@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import { PORT_MAX } from '../../ledger/published-ports/published-types.ts';
-import { del, get, post } from '../endpoint.ts';
+import { del, get, json, post } from '../endpoint.ts';
 import { label } from '../fields.ts';
+import type { PublishResult, PublishedPortResource } from '../published-port.ts';
 
 const number = z.int().min(1).max(PORT_MAX);
 const publish = z.object({
@@ -15,11 +16,25 @@ const publish = z.object({
 
 /** Every host accepts a published port from any client, and passes it to a process type. */
 export const publishedPortEndpoints = {
-  listAll: get('/kith/published-ports', { title: 'List the published ports of all apps', needs: 'user' }),
-  list: get('/kith/apps/:app/published-ports', { title: "List an app's published ports", needs: 'view' }),
-  publish: post('/kith/apps/:app/published-ports', { title: 'Publish ports', needs: 'admin', body: publish }),
+  listAll: get('/kith/published-ports', {
+    title: 'List the published ports of all apps',
+    needs: 'user',
+    result: json<readonly PublishedPortResource[]>(),
+  }),
+  list: get('/kith/apps/:app/published-ports', {
+    title: "List an app's published ports",
+    needs: 'view',
+    result: json<readonly PublishedPortResource[]>(),
+  }),
+  publish: post('/kith/apps/:app/published-ports', {
+    title: 'Publish ports',
+    needs: 'admin',
+    body: publish,
+    result: json<PublishResult>(),
+  }),
   unpublish: del('/kith/apps/:app/published-ports/:protocol/:port', {
     title: 'Unpublish the range that starts at a port',
     needs: 'admin',
+    result: json<PublishedPortResource>(),
   }),
 };

@@ -1,21 +1,28 @@
 import { z } from 'zod';
-import { del, get, patch, post, put } from '../endpoint.ts';
+import { del, get, json, patch, post, put } from '../endpoint.ts';
 import { processType } from '../fields.ts';
+import type { RegistryReleaseResource, RegistryTagResource } from '../registry.ts';
 
 /** A tag, a digest or an image id. Null removes the process type. */
 export const dockerImage = z.string().min(1).max(200).nullable();
 const updates = z.array(z.object({ type: processType, docker_image: dockerImage }));
 
 export const registryEndpoints = {
-  tags: get('/kith/apps/:app/registry/tags', { title: 'List pushed images', needs: 'view' }),
+  tags: get('/kith/apps/:app/registry/tags', {
+    title: 'List pushed images',
+    needs: 'view',
+    result: json<readonly RegistryTagResource[]>(),
+  }),
   untag: del('/kith/apps/:app/registry/tags/:tag', {
     title: 'Remove a tag, given as TYPE:TAG',
     needs: 'deploy',
+    result: json<RegistryTagResource>(),
   }),
   release: post('/kith/apps/:app/registry/releases', {
     title: 'Release pushed images, or remove process types',
     needs: 'deploy',
     body: z.object({ updates: updates.min(1).max(100) }),
+    result: json<RegistryReleaseResource>(),
   }),
 };
 

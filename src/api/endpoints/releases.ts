@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { get, post } from '../endpoint.ts';
+import { get, json, post } from '../endpoint.ts';
 import { label } from '../fields.ts';
+import type { ReleaseResource } from '../release.ts';
 
 /** Pass `release` for a rollback, or `slug` to release one of the app's slugs. */
 const create = z.object({
@@ -10,13 +11,22 @@ const create = z.object({
 });
 
 export const releaseEndpoints = {
-  list: get('/apps/:app/releases', { title: 'List releases', needs: 'view' }),
+  list: get('/apps/:app/releases', {
+    title: 'List releases',
+    needs: 'view',
+    result: json<readonly ReleaseResource[]>(),
+  }),
   create: post('/apps/:app/releases', {
     title: 'Roll back, or release a slug',
     needs: 'deploy',
     body: create,
+    result: json<ReleaseResource>(),
   }),
-  info: get('/apps/:app/releases/:release', { title: 'Show a release', needs: 'view' }),
+  info: get('/apps/:app/releases/:release', {
+    title: 'Show a release',
+    needs: 'view',
+    result: json<ReleaseResource>(),
+  }),
   output: get('/apps/:app/releases/:release/output/:secret', {
     title: 'Stream the output of a release command',
     needs: 'nothing',

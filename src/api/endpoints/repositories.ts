@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { del, get, post, put } from '../endpoint.ts';
+import { del, get, json, post, put } from '../endpoint.ts';
+import type { RepositoryResource } from '../repository.ts';
 
 /** Approximates `git check-ref-format`. Git itself rejects any other invalid names. */
 const branch = z
@@ -25,6 +26,7 @@ export const webhookEndpoints = {
     title: 'Receive a webhook from a git host',
     needs: 'nothing',
     status: 202,
+    result: json<{ readonly message: string }>(),
   }),
 };
 
@@ -33,19 +35,23 @@ export const repositoryEndpoints = {
   info: get('/kith/apps/:app/repository', {
     title: 'Show the repository an app is deployed from',
     needs: 'view',
+    result: json<RepositoryResource>(),
   }),
   connect: put('/kith/apps/:app/repository', {
     title: 'Deploy each new commit of a repository',
     needs: 'deploy',
     body: connect,
+    result: json<RepositoryResource>(),
   }),
   disconnect: del('/kith/apps/:app/repository', {
     title: 'Disconnect an app from its repository',
     needs: 'deploy',
+    result: json<RepositoryResource>(),
   }),
   deploy: post('/kith/apps/:app/repository/deploys', {
     title: 'Deploy the latest commit of the repository now',
     needs: 'deploy',
     status: 202,
+    result: json<RepositoryResource>(),
   }),
 };

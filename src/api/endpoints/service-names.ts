@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { groupName, namedServices, networkName, NETWORKS_MAX } from '../../ledger/groups/group-bodies.ts';
-import { del, get, put } from '../endpoint.ts';
+import { del, get, json, put } from '../endpoint.ts';
+import type { ServiceNamesResource } from '../service-names.ts';
 
 /** For example `{ group: 'shop', services: [{ type: 'worker', names: ['db'], ports: [5432] }] }`. */
 const set = z.object({
@@ -13,10 +14,15 @@ const set = z.object({
 
 /** The dynos of a group's apps reach each other by service name. The resource is in `src/api/service-names.ts`. */
 export const serviceNameEndpoints = {
-  listAll: get('/kith/service-names', { title: 'List the apps that are in a group', needs: 'user' }),
+  listAll: get('/kith/service-names', {
+    title: 'List the apps that are in a group',
+    needs: 'user',
+    result: json<readonly ServiceNamesResource[]>(),
+  }),
   info: get('/kith/apps/:app/service-names', {
     title: "Show an app's group and service names",
     needs: 'view',
+    result: json<ServiceNamesResource>(),
   }),
   /** Works before the first release. Also needs `operate` on every other app of the group, or ownership of the group. */
   set: put('/kith/apps/:app/service-names', {
@@ -24,7 +30,12 @@ export const serviceNameEndpoints = {
     needs: 'operate',
     isProtected: true,
     body: set,
+    result: json<ServiceNamesResource>(),
   }),
   /** Needs `operate` on the app, or ownership of its group. */
-  leave: del('/kith/apps/:app/service-names', { title: 'Leave the group', needs: 'user' }),
+  leave: del('/kith/apps/:app/service-names', {
+    title: 'Leave the group',
+    needs: 'user',
+    result: json<ServiceNamesResource>(),
+  }),
 };

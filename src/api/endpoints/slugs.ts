@@ -1,7 +1,9 @@
 import { z } from 'zod';
-import { get, post, put } from '../endpoint.ts';
+import { get, json, post, put } from '../endpoint.ts';
+import type { Empty } from '../endpoint.ts';
 import { label, processType } from '../fields.ts';
 import { ref } from './pipelines.ts';
+import type { SlugResource } from '../slug.ts';
 
 const create = z.object({
   process_types: z.record(processType, z.string().min(1).max(32_768)),
@@ -16,12 +18,13 @@ export const slugEndpoints = {
     title: 'Create a slug and get its upload URL',
     needs: 'deploy',
     body: create,
+    result: json<SlugResource>(),
   }),
-  info: get('/apps/:app/slugs/:slug', { title: 'Show a slug', needs: 'view' }),
+  info: get('/apps/:app/slugs/:slug', { title: 'Show a slug', needs: 'view', result: json<SlugResource>() }),
   archive: get('/apps/:app/slugs/:slug/archive', {
     title: 'Download a slug',
     needs: 'deploy',
     isStream: true,
   }),
-  put: put('/slugs/:secret', { title: 'Upload a slug', needs: 'nothing' }),
+  put: put('/slugs/:secret', { title: 'Upload a slug', needs: 'nothing', result: json<Empty>() }),
 };

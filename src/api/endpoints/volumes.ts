@@ -1,6 +1,9 @@
 import { z } from 'zod';
-import { del, get, patch, post, put } from '../endpoint.ts';
+import { del, get, json, patch, post, put } from '../endpoint.ts';
 import { label } from '../fields.ts';
+import type { ReplicatedResource, VolumeInfoResource, VolumeResource } from '../volume.ts';
+import type { VolumeBackupResource } from '../volume-backup.ts';
+import type { VolumeShareResource } from '../volume-share.ts';
 
 const create = z.object({ name: label(100), peer: label(200).nullish() });
 const update = z.object({ mount: z.object({ type: label(128), path: label(1_000) }).nullable() });
@@ -20,38 +23,68 @@ const store = z.object({ peer: label(200) });
 const restoreBackup = z.object({ backup: label(100) });
 
 export const volumeEndpoints = {
-  list: get('/kith/apps/:app/volumes', { title: 'List volumes', needs: 'view' }),
-  create: post('/kith/apps/:app/volumes', { title: 'Create a volume', needs: 'operate', body: create }),
-  info: get('/kith/apps/:app/volumes/:volume', { title: 'Show a volume', needs: 'view' }),
+  list: get('/kith/apps/:app/volumes', {
+    title: 'List volumes',
+    needs: 'view',
+    result: json<readonly VolumeResource[]>(),
+  }),
+  create: post('/kith/apps/:app/volumes', {
+    title: 'Create a volume',
+    needs: 'operate',
+    body: create,
+    result: json<VolumeResource>(),
+  }),
+  info: get('/kith/apps/:app/volumes/:volume', {
+    title: 'Show a volume',
+    needs: 'view',
+    result: json<VolumeInfoResource>(),
+  }),
   update: patch('/kith/apps/:app/volumes/:volume', {
     title: 'Mount a volume',
     needs: 'operate',
     body: update,
+    result: json<VolumeResource>(),
   }),
-  destroy: del('/kith/apps/:app/volumes/:volume', { title: 'Destroy a volume', needs: 'operate' }),
-  shares: get('/kith/apps/:app/volume-shares', { title: 'List shared volumes', needs: 'view' }),
+  destroy: del('/kith/apps/:app/volumes/:volume', {
+    title: 'Destroy a volume',
+    needs: 'operate',
+    result: json<VolumeResource>(),
+  }),
+  shares: get('/kith/apps/:app/volume-shares', {
+    title: 'List shared volumes',
+    needs: 'view',
+    result: json<readonly VolumeShareResource[]>(),
+  }),
   share: post('/kith/apps/:app/volumes/:volume/shares', {
     title: 'Share a volume with another process type or app',
     needs: 'operate',
     body: share,
     isProtected: true,
+    result: json<VolumeShareResource>(),
   }),
-  unshare: del('/kith/apps/:app/volume-shares/:share', { title: 'Stop sharing a volume', needs: 'operate' }),
+  unshare: del('/kith/apps/:app/volume-shares/:share', {
+    title: 'Stop sharing a volume',
+    needs: 'operate',
+    result: json<VolumeShareResource>(),
+  }),
   replicate: put('/kith/apps/:app/volumes/:volume/live-copy', {
     title: 'Add, change or remove the live copy of a volume',
     needs: 'operate',
     body: replicate,
+    result: json<ReplicatedResource>(),
   }),
   settings: patch('/kith/apps/:app/volumes/:volume/settings', {
     title: 'Change the settings of a volume',
     needs: 'operate',
     body: z.object({ warn: z.boolean() }),
+    result: json<VolumeResource>(),
   }),
   move: post('/kith/apps/:app/volumes/:volume/move', {
     title: 'Move a volume to another peer',
     needs: 'operate',
     body: move,
     status: 200,
+    result: json<VolumeResource>(),
   }),
   backup: get('/kith/apps/:app/volumes/:volume/backup', {
     title: 'Download a volume',
@@ -62,26 +95,35 @@ export const volumeEndpoints = {
   restore: put('/kith/apps/:app/volumes/:volume/restore', {
     title: 'Restore a volume from an uploaded backup',
     needs: 'operate',
+    result: json<VolumeResource>(),
   }),
   // A separate endpoint, so that an older agent never replaces the whole volume instead.
   restorePath: put('/kith/apps/:app/volumes/:volume/files', {
     title: 'Restore a file or folder from an uploaded backup',
     needs: 'operate',
+    result: json<VolumeResource>(),
   }),
-  backups: get('/kith/apps/:app/volume-backups', { title: 'List backups of volumes', needs: 'view' }),
+  backups: get('/kith/apps/:app/volume-backups', {
+    title: 'List backups of volumes',
+    needs: 'view',
+    result: json<readonly VolumeBackupResource[]>(),
+  }),
   store: post('/kith/apps/:app/volumes/:volume/backups', {
     title: 'Store a backup of a volume on a peer',
     needs: 'operate',
     body: store,
+    result: json<VolumeBackupResource>(),
   }),
   restoreBackup: post('/kith/apps/:app/volumes/:volume/restore', {
     title: 'Restore a volume from a stored backup',
     needs: 'operate',
     body: restoreBackup,
     status: 200,
+    result: json<VolumeResource>(),
   }),
   forget: del('/kith/apps/:app/volume-backups/:backup', {
     title: 'Delete a stored backup',
     needs: 'operate',
+    result: json<VolumeBackupResource>(),
   }),
 };

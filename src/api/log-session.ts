@@ -1,0 +1,6 @@
+export type LogSessionResource = {
+  readonly id: string;
+  readonly logplex_url: string;
+  readonly created_at: string;
+  readonly updated_at: string;
+};
