@@ -1,5 +1,6 @@
 import { PERMISSIONS_FLAG, namesOf, parseList } from '../lib/access.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { unchecked } from '../lib/api/unchecked.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -17,7 +18,7 @@ export default defineCommand({
     };
     const added = await screen.progress(
       `Adding ${screen.paintErr.green(args.user)} to ${screen.app(await context.app())}`,
-      () => api.post(path, body),
+      () => api.post(path, { ...body, permissions: unchecked(body.permissions) }),
       (row) => `done, ${namesOf(row)}`,
     );
     if (screen.isJson) screen.json(added);

@@ -1,6 +1,7 @@
 import { PERMISSIONS_FLAG, namesOf, parseList } from '../lib/access.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { unchecked } from '../lib/api/unchecked.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -18,7 +19,7 @@ export default defineCommand({
     const path = await context.appPath(`/collaborators/${encodeURIComponent(args.user)}`);
     const updated = await screen.progress(
       `Updating ${screen.paintErr.green(args.user)} on ${screen.app(await context.app())}`,
-      () => api.patch(path, { permissions }),
+      () => api.patch(path, { permissions: unchecked(permissions) }),
       (row) => `done, ${namesOf(row)}`,
     );
     if (screen.isJson) screen.json(updated);

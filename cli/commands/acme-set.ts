@@ -1,4 +1,5 @@
 import { LETS_ENCRYPT } from '../../src/api/acme.ts';
+import type { BodyAt } from '../../src/api/client.ts';
 import { printAcme } from '../lib/acme.ts';
 import { readPem } from '../lib/certs.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
@@ -33,7 +34,7 @@ export default defineCommand({
         'Read the terms, then add --agree',
       );
     }
-    const body = {
+    const body: BodyAt<'PUT', '/kith/acme'> = {
       email: args.email ?? null,
       terms_agreed: true,
       directory_url: directory,

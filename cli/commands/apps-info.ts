@@ -1,4 +1,5 @@
 import type { DynoResource } from '../../src/api/dyno.ts';
+import type { AppPath } from '../../src/api/client.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
@@ -9,7 +10,8 @@ export default defineCommand({
   flags: APP_FLAGS,
   async run(context) {
     const { api, screen, args, world } = context;
-    const path = args.name === undefined ? await context.appPath() : `/apps/${encodeURIComponent(args.name)}`;
+    const path: AppPath =
+      args.name === undefined ? await context.appPath() : `/apps/${encodeURIComponent(args.name)}`;
     const app = await api.get(path);
     if (screen.isJson) return screen.json(app);
     const dynos = await api.get(`${path}/dynos`);

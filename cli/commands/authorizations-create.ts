@@ -3,6 +3,7 @@ import { showAuthorization } from '../lib/authorizations.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseDuration } from '../../src/text/duration.ts';
+import { unchecked } from '../lib/api/unchecked.ts';
 
 export default defineCommand({
   flags: {
@@ -35,7 +36,7 @@ export default defineCommand({
       expires_in: seconds,
       scope: scope === undefined ? undefined : parseList(scope),
     };
-    const made = await api.post('/oauth/authorizations', body);
+    const made = await api.post('/oauth/authorizations', { ...body, scope: unchecked(body.scope) });
     if (screen.isJson) return screen.json(made);
     if (short) return screen.line(made.access_token?.token ?? '');
     showAuthorization(screen, made, world.now());

@@ -16,7 +16,11 @@ export default defineCommand({
 });
 
 /** An app's operators may use the first two routes, while the last is for admins. */
-function pathOf({ kind, id, app }: ListedCopy): string {
+function pathOf({
+  kind,
+  id,
+  app,
+}: ListedCopy): `/kith/${`apps/${string}/volume-backups` | 'addon-trash' | 'backups'}/${string}` {
   if (kind === 'manual' && app !== null) return backupsPath(app.id, id);
   return kind === 'trash' ? trashPath(id) : `/kith/backups/${id}`;
 }

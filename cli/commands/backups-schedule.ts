@@ -1,11 +1,13 @@
 import { localZone } from '../lib/local-zone.ts';
 import type { BackupScheduleResource } from '../../src/api/backup.ts';
+import type { BodyAt } from '../../src/api/client.ts';
 import { type Fields, parseTarget, PASSPHRASE_HELP, readNewPassphrase } from '../lib/backups.ts';
 import { findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
+import { unchecked } from '../lib/api/unchecked.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -38,7 +40,7 @@ export default defineCommand({
       cron: flags.at,
       time_zone: flags['time-zone'] ?? localZone(),
       keep: parseCount('keep', flags.keep, 7),
-      engine: flags.engine ?? 'auto',
+      engine: unchecked(flags.engine ?? 'auto'),
       without: flags.without.map(parseVolume),
       subject: await subjectOf(context, args.what, args.name),
     };
@@ -47,7 +49,11 @@ export default defineCommand({
     const passphrase = targets.some(isSealed) ? await readNewPassphrase(world) : null;
     const schedules: BackupScheduleResource[] = [];
     for (const target of targets) {
-      const body = { ...settings, target, passphrase: isSealed(target) ? passphrase : null };
+      const body = {
+        ...settings,
+        target: unchecked(target),
+        passphrase: isSealed(target) ? passphrase : null,
+      };
       const schedule = await screen.progress(
         'Scheduling backups',
         () => api.post('/kith/backup-schedules', body),
@@ -87,7 +93,7 @@ async function subjectOf(
   context: Pick<Context, 'api' | 'app'>,
   type: string,
   name: string | undefined,
-): Promise<Fields> {
+): Promise<BodyAt<'POST', '/kith/backup-schedules'>['subject']> {
   if (type === 'cluster' && name === undefined) return { type };
   if (type === 'volume' && name !== undefined) return { type, app: await context.app(), name };
   if (type !== 'database')

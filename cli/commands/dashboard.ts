@@ -4,6 +4,7 @@ import { shortToken } from '../lib/api/short-token.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { World } from '../lib/line/world.ts';
 import { PRINT_FLAG, showUrl } from '../lib/open-browser.ts';
+import { unchecked } from '../lib/api/unchecked.ts';
 
 export default defineCommand({
   flags: PRINT_FLAG,
@@ -16,7 +17,7 @@ export default defineCommand({
     // The browser does not know a pinned CA, so its link uses plain HTTP.
     const isPinned = endpoint.kind === 'http' && endpoint.ca !== undefined;
     const token = isPinned || sharedBase(endpoint, world.env) === null ? await shortToken(api, own) : own;
-    const { path, expires_at } = await api.post('/kith/sign-ins', { token });
+    const { path, expires_at } = await api.post('/kith/sign-ins', { token: unchecked(token) });
     // Only the peer that responded knows the link, and after a failover it is not the configured one.
     const base = sharedBase(await api.endpoint(), world.env) ?? `http://${self.addresses.api}`;
     const url = new URL(path, base).href;

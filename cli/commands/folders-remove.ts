@@ -5,7 +5,7 @@ export default defineCommand({
   flags: { peer: { kind: 'string', value: 'PEER', summary: 'only on this host, whose dynos then move' } },
   details: 'The files stay where they are.',
   async run({ api, args, flags, screen }) {
-    const host = flags.peer === undefined ? '' : `/peers/${encodeURIComponent(flags.peer)}`;
+    const host = flags.peer === undefined ? '' : (`/peers/${encodeURIComponent(flags.peer)}` as const);
     const removed = await screen.progress(`Removing ${args.name}`, () =>
       api.delete(`/kith/folders/${encodeURIComponent(args.name)}${host}`),
     );

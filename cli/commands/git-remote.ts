@@ -2,6 +2,7 @@ import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { gitBase, gitUrl, setUpGit } from '../lib/deploy/git-setup.ts';
+import type { AppPath } from '../../src/api/client.ts';
 
 export default defineCommand({
   flags: {
@@ -12,7 +13,8 @@ export default defineCommand({
   examples: ['kith git:remote --app blog'],
   async run(context) {
     const { api, screen, flags } = context;
-    const path = flags.app === undefined ? await context.appPath() : `/apps/${encodeURIComponent(flags.app)}`;
+    const path: AppPath =
+      flags.app === undefined ? await context.appPath() : `/apps/${encodeURIComponent(flags.app)}`;
     const app = await api.get(path);
     const base = await gitBase(context);
     if (!(await setUpGit(context, base, app.name))) {

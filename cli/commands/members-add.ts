@@ -1,6 +1,7 @@
 import { teamPath } from '../lib/access.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { unchecked } from '../lib/api/unchecked.ts';
 
 export default defineCommand({
   args: { user: { is: 'required', summary: 'e-mail address' } },
@@ -15,7 +16,7 @@ export default defineCommand({
     }
     const path = await teamPath(api, '/members');
     const member = await screen.progress(`Adding ${screen.paintErr.green(args.user)} as ${role}`, () =>
-      api.put(path, { email: args.user, role }),
+      api.put(path, { email: args.user, role: unchecked(role) }),
     );
     if (screen.isJson) screen.json(member);
   },

@@ -1,6 +1,7 @@
 import { teamPath } from '../lib/access.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { unchecked } from '../lib/api/unchecked.ts';
 
 export default defineCommand({
   args: { user: { is: 'required', summary: 'e-mail address' } },
@@ -16,7 +17,7 @@ export default defineCommand({
     const path = await teamPath(api, '/members');
     const member = await screen.progress(
       `Setting the role of ${screen.paintErr.green(args.user)} to ${role}`,
-      () => api.patch(path, { email: args.user, role }),
+      () => api.patch(path, { email: args.user, role: unchecked(role) }),
     );
     if (screen.isJson) screen.json(member);
   },

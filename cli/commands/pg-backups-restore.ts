@@ -36,8 +36,8 @@ export default defineCommand({
     await confirm(world, addon.app.name, flags.confirm, `This ${loss} in ${addon.name}`);
     const into = { app: addon.app.id, name: addon.id };
     // A separate endpoint, so an agent that cannot reset rejects the request.
-    const target = flags.reset ? `/kith/addons/${addon.id}/data` : dumpPath(addon);
-    await screen.progress(`Restoring ${screen.paintErr.cyan(addon.name)}`, () =>
+    const target = flags.reset ? (`/kith/addons/${addon.id}/data` as const) : dumpPath(addon);
+    await screen.progress(`Restoring ${screen.paintErr.cyan(addon.name)}`, (): Promise<unknown> =>
       'id' in found
         ? api.post(`${copyPath(found)}/restore`, { into, reset: flags.reset }, { timeoutMs: DUMP_MS })
         : api.upload(target, { source: () => createReadStream(path), bytes: found.size }, DUMP_MS),

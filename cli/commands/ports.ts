@@ -16,7 +16,7 @@ export default defineCommand({
     'An internal port routes TCP connections to the dynos of one process type. Any dyno of any app on any host can connect to its address. A published port takes TCP or UDP from outside the cluster, on every host.',
   async run(context) {
     const { api, screen, flags } = context;
-    const base = flags.all ? '/kith' : `/kith${await context.appPath('')}`;
+    const base = flags.all ? '/kith' : (`/kith${await context.appPath()}` as const);
     const internal = flags.published ? [] : await api.get(`${base}/ports`);
     if (screen.isJson && !flags.published) return screen.json(internal);
     const published = await api.get(`${base}/published-ports`).catch((error: unknown) => {

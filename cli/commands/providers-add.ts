@@ -3,6 +3,7 @@ import { CliError } from '../lib/line/cli-error.ts';
 import { fileReason } from '../lib/line/file-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { readWhole } from '../lib/line/read-whole.ts';
+import { unchecked } from '../lib/api/unchecked.ts';
 
 export default defineCommand({
   args: { manifest: { is: 'required', summary: 'path to addon-manifest.json' } },
@@ -11,7 +12,7 @@ export default defineCommand({
   async run({ api, screen, args }) {
     const manifest = readManifest(args.manifest);
     const provider = await screen.progress(`Registering ${args.manifest}`, () =>
-      api.post('/kith/providers', manifest),
+      api.post('/kith/providers', unchecked(manifest)),
     );
     if (screen.isJson) return screen.json(provider);
     screen.line(

@@ -23,7 +23,7 @@ export default defineCommand({
     const upload = { source: () => createReadStream(path), bytes: found.size };
     const recovery = await screen.progress('Restoring the cluster', async () => {
       const left = await api.get('/kith/cluster');
-      const done = await api.put('/kith/cluster/backup', undefined, {
+      const done = await api.putBytes('/kith/cluster/backup', {
         headers,
         upload,
         timeoutMs: COPY_MS,

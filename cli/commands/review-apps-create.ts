@@ -1,4 +1,5 @@
 import type { AppSetupResource } from '../../src/api/app-setup.ts';
+import type { BodyAt } from '../../src/api/client.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
@@ -57,10 +58,7 @@ export default defineCommand({
   },
 });
 
-async function create(
-  context: Context,
-  body: Readonly<Record<string, unknown>> & { readonly branch: string },
-): Promise<AppSetupResource> {
+async function create(context: Context, body: BodyAt<'POST', '/review-apps'>): Promise<AppSetupResource> {
   const made = await context.screen.progress(`Creating a review app for ${body.branch}`, () =>
     context.api.post('/review-apps', body),
   );

@@ -5,6 +5,7 @@ import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseDuration } from '../../src/text/duration.ts';
 import { jobName } from '../../src/text/job-name.ts';
+import { unchecked } from '../lib/api/unchecked.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -55,7 +56,7 @@ export default defineCommand({
     const path = await jobsPath(context);
     const job = await screen.progress(
       `Scheduling job ${jobName(args)} on ${screen.app(await context.app())}`,
-      () => api.post(path, body),
+      () => api.post(path, { ...body, concurrency_policy: unchecked(body.concurrency_policy) }),
     );
     if (screen.isJson) return screen.json(job);
     screen.line(`Job ${job.id} runs at "${job.schedule}" in ${job.time_zone}. Next run: ${nextRunText(job)}`);

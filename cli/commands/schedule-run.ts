@@ -25,7 +25,7 @@ export default defineCommand({
       () => api.post(`${path}/runs`, {}),
       ({ dyno }) => `done, ${dyno}`,
     );
-    if (flags.tail) return tailOneOff(context, run.dyno);
+    if (flags.tail && run.dyno !== null) return tailOneOff(context, run.dyno);
     if (screen.isJson) return screen.json(run);
     screen.note(`Run \`kith logs --app ${app} --dyno ${run.dyno}\` to see its output.`);
   },

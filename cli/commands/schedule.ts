@@ -13,10 +13,12 @@ export default defineCommand({
   details: "With an id, shows the job's settings and its whole history. Times are in the job's time zone.",
   async run(context) {
     const { api, screen, args } = context;
-    const path = await jobsPath(context, args.job);
-    if (screen.isJson) return screen.json(await api.get(path));
-    if (args.job !== undefined) return showJob(context, await api.get(path));
-    const jobs = await api.get(path);
+    if (args.job !== undefined) {
+      const job = await api.get(await jobsPath(context, args.job));
+      return screen.isJson ? screen.json(job) : showJob(context, job);
+    }
+    const jobs = await api.get(await jobsPath(context));
+    if (screen.isJson) return screen.json(jobs);
     if (jobs.length === 0)
       return screen.hint(
         `No scheduled jobs on ${screen.app(await context.app())}. Add one with \`kith schedule:add SCHEDULE COMMAND -a APP\`.`,

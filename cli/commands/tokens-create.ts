@@ -1,4 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
+import { unchecked } from '../lib/api/unchecked.ts';
 
 export default defineCommand({
   args: { user: { is: 'required', summary: 'e-mail address of the user that the token acts as' } },
@@ -18,7 +19,7 @@ export default defineCommand({
       ...(flags.description === undefined ? {} : { description: flags.description }),
       ...(flags.role === undefined ? {} : { role: flags.role }),
     };
-    const token = await api.post('/kith/tokens', body);
+    const token = await api.post('/kith/tokens', { ...body, role: unchecked(body.role) });
     if (screen.isJson) return screen.json(token);
     screen.line(token.token);
     screen.note(

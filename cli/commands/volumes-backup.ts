@@ -32,13 +32,14 @@ export default defineCommand({
     const path = volumesPath(app, args.name);
     const label = `Backing up ${screen.paintErr.cyan(args.name)} of ${screen.app(app)}`;
     const file = outputFile(flags.output, flags.to);
-    if (flags.peer !== undefined) {
+    const keeper = flags.peer;
+    if (keeper !== undefined) {
       if (file !== undefined) {
         throw new UsageError('Cannot write a backup to two places at once', 'Use either --output or --peer');
       }
       const made = await screen.progress(
         label,
-        (update) => whileTold(api, path, update, () => store(api, path, flags.peer)),
+        (update) => whileTold(api, path, update, () => store(api, path, keeper)),
         ({ id, bytes, peer }) => `done, ${formatBytes(bytes)} on ${peer.name}: ${id}`,
       );
       if (screen.isJson) screen.json(made);
@@ -60,7 +61,7 @@ export default defineCommand({
   },
 });
 
-function store(api: Client, path: VolumePath, peer: string | undefined): Promise<VolumeBackupResource> {
+function store(api: Client, path: VolumePath, peer: string): Promise<VolumeBackupResource> {
   return api.post(`${path}/backups`, { peer }, { timeoutMs: COPY_MS });
 }
 

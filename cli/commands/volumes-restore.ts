@@ -37,7 +37,8 @@ export default defineCommand({
     const restore = async (): Promise<unknown> => {
       const patience = { timeoutMs: COPY_MS };
       if (typeof source !== 'string') {
-        const route = flags.path === undefined ? 'restore' : `files?path=${encodeURIComponent(flags.path)}`;
+        const route =
+          flags.path === undefined ? 'restore' : (`files?path=${encodeURIComponent(flags.path)}` as const);
         return api.upload(
           `${path}/${route}`,
           { source: () => createReadStream(source.file), bytes: source.bytes },

@@ -1,6 +1,7 @@
 import { lstat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type RecoveryResource, PASSPHRASE_HEADER, PASSPHRASE_LENGTH_MIN } from '../../src/api/backup.ts';
+import type { Query } from '../../src/api/client.ts';
 import type { RequestExtras } from './api/client.ts';
 import { warnIfInCheckout } from './checkout-warning.ts';
 import { CliError, UsageError } from './line/cli-error.ts';
@@ -92,7 +93,7 @@ export async function warnOfLosses(
   { app, name }: { readonly app: string; readonly name: string },
   backup?: string,
 ): Promise<boolean> {
-  const query = backup === undefined ? '' : `?backup=${encodeURIComponent(backup)}`;
+  const query: Query = backup === undefined ? '' : `?backup=${encodeURIComponent(backup)}`;
   const preview = await orAbsent(api.get(`${volumesPath(app, name)}/recover${query}`));
   for (const loss of preview?.losses ?? []) screen.warn(loss);
   return preview?.uses_live_copy === true;

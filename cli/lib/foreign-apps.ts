@@ -8,6 +8,7 @@
 import type { CollaboratorResource } from '../../src/api/collaborator.ts';
 import { isLocalUser } from '../../src/ledger/access/permissions.ts';
 import { sameUser } from '../../src/rights.ts';
+import type { AppPath } from '../../src/api/client.ts';
 import type { Client } from './api/client.ts';
 import type { FlagSpecs } from './line/specs.ts';
 import { newestReleases } from './releases.ts';
@@ -86,6 +87,6 @@ function mayDeploy({ permissions }: CollaboratorResource): boolean {
   return permissions.some(({ name }) => name === 'deploy');
 }
 
-function pathOf(app: string): string {
+function pathOf(app: string): AppPath {
   return `/apps/${encodeURIComponent(app)}`;
 }

@@ -10,6 +10,7 @@ import { CliError } from './line/cli-error.ts';
 import type { Context } from './line/context.ts';
 import type { UpdateProgress } from './print/screen.ts';
 import { COPY_MS, volumesPath } from './volumes.ts';
+import { unchecked } from './api/unchecked.ts';
 
 type Wish = {
   readonly enabled: boolean;
@@ -28,7 +29,7 @@ export function requestLiveCopy(
   volume: string,
   wish: Wish,
 ): Promise<ReplicatedResource> {
-  return api.put(`${volumesPath(app, volume)}/live-copy`, wish);
+  return api.put(`${volumesPath(app, volume)}/live-copy`, { ...wish, failover: unchecked(wish.failover) });
 }
 
 /**

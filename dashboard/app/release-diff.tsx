@@ -57,9 +57,9 @@ export function ReleaseDiff({ app, before, after }: Props): VNode {
 }
 
 function useContents(app: AppOverview, release: ReleaseResource | null): Contents {
-  const slugPath = release?.slug ? `/apps/${app.id}/slugs/${release.slug.id}` : null;
+  const slugPath = release?.slug ? (`/apps/${app.id}/slugs/${release.slug.id}` as const) : null;
   const configPath =
-    release && app.may.read_config ? `/apps/${app.id}/releases/${release.id}/config-vars` : null;
+    release && app.may.read_config ? (`/apps/${app.id}/releases/${release.id}/config-vars` as const) : null;
   const slug = useResource(slugPath, { everyMs: null });
   const config = useResource(configPath, { everyMs: null });
   const commands = Object.entries(slug.data?.process_types ?? {}).map(

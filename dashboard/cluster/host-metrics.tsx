@@ -10,7 +10,7 @@ const celsius = (value: number): string => `${formatNumber(value)} °C`;
 
 export function HostMetrics({ peer }: { readonly peer: PeerResource }): VNode {
   return (
-    <Plots<MetricsResource> path={(range) => `/kith/metrics?apps=false&range=${range}`}>
+    <Plots path={(range) => `/kith/metrics?apps=false&range=${range}`}>
       {(frame) => hostPlots(frame, peer)}
     </Plots>
   );

@@ -1,13 +1,15 @@
 import type { ComponentChildren, VNode } from 'preact';
-import type { MetricsFrame, MetricsRange } from '../../src/api/metrics.ts';
+import type { MetricsRange } from '../../src/api/metrics.ts';
+import type { ResultAt } from '../../src/api/client.ts';
 import { useResource } from '../lib/resource.ts';
 import { Store, useStore } from '../lib/store.ts';
 import { Section } from './basics.tsx';
 import { Loaded } from './notice.tsx';
 
-type Props<T> = {
-  readonly path: (range: MetricsRange) => string;
-  readonly children: (metrics: T) => ComponentChildren;
+type MetricsPath = `/kith/metrics?${string}` | `/kith/apps/${string}/metrics?${string}`;
+type Props<Path extends MetricsPath> = {
+  readonly path: (range: MetricsRange) => Path;
+  readonly children: (metrics: ResultAt<'GET', Path>) => ComponentChildren;
 };
 
 const RANGES = [
@@ -18,9 +20,9 @@ const RANGES = [
 const chosenRange = new Store<MetricsRange>('10m');
 
 /** A grid of plots with a choice of time range, which all pages share. */
-export function Plots<T extends MetricsFrame>({ path, children }: Props<T>): VNode {
+export function Plots<Path extends MetricsPath>({ path, children }: Props<Path>): VNode {
   const chosen = useStore(chosenRange);
-  const metrics = useResource(path(chosen), { everyMs: chosen === '10m' ? 5_000 : 30_000 });
+  const metrics = useResource<MetricsPath>(path(chosen), { everyMs: chosen === '10m' ? 5_000 : 30_000 });
   const missing = metrics.data?.missing ?? [];
   const tools = RANGES.map(([range, name]) => (
     <button aria-pressed={range === chosen} onClick={() => chosenRange.set(range)}>
@@ -30,7 +32,9 @@ export function Plots<T extends MetricsFrame>({ path, children }: Props<T>): VNo
   return (
     <Section title="Metrics" tools={tools}>
       {missing.length > 0 && <p class="muted">Figures from {missing.join(', ')} are missing: no response.</p>}
-      <Loaded from={metrics}>{(data) => <div class="halves">{children(data)}</div>}</Loaded>
+      <Loaded from={metrics}>
+        {(data) => <div class="halves">{children(data as ResultAt<'GET', Path>)}</div>}
+      </Loaded>
     </Section>
   );
 }

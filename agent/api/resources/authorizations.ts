@@ -42,7 +42,7 @@ export const authorizationRoutes = [
 async function create(
   request: ApiRequest,
   { description, expires_in, scope, kith_session }: BodyOf<typeof authorizationEndpoints.create>,
-): Promise<Reply> {
+): Promise<Reply<AuthorizationResource>> {
   const { caller } = request;
   if (ownTokens(request).length >= AUTHORIZATIONS_MAX) {
     throw new PlatformError(
@@ -88,7 +88,7 @@ function earlier(a: number | null, b: number | null): number | null {
  * `~` refers to the caller's token, but only if it never expires. `heroku auth:logout` spares the token that `~`
  * returns, and should revoke the expiring one created by a login.
  */
-function info(request: ApiRequest): Reply {
+function info(request: ApiRequest): Reply<AuthorizationResource> {
   const token = mustFind(request);
   if (request.param('authorization') === '~' && token.expiresAt !== null) throw notFound('~');
   return ok(show(request, token));
@@ -97,13 +97,13 @@ function info(request: ApiRequest): Reply {
 async function update(
   request: ApiRequest,
   { description }: BodyOf<typeof authorizationEndpoints.update>,
-): Promise<Reply> {
+): Promise<Reply<AuthorizationResource>> {
   const { token } = mustFind(request);
   if (description != null) await request.command({ type: 'token.update', token, description });
   return ok(show(request, mustFind(request, token)));
 }
 
-async function revoke(request: ApiRequest): Promise<Reply> {
+async function revoke(request: ApiRequest): Promise<Reply<AuthorizationResource>> {
   const token = mustFind(request);
   await request.command({ type: 'token.revoke', token: token.token });
   return ok(show(request, token));
@@ -113,7 +113,7 @@ async function revoke(request: ApiRequest): Promise<Reply> {
  * Replaces a token's secret, which invalidates the old one. Keeps the scopes and the expiry, capped at that of the
  * caller's token.
  */
-async function regenerate(request: ApiRequest): Promise<Reply> {
+async function regenerate(request: ApiRequest): Promise<Reply<AuthorizationResource>> {
   const old = mustFind(request);
   const text = tokenText(randomBytes(32));
   const expiresAt = earlier(old.expiresAt, endOfOwn(request));

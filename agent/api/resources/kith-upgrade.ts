@@ -36,7 +36,7 @@ const BYTES_MAX = 1024 ** 3;
 const SILENCE_MS = 60_000;
 
 /** Garbage collection removes a bundle that no upgrade uses. */
-async function upload(request: ApiRequest): Promise<Reply> {
+async function upload(request: ApiRequest): Promise<Reply<{ readonly id: BlobId; readonly bytes: number }>> {
   const { id, bytes } = await request.api.blobs.write(Readable.from(bytesOf(request)));
   if (id === request.param('sha256')) return created({ id, bytes });
   throw new PlatformError('invalid_params', `The upload has an unexpected SHA-256: ${id}`, {
@@ -70,7 +70,10 @@ async function* bytesOf({ message }: ApiRequest): AsyncGenerator<Uint8Array> {
   }
 }
 
-async function start(request: ApiRequest, body: BodyOf<typeof upgradeEndpoints.start>): Promise<Reply> {
+async function start(
+  request: ApiRequest,
+  body: BodyOf<typeof upgradeEndpoints.start>,
+): Promise<Reply<UpgradeResource>> {
   if (request.view().upgradeKey !== null)
     throw new PlatformError(
       'conflict',
@@ -153,7 +156,7 @@ async function setKey(request: ApiRequest, key: string | null): Promise<UpgradeR
   return resource(request);
 }
 
-async function retry(request: ApiRequest): Promise<Reply> {
+async function retry(request: ApiRequest): Promise<Reply<UpgradeResource>> {
   const { upgrade } = request.view();
   if (upgrade === null)
     throw new PlatformError('conflict', 'There is no upgrade to retry', {

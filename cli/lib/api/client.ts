@@ -82,6 +82,19 @@ export class Client implements ApiClient {
   readonly patch: Write<'PATCH'> = (path, ...[body, options]) => this.#json('PATCH', path, body, options);
   readonly delete: Write<'DELETE'> = (path, ...[body, options]) => this.#json('DELETE', path, body, options);
 
+  /** Sends `extras.upload` to an endpoint that responds with JSON. */
+  putBytes<Path extends string>(
+    path: Known<'PUT', Path>,
+    extras: RequestExtras,
+  ): Promise<ResultAt<'PUT', Path>> {
+    return this.#json('PUT', path, undefined, extras);
+  }
+
+  /** Sends a request that an import holds as data. Only the peer checks it. */
+  replay(method: Lowercase<Method>, path: string, body: unknown): Promise<unknown> {
+    return this.#json(method.toUpperCase(), path, body);
+  }
+
   /**
    * Opens a streaming response, such as logs or build output.
    * @throws ApiError unless the status is 2xx

@@ -129,7 +129,7 @@ async function readData(
   const path = `/apps/${app}` as const;
   const volumes = await readVolumes(api, app);
   const attachments = await api.get(`${path}/addon-attachments`);
-  const addons = await api.get(`${path}/addons`);
+  const addons = [...(await api.get(`${path}/addons`))];
   // That list lacks the add-ons that other apps own.
   for (const { addon } of attachments) {
     if (!addons.some(({ id }) => id === addon.id)) addons.push(await api.get(`/addons/${addon.id}`));

@@ -71,7 +71,7 @@ export function requestSteps(move: Move, hasCode: boolean): readonly Step[] {
       ifChanged(move, `setting:${title}`, body, {
         title: `Set the ${title}`,
         isOptional,
-        run: () => move.context.api[method](path.replace(':app', move.state.name), body),
+        run: () => move.context.api.replay(method, path.replace(':app', move.state.name), body),
       }),
     );
 }

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { formatFence, IMPORT_FENCE_HEADER } from '../../../src/api/import-fence.ts';
 import type { ImportResource } from '../../../src/api/import.ts';
 import type { ImportStage } from '../../../src/ledger/imports/import-types.ts';
-import type { AppPath } from '../../../src/api/client.ts';
+import type { AppPath, BodyAt } from '../../../src/api/client.ts';
 import type { Client } from '../api/client.ts';
 import { ApiError } from '../line/cli-error.ts';
 import type { SourceApp, SourceProcess } from './source.ts';
@@ -106,7 +106,7 @@ export class ImportState {
     this.#saved = JSON.stringify(body);
   }
 
-  #body(stage: ImportStage): object {
+  #body(stage: ImportStage): BodyAt<'PUT', '/kith/apps/:app/import'> {
     const { source, addons, progress } = this;
     return { source, stage, addons, progress: JSON.stringify(progress) };
   }

@@ -3,6 +3,7 @@ import type { LogDrainResource } from '../../../src/api/log-drain.ts';
 import { changesOf, fingerprint, type Move, type Step } from './move.ts';
 import type { SourceJob } from './source.ts';
 import { orAbsent } from '../api/or-absent.ts';
+import { unchecked } from '../api/unchecked.ts';
 
 /** Things of one kind, by name. */
 type Collection<T> = {
@@ -74,9 +75,10 @@ function collaborators(move: Move): readonly Step[] {
     isOptional: true,
     async set(user, permissions) {
       const at = (await api.get(path)).findIndex((each) => each.user.email === user);
-      if (at < 0) await api.post(path, { user, permissions });
+      if (at < 0) await api.post(path, { user, permissions: unchecked(permissions) });
       // The first is the owner.
-      if (at > 0 && permissions !== null) await api.patch(under(path, user), { permissions });
+      if (at > 0 && permissions !== null)
+        await api.patch(under(path, user), { permissions: unchecked(permissions) });
     },
     remove: (user) => api.delete(under(path, user)),
   });
@@ -111,7 +113,7 @@ function pipeline(move: Move): readonly Step[] {
       const { id } =
         (await orAbsent(api.get(under('/pipelines', name)))) ?? (await api.post('/pipelines', { name }));
       await leave();
-      await api.post('/pipeline-couplings', { app: state.name, pipeline: id, stage });
+      await api.post('/pipeline-couplings', { app: state.name, pipeline: id, stage: unchecked(stage) });
     },
     remove: leave,
   });
@@ -130,7 +132,7 @@ function jobs(move: Move): readonly Step[] {
   return stepsOf(move, {
     kind: 'scheduled job',
     wanted: move.app.jobs.map((job) => [nameOf(job), job]),
-    set: (name, job) => remove(name).then(() => api.post(path, job)),
+    set: (name, job) => remove(name).then(() => api.post(path, unchecked(job))),
     remove,
   });
 }

@@ -28,6 +28,7 @@ import type { jobEndpoints } from './jobs.ts';
 import type { acmeEndpoints } from './kith-acme.ts';
 import type { addressEndpoints } from './kith-addresses.ts';
 import type { clusterEndpoints } from './kith-cluster.ts';
+import type { credentialEndpoints, sessionEndpoints } from './kith-credentials.ts';
 import type { dashboardEndpoints } from './kith-dashboard.ts';
 import type { folderEndpoints } from './kith-folders.ts';
 import type { httpsEndpoints } from './kith-https.ts';
@@ -36,7 +37,6 @@ import type { peerEndpoints } from './kith-peers.ts';
 import type { providerEndpoints } from './kith-providers.ts';
 import type { stackEndpoints } from './kith-stacks.ts';
 import type { tokenEndpoints } from './kith-tokens.ts';
-import type { credentialEndpoints, sessionEndpoints } from './kith-credentials.ts';
 import type { upgradeEndpoints } from './kith-upgrade.ts';
 import type { zoneEndpoints } from './kith-zones.ts';
 import type { logDrainEndpoints } from './log-drains.ts';
@@ -91,12 +91,14 @@ type Group =
   | typeof imageEndpoints
   | typeof registryAccessEndpoints
   | typeof importEndpoints
-  | typeof installEndpoints
   | typeof slugTransferEndpoints
+  | typeof installEndpoints
   | typeof jobEndpoints
   | typeof acmeEndpoints
   | typeof addressEndpoints
   | typeof clusterEndpoints
+  | typeof credentialEndpoints
+  | typeof sessionEndpoints
   | typeof dashboardEndpoints
   | typeof folderEndpoints
   | typeof httpsEndpoints
@@ -105,8 +107,6 @@ type Group =
   | typeof providerEndpoints
   | typeof stackEndpoints
   | typeof tokenEndpoints
-  | typeof credentialEndpoints
-  | typeof sessionEndpoints
   | typeof upgradeEndpoints
   | typeof zoneEndpoints
   | typeof logDrainEndpoints

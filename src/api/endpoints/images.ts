@@ -4,7 +4,7 @@ import { privilege } from '../../ledger/containers/privileges.ts';
 import { del, get, json, patch, post, put } from '../endpoint.ts';
 import { dynoSize, envValue, label, processType } from '../fields.ts';
 import type { BuildResource } from '../build.ts';
-import type { ImageCheckResource, ImageResource } from '../image.ts';
+import type { ImageCheckResource, ImageResource, RegistryAccessResource } from '../image.ts';
 
 /** A shell command, or the words that replace the image's `CMD`. Null keeps `CMD`. */
 const command = z
@@ -92,17 +92,31 @@ export const imageEndpoints = {
 
 /** How to reach external registries. A setting serves the user who made it, unless an admin shares it. */
 export const registryAccessEndpoints = {
-  list: get('/kith/registries', { title: 'List your registries and the shared ones', needs: 'user' }),
+  list: get('/kith/registries', {
+    title: 'List your registries and the shared ones',
+    needs: 'user',
+    result: json<readonly RegistryAccessResource[]>(),
+  }),
   set: put('/kith/registries/:host', {
     title: 'Add a registry for your deploys',
     needs: 'user',
     body: registry,
+    result: json<RegistryAccessResource>(),
   }),
-  remove: del('/kith/registries/:host', { title: 'Remove one of your registries', needs: 'user' }),
+  remove: del('/kith/registries/:host', {
+    title: 'Remove one of your registries',
+    needs: 'user',
+    result: json<RegistryAccessResource>(),
+  }),
   setShared: put('/kith/shared-registries/:host', {
     title: 'Add a registry for all users',
     needs: 'admin',
     body: registry,
+    result: json<RegistryAccessResource>(),
   }),
-  removeShared: del('/kith/shared-registries/:host', { title: 'Remove a shared registry', needs: 'admin' }),
+  removeShared: del('/kith/shared-registries/:host', {
+    title: 'Remove a shared registry',
+    needs: 'admin',
+    result: json<RegistryAccessResource>(),
+  }),
 };

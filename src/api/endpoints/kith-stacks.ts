@@ -1,9 +1,15 @@
 import { z } from 'zod';
-import { del, get, post, put } from '../endpoint.ts';
+import { del, get, json, post, put } from '../endpoint.ts';
+import type { StacksResource } from '../kith-stack.ts';
 
 export const stackEndpoints = {
-  list: get('/kith/stacks', { title: 'List stack images', needs: 'user' }),
-  put: put('/kith/stacks/:arch', { title: 'Upload a stack image', needs: 'admin', status: 201 }),
+  list: get('/kith/stacks', { title: 'List stack images', needs: 'user', result: json<StacksResource>() }),
+  put: put('/kith/stacks/:arch', {
+    title: 'Upload a stack image',
+    needs: 'admin',
+    status: 201,
+    result: json<StacksResource>(),
+  }),
   order: post('/kith/stacks/order', {
     title: 'Build the stack, and move dynos into containers',
     needs: 'admin',
@@ -16,8 +22,13 @@ export const stackEndpoints = {
         .regex(/^(?:[\w.-]+:\d+\/)?[a-z0-9][a-z0-9_./-]*$/, 'expected a repository without a tag')
         .optional(),
     }),
+    result: json<StacksResource>(),
   }),
-  cancel: del('/kith/stacks/order', { title: 'Stop building the stack', needs: 'admin' }),
+  cancel: del('/kith/stacks/order', {
+    title: 'Stop building the stack',
+    needs: 'admin',
+    result: json<StacksResource>(),
+  }),
   /** A `.tar.zst` of the root file system. The app's dynos can read the same files. */
   archive: get('/kith/apps/:app/stacks/:stack/:arch', {
     title: 'Download a stack image to run an app elsewhere',

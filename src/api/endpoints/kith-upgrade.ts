@@ -1,13 +1,19 @@
 import { z } from 'zod';
 import { del, get, json, post, put } from '../endpoint.ts';
-import type { PackageResource } from '../upgrade.ts';
+import type { PackageResource, UpgradeResource } from '../upgrade.ts';
+import type { BlobId } from '../../ids.ts';
 
 export const upgradeEndpoints = {
-  info: get('/kith/upgrade', { title: "Show the progress of Kith's upgrade", needs: 'admin' }),
+  info: get('/kith/upgrade', {
+    title: "Show the progress of Kith's upgrade",
+    needs: 'admin',
+    result: json<UpgradeResource>(),
+  }),
   upload: put('/kith/upgrade/bundles/:sha256', {
     title: 'Upload Kith with its dependencies',
     needs: 'admin',
     status: 201,
+    result: json<{ readonly id: BlobId; readonly bytes: number }>(),
   }),
   /** `format` is `deb` or `tgz`. The query may have the `signature`. */
   package: put('/kith/upgrade/packages/:format', {
@@ -23,6 +29,7 @@ export const upgradeEndpoints = {
       bundles: z.record(z.string().max(32), z.string().regex(/^[0-9a-f]{64}$/)),
       downgrade: z.boolean().optional(),
     }),
+    result: json<UpgradeResource>(),
   }),
   startSigned: put('/kith/upgrade/signed', {
     title: 'Upgrade Kith from signed Debian packages that were uploaded',
@@ -47,6 +54,15 @@ export const upgradeEndpoints = {
     needs: 'admin',
     result: json<UpgradeResource>(),
   }),
-  retry: post('/kith/upgrade/retries', { title: 'Try the upgrade again', needs: 'admin', status: 201 }),
-  cancel: del('/kith/upgrade', { title: 'Cancel the upgrade', needs: 'admin' }),
+  retry: post('/kith/upgrade/retries', {
+    title: 'Try the upgrade again',
+    needs: 'admin',
+    status: 201,
+    result: json<UpgradeResource>(),
+  }),
+  cancel: del('/kith/upgrade', {
+    title: 'Cancel the upgrade',
+    needs: 'admin',
+    result: json<UpgradeResource>(),
+  }),
 };

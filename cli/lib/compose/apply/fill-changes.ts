@@ -6,6 +6,7 @@ import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { formatBytes } from '../../print/bytes.ts';
 import { COPY_MS, volumesPath } from '../../volumes.ts';
+import type { VolumePath } from '../../volumes.ts';
 import type { Change, Comparison } from './change.ts';
 import { digestEntries, listFolder, withArchive, type Entry } from './folder-archive.ts';
 import { hostOf } from './hosts.ts';
@@ -35,7 +36,7 @@ export async function fillChanges(comparison: Comparison): Promise<Filling> {
 }
 
 /** Returns the volume's API path. */
-export function whenReady({ api, world }: Context, { app, name }: Home): Promise<string> {
+export function whenReady({ api, world }: Context, { app, name }: Home): Promise<VolumePath> {
   const look = async (): Promise<string | null> => {
     const volumes = await api.get(volumesPath(app));
     return volumes.some((volume) => volume.name === name && volume.state === 'ready')

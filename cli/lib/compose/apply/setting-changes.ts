@@ -5,6 +5,7 @@ import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 import { COPYING_VAR, MARKER_VAR, type Marker } from './marker.ts';
 import { withConsent } from './privilege-changes.ts';
 import { realName } from '../../../../src/settings/dotted-names.ts';
+import { unchecked } from '../../api/unchecked.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -19,10 +20,10 @@ export async function containerChanges(comparison: Comparison): Promise<readonly
     marker,
   } = comparison;
   const rest = `/containers/${service.type}` as const;
-  const live = await readLive(comparison, `/kith${comparison.path}${rest}`);
+  const live = await readLive(comparison, `/kith${path}${rest}`);
   const settings = patchOf(live ?? {}, service.settings, marker.settings);
   const files = patchOf(
-    (await readLive(comparison, `/kith${comparison.path}${rest}/files`)) ?? {},
+    (await readLive(comparison, `/kith${path}${rest}/files`)) ?? {},
     service.files,
     marker.files,
   );
@@ -41,7 +42,7 @@ export async function containerChanges(comparison: Comparison): Promise<readonly
       setRoot,
     ),
     ...changeIf(text !== '', `container: ${text}`, () =>
-      api.patch(`/kith${path}${rest}`, { ...settings, files }),
+      api.patch(`/kith${path}${rest}`, { ...settings, files: unchecked(files) }),
     ),
   ];
 }
@@ -53,9 +54,7 @@ export async function checkChanges(comparison: Comparison): Promise<readonly Cha
     marker,
     service: { type, check },
   } = comparison;
-  const live = (await readLive(comparison, `/kith${comparison.path}/health-checks`))?.find(
-    (each) => each.type === type,
-  );
+  const live = (await readLive(comparison, `/kith${path}/health-checks`))?.find((each) => each.type === type);
   const url = `/kith${path}/health-checks/${type}` as const;
   const isSet = live?.has_setting === true;
   if (check === null)

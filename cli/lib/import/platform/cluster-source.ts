@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import type { ReleaseResource } from '../../../../src/api/release.ts';
 import { INTERNAL_HOST } from '../../../../src/names/internal-host.ts';
 import { failOnStall } from '../../api/stall.ts';
 import { DUMP_MS } from '../../databases/databases.ts';
@@ -75,10 +74,7 @@ async function mustBeOtherCluster(context: Context, api: PlatformApi): Promise<v
     throw new CliError(`"${label}" is not a Kith peer that supports imports`, {
       hint: 'Check the address, or run `kith upgrade PACKAGE` there',
     });
-  if (
-    (await api.get('/kith/cluster', identified)).id ===
-    (await context.api.get<{ id: string }>('/kith/cluster')).id
-  )
+  if ((await api.get('/kith/cluster', identified)).id === (await context.api.get('/kith/cluster')).id)
     throw new UsageError(
       `"${label}" is both source and destination`,
       'Choose the destination with --host or `kith login`',
@@ -145,7 +141,7 @@ function transfer(context: Context, api: PlatformApi, path: string): SourceCode 
     async deploy(app) {
       const release = await context.screen.progress('Copying its layers', async (update) => {
         await using upload = await spool(() => api.stream(path, COPY_MS).then(failOnStall), update);
-        return await context.api.put<ReleaseResource>(`/kith/slug-transfers/${app}`, undefined, {
+        return await context.api.putBytes(`/kith/slug-transfers/${app}`, {
           upload,
           timeoutMs: COPY_MS,
         });
