@@ -1,5 +1,4 @@
 import type { VNode } from 'preact';
-import type { OverviewResource } from '../src/api/overview.ts';
 import { Activity } from './cluster/activity.tsx';
 import { Findings, LostPeer } from './cluster/findings.tsx';
 import { useResource } from './lib/resource.ts';

@@ -8,6 +8,7 @@ import { DialogButton, fieldOf } from '../parts/dialog.tsx';
 import { List } from '../parts/table.tsx';
 import type { AppProps } from './props.ts';
 
+type ConfigPath = `/apps/${string}/config-vars`;
 type ConfigVar = { readonly id: string; readonly value: string | null };
 
 const RESTARTS = 'This creates a release and restarts the app.';
@@ -63,7 +64,7 @@ export function Value({ text, isShown }: { readonly text: string | null; readonl
   );
 }
 
-function Edit({ path, old }: { readonly path: string; readonly old: ConfigVar | null }): VNode {
+function Edit({ path, old }: { readonly path: ConfigPath; readonly old: ConfigVar | null }): VNode {
   const run = (form: FormData): Promise<unknown> =>
     request('PATCH', path, { body: { [old?.id ?? fieldOf(form, 'key').trim()]: fieldOf(form, 'value') } });
   return (
@@ -94,7 +95,7 @@ function Edit({ path, old }: { readonly path: string; readonly old: ConfigVar | 
   );
 }
 
-function Remove({ path, name }: { readonly path: string; readonly name: string }): VNode {
+function Remove({ path, name }: { readonly path: ConfigPath; readonly name: string }): VNode {
   const run = (): Promise<unknown> => request('PATCH', path, { body: { [name]: null } });
   return (
     <DialogButton label="Remove" title={`Remove ${name}`} action={{ name: 'Remove', run }}>

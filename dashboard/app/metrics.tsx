@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import type { AppMetricsResource } from '../../src/api/metrics.ts';
+import type { AppMetricsResource, MetricsRange } from '../../src/api/metrics.ts';
 import { formatMiB, formatMs, formatNumber } from '../lib/format.ts';
 import { Plot } from '../parts/plot.tsx';
 import { Plots } from '../parts/plots.tsx';
@@ -8,7 +8,11 @@ import type { AppProps } from './props.ts';
 const perSecond = (value: number): string => `${formatNumber(value)}/s`;
 
 export function Metrics({ app }: AppProps): VNode {
-  return <Plots path={(range) => `/kith/apps/${app.id}/metrics?range=${range}`}>{appPlots}</Plots>;
+  return (
+    <Plots path={(range: MetricsRange) => `/kith/apps/${app.id}/metrics?range=${range}` as const}>
+      {appPlots}
+    </Plots>
+  );
 }
 
 function appPlots(frame: AppMetricsResource): VNode {
