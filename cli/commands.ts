@@ -22,9 +22,13 @@ import { other } from './command-groups/other.ts';
 import { volumes } from './command-groups/volumes.ts';
 import type { CommandList } from './lib/line/command-list.ts';
 
-export type CommandEntry = Listed & { readonly name: string };
+export type CommandEntry = Listed & {
+  readonly name: string;
+  /** The flags that an alias stands for. */
+  readonly implied: readonly string[];
+};
 
-/** All commands, in the order that `kith help` shows them. */
+/** All commands, in the order that `kith help --all` shows them. */
 export const GROUPS: readonly CommandGroup[] = [
   apps,
   deploy,
@@ -49,13 +53,14 @@ export const GROUPS: readonly CommandGroup[] = [
   other,
 ];
 
-/** Alternative command names familiar from Heroku's CLI. */
-const ALIASES: Readonly<Record<string, string>> = {
+/** Other names, which help omits. Scripts use them, so none is ever removed. */
+export const ALIASES: Readonly<Record<string, string>> = {
+  // Familiar from Heroku's CLI.
   'apps:list': 'apps',
-  'authorizations:destroy': 'authorizations:revoke',
+  'authorizations:destroy': 'tokens:revoke --mine',
   'auth:login': 'login',
   'auth:logout': 'logout',
-  commands: 'help',
+  commands: 'help --all',
   'config:add': 'config:set',
   'config:remove': 'config:unset',
   create: 'apps:create',
@@ -84,14 +89,42 @@ const ALIASES: Readonly<Record<string, string>> = {
   'reviewapps:enable': 'review-apps:enable',
   status: 'doctor',
   whoami: 'auth:whoami',
+  // Earlier names.
+  acme: 'certs:issuer',
+  'acme:dns:remove': 'certs:dns:unset',
+  'acme:dns:set': 'certs:dns:set',
+  'acme:set': 'certs:issuer:set',
+  authorizations: 'tokens --mine',
+  'authorizations:create': 'tokens:create --mine',
+  'authorizations:info': 'tokens:info',
+  'authorizations:revoke': 'tokens:revoke --mine',
+  'authorizations:rotate': 'tokens:rotate',
+  'authorizations:update': 'tokens:update',
+  backup: 'cluster:backup',
+  'checks:off': 'checks:set --off',
+  containers: 'ps:settings',
+  'containers:file': 'ps:file',
+  'containers:set': 'ps:set',
+  'containers:unset': 'ps:unset',
+  https: 'certs:cluster',
+  'https:disable': 'certs:cluster:remove',
+  'https:enable': 'certs:cluster:add',
+  'https:hsts': 'routing:hsts',
+  'https:redirect': 'routing:https',
+  'https:rotate': 'certs:cluster:rotate',
+  restore: 'cluster:restore',
+  services: 'catalogue',
+  'services:info': 'catalogue:info',
+  'services:install': 'catalogue:install',
+  'services:update': 'catalogue:update',
 };
 
 /** Looks up a command by name or alias. */
 export function findCommand(name: string): CommandEntry | null {
-  const meant = ALIASES[name] ?? name;
+  const [meant = name, ...implied] = Object.hasOwn(ALIASES, name) ? (ALIASES[name]?.split(' ') ?? []) : [];
   for (const { commands } of GROUPS) {
     const found = Object.hasOwn(commands, meant) ? commands[meant] : undefined;
-    if (found !== undefined) return { name: meant, ...found };
+    if (found !== undefined) return { name: meant, implied, ...found };
   }
   return null;
 }

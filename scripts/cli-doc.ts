@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { GROUPS } from '../cli/commands.ts';
+import { ALIASES, GROUPS } from '../cli/commands.ts';
 import { flagUsage, usageOf } from '../cli/lib/line/help.ts';
 
 /** `node scripts/cli-doc.ts` regenerates `docs/cli.md`, which lists every command with its arguments and flags. */
@@ -11,6 +11,9 @@ const INTRODUCTION = `# Commands
 \`kith help COMMAND\` explains a command and its flags, with examples. Every command also takes \`--host\`, \`--data\` and \`--json\`, and
 commands for one app take \`--app\` and \`--remote\`: see [CLI settings](cluster.md#cli-settings). With \`--json\` a command prints
 the resource that the API returns.
+
+A host is \`--peer NAME\`. \`--off\` turns off what a command turned on, and \`:unset\` resets a setting. A step that loses data asks for the name of
+the thing, or takes \`--confirm NAME\`. Heroku's commands keep Heroku's form. Earlier names still work as [aliases](#aliases).
 `;
 
 /** Flags covered by the introduction and omitted from the tables. */
@@ -45,7 +48,7 @@ export async function cliPage(): Promise<string> {
           const { args = {}, flags = {} } = await load();
           const usage = ['kith', name, ...usageOf(args)].join(' ');
           const own = Object.entries(flags)
-            .filter(([flag]) => !SHARED.has(flag))
+            .filter(([flag, spec]) => !SHARED.has(flag) && spec.isOld !== true)
             .map(([flag, spec]) => `\`${flagUsage(flag, spec).trim()}\``);
           return `| \`${usage}\` | ${summary} | ${own.join(' ')} |`.replace(/ {2,}/g, ' ');
         }),
@@ -55,7 +58,15 @@ export async function cliPage(): Promise<string> {
       return `\n## ${title}\n${more}\n| Command | What it does | Flags |\n|---|---|---|\n${rows.join('\n')}\n`;
     }),
   );
-  return INTRODUCTION + groups.join('');
+  return INTRODUCTION + groups.join('') + aliasSection();
+}
+
+function aliasSection(): string {
+  const rows = [...Map.groupBy(Object.keys(ALIASES), (alias) => ALIASES[alias])].map(
+    ([name, aliases]) => `| \`${aliases.join('`, `')}\` | \`${name}\` |\n`,
+  );
+  const note = 'If an older CLI does not know a command that a hint names, use its alias.';
+  return `\n## Aliases\n\n${note}\n\n| Alias | Command |\n|---|---|\n${rows.join('')}`;
 }
 
 if (import.meta.main) await writeFile(PAGE, await cliPage());

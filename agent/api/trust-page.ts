@@ -71,7 +71,7 @@ export function trustPage(root: X509Certificate, domain: string, apiPort = 5001)
 <h1>Open ${domain} without warnings</h1>
 <p>Install this certificate once on each device. It is limited to sites under <strong>${domain}</strong>.</p>
 <h2>1. Get the fingerprint</h2>
-<p>Ask the person who runs these sites for the fingerprint that <code>kith https</code> prints. Your device must show the
+<p>Ask the person who runs these sites for the fingerprint that <code>kith certs:cluster</code> prints. Your device must show the
 same one. If it does not, stop: someone on the network may have changed this page or the download.</p>
 <pre>SHA-256\n${root.fingerprint256.replaceAll(':', ' ')}\n\nSHA-1\n${root.fingerprint.replaceAll(':', ' ')}</pre>
 <h2>2. Install</h2>

@@ -71,7 +71,7 @@ async function* onlyAge(chunks: Chunks): AsyncGenerator<Uint8Array, void> {
     head += Buffer.from(chunk.subarray(0, MAGIC.length - head.length)).toString('latin1');
     if (!MAGIC.startsWith(head)) {
       throw new PlatformError('invalid_params', 'The file is not a sealed backup', {
-        hint: 'Use a file created by `kith backup`',
+        hint: 'Use a file created by `kith cluster:backup`',
       });
     }
     yield chunk;

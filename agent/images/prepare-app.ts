@@ -95,7 +95,7 @@ function containerFor(
     print(`       ${type} starts as root inside its container, as the image asks`);
   if (lacksRoot && root === 'auto' && !sameUser(app.owner, request.user))
     print(
-      ` !     The app belongs to ${app.owner}, whose later deploys may also run as root. To forbid that: kith containers:set ${type} root=false -a ${app.name}`,
+      ` !     The app belongs to ${app.owner}, whose later deploys may also run as root. To forbid that: kith ps:set ${type} root=false -a ${app.name}`,
     );
   if (lacksRoot && mayBeRoot === undefined) {
     print(

@@ -18,29 +18,20 @@ export const access: CommandGroup = {
     'members:add': entry('add a user to the cluster', () => import('../commands/members-add.ts')),
     'members:set': entry("change a user's role", () => import('../commands/members-set.ts')),
     'members:remove': entry('remove a user from the cluster', () => import('../commands/members-remove.ts')),
-    authorizations: entry('list your own tokens', () => import('../commands/authorizations.ts')),
-    'authorizations:create': entry(
-      'create a token for yourself',
-      () => import('../commands/authorizations-create.ts'),
-    ),
-    'authorizations:info': entry(
-      'show one of your tokens',
-      () => import('../commands/authorizations-info.ts'),
-    ),
-    'authorizations:update': entry(
-      'change the description of one of your tokens',
-      () => import('../commands/authorizations-update.ts'),
-    ),
-    'authorizations:rotate': entry(
-      'replace one of your tokens with a new one',
-      () => import('../commands/authorizations-rotate.ts'),
-    ),
-    'authorizations:revoke': entry(
-      'revoke one of your tokens',
-      () => import('../commands/authorizations-revoke.ts'),
-    ),
     tokens: entry('list tokens', () => import('../commands/tokens.ts')),
-    'tokens:create': entry('create a token for a user', () => import('../commands/tokens-create.ts')),
+    'tokens:create': entry(
+      'create a token for a user or yourself',
+      () => import('../commands/tokens-create.ts'),
+    ),
+    'tokens:info': entry('show one of your tokens', () => import('../commands/tokens-info.ts')),
+    'tokens:update': entry(
+      'change the description of one of your tokens',
+      () => import('../commands/tokens-update.ts'),
+    ),
+    'tokens:rotate': entry(
+      'replace one of your tokens with a new one',
+      () => import('../commands/tokens-rotate.ts'),
+    ),
     'tokens:revoke': entry('revoke a token', () => import('../commands/tokens-revoke.ts')),
     'git:credentials': entry(
       'supply a token to git (called by git)',

@@ -74,6 +74,10 @@ export const addons: CommandGroup = {
       'change settings of a built-in provider',
       () => import('../commands/providers-set.ts'),
     ),
+    'providers:unset': entry(
+      'remove a setting of a built-in provider',
+      () => import('../commands/providers-unset.ts'),
+    ),
     'providers:remove': entry('remove an add-on provider', () => import('../commands/providers-remove.ts')),
   },
 };

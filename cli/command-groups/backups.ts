@@ -33,8 +33,14 @@ export const backups: CommandGroup = {
       'delete the history and stop keeping it',
       () => import('../commands/pg-history-destroy.ts'),
     ),
-    backup: entry('back up the cluster to one sealed file', () => import('../commands/backup.ts')),
-    restore: entry('restore a cluster on a new host', () => import('../commands/restore.ts')),
+    'cluster:backup': entry(
+      'back up the cluster to one sealed file',
+      () => import('../commands/cluster-backup.ts'),
+    ),
+    'cluster:restore': entry(
+      'restore a cluster on a new host',
+      () => import('../commands/cluster-restore.ts'),
+    ),
     export: entry('save an app as a folder for Docker Compose', () => import('../commands/export.ts')),
   },
 };

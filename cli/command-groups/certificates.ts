@@ -3,24 +3,6 @@ import { entry, type CommandGroup } from './entry.ts';
 export const certificates: CommandGroup = {
   title: 'Certificates',
   commands: {
-    https: entry('show the cluster domain and how to trust it', () => import('../commands/https.ts')),
-    'https:enable': entry(
-      'serve every app at https://APP.DOMAIN',
-      () => import('../commands/https-enable.ts'),
-    ),
-    'https:redirect': entry(
-      "redirect an app's HTTP requests to HTTPS",
-      () => import('../commands/https-redirect.ts'),
-    ),
-    'https:hsts': entry(
-      'tell browsers to use only HTTPS for an app',
-      () => import('../commands/https-hsts.ts'),
-    ),
-    'https:rotate': entry(
-      "replace the cluster domain's private key",
-      () => import('../commands/https-rotate.ts'),
-    ),
-    'https:disable': entry('stop serving the cluster domain', () => import('../commands/https-disable.ts')),
     certs: entry('list the TLS certificates of an app', () => import('../commands/certs.ts')),
     'certs:add': entry('add a certificate to an app', () => import('../commands/certs-add.ts')),
     'certs:info': entry('show a certificate', () => import('../commands/certs-info.ts')),
@@ -42,12 +24,39 @@ export const certificates: CommandGroup = {
       'retry failed certificate orders now',
       () => import('../commands/certs-auto-refresh.ts'),
     ),
-    acme: entry("show the cluster's ACME settings", () => import('../commands/acme.ts')),
-    'acme:set': entry('set the ACME authority and contact address', () => import('../commands/acme-set.ts')),
-    'acme:dns:set': entry(
-      'set the DNS hook for wildcard certificates',
-      () => import('../commands/acme-dns-set.ts'),
+    'certs:cluster': entry(
+      'show the cluster domain and how to trust it',
+      () => import('../commands/certs-cluster.ts'),
     ),
-    'acme:dns:remove': entry('remove the DNS hook', () => import('../commands/acme-dns-remove.ts')),
+    'certs:cluster:add': entry(
+      'serve every app at https://APP.DOMAIN',
+      () => import('../commands/certs-cluster-add.ts'),
+    ),
+    'certs:cluster:rotate': entry(
+      "replace the cluster domain's private key",
+      () => import('../commands/certs-cluster-rotate.ts'),
+    ),
+    'certs:cluster:remove': entry(
+      'stop serving the cluster domain',
+      () => import('../commands/certs-cluster-remove.ts'),
+    ),
+    'certs:issuer': entry("show the cluster's ACME settings", () => import('../commands/certs-issuer.ts')),
+    'certs:issuer:set': entry(
+      'set the ACME authority and contact address',
+      () => import('../commands/certs-issuer-set.ts'),
+    ),
+    'certs:dns:set': entry(
+      'set the DNS hook for wildcard certificates',
+      () => import('../commands/certs-dns-set.ts'),
+    ),
+    'certs:dns:unset': entry('remove the DNS hook', () => import('../commands/certs-dns-unset.ts')),
+    'routing:https': entry(
+      "redirect an app's HTTP requests to HTTPS",
+      () => import('../commands/routing-https.ts'),
+    ),
+    'routing:hsts': entry(
+      'tell browsers to use only HTTPS for an app',
+      () => import('../commands/routing-hsts.ts'),
+    ),
   },
 };

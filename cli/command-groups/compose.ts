@@ -12,12 +12,15 @@ export const compose: CommandGroup = {
       "stop or destroy a project's services",
       () => import('../commands/compose-down.ts'),
     ),
-    services: entry('list programs that Kith can install', () => import('../commands/services.ts')),
-    'services:info': entry('show what a program needs', () => import('../commands/services-info.ts')),
-    'services:install': entry(
+    catalogue: entry('list programs that Kith can install', () => import('../commands/catalogue.ts')),
+    'catalogue:info': entry('show what a program needs', () => import('../commands/catalogue-info.ts')),
+    'catalogue:install': entry(
       'install a program, with backups',
-      () => import('../commands/services-install.ts'),
+      () => import('../commands/catalogue-install.ts'),
     ),
-    'services:update': entry('back up and update a program', () => import('../commands/services-update.ts')),
+    'catalogue:update': entry(
+      'back up and update a program',
+      () => import('../commands/catalogue-update.ts'),
+    ),
   },
 };

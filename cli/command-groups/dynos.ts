@@ -31,18 +31,12 @@ export const dynos: CommandGroup = {
       () => import('../commands/run-detached.ts'),
     ),
     logs: entry("show an app's log", () => import('../commands/logs.ts')),
-    containers: entry('list the settings for running an image', () => import('../commands/containers.ts')),
-    'containers:set': entry(
-      'set the port, user and more for an image',
-      () => import('../commands/containers-set.ts'),
+    'ps:settings': entry(
+      'list the settings for running an image',
+      () => import('../commands/ps-settings.ts'),
     ),
-    'containers:unset': entry(
-      'remove container settings or files',
-      () => import('../commands/containers-unset.ts'),
-    ),
-    'containers:file': entry(
-      'mount a small file in containers',
-      () => import('../commands/containers-file.ts'),
-    ),
+    'ps:set': entry('set the port, user and more for an image', () => import('../commands/ps-set.ts')),
+    'ps:unset': entry('remove container settings or files', () => import('../commands/ps-unset.ts')),
+    'ps:file': entry('mount a small file in containers', () => import('../commands/ps-file.ts')),
   },
 };

@@ -5,10 +5,6 @@ export const healthChecks: CommandGroup = {
   commands: {
     checks: entry('list health checks', () => import('../commands/checks.ts')),
     'checks:set': entry('set the health check of a process type', () => import('../commands/checks-set.ts')),
-    'checks:off': entry(
-      'turn off the health checks of a process type',
-      () => import('../commands/checks-off.ts'),
-    ),
     'checks:reset': entry(
       'use the health checks of app.json or the image again',
       () => import('../commands/checks-reset.ts'),

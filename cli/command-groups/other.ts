@@ -4,7 +4,7 @@ export const other: CommandGroup = {
   title: 'Other',
   commands: {
     heroku: entry('run the official Heroku CLI against a peer', () => import('../commands/heroku.ts')),
-    help: entry('list all commands, or show help for one', () => import('../commands/help.ts')),
+    help: entry('list topics, or explain a topic or command', () => import('../commands/help.ts')),
     completion: entry('print a completion script for a shell', () => import('../commands/completion.ts')),
     version: entry('show the version', () => import('../commands/version.ts')),
   },

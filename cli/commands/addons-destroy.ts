@@ -24,7 +24,7 @@ export default defineCommand({
     const addon = await findAddon(api, args.addon, flags.app ?? null);
     await confirm(
       world,
-      addon.app.name,
+      [addon.app.name, addon.name],
       flags.confirm,
       `This destroys ${addon.name} on ⬢ ${addon.app.name} and all its data`,
     );

@@ -29,7 +29,7 @@ async function reachableUrl({ api, endpoint, screen, world }: Context, app: AppR
   if (custom === undefined && app.local_url !== undefined) return new URL(app.local_url);
   if (custom === undefined) {
     screen.warn(
-      'This URL works only on the host itself. To reach apps from other devices: kith https:enable home.lan',
+      'This URL works only on the host itself. To reach apps from other devices: kith certs:cluster:add home.lan',
     );
     return url;
   }

@@ -5,7 +5,7 @@ export default defineCommand({
   async run({ endpoint, screen }) {
     if (endpoint.kind === 'unix') {
       throw new CliError("No token is in use: the local agent's socket does not require one", {
-        hint: 'Create one with `kith authorizations:create`',
+        hint: 'Create one with `kith tokens:create --mine`',
       });
     }
     if (endpoint.token === null) {

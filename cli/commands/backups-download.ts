@@ -14,7 +14,7 @@ export default defineCommand({
     volume: { kind: 'string', value: 'APP/NAME', summary: 'only this volume of a backup of the cluster' },
   },
   details:
-    'A volume or folder comes as a .tar.zst, also from restic or a live copy. A single file comes as it is. A sealed backup stays sealed unless you download only a part: open it with `kith restore FILE` or `age -d`.',
+    'A volume or folder comes as a .tar.zst, also from restic or a live copy. A single file comes as it is. A sealed backup stays sealed unless you download only a part: open it with `kith cluster:restore FILE` or `age -d`.',
   examples: [
     'kith backups:download k3xq7m2a -o data.tar.zst.age',
     'kith backups:download k3xq7m2a --path photos/cat.jpg -o cat.jpg',

@@ -16,7 +16,12 @@ export default defineCommand({
     },
     path: PATH_FLAG,
     reset: { kind: 'boolean', summary: 'also drop tables and other objects that the backup lacks' },
-    confirm: { kind: 'string', short: 'c', value: 'APP', summary: 'app name, to confirm' },
+    confirm: {
+      kind: 'string',
+      short: 'c',
+      value: 'NAME',
+      summary: 'name of the database or volume, to confirm',
+    },
   },
   details:
     'The backup is fetched and verified first, so a damaged one changes nothing. Replaced files stay in the trash on their host for a week. A destroyed add-on is created again. From a backup of the cluster, --into restores one volume. If the host with the data is dead, use `kith volumes:recover`.',
@@ -38,11 +43,16 @@ export default defineCommand({
     if (app === undefined) {
       throw new UsageError(
         `${backup.id} is a backup of the whole cluster`,
-        'Restore one volume with --into APP/VOLUME, or everything on a new host with `kith restore FILE`',
+        'Restore one volume with --into APP/VOLUME, or everything on a new host with `kith cluster:restore FILE`',
       );
     }
     const what = `${path === undefined ? '' : `${path} in `}${flags.into ?? backup.subject}`;
-    await confirm(world, app, flags.confirm, `This overwrites ${what} with data from ${backup.created_at}`);
+    await confirm(
+      world,
+      [into?.name ?? app, app],
+      flags.confirm,
+      `This overwrites ${what} with data from ${backup.created_at}`,
+    );
     await screen.progress(`Restoring ${what}`, () =>
       api.post(url, { into, reset, path }, { timeoutMs: COPY_MS }),
     );

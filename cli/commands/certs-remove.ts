@@ -12,7 +12,7 @@ export default defineCommand({
     const { api, screen, flags, world } = context;
     const app = await context.app();
     const { id, name } = await findCert(api, app, flags.name);
-    await confirm(world, app, flags.confirm, `This removes the certificate ${name} of ⬢ ${app}`);
+    await confirm(world, [app, name], flags.confirm, `This removes the certificate ${name} of ⬢ ${app}`);
     const removed = await screen.progress(`Removing ${name} from ${screen.app(app)}`, () =>
       api.delete(certsPath(app, id)),
     );

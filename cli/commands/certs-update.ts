@@ -28,7 +28,7 @@ export default defineCommand({
     const app = await context.app();
     const pair = readPair(args.crt, args.key);
     const { id, name } = await findCert(api, app, flags.name);
-    await confirm(world, app, flags.confirm, `This replaces the certificate ${name} of ⬢ ${app}`);
+    await confirm(world, [app, name], flags.confirm, `This replaces the certificate ${name} of ⬢ ${app}`);
     const cert = await screen.progress(`Replacing ${name} of ${screen.app(app)}`, () =>
       api.patch(certsPath(app, id), pair),
     );

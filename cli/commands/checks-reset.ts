@@ -5,7 +5,7 @@ export default defineCommand({
   ofApp: true,
   args: TYPE_ARG,
   details:
-    'Undoes `kith checks:set` and `kith checks:off`, and replaces the dynos that started with that setting.',
+    'Undoes `kith checks:set` and `kith checks:set --off`, and replaces the dynos that started with that setting.',
   async run(context) {
     const { api, screen, args } = context;
     const app = await context.app();

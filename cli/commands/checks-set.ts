@@ -1,6 +1,7 @@
 import { checkPath, printChecks, TYPE_ARG } from '../lib/health-checks.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import type { Context } from '../lib/line/context.ts';
 import { parseDuration } from '../../src/text/duration.ts';
 import { warnOfUnknownType } from '../lib/unknown-type.ts';
 
@@ -23,6 +24,7 @@ export default defineCommand({
       value: 'TIME',
       summary: "how long a new dyno's failures do not count (default: 30s)",
     },
+    off: { kind: 'boolean', summary: 'turn off all checks, also those of app.json and the image' },
   },
   details:
     'Replaces the previous setting and the dynos of that type. A new dyno gets no traffic until it passes. Without a path or command, changes only the timing of the checks from app.json or the image.',
@@ -45,6 +47,11 @@ export default defineCommand({
       retries: parseRetries(flags.retries),
       start_period: parseSeconds(flags['start-period']),
     };
+    if (flags.off) {
+      if (Object.values(body).some((value) => value !== undefined))
+        throw new UsageError('Give --off or a check, not both');
+      return turnOff(context, args.type);
+    }
     const app = await context.app();
     const reply = await screen.progress(
       `Setting the health check for ${args.type} of ${screen.app(app)}`,
@@ -56,6 +63,15 @@ export default defineCommand({
     await warnOfUnknownType(context, args.type);
   },
 });
+
+async function turnOff(context: Context, type: string): Promise<void> {
+  const { api, screen } = context;
+  const app = await context.app();
+  const reply = await screen.progress(`Turning off health checks for ${type} of ${screen.app(app)}`, () =>
+    api.put(checkPath(app, type), { enabled: false }),
+  );
+  if (screen.isJson) screen.json(reply);
+}
 
 function parseHeader(text: string): readonly [string, string] {
   const at = text.indexOf(':');

@@ -42,7 +42,7 @@ export default defineCommand({
     ...PRIVILEGE_FLAGS,
   },
   details:
-    'One peer pulls the image and passes it on to the others. The release is pinned to its digest. Later deploys keep the process types, privileges and update settings. Only an admin can grant privileges. For other options of docker run, see config:set, volumes:mount, ports:publish and containers:set.',
+    'One peer pulls the image and passes it on to the others. The release is pinned to its digest. Later deploys keep the process types, privileges and update settings. Only an admin can grant privileges. For other options of docker run, see config:set, volumes:mount, ports:publish and ps:set.',
   examples: [
     'kith deploy nginx -a site',
     'kith deploy ghcr.io/me/wiki:2 --auto-update -a wiki',

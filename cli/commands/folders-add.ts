@@ -17,6 +17,6 @@ export default defineCommand({
     if (screen.isJson) return screen.json(added);
     printFolders(screen, [added]);
     if (added.apps.length === 0)
-      screen.note(`Mount it with \`kith containers:set TYPE folder=${added.name}:/PATH -a APP\``);
+      screen.note(`Mount it with \`kith ps:set TYPE folder=${added.name}:/PATH -a APP\``);
   },
 });

@@ -1,14 +1,19 @@
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { overview } from '../lib/line/help.ts';
+import { overview, topicHelp, topicsScreen } from '../lib/line/help.ts';
 
 export default defineCommand({
   args: { command: { is: 'optional' } },
-  async run({ args, commands, world }) {
-    const text = args.command === undefined ? overview(commands) : await commands.helpOf(args.command);
+  flags: { all: { kind: 'boolean', summary: 'list every command' } },
+  async run({ args, commands, flags, world }) {
+    if (args.command === undefined) {
+      world.stdout.write(flags.all ? overview(commands) : topicsScreen());
+      return;
+    }
+    const text = (await commands.helpOf(args.command)) ?? topicHelp(args.command, commands);
     if (text === null)
       throw new CliError(`${args.command} is not a kith command`, {
-        hint: 'See `kith help` for all commands',
+        hint: 'See `kith help` for all topics',
         exit: 127,
       });
     world.stdout.write(text);

@@ -5,7 +5,7 @@ import { defineCommand } from '../lib/line/command.ts';
 export default defineCommand({
   ofApp: true,
   args: { state: { is: 'required', summary: 'on or off' } },
-  flags: BACKUP_FLAGS,
+  flags: { ...BACKUP_FLAGS, off: { kind: 'boolean', fills: 'state', summary: 'stop updating' } },
   details: 'A peer checks the tag now and then about once an hour. It skips an image that you rolled back.',
   examples: ['kith images:auto-update on --backup-first'],
   async run(context) {

@@ -1,7 +1,9 @@
 import { defineCommand } from '../lib/line/command.ts';
+import { PEER_AS_FLAG } from '../lib/line/specs.ts';
 
 export default defineCommand({
   args: { peer: { is: 'optional', summary: 'peer name or id (default: the peer you are connected to)' } },
+  flags: { peer: PEER_AS_FLAG },
   details:
     'Deletes slugs, layers and build output that are no longer needed by any release you can roll back to. Agents also do this automatically every ten minutes.',
   async run({ api, screen, args }) {

@@ -1,6 +1,7 @@
 import type { PeerResource } from '../../src/api/peer.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { PEER_AS_FLAG } from '../lib/line/specs.ts';
 import { describeDrain, peerPath } from '../lib/peers.ts';
 import { poll } from '../lib/api/poll.ts';
 import { parseDuration } from '../../src/text/duration.ts';
@@ -9,6 +10,7 @@ import { describeDrained, isDrained, leftToMove } from '../../src/api/hosts/desc
 export default defineCommand({
   args: { peer: { is: 'optional', summary: 'peer name or id (default: the peer you are connected to)' } },
   flags: {
+    peer: PEER_AS_FLAG,
     off: { kind: 'boolean', summary: 'stop draining and accept dynos again' },
     timeout: { kind: 'string', value: 'TIME', summary: 'stop waiting after this long (default: 10m)' },
   },

@@ -1,9 +1,11 @@
 import { defineCommand } from '../lib/line/command.ts';
+import { PEER_AS_FLAG } from '../lib/line/specs.ts';
 import { describeDrain, formatDisk, formatMemory, paintState, peerPath } from '../lib/peers.ts';
 import { formatMoment } from '../lib/print/time.ts';
 
 export default defineCommand({
   args: { peer: { is: 'optional', summary: 'peer name or id (default: the peer you are connected to)' } },
+  flags: { peer: PEER_AS_FLAG },
   async run({ api, screen, args, world }) {
     const peer = await api.get(peerPath(args.peer ?? '~'));
     if (screen.isJson) return screen.json(peer);

@@ -13,9 +13,10 @@ import { describeReplacement } from '../../src/api/hosts/describe-removal.ts';
 import { recoverHost } from '../../src/api/hosts/recover-host.ts';
 
 export default defineCommand({
-  args: { peer: { is: 'required', summary: 'name or id of the dead peer' } },
+  args: { dead: { is: 'required', summary: 'name or id of the dead peer' } },
   flags: {
-    with: {
+    with: { kind: 'string', isOld: true, summary: 'the same as --peer' },
+    peer: {
       kind: 'string',
       value: 'PEER',
       summary: 'host for the volumes that come from backups (default: Kith chooses)',
@@ -24,10 +25,10 @@ export default defineCommand({
   },
   details:
     "Recovers the peer's volumes and databases from their live copies or newest backups, then removes the peer. A database server with a follower goes on with that instead. If a volume cannot be recovered, the peer stays a member, and you can repeat the command.",
-  examples: ['kith peers:replace pi --with attic'],
+  examples: ['kith peers:replace pi --peer attic'],
   async run(context) {
     const { api, screen, args, flags, world } = context;
-    const dead = await findDead(api, args.peer);
+    const dead = await findDead(api, args.dead);
     const { id, name, state, volumes } = dead;
     if (state === 'alive') {
       throw new CliError(`Cannot replace "${name}": it is alive`, {
@@ -41,7 +42,10 @@ export default defineCommand({
     const { notes, failures } = await recoverHost(
       dead,
       (volume) =>
-        requestRecovery(context, volume, { peer: flags.with, ...(state !== null && { replaces: id }) }),
+        requestRecovery(context, volume, {
+          peer: flags.peer ?? flags.with,
+          ...(state !== null && { replaces: id }),
+        }),
       (error) => error instanceof ApiError,
     );
     if (failures.length > 0) {

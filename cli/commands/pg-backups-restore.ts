@@ -33,7 +33,7 @@ export default defineCommand({
     if (flags.reset && 'size' in found) await mustBeArchive(path);
     const addon = await findDatabase(api, POSTGRESQL, args.addon, () => context.app());
     const loss = flags.reset ? 'drops everything' : 'overwrites the data';
-    await confirm(world, addon.app.name, flags.confirm, `This ${loss} in ${addon.name}`);
+    await confirm(world, [addon.app.name, addon.name], flags.confirm, `This ${loss} in ${addon.name}`);
     const into = { app: addon.app.id, name: addon.id };
     // A separate endpoint, so an agent that cannot reset rejects the request.
     const target = flags.reset ? (`/kith/addons/${addon.id}/data` as const) : dumpPath(addon);

@@ -18,7 +18,7 @@ export default defineCommand({
     to: { kind: 'string', value: 'TIME', summary: '"2026-12-26 14:03[:SS] [ZONE]" or "10 minutes ago"' },
     as: { kind: 'string', value: 'NAME', summary: "prefix for the new add-on's config var" },
     'in-place': { kind: 'boolean', summary: "replace the database's contents instead of creating an add-on" },
-    confirm: { kind: 'string', short: 'c', value: 'APP', summary: 'app name, to confirm --in-place' },
+    confirm: { kind: 'string', short: 'c', value: 'NAME', summary: 'add-on name, to confirm --in-place' },
   },
   details:
     "A time without a zone is in this computer's. `kith pg:info` shows the available times. The data is loaded in one transaction, and other databases stay as they are.",
@@ -53,7 +53,7 @@ export default defineCommand({
     if (isInPlace)
       await confirm(
         world,
-        app,
+        [addon.name, app],
         flags.confirm,
         `This discards all changes to ${addon.name} since ${time}, and empties any unlogged tables for good`,
       );

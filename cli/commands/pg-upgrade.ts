@@ -6,7 +6,14 @@ import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 
 export default defineCommand({
-  flags: { confirm: { kind: 'string', value: 'APP', summary: 'name of the server app, to skip the prompt' } },
+  flags: {
+    confirm: {
+      kind: 'string',
+      short: 'c',
+      value: 'APP',
+      summary: 'name of the server app, to skip the prompt',
+    },
+  },
   details:
     `Moves the server that Kith runs to the stack ${NEWEST_STACK.name}. All its databases are unavailable while the data is copied. ` +
     'Add-ons keep their URLs, and the old data stays in the volume. Run the command again to finish an interrupted upgrade.',

@@ -6,9 +6,10 @@ import { formatMoment } from '../lib/print/time.ts';
 export default defineCommand({
   ofApp: true,
   args: { minutes: { is: 'optional', summary: 'minutes without a request, or off, or auto' } },
+  flags: { off: { kind: 'boolean', fills: 'minutes', summary: 'stay awake' } },
   details:
     'All dynos of a sleeping app stop, workers too, and the next request wakes them. With auto, only an app with a single Eco web dyno sleeps, after 30 minutes.',
-  examples: ['kith ps:autosleep 10', 'kith ps:autosleep off'],
+  examples: ['kith ps:autosleep 10', 'kith ps:autosleep --off'],
   async run(context) {
     const { api, screen, args, world } = context;
     const setting = args.minutes === undefined ? null : parseSetting(args.minutes);

@@ -1,4 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
+import { PEER_AS_FLAG } from '../lib/line/specs.ts';
 import { rulePath } from '../lib/placement-rules.ts';
 
 export default defineCommand({
@@ -8,6 +9,7 @@ export default defineCommand({
     peer: { is: 'required', summary: 'peer that runs all its dynos' },
   },
   flags: {
+    peer: PEER_AS_FLAG,
     device: {
       kind: 'list',
       value: 'PATH',
@@ -16,7 +18,7 @@ export default defineCommand({
   },
   details:
     'The dynos do not move when that host is down or drained. Pinning again replaces the peer and the devices.',
-  examples: ['kith ps:pin worker attic', 'kith ps:pin zigbee pi --device /dev/ttyUSB0'],
+  examples: ['kith ps:pin worker --peer attic', 'kith ps:pin zigbee pi --device /dev/ttyUSB0'],
   async run(context) {
     const { api, screen, args, flags } = context;
     const app = await context.app();

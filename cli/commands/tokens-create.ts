@@ -1,29 +1,69 @@
+import { parseList } from '../lib/access.ts';
+import { showAuthorization } from '../lib/authorizations.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { parseDuration } from '../../src/text/duration.ts';
 import { unchecked } from '../lib/api/unchecked.ts';
 
 export default defineCommand({
-  args: { user: { is: 'required', summary: 'e-mail address of the user that the token acts as' } },
+  args: { user: { is: 'optional', summary: 'e-mail address of the user that the token acts as' } },
   flags: {
-    description: { kind: 'string', short: 'd', value: 'TEXT', summary: 'what the token is for' },
+    mine: { kind: 'boolean', summary: 'create a token for yourself' },
     role: {
       kind: 'string',
       short: 'r',
       value: 'ROLE',
       summary: 'admin, member, viewer or collaborator (default for new users: member)',
     },
+    description: { kind: 'string', short: 'd', value: 'TEXT', summary: 'what the token is for' },
+    scope: {
+      kind: 'string',
+      short: 's',
+      value: 'LIST',
+      summary: 'global (default), identity, read, write, read-protected, write-protected',
+    },
+    'expires-in': {
+      kind: 'string',
+      short: 'e',
+      value: 'TIME',
+      summary: 'lifetime in seconds, or with a unit: 15m, 1h, 30d',
+    },
+    short: { kind: 'boolean', short: 'S', summary: 'print only the token' },
   },
-  examples: ['kith tokens:create ada@example.com --description laptop'],
-  async run({ api, screen, args, flags }) {
+  details:
+    "A token has its user's permissions, limited by its scopes, and is shown only once. With --mine, it expires no later than your current token. Naming a user requires an admin.",
+  examples: [
+    'kith tokens:create ada@example.com --description laptop',
+    'kith tokens:create --mine --description CI --scope write --expires-in 30d',
+  ],
+  async run({ api, screen, args, flags, world }) {
+    if (!flags.mine && args.user === undefined)
+      throw new UsageError('Missing USER', 'For a token of your own, add --mine');
+    if (flags.mine && (args.user ?? flags.role) !== undefined)
+      throw new UsageError('A token of your own takes neither a user nor --role');
+    const { description, scope, short } = flags;
+    const expiry = flags['expires-in'];
+    const seconds = expiry === undefined ? undefined : parseDuration(expiry);
+    if (seconds === null)
+      throw new UsageError(`Invalid duration "${expiry}"`, 'Examples: 3600, 15m, 1h or 30d');
     const body = {
-      user: args.user,
-      ...(flags.description === undefined ? {} : { description: flags.description }),
-      ...(flags.role === undefined ? {} : { role: flags.role }),
+      description,
+      expires_in: seconds,
+      scope: scope === undefined ? undefined : parseList(scope),
     };
-    const token = await api.post('/kith/tokens', { ...body, role: unchecked(body.role) });
-    if (screen.isJson) return screen.json(token);
-    screen.line(token.token);
-    screen.note(
-      `This token is shown only once. Use it with \`kith login\`, or revoke it with \`kith tokens:revoke ${token.id}\``,
-    );
+    if (args.user !== undefined) {
+      const token = await api.post('/kith/tokens', { ...body, user: args.user, role: flags.role });
+      if (screen.isJson) return screen.json(token);
+      screen.line(token.token);
+      if (!short)
+        screen.note(
+          `This token is shown only once. Use it with \`kith login\`, or revoke it with \`kith tokens:revoke ${token.id}\``,
+        );
+      return;
+    }
+    const made = await api.post('/oauth/authorizations', { ...body, scope: unchecked(body.scope) });
+    if (screen.isJson) return screen.json(made);
+    if (short) return screen.line(made.access_token?.token ?? '');
+    showAuthorization(screen, made, world.now());
   },
 });

@@ -1,8 +1,13 @@
 import { defineCommand } from '../lib/line/command.ts';
+import type { Context } from '../lib/line/context.ts';
 import { formatMoment } from '../lib/print/time.ts';
 
 export default defineCommand({
-  async run({ api, screen, world }) {
+  flags: { mine: { kind: 'boolean', summary: 'list only your own tokens' } },
+  details: 'Without --mine, this requires an admin.',
+  async run(context) {
+    const { api, screen, flags, world } = context;
+    if (flags.mine) return listMine(context);
     const tokens = await api.get('/kith/tokens');
     if (screen.isJson) return screen.json(tokens);
     screen.table(
@@ -17,3 +22,20 @@ export default defineCommand({
     );
   },
 });
+
+async function listMine({ api, screen }: Context): Promise<void> {
+  const found = await api.get('/oauth/authorizations');
+  if (screen.isJson) return screen.json(found);
+  if (found.length === 0) {
+    return screen.line('No tokens yet. Create one with `kith tokens:create --mine`.');
+  }
+  screen.table(
+    ['ID', 'DESCRIPTION', 'SCOPE', 'EXPIRES'],
+    found.map(({ id, description, scope, expires_at }) => [
+      id,
+      description,
+      scope.join(', '),
+      expires_at ?? '',
+    ]),
+  );
+}

@@ -1,8 +1,8 @@
-import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { keyFingerprint, parseSigningKey } from '../../src/api/package-signature.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { readWhole } from '../lib/line/read-whole.ts';
 
 export default defineCommand({
   args: { setting: { is: 'required', summary: 'key=FILE, with a public Ed25519 key in the format of SSH' } },
@@ -13,7 +13,7 @@ export default defineCommand({
     const file = /^key=(.+)$/.exec(args.setting)?.[1];
     if (file === undefined) throw new UsageError(`Expected key=FILE, got "${args.setting}"`);
     // Parsing here keeps a private key that was named by mistake on this computer.
-    const key = parseSigningKey(await readFile(resolve(world.cwd, file), 'utf8'));
+    const key = parseSigningKey(readWhole(resolve(world.cwd, file)).toString());
     const upgrade = await screen.progress(`Pinning ${keyFingerprint(key)}`, () =>
       api.put('/kith/upgrade/key', { key }),
     );

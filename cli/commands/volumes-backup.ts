@@ -21,7 +21,7 @@ export default defineCommand({
       value: 'PEER',
       summary: 'store the backup on this peer instead of in a local file',
     },
-    to: { kind: 'string', value: 'FILE', summary: 'the same as --output' },
+    to: { kind: 'string', isOld: true, value: 'FILE', summary: 'the same as --output' },
   },
   details:
     'Dynos that mount the volume stop while its files are packed, and run again during the transfer. A database server that Kith runs keeps serving. The archive is not encrypted, and you can unpack it with `tar --zstd -xf FILE`. To list backups stored on peers, use `kith backups`.',

@@ -1,5 +1,6 @@
 import type { VolumeResource } from '../../src/api/volume.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { PEER_AS_FLAG } from '../lib/line/specs.ts';
 import { COPY_MS, volumesPath, whileTold } from '../lib/volumes.ts';
 
 export default defineCommand({
@@ -8,6 +9,7 @@ export default defineCommand({
     name: { is: 'required', summary: 'name or id' },
     peer: { is: 'required', summary: 'destination peer' },
   },
+  flags: { peer: PEER_AS_FLAG },
   details:
     'Copies the files while the app runs. Then stops the dynos that mount the volume, sends the last changes, and starts the dynos on the destination. Volumes that are mounted together move together, if they belong to one app or all have live copies. A database server, or a volume that moves to or from an older agent, is stopped for the whole copy. If either host fails during the move, the volume ends up on exactly one of the two.',
   async run(context) {

@@ -6,7 +6,7 @@ export function printAcme(screen: Screen, acme: AcmeResource, now: number): void
   const { directory_url: directory, email, ca, updated_at: at, dns_hook: hook } = acme;
   if (directory === null) {
     screen.line("Certificates cannot be ordered until an admin agrees to a certificate authority's terms.");
-    return screen.line('To agree, run: kith acme:set EMAIL --agree');
+    return screen.line('To agree, run: kith certs:issuer:set EMAIL --agree');
   }
   screen.facts({
     Directory: directory,

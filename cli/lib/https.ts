@@ -15,7 +15,7 @@ export async function printHttps(
   const { domain, ca_cert: root, failure } = https;
   if (!https.enabled)
     return screen.line(
-      `This cluster has no domain. To set one up: kith https:enable ${domain ?? 'home.lan'}`,
+      `This cluster has no domain. To set one up: kith certs:cluster:add ${domain ?? 'home.lan'}`,
     );
   // Users without a role may not list peers.
   const peers = await api.get('/kith/peers').catch(() => []);
@@ -24,7 +24,7 @@ export async function printHttps(
     Apps: `APP.${domain} (\`kith open -a APP\` shows the full URL)`,
     Dashboard: new URL(`https://kith.${domain}:${here.port || 80}`).href,
     Authority: https.public ? 'public (ACME)' : `private, limited to ${domain}`,
-    Expires: https.expires_at?.slice(0, 10) ?? 'not issued yet. Check again with `kith https`',
+    Expires: https.expires_at?.slice(0, 10) ?? 'not issued yet. Check again with `kith certs:cluster`',
     'SHA-256': https.fingerprint ?? undefined,
     'SHA-1': root === null ? undefined : new X509Certificate(root).fingerprint,
   });
@@ -35,5 +35,7 @@ export async function printHttps(
   if (root !== null) screen.line(`On each phone and computer, follow the steps at ${here.origin}/trust`);
   if (failure !== null) screen.warn(failure);
   for (const peer of https.exposed_to)
-    screen.warn(`The removed peer "${peer}" may still have the private key. Replace it: kith https:rotate`);
+    screen.warn(
+      `The removed peer "${peer}" may still have the private key. Replace it: kith certs:cluster:rotate`,
+    );
 }

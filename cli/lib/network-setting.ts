@@ -9,7 +9,7 @@ export async function parseNetwork(text: string, api: Client): Promise<Privilege
   if (name === undefined || text === 'none' || text === 'bridge') {
     throw new UsageError(
       `Expected host, APP or APP:TYPE for network, got "${text}"`,
-      'For no network at all, run `kith containers:set TYPE offline=true -a APP`',
+      'For no network at all, run `kith ps:set TYPE offline=true -a APP`',
     );
   }
   const { id } = await api.get(`/apps/${name}`);

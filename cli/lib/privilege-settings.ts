@@ -15,7 +15,7 @@ type PrivilegeSetting = {
   readonly show: (privilege: Privilege) => string | null;
 };
 
-/** Each is a setting of `containers:set`, and with dashes a flag of `deploy`, spelled as for `docker run`. */
+/** Each is a setting of `ps:set`, and with dashes a flag of `deploy`, spelled as for `docker run`. */
 export const PRIVILEGE_SETTINGS: Readonly<Record<string, PrivilegeSetting>> = {
   cap_add: {
     value: 'NAME',
@@ -123,7 +123,7 @@ export async function findPrivileges(
   const shown = own.map(setting.show).includes(text) ? text : setting.show(await setting.parse(text, api));
   const found = own.filter((each) => setting.show(each) === shown);
   if (found.length > 0) return found;
-  throw new UsageError(`"${pair}" is not set`, 'Use a value that `kith containers -a APP` shows');
+  throw new UsageError(`"${pair}" is not set`, 'Use a value that `kith ps:settings -a APP` shows');
 }
 
 /** @throws CliError if an agent would ignore the privileges */
@@ -202,7 +202,7 @@ function onlyValue(name: string, value: string, privilege: Privilege): Privilege
     if (text === value) return privilege;
     throw new UsageError(
       `Expected ${value} for ${name}, got "${text}"`,
-      `To remove it, run \`kith containers:unset TYPE ${name} -a APP\``,
+      `To remove it, run \`kith ps:unset TYPE ${name} -a APP\``,
     );
   };
 }

@@ -6,7 +6,7 @@ x-kith:
   notes:
     - Its API has no login.
     - Download a model with `kith ps:exec -a ${COMPOSE_PROJECT_NAME} -- ollama pull MODEL`.
-    - For an NVIDIA card, run `kith containers:set web gpus=all -a ${COMPOSE_PROJECT_NAME}`.
+    - For an NVIDIA card, run `kith ps:set web gpus=all -a ${COMPOSE_PROJECT_NAME}`.
 
 services:
   app:

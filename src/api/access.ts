@@ -185,7 +185,7 @@ function outOfScope(scopes: readonly Scope[]): PlatformError {
     'forbidden',
     'The scope of this OAuth authorization does not allow access to this resource.',
     {
-      hint: `This token's scopes: ${scopes.join(', ')}. Create another token with \`kith authorizations:create\``,
+      hint: `This token's scopes: ${scopes.join(', ')}. Create another token with \`kith tokens:create --mine\``,
     },
   );
 }

@@ -13,7 +13,7 @@ export type AcmStatus = 'pending' | 'in-progress' | 'cert issued' | 'failing' | 
 export type AcmStanding = { readonly status: AcmStatus | null; readonly reason: string | null };
 
 const NO_WILDCARD =
-  'A wildcard domain requires DNS verification. An admin can set it up: kith acme:dns:set ZONES';
+  'A wildcard domain requires DNS verification. An admin can set it up: kith certs:dns:set ZONES';
 
 /** The certificate status of a custom domain. The status is null if the app has automatic certificates disabled. */
 export function acmStanding(

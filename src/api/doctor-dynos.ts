@@ -211,7 +211,7 @@ function unplacedProblem(view: View, { slot, reason }: Unplaced, isNormal: boole
       ...found,
       severity: 'error',
       message: `${dyno} of "${app}" cannot be updated. ${nameApp(reason, app)}`,
-      hint: `Give a host what it needs, or remove that setting: see \`kith containers -a ${app}\``,
+      hint: `Give a host what it needs, or remove that setting: see \`kith ps:settings -a ${app}\``,
     };
   if (reason.endsWith('is being backed up'))
     return { ...found, severity: 'info', hint: 'It starts when the files are packed. See `kith backups`' };

@@ -21,7 +21,7 @@ export function httpsProblems(view: View, now: number): readonly Problem[] {
       id: 'certificate_not_ordered',
       severity: 'warning',
       message: `No certificate could be ordered for "*.${domain}": ${failure}`,
-      hint: `Fix the cause, then retry with \`kith https:enable ${domain} --public\``,
+      hint: `Fix the cause, then retry with \`kith certs:cluster:add ${domain} --public\``,
       ...(domain !== null && { remedy: { type: 'order_wildcard', domain } }),
     });
   }
@@ -46,5 +46,5 @@ export function httpsExpiry(view: View, now: number): readonly Problem[] {
 
 function replaceHint({ https }: View): string {
   const isPublic = https.domain?.authority === null;
-  return `Replace it with \`kith https:rotate\`${isPublic ? '' : ', then swap the profile on each device'}`;
+  return `Replace it with \`kith certs:cluster:rotate\`${isPublic ? '' : ', then swap the profile on each device'}`;
 }

@@ -34,7 +34,7 @@ export function httpsResource(view: View): HttpsResource {
     fingerprint: root === null ? null : new X509Certificate(root).fingerprint256,
     expires_at: pair === null ? null : isoTime(pair.expiresAt),
     failure: lacksHook
-      ? 'No DNS hook manages the domain. Set one with `kith acme:dns:set ZONES`'
+      ? 'No DNS hook manages the domain. Set one with `kith certs:dns:set ZONES`'
       : (wildcardFailure(view)?.reason ?? null),
     exposed_to: removedPeers(view)
       .filter((peer) => pair !== null && !pair.unknownTo.includes(peer))

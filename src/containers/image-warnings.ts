@@ -49,6 +49,6 @@ function portWarnings(app: App, type: ProcessType, { config }: Image): readonly 
     set === undefined ? ports.length > 1 && !isKnown : ports.length > 0 && !ports.includes(set);
   if (!isDoubtful) return [];
   return [
-    `Requests go to port ${set ?? exposedPort(config, true)}, and the image exposes ${shown}. To choose another: kith containers:set ${type} port=PORT -a APP`,
+    `Requests go to port ${set ?? exposedPort(config, true)}, and the image exposes ${shown}. To choose another: kith ps:set ${type} port=PORT -a APP`,
   ];
 }

@@ -66,7 +66,7 @@ test('without an ACME account, enabling explains how to create one and refreshin
   await api.deployedApp('blog');
   expect(await api.call('POST', '/apps/blog/acm', {})).toMatchObject({
     status: 422,
-    body: { hint: expect.stringContaining('kith acme:set') },
+    body: { hint: expect.stringContaining('kith certs:issuer:set') },
   });
   expect((await api.call('PATCH', '/apps/blog/acm', { acm_refresh: true })).status).toBe(422);
   expect((await api.call('DELETE', '/apps/blog/acm')).body).toMatchObject({ acm: false });

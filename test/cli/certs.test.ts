@@ -180,7 +180,7 @@ test('acme:set requires --agree and sends the CA certificate of a private author
     updated_at: '2026-01-02T03:04:05Z',
   };
   stub.on('GET /kith/acme', { ...acme, directory_url: null }).on('PUT /kith/acme', acme);
-  expect((await kith(stub, 'acme')).stdout).toContain('kith acme:set EMAIL --agree');
+  expect((await kith(stub, 'acme')).stdout).toContain('kith certs:issuer:set EMAIL --agree');
   expect(await kith(stub, 'acme:set ops@example.com')).toMatchObject({
     status: 2,
     stderr: expect.stringContaining('letsencrypt'),

@@ -823,8 +823,8 @@ test('every command loads and its help fits in 80 columns', async () => {
   }
 });
 
-test('help lists all commands, and --help describes one', async () => {
-  const { stdout } = await runKith(['help']);
+test('help --all lists all commands, and --help describes one', async () => {
+  const { stdout } = await runKith(['help', '--all']);
   for (const name of commandNames()) expect(stdout).toContain(`  ${name} `);
   for (const line of stdout.split('\n')) expect(line.length).toBeLessThanOrEqual(80);
   expect((await runKith(['ps:scale', '--help'])).stdout).toContain('-a, --app APP');
@@ -849,5 +849,5 @@ test.each(['bash', 'zsh', 'fish'])('completion for %s names the commands', async
 test('without a command, lists ten and says how to see all', async () => {
   const { stdout } = await runKith([]);
   expect(stdout.match(/^ {2}[a-z:]+ +\w/gm)).toHaveLength(10);
-  expect(stdout).toContain('`kith help` for all commands');
+  expect(stdout).toContain('`kith help` for all topics');
 });

@@ -118,7 +118,7 @@ test('providers:run rejects unsupported providers and does not replace a configu
   const settings = [{ name: 'server', description: '', set: true }];
   api.on('GET /kith/providers', [{ id: 'kith-redis', app: null, settings }]);
   const named = await runKith(['providers:run', 'kith-redis'], { env });
-  expect(named.stderr).toContain('kith providers:set kith-redis server --unset');
+  expect(named.stderr).toContain('kith providers:unset kith-redis server');
   expect(api.requests).toHaveLength(1);
 });
 

@@ -78,7 +78,7 @@ test('orders nothing without an ACME account, and explains who can create one', 
   await ash.kith(['domains:add', WWW, '-a', APP]);
   const refused = await ash.tryKith(['certs:auto:enable', '-a', APP]);
   expect(refused.status).not.toBe(0);
-  expect(refused.stderr).toContain('kith acme:set EMAIL --agree');
+  expect(refused.stderr).toContain('kith certs:issuer:set EMAIL --agree');
   const disagreed = await ash.tryKith(['acme:set', 'ops@example.com']);
   expect(disagreed.stderr).toContain('terms of service of the certificate authority');
 });

@@ -29,7 +29,7 @@ export const authorizationRoutes = [
   route(authorizationEndpoints.endSession, () => {
     throw new PlatformError('not_found', 'Kith has no OAuth sessions, only tokens', {
       resource: 'session',
-      hint: 'Revoke a token with `kith authorizations:revoke ID`',
+      hint: 'Revoke a token with `kith tokens:revoke --mine ID`',
     });
   }),
   route(authorizationEndpoints.clients, () => ok([])),
@@ -49,7 +49,7 @@ async function create(
       'invalid_params',
       `Cannot create a token: you have reached the limit of ${AUTHORIZATIONS_MAX}`,
       {
-        hint: 'List your tokens with `kith authorizations`, and revoke those you no longer need',
+        hint: 'List your tokens with `kith tokens --mine`, and revoke those you no longer need',
       },
     );
   }
@@ -137,7 +137,7 @@ function mustFind(request: ApiRequest, asked = request.param('authorization')): 
 function notFound(asked: string): PlatformError {
   return new PlatformError('not_found', `Couldn't find the authorization "${asked}".`, {
     resource: 'authorization',
-    hint: 'List your tokens with `kith authorizations`',
+    hint: 'List your tokens with `kith tokens --mine`',
   });
 }
 

@@ -92,7 +92,7 @@ async function remove(request: ApiRequest, only: PeerId | null): Promise<Reply<F
       'conflict',
       `Cannot remove the folder "${name}": the app "${app.name}" mounts it`,
       {
-        hint: `See \`kith containers -a ${app.name}\``,
+        hint: `See \`kith ps:settings -a ${app.name}\``,
       },
     );
   }

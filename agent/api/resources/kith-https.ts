@@ -13,7 +13,7 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { TRUST_PAGE_POLICY, trustPage } from '../trust-page.ts';
 
-const ENABLE_HINT = 'An admin can set one up: kith https:enable home.lan';
+const ENABLE_HINT = 'An admin can set one up: kith certs:cluster:add home.lan';
 
 export const httpsRoutes = [
   route(httpsEndpoints.info, show),

@@ -43,7 +43,7 @@ export async function imageUserOf(
     : resolveUser(asked, await image.text('/etc/passwd'), await image.text('/etc/group'));
   if (owner === null) {
     throw new PlatformError('invalid_params', `The image has no user or group ${JSON.stringify(named)}`, {
-      hint: 'Use numbers: `kith containers:set TYPE user=1000:1000 -a APP`',
+      hint: 'Use numbers: `kith ps:set TYPE user=1000:1000 -a APP`',
     });
   }
   if (owner.uid === 0 && !settings.mayBeRoot)
@@ -86,7 +86,7 @@ export function warningsOf(spec: DynoSpec, { settings, defaults, user }: ImageRu
   );
   if (!user.isRootDenied || (!settings.isPulled && settings.user === undefined)) return lost;
   return [
-    `Warning: running as user ${DYNO_UID} instead of root. An admin can allow root: \`kith containers:set ${type} root=true -a APP\``,
+    `Warning: running as user ${DYNO_UID} instead of root. An admin can allow root: \`kith ps:set ${type} root=true -a APP\``,
     ...lost,
   ];
 }

@@ -44,7 +44,7 @@ export async function certificateWarnings({ context, app }: Move): Promise<reado
   if (!app.hasAutomaticCertificates || app.domains.length === 0) return [];
   if ((await context.api.get('/kith/acme')).directory_url !== null) return [];
   return [
-    'This cluster cannot order certificates. Before the cutover, an admin must run `kith acme:set EMAIL --agree`',
+    'This cluster cannot order certificates. Before the cutover, an admin must run `kith certs:issuer:set EMAIL --agree`',
   ];
 }
 

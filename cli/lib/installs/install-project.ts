@@ -2,7 +2,7 @@ import type { InstallSource } from '../../../src/api/endpoints/installs.ts';
 import type { InstallOrder } from '../../../src/api/install-messages.ts';
 import type { InstallResult } from '../../../src/api/install.ts';
 import composeUp from '../../commands/compose-up.ts';
-import servicesInstall from '../../commands/services-install.ts';
+import catalogueInstall from '../../commands/catalogue-install.ts';
 import { CATALOGUE_FOLDER, readEntry } from '../catalogue/entries.ts';
 import { groupApps } from '../compose/apply/project-apps.ts';
 import { confineTo } from '../compose/file/confinement.ts';
@@ -28,7 +28,7 @@ export async function installEntry(
   const { entry, answers = {}, url, mirror, peer } = source;
   const { notes, password } = readEntry(entry, name);
   using _ = confineTo(CATALOGUE_FOLDER);
-  const apps = await run(order, 'services:install', servicesInstall, [
+  const apps = await run(order, 'catalogue:install', catalogueInstall, [
     entry,
     ...flagWords({ name, url, mirror, peer }),
     ...Object.entries(answers).map(([key, value]) => `--set=${key}=${value}`),

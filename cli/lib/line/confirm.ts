@@ -4,16 +4,19 @@ import type { World } from './world.ts';
 const ASK_MS_MAX = 10 * 60_000;
 
 /**
- * Requires the user to confirm a destructive action by repeating `name`, with `--confirm` or at a prompt.
+ * Requires the user to confirm a destructive action by repeating a name, with `--confirm` or at a prompt.
+ * @param names the name to ask for, then others that count too: Heroku's commands and older scripts name the app
  * @param what a sentence that describes the action
  */
 export async function confirm(
   world: World,
-  name: string,
+  names: string | readonly [string, ...string[]],
   given: string | undefined,
   what: string,
 ): Promise<void> {
-  if (given === name) return;
+  const accepted = typeof names === 'string' ? ([names] as const) : names;
+  const [name] = accepted;
+  if (given !== undefined && accepted.includes(given)) return;
   if (given !== undefined) {
     throw new UsageError(`Expected --confirm "${name}", got "${given}". Nothing was changed`);
   }
@@ -24,7 +27,7 @@ export async function confirm(
     );
   }
   const typed = await ask(world, `${what}.\nType ${name} to confirm: `);
-  if (typed.trim() !== name)
+  if (!accepted.includes(typed.trim()))
     throw new CliError(`"${typed.trim()}" does not match "${name}". Nothing was changed`);
 }
 

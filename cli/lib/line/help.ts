@@ -2,6 +2,7 @@ import type { CommandList } from './command-list.ts';
 import type { Command } from './command.ts';
 import type { ArgSpecs, FlagSpec } from './specs.ts';
 import { flagsOf } from './parse-args.ts';
+import { TOPICS } from './topics.ts';
 import { wrap } from '../print/wrap.ts';
 
 /** Fits a standard terminal, and stays readable when pasted. */
@@ -26,9 +27,22 @@ export function firstCommands({ summaryOf }: CommandList): string {
   const rows = aligned(FIRST_COMMANDS.map((name) => [name, summaryOf(name)]));
   const next = [
     'Deploy with `git push kith main`.',
-    'Run `kith help` for all commands, or `kith help COMMAND` for one.',
+    'Run `kith help` for all topics, or `kith help COMMAND` for one command.',
   ];
   return `${[...INTRO, '', 'COMMON COMMANDS', ...rows, '', ...next].join('\n')}\n`;
+}
+
+export function topicsScreen(): string {
+  const rows = aligned(Object.entries(TOPICS).map(([title, words]) => [title, words.join(', ')]));
+  const next = 'Run `kith help TOPIC`, such as `kith help ps`, or `kith help --all`.';
+  return `${[...INTRO, '', 'TOPICS', ...rows, '', next].join('\n')}\n`;
+}
+
+/** The commands that begin with `topic:`, or null if there are none. */
+export function topicHelp(topic: string, { names, summaryOf }: CommandList): string | null {
+  const found = names().filter((name) => name.startsWith(`${topic}:`));
+  if (found.length === 0) return null;
+  return `COMMANDS\n${aligned(found.map((name) => [name, summaryOf(name)])).join('\n')}\n`;
 }
 
 /** Lists all commands by group. */
@@ -47,9 +61,9 @@ export function overview({ groups }: CommandList): string {
 }
 
 /** Usage, flags and examples of one command. */
-export function commandHelp(name: string, command: Command, { summaryOf }: CommandList): string {
+export function commandHelp(name: string, command: Command, list: CommandList): string {
   const lines = [
-    summaryOf(name),
+    list.summaryOf(name),
     '',
     'USAGE',
     `  $ kith ${[name, ...usageOf(command.args ?? {})].join(' ')} [FLAGS]`,
@@ -62,11 +76,13 @@ export function commandHelp(name: string, command: Command, { summaryOf }: Comma
       'ARGUMENTS',
       ...aligned(args.map(([arg, { summary }]) => [arg.toUpperCase(), summary ?? ''])),
     );
-  const flags = Object.entries(flagsOf(command));
+  const flags = Object.entries(flagsOf(command)).filter(([, spec]) => spec.isOld !== true);
   if (command.runRaw === undefined)
     lines.push('', 'FLAGS', ...aligned(flags.map(([flag, spec]) => [flagUsage(flag, spec), spec.summary])));
   if (command.examples !== undefined)
     lines.push('', 'EXAMPLES', ...command.examples.map((line) => `  $ ${line}`));
+  const related = topicHelp(name, list);
+  if (related !== null) lines.push('', related.trimEnd());
   return `${lines.join('\n')}\n`;
 }
 

@@ -58,7 +58,8 @@ export function parseArgs(name: string, command: Command, words: readonly string
     flags[flag] = spec.kind === 'list' ? [...(Array.isArray(former) ? former : []), value] : value;
   }
   // --help works without the required arguments.
-  const args = flags['help'] === true ? {} : placeArgs(command.args ?? {}, positional, hint);
+  const args =
+    flags['help'] === true ? {} : placeArgs(command.args ?? {}, positional, filledArgs(specs, flags), hint);
   return { flags, args, notes };
 }
 
@@ -98,10 +99,25 @@ function unknownFlag(flag: string, specs: FlagSpecs, hint: string): UsageError {
   return new UsageError(`Unknown flag "${flag}"`, meant === null ? hint : `Did you mean ${meant}? ${hint}`);
 }
 
-function placeArgs(specs: ArgSpecs, words: readonly string[], hint: string): Parsed['args'] {
-  const args: Record<string, string | readonly string[] | undefined> = {};
+function filledArgs(specs: FlagSpecs, flags: Parsed['flags']): Parsed['args'] {
+  const args: Record<string, string> = {};
+  for (const [flag, { fills }] of Object.entries(specs)) {
+    const value = flags[flag] === true ? flag : flags[flag];
+    if (fills !== undefined && typeof value === 'string') args[fills] = value;
+  }
+  return args;
+}
+
+function placeArgs(
+  specs: ArgSpecs,
+  words: readonly string[],
+  filled: Parsed['args'],
+  hint: string,
+): Parsed['args'] {
+  const args: Record<string, string | readonly string[] | undefined> = { ...filled };
   let at = 0;
   for (const [name, { is }] of Object.entries(specs)) {
+    if (name in filled) continue;
     if (is === 'rest') {
       args[name] = words.slice(at);
       return args;

@@ -19,7 +19,7 @@ export async function runCli(words: readonly string[], world: World): Promise<nu
     const [name, rest] = nameOf(words);
     const entry = findCommand(name);
     if (entry === null) throw unknownCommand(name);
-    return await runCommand(entry.name, await entry.load(), rest, world);
+    return await runCommand(entry.name, await entry.load(), [...entry.implied, ...rest], world);
   } catch (error) {
     return printError(error, world);
   }
@@ -61,7 +61,12 @@ function unknownCommand(name: string): CliError {
     const hint = 'Write flags after the command: `kith peers --host 10.0.0.2:5001`';
     return new CliError(`Expected a command, got "${name}"`, { hint, exit: 127 });
   }
+  if (commandNames().some((each) => each.startsWith(`${name}:`)))
+    return new CliError(`${name} is not a kith command`, {
+      hint: `See \`kith help ${name}\` for the commands of this topic`,
+      exit: 127,
+    });
   const meant = nearest(name, commandNames());
-  const hint = meant === null ? 'See `kith help` for all commands' : `Did you mean \`kith ${meant}\`?`;
+  const hint = meant === null ? 'See `kith help` for all topics' : `Did you mean \`kith ${meant}\`?`;
   return new CliError(`${name} is not a kith command`, { hint, exit: 127 });
 }

@@ -4,6 +4,10 @@ export type FlagSpec = {
   /** Placeholder for the value in help, such as `NAME`. */
   readonly value?: string;
   readonly summary: string;
+  /** The argument that this flag can stand for. A boolean flag gives it its own name: `--off` means `off`. */
+  readonly fills?: string;
+  /** An earlier spelling. It still works, but help omits it. */
+  readonly isOld?: boolean;
   /**
    * Whether a value is valid for this flag. Decides whether a flag after a remote command is Kith's: `-s` is Kith's
    * only if a dyno size follows. Without `takes`, the short form always belongs to the remote command.
@@ -59,6 +63,13 @@ export const APP_FLAGS = {
     summary: 'git remote of the app (default: kith)',
   },
 } as const satisfies FlagSpecs;
+
+export const PEER_AS_FLAG = {
+  kind: 'string',
+  value: 'PEER',
+  fills: 'peer',
+  summary: 'the same as the argument PEER',
+} as const satisfies FlagSpec;
 
 export type FlagValue = string | boolean | readonly string[] | undefined;
 export type Parsed = {

@@ -31,7 +31,7 @@ const STEPS: readonly MissingStep[] = [
     id: 'https',
     title: 'HTTPS',
     reason: 'Passwords cross your network encrypted',
-    command: 'kith https:enable DOMAIN',
+    command: 'kith certs:cluster:add DOMAIN',
   },
   {
     id: 'backup_target',

@@ -49,7 +49,7 @@ export function setupRefusal(
     const other = inUse.app === null ? 'another server' : `the server in the app "${inUse.app}"`;
     return {
       message: `${kind.provider} already uses ${other}`,
-      hint: `Its existing add-ons are on that server. To switch to a new one, first run: kith providers:set ${kind.provider} server --unset`,
+      hint: `Its existing add-ons are on that server. To switch to a new one, first run: kith providers:unset ${kind.provider} server`,
     };
   }
   if (app === null) return null;

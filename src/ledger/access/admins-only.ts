@@ -18,7 +18,7 @@ export function mustNotBeLocked(actor: Actor, app: App): void {
     `You do not have permission to do this: the app ${app.name} has privileges that equal root on its host.`,
     {
       resource: 'app',
-      hint: `Ask an admin to do it. To see the privileges, run \`kith containers -a ${app.name}\``,
+      hint: `Ask an admin to do it. To see the privileges, run \`kith ps:settings -a ${app.name}\``,
     },
   );
 }

@@ -18,7 +18,7 @@ export function createToken(fold: Fold, command: CommandOf<'token.create'>): rea
       'conflict',
       `Cannot show the token "${token}" again: this request already created it, and its secret is not stored`,
       {
-        hint: `If the first response was lost, get a new secret with \`kith authorizations:rotate ${token}\`, or revoke the token with \`kith authorizations:revoke ${token}\``,
+        hint: `If the first response was lost, get a new secret with \`kith tokens:rotate ${token}\`, or revoke the token with \`kith tokens:revoke --mine ${token}\``,
       },
     );
   }

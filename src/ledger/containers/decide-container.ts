@@ -77,7 +77,7 @@ function mustHaveRoomForFiles(app: App, { process, files }: ContainerCommand): v
       paths.find((other) => other !== path && (isWithin(path, other) || isWithin(other, path)));
     if (clash === undefined) continue;
     throw new PlatformError('invalid_params', `Cannot mount a file at "${path}": "${clash}" is in the way`, {
-      hint: 'See `kith containers -a APP` and `kith volumes -a APP`',
+      hint: 'See `kith ps:settings -a APP` and `kith volumes -a APP`',
     });
   }
 }

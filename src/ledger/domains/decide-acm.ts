@@ -24,7 +24,7 @@ export function setAcm(fold: Fold, { app: id, on }: CommandOf<'acm.set'>): reado
     throw new PlatformError(
       'invalid_params',
       `Cannot order certificates for "${app.name}": this cluster has no account with a certificate authority`,
-      { hint: 'An admin can create one: kith acme:set EMAIL --agree' },
+      { hint: 'An admin can create one: kith certs:issuer:set EMAIL --agree' },
     );
   }
   if (!on && !app.acm.on) return [];

@@ -67,8 +67,8 @@ function mustBeAbleToOrder({ acme, https }: View, domain: string): void {
   if (acme === null)
     throw refusal(
       'this cluster has no account with a certificate authority',
-      'Create one: kith acme:set EMAIL --agree',
+      'Create one: kith certs:issuer:set EMAIL --agree',
     );
   if (hookFor(https.hook, domain) === null)
-    throw refusal('no DNS hook manages the domain', `Set one: kith acme:dns:set ${domain} --webhook URL`);
+    throw refusal('no DNS hook manages the domain', `Set one: kith certs:dns:set ${domain} --webhook URL`);
 }

@@ -30,9 +30,7 @@ export async function containerChanges(comparison: Comparison): Promise<readonly
   const setRoot = (): Promise<unknown> =>
     api.patch(`/kith${path}${rest}`, { root: service.mayBeRoot }).catch((error: unknown) => {
       if (!(error instanceof ApiError) || error.status !== 403) throw error;
-      screen.warn(
-        `Only an admin can allow root: kith containers:set ${service.type} root=true -a ${service.app}`,
-      );
+      screen.warn(`Only an admin can allow root: kith ps:set ${service.type} root=true -a ${service.app}`);
     });
   const text = describePatch({ ...settings, ...files });
   return [

@@ -163,7 +163,7 @@ function grantedFile(item: Field, definition: Field, { project, isLegacy }: Plan
     variable === null ? definition.get('content').text() : variablesOf(definition, project).get(variable);
   if (text === undefined) throw definition.invalid(`the variable ${variable} is not set`);
   if (file === null && text === null)
-    return 'it has no content. Add the file with `kith containers:file TYPE FILE PATH -a APP`';
+    return 'it has no content. Add the file with `kith ps:file TYPE FILE PATH -a APP`';
   const access = {
     mode: modeOf(item.get('mode')),
     uid: item.get('uid').count() ?? 0,

@@ -105,8 +105,7 @@ function planOwnNames(
     const text = field.text();
     if (!text) return [];
     if (lender !== null) note(field, `Not set in the container, which takes it from ${lender}`);
-    else if (isLegacy)
-      note(field, `Not set in the container. Use \`kith containers:set TYPE ${key}=NAME -a APP\``);
+    else if (isLegacy) note(field, `Not set in the container. Use \`kith ps:set TYPE ${key}=NAME -a APP\``);
     else if (containerEndpoints.update.body?.safeParse({ [key]: text }).success === true)
       return [[key, text]];
     else note(field, 'Not set in the container. Use up to 63 letters, digits, dots, dashes and underscores');

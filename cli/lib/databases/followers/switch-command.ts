@@ -17,6 +17,7 @@ export function switchCommand(engine: Engine): Command {
       peer: { kind: 'string', value: 'NAME', summary: "host of the new primary (default: the follower's)" },
       confirm: {
         kind: 'string',
+        short: 'c',
         value: 'APP',
         summary: 'name of the server app, to accept a loss of writes',
       },

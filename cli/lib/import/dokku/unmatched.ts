@@ -68,7 +68,7 @@ function conditions(report: Report, vars: SourceApp['config']): Readonly<Record<
     ),
     'The certificate is not copied. Add it with `kith certs:add CRT KEY -a APP`':
       hasCertificate && !usesLetsEncrypt(report),
-    'Dokku redirects to HTTPS. Once the app has a certificate here, run `kith https:redirect on -a APP`':
+    'Dokku redirects to HTTPS. Once the app has a certificate here, run `kith routing:https on -a APP`':
       hasCertificate || usesLetsEncrypt(report),
     'The custom start command is not copied. Put it in the Procfile':
       has(/ start cmd$/) || Object.keys(vars).some((key) => /^DOKKU_.*START_CMD$/.test(key)),

@@ -98,7 +98,7 @@ async function* networkSettings(read: Read): Found {
     if (name !== `${names.group}_default`)
       yield `Join the network again with \`kith names:set --network ${name} -a APP\``;
   const { redirect, hsts, canary } = await read('traffic', fields);
-  if (redirect !== null) yield 'Run `kith https:redirect on -a APP` once the certificates here work';
+  if (redirect !== null) yield 'Run `kith routing:https on -a APP` once the certificates here work';
   if (hsts !== null) yield { ...setting('HSTS header', 'hsts', hsts), isOptional: true };
   if (canary !== null) yield 'The canary is not imported, only the stable release';
 }

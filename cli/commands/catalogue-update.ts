@@ -21,8 +21,8 @@ export default defineCommand({
   details:
     'Looks for newer images and catalogue settings. If there are any, backs up all volumes and then applies them. Config vars that you changed are kept.',
   examples: [
-    'kith services:update miniflux --dry-run',
-    'kith services:update git --url https://code.example.com',
+    'kith catalogue:update miniflux --dry-run',
+    'kith catalogue:update git --url https://code.example.com',
   ],
   async run(context) {
     const { api, screen, flags, args } = context;
@@ -73,5 +73,5 @@ async function prepareUndo(
   }
   for (const command of restores) screen.note(`    ${command}`);
   const accepted = owners.map((owner) => ` --owner ${shellQuote(owner)}`).join('');
-  screen.note(`    kith services:install ${entry} --name ${project} --no-backup --no-replicate${accepted}`);
+  screen.note(`    kith catalogue:install ${entry} --name ${project} --no-backup --no-replicate${accepted}`);
 }

@@ -6,9 +6,10 @@ export default defineCommand({
   ofApp: true,
   args: { state: { is: 'optional', summary: 'on or off; omit it to show the setting' } },
   flags: {
+    off: { kind: 'boolean', fills: 'state', summary: 'serve plain HTTP again' },
     port: { kind: 'string', value: 'PORT', summary: 'the HTTPS port that visitors use, if Kith cannot tell' },
   },
-  examples: ['kith https:redirect on'],
+  examples: ['kith routing:https on'],
   async run(context) {
     const { api, screen, args, flags } = context;
     if (![undefined, 'on', 'off'].includes(args.state))

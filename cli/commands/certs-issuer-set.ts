@@ -21,8 +21,8 @@ export default defineCommand({
     },
   },
   examples: [
-    'kith acme:set ops@example.com --agree',
-    'kith acme:set --agree --directory https://ca.internal/acme --ca root.pem',
+    'kith certs:issuer:set ops@example.com --agree',
+    'kith certs:issuer:set --agree --directory https://ca.lan/acme --ca root.pem',
   ],
   details:
     'Applies to the whole cluster and requires the admin role. The ACME account is created when the first certificate is ordered.',

@@ -9,8 +9,8 @@ export default defineCommand({
     ...CONFIRM_DOMAIN,
   },
   details:
-    'Creates a certificate authority for this domain only, which each device installs once. With --public, devices install nothing, but you need `kith acme:set` and `kith acme:dns:set` first.',
-  examples: ['kith https:enable home.lan', 'kith https:enable home.example.com --public'],
+    'Creates a certificate authority for this domain only, which each device installs once. With --public, devices install nothing, but you need `kith certs:issuer:set` and `kith certs:dns:set` first.',
+  examples: ['kith certs:cluster:add home.lan', 'kith certs:cluster:add home.example.com --public'],
   async run({ api, screen, args, flags, world }) {
     const known = await api.get('/kith/https');
     const name = args.domain.toLowerCase().replaceAll(/^\*\.|\.$/g, '');

@@ -9,7 +9,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { REPLICATE_FLAGS, replicateVolumes } from '../lib/compose/apply/replicate.ts';
 
 export default defineCommand({
-  args: { service: { is: 'required', summary: 'name from `kith services`' } },
+  args: { service: { is: 'required', summary: 'name from `kith catalogue`' } },
   flags: {
     name: { kind: 'string', value: 'NAME', summary: "name of the app and project (default: the service's)" },
     ...INSTALLATION_FLAGS,
@@ -21,9 +21,9 @@ export default defineCommand({
   details:
     'Generates passwords, starts the program and its database, and sets up nightly backups and live copies. Repeat the command to continue an interrupted installation or to start a stopped one.',
   examples: [
-    'kith services:install miniflux',
-    'kith services:install jellyfin --set media=/mnt/media --allow folders',
-    'kith services:install gitea --name git --url https://git.example.com',
+    'kith catalogue:install miniflux',
+    'kith catalogue:install jellyfin --set media=/mnt/media --allow folders',
+    'kith catalogue:install gitea --name git --url https://git.example.com',
   ],
   async run(context) {
     const { screen, flags, args } = context;

@@ -11,7 +11,7 @@ import { copyInsteadOfFile, wrongCopy } from '../lib/copies.ts';
 export default defineCommand({
   args: { file: { is: 'required', summary: 'backup of a cluster' } },
   details: `Run this on a new host while its agent is running. The agent must not have any apps or peers yet. It becomes the only host of the restored cluster. A damaged file or a wrong passphrase changes nothing. ${PASSPHRASE_HELP}`,
-  examples: ['kith restore home.tar.age'],
+  examples: ['kith cluster:restore home.tar.age'],
   async run({ api, screen, args, world }) {
     const path = resolve(world.cwd, args.file);
     const found = await stat(path).catch(async (error: unknown) => {

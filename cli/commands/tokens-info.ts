@@ -2,11 +2,9 @@ import { authorizationPath, showAuthorization } from '../lib/authorizations.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
-  args: { id: { is: 'required', summary: 'token id from `kith authorizations`' } },
-  details: 'The old token stops working immediately.',
+  args: { id: { is: 'required', summary: 'token id from `kith tokens --mine`' } },
   async run({ api, screen, args, world }) {
-    const path = authorizationPath(args.id, '/actions/regenerate-tokens');
-    const found = await screen.progress(`Rotating ${args.id}`, () => api.post(path));
+    const found = await api.get(authorizationPath(args.id));
     if (screen.isJson) return screen.json(found);
     showAuthorization(screen, found, world.now());
   },

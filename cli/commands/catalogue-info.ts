@@ -4,7 +4,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { describeQuestion } from '../lib/catalogue/questions.ts';
 
 export default defineCommand({
-  args: { service: { is: 'required', summary: 'name from `kith services`' } },
+  args: { service: { is: 'required', summary: 'name from `kith catalogue`' } },
   async run({ screen, args }) {
     const entry = readEntry(args.service);
     const { services, wishes } = planEntry(entry, AS_INSTALLED);

@@ -20,7 +20,7 @@ export default defineCommand({
     owner: { kind: 'string', value: 'UID:GID', summary: 'owner in the container (default: 0:0)' },
   },
   details: 'Stores an encrypted copy and mounts it read-only. Run the command again after editing the file.',
-  examples: ['kith containers:file web nginx.conf /etc/nginx/nginx.conf'],
+  examples: ['kith ps:file web nginx.conf /etc/nginx/nginx.conf'],
   async run(context) {
     const { args, flags } = context;
     const local = resolve(context.world.cwd, args.file);

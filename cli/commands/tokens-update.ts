@@ -2,7 +2,7 @@ import { authorizationPath, showAuthorization } from '../lib/authorizations.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
-  args: { id: { is: 'required', summary: 'token id from `kith authorizations`' } },
+  args: { id: { is: 'required', summary: 'token id from `kith tokens --mine`' } },
   flags: { description: { kind: 'string', short: 'd', value: 'TEXT', summary: 'what the token is for' } },
   async run({ api, screen, args, flags, world }) {
     const body = { description: flags.description };

@@ -13,9 +13,9 @@ export default defineCommand({
   },
   details: `Settings: ${SETTINGS.join(', ')}. Timeouts are in seconds. Only an admin can set root=true and the privileges: ${Object.keys(PRIVILEGE_SETTINGS).join(', ')}. A change replaces the dynos of that type.`,
   examples: [
-    'kith containers:set web port=80 root=true',
-    'kith containers:set db stop_signal=SIGINT stop_timeout=120 shm_mib=256',
-    'kith containers:set worker cap_add=NET_ADMIN sysctl=net.ipv4.ip_forward=1',
+    'kith ps:set web port=80 root=true',
+    'kith ps:set db stop_signal=SIGINT stop_timeout=120 shm_mib=256',
+    'kith ps:set worker cap_add=NET_ADMIN sysctl=net.ipv4.ip_forward=1',
   ],
   async run(context) {
     const { type, settings } = context.args;

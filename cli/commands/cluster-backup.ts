@@ -19,7 +19,7 @@ export default defineCommand({
     partial: { kind: 'boolean', summary: 'leave out data that is not reachable' },
   },
   details: `The file has all apps with their config, releases, domains and volumes, including the database servers that Kith runs, which keep serving. Other dynos that mount a volume stop while it is packed. ${PASSPHRASE_HELP} Without it, nobody can open the file.`,
-  examples: ['kith backup', 'kith backup -o home.tar.age'],
+  examples: ['kith cluster:backup', 'kith cluster:backup -o home.tar.age'],
   async run(context) {
     const { args, flags, world } = context;
     const file =

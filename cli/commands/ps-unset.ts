@@ -10,8 +10,8 @@ export default defineCommand({
     names: { is: 'rest', summary: 'settings, or paths of mounted files' },
   },
   examples: [
-    'kith containers:unset web port /etc/nginx/nginx.conf',
-    'kith containers:unset worker privileged cap_add=NET_ADMIN',
+    'kith ps:unset web port /etc/nginx/nginx.conf',
+    'kith ps:unset worker privileged cap_add=NET_ADMIN',
   ],
   async run(context) {
     const { type, names } = context.args;

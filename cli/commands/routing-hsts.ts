@@ -12,12 +12,13 @@ export default defineCommand({
     },
   },
   flags: {
+    off: { kind: 'boolean', fills: 'time', summary: 'stop sending the header' },
     subdomains: { kind: 'boolean', summary: 'include all subdomains' },
     preload: { kind: 'boolean', summary: "consent to browsers' preload lists" },
   },
   details:
     'Browsers then refuse plain HTTP and untrusted certificates on every port of the hostname, even after "off". Start with a short time. 0 makes returning browsers forget it.',
-  examples: ['kith https:hsts 5m', 'kith https:hsts 365d --subdomains'],
+  examples: ['kith routing:hsts 5m', 'kith routing:hsts 365d --subdomains'],
   async run(context) {
     const { api, screen, args, flags } = context;
     const { subdomains, preload } = flags;

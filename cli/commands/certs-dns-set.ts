@@ -19,8 +19,8 @@ export default defineCommand({
   details:
     'Certificates for these domains and their subdomains are then verified with DNS-01, which allows wildcards and needs no open port. Replaces the previous hook.',
   examples: [
-    'kith acme:dns:set example.com --command',
-    'kith acme:dns:set example.com --webhook https://me:SECRET@dns.example.com',
+    'kith certs:dns:set example.com --command',
+    'kith certs:dns:set example.com --webhook https://me:SECRET@dns.example.com',
   ],
   async run({ api, screen, args, flags, world }) {
     const { webhook = null, command, delay = '60' } = flags;

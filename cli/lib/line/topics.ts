@@ -1,0 +1,17 @@
+/** The first word of every command, by subject. `kith help` prints this on one screen. */
+export const TOPICS: Readonly<Record<string, readonly string[]>> = {
+  Apps: ['apps', 'config', 'maintenance', 'features', 'import', 'export'],
+  'Ready-made apps': ['catalogue', 'compose'],
+  'Deploy code': ['git', 'repo', 'builds', 'buildpacks', 'stack'],
+  'Deploy images': ['deploy', 'images', 'registries', 'container'],
+  Releases: ['releases', 'rollback', 'pipelines', 'review-apps'],
+  Dynos: ['ps', 'run', 'checks', 'schedule'],
+  Web: ['domains', 'certs', 'routing', 'zones'],
+  Network: ['addresses', 'ports', 'names', 'networks'],
+  Databases: ['addons', 'pg', 'redis', 'providers'],
+  'Files and backups': ['volumes', 'folders', 'backups'],
+  Monitoring: ['dashboard', 'doctor', 'logs', 'top', 'notify', 'drains'],
+  Hosts: ['peers', 'invite', 'join', 'cluster', 'upgrade', 'service', 'agent'],
+  People: ['login', 'logout', 'auth', 'members', 'access', 'tokens'],
+  Other: ['heroku', 'completion', 'version', 'help'],
+};

@@ -1,0 +1,92 @@
+import { globSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect, test } from 'vitest';
+import { ALIASES, commandNames, findCommand } from '../../cli/commands.ts';
+import type { Command } from '../../cli/lib/line/command.ts';
+import { confirm } from '../../cli/lib/line/confirm.ts';
+import { parseArgs } from '../../cli/lib/line/parse-args.ts';
+import { TOPICS } from '../../cli/lib/line/topics.ts';
+import { processWorld } from '../../cli/lib/line/world.ts';
+import { runKith } from './run-kith.ts';
+
+const SLOW = { timeout: 60_000 };
+/** Heroku's commands keep Heroku's form. */
+const HEROKUS = /^(?:maintenance|features|certs:auto|review-apps|container|pipelines):/;
+const IRREGULAR_VERB = /:(?:list|ls|show|new|rm|del|delete|on|off|enable|disable)$/;
+const IRREGULAR_FLAGS = ['disable', 'unset', 'yes', 'node', 'host', 'out'];
+
+function* faultsOf(name: string, { args = {}, flags = {} }: Command): Generator<string> {
+  if (IRREGULAR_VERB.test(name)) yield 'use :info, :add, :remove, :create, :destroy, :set, :unset or --off';
+  if (name.endsWith(':add') && findCommand(name.replace(/add$/, 'remove')) === null) yield 'lacks :remove';
+  if (name.endsWith(':destroy') && !('confirm' in flags)) yield 'lacks --confirm';
+  if ('peer' in args && !('peer' in flags)) yield 'lacks --peer';
+  const takesOff = Object.values(args).some(({ summary = '' }) => /\bor off\b/.test(summary));
+  if (takesOff && !('off' in flags)) yield 'lacks --off';
+  for (const [flag, { value, short, fills, isOld }] of Object.entries(flags)) {
+    if (isOld === true) continue;
+    if (IRREGULAR_FLAGS.includes(flag)) yield `--${flag} has a regular form`;
+    if ((value === 'PEER' || value === 'HOST') && flag !== 'peer') yield `--${flag} must be --peer`;
+    if (flag === 'to' && value === 'FILE') yield '--to must be --output';
+    if (['output', 'confirm'].includes(flag) && short !== flag[0]) yield `--${flag} lacks -${flag[0]}`;
+    if (fills !== undefined && !(fills in args)) yield `--${flag} fills an unknown argument`;
+  }
+}
+
+async function load(name: string): Promise<Command> {
+  return (findCommand(name) ?? expect.unreachable(`Unknown command "${name}"`)).load();
+}
+
+test('our commands have the regular form', SLOW, async () => {
+  const faults: string[] = [];
+  for (const name of commandNames().filter((each) => !HEROKUS.test(each)))
+    for (const fault of faultsOf(name, await load(name))) faults.push(`${name}: ${fault}`);
+  expect(faults).toEqual([]);
+});
+
+test('help lists every topic, and no topic is the plural of another', () => {
+  const topics = new Set(commandNames().map((name) => name.replace(/:.*/, '')));
+  expect(Object.values(TOPICS).flat().toSorted()).toEqual([...topics].toSorted());
+  expect([...topics].filter((topic) => topics.has(`${topic}s`))).toEqual([]);
+});
+
+test('help fits one screen, and a topic lists its commands', SLOW, async () => {
+  expect((await runKith(['help'])).stdout).toMatch(/^(?:.{0,80}\n){10,23}$/);
+  expect((await runKith(['help', 'pg'])).stdout).toContain('  pg:psql ');
+  expect((await runKith(['help', 'certs'])).stdout).toContain('  certs:issuer:set ');
+  expect((await runKith(['commands'])).stdout).toContain('  ps:scale ');
+  expect((await runKith(['help', 'peers:replace'])).stdout).not.toContain('--with');
+});
+
+test('every alias leads to a command that takes its flags', SLOW, async () => {
+  for (const alias of Object.keys(ALIASES)) {
+    expect(commandNames()).not.toContain(alias);
+    parseArgs(alias, await load(alias), [...(findCommand(alias)?.implied ?? []), '--help']);
+  }
+});
+
+test('help, hints and the manual use no earlier name', SLOW, () => {
+  const cwd = resolve(import.meta.dirname, '..', '..');
+  const earlier = /\bkith (?:acme|authorizations|backup|checks:off|containers|https|restore(?! \$\{random)|services)\b/;
+  const files = globSync(['{agent,cli,dashboard,src}/**/*.{ts,tsx}', 'docs/*.md', '*.md'], { cwd });
+  expect(files.filter((file) => earlier.test(readFileSync(join(cwd, file), 'utf8')))).toEqual([]);
+});
+
+test.each([
+  ['volumes:move', '--peer attic data', 'data attic'],
+  ['ps:pin', 'web --peer attic', 'web attic'],
+  ['peers:drain', '--peer attic', 'attic'],
+  ['images:auto-update', '--off', 'off'],
+  ['ps:autosleep', '--off', 'off'],
+])('%s reads "%s" as "%s", and rejects both at once', async (name, regular, earlier) => {
+  const command = await load(name);
+  const argsOf = (line: string): object => parseArgs(name, command, line.split(' ')).args;
+  expect(argsOf(regular)).toEqual(argsOf(earlier));
+  expect(() => argsOf(`${regular} other`)).toThrow('Unexpected argument "other"');
+});
+
+test("--confirm takes the thing's name, and the app's where it did before", async () => {
+  const answer = (given: string): Promise<void> => confirm(processWorld(), ['data', 'blog'], given, '');
+  await answer('data');
+  await answer('blog');
+  await expect(answer('shop')).rejects.toThrow('Expected --confirm "data"');
+});
