@@ -47,9 +47,11 @@ export default defineCommand({
       );
     }
     const what = `${path === undefined ? '' : `${path} in `}${flags.into ?? backup.subject}`;
+    // The API gives the name only in the subject: "volume data of blog".
+    const name = into?.name ?? backup.subject.split(' ')[1] ?? app;
     await confirm(
       world,
-      [into?.name ?? app, app],
+      [name, app],
       flags.confirm,
       `This overwrites ${what} with data from ${backup.created_at}`,
     );
