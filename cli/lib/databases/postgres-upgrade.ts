@@ -50,7 +50,7 @@ export class PostgresUpgrade {
   /** @throws CliError if the volume's host could not run the new release, which would leave the server down */
   async mustBePossible(): Promise<void> {
     const { api } = this.#context;
-    const { name, image, suite } = this.#stack;
+    const { name, image } = this.#stack;
     const refusal = (reason: string, hint: string): CliError =>
       new CliError(`Cannot move "${this.#app}" to ${name}: ${reason}`, { hint });
     const volumes = await api.get(volumesPath(this.#app));
@@ -71,7 +71,7 @@ export class PostgresUpgrade {
     if (stacks.some((each) => each.name === image && each.arch === holder.arch)) return;
     throw refusal(
       `the cluster has no ${holder.arch} image for that stack`,
-      `Build one with scripts/stack --suite ${suite}, and import it: kith stack:import FILE`,
+      `Build one with kith stack:build ${name}, or import one: kith stack:import FILE`,
     );
   }
 

@@ -65,7 +65,7 @@ async function mustOwnName(move: Move): Promise<void> {
 async function mustHaveStack(move: Move): Promise<void> {
   const { context, app, options, stack } = move;
   if (options.stack === undefined) return;
-  const { name, image, suite } = options.stack;
+  const { name, image } = options.stack;
   if (options.code === null && app.code.length > 0 && codeForms(move).length === 0)
     refuse(move, `it has no source code to build on ${name}`, 'Omit --stack');
   const { stacks, engine } = stack.cluster;
@@ -76,7 +76,7 @@ async function mustHaveStack(move: Move): Promise<void> {
     refuse(
       move,
       `the cluster has no image of the stack ${name}`,
-      `Build one with scripts/stack --suite ${suite}, and import it: kith stack:import FILE`,
+      `Build one with kith stack:build ${name}, or import one: kith stack:import FILE`,
     );
   if (!hasDocker) refuse(move, `the stack ${name} needs Docker, which no host uses`, 'Omit --stack');
 }

@@ -61,11 +61,11 @@ function* systemWarnings(move: Move, hasDocker: boolean): Generator<string> {
 }
 
 function adviceOn({ stack: { cluster } }: Move, glibc: string): string {
-  const { name, suite } = NEWEST_STACK;
+  const { name } = NEWEST_STACK;
   if (isOlder(NEWEST_STACK.glibc, glibc)) return 'Build the source code with the bundled buildpacks';
   if (cluster.on_all_hosts === undefined) return `Upgrade the cluster to run slugs on ${name}`;
   if (cluster.on_all_hosts.includes(name)) return `Add --stack ${name}`;
-  return `${name} has ${NEWEST_STACK.glibc} and needs Docker: run \`scripts/stack --suite ${suite}\` and \`kith stack:import FILE\`, then add --stack ${name}`;
+  return `${name} has ${NEWEST_STACK.glibc} and needs Docker: run \`kith stack:build ${name}\` or \`kith stack:import FILE\`, then add --stack ${name}`;
 }
 
 /** @param stack null if builds use the host's Ruby */
