@@ -55,6 +55,7 @@ export default defineCommand({
       flags,
     );
     printNotes(screen, plan.notes);
+    for (const { at, text } of plan.notes) world.remoteUser?.warn(`${at}: ${text}`);
     const options: UpOptions = {
       peer: flags.peer,
       owners: flags.owner,

@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import type { InstallResource, InstallResult } from '../../src/api/install.ts';
 import { appUrl } from '../app/app-url.ts';
 import { api } from '../lib/api.ts';
-import { withoutCodes } from '../lib/format.ts';
+import { counted, withoutCodes } from '../lib/format.ts';
 import { healthOf } from '../lib/health.ts';
 import { useResource } from '../lib/resource.ts';
 import { appLink } from '../lib/route.ts';
@@ -49,9 +49,15 @@ export function Progress({ id, overview, onRetry }: Props): VNode {
           {install.status === 'asking' && <Question id={id} question={install.question} />}
           {install.status === 'succeeded' && <Result {...install} overview={overview} />}
           {install.status === 'failed' && retry}
-          {install.warnings.map((text) => (
-            <Notice tone="warning" message={text} />
-          ))}
+          {install.warnings.length > 0 && (
+            <Notice tone="warning" message={counted(install.warnings.length, 'warning')}>
+              {install.warnings.map((text) => (
+                <p>
+                  <Prose text={text} />
+                </p>
+              ))}
+            </Notice>
+          )}
           {install.output !== '' && <Terminal label="Output">{withoutCodes(install.output)}</Terminal>}
           {install.status === 'running' && (
             <div class="row end">

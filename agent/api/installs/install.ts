@@ -6,7 +6,7 @@ import type { UserEmail } from '../../../src/ledger/values.ts';
 import { startChild, type Child } from './child.ts';
 
 const TEXT_CHARS_MAX = 50_000;
-const WARNINGS_MAX = 20;
+const WARNINGS_MAX = 50;
 
 /** One install: its process, and what that has reported. */
 export class Install {
