@@ -5,7 +5,7 @@ import type { CopyResource } from '../../src/api/copy.ts';
 import type { AppOverview } from '../../src/api/overview.ts';
 import type { AppProps, TabProps } from '../app/props.ts';
 import { api } from '../lib/api.ts';
-import { UNKNOWN, formatMiB } from '../lib/format.ts';
+import { UNKNOWN, formatSize } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { may, mayAdminister } from '../lib/rights.ts';
 import { Badge, Section, Time } from '../parts/basics.tsx';
@@ -55,7 +55,7 @@ export function Backups({ app, overview }: Partial<AppProps> & Pick<TabProps, 'o
             </>
           ),
           Location: ({ location }) => location,
-          Size: ({ bytes }) => (bytes === null ? UNKNOWN : formatMiB(bytes / 2 ** 20)),
+          Size: ({ bytes }) => (bytes === null ? UNKNOWN : formatSize(bytes)),
           When: ({ created_at: at }) => (at === null ? UNKNOWN : <Time at={at} />),
           Actions: (row) =>
             'kind' in row && (

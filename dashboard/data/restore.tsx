@@ -60,6 +60,9 @@ function Overwrite({ copy, ...opened }: Props & Opened): VNode {
       </p>
       {copy.error !== null && <Notice tone="warning" message="This backup is partial" hint={copy.error} />}
       {type === 'cluster' && <VolumeChoice app={app} onChange={setApp} />}
+      {Object.values(ENGINE_NAMES).some(({ provider }) => provider === app) && (
+        <Notice tone="warning" message="This volume holds the databases of all apps that use this server" />
+      )}
       {type === 'database' ? (
         <Checkbox label="Also drop tables that the backup lacks" name="reset" />
       ) : (
@@ -87,9 +90,6 @@ function VolumeChoice({
       <Select label="App" name="app" options={options} onChange={onChange} />
       {volumes.length > 0 && (
         <Select label="Volume" name="volume" options={volumes.map(({ name }) => name)} />
-      )}
-      {Object.values(ENGINE_NAMES).some(({ provider }) => provider === app) && (
-        <Notice tone="warning" message="This volume holds the databases of all apps that use this server" />
       )}
     </>
   );

@@ -79,6 +79,7 @@ function RollBackDialog({ app, addon, ...opened }: Props & Opened): VNode {
           />
         )}
       </Loaded>
+      {beside.current && <p>{beside.current.name} is empty until the rollback succeeds.</p>}
       <label>
         Time ({ZONE})
         <input name="to" type="datetime-local" step={1} required />

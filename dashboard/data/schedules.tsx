@@ -4,7 +4,7 @@ import type { RunningBackupResource } from '../../src/api/copy.ts';
 import type { AppOverview } from '../../src/api/overview.ts';
 import type { AppProps } from '../app/props.ts';
 import { api } from '../lib/api.ts';
-import { formatMiB } from '../lib/format.ts';
+import { formatSize } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { mayAdminister } from '../lib/rights.ts';
 import { Badge, Section } from '../parts/basics.tsx';
@@ -62,8 +62,7 @@ function Progress({ run }: { readonly run: RunningBackupResource | undefined }):
   const { done_bytes: done, total_bytes: total } = run;
   return (
     <>
-      <Badge state="running" /> {formatMiB(done / 2 ** 20)}{' '}
-      {total === null ? 'so far' : `of ${formatMiB(total / 2 ** 20)}`}
+      <Badge state="running" /> {formatSize(done)} {total === null ? 'so far' : `of ${formatSize(total)}`}
     </>
   );
 }

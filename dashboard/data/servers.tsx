@@ -3,7 +3,7 @@ import { type Wording, describeServer } from '../../src/api/servers/describe-ser
 import { ENGINE_NAMES } from '../../src/api/servers/engines.ts';
 import type { ServerStatus } from '../../src/api/servers/status-types.ts';
 import { api } from '../lib/api.ts';
-import { formatMiB } from '../lib/format.ts';
+import { formatSize } from '../lib/format.ts';
 import { mayAdminister } from '../lib/rights.ts';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Card } from './card.tsx';
@@ -12,7 +12,7 @@ import { Recover } from './recover.tsx';
 
 const WORDING: Wording = {
   promotion: 'when an admin promotes the follower',
-  size: (bytes) => formatMiB(bytes / 2 ** 20),
+  size: formatSize,
 };
 
 /** The database servers that an app uses or runs. */

@@ -17,6 +17,9 @@ export function formatMiB(mib: number): string {
   return mib < 1_024 ? `${formatNumber(mib)} MiB` : `${formatNumber(mib / 1_024)} GiB`;
 }
 
+export const formatSize = (bytes: number): string =>
+  bytes < 1_024 ? `${bytes} B` : formatMiB(bytes / 2 ** 20);
+
 export function formatMs(ms: number): string {
   return ms < 1_000 ? `${formatNumber(ms)} ms` : `${formatNumber(ms / 1_000)} s`;
 }

@@ -15,6 +15,13 @@ const VOLUME = '/kith/apps/notes/volumes/files';
 const ui = useDashboard(useCluster(2));
 const close = (): Promise<void> => ui.button('Close').click();
 
+/** A finding may offer a button with the same name. */
+async function actOnCard(title: string, fields: Record<string, string>, name: string): Promise<void> {
+  await ui.page.locator('.store').locator(ui.button(title)).click();
+  await ui.fill(fields);
+  await ui.submit(name);
+}
+
 async function store(text: string): Promise<void> {
   writeFileSync(join(ui.cluster.dir, 'note'), text);
   await ui.ash.call(`${VOLUME}/restore`, {
@@ -39,7 +46,7 @@ test('creates a volume, backs it up, and downloads and restores the backup', asy
   await ui.act('Create a volume', { Name: 'files' }, 'Create');
   await ui.act('Mount files', {}, 'Mount');
   await store('monday');
-  await ui.act('Schedule backups of files', { Host: 'birch' }, 'Schedule');
+  await actOnCard('Schedule backups of files', { Host: 'birch' }, 'Schedule');
   await close();
   await expect.poll(() => ui.send('GET', '/kith/backups'), SOON).toMatchObject([{ status: 'succeeded' }]);
   const [{ id }] = await ui.send<[{ id: string }]>('GET', '/kith/backups');
@@ -52,7 +59,7 @@ test('creates a volume, backs it up, and downloads and restores the backup', asy
 });
 
 test('gives a volume a live copy', async () => {
-  await ui.act('Live copy of files', { Host: 'birch' }, 'Save');
+  await actOnCard('Live copy of files', { Host: 'birch' }, 'Save');
   await ui.sees(/(on|to) birch/, '.store');
   await ui.audit('app-data');
 });
@@ -78,9 +85,9 @@ test('adds the first database with its server, and promotes the follower', { tag
   await ui.act('Add a database', { Kind: 'Redis' }, 'Add');
   await ui.sees('REDIS_URL');
   await ui.go('data');
-  await ui.sees('in sync');
+  await ui.sees('(in sync', '.store');
   const [, follower] = /Follower\s*(\w+)/.exec(await ui.page.locator('.store').innerText()) ?? [];
   await ui.audit('data');
-  await ui.act('Promote the follower of kith-redis', {}, 'Promote');
+  await actOnCard('Promote the follower of kith-redis', {}, 'Promote');
   await ui.sees(new RegExp(`Primary\\s*${follower}`));
 });
