@@ -10,13 +10,16 @@ import { Loaded, Notice } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
 import type { PageProps } from '../props.ts';
 import { rememberDevice } from './device.ts';
+import { hostOfUser } from './host-of-user.ts';
 import { NewPassword, newPasswordOf } from './new-password.tsx';
 import { addPasskey, whyNoPasskeysHere } from './passkeys.ts';
 import { OwnTokens } from './tokens.tsx';
 
 type Props = { readonly user: string; readonly credentials: readonly CredentialResource[] };
 
-export function AccountPage({ overview: { user, role } }: PageProps): VNode {
+export function AccountPage({ overview }: PageProps): VNode {
+  const { user, role } = overview;
+  const host = hostOfUser(overview, user);
   const mayChange = may({ method: 'GET', needs: 'user', scope: 'global' });
   const own = useResource(mayChange ? '/kith/account/credentials' : null);
   return (
@@ -27,6 +30,14 @@ export function AccountPage({ overview: { user, role } }: PageProps): VNode {
           Signed in as {user} ({role ?? 'no role'})
         </p>
       </div>
+      {host !== null && mayChange && (
+        <Notice tone="info" message={`This user belongs to the host ${host}`}>
+          <p>
+            For an account that outlasts the host, <a href="#/people">add yourself as an admin</a> and open
+            your link.
+          </p>
+        </Notice>
+      )}
       {mayChange ? (
         <Loaded from={own}>
           {(credentials) => (

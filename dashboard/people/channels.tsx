@@ -20,7 +20,7 @@ export function Channels(): VNode {
         columns={{
           Destination: ({ destination }) => destination,
           Channel: ({ name, kind }) => `${name} (${kind})`,
-          'Last message': lastMessage,
+          'Last alert': lastMessage,
           Actions: (channel) => <Actions channel={channel} />,
         }}
       />

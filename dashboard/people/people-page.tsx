@@ -1,11 +1,11 @@
 import type { VNode } from 'preact';
+import { useResource } from '../lib/resource.ts';
 import { mayAdminister } from '../lib/rights.ts';
 import { Title } from '../parts/basics.tsx';
 import type { PageProps } from '../props.ts';
 import { Channels } from './channels.tsx';
 import { AllTokens } from './tokens.tsx';
 import { Users } from './users.tsx';
-import { useResource } from '../lib/resource.ts';
 
 export function PeoplePage({ overview }: PageProps): VNode {
   const team = encodeURIComponent(overview.cluster);
@@ -13,7 +13,7 @@ export function PeoplePage({ overview }: PageProps): VNode {
   return (
     <>
       <Title text="People" />
-      <Users team={team} members={members} />
+      <Users overview={overview} team={team} members={members} />
       {mayAdminister() && (
         <>
           <Channels />

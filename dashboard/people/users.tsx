@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import type { SignInResource } from '../../src/api/overview.ts';
+import type { OverviewResource, SignInResource } from '../../src/api/overview.ts';
 import type { CredentialResource } from '../../src/api/sign-in/credential.ts';
 import type { MemberResource } from '../../src/api/team.ts';
 import { ROLES, sameUser, type Role } from '../../src/rights.ts';
@@ -12,9 +12,15 @@ import { Field, Select, textOf } from '../parts/fields.tsx';
 import { InputError } from '../parts/form.tsx';
 import { Secret } from '../parts/secret.tsx';
 import { List } from '../parts/table.tsx';
+import { hostOfUser } from './host-of-user.ts';
 
 /** `team` is a segment of a path. */
-type Props = { readonly team: string; readonly members: Resource<readonly MemberResource[]> };
+type Props = {
+  readonly overview: OverviewResource;
+  readonly team: string;
+  readonly members: Resource<readonly MemberResource[]>;
+};
+type ActionsProps = Pick<Props, 'team'> & { readonly member: MemberResource; readonly host: string | null };
 
 const ROLE_LABELS: Readonly<Record<Role, string>> = {
   admin: 'Admin: can do everything',
@@ -24,12 +30,14 @@ const ROLE_LABELS: Readonly<Record<Role, string>> = {
 };
 const ROLE_OPTIONS = ROLES.map((value) => ({ value, label: ROLE_LABELS[value] }));
 
-export function Users({ team, members }: Props): VNode {
+export function Users({ overview, team, members }: Props): VNode {
   const isAdmin = mayAdminister();
   const credentials = useResource(isAdmin ? '/kith/credentials' : null).data;
   const forAdmins = {
     'Signs in with': ({ email }: MemberResource) => credentials && waysOf(credentials, email),
-    Actions: (member: MemberResource) => <Actions team={team} member={member} />,
+    Actions: (member: MemberResource) => (
+      <Actions host={hostOfUser(overview, member.email)} team={team} member={member} />
+    ),
   };
   return (
     <Section title="Users" tools={isAdmin && <AddUser team={team} />}>
@@ -71,8 +79,9 @@ function AddUser({ team }: Pick<Props, 'team'>): VNode {
   );
 }
 
-function Actions({ team, member }: Pick<Props, 'team'> & { readonly member: MemberResource }): VNode {
+function Actions({ team, member, host }: ActionsProps): VNode {
   const { id, email, role } = member;
+  const warning = host !== null && <p>The command line on the host {host} may depend on this user.</p>;
   const change = (form: FormData): Promise<unknown> =>
     api.patch(`/teams/${team}/members`, { email, role: textOf(form, 'role') as Role });
   const invite = (): Promise<SignInResource> => api.post('/kith/invitations', { user: email });
@@ -81,6 +90,7 @@ function Actions({ team, member }: Pick<Props, 'team'> & { readonly member: Memb
     <div class="row end">
       <DialogButton label="Role" title={`Change the role of ${email}`} action={{ name: 'Save', run: change }}>
         <Select label="Role" name="role" options={ROLE_OPTIONS} value={role} />
+        {warning}
       </DialogButton>
       <DialogButton
         label="New link"
@@ -100,6 +110,7 @@ function Actions({ team, member }: Pick<Props, 'team'> & { readonly member: Memb
         <p>
           They lose their password, passkeys, tokens and permissions on apps. Apps that they own keep running.
         </p>
+        {warning}
       </DialogButton>
     </div>
   );

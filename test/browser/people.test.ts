@@ -104,9 +104,21 @@ test('wrong passwords count at all peers, but a known browser still gets in', as
   await ui.sees(`Signed in as ${ADA}`);
 });
 
+test('`kith dashboard` leads back in, where the owner sets a password', async () => {
+  await ui.page.goto((await ui.ash.kith(['dashboard'], { env: { SSH_CONNECTION: '1' } })).trim());
+  await ui.sees('hosts alive');
+  await ui.go('account');
+  await ui.sees('This user belongs to the host');
+  await ui.act('Set your password', { 'New password': PASSWORD, 'Repeat the password': PASSWORD }, 'Save');
+  await ui.act('Remove your password', {}, 'Remove');
+  await signOut(ui.ash.api);
+});
+
 test('adds, changes and removes a collaborator', async () => {
   await ui.send('POST', '/apps', { name: 'diary' });
-  await ui.signIn(ui.ash.token);
+  await ui.button('Use a token').click();
+  await ui.fill({ Token: ui.ash.token });
+  await ui.button('Sign in').click();
   await ui.go('apps/diary/access');
   await ui.act('Add a collaborator', { User: ADA, 'May operate': false }, 'Add');
   await ui.act(`Change the permissions of ${ADA}`, { 'May manage': true }, 'Save');

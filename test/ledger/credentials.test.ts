@@ -38,3 +38,12 @@ test('keeps 20 sessions, and starts none with a password that was just replaced'
   peer.run(PASSWORD);
   expect(refusal(peer.decide(late)).code).toBe('forbidden');
 });
+
+test('a new password voids an unused invitation', () => {
+  const [peer] = cluster(1) as [TestPeer];
+  peer.run(ADD);
+  const verifier = { type: 'invitation', secretHash: 'h', expiresAt: 1 } as const;
+  peer.run({ type: 'credential.set', user: EVE, id: 'invitation', verifier, keptToken: null });
+  peer.run(PASSWORD);
+  expect(peer.view.credentials).toMatchObject([{ type: 'password' }]);
+});

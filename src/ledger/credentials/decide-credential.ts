@@ -25,10 +25,18 @@ export function setCredential(
   }
   if (verifier?.type === 'passkey') mustTakePasskey(fold, user, verifier);
   const ended = sessionsOf(fold, user).filter(({ session, token }) => session === id && token !== keptToken);
-  return [credentialDraft(fold, user, id, verifier), ...ended.map(revokeDraft)];
+  // An unused link could replace what the user has just chosen.
+  const links = fold.view.credentials.filter(
+    (each) => each.user === user && each.type === 'invitation' && each.id !== id,
+  );
+  return [
+    credentialDraft(fold, user, id, verifier),
+    ...links.map((link) => credentialDraft(fold, user, link.id, null)),
+    ...ended.map(revokeDraft),
+  ];
 }
 
-/** Replaces all credentials and sessions with one password, so that an invitation also shuts out a thief. */
+/** Replaces all credentials and sessions with one password. Other tokens stay. */
 export function acceptInvitation(
   fold: Fold,
   { proven, hash }: CommandOf<'invitation.accept'>,
