@@ -53,6 +53,7 @@ function mustFind(request: ApiRequest): Install {
     .find(({ id }) => id === request.param('install'));
   if (found !== undefined) return found;
   throw new PlatformError('not_found', "Couldn't find that install.", {
+    resource: 'install',
     hint: 'An install ends when its agent restarts. Repeat it with the same name to continue',
   });
 }
