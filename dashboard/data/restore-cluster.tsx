@@ -25,6 +25,7 @@ export function RestoreCluster({ cluster }: { readonly cluster: string }): VNode
         This replaces the empty cluster {cluster}, with its users and settings. You then sign in as you did in
         the restored cluster. A damaged file or a wrong passphrase changes nothing.
       </p>
+      <p>Afterwards, schedule backups again and invite the other hosts.</p>
       <label>
         Backup file
         <input name="file" type="file" required />
