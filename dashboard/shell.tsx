@@ -11,11 +11,14 @@ import { Badge } from './parts/basics.tsx';
 import { Loaded } from './parts/notice.tsx';
 import { ThemeButton } from './parts/theme.tsx';
 import type { PageProps } from './props.ts';
+import { useSteady } from './lib/steady.ts';
 
 /** The frame around every page of a signed-in user. */
 export function Shell({ route }: { readonly route: Route }): VNode {
   const resource = useResource('/kith/overview', { everyMs: 1_000 });
   const { data, error } = resource;
+  // One failed request must not close the dialog of a finding.
+  const isLost = useSteady(error?.status === null);
   setRights(data);
   return (
     <>
@@ -40,11 +43,7 @@ export function Shell({ route }: { readonly route: Route }): VNode {
         <Loaded from={resource}>
           {(overview) => (
             <>
-              {error?.status === null ? (
-                <LostPeer peers={overview.peers} />
-              ) : (
-                <Findings overview={overview} />
-              )}
+              {isLost ? <LostPeer peers={overview.peers} /> : <Findings overview={overview} />}
               <Page key={route.name} route={route} overview={overview} />
               <Activity overview={overview} isShown={route.page === ''} />
             </>

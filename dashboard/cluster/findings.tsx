@@ -9,6 +9,8 @@ import { Notice } from '../parts/notice.tsx';
 import { lazy } from '../parts/lazy.tsx';
 import { useSteady } from '../lib/steady.ts';
 import { missing } from './first-steps.tsx';
+import { useRoute } from '../lib/route.ts';
+import type { Problem } from '../../src/examination.ts';
 
 const SEVERITIES = ['error', 'warning', 'info'] as const;
 const SHOWN_MAX = 2;
@@ -17,8 +19,12 @@ const RemedyButton = lazy(async () => (await import('../remedies/remedy-button.t
 /** The findings of `kith doctor`, worst first. */
 export function Findings({ overview }: { readonly overview: OverviewResource }): VNode | null {
   const { peers, apps } = overview;
+  const isFirstPage = useRoute().page === '';
   // An examination asks every host, so it is rare unless a host or an app changes state.
-  const version = [...peers, ...apps.map((app) => healthOf(app, peers))].map(({ state }) => state).join();
+  const version = [
+    ...peers.map(({ state, draining }) => `${state} ${draining}`),
+    ...apps.map((app) => healthOf(app, peers).state),
+  ].join();
   const doctor = useResource(overview.sees_cluster ? '/kith/doctor' : null, {
     everyMs: 30_000,
     version,
@@ -26,29 +32,34 @@ export function Findings({ overview }: { readonly overview: OverviewResource }):
   const { data, error } = useSteady(doctor);
   useEffect(() => missing.set(doctor.data?.missing ?? []), [doctor.data]);
   if (!overview.sees_cluster) return null;
-  const notices = SEVERITIES.flatMap((tone) =>
-    (data?.problems ?? [])
-      .filter(({ severity }) => severity === tone)
-      .map(({ message, hint, remedy }) => (
-        <Notice tone={tone} message={message} hint={hint}>
-          {remedy && (
-            <div class="remedy">
-              <RemedyButton remedy={remedy} overview={overview} />
-            </div>
-          )}
-        </Notice>
-      )),
+  const problems = SEVERITIES.flatMap((tone) =>
+    (data?.problems ?? []).filter(({ severity }) => severity === tone),
+  );
+  // Deploys wait for the stack, so its progress stays in view.
+  const shown = problems.filter(
+    ({ id, severity }, at) =>
+      (at < SHOWN_MAX && (isFirstPage || severity !== 'info')) || (isFirstPage && id === 'stack_pending'),
+  );
+  const folded = problems.filter((problem) => !shown.includes(problem));
+  const notice = ({ severity, message, hint, remedy }: Problem): VNode => (
+    <Notice tone={severity} message={message} hint={hint}>
+      {remedy && (
+        <div class="remedy">
+          <RemedyButton remedy={remedy} overview={overview} />
+        </div>
+      )}
+    </Notice>
   );
   return (
     <section class="findings" aria-label="Findings">
       {error && <Notice tone="warning" message="Cannot check for problems" hint={error.message} />}
       {!error && data === null && <Notice tone="info" message="Checking for problems…" />}
       {!error && data?.problems.length === 0 && <Notice tone="good" message="No problems found" />}
-      {notices.slice(0, SHOWN_MAX)}
-      {notices.length > SHOWN_MAX && (
+      {shown.map(notice)}
+      {folded.length > 0 && (
         <details>
-          <summary>{counted(notices.length - SHOWN_MAX, 'more finding')}</summary>
-          {notices.slice(SHOWN_MAX)}
+          <summary>{counted(folded.length, shown.length > 0 ? 'more finding' : 'finding')}</summary>
+          {folded.map(notice)}
         </details>
       )}
     </section>
