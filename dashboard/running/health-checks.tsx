@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { join } from 'shlex';
 import type { CheckResource, HealthChecksResource } from '../../src/api/health-check.ts';
 import type { CheckFields } from '../../src/ledger/health-checks/check-fields.ts';
-import { describeCheck } from '../../src/text/describe-check.ts';
+import { describeCheck } from '../../src/api/describe-check.ts';
 import type { AppProps } from '../app/props.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';

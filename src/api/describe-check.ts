@@ -1,4 +1,4 @@
-import type { CheckResource } from '../api/health-check.ts';
+import type { CheckResource } from './health-check.ts';
 
 export function describeCheck({ path, content, command, uptime }: CheckResource): string {
   if (path !== undefined) return `GET ${path}${content ? ` contains "${content}"` : ''}`;
