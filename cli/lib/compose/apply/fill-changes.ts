@@ -37,7 +37,7 @@ export async function fillChanges(comparison: Comparison): Promise<Filling> {
 
 /** Returns the volume's API path. */
 export function whenReady({ api, world }: Context, { app, name }: Home): Promise<VolumePath> {
-  const look = async (): Promise<string | null> => {
+  const look = async (): Promise<VolumePath | null> => {
     const volumes = await api.get(volumesPath(app));
     return volumes.some((volume) => volume.name === name && volume.state === 'ready')
       ? volumesPath(app, name)

@@ -1,6 +1,6 @@
 import type { PeerResource } from '../../../../src/api/peer.ts';
 import { FIRST_GUESS_MIB, HOST_MIB, reservedBy } from '../../../../src/limits/memory-use.ts';
-import { LIMIT_FIELDS, limitsIn } from '../../limits.ts';
+import { LIMIT_FIELDS, limitsIn, type LimitFields } from '../../limits.ts';
 import { readLive, type Comparison } from './change.ts';
 import { scaleOf } from './dyno-changes.ts';
 import { hostOf } from './hosts.ts';
@@ -19,7 +19,8 @@ export async function demandsOf(comparison: Comparison): Promise<readonly Demand
   const { service, storage, marker } = comparison;
   if (service.runsOnce) return [];
   const { live, running, quantity, size } = scaleOf(comparison);
-  const before = (await readLive(comparison, `/kith${comparison.path}/containers/${service.type}`)) ?? {};
+  const before: LimitFields =
+    (await readLive(comparison, `/kith${comparison.path}/containers/${service.type}`)) ?? {};
   const kept = LIMIT_FIELDS.filter((name) => !marker.settings.includes(name)).map((name) => [
     name,
     before[name],
