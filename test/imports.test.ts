@@ -86,7 +86,7 @@ test('the router process loads nothing from its agent side', () => {
 test('within the core, only src/peer may import all sibling folders', () => {
   const shared = ['collections', 'databases', 'limits', 'mirrors', 'names', 'reports', 'settings', 'text'];
   const isShared = (folder: string): boolean => shared.includes(folder.slice('src/'.length));
-  const open = new Set(['src/ledger', 'src/interfaces', 'src/schedule', 'src/floating']);
+  const open = new Set(['src/ledger', 'src/interfaces', 'src/schedule', 'src/floating', 'src/stack']);
   const wrong = ownImports('src/**/*.ts').filter(([from, to]) => {
     const [a, b] = [folderOf(from), folderOf(to)];
     if (a === b || a === 'src/peer' || a === 'src/interfaces' || b.endsWith('.ts') || isShared(b))

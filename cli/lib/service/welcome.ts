@@ -22,10 +22,8 @@ export async function prepareWelcome(api: Client, { self, members }: ClusterReso
   if (isEmpty && stacks.is_new === true && ownIn(stacks)?.state === 'unused')
     stacks = await api.post('/kith/stacks/order', {});
   const base = `http://${(await api.get('/kith/peers/~')).addresses.api}`;
-  const link =
-    isEmpty && members.length === 1
-      ? await api.post('/kith/sign-ins', { token: await shortToken(api, null) })
-      : null;
+  const token = isEmpty && members.length === 1 ? await shortToken(api, null) : null;
+  const link = token === null ? null : await api.post('/kith/sign-ins', { token });
   return { runtime: ownIn(stacks), dashboard: `${base}/`, sign_in: link && new URL(link.path, base).href };
 }
 
