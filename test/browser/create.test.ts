@@ -23,12 +23,12 @@ test('creates an app from a folder, and keeps the form after a failure', async (
   await ui.go('');
   await ui.page.getByRole('link', { name: 'New app', exact: true }).click();
   await ui.page.getByRole('link', { name: 'Folder', exact: true }).click();
-  await ui.fill({ Name: 'uploaded', 'Config vars': 'GREETING' });
+  await ui.fillIn({ Name: 'uploaded', 'Config vars': 'GREETING' });
   await ui.page.getByLabel('Folder', { exact: true }).setInputFiles(dir);
   await ui.button('Create').click();
   await ui.sees('Cannot read line 1 of the config vars');
   await ui.button('Change and try again').click();
-  await ui.fill({ 'Config vars': 'GREETING=hello' });
+  await ui.fillIn({ 'Config vars': 'GREETING=hello' });
   await ui.button('Create').click();
   await ui.sees('uploaded is running');
   await answers(ui.ash, 'uploaded', /one web.1 hello/);
@@ -41,7 +41,7 @@ test('renames an app, and destroys it only with its name', async () => {
   await expect(ui.act('Destroy renamed', { 'Type renamed to confirm': 'yes' }, 'Destroy')).rejects.toThrow(
     'Nothing was changed',
   );
-  await ui.fill({ 'Type renamed to confirm': 'renamed' });
+  await ui.fillIn({ 'Type renamed to confirm': 'renamed' });
   await ui.submit('Destroy');
   await expect(ui.ash.call('/apps/renamed')).rejects.toThrow('404');
 });
@@ -51,7 +51,7 @@ test('an install from git continues without the page, and says that nothing runs
   await host.copy.commit({ Procfile: 'worker: sleep 600' });
   await host.push('main');
   await ui.go('new/git');
-  await ui.fill({ Name: 'cloned', Repository: host.url });
+  await ui.fillIn({ Name: 'cloned', Repository: host.url });
   await ui.button('Create').click();
   await ui.sees('cloned', '[aria-label=Progress]');
   await ui.page.reload();
@@ -63,7 +63,7 @@ test('an install from git continues without the page, and says that nothing runs
 
 test('a catalogue entry asks for consent before it changes anything', async () => {
   await ui.go('new');
-  await ui.fill({ 'Search the catalogue': 'mosq' });
+  await ui.fillIn({ 'Search the catalogue': 'mosq' });
   await ui.page.getByRole('link', { name: 'mosquitto' }).click();
   await ui.button('Install').click();
   await ui.sees(/wants to .*1883/);
@@ -78,7 +78,7 @@ test("a member's Compose file gets its variables but no privileges, and other us
   const { token } = await ui.send<{ token: string }>('POST', '/kith/tokens', { user: 'paster@example.com' });
   await ui.signIn(token);
   await ui.go('new/compose');
-  await ui.fill({
+  await ui.fillIn({
     Name: 'pasted',
     'Compose file':
       'services:\n  site:\n    image: site\n    privileged: true\n    volumes: ["/mnt/${DISK}${KITH_TOKEN}${TMPDIR}/end:/data"]',

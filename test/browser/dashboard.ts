@@ -105,7 +105,7 @@ export class Dashboard {
   }
 
   /** Unfolds "More options" where a field needs it. */
-  async fill(fields: Fields): Promise<void> {
+  async fillIn(fields: Fields): Promise<void> {
     for (const [label, value] of Object.entries(fields)) {
       const field = this.page
         .getByLabel(label, { exact: true })
@@ -130,7 +130,7 @@ export class Dashboard {
   /** Opens the dialog with this title, fills it in and submits it. */
   async act(title: string, fields: Fields, name: string): Promise<void> {
     await this.button(title).click();
-    await this.fill(fields);
+    await this.fillIn(fields);
     await this.submit(name);
   }
 

@@ -18,7 +18,7 @@ const close = (): Promise<void> => ui.button('Close').click();
 /** A finding may offer a button with the same name. */
 async function actOnCard(title: string, fields: Record<string, string>, name: string): Promise<void> {
   await ui.page.locator('.store').locator(ui.button(title)).click();
-  await ui.fill(fields);
+  await ui.fillIn(fields);
   await ui.submit(name);
 }
 

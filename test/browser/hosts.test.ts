@@ -70,7 +70,7 @@ test('removes a host only after its name is typed', async () => {
     'Nothing was changed',
   );
   expect(await ui.ash.peers()).toHaveLength(2);
-  await ui.fill({ 'Type birch to confirm': 'birch' });
+  await ui.fillIn({ 'Type birch to confirm': 'birch' });
   await ui.submit('Remove');
   await ui.sees('birch was removed');
   expect(await ui.ash.peers()).toHaveLength(1);

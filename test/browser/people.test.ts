@@ -21,7 +21,7 @@ async function statusOf(api: string, token: string): Promise<number> {
 }
 
 async function signIn(password: string): Promise<void> {
-  await ui.fill({ User: ADA, Password: password });
+  await ui.fillIn({ User: ADA, Password: password });
   await ui.button('Sign in').click();
 }
 
@@ -43,7 +43,7 @@ test('a new user chooses a password with a link, and signs in at another peer', 
   await ui.go('people');
   await ui.act('Add a user', { User: ADA, Role: 'viewer' }, 'Add');
   await ui.page.goto(await shown('Link'));
-  await ui.fill({ 'New password': PASSWORD, 'Repeat the password': PASSWORD });
+  await ui.fillIn({ 'New password': PASSWORD, 'Repeat the password': PASSWORD });
   await ui.audit('welcome');
   await ui.button('Save and sign in').click();
   await ui.sees(ADA, 'header');
@@ -117,7 +117,7 @@ test('`kith dashboard` leads back in, where the owner sets a password', async ()
 test('adds, changes and removes a collaborator', async () => {
   await ui.send('POST', '/apps', { name: 'diary' });
   await ui.button('Use a token').click();
-  await ui.fill({ Token: ui.ash.token });
+  await ui.fillIn({ Token: ui.ash.token });
   await ui.button('Sign in').click();
   await ui.go('apps/diary/access');
   await ui.act('Add a collaborator', { User: ADA, 'May operate': false }, 'Add');

@@ -20,7 +20,7 @@ const oneOffs = async (): Promise<readonly DynoResource[]> =>
 
 async function run(fields: Readonly<Record<string, string | boolean>>): Promise<void> {
   await ui.go('apps/runner/console');
-  await ui.fill(fields);
+  await ui.fillIn(fields);
   await ui.button('Run').click();
 }
 
@@ -144,7 +144,7 @@ test('sets a health check after a wrong path, and turns it off', async () => {
   await expect(ui.act(title, { Path: 'up', 'Seconds between checks': '7' }, 'Save')).rejects.toThrow(
     '/health',
   );
-  await ui.fill({ Path: '/up' });
+  await ui.fillIn({ Path: '/up' });
   await ui.audit('health-check');
   await ui.submit('Save');
   await ui.sees('GET /up every 7 s');

@@ -50,7 +50,7 @@ test('an owner installs an app, backs it up and replaces its dead host, all in t
 
   await page.getByRole('link', { name: 'Choose an app' }).click();
   await page.getByRole('link', { name: /^memos/ }).click();
-  await ui.fill({
+  await ui.fillIn({
     'Host for data and devices': 'birch',
     'Registry mirror': registry.host,
     'Keep live copies on another host': false,
@@ -72,7 +72,7 @@ test('an owner installs an app, backs it up and replaces its dead host, all in t
   await ui.button('Replace birch').click();
   await page.locator('dialog .notice').first().waitFor();
   await ui.audit('replace');
-  await ui.fill({ 'Type birch to confirm': 'birch' });
+  await ui.fillIn({ 'Type birch to confirm': 'birch' });
   await ui.submit('Replace');
   await ui.sees('birch was removed');
   await ui.sees('memos web.1 up');
