@@ -101,7 +101,7 @@ async function mustHaveImage(engine: Engine, image: string): Promise<void> {
     if (statusOf(cause) !== 404) throw cause;
     const message = `Cannot run dynos with Docker: the Engine has no stack image "${image}"`;
     throw new PlatformError('not_found', message, {
-      hint: 'Start with --runtime auto, then run kith stack:build or kith stack:import FILE',
+      hint: 'Start with --runtime auto, then run `kith stack:build` or `kith stack:import FILE`',
       cause,
     });
   }
