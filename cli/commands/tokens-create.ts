@@ -52,7 +52,12 @@ export default defineCommand({
       scope: scope === undefined ? undefined : parseList(scope),
     };
     if (args.user !== undefined) {
-      const token = await api.post('/kith/tokens', { ...body, user: args.user, role: flags.role });
+      const token = await api.post('/kith/tokens', {
+        ...body,
+        user: args.user,
+        role: unchecked(flags.role),
+        scope: unchecked(body.scope),
+      });
       if (screen.isJson) return screen.json(token);
       screen.line(token.token);
       if (!short)

@@ -3,7 +3,7 @@
  * `/apps/${app}/dynos` segment by segment, as the router does, and takes the body and the result from the endpoint.
  * This file holds only types, so a client loads neither the declarations nor zod. Responses are not validated.
  */
-import type { InputOf, Method, ResultOf } from './endpoint.ts';
+import type { Empty, InputOf, Method, ResultOf } from './endpoint.ts';
 import type { DeclaredEndpoint } from './endpoints/all.ts';
 
 export type AppPath = `/apps/${string}`;
@@ -30,7 +30,7 @@ export type CallOptions = {
 /** Calls an endpoint that takes a body. The body may be left out if it has no required field. */
 export type Write<M extends Method> = <Path extends string>(
   path: Known<M, Path>,
-  ...rest: Record<never, never> extends BodyAt<M, Path>
+  ...rest: Empty extends BodyAt<M, Path>
     ? [body?: NoInfer<BodyAt<M, Path>>, options?: CallOptions]
     : [body: NoInfer<BodyAt<M, Path>>, options?: CallOptions]
 ) => Promise<ResultAt<M, Path>>;
