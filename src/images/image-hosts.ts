@@ -59,7 +59,7 @@ function currentImage({ current, releases }: App): SlugRef | null {
  * @throws PlatformError if there is none
  */
 export function imageArchs(
-  view: Apps,
+  view: View,
   app: App,
   peers: readonly PeerStatus[],
   only?: string,

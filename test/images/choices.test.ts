@@ -13,6 +13,7 @@ import {
 } from '../../src/images/manifest.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
+import type { View } from '../../src/ledger/view.ts';
 import { bareApp } from '../helpers/bare-app.ts';
 
 const digest = `sha256:${'a'.repeat(64)}`;
@@ -103,7 +104,7 @@ test('ranks architectures by the memory of available Docker hosts, unless a volu
     peer('off', 'arm64', 64, 'docker', 'down'),
   ];
   const owner = withVolumes('pi');
-  const view = { apps: new Map([[owner.id, owner]]) };
+  const view = { apps: new Map([[owner.id, owner]]) } as unknown as View;
   const shares = new Map([['web:/srv', { owner: owner.id, volume: 'pi' }]]) as unknown as App['shares'];
   expect(imageArchs(view, bareApp({ shares }), peers)).toEqual(['arm64']);
   expect(imageArchs(view, bareApp(), peers)).toEqual(['x64', 'arm64']);
