@@ -2,6 +2,7 @@ import { connect } from 'node:net';
 
 /** No app has this name, so the router answers by itself and logs nothing. */
 const QUESTION = 'HEAD / HTTP/1.1\r\nHost: network-helper.invalid\r\nConnection: close\r\n\r\n';
+/** The helper drops its addresses if the router stays silent this long, so that a standby can take them. */
 const SILENCE_MS = 2_000;
 
 /** Asks the port, not a process, so the answer stays "yes" while one router replaces another. */
