@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { localCaller } from '../../src/api/access.ts';
+import { accessEnd } from '../../src/api/sign-in/access-end.ts';
 import type { OpId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { EVE, accessCommand } from './access-history.ts';
@@ -37,6 +39,19 @@ test('keeps 20 sessions, and starts none with a password that was just replaced'
   const late = sessionAt(peer, 21);
   peer.run(PASSWORD);
   expect(refusal(peer.decide(late)).code).toBe('forbidden');
+});
+
+test('a regenerated session no longer stands for the password, even at a peer whose clock is behind', () => {
+  const [a, b] = cluster(2) as [TestPeer, TestPeer];
+  const caller = { ...localCaller(EVE), token: 't1' };
+  a.wall = b.wall + 30_000;
+  a.run(ADD);
+  a.run(PASSWORD);
+  a.run(sessionAt(a, 1));
+  sync(a, b);
+  expect(accessEnd(b.view, caller, b.wall)).toBeNull();
+  b.run({ type: 'token.update', token: 't1', hash: 'another', expiresAt: a.wall });
+  expect(accessEnd(b.view, caller, b.wall)).toBe(a.wall);
 });
 
 test('a new password voids an unused invitation', () => {

@@ -12,7 +12,7 @@ const FRESH_MS = 15 * 60_000;
 export function accessEnd({ tokens }: View, caller: Caller, now: number): number | null {
   const token = caller.token === null ? undefined : tokens.get(caller.token);
   if (token === undefined) return null;
-  const { session, createdAt, updatedAt, expiresAt } = token;
-  const isProven = session !== undefined && session !== LINK_SESSION && updatedAt === createdAt;
+  const { session, isRegenerated = false, createdAt, expiresAt } = token;
+  const isProven = session !== undefined && session !== LINK_SESSION && !isRegenerated;
   return isProven && now - createdAt < FRESH_MS ? null : expiresAt;
 }

@@ -95,6 +95,8 @@ export type Token = {
   readonly revoked: boolean;
   /** Present if signing out revokes the token: the id of the credential that signed in, or `link`. */
   readonly session?: string;
+  /** Only for sessions. `updatedAt` cannot tell this, because the clocks of peers differ. */
+  readonly isRegenerated?: boolean;
 };
 
 export type User = {

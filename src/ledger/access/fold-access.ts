@@ -119,7 +119,7 @@ export function toTokens({ tokens, changes, revoked }: AccessState): ReadonlyMap
       createdAt: hlc.ms,
       updatedAt: Math.max(...times),
       revoked: revoked.has(id),
-      ...(body.session === undefined ? {} : { session: body.session }),
+      ...(body.session === undefined ? {} : { session: body.session, isRegenerated: hash.length > 0 }),
     });
   }
   return shown;
