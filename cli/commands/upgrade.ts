@@ -33,10 +33,9 @@ export default defineCommand({
       api,
       args,
       flags,
-      screen,
       world: { env },
     } = context;
-    const { hosts, state, key } = await readUpgrade(context);
+    const { id, hosts, state, key } = await readUpgrade(context);
     if (state === 'rolling')
       throw new CliError('An upgrade is already in progress', {
         hint: 'See `kith upgrade:status`, or run `kith upgrade:cancel`',
@@ -49,14 +48,14 @@ export default defineCommand({
     const started = await inTempDir(async (dir) => {
       const file = await findFile(context, args.source, dir, npm);
       if (flags.integrity !== undefined) await mustHaveIntegrity(file, flags.integrity);
-      if (key != null) return sendSigned(context, file, hosts, flags.downgrade);
+      if (key != null) {
+        const after = await sendSigned(context, file, hosts, flags.downgrade);
+        return after.id === id ? warnOfSameVersion(context, after.hosts[0]?.version ?? '') : after;
+      }
       const kith = await openPackage(file, join(dir, 'kith'));
       const { version } = kith;
       if (!flags.downgrade) mustNotBeOlder(version, hosts);
-      if (hosts.every((host) => host.version === version)) {
-        screen.warn(`All hosts already run Kith ${version}. A new build needs a new version number.`);
-        return null;
-      }
+      if (hosts.every((host) => host.version === version)) return warnOfSameVersion(context, version);
       const bundles = await sendBundles(context, kith, hosts);
       return api.put('/kith/upgrade', { version, bundles, downgrade: flags.downgrade });
     });
@@ -76,6 +75,11 @@ async function findFile(
   if (!/^\w[\w.+-]*$/.test(source) || /\.(?:tgz|tar|gz|zst|deb)$/i.test(source))
     throw new UsageError(`"${path}" is not a file`, 'Give a package file, or a version such as 0.2.0');
   return screen.progress(`Downloading ${source}`, () => downloadPackage(source, dir, npm));
+}
+
+function warnOfSameVersion({ screen }: Context, version: string): null {
+  screen.warn(`All hosts already run Kith ${version}. A new build needs a new version number.`);
+  return null;
 }
 
 function mustNotBeOlder(version: string, hosts: readonly UpgradeHostResource[]): void {

@@ -3,9 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { VERSION } from '../../agent/lib/version.ts';
 import type { UpgradeResource } from '../../src/api/upgrade.ts';
 import { packAgent } from '../upgrades/packages.ts';
-import { createKey, packRelease } from '../upgrades/release.ts';
+import { createKey, DEBIAN_ARCH, packRelease } from '../upgrades/release.ts';
 import { useCluster } from './cluster.ts';
 
 const cluster = useCluster(1);
@@ -35,6 +36,11 @@ test(
       [packRelease(dir, '95.0.0', undefined), 'has no signature'],
       [packAgent(dir, '96.0.0', ''), 'only signed Debian packages'],
       [packRelease(dir, '0.0.1', key), '--downgrade'],
+      [
+        packRelease(dir, '90.0.0', key, DEBIAN_ARCH === 'amd64' ? 'arm64' : 'amd64'),
+        'suits none of the hosts',
+      ],
+      [packRelease(dir, VERSION, key), 'All hosts already run'],
     ] as const)
       expect((await ash.tryKith(['upgrade', file])).stderr).toContain(message);
     const fromOlderCli = await fetch(`${ash.api}/kith/upgrade`, {

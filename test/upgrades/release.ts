@@ -12,7 +12,12 @@ export function createKey(file: string): string {
 }
 
 /** A small release whose agent throws "signed code ran". @returns the path of its Debian package */
-export function packRelease(parent: string, version: string, key: string | undefined): string {
+export function packRelease(
+  parent: string,
+  version: string,
+  key: string | undefined,
+  arch: string = DEBIAN_ARCH,
+): string {
   const dir = dirname(packAgent(parent, version, 'throw new Error("signed code ran");'));
   const control = join(dir, 'root', 'DEBIAN');
   cpSync(join(dir, 'package'), join(dir, 'root', 'opt', 'kith'), { recursive: true });
@@ -20,9 +25,9 @@ export function packRelease(parent: string, version: string, key: string | undef
   chmodSync(control, 0o755);
   writeFileSync(
     join(control, 'control'),
-    `Package: kith\nVersion: ${version}\nArchitecture: ${DEBIAN_ARCH}\nMaintainer: Ada\nDescription: test\n`,
+    `Package: kith\nVersion: ${version}\nArchitecture: ${arch}\nMaintainer: Ada\nDescription: test\n`,
   );
-  const name = `kith_${version}_${DEBIAN_ARCH}.deb`;
+  const name = `kith_${version}_${arch}.deb`;
   execFileSync('dpkg-deb', ['--root-owner-group', '--build', 'root', name], { cwd: dir });
   writeReleaseFiles(dir, { version, packages: [name], url: undefined, key });
   return join(dir, name);

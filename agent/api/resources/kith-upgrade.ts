@@ -107,7 +107,14 @@ async function startSigned(
       'invalid_params',
       `The packages have different versions: ${version} and ${other}`,
     );
-  const newer = newerVersion(version, resource(request).hosts);
+  const { hosts } = resource(request);
+  if (hosts.every((host) => host.version === version)) return ok(resource(request));
+  // A host that is off may be of any architecture.
+  if (!made.some(({ arch }) => hosts.some((host) => (host.arch ?? arch) === arch)))
+    throw new PlatformError('invalid_params', 'This package suits none of the hosts', {
+      hint: 'Use the package for their architecture',
+    });
+  const newer = newerVersion(version, hosts);
   if (newer !== null && !downgrade)
     throw new PlatformError('conflict', `Kith ${version} is older than the running version, ${newer}`, {
       hint: 'To go back to it, run `kith upgrade FILE --downgrade`',
