@@ -27,7 +27,7 @@ const STDERR_CHARS_MAX = 2_000;
 export function startChild(order: Order, { workDir, signal, onReport }: Options): Child {
   signal.throwIfAborted();
   const own = workDir === undefined ? [] : [workDir];
-  const [program = '', ...args] = [
+  const [program, ...args] = [
     ...dropCapabilities(),
     process.execPath,
     '--permission',

@@ -65,7 +65,7 @@ export class PackageUpgrades {
   async #run(file: string, token: string): Promise<readonly string[]> {
     const { dir, apiUrl, closing } = this.#parts;
     const inherited = Object.entries(process.env).filter(([name]) => INHERITED.test(name));
-    const [program = '', ...args] = [...dropCapabilities(), CLI, 'upgrade', file, '--no-wait', '--json'];
+    const [program, ...args] = [...dropCapabilities(), CLI, 'upgrade', file, '--no-wait', '--json'];
     const child = spawn(program, args, {
       cwd: dir,
       env: {
