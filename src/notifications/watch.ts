@@ -1,6 +1,7 @@
 import type { Channel } from '../ledger/notifications/notify-types.ts';
 import type { Finding } from './finding.ts';
 
+/** How long a recovery must last. Each further outage quadruples it, so a flapping subject stays reported as down. */
 const BACK_MS = 30_000;
 const BACK_MS_MAX = 30 * 60_000;
 /** After this long without trouble, a subject no longer counts as flapping. */

@@ -28,6 +28,7 @@ export const FLUSH_MS = 20_000;
 export const YIELD_MS = 8_000;
 /** How long an outdated primary waits for a follower to switch to. */
 export const RENEW_MS = 60_000;
+/** How long a witness may be lost before another is chosen, or the server does without. */
 export const NEW_WITNESS_MS = 30_000;
 /** Long enough for a quick reboot, since a new follower copies all data. */
 export const NEW_FOLLOWER_MS = 60_000;
