@@ -218,7 +218,6 @@ export class Builder implements Builds {
   async pack(source: Readable, signal: AbortSignal): Promise<PackedSlug> {
     // After a refusal nothing reads the upload, and its error would crash the agent.
     source.on('error', () => {});
-    this.#mustNotAwaitStack();
     await mustHaveRoom(this.#root, this.#options.hostName);
     const until = AbortSignal.any([signal, this.#stop.signal]);
     const { runtimeArch, blobs } = this.#options;
@@ -266,7 +265,7 @@ export class Builder implements Builds {
     let outcome: BuildOutcome;
     try {
       signal.throwIfAborted();
-      this.#mustNotAwaitStack();
+      if (!isImage) this.#warnOfAwaitedStack(print);
       await mustHaveRoom(this.#root, this.#options.hostName);
       const slug = isImage
         ? { ref: await request.make(report, signal), buildpacks }
@@ -301,10 +300,13 @@ export class Builder implements Builds {
     return outcome;
   }
 
-  #mustNotAwaitStack(): void {
+  #warnOfAwaitedStack(print: (line: string) => void): void {
     const { localPeer } = this.#options;
     const awaited = this.#parts.engine === null ? awaitedStack(localPeer.view(), localPeer.peers()) : null;
-    if (awaited !== null) throw awaited;
+    if (awaited === null) return;
+    print(` !     ${awaited.message}`);
+    print(' !     After this deploy, dynos run as processes until you run `kith stack:build`.');
+    print(' !     To avoid that, cancel it and run `kith stack --wait` first.');
   }
 
   async #compile(

@@ -12,7 +12,7 @@ import { pause } from '../lib/waiting/pause.ts';
 import type { BuildContainer, BuildJob } from './build-container.ts';
 
 const ATTEMPTS = 4;
-/** Short, because a new cluster takes no deploys until its hosts succeed or give up. */
+/** Short, because a new cluster's first database waits until its hosts succeed or give up. */
 const RETRY: BackOff = { firstMs: 15_000, maxMs: 60_000 };
 /** Allows for 500 MB at 1 Mbit/s, and an SD card. */
 const ATTEMPT_HOURS = 4;

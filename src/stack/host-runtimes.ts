@@ -56,8 +56,8 @@ export function runtimeProblems(view: View, hosts: readonly HostRuntime[]): read
 }
 
 /**
- * Why a new cluster takes no deploys yet, or null if it does. An app built now would depend on its host's languages
- * and database versions, and keep the cluster on processes.
+ * Why a new cluster has no containers yet, or null. An app built now depends on its host's languages and database
+ * versions, and keeps the cluster on processes.
  */
 export function awaitedStack(view: View, peers: readonly OrderPeer[]): PlatformError | null {
   if (!ordersContainers(view) || needsDefault(view)) return null;
@@ -66,7 +66,7 @@ export function awaitedStack(view: View, peers: readonly OrderPeer[]): PlatformE
   );
   if (waiting === undefined) return null;
   return new PlatformError('conflict', `Containers are not ready yet. ${waiting.message}`, {
-    hint: 'Try again after `kith stack --wait`. To do without containers, run `kith stack:cancel`',
+    hint: 'Try again after `kith stack --wait`',
   });
 }
 
