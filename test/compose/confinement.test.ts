@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import { pack } from 'tar-stream';
 import { expect, test } from 'vitest';
 import { writeProject } from '../../agent/api/installs/project-files.ts';
+import { listFolder } from '../../cli/lib/compose/apply/folder-archive.ts';
 import { confineTo } from '../../cli/lib/compose/file/confinement.ts';
 import { findProject } from '../../cli/lib/compose/file/project.ts';
 import { planFiles } from '../../cli/lib/compose/plan/plan-project.ts';
@@ -54,6 +55,14 @@ test('a confined project sees its own variables, but no environment and no files
   expect(site?.config).toEqual({ OWN: 'yes', COPY: '' });
   expect(site?.files).toEqual({});
   expect(site?.volumes).toMatchObject([{ seed: null }, { seed: null }]);
+});
+
+test("an uploaded folder belongs to user 1000 instead of the agent's user", async () => {
+  await using dir = await tempDir('kith-confined-');
+  writeFiles(dir.path, { 'settings.json': '{}' });
+  using _ = confineTo(dir.path);
+  const owned = { header: { uid: 1_000, gid: 1_000 } };
+  expect(listFolder(dir.path, { mibMax: 1, hint: '' })).toMatchObject([owned, owned]);
 });
 
 test('a confined project has neither git nor a home folder', async () => {

@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import { pack, type Header, type Pack } from 'tar-stream';
 import { CliError } from '../../line/cli-error.ts';
 import { fileError } from '../../line/file-error.ts';
-import { mustBeVisible } from '../file/confinement.ts';
+import { mustBeVisible, ownerOf } from '../file/confinement.ts';
 
 /** `content` is absent for folders and links. */
 export type Entry = {
@@ -99,7 +99,7 @@ async function addEntries(tar: Pack, entries: readonly Entry[]): Promise<void> {
 /** Null for sockets, pipes and devices. */
 function entryOf(path: string, name: string): Entry | null {
   const found = name === '.' ? statSync(path) : lstatSync(path);
-  const header = { name, mode: found.mode & 0o7777, uid: found.uid, gid: found.gid, mtime: found.mtime };
+  const header = { name, mode: found.mode & 0o7777, ...ownerOf(found), mtime: found.mtime };
   if (found.isDirectory()) return { header: { ...header, type: 'directory' } };
   if (found.isSymbolicLink()) return { header: { ...header, type: 'symlink', linkname: readlinkSync(path) } };
   return found.isFile()

@@ -4,7 +4,11 @@
  */
 import { existsSync, statSync, type Stats } from 'node:fs';
 import { resolve } from 'node:path';
+import type { Owner } from '../../../../src/containers/users.ts';
 import { UsageError } from '../../line/cli-error.ts';
+
+/** The first user of a Linux computer, whom images that drop root usually become. */
+const USUAL_OWNER: Owner = { uid: 1_000, gid: 1_000 };
 
 let root: string | null = null;
 
@@ -27,6 +31,11 @@ export function existsLocally(path: string): boolean {
 
 export function statLocal(path: string): Stats | undefined {
   return isVisible(path) ? statSync(path, { throwIfNoEntry: false }) : undefined;
+}
+
+/** A file's owner in a container. Uploaded files belong to the agent's user, whom no image knows. */
+export function ownerOf({ uid, gid }: Owner): Owner {
+  return isConfined() ? USUAL_OWNER : { uid, gid };
 }
 
 export function mustBeVisible(path: string): void {

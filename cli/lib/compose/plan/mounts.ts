@@ -19,7 +19,7 @@ import { readLocal } from '../file/read-local.ts';
 import { shortName } from './names.ts';
 import type { Planning, ServicePlan, VolumePlan } from './plan-types.ts';
 import { systemPathOf } from './privileges.ts';
-import { isConfined, statLocal } from '../file/confinement.ts';
+import { isConfined, ownerOf, statLocal } from '../file/confinement.ts';
 
 type MountedFile = ContainerFiles[string];
 
@@ -185,9 +185,9 @@ function modeOf(field: Field): number {
 function localFile(path: string, isLegacy: boolean): MountedFile {
   const content = readLocal(path).toString('base64');
   const found = statSync(path);
-  const { mode, uid, gid } = found;
+  const { mode } = found;
   if (!isLegacy && found.isFile() && process.platform !== 'win32')
-    return { content, mode: mode & 0o777, uid, gid };
+    return { content, mode: mode & 0o777, ...ownerOf(found) };
   return { content, mode: (mode & 0o111) === 0 ? 0o444 : 0o555, uid: 0, gid: 0 };
 }
 
