@@ -1,5 +1,6 @@
 import { PlatformError } from '../errors.ts';
 import type { Problem } from '../examination.ts';
+import type { PeerId } from '../ids.ts';
 import type { View } from '../ledger/view.ts';
 import { needsDefault } from './host-stack.ts';
 import {
@@ -67,6 +68,19 @@ export function awaitedStack(view: View, peers: readonly OrderPeer[]): PlatformE
   if (waiting === undefined) return null;
   return new PlatformError('conflict', `Containers are not ready yet. ${waiting.message}`, {
     hint: 'Try again after `kith stack --wait`',
+  });
+}
+
+/**
+ * Refuses an install that would fail for lack of containers, or keep the cluster on processes.
+ * @param builder the peer that would build it, or null if any might
+ */
+export function mustNotAwaitStack(view: View, peers: readonly OrderPeer[], builder: PeerId | null): void {
+  if (peers.some(({ facts }) => facts?.peer === builder && facts.runtime === 'docker')) return;
+  const awaited = awaitedStack(view, peers);
+  if (awaited === null) return;
+  throw new PlatformError('conflict', awaited.message, {
+    hint: 'Nothing was changed. This takes some minutes. Try again when the first page no longer shows its progress',
   });
 }
 

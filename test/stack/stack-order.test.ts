@@ -3,7 +3,7 @@ import type { DockerFact, Verdict } from '../../src/facts.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { buildFailure, buildProgress } from '../../src/stack/build-output.ts';
-import { awaitedStack, hostRuntimes } from '../../src/stack/host-runtimes.ts';
+import { awaitedStack, hostRuntimes, mustNotAwaitStack } from '../../src/stack/host-runtimes.ts';
 import { builderOf, missingStack, neededStack, type OrderPeer } from '../../src/stack/stack-order.ts';
 
 const BLOB = 'b' as BlobId;
@@ -58,6 +58,15 @@ test('takes deploys again when every host has given up', () => {
   expect(awaitedStack(cluster(), [host('a', FAILED), host('b')])?.message).toContain('once "b" has built');
   expect(awaitedStack(cluster(), [host('a', FAILED)])).toBeNull();
   expect(hostRuntimes(cluster(), [host('a', FAILED)])[0]?.message).toContain('debian-13: no internet');
+});
+
+test('refuses an install while its builder may still run processes', () => {
+  const [a, b] = ['a' as PeerId, 'b' as PeerId];
+  const peers = [host(a), { verdict: 'alive', facts: { ...host(b).facts, runtime: 'docker' } } as OrderPeer];
+  expect(() => mustNotAwaitStack(cluster(), peers, a)).toThrow('Containers are not ready yet');
+  expect(() => mustNotAwaitStack(cluster(), peers, null)).toThrow('Containers are not ready yet');
+  expect(() => mustNotAwaitStack(cluster(), peers, b)).not.toThrow();
+  expect(() => mustNotAwaitStack(cluster({ stackOrder: null }), peers, a)).not.toThrow();
 });
 
 test('apps that were deployed as processes move only on a new order', () => {

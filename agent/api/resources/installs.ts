@@ -3,6 +3,7 @@ import { installEndpoints, type InstallBody } from '../../../src/api/endpoints/i
 import { entryOf } from '../../../src/api/grant.ts';
 import type { InstallResource } from '../../../src/api/install.ts';
 import { PlatformError } from '../../../src/errors.ts';
+import { mustNotAwaitStack } from '../../../src/stack/host-runtimes.ts';
 import { accepted, ok, type ApiRequest } from '../api.ts';
 import { tokenOf } from '../auth.ts';
 import { readCatalogue } from '../installs/catalogue.ts';
@@ -31,6 +32,8 @@ function create(request: ApiRequest, body: InstallBody): InstallResource {
     throw new PlatformError('invalid_params', 'An install needs a token, and the local socket has none', {
       hint: "Send the request to the API's port",
     });
+  const { localPeer } = api;
+  mustNotAwaitStack(request.view(), localPeer.peers(), body.source.type === 'git' ? null : localPeer.self);
   return api.installs.start({ user: caller.user, token, entry: entryOf(request.view(), caller) }, body)
     .resource;
 }
