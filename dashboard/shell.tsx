@@ -8,6 +8,7 @@ import { endSession } from './lib/sign-out.ts';
 import { NotFound } from './named-pages.tsx';
 import { PAGES } from './pages.ts';
 import { Badge } from './parts/basics.tsx';
+import { LateFailures } from './parts/late-failures.tsx';
 import { Loaded } from './parts/notice.tsx';
 import { ThemeButton } from './parts/theme.tsx';
 import type { PageProps } from './props.ts';
@@ -49,6 +50,7 @@ export function Shell({ route }: { readonly route: Route }): VNode {
             </>
           )}
         </Loaded>
+        <LateFailures />
       </main>
     </>
   );

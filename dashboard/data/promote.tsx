@@ -1,4 +1,6 @@
 import type { VNode } from 'preact';
+import { useRef } from 'preact/hooks';
+import type { PeerRef } from '../../src/api/peer-names.ts';
 import { planSwitch } from '../../src/api/servers/plan-switch.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
@@ -22,7 +24,9 @@ export function Promote({ provider }: Props): VNode {
 function PromoteDialog({ provider, ...opened }: Props & Opened): VNode {
   // Not polled, so that the host and the warning cannot change while the user reads them.
   const status = useResource(`/kith/providers/${provider}/status`, { everyMs: null });
-  const plan = status.data && planSwitch(status.data, null);
+  // A failed request may have switched all the same. A second attempt must not switch back.
+  const chosen = useRef<PeerRef | null>(null);
+  const plan = status.data && planSwitch(status.data, chosen.current);
   if (status.data === null || plan === null || plan.tag === 'refuse') {
     return (
       <Dialog {...opened}>
@@ -32,16 +36,20 @@ function PromoteDialog({ provider, ...opened }: Props & Opened): VNode {
       </Dialog>
     );
   }
+  chosen.current = plan.to;
   const force = plan.tag === 'force';
   const run = (): Promise<unknown> =>
     api.post(`/kith/providers/${provider}/actions/switch`, { peer: plan.to.id, force }, WHILE_COPYING);
   return (
     <Dialog {...opened} action={{ name: 'Promote', run, ...(force && { confirm: status.data.app.name }) }}>
-      <p>{plan.to.name} becomes the primary. Apps reconnect with the same URLs.</p>
+      <p>
+        {plan.to.name} {plan.tag === 'done' ? 'is now' : 'becomes'} the primary. Apps reconnect with the same
+        URLs.
+      </p>
       {force ? (
         <Notice tone="warning" message="Writes may be lost" hint={plan.warning} />
       ) : (
-        <p>Nothing is lost.</p>
+        plan.tag === 'switch' && <p>Nothing is lost.</p>
       )}
     </Dialog>
   );
@@ -61,8 +69,8 @@ export function AddFollower({ provider, holder }: Props & { readonly holder?: st
       action={{ name: 'Add', run }}
     >
       <p>
-        A follower keeps a current copy on another host, and can take over. A server from an older version of
-        Kith restarts once.
+        A follower keeps a current copy on another host, and can take over once the page Data shows it in
+        sync. A server from an older version of Kith restarts once.
       </p>
       <HostSelect none="Let Kith choose" holder={holder} isOther />
     </DialogButton>

@@ -42,7 +42,8 @@ function RecoverDialog({ app, volume, ...opened }: Props & Opened): VNode {
   return (
     <Dialog {...opened} action={{ name: 'Recover', run, result, confirm: volume }}>
       <p>
-        This continues {volume} of {app} on another host, from its newest copy.
+        This continues {volume} of {app} on another host, from its newest copy. Later writes are lost. If you
+        can start its host again, do that instead.
       </p>
       {[...promotionWarnings(app, servers.data), ...preview.data.losses].map((loss) => (
         <Notice tone="warning" message={loss} />

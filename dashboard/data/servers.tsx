@@ -44,7 +44,7 @@ function ServerCard({ status }: { readonly status: ServerStatus }): VNode {
             >
               <p>
                 This gives up the copy on {follower.peer.name}. The databases then depend on{' '}
-                {primary.peer.name} alone.
+                {primary.peer.name} alone. The server may restart once.
               </p>
             </DialogButton>
           )}

@@ -2,6 +2,8 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { ApiError, toApiError } from '../lib/api.ts';
 import { refresh } from '../lib/resource.ts';
+import { session } from '../lib/session.ts';
+import { Store } from '../lib/store.ts';
 import { Field, textOf } from './fields.tsx';
 import { Failure } from './notice.tsx';
 
@@ -30,6 +32,9 @@ export class InputError extends ApiError {
   }
 }
 
+/** Failures of steps whose form is gone: the user has closed it, or a dying host took its button away. */
+export const lateFailures = new Store<readonly { readonly step: string; readonly error: ApiError }[]>([]);
+
 export function Form<T>({ action, onClose, children }: Props<T>): VNode {
   const [error, setError] = useState<ApiError | null>(null);
   const [isBusy, setBusy] = useState(false);
@@ -41,14 +46,19 @@ export function Form<T>({ action, onClose, children }: Props<T>): VNode {
     // A dialog may be inside another form.
     event.stopPropagation();
     if (isBusy || offered === undefined) return;
+    const form = event.target as HTMLFormElement;
+    const step = form.closest('dialog')?.getAttribute('aria-label') ?? offered.name;
+    const { token } = session.get();
     setBusy(true);
     setError(null);
     try {
-      const value = await runConfirmed(offered, new FormData(event.target as HTMLFormElement));
+      const value = await runConfirmed(offered, new FormData(form));
       if (offered.result === undefined) onClose?.();
       else setDone({ value });
     } catch (failure) {
-      setError(toShown(failure));
+      if (form.isConnected) setError(toShown(failure));
+      else if (token === session.get().token)
+        lateFailures.set([...lateFailures.get(), { step, error: toShown(failure) }]);
     }
     setBusy(false);
     refresh();

@@ -76,7 +76,7 @@ export function clusterStep(remedy: ClusterRemedy): Step | null {
         label: 'Drop the database',
         effect: `All data in ${remedy.addon} is lost, and the trash keeps no copy.`,
         confirm: remedy.addon,
-        run: () => api.delete(`/kith/addon-trash/${remedy.addon}`),
+        run: () => api.delete(`/kith/addon-trash/${remedy.id}`),
       };
     default:
       remedy satisfies never;

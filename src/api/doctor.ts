@@ -248,12 +248,12 @@ function recoveryProblem(view: View, { app, volume, recovery }: Recovering): Pro
 
 /** Also applies to destroyed apps, whose add-ons are destroyed with them. */
 function dumpProblems(app: App): readonly Problem[] {
-  return [...app.addons.values()].filter(isStuck).map(({ name, dump }) => ({
+  return [...app.addons.values()].filter(isStuck).map(({ id, name, dump }) => ({
     id: 'addon_not_stored',
     severity: 'warning' as const,
     message: `The database of the destroyed add-on "${name}" of "${app.name}" still exists, because a copy for the trash could not be made: ${dump?.fault ?? ''}`,
     hint: `Kith keeps trying. To drop the database without a copy: \`kith addons:discard ${name}\``,
-    remedy: { type: 'discard_addon', addon: name },
+    remedy: { type: 'discard_addon', addon: name, id },
   }));
 }
 

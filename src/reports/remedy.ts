@@ -40,4 +40,5 @@ export type ClusterRemedy =
   | { readonly type: 'set_safeguard'; readonly safeguard: 'private-names' | 'reserve-names' | 'end-links' }
   | { readonly type: 'run_backup' | 'end_schedule'; readonly schedule: string }
   | { readonly type: 'test_channel'; readonly channel: string }
-  | { readonly type: 'discard_addon'; readonly addon: string };
+  /** The trash may hold several add-ons with the name `addon`. */
+  | { readonly type: 'discard_addon'; readonly addon: string; readonly id: string };
