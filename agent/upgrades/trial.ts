@@ -3,6 +3,7 @@ import { readChoice, updateChoice } from './choice.ts';
 import { OWN_BUNDLE } from './launch.ts';
 import type { UpgradeParts } from './upgrade-parts.ts';
 
+/** How long a new agent must keep running before its host keeps the version. */
 const STEADY_MS_MAX = 10_000;
 
 /**
