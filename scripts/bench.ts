@@ -31,7 +31,7 @@ import { benchScaleLedger } from './bench/scale/ledger.ts';
 type Options = { readonly quick: boolean; readonly large: boolean };
 
 /**
- * `npm run bench` runs all benchmarks and updates BENCHMARKS.md. `npm run bench -- NAME...` selects benchmarks.
+ * `npm run bench` runs all benchmarks and updates their pages. `npm run bench -- NAME...` selects benchmarks.
  * `--quick` is a smoke test: it takes a few samples and writes nothing. `--large` gives `survive-files` ten times the
  * data, and also writes nothing.
  */

@@ -3,7 +3,7 @@ import { cpus, loadavg, totalmem, release } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../lib/agent-process.ts';
 
-const PATH = join(ROOT, 'BENCHMARKS.md');
+const PATHS = [join(ROOT, 'BENCHMARKS.md'), join(import.meta.dirname, 'README.md')] as const;
 
 /** The result of a benchmark, as shown in BENCHMARKS.md. */
 export type Finding = {
@@ -39,10 +39,11 @@ export function renderFinding({ body, aims }: Finding, machine: string): string 
 /** Replaces the text between the benchmark's markers. The rest of the file is not generated. */
 export function writeFinding(name: string, text: string): void {
   const [begin, end] = [`<!-- bench:${name} -->`, `<!-- /bench:${name} -->`];
-  const file = readFileSync(PATH, 'utf8');
+  const path = PATHS.find((each) => readFileSync(each, 'utf8').includes(begin)) ?? PATHS[0];
+  const file = readFileSync(path, 'utf8');
   const from = file.indexOf(begin);
   const to = file.indexOf(end);
   if (from === -1 || to < from)
     throw new Error(`BENCHMARKS.md has no markers for "${name}". Add ${begin} and ${end}.`);
-  writeFileSync(PATH, `${file.slice(0, from + begin.length)}\n${text}\n${file.slice(to)}`);
+  writeFileSync(path, `${file.slice(0, from + begin.length)}\n${text}\n${file.slice(to)}`);
 }

@@ -12,7 +12,7 @@ const QUICK = { rounds: 1, ms: 400, turns: 1, bodyMiB: 128 };
 /** A slow host runs fewer rounds. */
 const TOTAL_MS_MAX = 800_000;
 
-/** Compares the router with nginx, HAProxy and Caddy. BENCHMARKS.md describes the method. */
+/** Compares the router with nginx, HAProxy and Caddy. `scripts/bench/README.md` describes the method. */
 export async function benchRouterDetails({ quick }: { readonly quick: boolean }): Promise<Finding> {
   const size = quick ? QUICK : FULL;
   const deadline = performance.now() + TOTAL_MS_MAX;
