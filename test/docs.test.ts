@@ -6,7 +6,7 @@ import { cliPage } from '../scripts/cli-doc.ts';
 import { OP_BODIES } from '../src/ledger/areas.ts';
 
 const root = resolve(import.meta.dirname, '..');
-const pages = globSync(['*.md', 'docs/*.md', 'samples/**/*.md'], { cwd: root }).filter(
+const pages = globSync(['*.md', 'docs/**/*.md', 'samples/**/*.md'], { cwd: root }).filter(
   (page) => !page.includes('node_modules'),
 );
 

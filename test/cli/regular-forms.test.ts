@@ -68,7 +68,7 @@ test('help, hints and the manual use no earlier name', SLOW, () => {
   const cwd = resolve(import.meta.dirname, '..', '..');
   const earlier =
     /\bkith (?:acme|authorizations|backup|checks:off|containers|https|restore(?! \$\{random)|services)\b/;
-  const files = globSync(['{agent,cli,dashboard,src}/**/*.{ts,tsx}', 'docs/*.md', '*.md'], { cwd });
+  const files = globSync(['{agent,cli,dashboard,src}/**/*.{ts,tsx}', 'docs/**/*.md', '*.md'], { cwd });
   expect(files.filter((file) => earlier.test(readFileSync(join(cwd, file), 'utf8')))).toEqual([]);
 });
 

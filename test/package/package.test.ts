@@ -42,6 +42,10 @@ test('the package contains exactly the files needed at run time', () => {
     'README.md',
     'cli/kith',
     'docs/grafana.json',
+    'docs/guides/app.md',
+    'docs/guides/dead-host.md',
+    'docs/guides/homelab.md',
+    'docs/guides/leaving-heroku.md',
     'package.json',
   ]);
   const folders = new Set(

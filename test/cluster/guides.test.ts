@@ -1,0 +1,206 @@
+// @module-tag curl
+// @module-tag postgresql
+// @module-tag python
+/* Runs the commands of `docs/guides/` in a shell. Each guide continues with the cluster that the previous one left. */
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { split } from 'shlex';
+import { expect, test } from 'vitest';
+import { findCommand } from '../../cli/commands.ts';
+import { parseArgs } from '../../cli/lib/line/parse-args.ts';
+import { KITH } from '../../scripts/lib/agent-process.ts';
+import { must, run } from '../../scripts/lib/kith.ts';
+import type { BackupResource } from '../../src/api/backup.ts';
+import { PostgresProcess, query } from '../addons/postgres-process.ts';
+import { eventually } from '../helpers/eventually.ts';
+import { FakeHeroku } from '../import/fake-heroku.ts';
+import { herokuDatabase } from '../import/heroku-data.ts';
+import { PeerCli } from '../import/peer-cli.ts';
+import { answers, writeApp } from './apps.ts';
+import { useCluster, WAIT_MS } from './cluster.ts';
+import { commandsOf, GuideReader, GUIDES } from './guide-reader.ts';
+import { Repo } from './repo.ts';
+import { writeVisitsApp } from './visits-app.ts';
+
+/** Commands that are only parsed, with the reason. */
+const NOT_RUN = {
+  'kith peers:add': 'needs SSH and systemd',
+  'sudo install': "needs the systemd service's user",
+  'kith addresses:add': 'needs the network helper and a home network',
+  'kith stack --wait': 'needs Docker',
+  'kith catalogue:install': 'needs Docker and the internet',
+  'kith certs:issuer:set': "would let the agents call Let's Encrypt",
+  'kith certs:auto:': "needs Let's Encrypt",
+  'kith notify:': 'needs ntfy.sh',
+};
+
+/** The names that a reader types to confirm. The shell here has no terminal, so they go into `--confirm`. */
+const CONFIRMATIONS = {
+  'backups:restore': 'SPARE',
+  'addons:destroy': 'blog',
+  '--cutover': 'shop',
+  'peers:replace': 'birch',
+};
+
+const SERVER_STATUS = '/kith/providers/kith-postgresql/status';
+const PATIENTLY = { withinMs: WAIT_MS, everyMs: 250 };
+
+const cluster = useCluster(3);
+const [ash, birch, cedar] = [cluster.peer('ash'), cluster.peer('birch'), cluster.peer('cedar')];
+const kith = new PeerCli(ash);
+const nas = join(cluster.dir, 'nas');
+let backupId = '';
+
+function read(page: string, cwd = cluster.dir, more: Record<string, string> = {}): GuideReader {
+  const env = {
+    PATH: `${dirname(KITH)}:${process.env['PATH']}`,
+    HOME: cluster.dir,
+    NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? '',
+    KITH_DATA: ash.dir,
+    KITH_STEADY_SECONDS: '0',
+    KITH_BACKUP_PASSPHRASE: 'a long passphrase',
+    ...more,
+  };
+  return new GuideReader(page, async (line) => {
+    if (Object.keys(NOT_RUN).some((start) => line.startsWith(start))) return '';
+    const attempt = async (): Promise<string> => {
+      const { status, stdout, stderr } = await run('sh', ['-c', adapt(line)], { cwd, env, isBare: true });
+      const hasFindings = line === 'kith doctor' && stdout.includes('✘');
+      expect(status, `${line}\n${stdout}${stderr}`).toBe(hasFindings ? 1 : 0);
+      return stdout;
+    };
+    // A router learns of a change slightly after its agent.
+    return line.startsWith('curl ') ? eventually(attempt, PATIENTLY) : attempt();
+  });
+}
+
+function adapt(line: string): string {
+  const name = Object.entries(CONFIRMATIONS).find(([word]) => line.includes(word))?.[1];
+  return (name === undefined ? line : `${line} --confirm ${name}`)
+    .replace('BACKUP', backupId)
+    .replace('/mnt/nas/kith', nas)
+    .replace('localhost:8001', new URL(ash.agent.ready.http).host);
+}
+
+function until(path: string, expected: object): Promise<void> {
+  return expect.poll(() => ash.call(path), { timeout: WAIT_MS, interval: 250 }).toMatchObject(expected);
+}
+
+/** Waits for the first backup of an app, or of the cluster. @returns its id */
+async function firstBackup(app?: string): Promise<string> {
+  const backup = await eventually(
+    async () => (await ash.call<BackupResource[]>('/kith/backups')).find((each) => each.app?.name === app),
+    PATIENTLY,
+  );
+  expect(backup).toMatchObject({ status: 'succeeded', error: null });
+  return backup.id;
+}
+
+/** Stands in for a program of the catalogue. Its volume has a live copy, and a file with the time of its first start. */
+async function installProgram(app: string, host: string): Promise<string> {
+  const source = writeApp(join(cluster.dir, app));
+  const start = 'test -s data/born || date +%s%N >data/born; cp data/born version; exec python3 server.py';
+  writeFileSync(join(source, 'Procfile'), `web: ${start}\n`);
+  await kith.run(`apps:create ${app} --no-remote --buildpack procfile`);
+  await kith.run(`volumes:create data --peer ${host} -a ${app}`);
+  await kith.run(`volumes:mount data web:/app/data -a ${app}`);
+  await ash.kith(['builds:create', '--source', source, '-a', app]);
+  const page = await answers(ash, app, /^\d+/);
+  await ash.kith(['volumes:replicate', 'data', '--peer', 'ash', '-a', app]);
+  return page;
+}
+
+async function visit(app: string): Promise<number> {
+  return Number(await answers(ash, app, /^\d+$/));
+}
+
+test('every guide has a test below, and the commands that cannot run here parse', async () => {
+  const pages = readdirSync(GUIDES).toSorted();
+  expect(pages).toEqual(['app.md', 'dead-host.md', 'homelab.md', 'leaving-heroku.md']);
+  for (const start of Object.keys(NOT_RUN)) {
+    const lines = pages.flatMap(commandsOf).filter((line) => line.startsWith(start));
+    expect(lines, start).not.toEqual([]);
+    for (const line of lines) {
+      must(await run('sh', ['-n', '-c', line]));
+      const [program, name = '', ...words] = split(line);
+      if (program !== 'kith') continue;
+      const command = await findCommand(name)?.load();
+      if (command === undefined) throw new Error(`Unknown command: ${line}`);
+      parseArgs(name, command, words);
+    }
+  }
+});
+
+test('the homelab guide ends with a backup, and a program that would fail over', async () => {
+  mkdirSync(nas);
+  const guide = read('homelab.md');
+  expect(await guide.through('kith catalogue')).toContain('memos');
+  await guide.through('catalogue:install memos');
+  await installProgram('memos', 'cedar');
+  await guide.through('backups:schedule');
+  await firstBackup();
+  expect(readdirSync(nas).join()).toContain('kith-cluster-');
+  await until('/kith/apps/memos/volumes', [{ live_copy: { fails_over: true } }]);
+  expect(await guide.finish()).toContain('Volume data of memos: live copy on ash');
+});
+
+test('the app guide ends with an app at its domain, and a backup that restores', async () => {
+  // The primary belongs on the host that the last guide loses.
+  await ash.kith(['providers:run', 'kith-postgresql', '--peer', 'birch']);
+  await until(SERVER_STATUS, { survives: 'automatic' });
+  const repo = await Repo.create(writeVisitsApp(join(cluster.dir, 'blog')), {});
+  const guide = read('app.md', repo.dir);
+  expect(await guide.through('curl')).toMatch(/^\d+$/);
+  await guide.through('backups:schedule');
+  backupId = await firstBackup('blog');
+  expect(await guide.through('kith backups')).toContain(backupId);
+  expect(await guide.through('pg:psql')).toContain('visits');
+  await guide.finish();
+});
+
+test('the Heroku guide moves an app with the rows that came after its preview', async () => {
+  using heroku = await new FakeHeroku().start();
+  await using postgres = await PostgresProcess.start();
+  await postgres.offerTls();
+  const database = await herokuDatabase(postgres, 'shop');
+  await query(database, 'CREATE TABLE visits AS SELECT now() AS at FROM generate_series(1, 100)');
+  const repo = await Repo.create(writeVisitsApp(join(cluster.dir, 'shop')), {});
+  const commit = (await repo.git('rev-parse', 'HEAD')).trim();
+  await repo.git('update-server-info');
+  const shop = heroku.add('shop');
+  shop.gitDir = join(repo.dir, '.git');
+  shop.addon('heroku-postgresql:essential-0', 'DATABASE', database);
+  shop.release('Deploy', { id: 'one' });
+  shop.formation = [{ type: 'web', quantity: 1, size: 'Basic' }];
+  Object.assign(shop.resources, {
+    'slugs/one': { id: 'one', blob: { url: '' }, checksum: null, commit, process_types: {} },
+    domains: [{ hostname: 'shop.example.com', kind: 'custom' }],
+  });
+
+  const guide = read('leaving-heroku.md', repo.dir, heroku.env);
+  expect(Number(await guide.through('curl'))).toBeGreaterThan(100);
+  expect(heroku.writes).toEqual([]);
+  await query(database, 'INSERT INTO visits SELECT now() FROM generate_series(1, 900)');
+  expect(await guide.through('--cutover')).toContain('shop.example.com');
+  expect(shop.formation).toMatchObject([{ quantity: 0 }]);
+  const next = await repo.commit({ news: 'We have moved' });
+  await guide.finish();
+  expect(await kith.run('releases -a shop')).toContain(next.slice(0, 7));
+  expect(await visit('shop')).toBeGreaterThan(1_000);
+});
+
+test('the guide for a dead host brings back its files and rows, and removes it', async () => {
+  const page = await installProgram('wiki', 'birch');
+  const visits = await visit('shop');
+  await until(SERVER_STATUS, { survives: 'automatic' });
+  birch.kill();
+  await cluster.allAlive([ash, cedar]);
+  await until('/kith/peers/birch', { state: expect.stringMatching(/^(down|gone)$/) });
+  expect(await visit('shop')).toBeGreaterThan(visits);
+
+  const guide = read('dead-host.md');
+  expect(await guide.through('doctor')).toContain('kith volumes:recover data -a wiki');
+  await guide.finish();
+  expect(await answers(ash, 'wiki', /^\d+/)).toBe(page);
+  expect((await ash.peers()).map(({ name }) => name).toSorted()).toEqual(['ash', 'cedar']);
+});
