@@ -1,7 +1,7 @@
 // @module-tag curl
 // @module-tag postgresql
 // @module-tag python
-/* Runs the commands of `docs/guides/` in a shell. Each guide continues with the cluster that the previous one left. */
+/* Runs the commands of `docs/guides/`. Each guide continues with the cluster that the previous one left. */
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { split } from 'shlex';
@@ -63,6 +63,11 @@ function read(page: string, cwd = cluster.dir, more: Record<string, string> = {}
   };
   return new GuideReader(page, async (line) => {
     if (Object.keys(NOT_RUN).some((start) => line.startsWith(start))) return '';
+    if (line.startsWith('kith import ')) {
+      // A cutover gives Heroku's dynos 30 s to exit. In this process, the CLI's waits are shorter.
+      kith.env = more;
+      return kith.run(adapt(line).replace('kith ', ''));
+    }
     const attempt = async (): Promise<string> => {
       const { status, stdout, stderr } = await run('sh', ['-c', adapt(line)], { cwd, env, isBare: true });
       const hasFindings = line === 'kith doctor' && stdout.includes('✘');
