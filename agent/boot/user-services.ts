@@ -76,6 +76,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       onLog: (app, text) => logs.append({ app, source: 'app', process: 'api', text }),
       buildpacksDir: join(import.meta.dirname, '..', '..', 'buildpacks'),
       containerImage: runtime.kind === 'docker' ? config.stackImage : null,
+      helperImage: agent.stacks.base.image,
     }),
   );
   const clusterBuilds = openClusterBuilds({ ...agent, local: builds, log: buildLog });
