@@ -47,6 +47,7 @@ export default defineCommand({
     const isSetUp = !flags['no-remote'] && (await setUpGit(context, base, app.name));
     if (screen.isJson) return screen.json(app);
     screen.line(`${screen.paint.cyan(app.web_url)} | ${screen.paint.green(gitUrl(base, app.name))}`);
+    if (app.local_url !== undefined) screen.note(`On the local network: ${app.local_url}`);
     if (isSetUp)
       screen.note(`Git remote ${context.remote} added: deploy with \`git push ${context.remote} main\``);
   },

@@ -37,7 +37,7 @@ export function NewPage({ overview, route }: PageProps): VNode {
         <Notice
           tone="warning"
           message="No host runs containers yet, and images need them"
-          hint="Source code from git or a folder can run without Docker."
+          hint="If Overview shows a stack being built or installed, wait for it. Otherwise, source code from git or a folder can run without Docker."
         />
       )}
       {mayInstall() ? (
