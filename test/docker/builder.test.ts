@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { zstdCompressSync } from 'node:zlib';
-import { beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { findEngine } from '../../agent/lib/docker/engine.ts';
 import { BUILD_LABEL } from '../../agent/builds/build-engine.ts';
 import { ensureNetwork } from '../../agent/runtimes/docker/network.ts';
@@ -54,6 +54,22 @@ test('buildpacks run in unprivileged containers with the app, its cache and its 
   const second = await peer.build(app, { run: '#!/bin/sh' });
   expect(second.output).toContain('builds so far: one');
   expect(peer.localPeer.current(app.id).slug?.processTypes).toEqual({ web: './run' });
+});
+
+test('makes layers on a host that has only the newest stack', async () => {
+  const name = 'kith/stack:trixie';
+  await using peer = await openBuildPeer({ containerImage: 'kith/stack:absent', helperImage: name });
+  const { id: blob, bytes } = await peer.blobs.write(Readable.from([zstdCompressSync('')]));
+  const container = (await run('docker', ['create', '--pull=never', STACK_IMAGE])).stdout.trim();
+  await run('docker', ['commit', `--change=LABEL kith.stack=${blob}`, container, name]);
+  onTestFinished(async () => void (await run('docker', ['rmi', name])));
+  await run('docker', ['rm', container]);
+  const arch = `${process.arch}/trixie`;
+  peer.localPeer.stacks.set(arch, { name, arch, blob, bytes, setAt: 0 });
+  const app = peer.localPeer.createApp('layered', { stack: 'debian-13' });
+  const { outcome, output } = await peer.build(app, { 'package.json': '{}', Procfile: 'web: node .' });
+  expect(outcome.status, output).toBe('succeeded');
+  expect(peer.localPeer.current(app.id).slug?.layers).toHaveLength(2);
 });
 
 test('builds an app on its chosen stack and ships that stack with the slug', async () => {
