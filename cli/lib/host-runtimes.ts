@@ -19,6 +19,8 @@ export function printRuntimes(screen: Screen, hosts: readonly HostRuntime[] = []
 export function awaitStacks(api: Client, screen: Screen): Promise<StacksResource> {
   let answeredAt = -Infinity;
   let shown = '';
+  /** A host is not listed while it restarts. */
+  const pendingAt = new Map<string, number>();
   const look = async (): Promise<StacksResource | null> => {
     const found = await api.get('/kith/stacks').catch((error: unknown) => {
       if ((error instanceof ApiError && error.status < 500) || performance.now() - answeredAt > SILENCE_MS)
@@ -27,8 +29,11 @@ export function awaitStacks(api: Client, screen: Screen): Promise<StacksResource
     });
     if (found === null) return null;
     answeredAt = performance.now();
+    for (const { name, state } of found.hosts ?? [])
+      pendingAt.set(name, state === 'pending' ? answeredAt : -Infinity);
     const pending = found.hosts?.find(({ state }) => state === 'pending');
-    if (pending === undefined) return found;
+    if (pending === undefined)
+      return pendingAt.values().some((at) => answeredAt - at < SILENCE_MS) ? null : found;
     if (pending.message !== shown) screen.note(pending.message);
     shown = pending.message;
     return null;
