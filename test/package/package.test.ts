@@ -86,8 +86,10 @@ test('packing from a git URL produces the same package', LONG, async () => {
   }
   // Let npm install only what the bundles need. The compiler is already on the PATH.
   const manifest = JSON.parse(readFileSync(join(repo, 'package.json'), 'utf8')) as Record<string, unknown>;
-  const { rolldown, preact, uplot } = manifest['dependencies'] as Record<string, string>;
-  const dependencies = { rolldown, preact, uplot };
+  const all = Object.entries(manifest['dependencies'] as Record<string, string>);
+  const dependencies = Object.fromEntries(
+    all.filter(([name]) => /^(rolldown|preact|uplot|ignore|shlex|@xterm\/.*)$/.test(name)),
+  );
   const without = { ...manifest, dependencies, devDependencies: {}, optionalDependencies: {} };
   writeFileSync(join(repo, 'package.json'), JSON.stringify(without));
   const author = ['-c', 'user.name=Kith', '-c', 'user.email=kith@localhost'];
