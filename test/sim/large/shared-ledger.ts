@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
-import type { AppId, BlobId } from '../../../src/ids.ts';
+import type { AppId, BlobId, ReleaseId } from '../../../src/ids.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import { write } from '../../../src/peer/commands-part.ts';
 import type { PeerState } from '../../../src/peer/state.ts';
-import { beginWork } from '../../../src/peer/work.ts';
+import { beginWork, type Work } from '../../../src/peer/work.ts';
 import { uuidOf } from '../../../src/names/uuid-of.ts';
 import { Disk } from '../disk.ts';
 import type { SimPeer } from '../sim-peer.ts';
@@ -16,7 +16,7 @@ export function sharedLedger(peers: readonly SimPeer[], dynos: number): { state:
   founder.start();
   const work = beginWork(founder.state, founder.now());
   founder.crash('power-off');
-  for (const command of history(peers, dynos)) {
+  for (const command of history(peers, dynos, work)) {
     const result = write(work, command, { user: 'kith', request: null });
     if (!result.ok) throw new Error(result.error.message);
   }
@@ -25,7 +25,7 @@ export function sharedLedger(peers: readonly SimPeer[], dynos: number): { state:
   return { state: work.state, disk };
 }
 
-function* history(peers: readonly SimPeer[], dynos: number): Generator<Command> {
+function* history(peers: readonly SimPeer[], dynos: number, work: Work): Generator<Command> {
   const founder = (peers[0] as SimPeer).peer;
   yield { type: 'cluster.found', name: 'sim', peer: founder, caCert: '', caKey: new Uint8Array(), key: 'k' };
   for (const { peer, name } of peers.slice(1)) yield { type: 'member.admit', peer, invite: null, name };
@@ -36,6 +36,8 @@ function* history(peers: readonly SimPeer[], dynos: number): Generator<Command> 
     yield { type: 'app.create', app, name, fallbackName: name };
     yield deployOf(app, 'first');
     yield { type: 'formation.scale', app, updates: [{ type: 'web', quantity }] };
+    const release = work.state.fold.view.apps.get(app)?.current as ReleaseId;
+    yield { type: 'release.outcome', app, release, launch: { isCanary: false, failure: null } };
   }
 }
 
