@@ -33,7 +33,7 @@ export async function readAppFile(
 
 /**
  * Removes git's files and everything that `.slugignore` matches. Returns the number of `.slugignore` matches.
- * @param spared the app's folder, which an app at the root may leave out of its own slug
+ * @param spared the app's folder. The root's `.slugignore` may list it for another app
  */
 export async function pruneSource(dir: string, spared = ''): Promise<number> {
   for (const name of await readdir(dir)) {

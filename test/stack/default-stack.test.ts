@@ -47,7 +47,7 @@ test('a host leaves processes for debian-13 alone only in a new cluster without 
   expect(hostStack(withImages('x64/trixie', { hasOldApp: true }), host)).toBe(OLD);
 });
 
-test('a host on debian-13 alone stays with Docker after a prune, whatever else has changed', () => {
+test('a host with only debian-13 stays with Docker after a prune', () => {
   const view = withImages('x64/trixie', { isNew: false, hasOldApp: true });
   expect(hostStack(view, { arch: 'x64', present: [], usesDocker: true })).toBe(NEW);
 });

@@ -1,6 +1,6 @@
 /*
  * Bundles the entry file in the first argument, and prints the scripts by file name as JSON. Each `import()` becomes a
- * script of its own. A separate process keeps the bundler out of the agent's memory.
+ * separate script. A child process keeps the bundler out of the agent's memory.
  */
 import { dirname } from 'node:path';
 import { build, type Plugin } from 'rolldown';
