@@ -79,7 +79,9 @@ export function adoptLife(
     isCycling: false,
     state,
   };
-  return found.exited === null ? stay(life) : stepDyno(life, { tag: 'exited', ...found.exited }, now);
+  if (found.exited === null) return stay(life);
+  // Docker reports every reboot and power cut as an exit. Those must not add up to crashes in a row.
+  return stepDyno({ ...life, crashes: 0 }, { tag: 'exited', ...found.exited }, now);
 }
 
 /**

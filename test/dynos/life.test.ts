@@ -258,6 +258,12 @@ test('adopts a dyno that outlived the agent in its current phase', () => {
   expect(logs(ended.effects)).toContain('Process exited with status 3');
 });
 
+test('restarts a dyno at once after each of several power cuts', () => {
+  const exited = { status: 255, signal: null, outOfMemory: false };
+  const found = { ...start(), crashes: 3, address: null, listening: false, exited, launchedAt: null };
+  expect(adoptLife(found, at(0)).state).toMatchObject({ crashes: 1, state: { tag: 'crashed', retryAt: 0 } });
+});
+
 test('an adopted dyno keeps its launch time and its cycling time', () => {
   const found = {
     ...start(),
