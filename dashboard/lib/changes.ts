@@ -26,5 +26,13 @@ function appChanges(old: AppOverview | undefined, app: AppOverview): readonly st
     .map(
       ({ name, state, peer }) => `${app.name} ${name} ${state === 'up' ? 'is up' : state} on ${peer.name}`,
     );
-  return old.release === app.release ? dynos : [`${app.name} released ${app.release}`, ...dynos];
+  const writers = writersOf(app)
+    .filter(({ peer }) => !writersOf(old).some((dyno) => dyno.peer.id === peer.id))
+    .map(({ peer }) => `${app.name} has its primary on ${peer.name} now`);
+  const releases = old.release === app.release ? [] : [`${app.name} released ${app.release}`];
+  return [...releases, ...writers, ...dynos];
+}
+
+function writersOf({ dynos }: AppOverview): AppOverview['dynos'] {
+  return dynos.filter(({ role, closed }) => role === 'primary' && closed !== true);
 }

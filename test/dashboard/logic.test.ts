@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import { SignIns } from '../../agent/api/dashboard/sign-ins.ts';
+import { changesBetween } from '../../dashboard/lib/changes.ts';
 import { diff } from '../../dashboard/lib/diff.ts';
 import { healthOf } from '../../dashboard/lib/health.ts';
 import { filterLines, LINES_MAX, LogBuffer } from '../../dashboard/lib/log-buffer.ts';
-import type { AppOverview } from '../../src/api/monitoring/overview.ts';
+import type { AppOverview, OverviewResource } from '../../src/api/monitoring/overview.ts';
 import type { PeerResource } from '../../src/api/hosts/peer.ts';
 
 const event = (id: number, text: string): string =>
@@ -68,4 +69,20 @@ test("a sign-in link works once, expires, and is displaced only by its own user'
   expect(() => signIns.use(used, 1)).toThrow('already used');
   expect(() => signIns.use(displaced, 1)).toThrow('expired');
   expect(() => signIns.use(late, 300_000)).toThrow('expired');
+});
+
+const withServer = (server: object) =>
+  ({
+    peers: [],
+    apps: [
+      { id: '1', name: 'db', dynos: [{ id: '2', state: 'up', peer: { id: '3', name: 'birch' }, ...server }] },
+    ],
+  }) as unknown as OverviewResource;
+
+test("announces a database's failover once, when the new primary admits clients", () => {
+  const closed = withServer({ role: 'primary', closed: true });
+  const open = withServer({ role: 'primary' });
+  expect(changesBetween(withServer({ role: 'follower' }), closed)).toEqual([]);
+  expect(changesBetween(closed, open)).toEqual(['db has its primary on birch now']);
+  expect(changesBetween(open, open)).toEqual([]);
 });
