@@ -34,7 +34,8 @@ export function Users({ overview, team, members }: Props): VNode {
   const isAdmin = mayAdminister();
   const credentials = useResource(isAdmin ? '/kith/credentials' : null).data;
   const forAdmins = {
-    'Signs in with': ({ email }: MemberResource) => credentials && waysOf(credentials, email),
+    'Signs in with': ({ email }: MemberResource) =>
+      credentials && (waysOf(credentials, email) || withoutCredentials(overview, email)),
     Actions: (member: MemberResource) => (
       <Actions host={hostOfUser(overview, member.email)} team={team} member={member} />
     ),
@@ -55,7 +56,12 @@ function waysOf(credentials: readonly CredentialResource[], email: string): stri
   const types = credentials
     .filter(({ user }) => user === email)
     .map(({ type }) => (type === 'invitation' ? 'unused link' : type));
-  return [...new Set(types)].join(', ') || 'tokens only';
+  return [...new Set(types)].join(', ');
+}
+
+function withoutCredentials(overview: OverviewResource, email: string): string {
+  const host = hostOfUser(overview, email);
+  return host === null ? 'tokens only' : `the command line on ${host}`;
 }
 
 function AddUser({ team }: Pick<Props, 'team'>): VNode {
@@ -121,6 +127,9 @@ function showLink({ path, expires_at }: SignInResource): VNode {
     <>
       <p>Send this link in private. It works once, until {new Date(expires_at).toLocaleString()}.</p>
       <Secret label="Link" text={location.origin + path} />
+      <p>
+        If this user is you, <a href={path}>choose your password now</a>.
+      </p>
       {['localhost', '127.0.0.1', '[::1]'].includes(location.hostname) && (
         <p class="muted">For another computer, replace {location.hostname} with the address of any host.</p>
       )}

@@ -41,8 +41,11 @@ async function shown(label: string): Promise<string> {
 
 test('a new user chooses a password with a link, and signs in at another peer', async () => {
   await ui.go('people');
+  await ui.sees('the command line on', 'table');
   await ui.act('Add a user', { User: ADA, Role: 'viewer' }, 'Add');
-  await ui.page.goto(await shown('Link'));
+  const link = await ui.page.getByLabel('Link', { exact: true }).inputValue();
+  await ui.page.getByRole('link', { name: 'choose your password now' }).click();
+  await ui.page.waitForURL(link);
   await ui.fillIn({ 'New password': PASSWORD, 'Repeat the password': PASSWORD });
   await ui.audit('welcome');
   await ui.button('Save and sign in').click();
