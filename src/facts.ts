@@ -188,6 +188,8 @@ export type DockerFact = {
   readonly order?: string;
   /** When the running build began, in wall-clock ms. */
   readonly since?: number;
+  /** How far the host is with installing the finished stack. */
+  readonly installing?: string;
 };
 
 /** A peer's advertised addresses: the facts that change when its host gets a new address. */

@@ -28,6 +28,7 @@ export async function followOrder(agent: AllServices): Promise<void> {
       if (closing.aborted) return;
       // A failure stays on record, so that the next host takes over.
       if (!isMissing() || hostDocker.fact().state !== 'failed') await hostDocker.builder.clear();
+      hostDocker.publish();
       if (maySwitch() && (await switchIfReady(agent))) return;
       await pause(LOOK_MS, closing);
     } catch (err) {
@@ -90,6 +91,6 @@ async function switchIfReady(agent: AllServices): Promise<boolean> {
   await agent.when(() => ahead() === 0, { withinMs: TURN_MS * Math.max(1, ahead()), signal: closing });
   const isWanted = ordersContainers(view());
   if (isWanted) agent.startOver('leave');
-  else loop.dispatch({ tag: 'docker', fact: agent.hostDocker.fact() });
+  else agent.hostDocker.publish();
   return isWanted;
 }

@@ -11,8 +11,14 @@ import { peerHash } from '../runtimes/docker/labels.ts';
 import { BuildContainer } from '../stack/build-container.ts';
 import { StackBuilder } from '../stack/stack-builder.ts';
 import type { AgentContext } from './context.ts';
+import type { HostStacks } from './host-stacks.ts';
 
-export type HostDocker = { readonly builder: StackBuilder; readonly fact: () => DockerFact };
+export type HostDocker = {
+  readonly builder: StackBuilder;
+  readonly fact: () => DockerFact;
+  /** Tells the other peers if the fact has changed. */
+  readonly publish: () => void;
+};
 
 const DETAIL_CHARS_MAX = 400;
 
@@ -21,19 +27,25 @@ export async function openHostDocker(
   context: AgentContext,
   runtime: string,
   failure: unknown,
+  stacks: HostStacks,
 ): Promise<HostDocker> {
   const { dir, loop, log } = context;
   const atStart = await examine(context, runtime, failure);
-  const fact = (): DockerFact => (atStart.state === 'usable' ? builder.fact : null) ?? atStart;
+  const fact = (): DockerFact => {
+    if (atStart.state !== 'usable') return atStart;
+    const step = runtime === 'process' ? stacks.baseIn(context.view()).step : null;
+    return { ...(builder.fact ?? atStart), ...(step !== null && { installing: step }) };
+  };
+  const publish = (): void => {
+    if (!dequal(fact(), loop.state.identity.docker)) loop.dispatch({ tag: 'docker', fact: fact() });
+  };
   const builder: StackBuilder = new StackBuilder({
     path: join(dir.path, 'stack-build.json'),
     container: async () => new BuildContainer(await connectEngine(), peerHash(await realpath(dir.path))),
-    onChange() {
-      if (!dequal(fact(), loop.state.identity.docker)) loop.dispatch({ tag: 'docker', fact: fact() });
-    },
+    onChange: publish,
     log: log.child({ component: 'stack' }),
   });
-  return { builder, fact };
+  return { builder, fact, publish };
 }
 
 async function examine(

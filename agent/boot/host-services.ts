@@ -71,7 +71,7 @@ export async function openHostServices(
           },
         }),
   );
-  const hostDocker = await openHostDocker(context, runtime.kind, dockerFailure);
+  const hostDocker = await openHostDocker(context, runtime.kind, dockerFailure, stacks);
   const router = parts.use(await openConfiguredRouter(context));
   const networkHelper = parts.use(new NetworkHelper(dir.path));
   const addressHolder = parts.use(

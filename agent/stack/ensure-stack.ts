@@ -24,6 +24,7 @@ export async function ensureStack(
   image: string,
   source: StackSource,
   signal: AbortSignal,
+  onStep?: (step: string) => void,
 ): Promise<'ready' | (string & {})> {
   let found: EngineImage | null = null;
   try {
@@ -39,9 +40,12 @@ export async function ensureStack(
     if (!blobs.has(blob)) {
       const from = holders(blob);
       if (from.length === 0) return 'no live peer has the stack';
+      onStep?.('copying it from other hosts');
       await blobs.fetch(blob, from, signal);
     }
-    await engine.import(image, blob, blobs.path(blob), signal);
+    await engine.import(image, blob, blobs.path(blob), signal, (percent) =>
+      onStep?.(`unpacking it, ${percent}%`),
+    );
     return 'ready';
   } catch (error) {
     signal.throwIfAborted();

@@ -62,6 +62,7 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
   /** The source blob of the Engine's image at the last check. */
   #inEngine: string | null = null;
   #said = '';
+  #step: string | null = null;
 
   constructor(parts: StackKeeperParts) {
     this.#parts = parts;
@@ -69,6 +70,11 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
 
   get image(): string {
     return this.#parts.image;
+  }
+
+  /** How far the installation of the image is, or null if none is running. */
+  get step(): string | null {
+    return this.#step;
   }
 
   /** The ledger's image for this host. Null if there is none, or if the settings name another image. */
@@ -161,7 +167,10 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
       ? { from: 'cluster', blob, blobs, holders }
       : { from: 'registry' };
     const signal = AbortSignal.any([this.#abort.signal, AbortSignal.timeout(ENSURE_MS)]);
-    const found = await ensureStack(engine, image, source, signal);
+    const found = await ensureStack(engine, image, source, signal, (step) => {
+      this.#step = step;
+    });
+    this.#step = null;
     if (found !== this.#said) log.info({ image, found }, 'checked the stack image');
     this.#said = found;
     this.#inEngine = (await engine.image(image))?.blob ?? null;

@@ -123,9 +123,14 @@ function hostRuntime(view: View, peers: readonly OrderPeer[], host: OrderHost): 
     );
   const stack = missingStack(view, arch);
   if (stack === undefined) {
+    const progress = docker?.installing === undefined ? '' : ` (${docker.installing})`;
     return isDocker
       ? says('settled', `${runs}, because it has Docker and the stack`)
-      : says('pending', 'is installing the stack, and then restarts its agent to use containers', WAIT_HINT);
+      : says(
+          'pending',
+          `is installing the stack${progress}, and then restarts its agent to use containers`,
+          WAIT_HINT,
+        );
   }
   const builder = builderOf(view, peers, arch);
   if (builder === undefined && hasGivenUp(view, host))

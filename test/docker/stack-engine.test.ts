@@ -37,7 +37,9 @@ test('imports a root file system as an image labelled with its source blob', asy
   await writeFile(path, zstdCompressSync(await buffer(tar)));
   const engine = await mustConnect();
   expect(await engine.image(NAME)).toBeNull();
-  await engine.import(NAME, BLOB, path, AbortSignal.timeout(60_000));
+  const percents: number[] = [];
+  await engine.import(NAME, BLOB, path, AbortSignal.timeout(60_000), (percent) => percents.push(percent));
+  expect(percents.at(-1)).toBe(100);
   expect(await engine.image(NAME)).toEqual({ blob: BLOB });
 });
 

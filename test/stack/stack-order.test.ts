@@ -65,6 +65,12 @@ test('builds once per architecture, and only on order', () => {
   expect(missingStack(cluster({ stacks, stackOrder: { ...ORDER, replaces: [BLOB] } }), 'x64')).toBeDefined();
 });
 
+test('says how far a host is with installing the finished stack', () => {
+  const stacks = new Map([['x64/trixie', { blob: BLOB }]]);
+  const [found] = hostRuntimes(cluster({ stacks }), [host('a', { installing: 'unpacking it, 40%' })]);
+  expect(found?.message).toContain('is installing the stack (unpacking it, 40%), and then restarts');
+});
+
 test('takes deploys again when every host has given up', () => {
   expect(awaitedStack(cluster(), [host('a', FAILED), host('b')])?.message).toContain('once "b" has built');
   expect(awaitedStack(cluster(), [host('a', FAILED)])).toBeNull();

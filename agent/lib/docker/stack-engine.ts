@@ -1,4 +1,5 @@
 import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { createZstdCompress, createZstdDecompress } from 'node:zlib';
 import type Docker from 'dockerode';
@@ -43,8 +44,16 @@ export class StackEngine {
   }
 
   /** Creates an image from a `.tar.zst` of a root file system. */
-  async import(name: string, blob: string, path: string, signal: AbortSignal): Promise<void> {
+  async import(
+    name: string,
+    blob: string,
+    path: string,
+    signal: AbortSignal,
+    onProgress?: (percent: number) => void,
+  ): Promise<void> {
+    const { size } = await stat(path);
     const file = createReadStream(path, { signal });
+    file.on('data', () => onProgress?.(Math.floor((100 * file.bytesRead) / size)));
     const tar = createZstdDecompress();
     file.on('error', (error) => tar.destroy(error));
     const [repo, tag] = splitName(name);

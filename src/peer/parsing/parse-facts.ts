@@ -90,6 +90,7 @@ const facts = z.looseObject({
     .looseObject({
       state: z.string().max(64),
       detail: z.string().max(1_000),
+      installing: z.string().max(200).exactOptional(),
       order: z.string().max(64).exactOptional(),
       since: z.number().exactOptional(),
     })
