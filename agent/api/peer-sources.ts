@@ -17,7 +17,7 @@ const sourceService: PeerService<{ readonly secret: string }, BlobId | null> = {
 };
 
 export type PeerSourcesParts = {
-  readonly mesh: Pick<Mesh, 'open' | 'serve'>;
+  readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve'>;
   /** Other peers that are alive. */
   readonly others: () => readonly PeerId[];
   readonly blobs: Blobs;

@@ -41,7 +41,7 @@ export type BackupParts = {
   readonly localPeer: LocalPeer;
   readonly blobs: Blobs;
   readonly setbacks: Setbacks;
-  readonly mesh: Pick<Mesh, 'open' | 'serve'>;
+  readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve'>;
   readonly store: Pick<Store, 'all'>;
   readonly keys: { export(): Record<string, string>; create(): string };
   readonly addons: Addons & {

@@ -7,7 +7,7 @@ import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import { jsonLines, sendJson } from '../lib/processes/json-lines.ts';
-import { openStream } from '../lib/peer-service/ask.ts';
+import { openStream, type AskingMesh } from '../lib/peer-service/ask.ts';
 import { serveStream } from '../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../lib/peer-service/service.ts';
 import { blobIdShape } from '../lib/peer-service/shapes.ts';
@@ -33,7 +33,7 @@ const offerService: PeerService<{ readonly id: BlobId }> = {
  * @returns the peers that stored it: fewer than `copies` if too few succeeded or `signal` aborted
  */
 export async function offerBlob(
-  mesh: Pick<Mesh, 'open'>,
+  mesh: AskingMesh,
   id: BlobId,
   peers: readonly PeerId[],
   copies: number,
@@ -57,12 +57,7 @@ export async function offerBlob(
   return holders;
 }
 
-async function offerTo(
-  mesh: Pick<Mesh, 'open'>,
-  peer: PeerId,
-  id: BlobId,
-  signal: AbortSignal,
-): Promise<void> {
+async function offerTo(mesh: AskingMesh, peer: PeerId, id: BlobId, signal: AbortSignal): Promise<void> {
   const { channel } = await openStream(mesh, peer, offerService, { id }, { withinMs: SILENCE_MS, signal });
   await pipe(channel, failWhenStalled(SILENCE_MS), jsonLines(LINE_BYTES_MAX), untilHeld);
 }

@@ -18,7 +18,7 @@ import { PausedDownloads } from './paused-downloads.ts';
 export type BlobStoreOptions = {
   /** DIR/blobs */
   readonly dir: string;
-  readonly mesh: Pick<Mesh, 'open' | 'serve' | 'self'> & Partial<Pick<Mesh, 'nameOf'>>;
+  readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve' | 'self'>;
   readonly log: Logger;
   /** Writes that would leave less free disk space than this are rejected. */
   readonly freeBytesMin?: number;
@@ -166,7 +166,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
 
   #upload({ id, offset, end = Infinity, check = false }: BlobRequest): StreamReply<BlobReply> {
     const size = this.#held.get(id);
-    const name = this.#mesh.nameOf?.(this.#mesh.self) ?? this.#mesh.self;
+    const name = this.#mesh.nameOf(this.#mesh.self);
     if (size === undefined) throw new PlatformError('not_found', `Peer "${name}" does not have this blob`);
     if (check) this.#check(id);
     if (offset > size || this.#uploads >= UPLOADS_MAX) {

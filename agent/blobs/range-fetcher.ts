@@ -1,7 +1,6 @@
 import type { Logger } from 'pino';
 import type { BlobId, PeerId } from '../../src/ids.ts';
-import type { Mesh } from '../../src/interfaces/mesh.ts';
-import { openStream } from '../lib/peer-service/ask.ts';
+import { openStream, type AskingMesh } from '../lib/peer-service/ask.ts';
 import type { BlobFiles } from './blob-files.ts';
 import { blobService } from './blob-service.ts';
 import type { PartialBlob, Range } from './partial-blob.ts';
@@ -14,7 +13,7 @@ const LAST_PEER_STALL_MS = 30_000;
 
 export type FetchParts = {
   readonly files: BlobFiles;
-  readonly mesh: Pick<Mesh, 'open'>;
+  readonly mesh: AskingMesh;
   readonly log: Logger;
 };
 

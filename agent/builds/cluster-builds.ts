@@ -49,7 +49,7 @@ const outputService: PeerService<{ readonly build: string }> = {
 
 export type ClusterBuildsParts = {
   readonly local: Pick<Builds, 'pending' | 'output' | 'stop' | 'purgeCache'>;
-  readonly mesh: Pick<Mesh, 'open' | 'serve'>;
+  readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve'>;
   /** Other peers that are alive. */
   readonly others: () => readonly PeerId[];
   readonly log: Logger;

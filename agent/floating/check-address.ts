@@ -23,7 +23,7 @@ const addressService: PeerService<{ readonly address: string }, Omit<AddressChec
 type Parts = {
   readonly addressHolder: AddressHolder;
   readonly router: Pick<RouterHandle, 'counts'>;
-  readonly mesh: Pick<Mesh, 'open' | 'serve' | 'self'>;
+  readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve' | 'self'>;
   readonly log: Logger;
 };
 

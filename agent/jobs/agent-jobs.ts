@@ -22,7 +22,7 @@ const START_MS = 150_000;
 const JOB_ARRIVES_MS = 5_000;
 
 type JobsParts = Pick<SchedulerParts, 'world' | 'closing' | 'tasks'> & {
-  readonly mesh: Pick<Mesh, 'open' | 'serve'>;
+  readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve'>;
   readonly when: When;
 };
 

@@ -7,7 +7,7 @@ import type { LogPosition } from '../../src/logs/position.ts';
 import { isRecord, parseNumberedLine, toNumberedLine } from '../../src/logs/wire.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import { jsonLines, toJsonLine } from '../lib/processes/json-lines.ts';
-import { openStream } from '../lib/peer-service/ask.ts';
+import { openStream, type AskingMesh } from '../lib/peer-service/ask.ts';
 import { serveStream } from '../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../lib/peer-service/service.ts';
 import { isAppId } from './app-id.ts';
@@ -72,7 +72,7 @@ const logsService: PeerService<LogRequest> = {
 
 /** Asks one peer. Rejects if the complete reply does not arrive in time. */
 export async function askForLogs(
-  mesh: Pick<Mesh, 'open'>,
+  mesh: AskingMesh,
   peer: PeerId,
   request: LogRequest,
   signal?: AbortSignal,

@@ -30,7 +30,7 @@ const historyService: PeerService<
 };
 
 type Parts = {
-  readonly mesh: Pick<Mesh, 'self' | 'open' | 'serve'>;
+  readonly mesh: Pick<Mesh, 'self' | 'open' | 'nameOf' | 'serve'>;
   readonly others: () => readonly PeerId[];
 };
 

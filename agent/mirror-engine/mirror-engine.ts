@@ -85,7 +85,7 @@ export async function openMirrorEngine(
       const feed: Feed = new Feed({
         ...sending,
         volumes,
-        host: mesh.nameOf?.(to) ?? to,
+        host: mesh.nameOf(to),
         async connect(signal) {
           await replaced;
           closing.throwIfAborted();
@@ -111,7 +111,7 @@ export async function openMirrorEngine(
     serve() {
       mesh.serve(SERVICE, (channel, peer) =>
         receiveFeed({
-          wire: new Wire(channel, mesh.nameOf?.(peer) ?? peer),
+          wire: new Wire(channel, mesh.nameOf(peer)),
           holder,
           records,
           onChange,

@@ -23,7 +23,7 @@ export async function tellCounts(
     );
   } catch (cause) {
     if (cause instanceof PlatformError && !['unavailable', 'timeout'].includes(cause.code)) throw cause;
-    throw new PlatformError('unavailable', `The host "${mesh.nameOf?.(to) ?? to}" does not respond`, {
+    throw new PlatformError('unavailable', `The host "${mesh.nameOf(to)}" does not respond`, {
       cause,
     });
   }

@@ -42,7 +42,7 @@ const TEST = {
   isProblem: false,
 };
 
-type Parts = { readonly localPeer: LocalPeer; readonly mesh: Pick<Mesh, 'open' | 'serve'> };
+type Parts = { readonly localPeer: LocalPeer; readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve'> };
 
 /** Delivers messages from this host or through another peer. */
 export class Courier implements Notifications {

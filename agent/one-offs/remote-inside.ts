@@ -6,7 +6,7 @@ import { dynoExec, PATH_CHARS_MAX } from '../../src/api/endpoints/dynos.ts';
 import type { DynoPlace } from '../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { ExecSpec } from '../../src/interfaces/runtime.ts';
-import { openStream } from '../lib/peer-service/ask.ts';
+import { openStream, type AskingMesh } from '../lib/peer-service/ask.ts';
 import { serveStream } from '../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../lib/peer-service/service.ts';
 import { idShape } from '../lib/peer-service/shapes.ts';
@@ -52,7 +52,7 @@ const copyService: PeerService<z.infer<typeof copyShape>> = {
 
 /** Runs a command inside a dyno on another peer. */
 export async function execRemotely(
-  mesh: Pick<Mesh, 'open'>,
+  mesh: AskingMesh,
   place: DynoPlace,
   spec: ExecSpec,
   user: UserEmail,
@@ -64,7 +64,7 @@ export async function execRemotely(
 
 /** Copies a file or folder from a dyno on another peer. */
 export async function copyRemotely(
-  mesh: Pick<Mesh, 'open'>,
+  mesh: AskingMesh,
   place: DynoPlace,
   path: string,
   user: UserEmail,

@@ -6,7 +6,7 @@ import { PROCESS_TYPE_PATTERN } from '../../src/ids.ts';
 import { dynoCreate, TTL_SECONDS_MAX } from '../../src/api/endpoints/dynos.ts';
 import type { OneOff, OneOffRequest } from '../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
-import { openStream, PeerUnreachable } from '../lib/peer-service/ask.ts';
+import { openStream, PeerUnreachable, type AskingMesh } from '../lib/peer-service/ask.ts';
 import { serveStream } from '../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../lib/peer-service/service.ts';
 import { idShape } from '../lib/peer-service/shapes.ts';
@@ -66,7 +66,7 @@ export const stopOneOffService: PeerService<{ readonly app: AppId; readonly name
  * other peer is tried, because the dyno may have started.
  */
 export async function startOnFirst(
-  mesh: Pick<Mesh, 'open' | 'self'>,
+  mesh: Pick<Mesh, 'open' | 'nameOf' | 'self'>,
   peers: readonly PeerId[],
   request: RemoteRequest,
   here: () => Promise<OneOff>,
@@ -85,7 +85,7 @@ export async function startOnFirst(
 }
 
 /** For an attached dyno, the channel stays open to carry the attach frames. */
-async function startAt(mesh: Pick<Mesh, 'open'>, peer: PeerId, request: RemoteRequest): Promise<OneOff> {
+async function startAt(mesh: AskingMesh, peer: PeerId, request: RemoteRequest): Promise<OneOff> {
   const { reply, channel } = await openStream(mesh, peer, oneOffService, request, {
     withinMs: ONE_OFF_START_MS,
   });

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { Examination, Focus, Problem } from '../../src/examination.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
-import { askPeer } from '../lib/peer-service/ask.ts';
+import { askPeer, type AskingMesh } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
 
@@ -58,7 +58,7 @@ export function serveExaminations(mesh: Pick<Mesh, 'serve'>, examine: Examine): 
 
 /** Runs health checks on all hosts. Omits peers that time out or whose version lacks the service. */
 export async function examineAll(
-  mesh: Pick<Mesh, 'open' | 'self'>,
+  mesh: Pick<Mesh, 'open' | 'nameOf' | 'self'>,
   others: readonly PeerId[],
   examine: Examine,
   focus: Focus = {},
@@ -69,7 +69,7 @@ export async function examineAll(
 }
 
 /** A host in trouble is often slow. Its routine checks are quick, and hold all that its alarms refer to. */
-async function askPatiently(mesh: Pick<Mesh, 'open'>, peer: PeerId, focus: Focus): Promise<Examination> {
+async function askPatiently(mesh: AskingMesh, peer: PeerId, focus: Focus): Promise<Examination> {
   try {
     return await ask(mesh, peer, focus);
   } catch (error) {
@@ -78,7 +78,7 @@ async function askPatiently(mesh: Pick<Mesh, 'open'>, peer: PeerId, focus: Focus
   }
 }
 
-async function ask(mesh: Pick<Mesh, 'open'>, peer: PeerId, focus: Focus): Promise<Examination> {
+async function ask(mesh: AskingMesh, peer: PeerId, focus: Focus): Promise<Examination> {
   const { time, problems } = await askPeer(mesh, peer, examineService, focus, { withinMs: ANSWER_MS });
   // The peer read its clock just before responding.
   return { peer, aheadMs: time - Date.now(), problems };

@@ -62,7 +62,7 @@ async function ask<Reply>(
       return await askPeer(mesh, peer, withReply(upkeepService, reply), request, { withinMs: ANSWER_MS });
     } catch (cause) {
       if (!(cause instanceof PlatformError) || cause.code !== 'unavailable') throw cause;
-      if (performance.now() > until) throw unanswered(mesh.nameOf?.(peer) ?? peer, cause);
+      if (performance.now() > until) throw unanswered(mesh.nameOf(peer), cause);
     }
     await sleep(AGAIN_MS);
   }

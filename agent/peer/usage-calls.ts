@@ -3,7 +3,7 @@ import type { DynoUsage } from '../../src/reports/dyno-usage.ts';
 import type { AppId, DynoId, PeerId } from '../../src/ids.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
-import { askPeer } from '../lib/peer-service/ask.ts';
+import { askPeer, type AskingMesh } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
 import { idShape } from '../lib/peer-service/shapes.ts';
@@ -50,7 +50,7 @@ export async function usageEverywhere(
     peers,
     self,
   }: {
-    readonly mesh: Pick<Mesh, 'open'>;
+    readonly mesh: AskingMesh;
     readonly usage: UsageWatch;
     readonly peers: readonly PeerStatus[];
     readonly self: PeerId;

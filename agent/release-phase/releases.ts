@@ -40,7 +40,7 @@ const UNFINISHED: Finished = { isReleased: false, postdeploy: null };
 export type ReleasesParts = {
   readonly localPeer: LocalPeer;
   readonly runner: ReleaseRunner;
-  readonly mesh: Pick<Mesh, 'open' | 'serve'>;
+  readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve'>;
   readonly blobs: Blobs;
   readonly holders: (blob: BlobId) => readonly PeerId[];
   readonly log: Logger;

@@ -9,7 +9,7 @@ import type { PeerId } from '../../src/ids.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { Vector } from '../../src/ledger/author-logs.ts';
 import type { OpBatch } from '../lib/archives/op-packs.ts';
-import { askPeer } from '../lib/peer-service/ask.ts';
+import { askPeer, type AskingMesh } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../lib/peer-service/service.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
@@ -24,7 +24,7 @@ const offerService: PeerService<{ readonly ops: number }> = {
 };
 
 export type CatchUpParts = {
-  readonly mesh: Pick<Mesh, 'open' | 'serve'>;
+  readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve'>;
   readonly held: () => Vector;
   /** Resolves once the ops are stored. */
   readonly take: (from: PeerId, ops: OpBatch) => Promise<void>;
@@ -34,7 +34,7 @@ export type CatchUpParts = {
 };
 
 /** Returns false if the peer did not take the offer, usually because its agent is too old. */
-export function offerOps(mesh: Pick<Mesh, 'open'>, peer: PeerId, ops: number): Promise<boolean> {
+export function offerOps(mesh: AskingMesh, peer: PeerId, ops: number): Promise<boolean> {
   return askPeer(mesh, peer, offerService, { ops }, { withinMs: OFFER_MS }).then(
     () => true,
     () => false,

@@ -18,7 +18,7 @@ export type Joining = Pick<JoinGrant, 'cluster' | 'members'> & NonNullable<JoinG
 export type CopyProgress = { readonly ops: number; readonly total: number; readonly obstacle: string | null };
 
 export type CopyParts = {
-  readonly mesh: Pick<Mesh, 'open' | 'connected'>;
+  readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'connected'>;
   readonly store: Pick<Store, 'append' | 'getRecord'>;
   readonly signal: AbortSignal;
   readonly onProgress: (progress: CopyProgress) => void;

@@ -10,7 +10,7 @@ import type { Store } from '../../src/interfaces/store.ts';
 import { rangesMissing, type LogRange, type Vector } from '../../src/ledger/author-logs.ts';
 import { decodeOp } from '../../src/ledger/codec.ts';
 import { inBatches, readPacks, writePacks, type OpBatch } from '../lib/archives/op-packs.ts';
-import { openStream } from '../lib/peer-service/ask.ts';
+import { openStream, type AskingMesh } from '../lib/peer-service/ask.ts';
 import { serveStream } from '../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../lib/peer-service/service.ts';
 import { confirming, paced } from './pacing.ts';
@@ -36,7 +36,7 @@ export function serveOps(mesh: Pick<Mesh, 'serve'>, store: OpSource, holdings: (
 
 /** Yields the ops that `source` has beyond `held`. Throws if the link breaks or the source falls silent. */
 export async function* pullOps(
-  mesh: Pick<Mesh, 'open'>,
+  mesh: AskingMesh,
   source: PeerId,
   held: Vector,
   signal: AbortSignal,

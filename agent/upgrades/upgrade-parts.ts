@@ -9,7 +9,7 @@ import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 export type UpgradeParts = {
   readonly config: { readonly dir: string; readonly takesUpgrades: boolean; readonly upgradeWaitMs: number };
   readonly localPeer: LocalPeer;
-  readonly mesh: Pick<Mesh, 'open' | 'serve'>;
+  readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve'>;
   readonly blobs: Blobs;
   readonly router: Pick<RouterHandle, 'hasFailedReplacement'>;
   readonly holders: (blob: string) => readonly PeerId[];

@@ -87,7 +87,7 @@ const volumeService: PeerService<Request> = {
 
 type Parts = Omit<VolumeCopyingParts, 'send' | 'give' | 'keep'> &
   Pick<VolumeKeeperParts, 'tasks' | 'setbacks' | 'log' | 'mirrorEngine'> & {
-    readonly mesh: Pick<Mesh, 'open' | 'serve' | 'self' | 'isConnected'>;
+    readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve' | 'self' | 'isConnected'>;
     readonly tasks: Tasks;
     /** Other live peers that hold a blob. */
     readonly holders: (blob: BlobId) => readonly PeerId[];

@@ -11,13 +11,14 @@ export class MemoryMesh {
   /** Channels opened so far, as `from>to service`. */
   readonly opened: string[] = [];
 
-  peer(name: string): Pick<Mesh, 'open' | 'serve' | 'self'> & { readonly self: PeerId } {
+  peer(name: string): Pick<Mesh, 'open' | 'nameOf' | 'serve' | 'self'> & { readonly self: PeerId } {
     const self = peerId(name);
     const own = new Map<string, Handler>();
     this.#services.set(self, own);
     return {
       self,
       serve: (service, handler) => void own.set(service, handler),
+      nameOf: (peer) => peer,
       open: async (to, service, signal) => {
         signal.throwIfAborted();
         this.opened.push(`${self}>${to} ${service}`);

@@ -12,5 +12,7 @@ test('a tail waits for a busy peer to accept its request for missed lines', asyn
     return Duplex.from({ readable, writable: new PassThrough() });
   };
   const request = { app: 'app' as AppId, lines: 0, filter: {}, after: end, wantsPages: true };
-  expect(await askForLogs({ open }, 'busy' as PeerId, request)).toMatchObject({ position: end });
+  expect(await askForLogs({ open, nameOf: String }, 'busy' as PeerId, request)).toMatchObject({
+    position: end,
+  });
 });

@@ -72,6 +72,7 @@ export class Hosts {
         dir: join(this.dir, host),
         mesh: {
           serve: (_, handler) => void this.#handlers.set(host, handler),
+          nameOf: String,
           open: async (to) => this.#connect(host as PeerId, to),
         },
         freezer,

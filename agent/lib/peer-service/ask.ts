@@ -9,7 +9,7 @@ import type { PeerService } from './service.ts';
 
 const OPEN_MS_MAX = 10_000;
 
-export type AskingMesh = Pick<Mesh, 'open'> & Partial<Pick<Mesh, 'nameOf'>>;
+export type AskingMesh = Pick<Mesh, 'open' | 'nameOf'>;
 
 export type AskOptions = {
   /** The time limit for opening the channel and receiving the reply. It does not apply to the bytes after that. */
@@ -60,7 +60,7 @@ export async function openStream<Request, Reply>(
     const { host } = options;
     const message =
       host === undefined
-        ? `Peer "${mesh.nameOf?.(peer) ?? peer}" did not answer "${name}"`
+        ? `Peer "${mesh.nameOf(peer)}" did not answer "${name}"`
         : `The host "${host}" did not answer`;
     throw new PlatformError('unavailable', message, {
       hint: 'Check its state and version with `kith peers`',
@@ -88,7 +88,7 @@ async function openChannel(
   } catch (cause) {
     const message =
       host === undefined
-        ? `Cannot reach peer "${mesh.nameOf?.(peer) ?? peer}" for "${name}"`
+        ? `Cannot reach peer "${mesh.nameOf(peer)}" for "${name}"`
         : `Cannot reach the host "${host}"`;
     throw new PeerUnreachable('unavailable', message, {
       hint: 'See `kith peers`, and try again in a moment',

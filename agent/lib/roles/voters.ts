@@ -15,7 +15,7 @@ const SELF = { user: 'kith', request: null } as const;
 
 export type VotersParts = {
   readonly localPeer: LocalPeer;
-  readonly mesh: Pick<Mesh, 'open' | 'serve'>;
+  readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve'>;
   readonly closing: AbortSignal;
   readonly tasks: Tasks;
   readonly log: Logger;
