@@ -1,6 +1,6 @@
 /*
  * TLS certificates for the API. The cluster has one CA, whose key is sealed in the ledger. Each peer uses it to issue
- * its own certificate (`agent/boot/tls.ts`), so clients need to trust only the CA.
+ * its own certificate (`agent/boot/network/tls.ts`), so clients need to trust only the CA.
  *
  * That CA can sign for any name, so people's devices get a second one, which is limited to the cluster domain.
  */

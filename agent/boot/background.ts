@@ -19,7 +19,7 @@ import { followUpgrades } from '../upgrades/follow-upgrades.ts';
 import { PageFeed } from '../pages/page-feed.ts';
 import { drainVolumes } from '../volumes/drain-volumes.ts';
 import { endStaleSessions } from './end-stale-sessions.ts';
-import { followOrder } from './follow-order.ts';
+import { followOrder } from './stacks/follow-order.ts';
 
 const LOAD_EVERY_MS = 60_000;
 

@@ -17,12 +17,12 @@ import { waitingRuntime } from '../runtimes/waiting-runtime.ts';
 import { openBlobs, type BlobStore } from '../blobs/blob-store.ts';
 import type { StackKeeper } from '../stack/stack-keeper.ts';
 import type { AgentContext } from './context.ts';
-import { feedRoutes } from './feed-routes.ts';
-import { openFloating, type Floating } from './floating-addresses.ts';
-import { pickPort } from './ports.ts';
-import { prepareStack } from './prepare-stack.ts';
-import { openHostStacks, type HostStacks } from './host-stacks.ts';
-import { openHostDocker, type HostDocker } from './host-docker.ts';
+import { feedRoutes } from './network/feed-routes.ts';
+import { openFloating, type Floating } from './network/floating-addresses.ts';
+import { pickPort } from './network/ports.ts';
+import { prepareStack } from './stacks/prepare-stack.ts';
+import { openHostStacks, type HostStacks } from './stacks/host-stacks.ts';
+import { openHostDocker, type HostDocker } from './stacks/host-docker.ts';
 
 /** The parts that use this host: its disk, its runtime for dynos, and its HTTP ports. */
 export type HostServices = {

@@ -8,7 +8,7 @@ import { serveExaminations } from '../peer/examination-calls.ts';
 import { standingHandler } from '../peer/standing.ts';
 import { serveUpkeep } from '../peer/upkeep-calls.ts';
 import { serveUsage } from '../peer/usage-calls.ts';
-import { admit } from './admit.ts';
+import { admit } from './joining/admit.ts';
 import type { AllServices } from './user-services.ts';
 
 /** Offers other peers the services that need a running loop. */

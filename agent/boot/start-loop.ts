@@ -11,7 +11,7 @@ import { stopReuseOnStrayBytes } from '../peer/stop-reuse.ts';
 import { describeRuntime } from './identity.ts';
 import { saveLeases } from './keep-leases.ts';
 import type { ListenPorts } from './past.ts';
-import { openWebPorts, tallyHostPorts } from './web-ports.ts';
+import { openWebPorts, tallyHostPorts } from './network/web-ports.ts';
 import type { AllServices } from './user-services.ts';
 import { LeaseFiles } from '../peer/lease-files.ts';
 import { needsLease } from '../../src/limits/needs-lease.ts';

@@ -6,8 +6,8 @@ import type { BackupParts } from '../backups/parts.ts';
 import { ResticWorkspace } from '../backups/restic/workspace.ts';
 import { historyEngine } from '../databases/postgres/history/history-engine.ts';
 import { loadSeed } from './data-dir.ts';
-import { adoptCluster } from './join.ts';
-import { stageLedger } from './staged-ledger.ts';
+import { adoptCluster } from './joining/join.ts';
+import { stageLedger } from './joining/staged-ledger.ts';
 import type { Builds, ClusterBuilds } from '../../src/interfaces/builds.ts';
 import type { Releases } from '../../src/interfaces/releases.ts';
 import type { Repositories } from '../../src/interfaces/repositories.ts';
@@ -24,13 +24,13 @@ import { openGit } from '../git/git-server.ts';
 import { AgentImages } from '../images/images.ts';
 import { openReleases } from '../release-phase/releases.ts';
 import type { AgentContext } from './context.ts';
-import { openDomainTls, type DomainTls } from './domain-tls.ts';
+import { openDomainTls, type DomainTls } from './network/domain-tls.ts';
 import type { DynoServices } from './dyno-services.ts';
 import type { HostServices } from './host-services.ts';
 import { createMonitoring, type Monitoring } from './monitoring.ts';
-import { pickPort } from './ports.ts';
-import { openTls } from './tls.ts';
-import { plainUrl, webUrl } from './web-url.ts';
+import { pickPort } from './network/ports.ts';
+import { openTls } from './network/tls.ts';
+import { plainUrl, webUrl } from './network/web-url.ts';
 
 /** The parts that users talk to: API, git and builds. */
 export type UserServices = Monitoring & {

@@ -5,7 +5,7 @@ import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { CONTAINER_STACK, DEFAULT_STACK, NEWEST_STACK, stackKey, type StackSpec } from '../../src/stacks.ts';
 import { StackEngine } from '../lib/docker/stack-engine.ts';
-import { containerSandbox, type Sandbox } from './sandbox.ts';
+import { containerSandbox, type Sandbox } from './sandbox/sandbox.ts';
 import { defaultStack, hasImage, lastStack, nextStack } from '../../src/stack/default-stack.ts';
 import { stackObstacle } from '../lib/docker/stack-obstacle.ts';
 

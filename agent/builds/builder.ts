@@ -4,7 +4,7 @@
  *
  * 1. agent/builds/make-slug.ts unpacks the source, runs the buildpacks in a sandbox, reads the process types and packs
  *    a `.tar.zst`. Node's zstd is single-threaded, so shared runtimes are packed only once, as layers
- *    (agent/builds/layer-store.ts).
+ *    (agent/builds/buildpacks/layer-store.ts).
  * 2. agent/builds/release-slug.ts copies the slug, layers and source to up to two other peers, then sends a
  *    `release.deploy` command to the state machine.
  * 3. src/peer/commands-part.ts gets the turn from the app's home peer, decides the command
@@ -23,7 +23,7 @@ import type { UserEmail } from '../../src/ledger/values.ts';
 import type { AnyBuildRequest, BuildOutcome, Builds, PackedSlug } from '../../src/interfaces/builds.ts';
 import { staleEntries } from '../lib/files/stale-entries.ts';
 import { Tasks } from '../lib/waiting/tasks.ts';
-import { removeOldImages } from './build-engine.ts';
+import { removeOldImages } from './sandbox/build-engine.ts';
 import { removeTree, WORK } from './build-folders.ts';
 import { BuildQueue } from './build-queue.ts';
 import type { SlugParts } from './make-slug.ts';

@@ -9,16 +9,16 @@ import type { Commands } from '../../src/builds/procfile.ts';
 import { parseReleaseDefaults, type ReleaseDefaults } from '../../src/builds/release-yaml.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { shownUrl } from '../../src/names/secret-url.ts';
-import type { BuildpackStore } from './buildpack-store.ts';
-import type { Choice, Pack } from './choice.ts';
-import { chooseBundled } from './choose-bundled.ts';
+import type { BuildpackStore } from './buildpacks/buildpack-store.ts';
+import type { Choice, Pack } from './buildpacks/choice.ts';
+import { chooseBundled } from './buildpacks/choose-bundled.ts';
 import type { HostTools } from './host-tools.ts';
-import type { Layer, LayerStore } from './layer-store.ts';
-import { parseLayerWish } from './layer-wish.ts';
-import { runInSandbox } from './run-in-sandbox.ts';
-import { type Ended } from './sandbox.ts';
-import type { Sandbox, SandboxCommand, ShownFolder } from './sandbox.ts';
-import { makePlaces, showLayers } from './show-layers.ts';
+import type { Layer, LayerStore } from './buildpacks/layer-store.ts';
+import { parseLayerWish } from './buildpacks/layer-wish.ts';
+import { runInSandbox } from './sandbox/run-in-sandbox.ts';
+import { type Ended } from './sandbox/sandbox.ts';
+import type { Sandbox, SandboxCommand, ShownFolder } from './sandbox/sandbox.ts';
+import { makePlaces, showLayers } from './buildpacks/show-layers.ts';
 import { SLUG_BYTES_MAX } from './slug-pack.ts';
 
 export type CompileJob = {

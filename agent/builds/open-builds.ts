@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import { openBuildEngine } from './build-engine.ts';
-import { shareCertificates } from './build-certificates.ts';
+import { openBuildEngine } from './sandbox/build-engine.ts';
+import { shareCertificates } from './sandbox/build-certificates.ts';
 import { buildEnv } from './build-env.ts';
 import { openBuildRoot, WORK } from './build-folders.ts';
-import { BuildpackStore } from './buildpack-store.ts';
+import { BuildpackStore } from './buildpacks/buildpack-store.ts';
 import { makeHostTools } from './host-tools.ts';
-import { LayerStore } from './layer-store.ts';
-import { containerSandbox, describeSandbox, probeSandbox } from './sandbox.ts';
+import { LayerStore } from './buildpacks/layer-store.ts';
+import { containerSandbox, describeSandbox, probeSandbox } from './sandbox/sandbox.ts';
 import type { BuilderOptions } from './builder-options.ts';
 import { Builder } from './builder.ts';
 

@@ -7,7 +7,7 @@ import { buildStartedText } from '../../src/logs/api-lines.ts';
 import type { AnyBuildRequest, BuildOutcome, BuildRequest } from '../../src/interfaces/builds.ts';
 import { missingProgram } from '../lib/processes/missing-program.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
-import { removeLeftovers, removeOldImages } from './build-engine.ts';
+import { removeLeftovers, removeOldImages } from './sandbox/build-engine.ts';
 import { removeTree, WORK } from './build-folders.ts';
 import { BuildTimer } from './build-timer.ts';
 import { makeSlug, type SlugParts } from './make-slug.ts';

@@ -26,7 +26,7 @@ export function followStack(parts: FollowStackParts): () => void {
   const { stack, choice, runtime, localPeer, loop, log } = parts;
   const onReady = (): void => {
     if (choice !== 'auto' || runtime.kind !== 'process') return;
-    // agent/boot/follow-order.ts then makes the switch.
+    // agent/boot/stacks/follow-order.ts then makes the switch.
     if (localPeer.view().stackOrder !== null) return;
     if (loop.state.dynos.size > 0 || isWorking(parts)) {
       log.info('stack image received; dynos will run in containers after the next agent restart');

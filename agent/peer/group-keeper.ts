@@ -8,7 +8,7 @@ import type { RouteTable } from '../../src/routing/table.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import type { AppId } from '../../src/ids.ts';
-import { OPEN_SOCKETS } from '../../src/routing/open-services.ts';
+import { OPEN_SOCKETS } from '../../src/routing/ports/open-services.ts';
 import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 const RETRY_MS = 3_000;

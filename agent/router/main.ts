@@ -20,7 +20,7 @@
  *
  * 1. A client connects to any peer. opening.ts detects TLS from the first byte and limits handshakes.
  *    client-tls.ts presents the certificate chosen by src/routing/choose-certificate.ts. inbound.ts parses
- *    the head with src/routing/head-parser.ts and rejects anything ambiguous with a 400.
+ *    the head with src/routing/http1/head-parser.ts and rejects anything ambiguous with a 400.
  * 2. near-server.ts finds the app by the Host header (src/routing/match-hostname.ts), and
  *    src/routing/client-story.ts identifies the client. judge.ts applies the app's rules.
  *    loads.ts counts requests per client, app and dyno.
@@ -39,7 +39,7 @@
  *    - If the far router does not reply, an idempotent request without a body also goes to another peer
  *      (hedge.ts). The silent peer gets no more requests until a probe reaches it (probes.ts).
  * 7. exchange.ts streams in both directions and enforces Heroku's timeouts. dispatch.ts retries on another dyno
- *    if no response has started and a retry is safe. src/routing/mend-response.ts repairs harmless syntax
+ *    if no response has started and a retry is safe. src/routing/http1/mend-response.ts repairs harmless syntax
  *    errors in the response.
  * 8. log-writer.ts sends the log lines to the agent in batches. log-buffer.ts holds them while the agent is away.
  *

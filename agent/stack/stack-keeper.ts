@@ -7,17 +7,17 @@
  *    A cluster can also build it by itself (src/stack/stack-order.ts).
  * 2. On every peer with an Engine, `StackKeeper` fetches and imports the blob (ensure-stack.ts). The image's
  *    `kith.stack` label names the blob, which reveals an outdated image. At startup, a blob already on this host is
- *    imported if dynos cannot run without it (agent/boot/prepare-stack.ts).
+ *    imported if dynos cannot run without it (agent/boot/stacks/prepare-stack.ts).
  * 3. When the image arrives, an idle agent that uses processes restarts with Docker (agent/peer/follow-stack.ts).
  * 4. An image that exists only in an Engine is shared with the cluster, so that pruning the Engine cannot lose it
  *    (agent/peer/share-stack.ts).
  *
  * An app can choose another stack (src/stacks.ts). The building peer imports it (agent/builds/build-stack.ts), and it
  * travels with the slug as its lowest layer (agent/runtimes/docker/images/slug-images.ts). If the cluster has only that
- * stack, a second keeper takes it through steps 2 and 3 (agent/boot/host-stacks.ts).
+ * stack, a second keeper takes it through steps 2 and 3 (agent/boot/stacks/host-stacks.ts).
  *
- * Buildpacks also run on the stack (agent/builds/run-in-container.ts). Dockerfile apps are built by the Engine instead
- * (agent/builds/build-image.ts), stored as blobs (agent/builds/image-blobs.ts) and reassembled on each peer
+ * Buildpacks also run on the stack (agent/builds/sandbox/run-in-container.ts). Dockerfile apps are built by the Engine instead
+ * (agent/builds/images/build-image.ts), stored as blobs (agent/builds/images/image-blobs.ts) and reassembled on each peer
  * (agent/runtimes/docker/images/image-archive.ts).
  */
 import type { Readable } from 'node:stream';

@@ -1,4 +1,4 @@
-import { formatPrice, parseOptions, untilProvisioned } from '../lib/addons.ts';
+import { formatPrice, parseOptions, untilProvisioned } from '../lib/data/addons.ts';
 import { missingServer } from '../lib/databases/missing-server.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';

@@ -1,4 +1,4 @@
-import { trashPath } from '../lib/addon-trash.ts';
+import { trashPath } from '../lib/data/addon-trash.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 

@@ -1,4 +1,4 @@
-import { namedAddon, formatPrice } from '../lib/addons.ts';
+import { namedAddon, formatPrice } from '../lib/data/addons.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { formatMoment } from '../lib/print/time.ts';

@@ -1,4 +1,4 @@
-import { formatPrice } from '../lib/addons.ts';
+import { formatPrice } from '../lib/data/addons.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,4 +1,4 @@
-import { restoreTrashed } from '../lib/addon-trash.ts';
+import { restoreTrashed } from '../lib/data/addon-trash.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 

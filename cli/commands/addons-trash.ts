@@ -1,4 +1,4 @@
-import { listTrash } from '../lib/addon-trash.ts';
+import { listTrash } from '../lib/data/addon-trash.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { formatBytes } from '../lib/print/bytes.ts';

@@ -1,4 +1,4 @@
-import { addonPath, namedAddon, formatPrice } from '../lib/addons.ts';
+import { addonPath, namedAddon, formatPrice } from '../lib/data/addons.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 

@@ -1,4 +1,4 @@
-import { namedAddon, untilProvisioned } from '../lib/addons.ts';
+import { namedAddon, untilProvisioned } from '../lib/data/addons.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';

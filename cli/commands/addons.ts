@@ -1,7 +1,7 @@
 import type { AddonResource, AttachmentResource } from '../../src/api/addons/addon.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
-import { formatPrice } from '../lib/addons.ts';
+import { formatPrice } from '../lib/data/addons.ts';
 
 export default defineCommand({
   flags: { ...APP_FLAGS, all: { kind: 'boolean', short: 'A', summary: 'list the add-ons of all apps' } },

@@ -1,4 +1,4 @@
-import { printAddresses } from '../lib/addresses.ts';
+import { printAddresses } from '../lib/network/addresses.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 

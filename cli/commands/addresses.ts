@@ -1,4 +1,4 @@
-import { printAddresses } from '../lib/addresses.ts';
+import { printAddresses } from '../lib/network/addresses.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,4 +1,4 @@
-import { backupSchedulePath } from '../lib/backups.ts';
+import { backupSchedulePath } from '../lib/data/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,8 +1,8 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { findCopy, type ListedCopy } from '../lib/copies.ts';
-import { backupsPath } from '../lib/volumes.ts';
-import { trashPath } from '../lib/addon-trash.ts';
+import { findCopy, type ListedCopy } from '../lib/data/copies.ts';
+import { backupsPath } from '../lib/data/volumes.ts';
+import { trashPath } from '../lib/data/addon-trash.ts';
 
 export default defineCommand({
   args: { backup: { is: 'required', summary: 'id from `kith backups`' } },

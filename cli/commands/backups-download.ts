@@ -1,6 +1,6 @@
-import { saveBackup, outputFile, parseAppAndName } from '../lib/backups.ts';
+import { saveBackup, outputFile, parseAppAndName } from '../lib/data/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { copyPath, findCopy, PATH_FLAG } from '../lib/copies.ts';
+import { copyPath, findCopy, PATH_FLAG } from '../lib/data/copies.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 
 export default defineCommand({

@@ -1,10 +1,10 @@
-import { parseAppAndName } from '../lib/backups.ts';
+import { parseAppAndName } from '../lib/data/backups.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { COPY_MS } from '../lib/volumes.ts';
-import { copyPath, findCopy, PATH_FLAG, wrongCopy } from '../lib/copies.ts';
-import { restoreTrashed } from '../lib/addon-trash.ts';
+import { COPY_MS } from '../lib/data/volumes.ts';
+import { copyPath, findCopy, PATH_FLAG, wrongCopy } from '../lib/data/copies.ts';
+import { restoreTrashed } from '../lib/data/addon-trash.ts';
 
 export default defineCommand({
   args: { backup: { is: 'required', summary: 'id from `kith backups`' } },

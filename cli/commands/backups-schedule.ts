@@ -1,7 +1,7 @@
 import { localZone } from '../lib/local-zone.ts';
 import type { BackupScheduleResource } from '../../src/api/data/backup.ts';
 import type { BodyAt } from '../../src/api/client.ts';
-import { type Fields, parseTarget, PASSPHRASE_HELP, readNewPassphrase } from '../lib/backups.ts';
+import { type Fields, parseTarget, PASSPHRASE_HELP, readNewPassphrase } from '../lib/data/backups.ts';
 import { findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';

@@ -4,7 +4,7 @@ import { formatBytes } from '../lib/print/bytes.ts';
 import { formatMoment } from '../lib/print/time.ts';
 import type { RunningBackupResource } from '../../src/api/data/copy.ts';
 import { orAbsent } from '../lib/api/or-absent.ts';
-import { type ListedCopy, readCopies } from '../lib/copies.ts';
+import { type ListedCopy, readCopies } from '../lib/data/copies.ts';
 
 export default defineCommand({
   flags: {

@@ -1,4 +1,4 @@
-import { acmDomains } from '../lib/acm.ts';
+import { acmDomains } from '../lib/network/acm.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,4 +1,4 @@
-import { acmDomains, printAcm, untilOrdered, WAIT_FLAG } from '../lib/acm.ts';
+import { acmDomains, printAcm, untilOrdered, WAIT_FLAG } from '../lib/network/acm.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,4 +1,4 @@
-import { CONFIRM_DOMAIN, printHttps } from '../lib/https.ts';
+import { CONFIRM_DOMAIN, printHttps } from '../lib/network/https.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 

@@ -1,4 +1,4 @@
-import { printHttps } from '../lib/https.ts';
+import { printHttps } from '../lib/network/https.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

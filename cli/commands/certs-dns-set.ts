@@ -1,4 +1,4 @@
-import { printAcme } from '../lib/acme.ts';
+import { printAcme } from '../lib/network/acme.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 

@@ -1,4 +1,4 @@
-import { findCert, listDomains, printCert, servedBy } from '../lib/certs.ts';
+import { findCert, listDomains, printCert, servedBy } from '../lib/network/certs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,7 +1,7 @@
 import { LETS_ENCRYPT } from '../../src/api/certificates/acme.ts';
 import type { BodyAt } from '../../src/api/client.ts';
-import { printAcme } from '../lib/acme.ts';
-import { readPem } from '../lib/certs.ts';
+import { printAcme } from '../lib/network/acme.ts';
+import { readPem } from '../lib/network/certs.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 

@@ -1,4 +1,4 @@
-import { certsPath, findCert } from '../lib/certs.ts';
+import { certsPath, findCert } from '../lib/network/certs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 

@@ -7,7 +7,7 @@ import {
   readPair,
   servedBy,
   warnOfCert,
-} from '../lib/certs.ts';
+} from '../lib/network/certs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 

@@ -1,4 +1,4 @@
-import { listCerts, trustOf } from '../lib/certs.ts';
+import { listCerts, trustOf } from '../lib/network/certs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

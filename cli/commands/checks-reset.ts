@@ -1,4 +1,4 @@
-import { checkPath, printChecks, TYPE_ARG } from '../lib/health-checks.ts';
+import { checkPath, printChecks, TYPE_ARG } from '../lib/dynos/health-checks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

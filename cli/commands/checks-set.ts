@@ -1,9 +1,9 @@
-import { checkPath, printChecks, TYPE_ARG } from '../lib/health-checks.ts';
+import { checkPath, printChecks, TYPE_ARG } from '../lib/dynos/health-checks.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { parseDuration } from '../../src/text/duration.ts';
-import { warnOfUnknownType } from '../lib/unknown-type.ts';
+import { warnOfUnknownType } from '../lib/dynos/unknown-type.ts';
 
 export default defineCommand({
   ofApp: true,

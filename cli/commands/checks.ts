@@ -1,4 +1,4 @@
-import { printChecks } from '../lib/health-checks.ts';
+import { printChecks } from '../lib/dynos/health-checks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -4,7 +4,7 @@ import {
   readNewPassphrase,
   saveBackup,
   outputFile,
-} from '../lib/backups.ts';
+} from '../lib/data/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -2,11 +2,11 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { restartedAsMember } from '../lib/join-cluster.ts';
-import { PASSPHRASE_HELP, passphraseHeaders, readPassphrase } from '../lib/backups.ts';
+import { PASSPHRASE_HELP, passphraseHeaders, readPassphrase } from '../lib/data/backups.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { COPY_MS } from '../lib/volumes.ts';
-import { copyInsteadOfFile, wrongCopy } from '../lib/copies.ts';
+import { COPY_MS } from '../lib/data/volumes.ts';
+import { copyInsteadOfFile, wrongCopy } from '../lib/data/copies.ts';
 
 export default defineCommand({
   args: { file: { is: 'required', summary: 'backup of a cluster' } },

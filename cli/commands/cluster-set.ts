@@ -1,6 +1,6 @@
 import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
 import { STANDARD_PORTS, type WebPorts } from '../../src/ledger/web-ports/web-port-types.ts';
-import { closedWebPorts } from '../lib/web-ports.ts';
+import { closedWebPorts } from '../lib/network/web-ports.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 

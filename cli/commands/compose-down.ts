@@ -7,7 +7,7 @@ import { foreignApps } from '../lib/foreign-apps.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { readShares, sharesPath } from '../lib/volumes.ts';
+import { readShares, sharesPath } from '../lib/data/volumes.ts';
 
 export default defineCommand({
   args: { services: { is: 'rest', summary: 'only these services' } },

@@ -14,7 +14,7 @@ import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
-import { readShares } from '../lib/volumes.ts';
+import { readShares } from '../lib/data/volumes.ts';
 import { REPLICATE_FLAGS, replicateVolumes } from '../lib/compose/apply/replicate.ts';
 
 export default defineCommand({

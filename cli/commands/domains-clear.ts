@@ -1,5 +1,5 @@
 import type { DomainResource } from '../../src/api/routing/domain.ts';
-import { listDomains } from '../lib/certs.ts';
+import { listDomains } from '../lib/network/certs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

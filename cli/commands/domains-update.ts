@@ -1,4 +1,4 @@
-import { certsPath, warnOfCert } from '../lib/certs.ts';
+import { certsPath, warnOfCert } from '../lib/network/certs.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 

@@ -1,4 +1,4 @@
-import { listDomains } from '../lib/certs.ts';
+import { listDomains } from '../lib/network/certs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,4 +1,4 @@
-import { addFolder, printFolders } from '../lib/folders.ts';
+import { addFolder, printFolders } from '../lib/data/folders.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

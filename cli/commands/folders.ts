@@ -1,4 +1,4 @@
-import { printFolders } from '../lib/folders.ts';
+import { printFolders } from '../lib/data/folders.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,7 +1,7 @@
 import type { ServiceNamesResource } from '../../src/api/routing/service-names.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { warnOfNamesakes } from '../lib/shared-networks.ts';
+import { warnOfNamesakes } from '../lib/network/shared-networks.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { printNetworks } from '../lib/networks.ts';
+import { printNetworks } from '../lib/network/networks.ts';
 
 export default defineCommand({
   args: { network: { is: 'required', summary: 'address, or network like 192.168.1.0/24' } },

@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { printNetworks } from '../lib/networks.ts';
+import { printNetworks } from '../lib/network/networks.ts';
 
 export default defineCommand({
   async run({ api, screen }) {

@@ -1,5 +1,5 @@
 import type { PeerResource } from '../../src/api/hosts/peer.ts';
-import { requestRecovery, warnOfLosses } from '../lib/backups.ts';
+import { requestRecovery, warnOfLosses } from '../lib/data/backups.ts';
 import { CliError, ApiError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
@@ -8,7 +8,7 @@ import { serversOf } from '../lib/databases/followers/read-status.ts';
 import { warnOfPromotion } from '../lib/databases/followers/show-status.ts';
 import type { Client } from '../lib/api/client.ts';
 import type { VolumeResource } from '../../src/api/data/volume.ts';
-import { volumesPath } from '../lib/volumes.ts';
+import { volumesPath } from '../lib/data/volumes.ts';
 import { describeReplacement } from '../../src/api/hosts/describe-removal.ts';
 import { recoverHost } from '../../src/api/hosts/recover-host.ts';
 

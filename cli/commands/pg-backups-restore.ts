@@ -7,7 +7,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { DUMP_MS, dumpPath, findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
 import { fileError } from '../lib/line/file-error.ts';
-import { copyInsteadOfFile, copyPath, wrongCopy } from '../lib/copies.ts';
+import { copyInsteadOfFile, copyPath, wrongCopy } from '../lib/data/copies.ts';
 
 export default defineCommand({
   ofApp: true,

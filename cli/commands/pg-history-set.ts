@@ -1,4 +1,4 @@
-import { parseTarget } from '../lib/backups.ts';
+import { parseTarget } from '../lib/data/backups.ts';
 import { HISTORY_PATH, showHistory } from '../lib/databases/history.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';

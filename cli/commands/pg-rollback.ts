@@ -1,7 +1,7 @@
 import type { AddonResource } from '../../src/api/addons/addon.ts';
 import { prepareRollback } from '../../src/api/data/prepare-rollback.ts';
 import { formatTime } from '../../src/text/zoned-time.ts';
-import { untilProvisioned } from '../lib/addons.ts';
+import { untilProvisioned } from '../lib/data/addons.ts';
 import { DUMP_MS, findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';

@@ -1,6 +1,6 @@
 import { PlatformError } from '../../src/errors.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { warnOfUnknownType } from '../lib/unknown-type.ts';
+import { warnOfUnknownType } from '../lib/dynos/unknown-type.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -2,7 +2,7 @@ import { rangeText } from '../../src/ledger/published-ports/port-range.ts';
 import { parsePortSpec } from '../../src/routing/published/port-spec.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { insideText, outsideText } from '../../src/api/routing/published-port-text.ts';
-import { warnOfUnknownType } from '../lib/unknown-type.ts';
+import { warnOfUnknownType } from '../lib/dynos/unknown-type.ts';
 
 export default defineCommand({
   ofApp: true,

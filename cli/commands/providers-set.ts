@@ -1,7 +1,7 @@
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { readSecret } from '../lib/line/prompt.ts';
-import { changeSetting, SETTING_ARGS } from '../lib/provider-settings.ts';
+import { changeSetting, SETTING_ARGS } from '../lib/data/provider-settings.ts';
 
 export default defineCommand({
   args: SETTING_ARGS,

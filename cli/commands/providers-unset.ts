@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { changeSetting, SETTING_ARGS } from '../lib/provider-settings.ts';
+import { changeSetting, SETTING_ARGS } from '../lib/data/provider-settings.ts';
 
 export default defineCommand({
   args: SETTING_ARGS,

@@ -1,10 +1,10 @@
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { FILE_BYTES_MAX } from '../../src/ledger/containers/container-types.ts';
-import { changeContainer } from '../lib/containers.ts';
+import { changeContainer } from '../lib/dynos/containers.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { warnOfUnknownType } from '../lib/unknown-type.ts';
+import { warnOfUnknownType } from '../lib/dynos/unknown-type.ts';
 
 const LIMIT = `${FILE_BYTES_MAX / 1024} KiB`;
 

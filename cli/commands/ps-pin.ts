@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { PEER_AS_FLAG } from '../lib/line/specs.ts';
-import { rulePath } from '../lib/placement-rules.ts';
+import { rulePath } from '../lib/dynos/placement-rules.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,9 +1,9 @@
-import { changeContainer, parseSetting, SETTINGS, containerPath, granting } from '../lib/containers.ts';
-import { warnOfUnusedLimits } from '../lib/limits.ts';
+import { changeContainer, parseSetting, SETTINGS, containerPath, granting } from '../lib/dynos/containers.ts';
+import { warnOfUnusedLimits } from '../lib/dynos/limits.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { isPrivilegePair, PRIVILEGE_SETTINGS } from '../lib/privilege-settings.ts';
-import { warnOfUnknownType } from '../lib/unknown-type.ts';
+import { isPrivilegePair, PRIVILEGE_SETTINGS } from '../lib/dynos/privilege-settings.ts';
+import { warnOfUnknownType } from '../lib/dynos/unknown-type.ts';
 
 export default defineCommand({
   ofApp: true,

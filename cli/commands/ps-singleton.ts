@@ -1,6 +1,6 @@
 import { twoHostsWarning } from '../../src/api/hosts/two-hosts.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { rulePath } from '../lib/placement-rules.ts';
+import { rulePath } from '../lib/dynos/placement-rules.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { rulePath } from '../lib/placement-rules.ts';
+import { rulePath } from '../lib/dynos/placement-rules.ts';
 
 export default defineCommand({
   ofApp: true,

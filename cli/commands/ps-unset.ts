@@ -1,7 +1,7 @@
-import { changeContainer, mustBeSetting, containerPath, revoking } from '../lib/containers.ts';
+import { changeContainer, mustBeSetting, containerPath, revoking } from '../lib/dynos/containers.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { isPrivilegePair } from '../lib/privilege-settings.ts';
+import { isPrivilegePair } from '../lib/dynos/privilege-settings.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,4 +1,4 @@
-import { readPem } from '../lib/certs.ts';
+import { readPem } from '../lib/network/certs.ts';
 import { registryPath } from '../lib/images.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';

@@ -1,6 +1,6 @@
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { printRouting } from '../lib/routing.ts';
+import { printRouting } from '../lib/network/routing.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { printRouting } from '../lib/routing.ts';
+import { printRouting } from '../lib/network/routing.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,6 +1,6 @@
 import { localZone } from '../lib/local-zone.ts';
 import { JOB_SECONDS_MAX, OVERLAPS } from '../../src/ledger/jobs/job-types.ts';
-import { jobsPath, nextRunText, warnOfProblem } from '../lib/jobs.ts';
+import { jobsPath, nextRunText, warnOfProblem } from '../lib/dynos/jobs.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseDuration } from '../../src/text/duration.ts';

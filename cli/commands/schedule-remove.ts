@@ -1,4 +1,4 @@
-import { JOB_ARG, jobsPath } from '../lib/jobs.ts';
+import { JOB_ARG, jobsPath } from '../lib/dynos/jobs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { jobName } from '../../src/text/job-name.ts';
 

@@ -1,5 +1,5 @@
 import type { JobResource, JobRunResource } from '../../src/api/dynos/job.ts';
-import { JOB_ARG, jobsPath, jobTime, nextRunText, warnOfProblem } from '../lib/jobs.ts';
+import { JOB_ARG, jobsPath, jobTime, nextRunText, warnOfProblem } from '../lib/dynos/jobs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { formatDuration } from '../../src/text/duration.ts';

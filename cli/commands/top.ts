@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { MetricsResource } from '../../src/api/monitoring/metrics.ts';
 import { ApiError, CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { topLines } from '../lib/top.ts';
+import { topLines } from '../lib/dynos/top.ts';
 
 const CLEAR_SCREEN = '\u001B[H\u001B[J';
 const POLLS_PER_REFRESH = 5;

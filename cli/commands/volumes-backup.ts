@@ -5,11 +5,11 @@ import { formatBytes } from '../lib/print/bytes.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import type { Client } from '../lib/api/client.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { COPY_MS, volumesPath, whileTold } from '../lib/volumes.ts';
-import type { VolumePath } from '../lib/volumes.ts';
+import { COPY_MS, volumesPath, whileTold } from '../lib/data/volumes.ts';
+import type { VolumePath } from '../lib/data/volumes.ts';
 import { warnIfInCheckout } from '../lib/checkout-warning.ts';
 import { writeWhole } from '../lib/write-whole.ts';
-import { outputFile } from '../lib/backups.ts';
+import { outputFile } from '../lib/data/backups.ts';
 
 export default defineCommand({
   ofApp: true,

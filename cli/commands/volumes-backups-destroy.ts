@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { backupsPath } from '../lib/volumes.ts';
+import { backupsPath } from '../lib/data/volumes.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -2,7 +2,7 @@ import type { VolumeBackupResource } from '../../src/api/data/volume-backup.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMoment } from '../lib/print/time.ts';
-import { backupsPath } from '../lib/volumes.ts';
+import { backupsPath } from '../lib/data/volumes.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { volumesPath } from '../lib/volumes.ts';
+import { volumesPath } from '../lib/data/volumes.ts';
 
 export default defineCommand({
   ofApp: true,

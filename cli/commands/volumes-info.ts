@@ -1,8 +1,8 @@
 import { formatBytes } from '../lib/print/bytes.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMoment } from '../lib/print/time.ts';
-import { formatMount, formatShare, paintVolumeState, readShares, volumesPath } from '../lib/volumes.ts';
-import { liveCopyFacts } from '../lib/live-copies.ts';
+import { formatMount, formatShare, paintVolumeState, readShares, volumesPath } from '../lib/data/volumes.ts';
+import { liveCopyFacts } from '../lib/data/live-copies.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,6 +1,6 @@
 import { warnOfOtherHome } from '../lib/deploy/layout.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { parseMount, volumesPath } from '../lib/volumes.ts';
+import { parseMount, volumesPath } from '../lib/data/volumes.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,7 +1,7 @@
 import type { VolumeResource } from '../../src/api/data/volume.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { PEER_AS_FLAG } from '../lib/line/specs.ts';
-import { COPY_MS, volumesPath, whileTold } from '../lib/volumes.ts';
+import { COPY_MS, volumesPath, whileTold } from '../lib/data/volumes.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,4 +1,4 @@
-import { requestRecovery, warnOfLosses } from '../lib/backups.ts';
+import { requestRecovery, warnOfLosses } from '../lib/data/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { serversOf } from '../lib/databases/followers/read-status.ts';
 import { warnOfPromotion } from '../lib/databases/followers/show-status.ts';

@@ -4,8 +4,8 @@ import { resolve } from 'node:path';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { COPY_MS, volumesPath, whileTold } from '../lib/volumes.ts';
-import { copyInsteadOfFile, copyPath, findCopy, PATH_FLAG } from '../lib/copies.ts';
+import { COPY_MS, volumesPath, whileTold } from '../lib/data/volumes.ts';
+import { copyInsteadOfFile, copyPath, findCopy, PATH_FLAG } from '../lib/data/copies.ts';
 import type { Context } from '../lib/line/context.ts';
 
 export default defineCommand({

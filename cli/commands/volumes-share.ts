@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { parseMount, volumesPath } from '../lib/volumes.ts';
+import { parseMount, volumesPath } from '../lib/data/volumes.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { volumesPath } from '../lib/volumes.ts';
+import { volumesPath } from '../lib/data/volumes.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,6 +1,6 @@
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { setWarning } from '../lib/live-copies.ts';
+import { setWarning } from '../lib/data/live-copies.ts';
 
 export default defineCommand({
   ofApp: true,

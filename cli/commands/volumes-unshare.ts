@@ -1,6 +1,6 @@
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { parseMount, sharesPath } from '../lib/volumes.ts';
+import { parseMount, sharesPath } from '../lib/data/volumes.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,7 +1,7 @@
 import { lostVolumeText } from '../../src/ledger/volumes/lost-volume.ts';
 import type { VolumeResource } from '../../src/api/data/volume.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { formatMount, formatShare, paintVolumeState, readShares, volumesPath } from '../lib/volumes.ts';
+import { formatMount, formatShare, paintVolumeState, readShares, volumesPath } from '../lib/data/volumes.ts';
 import { describeLiveCopy } from '../../src/api/survival/describe-live-copy.ts';
 
 export default defineCommand({

@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { printZones } from '../lib/zones.ts';
+import { printZones } from '../lib/network/zones.ts';
 
 export default defineCommand({
   args: { zone: { is: 'required', summary: 'domain, such as team.example.com' } },

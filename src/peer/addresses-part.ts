@@ -1,11 +1,11 @@
 /*
  * Tracks where members can be reached. When a host's address changes:
  *
- * 1. `agent/boot/own-addresses.ts` notices. It checks the interfaces every second and whenever a link comes up.
+ * 1. `agent/boot/network/own-addresses.ts` notices. It checks the interfaces every second and whenever a link comes up.
  *    `agent/config/addresses.ts` selects the addresses to announce, unless settings override them
  *    (`agent/config/advertise.ts`).
  * 2. The state machine gets an `addresses` event and publishes them in its facts, as `hosts` and (for older agents)
- *    `addrs`. `agent/boot/tls.ts` issues a new certificate for the API.
+ *    `addrs`. `agent/boot/network/tls.ts` issues a new certificate for the API.
  * 3. The mesh drops links from the old address (`agent/mesh/local-address.ts`), repeats its multicast DNS query
  *    (`agent/mesh/discovery.ts`) and dials all disconnected members, trying their addresses in parallel
  *    (`agent/mesh/answering.ts`).

@@ -2,7 +2,7 @@
  * Session affinity. The cookie holds a random session id, and every router ranks the dynos for it by rendezvous hashing.
  * Routers therefore agree without sharing state, and a dyno that comes or goes moves only its own share of the sessions.
  */
-import type { Header } from './http-syntax.ts';
+import type { Header } from './http1/http-syntax.ts';
 import type { RouteTarget } from './table.ts';
 
 /** Name and lifetime are Heroku's. */

@@ -1,5 +1,5 @@
 import { hostName } from './match-hostname.ts';
-import type { RequestHead } from './request-head.ts';
+import type { RequestHead } from './http1/request-head.ts';
 import type { RouteTable } from './table.ts';
 
 export const CHALLENGE_PATH = '/.well-known/acme-challenge/';

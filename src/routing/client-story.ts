@@ -1,6 +1,6 @@
 import { clientOf } from './client-of.ts';
-import { HOST } from './request-head.ts';
-import { valueOf, type Header } from './http-syntax.ts';
+import { HOST } from './http1/request-head.ts';
+import { valueOf, type Header } from './http1/http-syntax.ts';
 
 /** The other end of a connection, as this router sees it. */
 export type Caller = {

@@ -1,6 +1,6 @@
 import { DASHBOARD_NAME } from '../names/local-name.ts';
 import { hostName } from './match-hostname.ts';
-import type { RequestHead } from './request-head.ts';
+import type { RequestHead } from './http1/request-head.ts';
 import type { RouteTable } from './table.ts';
 
 /** Where to send a request for `kith.local` that came to a port for apps. Null for other requests. */

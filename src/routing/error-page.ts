@@ -1,5 +1,5 @@
 import type { HCode } from './codes.ts';
-import type { Rejection } from './http-syntax.ts';
+import type { Rejection } from './http1/http-syntax.ts';
 
 export type ErrorPage = { readonly title: string; readonly text: string };
 

@@ -1,8 +1,8 @@
 import { CHALLENGE_PATH } from './answer-challenge.ts';
 import type { ClientStory } from './client-story.ts';
-import { valueOf } from './http-syntax.ts';
+import { valueOf } from './http1/http-syntax.ts';
 import { hostName } from './match-hostname.ts';
-import type { RequestHead } from './request-head.ts';
+import type { RequestHead } from './http1/request-head.ts';
 import type { RedirectPorts } from './table.ts';
 
 export type Redirect = { readonly status: 301 | 308; readonly location: string };

@@ -1,6 +1,6 @@
-import type { RequestHead } from './request-head.ts';
-import type { ResponseHead } from './response-head.ts';
-import { valueOf } from './http-syntax.ts';
+import type { RequestHead } from './http1/request-head.ts';
+import type { ResponseHead } from './http1/response-head.ts';
+import { valueOf } from './http1/http-syntax.ts';
 
 /**
  * Marks an inquiry: a router-to-router request for the status of earlier requests. Like all `kith-` headers, it is

@@ -2,9 +2,9 @@
  * While a dyno's replacement waits for it to exit, all visitors wait too. The router then ends the traffic that would
  * never end by itself, and lets the rest finish. HTTP does not label streams, so these rules go by type and pace.
  */
-import { valueOf, type Header } from './http-syntax.ts';
-import type { RequestHead } from './request-head.ts';
-import type { ResponseHead } from './response-head.ts';
+import { valueOf, type Header } from './http1/http-syntax.ts';
+import type { RequestHead } from './http1/request-head.ts';
+import type { ResponseHead } from './http1/response-head.ts';
 import { READ_ONLY } from './reuse.ts';
 
 const EVENTS = /^(text\/event-stream|multipart\/x-mixed-replace)/i;

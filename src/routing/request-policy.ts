@@ -1,7 +1,7 @@
 import { hashToUnit, sessionOf, stickyTarget, type Session } from './affinity.ts';
 import type { ClientStory } from './client-story.ts';
 import { httpsRedirect, type Redirect } from './https-redirect.ts';
-import type { RequestHead } from './request-head.ts';
+import type { RequestHead } from './http1/request-head.ts';
 import type { RouteApp, RoutePolicy, RouteTarget } from './table.ts';
 
 const NO_COOKIES: readonly string[] = [];

@@ -5,7 +5,7 @@
  * 2. For each architecture that lacks an ordered image, all peers choose the same builder from their facts. This is
  *    not a duty, because only some hosts can do it, and it must not move when a host joins.
  * 3. The builder tries a few times (agent/stack/stack-builder.ts). If it gives up, the next host takes over.
- * 4. The image spreads like an imported one, and the hosts switch to containers (agent/boot/follow-order.ts).
+ * 4. The image spreads like an imported one, and the hosts switch to containers (agent/boot/stacks/follow-order.ts).
  */
 import type { PeerFacts, Verdict } from '../facts.ts';
 import type { View } from '../ledger/view.ts';

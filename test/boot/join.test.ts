@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { rejoinWith } from '../../agent/boot/join.ts';
+import { rejoinWith } from '../../agent/boot/joining/join.ts';
 import { formatInvite } from '../../agent/peer/invite-token.ts';
 import { LedgerPeer } from '../api/ledger-peer.ts';
 

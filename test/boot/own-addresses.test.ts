@@ -1,7 +1,7 @@
 import type { NetworkInterfaceInfo } from 'node:os';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { OwnAddresses } from '../../agent/boot/own-addresses.ts';
+import { OwnAddresses } from '../../agent/boot/network/own-addresses.ts';
 import { parseAdvertise } from '../../agent/config/advertise.ts';
 
 const log = pino({ level: 'silent' });

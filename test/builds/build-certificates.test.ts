@@ -1,9 +1,9 @@
 import { chmod, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { shareCertificates } from '../../agent/builds/build-certificates.ts';
-import { runInSandbox } from '../../agent/builds/run-in-sandbox.ts';
-import { probeSandbox } from '../../agent/builds/sandbox.ts';
+import { shareCertificates } from '../../agent/builds/sandbox/build-certificates.ts';
+import { runInSandbox } from '../../agent/builds/sandbox/run-in-sandbox.ts';
+import { probeSandbox } from '../../agent/builds/sandbox/sandbox.ts';
 import { certificateFor } from '../helpers/certificates.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 

@@ -1,7 +1,7 @@
 import { PassThrough, Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import { expect, test } from 'vitest';
-import { buildByBuildKit } from '../../agent/builds/buildkit.ts';
+import { buildByBuildKit } from '../../agent/builds/images/buildkit.ts';
 
 /** A fake Engine that aborts `stop` as soon as it receives a build. */
 function engineThatHears(stop: AbortController): { docker: Docker; asked: string[] } {

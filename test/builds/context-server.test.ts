@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { losesUploadedContext, serveContext } from '../../agent/builds/context-server.ts';
+import { losesUploadedContext, serveContext } from '../../agent/builds/images/context-server.ts';
 
 const CONTAINERD = [['driver-type', 'io.containerd.snapshotter.v1']];
 

@@ -8,7 +8,7 @@ import { gzipSync, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import type Docker from 'dockerode';
 import { pack } from 'tar-stream';
 import { expect, test } from 'vitest';
-import { storeImage } from '../../agent/builds/image-blobs.ts';
+import { storeImage } from '../../agent/builds/images/image-blobs.ts';
 import type { BlobId } from '../../src/ids.ts';
 
 const sha256 = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');

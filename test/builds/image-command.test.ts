@@ -1,6 +1,6 @@
 import type { ImageInspectInfo } from 'dockerode';
 import { expect, test } from 'vitest';
-import { commandOfImage } from '../../agent/builds/make-image.ts';
+import { commandOfImage } from '../../agent/builds/images/make-image.ts';
 
 const commandOf = (config: object, type: string | null = 'web') =>
   commandOfImage({ Config: config } as unknown as Pick<ImageInspectInfo, 'Config'>, type);

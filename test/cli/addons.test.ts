@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { expect, test } from 'vitest';
-import { formatPrice, parseOptions } from '../../cli/lib/addons.ts';
+import { formatPrice, parseOptions } from '../../cli/lib/data/addons.ts';
 import { runKith } from './run-kith.ts';
 import { StubApi, type Recorded } from './stub-api.ts';
 

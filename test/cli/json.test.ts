@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { trashPath } from '../../cli/lib/addon-trash.ts';
+import { trashPath } from '../../cli/lib/data/addon-trash.ts';
 import { runKith } from './run-kith.ts';
 import { StubApi } from './stub-api.ts';
 

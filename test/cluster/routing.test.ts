@@ -3,7 +3,7 @@ import { request, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { freePort } from '../../agent/boot/ports.ts';
+import { freePort } from '../../agent/boot/network/ports.ts';
 import { ROOT } from '../../scripts/lib/agent-process.ts';
 import { must } from '../../scripts/lib/kith.ts';
 import { eventually } from '../helpers/eventually.ts';

@@ -6,9 +6,13 @@ import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { createZstdDecompress } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { openBuildEngine, removeOldImages, type BuildEngine } from '../../agent/builds/build-engine.ts';
-import { planByDockerfile, planByHerokuYaml } from '../../agent/builds/image-plan.ts';
-import { makeImage } from '../../agent/builds/make-image.ts';
+import {
+  openBuildEngine,
+  removeOldImages,
+  type BuildEngine,
+} from '../../agent/builds/sandbox/build-engine.ts';
+import { planByDockerfile, planByHerokuYaml } from '../../agent/builds/images/image-plan.ts';
+import { makeImage } from '../../agent/builds/images/make-image.ts';
 import { loadImage } from '../../agent/runtimes/docker/images/load-image.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId, BlobId } from '../../src/ids.ts';

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { zstdCompressSync } from 'node:zlib';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { findEngine } from '../../agent/lib/docker/engine.ts';
-import { BUILD_LABEL } from '../../agent/builds/build-engine.ts';
+import { BUILD_LABEL } from '../../agent/builds/sandbox/build-engine.ts';
 import { ensureNetwork } from '../../agent/runtimes/docker/networks/network.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { tempDir } from '../helpers/temp-dir.ts';

@@ -6,7 +6,7 @@ import type { RouterCore } from '../../agent/router/router-core.ts';
 import { Routes } from '../../agent/router/routes.ts';
 import { DEFAULT_SETTINGS } from '../../agent/router/settings.ts';
 import type { PeerId } from '../../src/ids.ts';
-import { RequestHeadParser } from '../../src/routing/head-parser.ts';
+import { RequestHeadParser } from '../../src/routing/http1/head-parser.ts';
 import { APP, routeApp, tableOf, target } from './helpers/test-router.ts';
 
 /** Never ejects dynos, so only the plan's own limits can end a request. */

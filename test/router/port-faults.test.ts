@@ -5,7 +5,7 @@ import { connect as tlsConnect } from 'node:tls';
 import { expect, test } from 'vitest';
 import { PeerTls } from '../../agent/router/links/peer-tls.ts';
 import type { DynoId, PeerId } from '../../src/ids.ts';
-import { writeInternalPortRequest } from '../../src/routing/internal-port-request.ts';
+import { writeInternalPortRequest } from '../../src/routing/ports/internal-port-request.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { send } from './helpers/client.ts';
 import { deafPort, httpDyno, rawDyno, type TestDyno } from './helpers/dynos.ts';

@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { freePort } from '../../agent/boot/ports.ts';
+import { freePort } from '../../agent/boot/network/ports.ts';
 import type { RouteTable } from '../../src/routing/table.ts';
 import { sendJson } from '../../agent/lib/processes/json-lines.ts';
 import { ROOT } from '../../scripts/lib/agent-process.ts';

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { scanBody } from '../../src/routing/body-framing.ts';
-import { mendBody } from '../../src/routing/body-scanner.ts';
+import { scanBody } from '../../src/routing/http1/body-framing.ts';
+import { mendBody } from '../../src/routing/http1/body-scanner.ts';
 import { BAD_CHUNKS } from './helpers/smuggling-corpus.ts';
 
 /** Splits bytes at the given offsets. */

@@ -5,7 +5,7 @@ import {
   decideInternalPort,
   type PortProgress,
   type PortView,
-} from '../../src/routing/decide-internal-port.ts';
+} from '../../src/routing/ports/decide-internal-port.ts';
 import type { InternalPortRoute, RouteTarget } from '../../src/routing/table.ts';
 
 const dyno = (name: string, fields: Partial<RouteTarget> = {}): RouteTarget => ({

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { RequestHeadParser, ResponseHeadParser, type Parsed } from '../../src/routing/head-parser.ts';
-import type { Rejection } from '../../src/routing/http-syntax.ts';
-import type { RequestHead } from '../../src/routing/request-head.ts';
-import { forwardResponse, relayRequest } from '../../src/routing/rewrite.ts';
+import { RequestHeadParser, ResponseHeadParser, type Parsed } from '../../src/routing/http1/head-parser.ts';
+import type { Rejection } from '../../src/routing/http1/http-syntax.ts';
+import type { RequestHead } from '../../src/routing/http1/request-head.ts';
+import { forwardResponse, relayRequest } from '../../src/routing/http1/rewrite.ts';
 import { SMUGGLING_CASES } from './helpers/smuggling-corpus.ts';
 
 type Result = Parsed<RequestHead> | Rejection | null;

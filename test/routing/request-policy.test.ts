@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { DynoId, PeerId } from '../../src/ids.ts';
 import { tellOfClient, type Trust } from '../../src/routing/client-story.ts';
-import { parseRequestHead } from '../../src/routing/request-head.ts';
+import { parseRequestHead } from '../../src/routing/http1/request-head.ts';
 import { RequestPolicy } from '../../src/routing/request-policy.ts';
 import type { RoutePolicy, RouteTarget } from '../../src/routing/table.ts';
 

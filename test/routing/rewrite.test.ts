@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { RequestHeadParser, ResponseHeadParser } from '../../src/routing/head-parser.ts';
+import { RequestHeadParser, ResponseHeadParser } from '../../src/routing/http1/head-parser.ts';
 import { routerLogLine, type RequestRecord } from '../../src/routing/log-line.ts';
-import type { RequestHead } from '../../src/routing/request-head.ts';
-import type { ResponseHead } from '../../src/routing/response-head.ts';
+import type { RequestHead } from '../../src/routing/http1/request-head.ts';
+import type { ResponseHead } from '../../src/routing/http1/response-head.ts';
 import {
   forwardRequest,
   forwardResponse,
   relayRequest,
   requestIdOf,
   type ForwardedRequest,
-} from '../../src/routing/rewrite.ts';
+} from '../../src/routing/http1/rewrite.ts';
 import type { DynoId } from '../../src/ids.ts';
 
 function request(lines: string): RequestHead {

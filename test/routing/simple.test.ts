@@ -1,13 +1,13 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { ByteWriter } from '../../src/routing/byte-writer.ts';
+import { ByteWriter } from '../../src/routing/http1/byte-writer.ts';
 import { tellOfClient, type Caller } from '../../src/routing/client-story.ts';
-import { RequestHeadParser, ResponseHeadParser } from '../../src/routing/head-parser.ts';
+import { RequestHeadParser, ResponseHeadParser } from '../../src/routing/http1/head-parser.ts';
 import { routerLogLine } from '../../src/routing/log-line.ts';
-import { HOST, parseRequestHead } from '../../src/routing/request-head.ts';
+import { HOST, parseRequestHead } from '../../src/routing/http1/request-head.ts';
 import { RequestPolicy } from '../../src/routing/request-policy.ts';
 import { leavesOpen, mayShareConnection, risksStrayBody } from '../../src/routing/reuse.ts';
-import { forwardRequest, forwardResponse, requestIdOf } from '../../src/routing/rewrite.ts';
+import { forwardRequest, forwardResponse, requestIdOf } from '../../src/routing/http1/rewrite.ts';
 import { addSimpleLogLine, dynoPart, endingPart } from '../../src/routing/simple/simple-log-line.ts';
 import { SimpleRequest } from '../../src/routing/simple/simple-request.ts';
 import { SimpleResponse } from '../../src/routing/simple/simple-response.ts';

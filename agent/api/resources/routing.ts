@@ -17,7 +17,7 @@ import { FORMAT_WITH_PRIVILEGES, FORMAT_WITH_WAYS_IN } from '../../../src/ledger
 import { clusterDomain } from '../../../src/ledger/https/cluster-domain.ts';
 import { withoutApps } from '../../../src/ledger/traffic/routing-rules.ts';
 import { portOf } from '../../../src/outside/ip-address.ts';
-import { roleOf } from '../../../src/routing/header-role.ts';
+import { roleOf } from '../../../src/routing/http1/header-role.ts';
 import { hashPassword, isPasswordHash } from '../../lib/password-hash.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';

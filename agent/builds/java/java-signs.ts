@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { javaTool, namedOutputs, runsJava, type JavaSigns } from '../../../src/builds/java/java-choice.ts';
 import { readAppFile } from '../app-tree.ts';
-import type { Choice } from '../choice.ts';
+import type { Choice } from '../buildpacks/choice.ts';
 
 /** Files from which another buildpack derives a web process. */
 const ENTRIES = ['index.html', 'public/index.html', 'static.json', 'server.js', 'manage.py', 'config.ru'];

@@ -4,8 +4,8 @@ import { dockerContext } from '../../../src/builds/layout/docker-context.ts';
 import { below, isWithin, resolvePath } from '../../../src/builds/layout/paths.ts';
 import { findSurroundings } from '../../../src/builds/layout/surroundings.ts';
 import type { Layout } from '../../../src/ledger/apps/layout.ts';
-import type { BuildEngine } from '../build-engine.ts';
-import { PLAIN_PLAN, planByHerokuYaml, planImage, type ImagePlan } from '../image-plan.ts';
+import type { BuildEngine } from '../sandbox/build-engine.ts';
+import { PLAIN_PLAN, planByHerokuYaml, planImage, type ImagePlan } from '../images/image-plan.ts';
 import { diskTree } from './disk-tree.ts';
 import { replaceFile } from './open-source.ts';
 

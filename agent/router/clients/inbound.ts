@@ -1,8 +1,8 @@
 import type { Duplex } from 'node:stream';
 import type { DynoId } from '../../../src/ids.ts';
-import type { ByteWriter } from '../../../src/routing/byte-writer.ts';
-import type { Rejection } from '../../../src/routing/http-syntax.ts';
-import type { RequestHead } from '../../../src/routing/request-head.ts';
+import type { ByteWriter } from '../../../src/routing/http1/byte-writer.ts';
+import type { Rejection } from '../../../src/routing/http1/http-syntax.ts';
+import type { RequestHead } from '../../../src/routing/http1/request-head.ts';
 import type { Deadlines, Timed } from '../io/deadlines.ts';
 import { eventTime } from '../io/event-time.ts';
 import { RequestInput } from './request-input.ts';

@@ -2,7 +2,7 @@ import { createServer, Socket, type Server } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { AppId } from '../../../src/ids.ts';
 import { answerChallenge } from '../../../src/routing/answer-challenge.ts';
-import type { ByteWriter } from '../../../src/routing/byte-writer.ts';
+import type { ByteWriter } from '../../../src/routing/http1/byte-writer.ts';
 import { clientOf, plainAddress, shareOf } from '../../../src/routing/client-of.ts';
 import {
   tellOfClient,
@@ -11,9 +11,9 @@ import {
   type Trust,
 } from '../../../src/routing/client-story.ts';
 import { dashboardLocation } from '../../../src/routing/dashboard-redirect.ts';
-import type { Rejection } from '../../../src/routing/http-syntax.ts';
+import type { Rejection } from '../../../src/routing/http1/http-syntax.ts';
 import { hostName, matchHostname } from '../../../src/routing/match-hostname.ts';
-import type { RequestHead } from '../../../src/routing/request-head.ts';
+import type { RequestHead } from '../../../src/routing/http1/request-head.ts';
 import { endingPart } from '../../../src/routing/simple/simple-log-line.ts';
 import type { RouteTable } from '../../../src/routing/table.ts';
 import { acceptBare, type BareConnection } from '../io/bare-connection.ts';

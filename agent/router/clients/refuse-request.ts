@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import type { Caller } from '../../../src/routing/client-story.ts';
-import type { Rejection } from '../../../src/routing/http-syntax.ts';
+import type { Rejection } from '../../../src/routing/http1/http-syntax.ts';
 import { routerLogLine } from '../../../src/routing/log-line.ts';
 import { matchHostname } from '../../../src/routing/match-hostname.ts';
-import { readRefused } from '../../../src/routing/refused-request.ts';
+import { readRefused } from '../../../src/routing/http1/refused-request.ts';
 import { rejectionReply } from './reply.ts';
 import type { RouterCore } from '../router-core.ts';
 

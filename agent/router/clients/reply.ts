@@ -7,8 +7,8 @@ import {
 } from '../../../src/routing/error-page.ts';
 import type { HCode } from '../../../src/routing/codes.ts';
 import type { ErrorPage } from '../../../src/routing/error-page.ts';
-import type { Rejection } from '../../../src/routing/http-syntax.ts';
-import { ERROR_HEADER } from '../../../src/routing/rewrite.ts';
+import type { Rejection } from '../../../src/routing/http1/http-syntax.ts';
+import { ERROR_HEADER } from '../../../src/routing/http1/rewrite.ts';
 import { farFailureText, type Failure } from '../requests/failures.ts';
 import { httpDate } from './http-date.ts';
 import type { CustomPage } from '../../../src/routing/custom-pages.ts';

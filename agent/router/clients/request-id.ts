@@ -1,5 +1,5 @@
 import { randomFillSync } from 'node:crypto';
-import { ByteWriter } from '../../../src/routing/byte-writer.ts';
+import { ByteWriter } from '../../../src/routing/http1/byte-writer.ts';
 
 const IDS = 512;
 const ID_CHARS = 36;

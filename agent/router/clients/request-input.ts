@@ -1,8 +1,8 @@
-import { scanBody } from '../../../src/routing/body-framing.ts';
-import type { BodyScanner } from '../../../src/routing/body-scanner.ts';
-import { RequestHeadParser } from '../../../src/routing/head-parser.ts';
-import type { Rejection } from '../../../src/routing/http-syntax.ts';
-import type { RequestHead } from '../../../src/routing/request-head.ts';
+import { scanBody } from '../../../src/routing/http1/body-framing.ts';
+import type { BodyScanner } from '../../../src/routing/http1/body-scanner.ts';
+import { RequestHeadParser } from '../../../src/routing/http1/head-parser.ts';
+import type { Rejection } from '../../../src/routing/http1/http-syntax.ts';
+import type { RequestHead } from '../../../src/routing/http1/request-head.ts';
 import { keep } from '../io/wire.ts';
 
 /** Cuts a client's input into heads and bodies. Holds no memory between requests. */

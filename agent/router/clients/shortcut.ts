@@ -1,7 +1,7 @@
 import type { AppId, DynoId } from '../../../src/ids.ts';
-import type { ByteWriter } from '../../../src/routing/byte-writer.ts';
+import type { ByteWriter } from '../../../src/routing/http1/byte-writer.ts';
 import type { Caller } from '../../../src/routing/client-story.ts';
-import { parseRequestHead, type RequestHead } from '../../../src/routing/request-head.ts';
+import { parseRequestHead, type RequestHead } from '../../../src/routing/http1/request-head.ts';
 import { addSimpleLogLine } from '../../../src/routing/simple/simple-log-line.ts';
 import type { SimpleRequest } from '../../../src/routing/simple/simple-request.ts';
 import { SimpleResponse } from '../../../src/routing/simple/simple-response.ts';

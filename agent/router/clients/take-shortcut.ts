@@ -1,7 +1,7 @@
 import type { AppId } from '../../../src/ids.ts';
 import { shareOf } from '../../../src/routing/client-of.ts';
 import { decide, NO_DYNOS } from '../../../src/routing/decide.ts';
-import { HOST } from '../../../src/routing/request-head.ts';
+import { HOST } from '../../../src/routing/http1/request-head.ts';
 import { addsOnlyHsts } from '../../../src/routing/request-policy.ts';
 import { dynoPart } from '../../../src/routing/simple/simple-log-line.ts';
 import type { SimpleRequest } from '../../../src/routing/simple/simple-request.ts';

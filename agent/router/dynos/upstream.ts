@@ -1,8 +1,8 @@
-import { scanBody } from '../../../src/routing/body-framing.ts';
-import { mendBody, type BodyScanner } from '../../../src/routing/body-scanner.ts';
-import { ResponseHeadParser } from '../../../src/routing/head-parser.ts';
-import type { Rejection } from '../../../src/routing/http-syntax.ts';
-import type { ResponseHead } from '../../../src/routing/response-head.ts';
+import { scanBody } from '../../../src/routing/http1/body-framing.ts';
+import { mendBody, type BodyScanner } from '../../../src/routing/http1/body-scanner.ts';
+import { ResponseHeadParser } from '../../../src/routing/http1/head-parser.ts';
+import type { Rejection } from '../../../src/routing/http1/http-syntax.ts';
+import type { ResponseHead } from '../../../src/routing/http1/response-head.ts';
 import { isStray, leavesOpen, risksStrayBody, startsResponse } from '../../../src/routing/reuse.ts';
 import { keep, type Receiver, type Wire } from '../io/wire.ts';
 

@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream';
 import type { AppId } from '../../../src/ids.ts';
-import { scanBody } from '../../../src/routing/body-framing.ts';
-import { ResponseHeadParser } from '../../../src/routing/head-parser.ts';
+import { scanBody } from '../../../src/routing/http1/body-framing.ts';
+import { ResponseHeadParser } from '../../../src/routing/http1/head-parser.ts';
 import { Inbound, type InboundOwner } from '../clients/inbound.ts';
 import { NearPlan } from '../clients/near-plan.ts';
 import { rejectionReply } from '../clients/reply.ts';

@@ -1,6 +1,6 @@
 import type { BasicLogin } from '../../../src/ledger/traffic/rule-types.ts';
 import { withIdentity } from '../../../src/routing/gate/identity.ts';
-import { valueOf } from '../../../src/routing/http-syntax.ts';
+import { valueOf } from '../../../src/routing/http1/http-syntax.ts';
 import type { RouteApp } from '../../../src/routing/table.ts';
 import { eventTime } from '../io/event-time.ts';
 import type { PasswordVerdict } from './passwords.ts';

@@ -14,7 +14,7 @@ import { isBelow } from '../../../src/routing/gate/paths.ts';
 import type { Visitor } from '../../../src/routing/gate/visitor.ts';
 import { httpsRedirect } from '../../../src/routing/https-redirect.ts';
 import { matchedDomain, portOfHost } from '../../../src/routing/match-hostname.ts';
-import type { RequestHead } from '../../../src/routing/request-head.ts';
+import type { RequestHead } from '../../../src/routing/http1/request-head.ts';
 import { checkBasicAuth } from './basic-auth.ts';
 import { checkForwardAuth, isForOutpost } from './forward-auth.ts';
 import type { Origins } from './origins.ts';

@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import { visitorOf, type Visitor } from '../../../src/routing/gate/visitor.ts';
-import type { Header } from '../../../src/routing/http-syntax.ts';
+import type { Header } from '../../../src/routing/http1/http-syntax.ts';
 import type { RouteTable } from '../../../src/routing/table.ts';
 import { eventTime } from '../io/event-time.ts';
 import { Networks, NetworksWithoutDynos } from './networks.ts';

@@ -1,8 +1,8 @@
 import type { AppId } from '../../../src/ids.ts';
-import { roleOf } from '../../../src/routing/header-role.ts';
+import { roleOf } from '../../../src/routing/http1/header-role.ts';
 import { routerLogLine } from '../../../src/routing/log-line.ts';
-import { hasNoBody } from '../../../src/routing/response-head.ts';
-import { requestIdOf } from '../../../src/routing/rewrite.ts';
+import { hasNoBody } from '../../../src/routing/http1/response-head.ts';
+import { requestIdOf } from '../../../src/routing/http1/rewrite.ts';
 import type { Inbound } from '../clients/inbound.ts';
 import { NearPlan } from '../clients/near-plan.ts';
 import { httpDate } from '../clients/http-date.ts';

@@ -1,6 +1,6 @@
 import type { AppId } from '../../../src/ids.ts';
-import type { Header } from '../../../src/routing/http-syntax.ts';
-import type { RequestHead } from '../../../src/routing/request-head.ts';
+import type { Header } from '../../../src/routing/http1/http-syntax.ts';
+import type { RequestHead } from '../../../src/routing/http1/request-head.ts';
 import { errorPageHtml } from '../../../src/routing/error-page.ts';
 import type { ClientStory } from '../../../src/routing/client-story.ts';
 import type { RouteTable } from '../../../src/routing/table.ts';

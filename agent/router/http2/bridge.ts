@@ -5,10 +5,10 @@
  */
 import type { Http2Stream } from 'node:http2';
 import { Duplex } from 'node:stream';
-import { scanBody } from '../../../src/routing/body-framing.ts';
-import type { BodyScanner } from '../../../src/routing/body-scanner.ts';
-import { ChunkedScanner } from '../../../src/routing/chunked-scanner.ts';
-import type { BodyLength, Header } from '../../../src/routing/http-syntax.ts';
+import { scanBody } from '../../../src/routing/http1/body-framing.ts';
+import type { BodyScanner } from '../../../src/routing/http1/body-scanner.ts';
+import { ChunkedScanner } from '../../../src/routing/http1/chunked-scanner.ts';
+import type { BodyLength, Header } from '../../../src/routing/http1/http-syntax.ts';
 import { lastChunk } from '../../../src/routing/http2/to-http1.ts';
 import { fieldsToHttp2, joinRepeated, type Fields } from '../../../src/routing/http2/to-http2.ts';
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { ServerHttp2Stream } from 'node:http2';
-import { ResponseHeadParser } from '../../../src/routing/head-parser.ts';
+import { ResponseHeadParser } from '../../../src/routing/http1/head-parser.ts';
 import { fieldOf, requestToHttp1 } from '../../../src/routing/http2/to-http1.ts';
 import { responseToHttp2 } from '../../../src/routing/http2/to-http2.ts';
 import { Bridge, sendFields } from './bridge.ts';

@@ -1,8 +1,8 @@
 import { constants, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
-import { RequestHeadParser } from '../../../src/routing/head-parser.ts';
+import { RequestHeadParser } from '../../../src/routing/http1/head-parser.ts';
 import { fieldOf, responseToHttp1 } from '../../../src/routing/http2/to-http1.ts';
 import { requestToHttp2 } from '../../../src/routing/http2/to-http2.ts';
-import { hasNoBody } from '../../../src/routing/response-head.ts';
+import { hasNoBody } from '../../../src/routing/http1/response-head.ts';
 import { Bridge, ignore, sendFields } from './bridge.ts';
 
 // An `import` would also load Node's fetch and WebSocket client, which cost every router several MB.

@@ -1,5 +1,5 @@
 import type { ClientSessionOptions, ServerOptions } from 'node:http2';
-import { REQUEST_LIMITS, RESPONSE_LIMITS } from '../../../src/routing/http-syntax.ts';
+import { REQUEST_LIMITS, RESPONSE_LIMITS } from '../../../src/routing/http1/http-syntax.ts';
 
 /** Concurrent requests on a client's connection, as in nginx. */
 export const STREAMS_MAX = 128;

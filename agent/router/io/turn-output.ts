@@ -1,4 +1,4 @@
-import { ByteWriter } from '../../../src/routing/byte-writer.ts';
+import { ByteWriter } from '../../../src/routing/http1/byte-writer.ts';
 
 /** When it is full, everything leaves early. */
 const OUTPUT_BYTES = 128 * 1024;

@@ -1,6 +1,6 @@
 import { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import type { ByteWriter } from '../../../src/routing/byte-writer.ts';
+import type { ByteWriter } from '../../../src/routing/http1/byte-writer.ts';
 import { END_OF_INPUT, readBare, socketOf, type BareConnection, type BareReader } from './bare-connection.ts';
 import { beginEvent, endEvent, eventTime } from './event-time.ts';
 import { hearOut } from './patient-socket.ts';

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
-import { ResponseHeadParser } from '../../../src/routing/head-parser.ts';
-import type { ResponseHead } from '../../../src/routing/response-head.ts';
+import { ResponseHeadParser } from '../../../src/routing/http1/head-parser.ts';
+import type { ResponseHead } from '../../../src/routing/http1/response-head.ts';
 import { wireOf } from '../io/wire.ts';
 
 /** `rest` holds any bytes received after the head. */

@@ -1,7 +1,7 @@
 import type { DynoId } from '../../../src/ids.ts';
-import type { RequestHead } from '../../../src/routing/request-head.ts';
-import { valueOf } from '../../../src/routing/http-syntax.ts';
-import { DYNO_HEADER, relayRequest, WEB_PORT_HEADER } from '../../../src/routing/rewrite.ts';
+import type { RequestHead } from '../../../src/routing/http1/request-head.ts';
+import { valueOf } from '../../../src/routing/http1/http-syntax.ts';
+import { DYNO_HEADER, relayRequest, WEB_PORT_HEADER } from '../../../src/routing/http1/rewrite.ts';
 import type { RouteTarget } from '../../../src/routing/table.ts';
 import type { Failure } from '../requests/failures.ts';
 import type { Asker } from '../requests/loads.ts';

@@ -1,8 +1,8 @@
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import type { PeerId } from '../../../src/ids.ts';
 import { parseLinkRequest, writeFates } from '../../../src/routing/link-request.ts';
-import { parseInternalPortRequest } from '../../../src/routing/internal-port-request.ts';
-import type { RequestHead } from '../../../src/routing/request-head.ts';
+import { parseInternalPortRequest } from '../../../src/routing/ports/internal-port-request.ts';
+import type { RequestHead } from '../../../src/routing/http1/request-head.ts';
 import { Exchange } from '../requests/exchange.ts';
 import { FarLinks } from './far-links.ts';
 import { FarPlan } from './far-plan.ts';

@@ -1,7 +1,7 @@
 import type { AppId } from '../../../src/ids.ts';
 import { FIELD_END, HEADING, PACKED } from '../../../src/logs/packed-lines.ts';
 import { LINE_BYTES_MAX, splitText } from '../../../src/logs/split.ts';
-import { ByteWriter } from '../../../src/routing/byte-writer.ts';
+import { ByteWriter } from '../../../src/routing/http1/byte-writer.ts';
 import { visibleText } from '../../../src/text/visible-text.ts';
 
 /** Waking the agent costs it as much as several hundred lines. A Unix socket takes about 200 KiB at once. */

@@ -2,9 +2,9 @@ import type { Socket } from 'node:net';
 import {
   writeInternalPortRequest,
   type InternalPortRequest,
-} from '../../../src/routing/internal-port-request.ts';
-import { valueOf } from '../../../src/routing/http-syntax.ts';
-import { ERROR_HEADER } from '../../../src/routing/rewrite.ts';
+} from '../../../src/routing/ports/internal-port-request.ts';
+import { valueOf } from '../../../src/routing/http1/http-syntax.ts';
+import { ERROR_HEADER } from '../../../src/routing/http1/rewrite.ts';
 import { askRouter } from '../links/ask-router.ts';
 import type { Failure } from '../requests/failures.ts';
 

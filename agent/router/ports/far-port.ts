@@ -1,6 +1,6 @@
 import { Socket } from 'node:net';
 import type { PeerId } from '../../../src/ids.ts';
-import { PORT_ACCEPTED, type InternalPortRequest } from '../../../src/routing/internal-port-request.ts';
+import { PORT_ACCEPTED, type InternalPortRequest } from '../../../src/routing/ports/internal-port-request.ts';
 import type { RouteTarget } from '../../../src/routing/table.ts';
 import type { Reservation } from '../requests/reservation.ts';
 import { connectDyno } from '../dynos/dyno-connect.ts';
@@ -11,7 +11,7 @@ import { PROBE_AFTER_MS } from './port-connection.ts';
 import { serveFarDatagrams } from './published/far-datagrams.ts';
 import { farReply } from '../clients/reply.ts';
 import type { RouterCore } from '../router-core.ts';
-import { isForDatagrams } from '../../../src/routing/open-services.ts';
+import { isForDatagrams } from '../../../src/routing/ports/open-services.ts';
 
 /**
  * Handles another router's request for a port. Connects only to a local dyno that our own table lists as up

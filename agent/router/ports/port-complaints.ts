@@ -1,5 +1,5 @@
 import type { RouterCore } from '../router-core.ts';
-import { writePortKey, type PortKey } from '../../../src/routing/port-key.ts';
+import { writePortKey, type PortKey } from '../../../src/routing/ports/port-key.ts';
 
 /** Minimum interval between identical log lines for a port. */
 const SAME_AFTER_MS = 5_000;

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
-import { decideInternalPort } from '../../../src/routing/decide-internal-port.ts';
-import { writePortKey, type PortKey } from '../../../src/routing/port-key.ts';
+import { decideInternalPort } from '../../../src/routing/ports/decide-internal-port.ts';
+import { writePortKey, type PortKey } from '../../../src/routing/ports/port-key.ts';
 import type { RouteTarget } from '../../../src/routing/table.ts';
 import { askForPort } from './ask-for-port.ts';
 import { redisLogin } from './redis-login.ts';

@@ -14,7 +14,7 @@
  * 4. This file opens a listener for each port on that address (`Runtime.internalHost`: the peer's loopback
  *    address or the Docker bridge gateway) and reports them to the agent. agent/peer/internal-port-keeper.ts
  *    has the runtime allow dynos to reach only those ports (agent/runtimes/docker/networks/port-gate.ts).
- * 5. port-connection.ts gets a dyno from src/routing/decide-internal-port.ts, or waits for one. A dyno that
+ * 5. port-connection.ts gets a dyno from src/routing/ports/decide-internal-port.ts, or waits for one. A dyno that
  *    refuses the connection is ejected for HTTP too. One that its router rejects for this port is avoided
  *    only here (port-routes.ts).
  * 6. ask-for-port.ts requests a remote dyno from its router, over the same links as HTTP requests. There,
@@ -25,7 +25,7 @@
  * Service names (src/peer/routes/group-routes.ts) and published ports (published/published-ports.ts) share steps 5 to 8.
  */
 import type { Server, Socket } from 'node:net';
-import { parsePortKey, writePortKey, type PortKey } from '../../../src/routing/port-key.ts';
+import { parsePortKey, writePortKey, type PortKey } from '../../../src/routing/ports/port-key.ts';
 import type { RouteTable } from '../../../src/routing/table.ts';
 import type { PortReport } from '../../../src/interfaces/router.ts';
 import { PortComplaints } from './port-complaints.ts';
@@ -35,7 +35,7 @@ import type { Roster } from '../io/roster.ts';
 import type { Connection, RouterCore } from '../router-core.ts';
 import { cut } from '../io/splice.ts';
 import type { NamedListener, PortListenerName } from '../control/succession.ts';
-import { isForAnyPort, OPEN_SOCKETS, openPortKey } from '../../../src/routing/open-services.ts';
+import { isForAnyPort, OPEN_SOCKETS, openPortKey } from '../../../src/routing/ports/open-services.ts';
 import { dialledPort } from './open/dialled-port.ts';
 import { OpenSockets } from './open/open-sockets.ts';
 

@@ -1,8 +1,8 @@
 import type { AppId, DynoId } from '../../../src/ids.ts';
 import { overlaps } from '../../../src/ledger/published-ports/port-range.ts';
-import type { PortView } from '../../../src/routing/decide-internal-port.ts';
-import type { InternalPortRequest } from '../../../src/routing/internal-port-request.ts';
-import { writePortKey, type PortKey, type PublishedKey } from '../../../src/routing/port-key.ts';
+import type { PortView } from '../../../src/routing/ports/decide-internal-port.ts';
+import type { InternalPortRequest } from '../../../src/routing/ports/internal-port-request.ts';
+import { writePortKey, type PortKey, type PublishedKey } from '../../../src/routing/ports/port-key.ts';
 import type {
   InternalPortRoute,
   PublishedRoute,
@@ -14,7 +14,7 @@ import { Ejections } from '../dynos/ejections.ts';
 import type { Reservation } from '../requests/reservation.ts';
 import { PortSplices } from './port-splices.ts';
 import { isAmong, type Routes } from '../routes.ts';
-import { serviceRoute } from '../../../src/routing/open-services.ts';
+import { serviceRoute } from '../../../src/routing/ports/open-services.ts';
 
 /** Routing state for traffic that is not HTTP: the latest table and each dyno's connection count. */
 export class PortRoutes {

@@ -1,5 +1,5 @@
 import type { Fate } from '../../../src/routing/link-request.ts';
-import type { RequestHead } from '../../../src/routing/request-head.ts';
+import type { RequestHead } from '../../../src/routing/http1/request-head.ts';
 import { mayShareConnection } from '../../../src/routing/reuse.ts';
 import type { RouteTarget } from '../../../src/routing/table.ts';
 import type { Timed } from '../io/deadlines.ts';

@@ -1,4 +1,4 @@
-import type { RequestHead } from '../../../src/routing/request-head.ts';
+import type { RequestHead } from '../../../src/routing/http1/request-head.ts';
 import { IDEMPOTENT } from '../../../src/routing/reuse.ts';
 import type { RouteTarget } from '../../../src/routing/table.ts';
 import { Attempt, type AttemptOwner } from './attempt.ts';

@@ -1,10 +1,10 @@
 import type { DynoId } from '../../../src/ids.ts';
 import { makeWay } from '../../../src/routing/make-way.ts';
 import type { HCode } from '../../../src/routing/codes.ts';
-import type { RequestHead } from '../../../src/routing/request-head.ts';
-import type { ResponseHead } from '../../../src/routing/response-head.ts';
-import { valueOf } from '../../../src/routing/http-syntax.ts';
-import { ERROR_HEADER } from '../../../src/routing/rewrite.ts';
+import type { RequestHead } from '../../../src/routing/http1/request-head.ts';
+import type { ResponseHead } from '../../../src/routing/http1/response-head.ts';
+import { valueOf } from '../../../src/routing/http1/http-syntax.ts';
+import { ERROR_HEADER } from '../../../src/routing/http1/rewrite.ts';
 import { leavesOpen, READ_ONLY } from '../../../src/routing/reuse.ts';
 import type { Timed } from '../io/deadlines.ts';
 import { Dispatch, type DispatchOwner, type Phase } from './dispatch.ts';

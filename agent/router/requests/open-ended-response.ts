@@ -1,4 +1,4 @@
-import type { ResponseHead } from '../../../src/routing/response-head.ts';
+import type { ResponseHead } from '../../../src/routing/http1/response-head.ts';
 import { keep } from '../io/wire.ts';
 
 const WAIT_MS = 500;

@@ -1,4 +1,4 @@
-import type { RequestHead } from '../../../src/routing/request-head.ts';
+import type { RequestHead } from '../../../src/routing/http1/request-head.ts';
 import type { Inbound } from '../clients/inbound.ts';
 import type { Plan } from './plan.ts';
 import { ReplayBuffer } from './replay-buffer.ts';

@@ -1,6 +1,6 @@
-import type { RequestHead } from '../../../src/routing/request-head.ts';
-import type { ResponseHead } from '../../../src/routing/response-head.ts';
-import { forwardResponse } from '../../../src/routing/rewrite.ts';
+import type { RequestHead } from '../../../src/routing/http1/request-head.ts';
+import type { ResponseHead } from '../../../src/routing/http1/response-head.ts';
+import { forwardResponse } from '../../../src/routing/http1/rewrite.ts';
 import { httpDate } from '../clients/http-date.ts';
 import type { Inbound } from '../clients/inbound.ts';
 import type { RequestPolicy } from '../../../src/routing/request-policy.ts';

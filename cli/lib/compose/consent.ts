@@ -2,7 +2,7 @@ import { ApiError, CliError, UsageError } from '../line/cli-error.ts';
 import { askYesOrNo } from '../line/confirm.ts';
 import type { Context } from '../line/context.ts';
 import type { FlagSpecs } from '../line/specs.ts';
-import { mustKnowPrivileges } from '../privilege-settings.ts';
+import { mustKnowPrivileges } from '../dynos/privilege-settings.ts';
 import { readEarlierConsent } from './apply/earlier-consent.ts';
 import type { PlanOptions } from './plan/plan-project.ts';
 import type { Plan, Wish } from './plan/plan-types.ts';

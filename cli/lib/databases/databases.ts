@@ -1,7 +1,7 @@
 import type { AddonResource } from '../../../src/api/addons/addon.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
 import type { Client } from '../api/client.ts';
-import { findAddon } from '../addons.ts';
+import { findAddon } from '../data/addons.ts';
 
 type Kind = { readonly service: string; readonly configVar: string };
 export const POSTGRESQL: Kind = { service: 'kith-postgresql', configVar: 'DATABASE_URL' };

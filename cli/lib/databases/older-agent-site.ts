@@ -16,7 +16,7 @@ import { foreignApps } from '../foreign-apps.ts';
 import { ApiError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { newestReleases } from '../releases.ts';
-import { volumesPath } from '../volumes.ts';
+import { volumesPath } from '../data/volumes.ts';
 import { ServerBuild } from './server-build.ts';
 
 const RELEASES = 10;

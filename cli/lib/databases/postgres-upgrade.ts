@@ -9,7 +9,7 @@ import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { shellQuote } from '../print/quote.ts';
 import { captureOutput, type Captured } from '../run/run-attached.ts';
-import { volumesPath } from '../volumes.ts';
+import { volumesPath } from '../data/volumes.ts';
 import type { ServerApp } from './server-app.ts';
 import { ServerBuild } from './server-build.ts';
 

@@ -5,7 +5,7 @@ import { slugFor } from '../../../src/ledger/releases/type-images.ts';
 import { failOnStall } from '../api/stall.ts';
 import { envLine } from '../env-file.ts';
 import type { Context } from '../line/context.ts';
-import { COPY_MS } from '../volumes.ts';
+import { COPY_MS } from '../data/volumes.ts';
 import { checkOut } from './check-out.ts';
 import { composeFile, configFile, type Project } from './compose-files.ts';
 import { downloadCode } from './download-code.ts';

@@ -8,7 +8,7 @@ import { DEFAULT_STACK, findStack, NEWEST_STACK, type StackSpec } from '../../..
 import { failOnStall } from '../api/stall.ts';
 import { ApiError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
-import { COPY_MS } from '../volumes.ts';
+import { COPY_MS } from '../data/volumes.ts';
 import { mustHave, ownStackOf, type Code } from './download-code.ts';
 import type { ExportFolder } from './export-folder.ts';
 import { dockerArch, ZLIB_CHUNKS, type ImageFolder, type Layer } from './image-folder.ts';

@@ -1,5 +1,5 @@
 import { sizeOf } from '../../../src/dyno-sizes.ts';
-import { limitsIn, type LimitFields } from '../limits.ts';
+import { limitsIn, type LimitFields } from '../dynos/limits.ts';
 
 /** A process type's memory quota, if it has one, and the Compose keys for its limits. */
 export function limitKeys(

@@ -9,7 +9,7 @@ import { DUMP_MS, dumpPath } from '../databases/databases.ts';
 import { ApiError, CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { formatBytes } from '../print/bytes.ts';
-import { COPY_MS } from '../volumes.ts';
+import { COPY_MS } from '../data/volumes.ts';
 import type { ExportFolder } from './export-folder.ts';
 import type { ExportImages } from './export-images.ts';
 import { gzipped, ZLIB_CHUNKS } from './image-folder.ts';

@@ -1,7 +1,7 @@
 import type { AttachmentResource } from '../../../src/api/addons/addon.ts';
 import type { ImportResource } from '../../../src/api/import.ts';
 import { planForHeroku } from '../../../src/databases/heroku-names.ts';
-import { untilProvisioned } from '../addons.ts';
+import { untilProvisioned } from '../data/addons.ts';
 import { poll } from '../api/poll.ts';
 import { foreignApps } from '../foreign-apps.ts';
 import { CliError } from '../line/cli-error.ts';

@@ -4,7 +4,7 @@ import { followRelease } from '../deploy/follow-release.ts';
 import { sendSource } from '../deploy/upload-source.ts';
 import { CliError, UnreachableError } from '../line/cli-error.ts';
 import { newestReleases } from '../releases.ts';
-import { COPY_MS } from '../volumes.ts';
+import { COPY_MS } from '../data/volumes.ts';
 import { databasesOf } from './addon-steps.ts';
 import { ifChanged } from './app-steps.ts';
 import { fingerprint, warn, type Move, type Step } from './move.ts';

@@ -3,7 +3,7 @@ import { DUMP_MS } from '../databases/databases.ts';
 import { CliError } from '../line/cli-error.ts';
 import { formatBytes } from '../print/bytes.ts';
 import type { UpdateProgress } from '../print/screen.ts';
-import { COPY_MS, volumesPath } from '../volumes.ts';
+import { COPY_MS, volumesPath } from '../data/volumes.ts';
 import { ownDatabases, type Database } from './addon-steps.ts';
 import { stopDynos } from './formation.ts';
 import type { ImportState } from './import-state.ts';

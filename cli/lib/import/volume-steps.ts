@@ -1,6 +1,6 @@
 import type { ImportResource } from '../../../src/api/import.ts';
 import { CliError } from '../line/cli-error.ts';
-import { readShares, sharesPath, volumesPath } from '../volumes.ts';
+import { readShares, sharesPath, volumesPath } from '../data/volumes.ts';
 import { ifChanged } from './app-steps.ts';
 import { changesOf, fingerprint, type Move, type Step } from './move.ts';
 import type { SourceApp, SourceShare } from './source.ts';

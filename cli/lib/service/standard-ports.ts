@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { listPorts, STANDARD_PORTS } from '../../../src/ledger/web-ports/web-port-types.ts';
 import type { Client } from '../api/client.ts';
 import type { Screen } from '../print/screen.ts';
-import { closedWebPorts } from '../web-ports.ts';
+import { closedWebPorts } from '../network/web-ports.ts';
 
 /** Whether nothing listens on these ports, at any address of this host. */
 export async function arePortsFree(ports: readonly number[] = listPorts(STANDARD_PORTS)): Promise<boolean> {

@@ -8,7 +8,7 @@
  *    port (agent/router/ports/port-listeners.ts).
  *
  * This file derives all three, and agent/peer/group-keeper.ts applies them. None needs a running agent, and a service
- * that moves changes only the router's table. src/routing/open-services.ts adds unlisted ports, UDP and DNS.
+ * that moves changes only the router's table. src/routing/ports/open-services.ts adds unlisted ports, UDP and DNS.
  */
 import { anyPortOf, servicePorts, type ServicePort } from '../../ledger/groups/service-ports.ts';
 import type { GroupLinks, NetworkedDyno } from '../../interfaces/group-network.ts';
@@ -19,7 +19,7 @@ import { routePort } from './route-table.ts';
 import type { RouteCandidate } from './route-targets.ts';
 import type { PeerState } from '../state.ts';
 import { neighboursOf } from '../../ledger/groups/networks-of.ts';
-import { NAME_SERVER, OPEN_SOCKETS } from '../../routing/open-services.ts';
+import { NAME_SERVER, OPEN_SOCKETS } from '../../routing/ports/open-services.ts';
 
 const DNS_PORT = 53;
 

@@ -4,7 +4,7 @@ import type { OpenClient, RouteTable } from '../../routing/table.ts';
 import { namesFor, type LocalGroup } from './group-routes.ts';
 import type { PeerState } from '../state.ts';
 
-/** The part of the route table for open apps and shared networks. See src/routing/open-services.ts. */
+/** The part of the route table for open apps and shared networks. See src/routing/ports/open-services.ts. */
 export function openRoutes(
   state: PeerState,
   groups: readonly LocalGroup[],

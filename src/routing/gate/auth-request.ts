@@ -4,9 +4,9 @@
  */
 import type { ForwardLogin } from '../../ledger/traffic/rule-types.ts';
 import type { ClientStory } from '../client-story.ts';
-import { foldedName } from '../header-role.ts';
-import type { Header } from '../http-syntax.ts';
-import type { RequestHead } from '../request-head.ts';
+import { foldedName } from '../http1/header-role.ts';
+import type { Header } from '../http1/http-syntax.ts';
+import type { RequestHead } from '../http1/request-head.ts';
 import { isIdentity } from './identity.ts';
 
 /** Authentik's callback and logout are at this path of every app that it guards. */

@@ -3,7 +3,7 @@ import type { Gate } from '../../ledger/traffic/rule-types.ts';
 import type { ClientStory } from '../client-story.ts';
 import { redirectStatus, type Redirect } from '../https-redirect.ts';
 import { hostName } from '../match-hostname.ts';
-import type { RequestHead } from '../request-head.ts';
+import type { RequestHead } from '../http1/request-head.ts';
 import { isBelow } from './paths.ts';
 
 /** @param domain the custom domain that the request matched, or null for a default name */

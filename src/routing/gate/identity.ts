@@ -1,8 +1,8 @@
 import type { Login } from '../../ledger/traffic/rule-types.ts';
-import type { HeaderLine } from '../header-lines.ts';
-import { foldedName } from '../header-role.ts';
-import type { Header } from '../http-syntax.ts';
-import type { RequestHead } from '../request-head.ts';
+import type { HeaderLine } from '../http1/header-lines.ts';
+import { foldedName } from '../http1/header-role.ts';
+import type { Header } from '../http1/http-syntax.ts';
+import type { RequestHead } from '../http1/request-head.ts';
 
 /** Authelia's and Authentik's. */
 const USUAL = /^(?:remote-(?:user|groups|email|name)$|x-authentik-)/;

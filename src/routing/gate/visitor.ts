@@ -1,6 +1,6 @@
 import { plainAddress } from '../client-of.ts';
 import { withoutProxies } from '../client-story.ts';
-import { valueOf, type Header } from '../http-syntax.ts';
+import { valueOf, type Header } from '../http1/http-syntax.ts';
 
 /** The sender of a request, as far as the router can prove it. */
 export type Visitor = {

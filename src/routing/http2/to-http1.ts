@@ -2,8 +2,8 @@
  * Writes HTTP/2 heads as HTTP/1.1 text (latin1). The router's one parser then validates that text, so both protocols
  * have the same rules. Fields are alternating names and values, as Node reports them.
  */
-import { COMMON_KEYS } from '../header-names.ts';
-import { REQUEST_LIMITS, RESPONSE_LIMITS } from '../http-syntax.ts';
+import { COMMON_KEYS } from '../http1/header-names.ts';
+import { REQUEST_LIMITS, RESPONSE_LIMITS } from '../http1/http-syntax.ts';
 
 export type Http1Head = { readonly text: string; readonly isChunked: boolean };
 

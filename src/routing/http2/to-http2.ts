@@ -1,6 +1,6 @@
-import type { Header } from '../http-syntax.ts';
-import type { RequestHead } from '../request-head.ts';
-import type { ResponseHead } from '../response-head.ts';
+import type { Header } from '../http1/http-syntax.ts';
+import type { RequestHead } from '../http1/request-head.ts';
+import type { ResponseHead } from '../http1/response-head.ts';
 
 export type Fields = Record<string, string | string[]>;
 

@@ -1,4 +1,4 @@
-import { ByteWriter } from '../byte-writer.ts';
+import { ByteWriter } from '../http1/byte-writer.ts';
 import { isLetter, type Word } from './word.ts';
 
 /** Too few bytes to exceed any of the limits in http-syntax.ts, except the one on names. */

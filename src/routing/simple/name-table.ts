@@ -1,4 +1,4 @@
-import { HOP_BY_HOP, ROUTER_PREFIX } from '../header-role.ts';
+import { HOP_BY_HOP, ROUTER_PREFIX } from '../http1/header-role.ts';
 import { NAME_BYTES_MAX, type HeadReader } from './head-reader.ts';
 import { Word } from './word.ts';
 

@@ -1,5 +1,5 @@
 import { visibleText } from '../../text/visible-text.ts';
-import { ByteWriter } from '../byte-writer.ts';
+import { ByteWriter } from '../http1/byte-writer.ts';
 import { tlsFields } from '../log-line.ts';
 import { SimpleRequest } from './simple-request.ts';
 import type { SimpleResponse } from './simple-response.ts';

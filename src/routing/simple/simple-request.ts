@@ -1,7 +1,7 @@
-import { ByteWriter } from '../byte-writer.ts';
+import { ByteWriter } from '../http1/byte-writer.ts';
 import type { Caller } from '../client-story.ts';
-import { OURS } from '../header-role.ts';
-import { INSTANT_ROUTE } from '../rewrite.ts';
+import { OURS } from '../http1/header-role.ts';
+import { INSTANT_ROUTE } from '../http1/rewrite.ts';
 import { HeadReader, SIMPLE_HEAD_BYTES_MAX } from './head-reader.ts';
 import { NameTable } from './name-table.ts';
 import { Word } from './word.ts';

@@ -1,6 +1,6 @@
-import { ByteWriter } from '../byte-writer.ts';
-import { hasNoBody } from '../response-head.ts';
-import { VIA_LINE } from '../rewrite.ts';
+import { ByteWriter } from '../http1/byte-writer.ts';
+import { hasNoBody } from '../http1/response-head.ts';
+import { VIA_LINE } from '../http1/rewrite.ts';
 import { HeadReader, SIMPLE_BYTES_MAX } from './head-reader.ts';
 import { NameTable } from './name-table.ts';
 import { Word } from './word.ts';

@@ -7,7 +7,7 @@ import { servedClaims } from '../../../src/ledger/published-ports/port-claims.ts
 import { rangeText } from '../../../src/ledger/published-ports/port-range.ts';
 import { parsePortSpec } from '../../../src/routing/published/port-spec.ts';
 import { isLoop } from '../../../src/peer/routes/published-routes.ts';
-import { parsePortKey, writePortKey } from '../../../src/routing/port-key.ts';
+import { parsePortKey, writePortKey } from '../../../src/routing/ports/port-key.ts';
 import { appId, clusterWithApp, createApp, deploy, sync, type TestPeer } from '../../ledger/builders.ts';
 
 const DNS = 'dns' as ProcessType;

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
-import { OPEN_SOCKETS } from '../../../../src/routing/open-services.ts';
+import { OPEN_SOCKETS } from '../../../../src/routing/ports/open-services.ts';
 import type { PublishedName, PublishedSocket } from '../../control/succession.ts';
 import type { RouterCore } from '../../router-core.ts';
 import { NameServer } from './name-server.ts';
@@ -11,7 +11,7 @@ const KEYS: readonly string[] = [OPEN_SOCKETS.datagrams, OPEN_SOCKETS.dnsOverUdp
 const [PORT_MIN, PORT_COUNT] = [61_001, 4_000];
 const RETRY_MS = 200;
 
-/** The UDP sockets for open apps. See src/routing/open-services.ts. */
+/** The UDP sockets for open apps. See src/routing/ports/open-services.ts. */
 export class OpenSockets {
   readonly nameServer: NameServer;
   readonly #core: RouterCore;

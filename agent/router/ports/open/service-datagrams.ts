@@ -1,7 +1,7 @@
 import type { RemoteInfo, Socket } from 'node:dgram';
 import type { Place } from '../../../../src/place.ts';
-import { openPortKey } from '../../../../src/routing/open-services.ts';
-import type { ServiceKey } from '../../../../src/routing/port-key.ts';
+import { openPortKey } from '../../../../src/routing/ports/open-services.ts';
+import type { ServiceKey } from '../../../../src/routing/ports/port-key.ts';
 import { RateLimit } from '../../../../src/routing/published/rate-limit.ts';
 import { Counter } from '../../requests/counter.ts';
 import type { RouterCore } from '../../router-core.ts';

@@ -1,8 +1,8 @@
 import { Socket } from 'node:net';
 import type { PeerId } from '../../../../src/ids.ts';
 import { FRAME, FrameReader, writeFrame } from '../../../../src/routing/published/datagram-frames.ts';
-import { PORT_ACCEPTED } from '../../../../src/routing/internal-port-request.ts';
-import type { PortKey } from '../../../../src/routing/port-key.ts';
+import { PORT_ACCEPTED } from '../../../../src/routing/ports/internal-port-request.ts';
+import type { PortKey } from '../../../../src/routing/ports/port-key.ts';
 import type { RouteTarget } from '../../../../src/routing/table.ts';
 import type { Inbound } from '../../clients/inbound.ts';
 import type { Responder } from '../../clients/responder.ts';

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { FRAME, FrameReader, writeFrame } from '../../../../src/routing/published/datagram-frames.ts';
-import type { PortKey } from '../../../../src/routing/port-key.ts';
+import type { PortKey } from '../../../../src/routing/ports/port-key.ts';
 import type { RouteTarget } from '../../../../src/routing/table.ts';
 import type { Wire } from '../../io/wire.ts';
 import { Attempt, type AttemptOwner } from '../../requests/attempt.ts';

@@ -14,7 +14,7 @@
 import { Socket as UdpSocket } from 'node:dgram';
 import { overlaps, rangeKey } from '../../../../src/ledger/published-ports/port-range.ts';
 import type { PublishedReport, RangeReport } from '../../../../src/routing/published/report-types.ts';
-import { parsePortKey } from '../../../../src/routing/port-key.ts';
+import { parsePortKey } from '../../../../src/routing/ports/port-key.ts';
 import type { PublishedRoute, RouteTable } from '../../../../src/routing/table.ts';
 import type { PublishedName, PublishedSocket } from '../../control/succession.ts';
 import type { Roster } from '../../io/roster.ts';

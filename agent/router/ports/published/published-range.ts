@@ -1,6 +1,6 @@
 import { numbersOf } from '../../../../src/ledger/published-ports/port-range.ts';
 import type { BindFailure, RangeReport } from '../../../../src/routing/published/report-types.ts';
-import { writePortKey } from '../../../../src/routing/port-key.ts';
+import { writePortKey } from '../../../../src/routing/ports/port-key.ts';
 import type { PublishedName, PublishedSocket } from '../../control/succession.ts';
 import { Binding } from './binding.ts';
 import type { RangeTraffic } from './range-traffic.ts';

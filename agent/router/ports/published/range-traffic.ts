@@ -4,7 +4,7 @@ import { DATAGRAM_BYTES_MAX } from '../../../../src/routing/published/datagram-f
 import { proxyHeader } from '../../../../src/routing/published/proxy-header.ts';
 import { RateLimit } from '../../../../src/routing/published/rate-limit.ts';
 import { clientOf, plainAddress, shareOf } from '../../../../src/routing/client-of.ts';
-import type { PublishedKey } from '../../../../src/routing/port-key.ts';
+import type { PublishedKey } from '../../../../src/routing/ports/port-key.ts';
 import type { PublishedRoute } from '../../../../src/routing/table.ts';
 import type { Roster } from '../../io/roster.ts';
 import { cut } from '../../io/splice.ts';

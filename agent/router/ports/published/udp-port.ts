@@ -1,6 +1,6 @@
 import type { DynoId } from '../../../../src/ids.ts';
-import { decideInternalPort } from '../../../../src/routing/decide-internal-port.ts';
-import { writePortKey, type PortKey } from '../../../../src/routing/port-key.ts';
+import { decideInternalPort } from '../../../../src/routing/ports/decide-internal-port.ts';
+import { writePortKey, type PortKey } from '../../../../src/routing/ports/port-key.ts';
 import type { RouteTarget } from '../../../../src/routing/table.ts';
 import type { RouterCore } from '../../router-core.ts';
 import type { PortComplaints } from '../port-complaints.ts';

@@ -14,7 +14,7 @@ import type { HostsFile, HostsFiles, NamedDyno } from './hosts-files.ts';
 import { LABEL } from '../labels.ts';
 import { networkHolderIdOf, networkHolderOf, type NetworkHolder } from './network-holders.ts';
 import type { DynoNetwork } from './network.ts';
-import { NAME_SERVER } from '../../../../src/routing/open-services.ts';
+import { NAME_SERVER } from '../../../../src/routing/ports/open-services.ts';
 import type { OpenLookups } from '../../../../src/routing/table.ts';
 import type { FlowLookups } from './flow-lookups.ts';
 import { upstreamServers } from './name-servers.ts';

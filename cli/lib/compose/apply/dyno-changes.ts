@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { describeMemory } from '../../limits.ts';
+import { describeMemory } from '../../dynos/limits.ts';
 import type { FormationResource } from '../../../../src/api/dynos/formation.ts';
 import { DEFAULT_SIZE } from '../../../../src/dyno-sizes.ts';
 import { ONE_OFF_START_MS } from '../../../../src/dynos/timeouts.ts';

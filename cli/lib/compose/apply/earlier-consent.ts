@@ -3,7 +3,7 @@ import type { Privilege } from '../../../../src/ledger/containers/privileges.ts'
 import type { Client } from '../../api/client.ts';
 import { holdsFolder } from './folder-consent.ts';
 import type { FolderResource } from '../../../../src/api/data/folder.ts';
-import { findOlderPeer } from '../../privilege-settings.ts';
+import { findOlderPeer } from '../../dynos/privilege-settings.ts';
 import type { Wish } from '../plan/plan-types.ts';
 import type { Marker } from './marker.ts';
 import { projectApps } from './project-apps.ts';

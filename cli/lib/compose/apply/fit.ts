@@ -1,6 +1,6 @@
 import type { PeerResource } from '../../../../src/api/hosts/peer.ts';
 import { FIRST_GUESS_MIB, HOST_MIB, reservedBy } from '../../../../src/limits/memory-use.ts';
-import { LIMIT_FIELDS, limitsIn, type LimitFields } from '../../limits.ts';
+import { LIMIT_FIELDS, limitsIn, type LimitFields } from '../../dynos/limits.ts';
 import { readLive, type Comparison } from './change.ts';
 import { scaleOf } from './dyno-changes.ts';
 import { hostOf } from './hosts.ts';

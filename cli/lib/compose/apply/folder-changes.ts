@@ -2,7 +2,7 @@ import { hostsLike, type FolderCheckResource, type FolderResource } from '../../
 import type { PeerResource } from '../../../../src/api/hosts/peer.ts';
 import { describeChecks } from '../../../../src/api/data/folder-hosts.ts';
 import { privilegesOf } from '../../../../src/ledger/containers/privileges.ts';
-import { addFolder } from '../../folders.ts';
+import { addFolder } from '../../data/folders.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { shortName } from '../plan/names.ts';

@@ -3,7 +3,7 @@ import type { ImageResource } from '../../../../src/api/deploys/image.ts';
 import type { VolumeShareResource } from '../../../../src/api/data/volume-share.ts';
 import type { VolumeResource } from '../../../../src/api/data/volume.ts';
 import type { Client } from '../../api/client.ts';
-import { readShares, volumesPath } from '../../volumes.ts';
+import { readShares, volumesPath } from '../../data/volumes.ts';
 import { unlessAbsent, type ProjectApp } from './project-apps.ts';
 
 /** What the cluster has of a service. */

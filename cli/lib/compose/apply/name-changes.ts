@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { warnOfNamesakes } from '../../shared-networks.ts';
+import { warnOfNamesakes } from '../../network/shared-networks.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 
 export async function nameChanges(comparison: Comparison): Promise<readonly Change[]> {

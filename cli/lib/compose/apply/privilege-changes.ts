@@ -6,8 +6,8 @@ import {
 import { privilegesOf, type Privilege } from '../../../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../../../../src/ledger/format.ts';
 import type { Client } from '../../api/client.ts';
-import { withAppNames } from '../../network-setting.ts';
-import { showPrivilege } from '../../privilege-settings.ts';
+import { withAppNames } from '../../dynos/network-setting.ts';
+import { showPrivilege } from '../../dynos/privilege-settings.ts';
 import { mustKeepFolders } from './folder-consent.ts';
 import { fingerprint } from '../plan/names.ts';
 import type { Plan, Wish } from '../plan/plan-types.ts';

@@ -1,6 +1,6 @@
 import type { Context } from '../../line/context.ts';
-import { requestLiveCopy } from '../../live-copies.ts';
-import { volumesPath } from '../../volumes.ts';
+import { requestLiveCopy } from '../../data/live-copies.ts';
+import { volumesPath } from '../../data/volumes.ts';
 
 export const REPLICATE_FLAGS = {
   replicate: { kind: 'boolean', summary: 'keep a live copy of each volume on another host' },

@@ -1,7 +1,7 @@
 import type { VolumeShareResource } from '../../../../src/api/data/volume-share.ts';
 import type { VolumeResource } from '../../../../src/api/data/volume.ts';
 import { CliError } from '../../line/cli-error.ts';
-import { sharesPath, volumesPath } from '../../volumes.ts';
+import { sharesPath, volumesPath } from '../../data/volumes.ts';
 import { changeIf, type Change, type Comparison } from './change.ts';
 import { whenReady } from './fill-changes.ts';
 import type { Mount } from './volume-homes.ts';

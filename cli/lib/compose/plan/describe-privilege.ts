@@ -1,7 +1,7 @@
 import { CONTAINED_CAPABILITIES } from '../../../../src/ledger/containers/capabilities.ts';
 import { isDockerSocket } from '../../../../src/ledger/containers/system-paths.ts';
 import type { Privilege } from '../../../../src/ledger/containers/privileges.ts';
-import { showPrivilege } from '../../privilege-settings.ts';
+import { showPrivilege } from '../../dynos/privilege-settings.ts';
 
 const CAPABILITIES: ReadonlyMap<string, string> = new Map([
   ...CONTAINED_CAPABILITIES,

@@ -5,7 +5,7 @@ import {
   MEMORY_MIB_MIN,
   PIDS_MAX,
 } from '../../../../src/limits/own-limits.ts';
-import type { LimitFields } from '../../limits.ts';
+import type { LimitFields } from '../../dynos/limits.ts';
 import type { Field } from '../file/field.ts';
 import type { Planning } from './plan-types.ts';
 

@@ -8,7 +8,7 @@ import { equalsRoot, flawOf } from '../../../../src/ledger/containers/privilege-
 import { isSystemPath } from '../../../../src/ledger/containers/system-paths.ts';
 import { GPU_CAPABILITIES, type Privilege } from '../../../../src/ledger/containers/privileges.ts';
 import { UsageError } from '../../line/cli-error.ts';
-import { parseSecurityOption, showPrivilege } from '../../privilege-settings.ts';
+import { parseSecurityOption, showPrivilege } from '../../dynos/privilege-settings.ts';
 import { Field } from '../file/field.ts';
 import { describePrivilege } from './describe-privilege.ts';
 import type { Planning, ServicePlan } from './plan-types.ts';

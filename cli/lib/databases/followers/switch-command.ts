@@ -5,7 +5,7 @@ import { CliError } from '../../line/cli-error.ts';
 import { defineCommand, type Command } from '../../line/command.ts';
 import { confirm } from '../../line/confirm.ts';
 import { peerPath } from '../../peers.ts';
-import { COPY_MS } from '../../volumes.ts';
+import { COPY_MS } from '../../data/volumes.ts';
 import { mustStatus, providerPath } from './read-status.ts';
 import { showStatus } from './show-status.ts';
 

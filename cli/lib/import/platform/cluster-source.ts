@@ -5,7 +5,7 @@ import { DUMP_MS } from '../../databases/databases.ts';
 import { followRelease } from '../../deploy/follow-release.ts';
 import { CliError, UsageError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
-import { COPY_MS, sharesPath, volumesPath } from '../../volumes.ts';
+import { COPY_MS, sharesPath, volumesPath } from '../../data/volumes.ts';
 import { mapConfig } from '../map-config.ts';
 import type { Source, SourceApp, SourceCode, SourceData } from '../source.ts';
 import { spool } from '../spool.ts';

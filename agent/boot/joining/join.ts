@@ -1,0 +1,170 @@
+import { decode, encode } from '@ipld/dag-cbor';
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Logger } from 'pino';
+import { PlatformError } from '../../../src/errors.ts';
+import { decodeOp } from '../../../src/ledger/codec.ts';
+import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
+import type { JoinGrant, Mesh } from '../../../src/interfaces/mesh.ts';
+import type { Store } from '../../../src/interfaces/store.ts';
+import type { DataKeys } from '../../keys/data-keys.ts';
+import { readSecretFile, writeSecretFile } from '../../lib/files/secret-file.ts';
+import { openMesh } from '../../mesh/mesh.ts';
+import { parseInvite } from '../../peer/invite-token.ts';
+import type { Joining } from '../../sync/copy-ledger.ts';
+import { type DataDir, writeSeed } from '../data-dir.ts';
+import { randomId, type ListenPorts } from '../past.ts';
+import { useStagedLedger } from './staged-ledger.ts';
+
+const JOIN_MS = 30_000;
+const ANSWER_FIRST_MS = 200;
+
+/** Requests admission from the peer that created the invite token. */
+export async function askToJoin(mesh: Mesh, token: string, name: string): Promise<JoinGrant> {
+  const { addrs, invite, secret } = parseInvite(token);
+  try {
+    return await mesh.join(addrs, { invite, secret, name, canStream: true }, AbortSignal.timeout(JOIN_MS));
+  } catch (cause) {
+    if (cause instanceof PlatformError) throw cause;
+    throw new PlatformError('unavailable', `Cannot join: no response from ${addrs.join(', ')}`, {
+      hint: 'Check that the agent is running there and that its mesh port is reachable from this host',
+      cause,
+    });
+  }
+}
+
+/** Stores the ledger, data keys and member addresses received on joining. `finishJoin` fetches a long ledger. */
+export async function applyGrant(grant: JoinGrant, store: Store, keys: DataKeys): Promise<void> {
+  keys.add(grant.keys);
+  const addresses = Object.fromEntries(grant.members.map(({ peer, addrs }) => [peer, addrs]));
+  const { cluster, members, ledger } = grant;
+  const joining: Joining | null = ledger === undefined ? null : { cluster, members, ...ledger };
+  const records = { cluster, addresses, joining };
+  await store.append(
+    grant.ops.map((bytes) => decodeOp(bytes)),
+    records,
+  );
+}
+
+/**
+ * Joins a running peer to the token's cluster. The peer must be alone and have no apps, unless it is returning to a
+ * cluster that removed it or found it to be a copy. Calls `startOver` after admission.
+ */
+export async function rejoinWith(
+  token: string,
+  {
+    localPeer,
+    mesh,
+    store,
+    dir,
+    name,
+    startOver,
+    log,
+  }: {
+    localPeer: LocalPeer;
+    mesh: Mesh;
+    store: Store;
+    dir: DataDir;
+    name: string;
+    startOver: (how: 'leave' | 'stay') => void;
+    log: Logger;
+  },
+): Promise<void> {
+  const view = localPeer.view();
+  const isCopy = localPeer.twins().copyOf !== null;
+  const isOut = isCopy || view.members.get(localPeer.self)?.state === 'removed';
+  const isSame = parseInvite(token).cluster === view.cluster;
+  const isReturning = isOut && isSame;
+  if (isSame && !isOut) {
+    throw new PlatformError('conflict', 'This host is already a member of that cluster', {
+      hint: 'See `kith peers`. Run `kith join TOKEN` on the host that you want to add',
+    });
+  }
+  if (!isReturning && (localPeer.peers().length > 1 || view.names.size > 0)) {
+    throw new PlatformError('conflict', 'Cannot join: this peer already has apps or other peers', {
+      hint: 'Start an agent with a fresh data directory: kith agent --data DIR --join TOKEN',
+    });
+  }
+  const ports: Partial<ListenPorts> = (await store.getRecord('ports')) ?? {};
+  const seed = isCopy ? randomBytes(32) : null;
+  const grant = seed === null ? await askToJoin(mesh, token, name) : await joinAs(seed, token, name, log);
+  saveGrant(dir.grant, { grant, ports, isReturning, seed });
+  // Respond to the client first. A copy also stops its router and keeper, which use the original host's identity.
+  setTimeout(() => startOver(isCopy ? 'leave' : 'stay'), ANSWER_FIRST_MS);
+}
+
+/** Restarts the agent with the ledger of a restored cluster, as if it had joined that cluster. */
+export async function adoptCluster(
+  grant: JoinGrant,
+  staged: string,
+  { store, dir, startOver }: { store: Store; dir: DataDir; startOver: (how: 'stay') => void },
+): Promise<void> {
+  saveGrant(dir.grant, { grant, staged, ports: (await store.getRecord('ports')) ?? {} });
+  setTimeout(() => startOver('stay'), ANSWER_FIRST_MS);
+}
+
+/** Joins with a new key, so that the members see a new host. */
+async function joinAs(seed: Uint8Array, token: string, name: string, log: Logger): Promise<JoinGrant> {
+  await using mesh = await openMesh({ seed, listen: ['/ip4/127.0.0.1/tcp/0'], log, mdns: null });
+  return await askToJoin(mesh, token, name);
+}
+
+/** State carried across the restart after a join. Includes the ports, because users already rely on them. */
+type SavedGrant = {
+  readonly grant: JoinGrant;
+  readonly ports: Partial<ListenPorts>;
+  /** The peer was a member of this cluster before, so its earlier ops are part of the ledger. */
+  readonly isReturning?: boolean;
+  /** The staged ledger of a restored cluster. The grant then has only the ops that follow it. */
+  readonly staged?: string;
+  /** The new key that the peer was admitted with, if it has to give up its old one. */
+  readonly seed?: Uint8Array | null;
+};
+
+/**
+ * An agent restarts after joining another cluster. Saving the grant lets the next start find it, even after a crash.
+ */
+function saveGrant(path: string, saved: SavedGrant): void {
+  writeSecretFile(path, Buffer.from(encode(saved)).toString('base64'));
+}
+
+export async function takeSavedGrant(dir: DataDir): Promise<SavedGrant | null> {
+  const text = readSecretFile(dir.grant);
+  const saved = text === null ? null : decodeGrant(dir.grant, text);
+  // The cluster that this peer founded had no apps, so its whole store can be discarded.
+  if (saved?.staged !== undefined) await useStagedLedger(dir, saved.staged);
+  else if (saved !== null && saved.isReturning !== true)
+    await rm(dir.store, { recursive: true, force: true });
+  return saved;
+}
+
+/**
+ * Gives a copied data directory a new identity. Must run before anything else reads the directory. The copy's ops stay
+ * in the ledger. Its volumes belong to the original host, so they are moved aside for their owner.
+ */
+export async function takeNewIdentity({ path, grant }: DataDir): Promise<void> {
+  const text = readSecretFile(grant);
+  const seed = text === null ? null : (decodeGrant(grant, text).seed ?? null);
+  if (seed === null) return;
+  writeSeed(path, seed);
+  const volumes = join(path, 'volumes');
+  if (existsSync(volumes)) await rename(volumes, `${volumes}.copied-${randomId(6)}`);
+}
+
+/** Resets the store records that describe runs under the previous identity. */
+export function freshRecords(): Readonly<Record<string, unknown>> {
+  return { epoch: randomId(16), incarnation: 0, copyOf: null, draining: false };
+}
+
+function decodeGrant(path: string, text: string): SavedGrant {
+  try {
+    return decode<SavedGrant>(Buffer.from(text, 'base64'));
+  } catch (cause) {
+    throw new PlatformError('internal', `Cannot finish joining: the file "${path}" is damaged`, {
+      hint: 'Remove the file, start the agent, and join again with a new invite: kith join TOKEN',
+      cause,
+    });
+  }
+}

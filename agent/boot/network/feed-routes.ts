@@ -1,0 +1,75 @@
+import type { RouterHandle } from '../../../src/interfaces/router.ts';
+import { nextRoutes, type BuiltRoutes } from '../../../src/peer/routes/route-table.ts';
+import { deltaBetween } from '../../../src/routing/table-delta.ts';
+import type { RouteTable } from '../../../src/routing/table.ts';
+import type { Runtime } from '../../../src/interfaces/runtime.ts';
+import { groupRoutes, localGroups } from '../../../src/peer/routes/group-routes.ts';
+import { publishedRoutes } from '../../../src/peer/routes/published-routes.ts';
+import { GroupKeeper } from '../../peer/group-keeper.ts';
+import { coalesce } from '../../lib/waiting/timers.ts';
+import { http2Dynos } from '../../peer/http2-dynos.ts';
+import { namesWithoutDns, routerAddress } from '../../peer/router-for-dynos.ts';
+import type { ForwardKeeper } from '../../published-ports/forward-keeper.ts';
+import type { AgentContext } from '../context.ts';
+import { wantedWebPorts } from './web-ports.ts';
+import { urlPorts } from './web-url.ts';
+import { openRoutes } from '../../../src/peer/routes/open-routes.ts';
+
+/** Gives the router a new table whenever a route changes. Most changes of state affect none. */
+export function feedRoutes(
+  { config, keys, loop, tasks, setbacks, log, closing }: AgentContext,
+  router: RouterHandle,
+  runtime: Runtime,
+  routerHost: string,
+  forwards: Pick<ForwardKeeper, 'follow'>,
+): void {
+  const { internalHost, dynoNetworks = [], groups: network } = runtime;
+  const address = routerAddress(routerHost, internalHost);
+  let settings = { domain: config.domain, internalHost, dynoNetworks, httpsPort: router.httpsPort };
+  let version = 0;
+  let built: BuiltRoutes | null = null;
+  let last: RouteTable | null = null;
+  let served = Promise.resolve();
+  const refresh = coalesce(() => tasks.run('set routes', send));
+  const keeper = network && new GroupKeeper({ network, loop, refresh, tasks, setbacks, log, closing });
+  const send = async (): Promise<void> => {
+    const httpsPort = urlPorts(loop.state.fold.view, router).https;
+    if (httpsPort !== settings.httpsPort) [settings, built] = [{ ...settings, httpsPort }, null];
+    const webPorts = wantedWebPorts(config, loop.state);
+    built = nextRoutes(built, loop.state, 0, settings);
+    const local = localGroups(loop.state, network?.dynos() ?? []);
+    const groups = {
+      ...groupRoutes(loop.state, built.index, local),
+      ...openRoutes(loop.state, local, network),
+    };
+    const published = publishedRoutes(loop.state, built.index, network?.dynos() ?? null);
+    const table = {
+      ...built.table,
+      ...groups,
+      ...published,
+      webPorts,
+      http2Dynos: http2Dynos(loop.state, keys),
+    };
+    const isSame = last?.apps === table.apps && deltaBetween(last, table).length === 0;
+    const hasSameNames = last?.names === table.names && last.suffixes.join() === table.suffixes.join();
+    if (!hasSameNames && address !== null)
+      tasks.run('name apps in dynos', async () => await runtime.nameApps?.(namesWithoutDns(table), address));
+    last = table;
+    forwards.follow(table);
+    try {
+      if (!isSame) served = router.setTable({ ...table, version: ++version });
+      await served;
+      keeper?.onTable(table);
+    } catch (error) {
+      // A stopping agent closes its router before its loop, so this is not an error.
+      if (!loop.state.stopping) throw error;
+    }
+  };
+  loop.perform('routes', refresh);
+  router.onWebPorts(() => {
+    if (built !== null) refresh();
+  });
+  if (keeper === undefined) return;
+  network?.watch(keeper);
+  router.onPorts((report) => keeper.onPorts(report));
+}

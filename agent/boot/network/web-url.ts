@@ -1,0 +1,38 @@
+import { coversName } from '../../../src/names/covers-name.ts';
+import type { App } from '../../../src/ledger/apps/app-types.ts';
+import type { RouterHandle } from '../../../src/interfaces/router.ts';
+import { clusterDomain, pairInUse } from '../../../src/ledger/https/cluster-domain.ts';
+import type { View } from '../../../src/ledger/view.ts';
+
+type Ports = Pick<RouterHandle, 'httpPort' | 'httpsPort' | 'webPorts'>;
+
+/** The ports for URLs and redirects: the cluster's where this host listens on them, and otherwise its own. */
+export function urlPorts(
+  { webPorts: wanted }: Pick<View, 'webPorts'>,
+  { httpPort, httpsPort, webPorts }: Ports,
+): { readonly http: number; readonly https: number | null } {
+  const ifOpen = (port: number | undefined): number | undefined =>
+    webPorts.listening.find((open) => open === port);
+  return { http: ifOpen(wanted?.http) ?? httpPort, https: ifOpen(wanted?.https) ?? httpsPort };
+}
+
+/**
+ * The app's default URL on this peer. Uses https only if the cluster domain's certificate or one of the app's covers the
+ * hostname, because browsers do not trust the cluster's CA.
+ */
+export function webUrl(app: App, domain: string | null, view: View, router: Ports): string {
+  const host = `${app.name}.${clusterDomain(view.https) ?? domain ?? 'localhost'}`;
+  const isSecure =
+    pairInUse(view.https) !== null ||
+    [...app.certs.values()].some(({ facts }) => facts.names.some((name) => coversName(name, host)));
+  if (!isSecure) return plainUrl(host, view, router);
+  const { http, https } = urlPorts(view, router);
+  const port = https ?? http;
+  return port === 443 ? `https://${host}/` : `https://${host}:${port}/`;
+}
+
+export function plainUrl(host: string, view: View, router: Ports): string {
+  const { http } = urlPorts(view, router);
+  // With only `--http 80`, the URL keeps its port, because apps may have stored it in that form.
+  return http === 80 && view.webPorts !== null ? `http://${host}/` : `http://${host}:${http}/`;
+}

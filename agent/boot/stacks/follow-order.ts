@@ -1,0 +1,96 @@
+/* This host's part in an order for a stack. `src/stack/stack-order.ts` explains the whole. */
+import type { Readable } from 'node:stream';
+import type { StackOrder } from '../../../src/ledger/cluster/cluster-types.ts';
+import { builderOf, canUseDocker, missingStack, ordersContainers } from '../../../src/stack/stack-order.ts';
+import { stackKey, type StackSpec } from '../../../src/stacks.ts';
+import { pause } from '../../lib/waiting/pause.ts';
+import { every } from '../../lib/waiting/timers.ts';
+import { isWorking, restartWithContainers } from '../../peer/follow-stack.ts';
+import { publishStack } from '../../peer/share-stack.ts';
+import type { AllServices } from '../user-services.ts';
+
+const LOOK_MS = 1_000;
+const AFTER_ERROR_MS = 60_000;
+/** A host that died during its switch must not hold up the others. */
+const TURN_MS = 5 * 60_000;
+
+export async function followOrder(agent: AllServices): Promise<void> {
+  const { hostDocker, runtime, view, closing, log } = agent;
+  const isUsable = canUseDocker({ docker: hostDocker.fact() });
+  const maySwitch = (): boolean => isUsable && runtime.kind === 'process' && view().stackOrder !== null;
+  const isMissing = (): boolean => isUsable && missingStack(view(), process.arch) !== undefined;
+  const hasWork = (): boolean => hostDocker.builder.fact !== null || isMissing() || maySwitch();
+  while (!closing.aborted) {
+    try {
+      await agent.when(hasWork, { withinMs: Infinity, signal: closing });
+      const [order, stack] = [view().stackOrder, ownStack(agent)];
+      if (order !== null && stack !== undefined) await build(agent, order, stack);
+      if (closing.aborted) return;
+      // A failure stays on record, so that the next host takes over.
+      if (!isMissing() || hostDocker.fact().state !== 'failed') await hostDocker.builder.clear();
+      hostDocker.publish();
+      if (maySwitch() && (await switchIfReady(agent))) return;
+      await pause(LOOK_MS, closing);
+    } catch (err) {
+      if (!closing.aborted) log.info({ err }, 'cannot follow the order for a stack');
+      await pause(AFTER_ERROR_MS, closing);
+    }
+  }
+}
+
+/** The stack that this host should be building. */
+function ownStack({ localPeer, view }: AllServices): StackSpec | undefined {
+  const isBuilder = builderOf(view(), localPeer.peers(), process.arch)?.peer === localPeer.self;
+  return isBuilder ? missingStack(view(), process.arch) : undefined;
+}
+
+async function build(agent: AllServices, { id, base }: StackOrder, stack: StackSpec): Promise<void> {
+  const { hostDocker, blobs, view, closing } = agent;
+  const over = new AbortController();
+  const isWanted = (): boolean => view().stackOrder?.id === id && ownStack(agent) === stack;
+  every(LOOK_MS, over.signal, () => {
+    if (!isWanted()) over.abort();
+  });
+  const store = async (packed: Readable): Promise<void> => {
+    const { id: blob, bytes } = await blobs.write(packed);
+    // A 64-bit agent may have a 32-bit Docker.
+    const { arch } = await agent.stack.inspect(blobs.path(blob));
+    if (arch !== process.arch) throw new Error(`the base image is for ${arch}`);
+    // The import needs the container's disk space.
+    await hostDocker.builder.removeContainer();
+    if (isWanted())
+      await publishStack(agent, { name: stack.image, arch: stackKey(arch, stack), blob, bytes }, closing);
+  };
+  await hostDocker.builder
+    .build({ order: id, suite: stack.suite, base }, store, AbortSignal.any([closing, over.signal]))
+    .finally(() => over.abort());
+}
+
+/** @returns whether the agent is restarting */
+async function switchIfReady(agent: AllServices): Promise<boolean> {
+  const { stacks, localPeer, loop, view, closing } = agent;
+  const keeper = stacks.baseIn(view());
+  if (keeper.wanted(view()) === null || !(await keeper.status()).present || isWorking(agent)) return false;
+  if (loop.state.dynos.size === 0) {
+    restartWithContainers({ ...agent, startOver: () => agent.startOver('stay') });
+    return true;
+  }
+  if (!ordersContainers(view())) return false;
+  // Hosts take turns, so that each can hand its dynos over.
+  loop.dispatch({ tag: 'docker', fact: { state: 'switching', detail: '' } });
+  await pause(2 * LOOK_MS, closing);
+  const ahead = (): number =>
+    localPeer
+      .peers()
+      .filter(
+        ({ peer, facts }) =>
+          peer !== localPeer.self &&
+          facts?.docker?.state === 'switching' &&
+          (peer < localPeer.self || facts.draining),
+      ).length;
+  await agent.when(() => ahead() === 0, { withinMs: TURN_MS * Math.max(1, ahead()), signal: closing });
+  const isWanted = ordersContainers(view());
+  if (isWanted) agent.startOver('leave');
+  else agent.hostDocker.publish();
+  return isWanted;
+}

@@ -1,0 +1,72 @@
+import { existsSync } from 'node:fs';
+import { realpath } from 'node:fs/promises';
+import { join } from 'node:path';
+import { dequal } from 'dequal';
+import { PlatformError } from '../../../src/errors.ts';
+import type { DockerFact } from '../../../src/facts.ts';
+import { DEFAULT_STACK } from '../../../src/stacks.ts';
+import { plainLine } from '../../../src/text/plain-text.ts';
+import { connectEngine, reasonOf } from '../../lib/docker/engine.ts';
+import { peerHash } from '../../runtimes/docker/labels.ts';
+import { BuildContainer } from '../../stack/build-container.ts';
+import { StackBuilder } from '../../stack/stack-builder.ts';
+import type { AgentContext } from '../context.ts';
+import type { HostStacks } from './host-stacks.ts';
+
+export type HostDocker = {
+  readonly builder: StackBuilder;
+  readonly fact: () => DockerFact;
+  /** Tells the other peers if the fact has changed. */
+  readonly publish: () => void;
+};
+
+const DETAIL_CHARS_MAX = 400;
+
+/** @param failure why the Docker runtime did not open, or null if it did or was not tried */
+export async function openHostDocker(
+  context: AgentContext,
+  runtime: string,
+  failure: unknown,
+  stacks: HostStacks,
+): Promise<HostDocker> {
+  const { dir, loop, log } = context;
+  const atStart = await examine(context, runtime, failure);
+  const fact = (): DockerFact => {
+    if (atStart.state !== 'usable') return atStart;
+    const step = runtime === 'process' ? stacks.baseIn(context.view()).step : null;
+    return { ...(builder.fact ?? atStart), ...(step !== null && { installing: step }) };
+  };
+  const publish = (): void => {
+    if (!dequal(fact(), loop.state.identity.docker)) loop.dispatch({ tag: 'docker', fact: fact() });
+  };
+  const builder: StackBuilder = new StackBuilder({
+    path: join(dir.path, 'stack-build.json'),
+    container: async () => new BuildContainer(await connectEngine(), peerHash(await realpath(dir.path))),
+    onChange: publish,
+    log: log.child({ component: 'stack' }),
+  });
+  return { builder, fact, publish };
+}
+
+async function examine(
+  { config, dir }: AgentContext,
+  runtime: string,
+  failure: unknown,
+): Promise<DockerFact> {
+  if (config.runtime === 'process') return { state: 'off', detail: '' };
+  if (runtime === 'docker') return { state: 'usable', detail: '' };
+  try {
+    await connectEngine();
+  } catch (error) {
+    // Only the Docker runtime creates this folder. A restart must not end the alarm for an Engine that is down.
+    if (!existsSync(join(dir.path, 'docker')))
+      return { state: 'absent', detail: plainLine(reasonOf(error), DETAIL_CHARS_MAX) };
+    const detail = `${reasonOf(error)}. It used Docker before. To stay with processes, set KITH_RUNTIME=process`;
+    return { state: 'broken', detail: plainLine(detail, DETAIL_CHARS_MAX) };
+  }
+  if (failure === null) return { state: 'usable', detail: 'its dynos were started as processes' };
+  const lacksImage = failure instanceof PlatformError && failure.code === 'not_found';
+  return lacksImage && config.stackImage === DEFAULT_STACK.image
+    ? { state: 'usable', detail: 'the agent started without a stack image' }
+    : { state: 'broken', detail: plainLine(reasonOf(failure), DETAIL_CHARS_MAX) };
+}

@@ -1,0 +1,116 @@
+import { realpath } from 'node:fs/promises';
+import type { ContainerInfo } from 'dockerode';
+import type { EngineStack } from '../../../src/interfaces/stack.ts';
+import { planStackStart } from '../../../src/stack/plan-stack-start.ts';
+import { NO_STACK } from '../../../src/stack/stack-order.ts';
+import { DEFAULT_STACK } from '../../../src/stacks.ts';
+import { isAlive } from '../../lib/docker/docker.ts';
+import { findEngine } from '../../lib/docker/engine.ts';
+import { findStackEngine } from '../../lib/docker/stack-engine.ts';
+import { pause } from '../../lib/waiting/pause.ts';
+import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
+import { LABEL, peerHash } from '../../runtimes/docker/labels.ts';
+import { ownContainers } from '../../runtimes/docker/own-containers.ts';
+import { lastRuntime } from '../../runtimes/last-runtime.ts';
+import { countLeftRunning } from '../../runtimes/process/left-running.ts';
+import type { StackKeeper } from '../../stack/stack-keeper.ts';
+import type { AgentContext } from '../context.ts';
+import type { HostStacks } from './host-stacks.ts';
+
+/** A shorter import is not worth a second start. */
+const PATIENCE_MS = 3_000;
+const LOOK_MS = 2_000;
+
+/** The data directories whose agent has restarted after an import. */
+const restarted = new Set<string>();
+
+/** @returns why the agent must run without dynos, or null. It restarts when that reason ends. */
+export async function prepareStack(context: AgentContext, stacks: HostStacks): Promise<string | null> {
+  if ((await install(context, stacks.base)) === 'importing') return 'Docker is importing the stack image';
+  if (!(await mustAwaitStack(context, stacks.base))) return null;
+  const { view, closing, tasks, log } = context;
+  log.warn('this host runs no dynos until it has a stack image; see `kith stack`');
+  tasks.run('restart with the first stack image', async () => {
+    while (!closing.aborted) {
+      const found = await stacks
+        .baseIn(view())
+        .status()
+        .catch((err: unknown) => log.debug({ err }, 'cannot look for the stack image'));
+      if (found?.present === true) return context.startOver('stay');
+      await pause(LOOK_MS, closing);
+    }
+  });
+  return NO_STACK;
+}
+
+/** Only a running agent can build the stack, receive it from a user, or fetch it from other peers. */
+async function mustAwaitStack({ config, dir }: AgentContext, stack: StackKeeper): Promise<boolean> {
+  if (config.runtime !== 'docker' || config.stackImage !== DEFAULT_STACK.image) return false;
+  // `openRuntime` reports an Engine that does not answer.
+  const found = await stack.status().catch(() => null);
+  return (
+    found?.engine === true && !found.present && !(await hasDynos(dir.path, await liveContainers(dir.path)))
+  );
+}
+
+/**
+ * Installs the stack image without holding up the start, because an import takes minutes on an SD card.
+ * @returns `importing` if the agent must run without dynos for now. It restarts when the import ends.
+ */
+async function install(context: AgentContext, stack: StackKeeper): Promise<'ready' | 'importing'> {
+  const { config, dir, stopping, closing, tasks, log } = context;
+  const first = config.runtime === 'process' ? null : await stack.status().catch(() => null);
+  if (first?.engine !== true) return 'ready';
+  const containers = first.present ? [] : await liveContainers(dir.path);
+  const holder = containers?.find(({ Labels }) => Labels[LABEL.role] === 'berth');
+  const found = holder === undefined ? first : await recover(stack, first, holder.Id);
+  const wanted = stack.wanted(context.view());
+  const plan = planStackStart({
+    isPresent: found.present,
+    isOutdated: wanted !== null && found.blob !== wanted.blob,
+    usedProcesses: config.runtime === 'auto' && (await lastRuntime(dir.path)) === 'process',
+    hasDynos: await hasDynos(dir.path, containers),
+    hasRestarted: restarted.has(dir.path),
+  });
+  if (plan === 'skip') return 'ready';
+
+  // The keeper logs a failure, and ends the import when it is disposed.
+  const prepared = stack.prepare(wanted).then(() => true);
+  if (plan === 'background') return 'ready';
+  const waits = plan === 'wait' ? [prepared] : [prepared, pause(PATIENCE_MS, closing).then(() => false)];
+  if (await unlessAborted(Promise.race(waits), stopping)) return 'ready';
+  log.info('importing the stack image; this host runs no dynos until that ends');
+  tasks.run('restart with the stack image', async () => {
+    await prepared;
+    if (closing.aborted) return;
+    restarted.add(dir.path);
+    context.startOver('stay');
+  });
+  return 'importing';
+}
+
+async function hasDynos(dir: string, containers: readonly ContainerInfo[] | null): Promise<boolean> {
+  return (
+    (containers?.some(({ Labels }) => Labels[LABEL.role] === 'dyno') ?? true) ||
+    (await countLeftRunning(dir)) > 0
+  );
+}
+
+/** @returns null if the Engine does not answer */
+async function liveContainers(dir: string): Promise<readonly ContainerInfo[] | null> {
+  const engine = await findEngine();
+  if (engine === null) return null;
+  const own = await ownContainers({ engine, peer: peerHash(await realpath(dir)) }).catch(() => null);
+  return own?.filter(({ State }) => isAlive(State)) ?? null;
+}
+
+/** Network holders run on the stack, so the Engine still has the image, and only its name is lost. */
+async function recover(stack: StackKeeper, found: EngineStack, holder: string): Promise<EngineStack> {
+  try {
+    await (await findStackEngine())?.restoreName(found.image, holder);
+    return await stack.status();
+  } catch {
+    // The image is then imported.
+    return found;
+  }
+}

@@ -1,0 +1,46 @@
+import { createReadStream } from 'node:fs';
+import { lstat, readdir, readlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { PassThrough, Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { pack, type Pack } from 'tar-stream';
+import { parseDockerignore, type DockerIgnores } from '../../../src/builds/dockerignore.ts';
+import { readAppFile } from '../app-tree.ts';
+
+/** A fixed modification time lets a push of the same source hit Docker's cache. */
+const EPOCH = new Date(0);
+
+/** Packs a folder as a Docker build context, applying its `.dockerignore`. The Dockerfile is always included. */
+export async function buildContext(dir: string, dockerfile: string): Promise<Readable> {
+  const text = await readAppFile(dir, '.dockerignore');
+  const ignores = text === null ? (): boolean => false : parseDockerignore(text);
+  const tar = pack();
+  const output = new PassThrough();
+  const isLeftOut: DockerIgnores = (path) => path !== dockerfile && ignores(path);
+  const written = pipeline(Readable.from(tar, { objectMode: false }), output);
+  // The output stream reports the error.
+  written.catch(() => undefined);
+  void addFolder(tar, dir, '', isLeftOut).then(
+    () => tar.finalize(),
+    (error: unknown) => output.destroy(error instanceof Error ? error : new Error(String(error))),
+  );
+  return output;
+}
+
+/** Sorts by name, so that identical folders produce identical archives. */
+async function addFolder(tar: Pack, root: string, below: string, isLeftOut: DockerIgnores): Promise<void> {
+  for (const entry of (await readdir(join(root, below))).sort()) {
+    const name = below === '' ? entry : `${below}/${entry}`;
+    const path = join(root, name);
+    const found = await lstat(path);
+    // A `!` rule may re-include a path inside an ignored folder.
+    if (found.isDirectory()) await addFolder(tar, root, name, isLeftOut);
+    if (isLeftOut(name)) continue;
+    const header = { name, mode: found.mode & 0o777, mtime: EPOCH, uid: 0, gid: 0 };
+    if (found.isDirectory()) tar.entry({ ...header, type: 'directory' });
+    else if (found.isSymbolicLink())
+      tar.entry({ ...header, type: 'symlink', linkname: await readlink(path) });
+    else if (found.isFile())
+      await pipeline(createReadStream(path), tar.entry({ ...header, size: found.size }));
+  }
+}

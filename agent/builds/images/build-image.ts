@@ -1,0 +1,149 @@
+import type { Readable } from 'node:stream';
+import type Docker from 'dockerode';
+import type { ImageInspectInfo } from 'dockerode';
+import { PlatformError } from '../../../src/errors.ts';
+import type { DockerfileNeeds } from '../../../src/builds/dockerfile-needs.ts';
+import type { AppId } from '../../../src/ids.ts';
+import { followAnswer, isGone } from '../../lib/docker/docker.ts';
+import { buildImageName, type BuildEngine } from '../sandbox/build-engine.ts';
+import { buildByBuildKit, trimCache } from './buildkit.ts';
+import { readTraces, TRACE_ID } from './buildkit-log.ts';
+import { keepOnlySteps, keepSteps, removeUnlessUsed } from './cached-steps.ts';
+
+const MIB = 2 ** 20;
+const CPU_SHARES = 256;
+/** Proxy settings that a Dockerfile can use without declaring them. */
+const NETWORK_KEYS = ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY', 'http_proxy', 'https_proxy', 'no_proxy'];
+
+export type ImageJob = {
+  readonly engine: BuildEngine;
+  readonly app: AppId;
+  /** The source as a tar stream. */
+  readonly context: Readable;
+  /** Relative to the context. */
+  readonly dockerfile: string;
+  readonly needs: DockerfileNeeds;
+  readonly args: Readonly<Record<string, string>>;
+  readonly env: Readonly<Record<string, string>>;
+  readonly print: (line: string) => void;
+  readonly signal: AbortSignal;
+};
+
+export type BuiltImage = { readonly name: string; readonly info: ImageInspectInfo };
+
+/**
+ * Builds an image from a Dockerfile. The classic builder runs each step in a container with resource limits and no
+ * access to this host. BuildKit supports neither a custom network nor a memory limit, so it is used only if the
+ * Dockerfile requires it. The image stays tagged until the app's next build, which keeps its steps cached. Nothing in
+ * the image identifies the peer.
+ * @throws PlatformError `build_failed` with Docker's message
+ */
+export async function buildImage(job: ImageJob): Promise<BuiltImage> {
+  const { engine, app, context, dockerfile, needs, args, env, print, signal } = job;
+  const { docker, owner } = engine;
+  const name = buildImageName(owner, app);
+  const before = await idOf(docker, name);
+  const proxies = NETWORK_KEYS.flatMap((key) => (env[key] === undefined ? [] : [[key, env[key]] as const]));
+  const steps: Steps = { stages: [], last: null };
+  try {
+    const what = { t: name, dockerfile, buildargs: { ...Object.fromEntries(proxies), ...args } };
+    const answer = await (needs.buildKit === null
+      ? docker.buildImage(context, { ...what, ...classicBuilder(engine), abortSignal: signal })
+      : buildByBuildKit(docker, context, what, signal));
+    await followBuild(answer, steps, print);
+  } catch (cause) {
+    await keepSteps(docker, steps.stages.concat(steps.last ?? []), name);
+    signal.throwIfAborted();
+    throw await refusal(docker, needs, cause);
+  } finally {
+    context.destroy();
+    if (needs.buildKit !== null) await trimCache(docker);
+  }
+  signal.throwIfAborted();
+  const built = steps.stages.at(-1);
+  if (built === undefined) {
+    throw new PlatformError('build_failed', 'the connection to the Docker Engine was lost during the build');
+  }
+  const info = await docker.getImage(built).inspect();
+  await keepOnlySteps(
+    docker,
+    steps.stages.filter((id) => id !== built),
+    name,
+  );
+  if (before !== null && before !== info.Id && !steps.stages.includes(before))
+    await removeUnlessUsed(docker, before);
+  return { name, info };
+}
+
+function classicBuilder({ network, memoryMiB }: BuildEngine): Docker.ImageBuildOptions {
+  const memory = memoryMiB * MIB;
+  return { networkmode: network, memory, memswap: memory, cpushares: CPU_SHARES, rm: true, forcerm: true };
+}
+
+async function refusal(docker: Docker, needs: DockerfileNeeds, cause: unknown): Promise<PlatformError> {
+  const reason = reasonOf(cause).replace(
+    /^failed to solve(?: with frontend \S+)?: (?:failed to create LLB definition: )?/,
+    '',
+  );
+  const hint = needs.buildKit === null ? null : await hintOn(docker, reason, needs.hasSyntax);
+  const more = hint === null ? { cause } : { cause, hint };
+  return new PlatformError('build_failed', `the Dockerfile failed: ${reason}`, more);
+}
+
+/** Returns a hint if the Engine's version may have caused a BuildKit failure. */
+async function hintOn(docker: Docker, reason: string, hasSyntax: boolean): Promise<string | null> {
+  const engine = async (): Promise<string> => `Docker Engine ${(await docker.version()).Version}`;
+  // An Engine in another network namespace, such as rootless Docker, cannot reach `context-server.ts`.
+  if (reason.includes('failed to read downloaded context')) {
+    return `${await engine()} cannot build this with its containerd image store. Upgrade to 28 or newer, or disable that store`;
+  }
+  if (hasSyntax || !/parse error|unknown (?:flag|instruction)/i.test(reason)) return null;
+  return `This peer uses ${await engine()}. If the Dockerfile needs newer syntax, add this first line: # syntax=docker/dockerfile:1`;
+}
+
+// A step may print progress dots indefinitely without a newline.
+const LINE_CHARS_MAX = 16 * 1024;
+
+type Steps = {
+  /** The image id of each finished stage. BuildKit reports only the last. */
+  readonly stages: string[];
+  /** The image id of the last completed step. */
+  last: string | null;
+};
+
+/** Prints Docker's build output line by line, and records the progress in `steps`. */
+async function followBuild(
+  answer: NodeJS.ReadableStream,
+  steps: Steps,
+  print: (line: string) => void,
+): Promise<void> {
+  let rest = '';
+  const textOf = await readTraces();
+  await followAnswer(answer, ({ stream: line, status, id, aux }) => {
+    if (typeof aux === 'object' && aux.ID !== undefined) steps.stages.push(aux.ID);
+    const stream = typeof aux === 'string' && id === TRACE_ID ? textOf(aux) : line;
+    steps.last = /^ ---> ([0-9a-f]{12,64})\s*$/m.exec(stream ?? '')?.[1] ?? steps.last;
+    // Report layers that finished downloading, but not download progress.
+    if (status !== undefined && (id === undefined || /complete|exists/i.test(status))) {
+      print(`       ${id ?? ''} ${status}`);
+    }
+    const lines = (rest + (stream ?? '')).split('\n');
+    rest = (lines.pop() ?? '').slice(-LINE_CHARS_MAX);
+    for (const line of lines) print(`       ${line.replace(/\r$/, '').replace(/^.*\r/, '')}`);
+  });
+  if (rest !== '') print(`       ${rest}`);
+}
+
+async function idOf(docker: Docker, name: string): Promise<string | null> {
+  try {
+    return (await docker.getImage(name).inspect()).Id;
+  } catch (error) {
+    if (isGone(error)) return null;
+    throw error;
+  }
+}
+
+function reasonOf(error: unknown): string {
+  const { json, message } = error as { json?: { message?: string }; message?: string };
+  return json?.message ?? message ?? String(error);
+}

@@ -1,0 +1,115 @@
+import { join } from 'node:path';
+import type { ImageInspectInfo } from 'dockerode';
+import { readDockerfileNeeds } from '../../../src/builds/dockerfile-needs.ts';
+import { describeProcessTypes, processTypes } from '../../../src/builds/process-types.ts';
+import type { Commands } from '../../../src/builds/procfile.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
+import type { Blobs } from '../../../src/interfaces/blobs.ts';
+import { exposedBy } from '../../../src/containers/image-defaults.ts';
+import { CONTAINER_STACK } from '../../../src/stacks.ts';
+import { imageChecks } from '../../../src/health/image-checks.ts';
+import { nodeArch } from '../../../src/images/manifest.ts';
+import type { BuildRequest } from '../../../src/interfaces/builds.ts';
+import { readAppFile } from '../app-tree.ts';
+import { buildContext } from './build-context.ts';
+import type { BuildEngine } from '../sandbox/build-engine.ts';
+import { buildImage } from './build-image.ts';
+import { storeImage } from './image-blobs.ts';
+import type { ImagePlan } from './image-plan.ts';
+
+const NAME = 'Dockerfile';
+
+export type MakeImageJob = {
+  readonly engine: BuildEngine | null;
+  readonly plan: ImagePlan;
+  readonly request: BuildRequest;
+  /** The app's source. */
+  readonly appDir: string;
+  readonly procfile: Commands | null;
+  readonly env: Readonly<Record<string, string>>;
+  readonly blobs: Pick<Blobs, 'has' | 'write'>;
+  /** The file that maps layer hashes to blobs. */
+  readonly recordPath: string;
+  readonly print: (line: string) => void;
+  readonly signal: AbortSignal;
+};
+
+/** Builds the app's Dockerfile and saves the image in the blob store. */
+export async function makeImage(job: MakeImageJob): Promise<SlugRef> {
+  const { plan, request, appDir, print, signal } = job;
+  const engine = mustHaveEngine(job.engine);
+  const context = join(appDir, plan.contextDir);
+  const needs = readDockerfileNeeds((await readAppFile(context, plan.dockerfile)) ?? '');
+  const builder = needs.buildKit === null ? 'Docker' : `Docker's BuildKit, for "${needs.buildKit}"`;
+  print(`-----> Building ${join(plan.contextDir, plan.dockerfile)} with ${builder}`);
+  const { name, info } = await buildImage({
+    engine,
+    app: request.app,
+    context: await buildContext(context, plan.dockerfile),
+    dockerfile: plan.dockerfile,
+    needs,
+    args: plan.args,
+    env: job.env,
+    print,
+    signal,
+  });
+  print('-----> Build succeeded!');
+  const types = processTypes(commandsOf(plan, job.procfile), commandOfImage(info, plan.main));
+  print('-----> Discovering process types');
+  for (const line of describeProcessTypes(types, NAME)) print(line);
+  print('');
+  print('-----> Storing the image...');
+  const { config, layers, warnings } = await storeImage(
+    engine.docker.getImage(name),
+    job.blobs,
+    job.recordPath,
+    signal,
+  );
+  for (const warning of warnings) print(` !     ${warning}`);
+  const bytes = layers.reduce((sum, layer) => sum + layer.bytes, config.bytes);
+  print(`       Done: ${(bytes / 1024 ** 2).toFixed(1)}M in ${layers.length} layers`);
+  return {
+    ...config,
+    arch: nodeArch(info.Architecture),
+    stack: CONTAINER_STACK,
+    processTypes: types.all,
+    commit: request.version,
+    buildpack: NAME,
+    layers,
+    format: 'image',
+    ...exposedBy(info.Config),
+    ...imageChecks(info.Config, Object.keys(types.all)),
+    source: request.bundle,
+  };
+}
+
+function mustHaveEngine(engine: BuildEngine | null): BuildEngine {
+  if (engine !== null) return engine;
+  throw new PlatformError(
+    'build_failed',
+    'this app is built from a Dockerfile, but this peer has no Docker Engine',
+    {
+      hint: 'Push to a peer whose runtime is docker (see `kith peers`), or set a buildpack: kith buildpacks:set NAME -a APP',
+    },
+  );
+}
+
+/** Uses `run` from heroku.yml or else the Procfile, and adds the release command from heroku.yml. */
+function commandsOf({ run, release }: ImagePlan, procfile: Commands | null): Commands | null {
+  const given = run ?? procfile;
+  return release === null ? given : { ...given, release };
+}
+
+/**
+ * The image's default command. Docker reports unset fields as null or omits them.
+ * @param type the process type that runs the command, or null for none
+ */
+export function commandOfImage(
+  { Config: { Cmd, Entrypoint } }: Pick<ImageInspectInfo, 'Config'>,
+  type: string | null,
+): Commands {
+  const words: readonly string[] = Cmd ?? [];
+  if (type === null || (words.length === 0 && (Entrypoint ?? []).length === 0)) return {};
+  return { [type]: JSON.stringify(words) };
+}

@@ -1,0 +1,44 @@
+import type { TrashedAddonResource } from '../../../src/api/addons/addon-trash.ts';
+import type { Client } from '../api/client.ts';
+import { ApiError, CliError } from '../line/cli-error.ts';
+import type { Context } from '../line/context.ts';
+import { untilProvisioned } from './addons.ts';
+
+const PATH = '/kith/addon-trash';
+
+export function trashPath(addon: string): `/kith/addon-trash/${string}` {
+  return `${PATH}/${encodeURIComponent(addon)}`;
+}
+
+/** Lists destroyed add-ons whose data is still kept. Empty for older agents, which lack this endpoint. */
+export async function listTrash(api: Client): Promise<readonly TrashedAddonResource[]> {
+  try {
+    return await api.get(PATH);
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 404) return [];
+    throw error;
+  }
+}
+
+/** Creates a destroyed add-on again, and waits until it has its data. */
+export async function restoreTrashed(
+  { api, screen, world }: Pick<Context, 'api' | 'screen' | 'world'>,
+  name: string,
+  flags: Readonly<Partial<Record<'app' | 'as' | 'confirm', string | undefined>>>,
+): Promise<void> {
+  const made = await screen.progress(`Restoring ${screen.paintErr.cyan(name)}`, async () => {
+    const addon = await api.post(`${trashPath(name)}/actions/restore`, {
+      ...(flags.app === undefined ? {} : { app: flags.app }),
+      ...(flags.as === undefined ? {} : { attachment: { name: flags.as } }),
+      ...(flags.confirm === undefined ? {} : { confirm: flags.confirm }),
+    });
+    return addon.state === 'provisioning' ? untilProvisioned(api, world, addon) : addon;
+  });
+  if (screen.isJson) return screen.json(made);
+  if (made.state !== 'provisioned') {
+    throw new CliError(`${made.name} could not be restored`, {
+      hint: 'Its data is still in the trash: kith addons:trash',
+    });
+  }
+  screen.line(`Restored ${made.name} on ⬢ ${made.app.name} as ${made.config_vars.join(', ')}`);
+}

@@ -1,0 +1,142 @@
+import { lstat } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import {
+  type RecoveryResource,
+  PASSPHRASE_HEADER,
+  PASSPHRASE_LENGTH_MIN,
+} from '../../../src/api/data/backup.ts';
+import type { Query } from '../../../src/api/client.ts';
+import type { RequestExtras } from '../api/client.ts';
+import { warnIfInCheckout } from '../checkout-warning.ts';
+import { CliError, UsageError } from '../line/cli-error.ts';
+import type { Context } from '../line/context.ts';
+import { readSecret } from '../line/prompt.ts';
+import type { World } from '../line/world.ts';
+import { formatBytes } from '../print/bytes.ts';
+import { COPY_MS, volumesPath } from './volumes.ts';
+import { writeWhole } from '../write-whole.ts';
+import { orAbsent } from '../api/or-absent.ts';
+
+export type Fields = { readonly type: string } & Readonly<Record<string, string | undefined>>;
+type Session = Pick<Context, 'api' | 'screen' | 'world'>;
+
+export const PASSPHRASE_HELP = 'The passphrase comes from KITH_BACKUP_PASSPHRASE, a prompt or stdin.';
+
+export async function readPassphrase(world: World): Promise<string> {
+  const passphrase = world.env['KITH_BACKUP_PASSPHRASE'] ?? (await readSecret(world, 'Passphrase: '));
+  if (passphrase.length >= PASSPHRASE_LENGTH_MIN) return passphrase;
+  throw new UsageError(
+    `Expected a passphrase of at least ${PASSPHRASE_LENGTH_MIN} characters, got ${passphrase.length}`,
+    PASSPHRASE_HELP,
+  );
+}
+
+/** Asks twice at a prompt, because a typo would make the backup useless. */
+export async function readNewPassphrase(world: World): Promise<string> {
+  const passphrase = await readPassphrase(world);
+  const isTyped = world.stdin.isTTY === true && world.env['KITH_BACKUP_PASSPHRASE'] === undefined;
+  if (!isTyped || (await readSecret(world, 'Repeat it: ')) === passphrase) return passphrase;
+  throw new CliError('The passphrases differ. Nothing was changed');
+}
+
+export function passphraseHeaders(passphrase: string): Readonly<Record<string, string>> {
+  return { [PASSPHRASE_HEADER]: Buffer.from(passphrase).toString('base64') };
+}
+
+export function backupSchedulePath(id: string): `/kith/backup-schedules/${string}` {
+  return `/kith/backup-schedules/${encodeURIComponent(id)}`;
+}
+
+export function parseAppAndName(flag: string, text: string): { readonly app: string; readonly name: string } {
+  const [, app, name] = /^([^/]+)\/([^/]+)$/.exec(text) ?? [];
+  if (app === undefined || name === undefined)
+    throw new UsageError(`Expected ${flag} APP/NAME, got "${text}"`);
+  return { app, name };
+}
+
+/** The file to write, which a command takes with --output or in its older form. */
+export function outputFile(output: string | undefined, older: string | undefined): string | undefined {
+  if (output === undefined || older === undefined) return output ?? older;
+  throw new UsageError(`Expected one file to write, got "${output}" and "${older}"`);
+}
+
+export async function saveBackup(
+  { api, screen, world }: Session,
+  url: string,
+  file: string,
+  extras: RequestExtras = {},
+): Promise<void> {
+  const path = resolve(world.cwd, file);
+  if ((await lstat(path).catch(() => null)) !== null) {
+    throw new CliError(`Cannot write "${path}": it already exists`, { hint: 'Choose another file name' });
+  }
+  let isPacked = false;
+  const save = async (): Promise<number> => {
+    const response = await api.stream(url, { ...extras, timeoutMs: COPY_MS });
+    isPacked = response.headers['content-type'] === 'application/zstd';
+    return writeWhole(path, response).catch((cause: unknown) => {
+      if (response.errored?.message !== 'aborted') throw cause;
+      throw new CliError('The backup was interrupted, so no file was saved', {
+        hint: 'The agent logs the cause as "download aborted"',
+        cause,
+      });
+    });
+  };
+  const bytes = await screen.progress(
+    'Saving the backup',
+    save,
+    (size) => `done, ${formatBytes(size)} in ${path}${isPacked ? ', packed as .tar.zst' : ''}`,
+  );
+  await warnIfInCheckout({ screen, world }, path);
+  if (screen.isJson) screen.json({ path, bytes });
+}
+
+/** Says what a recovery would lose, and returns whether it would use a live copy. An older agent says nothing. */
+export async function warnOfLosses(
+  { api, screen }: Session,
+  { app, name }: { readonly app: string; readonly name: string },
+  backup?: string,
+): Promise<boolean> {
+  const query: Query = backup === undefined ? '' : `?backup=${encodeURIComponent(backup)}`;
+  const preview = await orAbsent(api.get(`${volumesPath(app, name)}/recover${query}`));
+  for (const loss of preview?.losses ?? []) screen.warn(loss);
+  return preview?.uses_live_copy === true;
+}
+
+/** Recovers a volume and prints where its data came from. */
+export async function requestRecovery(
+  { api, screen }: Session,
+  { app, name }: { readonly app: string; readonly name: string },
+  body: {
+    readonly peer: string | undefined;
+    readonly backup?: string | undefined;
+    readonly replaces?: string;
+  },
+): Promise<RecoveryResource> {
+  const recovery = await screen.progress(
+    `Recovering ${screen.paintErr.cyan(name)} of ${screen.app(app)}`,
+    () => api.post(`${volumesPath(app, name)}/recover`, body, { timeoutMs: COPY_MS }),
+  );
+  if (!screen.isJson) for (const note of recovery.notes) screen.line(note);
+  return recovery;
+}
+
+/** @param lead what precedes the target on the command line */
+export function parseTarget(text: string | undefined, { env }: World, lead: string): Fields {
+  const forms = `Use ${lead}PEER, ${lead}PEER:/DIRECTORY or a bucket's URL: ${lead}https://HOST/BUCKET/PREFIX`;
+  if (text === undefined) throw new UsageError('No target specified', forms);
+  if (/^https?:\/\//.test(text)) {
+    const {
+      AWS_ACCESS_KEY_ID: access_key_id,
+      AWS_SECRET_ACCESS_KEY: secret_access_key,
+      AWS_REGION: region,
+    } = env;
+    if (access_key_id && secret_access_key)
+      return { type: 's3', url: text, region, access_key_id, secret_access_key };
+    throw new UsageError('No access key for the bucket', 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY');
+  }
+  if (!/[:/]/.test(text)) return { type: 'peer', peer: text };
+  const [, peer, path] = /^(?:([^:/]+):)?(\/[^/].*)$/.exec(text) ?? [];
+  if (path === undefined) throw new UsageError(`Invalid target "${text}"`, forms);
+  return { type: 'directory', peer, path };
+}

@@ -1,0 +1,91 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { VolumeResource } from '../../../src/api/data/volume.ts';
+import type { VolumeShareResource } from '../../../src/api/data/volume-share.ts';
+import type { Client } from '../api/client.ts';
+import { ApiError, UsageError } from '../line/cli-error.ts';
+import type { Paint } from '../print/paint.ts';
+
+export type VolumePath = `/kith/apps/${string}/volumes/${string}`;
+
+/** Terabytes take days on a slow link. Peers abort stalled transfers themselves. */
+export const COPY_MS = 14 * 24 * 3_600_000;
+const LOOK_MS = 1_000;
+
+export function volumesPath(app: string): `/kith/apps/${string}/volumes`;
+export function volumesPath(app: string, volume: string): VolumePath;
+export function volumesPath(app: string, volume = ''): string {
+  const path = `/kith/apps/${encodeURIComponent(app)}/volumes` as const;
+  return volume === '' ? path : `${path}/${encodeURIComponent(volume)}`;
+}
+
+/** The API path of an app's stored backups, or of one backup. */
+export function backupsPath(app: string): `/kith/apps/${string}/volume-backups`;
+export function backupsPath(app: string, backup: string): `/kith/apps/${string}/volume-backups/${string}`;
+export function backupsPath(app: string, backup = ''): string {
+  const path = `/kith/apps/${encodeURIComponent(app)}/volume-backups` as const;
+  return backup === '' ? path : `${path}/${encodeURIComponent(backup)}`;
+}
+
+/** The API path of the shares that an app takes part in, or of one share. */
+export function sharesPath(app: string): `/kith/apps/${string}/volume-shares`;
+export function sharesPath(app: string, share: string): `/kith/apps/${string}/volume-shares/${string}`;
+export function sharesPath(app: string, share = ''): string {
+  const path = `/kith/apps/${encodeURIComponent(app)}/volume-shares` as const;
+  return share === '' ? path : `${path}/${share}`;
+}
+
+/** Agents before format 5 lack this endpoint, and have no shares. */
+export async function readShares(api: Client, app: string): Promise<readonly VolumeShareResource[]> {
+  try {
+    return await api.get(sharesPath(app));
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 404) return [];
+    throw error;
+  }
+}
+
+export function paintVolumeState({ state }: VolumeResource, paint: Paint): string {
+  return state === 'ready' ? paint.green(state) : paint.yellow(state);
+}
+
+/** `web:/app/data`, or an empty string if the volume is not mounted. */
+export function formatMount({ mount }: VolumeResource): string {
+  return mount === null ? '' : `${mount.type}:${mount.path}`;
+}
+
+export function formatShare({ type, path, read_only }: VolumeShareResource): string {
+  return `${type}:${path}${read_only ? ' (read-only)' : ''}`;
+}
+
+/** Parses `web:/app/data`. */
+export function parseMount(text: string): { readonly type: string; readonly path: string } {
+  const colon = text.indexOf(':');
+  if (colon > 0 && text[colon + 1] === '/')
+    return { type: text.slice(0, colon), path: text.slice(colon + 1) };
+  throw new UsageError(`Invalid mount "${text}"`, 'Write TYPE:/PATH, as in web:/app/data');
+}
+
+/** Polls the volume's current activity and passes it to `update` while `work` runs. */
+export async function whileTold<T>(
+  api: Client,
+  path: VolumePath,
+  update: (status: string) => void,
+  work: () => Promise<T>,
+): Promise<T> {
+  const over = new AbortController();
+  const tell = async (): Promise<void> => {
+    while (!over.signal.aborted) {
+      await sleep(LOOK_MS, undefined, { signal: over.signal });
+      const { doing } = await api.get(path, { signal: over.signal });
+      if (doing !== null) update(doing);
+    }
+  };
+  // A failed or cancelled progress request must not fail the operation.
+  const telling = tell().catch(() => {});
+  try {
+    return await work();
+  } finally {
+    over.abort();
+    await telling;
+  }
+}

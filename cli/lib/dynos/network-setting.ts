@@ -1,0 +1,42 @@
+import type { Privilege } from '../../../src/ledger/containers/privileges.ts';
+import type { Client } from '../api/client.ts';
+import { ApiError, UsageError } from '../line/cli-error.ts';
+
+/** Parses `host`, `APP` or `APP:TYPE`. */
+export async function parseNetwork(text: string, api: Client): Promise<Privilege> {
+  if (text === 'host') return { kind: 'host_network' };
+  const [, name, given] = /^([\w-]+)(?::([\w-]+))?$/.exec(text) ?? [];
+  if (name === undefined || text === 'none' || text === 'bridge') {
+    throw new UsageError(
+      `Expected host, APP or APP:TYPE for network, got "${text}"`,
+      'For no network at all, run `kith ps:set TYPE offline=true -a APP`',
+    );
+  }
+  const { id } = await api.get(`/apps/${name}`);
+  const types = (await api.get(`/apps/${id}/formation`)).map(({ type }) => type);
+  const type = given ?? (types.length === 1 ? types[0] : undefined);
+  if (type !== undefined && (types.length === 0 || types.some((each) => each === type)))
+    return { kind: 'network_of', app: id, type };
+  throw new UsageError(
+    `Expected a process type of "${name}", such as ${name}:${types[0] ?? 'worker'}, got "${text}"`,
+  );
+}
+
+/** For display. An app that is destroyed, or hidden from the user, keeps its id. */
+export async function withAppNames(api: Client, privileges: readonly Privilege[]): Promise<Privilege[]> {
+  return Promise.all(
+    privileges.map(async (each) => {
+      if (each.kind !== 'network_of') return each;
+      const app = await api.get(`/apps/${each.app}`).catch((error: unknown) => {
+        if (error instanceof ApiError && [403, 404].includes(error.status)) return null;
+        throw error;
+      });
+      return { ...each, app: app?.name ?? each.app };
+    }),
+  );
+}
+
+export function showNetwork(privilege: Privilege): string | null {
+  if (privilege.kind === 'network_of') return `${privilege.app}:${privilege.type}`;
+  return privilege.kind === 'host_network' ? 'host' : null;
+}

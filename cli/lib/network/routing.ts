@@ -1,0 +1,31 @@
+import type { RoutingResource } from '../../../src/api/routing/routing.ts';
+import type { Screen } from '../print/screen.ts';
+import { otherPorts } from '../../../src/ledger/traffic/web-ports-of.ts';
+
+const DEFAULTS = { allow: 'anyone', timeout: '30s', idle: '55s', keepalive: 'safe' };
+
+export function printRouting(screen: Screen, app: string, routing: RoutingResource): void {
+  if (screen.isJson) return screen.json(routing);
+  const defaults = Object.entries(DEFAULTS).filter(([key]) => !(key in routing.rules));
+  screen.heading(`${app} Routing Rules`);
+  screen.line();
+  screen.table(
+    ['RULE', 'VALUE'],
+    [
+      ...Object.entries(routing.rules),
+      ...defaults.map(([key, value]) => [key, `${value} (default)`]),
+      ...routing.from.map(({ app: other, key }) => [`from:${other}`, key]),
+    ],
+  );
+  screen.line();
+  const names = routing.private_suffixes.map((suffix) => `${app}.${suffix}`);
+  const reach = 'allow' in routing.rules ? 'answer the allowed networks' : 'are public';
+  screen.line(
+    names.length === 0
+      ? `All hostnames ${reach}. To keep the default ones at home, an admin runs \`kith cluster:set private-names=on\`.`
+      : `Only for the home network: ${names.join(', ')}. Other hostnames ${reach}.`,
+  );
+  for (const port of otherPorts(new Map(Object.entries(routing.rules))))
+    screen.line(`Port ${port} has the default hostnames that start with ${port}-${app}.`);
+  for (const note of routing.notes) screen.warn(note);
+}
