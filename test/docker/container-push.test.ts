@@ -2,6 +2,7 @@
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { run } from '../../scripts/lib/kith.ts';
 import { answers } from '../cluster/apps.ts';
 import { SOON, useCluster } from '../cluster/cluster.ts';
@@ -43,7 +44,7 @@ afterAll(async () => {
     ['web', 'worker', 'release'].map((type) => `${new URL(api).host}/${APP}/${type}`),
   );
   cluster.killAll();
-  for (const peer of cluster.peers) await peer.killWithContainers();
+  for (const { dir } of cluster.peers) await removeFromEngine(dir);
   await run('docker', ['rmi', ...names]);
 }, SLOW.timeout);
 
