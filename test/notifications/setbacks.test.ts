@@ -9,6 +9,8 @@ import { withFailure } from '../../src/api/unattended/setback.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
+import { TOLD_CHARS_MAX } from '../../src/ledger/notifications/notify-bodies.ts';
+import { withHint } from '../../src/notifications/alarms.ts';
 import { MemoryMesh } from '../blobs/memory-mesh.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
@@ -71,4 +73,10 @@ test('the doctor gets the failing work of a host whose full check does not answe
     throw new PlatformError('timeout', 'Too slow');
   });
   expect(await examineAll(ash, [birch.self], async () => [])).toMatchObject([{}, { problems }]);
+});
+
+test('keeps the hint of an alarm whose cause is too long', () => {
+  const text = withHint('x'.repeat(2 * TOLD_CHARS_MAX), 'See `kith backups`');
+  expect(text).toHaveLength(TOLD_CHARS_MAX);
+  expect(text).toMatch(/x\. See `kith backups`$/);
 });

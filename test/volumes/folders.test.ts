@@ -5,6 +5,7 @@ import {
   mkdirSync,
   readFileSync,
   readdirSync,
+  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
@@ -130,4 +131,13 @@ test("the trash keeps one follower's copy of a volume, and a sweep leaves an ove
   await folders.sweep(Number.MAX_SAFE_INTEGER);
   expect(readdirSync(join(dir.path, '.trash'))).toEqual([]);
   expect(readdirSync(join(dir.path, '.kept'))).toEqual([expect.stringContaining(overruled)]);
+});
+
+test('discards a copy whose folder an admin has already deleted', async () => {
+  await using dir = await tempDir('kith-volumes-');
+  const folders = await VolumeFolders.open(dir.path);
+  await folders.take(VOLUME, C1, true);
+  rmSync(folders.path(VOLUME, C1), { recursive: true });
+  await folders.discard(VOLUME, C1);
+  expect(folders.held()).toEqual([]);
 });
