@@ -15,7 +15,17 @@ export function changesBetween(
     return old.state === state ? [] : `${name} is ${state === 'alive' ? 'back' : state}`;
   });
   const oldApps = new Map(before.apps.map((app) => [app.id, app]));
-  return [...hosts, ...after.apps.flatMap((app) => appChanges(oldApps.get(app.id), app))];
+  // A host that returns first shows the dynos that it had before it died.
+  const alive = [aliveIn(before), aliveIn(after)];
+  const apps = after.apps.map((app) => ({
+    ...app,
+    dynos: app.dynos.filter(({ peer }) => alive.every((ids) => ids.has(peer.id))),
+  }));
+  return [...hosts, ...apps.flatMap((app) => appChanges(oldApps.get(app.id), app))];
+}
+
+function aliveIn({ peers }: OverviewResource): Set<string> {
+  return new Set(peers.filter(({ state }) => state === 'alive').map(({ id }) => id));
 }
 
 function appChanges(old: AppOverview | undefined, app: AppOverview): readonly string[] {
@@ -28,7 +38,7 @@ function appChanges(old: AppOverview | undefined, app: AppOverview): readonly st
     );
   const writers = writersOf(app)
     .filter(({ peer }) => !writersOf(old).some((dyno) => dyno.peer.id === peer.id))
-    .map(({ peer }) => `${app.name} has its primary on ${peer.name} now`);
+    .map(({ peer }) => `${app.name} accepts writes on ${peer.name}`);
   const releases = old.release === app.release ? [] : [`${app.name} released ${app.release}`];
   return [...releases, ...writers, ...dynos];
 }

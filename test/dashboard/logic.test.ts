@@ -71,9 +71,9 @@ test("a sign-in link works once, expires, and is displaced only by its own user'
   expect(() => signIns.use(late, 300_000)).toThrow('expired');
 });
 
-const withServer = (server: object) =>
+const withServer = (server: object, state = 'alive') =>
   ({
-    peers: [],
+    peers: [{ id: '3', name: 'birch', state }],
     apps: [
       { id: '1', name: 'db', dynos: [{ id: '2', state: 'up', peer: { id: '3', name: 'birch' }, ...server }] },
     ],
@@ -83,6 +83,11 @@ test("announces a database's failover once, when the new primary admits clients"
   const closed = withServer({ role: 'primary', closed: true });
   const open = withServer({ role: 'primary' });
   expect(changesBetween(withServer({ role: 'follower' }), closed)).toEqual([]);
-  expect(changesBetween(closed, open)).toEqual(['db has its primary on birch now']);
+  expect(changesBetween(closed, open)).toEqual(['db accepts writes on birch']);
   expect(changesBetween(open, open)).toEqual([]);
+});
+
+test('does not announce the old dynos of a host that returns', () => {
+  const [dead, back] = [withServer({ state: 'down' }, 'down'), withServer({ role: 'primary' })];
+  expect(changesBetween(dead, back)).toEqual(['birch is back']);
 });
