@@ -27,6 +27,8 @@ export function Findings({ overview }: { readonly overview: OverviewResource }):
   ].join();
   const doctor = useResource(overview.sees_cluster ? '/kith/doctor' : null, {
     everyMs: 30_000,
+    // Copies catch up soon after their host returns, which the overview does not show.
+    firstPausesMs: [7_000, 7_000, 15_000],
     version,
   });
   const { data, error } = useSteady(doctor);

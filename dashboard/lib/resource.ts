@@ -16,6 +16,8 @@ export type History<T> = Resource<readonly T[]> & { readonly showMore: () => voi
 type Options = {
   /** Null for a resource that never changes. */
   readonly everyMs?: number | null;
+  /** The pauses that come before `everyMs`, at the start and after each change. */
+  readonly firstPausesMs?: readonly number[];
   readonly range?: string;
   readonly pages?: number;
   /** A change of this text triggers a read. */
@@ -43,11 +45,12 @@ function usePolled<T>(path: string | null, options: Options): Resource<T> {
   const { everyMs = 5_000, range, pages = PAGES_MAX, version } = options;
   const [state, setState] = useState<Resource<T> & { readonly path: string | null }>({ ...EMPTY, path });
   const key = JSON.stringify([path, pages, version, useStore(refreshes)]);
+  const pausesMs = [...(options.firstPausesMs ?? [])];
   useRepeat(path === null ? null : key, {
     async run(signal) {
       const { body, nextRange } = await read<T>(path ?? '', { range, signal }, pages);
       setState({ path, data: body, error: null, hasMore: nextRange !== null });
-      return everyMs;
+      return pausesMs.shift() ?? everyMs;
     },
     onError: (error) =>
       setState((last) => ({ ...(last.path === path && error.status !== 403 ? last : EMPTY), path, error })),
