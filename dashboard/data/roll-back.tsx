@@ -47,7 +47,7 @@ function RollBackDialog({ app, addon, ...opened }: Props & Opened): VNode {
       {into?.name} now has the data of {local(to)}.{' '}
       {into?.id === addon.id && undo !== null
         ? `To undo this, roll back to ${local(undo)}.`
-        : `${addon.name} is unchanged.`}
+        : `Its URL is in the config var ${beside.current?.config_vars.join(', ')}. ${addon.name} is unchanged, and the app keeps using it.`}
     </p>
   );
   return (

@@ -33,7 +33,7 @@ function holderProblem({ address, state, holder, standbys }: AddressResource): P
       id: 'address_without_agent',
       severity: 'warning',
       message: `${address} still answers, but the agent of its holder "${holder.name}" does not. Routes there may be outdated`,
-      hint: 'Start that agent. Otherwise a standby takes the address within three minutes',
+      hint: 'This is normal while that agent restarts. If it has stopped, start it, or a standby takes the address within three minutes',
     };
   }
   if (standbys.length > 0) return null;

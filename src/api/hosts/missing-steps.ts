@@ -18,31 +18,31 @@ const STEPS: readonly MissingStep[] = [
   {
     id: 'host',
     title: 'A second host',
-    reason: 'It takes over when the first one dies',
+    reason: 'To take over when the first one dies',
     command: 'kith invite',
   },
   {
     id: 'address',
     title: 'An address',
-    reason: 'One IP address always leads to a live host',
+    reason: 'To always reach a live host at one IP address',
     command: 'kith addresses:add ADDRESS',
   },
   {
     id: 'https',
     title: 'HTTPS',
-    reason: 'Passwords cross your network encrypted',
+    reason: 'To encrypt passwords on your network',
     command: 'kith certs:cluster:add DOMAIN',
   },
   {
     id: 'backup_target',
     title: 'A backup target',
-    reason: 'Your data outlives a broken disk',
+    reason: 'To keep your data when a disk breaks',
     command: 'kith backups:schedule cluster --to TARGET',
   },
   {
     id: 'channel',
     title: 'A notification channel',
-    reason: 'Kith tells you when something fails',
+    reason: 'To hear when something fails',
     command: 'kith notify:add URL',
   },
   {
