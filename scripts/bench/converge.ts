@@ -2,7 +2,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NODE_FLAGS } from '../../cli/commands/agent.ts';
@@ -18,7 +18,8 @@ import type { FromPeer, Mark, ToPeer } from './converge-messages.ts';
 import type { Finding } from './report.ts';
 import { digits, summarize } from './stats.ts';
 
-const SIZES = [3, 10, 50];
+/** With more than about twelve peers per core, their handshakes starve each other. */
+const SIZES = [3, 10, availableParallelism() < 4 ? 20 : 50];
 const WRITES = 300;
 const WRITES_QUICK = 40;
 const BETWEEN_WRITES_MS = 100;
