@@ -12,6 +12,7 @@ export async function askApi(
   path: string,
   body?: unknown,
   headers: Readonly<Record<string, string>> = {},
+  withinMs: number = ANSWER_MS,
 ): Promise<unknown> {
   const { promise, resolve, reject } = Promise.withResolvers<unknown>();
   const call = request(
@@ -20,7 +21,7 @@ export async function askApi(
       method,
       path,
       agent: false,
-      timeout: ANSWER_MS,
+      timeout: withinMs,
       headers: {
         accept: 'application/vnd.heroku+json; version=3',
         'content-type': 'application/json',

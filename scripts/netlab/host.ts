@@ -90,8 +90,8 @@ export class LabHost {
     return hostProcesses(this.dir).flatMap((pid) => dynoOf(pid, app) ?? []);
   }
 
-  async api<T>(method: string, path: string, body?: unknown): Promise<T> {
-    return (await askApi(this, method, path, body)) as T;
+  async api<T>(method: string, path: string, body?: unknown, withinMs?: number): Promise<T> {
+    return (await askApi(this, method, path, body, {}, withinMs)) as T;
   }
 
   async kith(...args: readonly string[]): Promise<string> {

@@ -20,11 +20,13 @@ export async function schedule(files: FilesLab, target: LabHost, withinMs?: numb
 }
 
 /** Returns the backup's id. */
-export async function backUp(files: FilesLab, scheduleId: string): Promise<string> {
+export async function backUp(files: FilesLab, scheduleId: string, withinMs?: number): Promise<string> {
   files.note('A backup starts');
   const { id, error } = await files.sound.api<BackupResource>(
     'POST',
     `/kith/backup-schedules/${scheduleId}/backups`,
+    undefined,
+    withinMs,
   );
   if (error !== null) throw new Error(`The backup failed: ${error}`);
   return id;

@@ -30,11 +30,11 @@ export async function measureBackups(
   const first = await measure(() => schedule(files, target, COPY_MS));
   const photos = backupBytes / 100 / PHOTO_BYTES;
   await files.ask('files', 'photo', photos, photos, PHOTO_BYTES);
-  const second = await measure(() => backUp(files, first.id));
+  const second = await measure(() => backUp(files, first.id, COPY_MS));
   files.startWriters();
   await files.lab.hold(WRITE_MS);
   const since = monotonicMs();
-  const third = await measure(() => backUp(files, first.id));
+  const third = await measure(() => backUp(files, first.id, COPY_MS));
   const slowestMs = Math.max(...files.clients.acks(since).map(({ sentAt, endedAt }) => endedAt - sentAt));
   return [
     { name: `First backup of ${backupBytes / 1e9} GB`, found: first.found },
