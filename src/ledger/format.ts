@@ -1,5 +1,5 @@
 /** The version of the data that this agent writes: see `docs/formats.md`. */
-export const FORMAT = 11;
+export const FORMAT = 12;
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;
 /** The first version that deploys apps from connected repositories. */
@@ -43,3 +43,5 @@ export const FORMAT_WITH_MIRRORS = 9;
 export const FORMAT_WITH_PRIVILEGES = 10;
 /** The first version that records the outcome of deploys, and builds an app from a folder of its repository. */
 export const FORMAT_WITH_OUTCOMES = 11;
+/** The first version that verifies copies, and keeps a former follower until its successor is complete. */
+export const FORMAT_WITH_VERIFIED_COPIES = 12;

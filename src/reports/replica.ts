@@ -1,6 +1,12 @@
 /** A longer `problem` makes peers reject the whole record. */
 export const PROBLEM_LENGTH_MAX = 500;
 
+/**
+ * What is wrong with a running server. With `damaged`, some pages fail their checksums. With each of the others, a new
+ * client cannot write.
+ */
+export type ServerFault = 'disk' | 'refuses' | 'too_many_clients' | 'memory_full' | 'damaged';
+
 /** What a peer reports about a dyno that serves one copy of a replicated volume. */
 export type ReplicaFact = {
   readonly role: 'primary' | 'follower';
@@ -16,4 +22,6 @@ export type ReplicaFact = {
   /** On an outdated primary whose follower cannot take over: placement may replace the dyno. */
   readonly mayRestart?: true;
   readonly problem?: string;
+  /** A `ServerFault`. Newer peers may report other values. */
+  readonly fault?: string;
 };

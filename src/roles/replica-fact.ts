@@ -11,7 +11,7 @@ const LAG_STEP_BYTES = 64 * 1024;
 export function replicaFact(turn: Turn): ReplicaFact {
   const { server, votes, fact: last } = turn.state;
   const { primary, epoch, isInSync } = votes.roles;
-  const { seen, problem } = server;
+  const { seen, problem, fault } = server;
   const isPrimary = primary.peer === turn.world.self;
   const state = stateOf(server);
   const link = leads(server) && seen.tag === 'leading' ? seen.link : null;
@@ -27,6 +27,7 @@ export function replicaFact(turn: Turn): ReplicaFact {
     ...(link !== null && { lagBytes: kept ?? Math.max(0, link.lagBytes - (link.lagBytes % LAG_STEP_BYTES)) }),
     ...(mayRestart && { mayRestart }),
     ...(problem !== undefined && { problem: problem.slice(0, PROBLEM_LENGTH_MAX) }),
+    ...(fault !== undefined && { fault }),
   };
 }
 

@@ -1,3 +1,5 @@
+import type { ServerFault } from '../reports/replica.ts';
+
 /** What the server of one copy must do. It starts idle, and keeps obeying its last order while the agent is away. */
 export type Order =
   /**
@@ -34,13 +36,15 @@ export type FollowerLink = {
   readonly silentMs: number;
   /** The server waits for this follower, which has confirmed a position taken after the waiting began. */
   readonly isCaughtUp: boolean;
+  /** A position that both copies have on disk. While they are whole, neither reports a lower one, even after a power cut. */
+  readonly confirmed?: number;
 };
 
 /**
  * What a server does now. `position` grows with the data, and is comparable between a primary and its follower in sync.
  * `problem` is a sentence for users.
  */
-export type Observation = { readonly problem?: string } &
+export type Observation = { readonly problem?: string; readonly fault?: ServerFault } &
   /** It is starting, stopping, recovering or not answering. */
   (
     | { readonly tag: 'unknown' }
@@ -54,7 +58,7 @@ export type Observation = { readonly problem?: string } &
         readonly tag: 'leading';
         readonly link: FollowerLink | null;
         readonly isFlushed: boolean;
-        /** Its disk fails, so a follower in sync should lead instead. */
+        /** A new client could not write, for a reason that lies with this host or copy. A follower should lead instead. */
         readonly cannotWrite?: true;
       }
   );

@@ -1,7 +1,7 @@
 import type { DynoPhase } from '../facts.ts';
 import type { DynoId, PeerId } from '../ids.ts';
 import type { Seat } from '../ledger/volumes/roles-types.ts';
-import type { ReplicaFact } from '../reports/replica.ts';
+import type { ReplicaFact, ServerFault } from '../reports/replica.ts';
 import type { Votes } from './ballot.ts';
 import type { Observation, Order } from './replica-types.ts';
 import type { VoterEffect, VoterEvent, VoterState, VoterTurn, VoterWorld } from './voting.ts';
@@ -38,6 +38,7 @@ export type Server = {
   readonly seenUnder: Order | null;
   readonly isAnswering: boolean;
   readonly problem: string | undefined;
+  readonly fault: ServerFault | undefined;
   /** `joining`: it waits for a follower that is not in sync yet. The last two lead to a switch. */
   readonly stage: 'passive' | 'leading' | 'joining' | 'fenced' | 'flushing' | 'yielding';
 };
@@ -84,6 +85,7 @@ export function newServer(dyno: DynoId | null): Server {
     seenUnder: null,
     isAnswering: false,
     problem: undefined,
+    fault: undefined,
     stage: 'passive',
   };
 }

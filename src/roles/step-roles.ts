@@ -76,7 +76,12 @@ function observe(
   { state, world }: Turn,
   { order, observation: seen }: RolesEvent & { tag: 'observed' },
 ): void {
-  const server = { ...state.server, isAnswering: seen.tag !== 'unknown', problem: seen.problem };
+  const server = {
+    ...state.server,
+    isAnswering: seen.tag !== 'unknown',
+    problem: seen.problem,
+    fault: seen.fault,
+  };
   const isPrimary = state.votes.roles.primary.peer === world.self;
   // Without an order, this is a server that the previous agent left leading.
   const isMeant = isPrimary && order === server.order && (order === null || order.tag === 'lead');

@@ -19,6 +19,7 @@ const replica = z.object({
   lagBytes: z.number().exactOptional(),
   mayRestart: z.literal(true).exactOptional(),
   problem: z.string().max(PROBLEM_LENGTH_MAX).exactOptional(),
+  fault: z.string().max(40).exactOptional(),
 });
 const dyno = z.object({
   slot: z.string().max(300),
