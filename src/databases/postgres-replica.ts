@@ -46,6 +46,7 @@ export const HISTORY_SLOT = 'kith_history';
 
 /** A follower may be this far behind before the time counts as silence. Every commit waits that long. */
 const BEHIND_MS = 2_000;
+const WAL_PAGE_BYTES = 8_192;
 
 /** See `services/postgresql/replication/overrides`. */
 const OVERRIDES_DIFFER = `(md5(coalesce(pg_read_binary_file('postgresql.auto.conf', 0, 1000000, true), '')) IS DISTINCT FROM
@@ -85,6 +86,15 @@ export function hasSettingsOf(order: LeadOrder, row: PrimaryRow): boolean {
 export function hasSlotsOf({ follower }: LeadOrder, { slots }: PrimaryRow): boolean {
   const count = follower === null ? 0 : 1;
   return slots.length === count && slots.every((slot) => slot.follower === follower && !slot.isLost);
+}
+
+/**
+ * A restarted copy reports the end of its last whole record, so this never counts a part of a record. PostgreSQL splits
+ * records only between pages (XLogSendPhysical in walsender.c), and replays only whole ones.
+ */
+export function confirmedBy({ flushed, replayed }: Slot, position: number): number {
+  if (flushed === null) return 0;
+  return Math.min(position, flushed, flushed % WAL_PAGE_BYTES === 0 ? (replayed ?? 0) : flushed);
 }
 
 export function noteSigns(before: Signs | null, slot: Slot, position: number, now: number): Signs {

@@ -109,8 +109,9 @@ class PostgresReplica implements ReplicaDriver {
   async #observeStandby(order: Order | null, state: ScriptState): Promise<Observation> {
     const [row] = await this.#connection.query<StandbyRow>(STANDBY_QUERY, 'standby');
     if (row === undefined) return UNKNOWN;
-    // After a restart, the server knows only the WAL that it has replayed so far.
-    const position = Math.max(row.position, state.position);
+    // After a restart, the server knows only the WAL that it has replayed so far. `state` may be from before that.
+    const measured = row.streamsAs === null ? await this.#control.state() : state;
+    const position = Math.max(row.position, measured.position);
     if (order?.tag !== 'follow') {
       return row.hasReceiver
         ? { tag: 'following', position, isStreaming: row.streamsAs !== null }

@@ -1,4 +1,9 @@
-import { hasSettingsOf, noteSigns, silenceOf } from '../../../../src/databases/postgres-replica.ts';
+import {
+  confirmedBy,
+  hasSettingsOf,
+  noteSigns,
+  silenceOf,
+} from '../../../../src/databases/postgres-replica.ts';
 import type { LeadOrder, PrimaryRow, Signs } from '../../../../src/databases/postgres-replica.ts';
 import type { ReplicaDyno } from '../../../../src/interfaces/replicas.ts';
 import type { FollowerLink, Observation } from '../../../../src/roles/replica-types.ts';
@@ -53,6 +58,7 @@ export class PrimaryWatch implements Disposable {
       backlogBytes: Math.max(0, slot.flushed - (slot.replayed ?? 0)),
       silentMs: silenceOf(this.#signs, now),
       isCaughtUp: barrier !== null && slot.flushed >= barrier,
+      confirmed: confirmedBy(slot, row.position),
     };
   }
 }
