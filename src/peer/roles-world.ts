@@ -16,6 +16,8 @@ import { dynoFacts } from './facts/dyno-facts.ts';
 import { peerStatusesIn } from './peer-statuses.ts';
 import type { PeerState } from './state.ts';
 
+const TIGHT_MIB = 128;
+
 export type Replicated = { readonly app: App; readonly volume: Volume; readonly base: string };
 
 /** The volumes that have roles or may get them. */
@@ -47,6 +49,7 @@ export function rolesWorldOf(
     verdictOf: (peer) =>
       view.members.get(peer)?.state === 'removed' ? 'removed' : verdictOf(state.membership, peer),
     isDraining: (peer) => isDraining(state, peer),
+    diskOf: (peer) => diskOf(state, peer),
     dynoOf: (seat) => dynoOf(state, found, seat),
   };
 }
@@ -62,6 +65,12 @@ export function hasSwitchAhead(state: PeerState): boolean {
       isRunning(dynoOf(state, found, primary)) && isRunning(dyno) && dyno?.replica?.problem === undefined
     );
   });
+}
+
+function diskOf(state: PeerState, peer: PeerId): ReturnType<RolesWorld['diskOf']> {
+  const disk = (peer === state.self ? state.own : state.facts.get(peer))?.disk;
+  if (disk?.trouble !== undefined) return 'bad';
+  return (disk?.freeMiB ?? Infinity) < TIGHT_MIB ? 'tight' : 'sound';
 }
 
 function isDraining(state: PeerState, peer: PeerId): boolean {

@@ -7,6 +7,12 @@ export const PROBLEM_LENGTH_MAX = 500;
  */
 export type ServerFault = 'disk' | 'refuses' | 'too_many_clients' | 'memory_full' | 'damaged';
 
+/**
+ * Why a copy may lack acknowledged writes. `restarted`: it has not been in sync since its server or agent started.
+ * `behind`: it has less than it once confirmed.
+ */
+export type Doubt = 'restarted' | 'behind';
+
 /** What a peer reports about a dyno that serves one copy of a replicated volume. */
 export type ReplicaFact = {
   readonly role: 'primary' | 'follower';
@@ -21,6 +27,9 @@ export type ReplicaFact = {
   readonly lagBytes?: number;
   /** On an outdated primary whose follower cannot take over: placement may replace the dyno. */
   readonly mayRestart?: true;
+  readonly doubt?: Doubt;
+  /** It has recently handed over because clients could not write. */
+  readonly hasFailed?: true;
   readonly problem?: string;
   /** A `ServerFault`. Newer peers may report other values. */
   readonly fault?: string;

@@ -1,14 +1,20 @@
 import type { Roles, Seat } from '../ledger/volumes/roles-types.ts';
-import { followerName, swapped } from './changes.ts';
+import { followerName, sparingFollower } from './changes.ts';
+import { failedOver, ownDoubt } from './doubt.ts';
 import type { Order } from './replica-types.ts';
 import { hasData, isRunning, type Turn } from './roles-state.ts';
-import { CLAIM_MS, HEAR_MS, STUCK_MS } from './timing.ts';
+import { BAD_DISK_MS, CLAIM_MS, HEAR_MS, STUCK_MS } from './timing.ts';
 
-/** A follower in sync claims the place of a lost primary. */
+/** Within this time, no witness can vote for the primary to go on alone, go back to a snapshot, and boot. */
+const FRESH_MS = 20_000;
+
+/** A follower in sync claims the place of a primary that is lost, or cannot write. */
 export function followerWish({ state, world, span }: Turn, seat: Seat): Roles | null {
   const { server, votes, isConfirmed } = state;
   const { primary, witness } = votes.roles;
   if (witness === null || world.isStopped || !hasData(server) || !isRunning(world.dynoOf(seat))) return null;
+  const disk = world.diskOf(world.self);
+  if (disk === 'bad') return null;
   const verdict = world.verdictOf(primary.peer);
   const isStreaming = server.seen.tag === 'following' && server.seen.isStreaming;
   // Server and router go on while their agent restarts.
@@ -16,13 +22,25 @@ export function followerWish({ state, world, span }: Turn, seat: Seat): Roles | 
   // A follower that hears nobody is probably the one that is cut off.
   const lostMs = span('primary lost', !isThere && world.verdictOf(witness) === 'alive');
   const stuckMs = span('primary stuck', isThere && world.dynoOf(primary)?.replica?.state !== 'leading');
-  const isDue = lostMs >= (isConfirmed ? CLAIM_MS : HEAR_MS) || stuckMs >= STUCK_MS;
-  return isDue ? swapped(votes.roles, 'failover') : null;
+  // Such a primary may be unable to store the vote that hands over.
+  const badMs = span('bad disk', isThere && disk === 'sound' && world.diskOf(primary.peer) === 'bad');
+  const isRisky = span('primary unheard', !isThere) >= FRESH_MS || server.fault === 'damaged';
+  const isDue = lostMs >= (isConfirmed ? CLAIM_MS : HEAR_MS) || stuckMs >= STUCK_MS || badMs >= BAD_DISK_MS;
+  const next = isDue ? failedOver(votes.roles, ownDoubt(state), Math.max(lostMs, stuckMs, badMs)) : null;
+  return next !== null && isRisky ? sparingFollower(next) : next;
 }
 
 export function followerOrder({ state, world }: Turn, seat: Seat): Order {
-  const { epoch, isInSync } = state.votes.roles;
+  const { epoch, isInSync, primary, overruled } = state.votes.roles;
   // The router follows the ledger, and would lead to the previous primary.
   if (world.published.epoch !== epoch) return { tag: 'idle' };
-  return { tag: 'follow', name: followerName(seat, epoch), mayRebuild: !isInSync };
+  const theirs = world.verdictOf(primary.peer) === 'alive' ? world.dynoOf(primary)?.replica : undefined;
+  const isSound = theirs !== undefined && theirs.doubt === undefined && theirs.fault !== 'damaged';
+  const isLossless = !isInSync && state.wasInSync && isSound && !overruled.includes(seat.copy);
+  return {
+    tag: 'follow',
+    name: followerName(seat, epoch),
+    mayRebuild: !isInSync,
+    ...(isLossless && { isLossless }),
+  };
 }

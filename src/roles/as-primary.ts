@@ -1,6 +1,9 @@
 import type { Roles } from '../ledger/volumes/roles-types.ts';
-import { followerName, inSync, outOfSync, swapped, withFollower } from './changes.ts';
+import { followerName, inSync, outOfSync, sparingFollower, swapped } from './changes.ts';
+import { withFollower, withoutFormer, withSuccessor } from './changes.ts';
 import { chooseFollower } from './choose-hosts.ts';
+import { confirmedOf } from './confirmed.ts';
+import { doubtAbout, failedOver, ownDoubt } from './doubt.ts';
 import type { FollowerLink, Order } from './replica-types.ts';
 import { hasData, isRunning, leads, type SeatDyno, type Server, type Turn } from './roles-state.ts';
 import * as timing from './timing.ts';
@@ -21,7 +24,7 @@ export function primaryWish(turn: Turn): Roles | null {
   const own = world.dynoOf(roles.primary);
   if (roles.isInSync) return wishInSync(turn, own);
   if (state.server.stage !== 'joining') enter(turn, leads(state.server) ? 'leading' : 'passive');
-  if (state.isUnopened) return wishUnopened(turn, own);
+  if (state.unopened !== null) return wishUnopened(turn, own, state.unopened.confirmed);
   // A new follower replaces the only other copy, so this one must be known to work.
   const works =
     roles.version === 0
@@ -33,7 +36,7 @@ export function primaryWish(turn: Turn): Roles | null {
 
 export function primaryOrder({ state, span }: Turn): Order | null {
   const { server, votes, isConfirmed } = state;
-  const { follower, epoch, isInSync, cause } = votes.roles;
+  const { follower, former, epoch, isInSync, cause } = votes.roles;
   if (server.stage === 'fenced' || server.stage === 'yielding') return { tag: 'idle' };
   const mayStart = isConfirmed || follower === null || span('unconfirmed', true) >= timing.HEAR_MS;
   // A restart would reveal commits that the follower lacks, so the roles must change first.
@@ -41,6 +44,7 @@ export function primaryOrder({ state, span }: Turn): Order | null {
   return {
     tag: 'lead',
     follower: follower && followerName(follower, epoch),
+    ...(former != null && { former: followerName(former, epoch) }),
     waits: isInSync || server.stage === 'joining',
     flushes: server.stage === 'flushing',
     isTakeover: cause === 'failover' || cause === 'forced',
@@ -65,11 +69,14 @@ export function restartsInPlace({ state, world, span }: Turn): boolean {
 }
 
 /** A copy can look complete and still fail to start, for example on a full disk. */
-function wishUnopened(turn: Turn, own: SeatDyno | null): Roles | null {
+function wishUnopened(turn: Turn, own: SeatDyno | null, confirmed: number): Roles | null {
   const { state, world, span } = turn;
   const fails = state.server.problem !== undefined || (own?.crashes ?? 0) > 0;
-  const isDue = span('unopened', !world.isStopped) >= timing.HUNG_MS && fails && readyFollower(turn) !== null;
-  return isDue ? swapped({ ...state.votes.roles, isInSync: true }, 'failover') : null;
+  const failedMs = span('unopened', !world.isStopped);
+  const follower = readyFollower(turn);
+  if (failedMs < timing.HUNG_MS || !fails || follower === null) return null;
+  const doubt = hasAllOf(follower, state.server) ? null : doubtAbout(follower, confirmed);
+  return failedOver({ ...state.votes.roles, isInSync: true }, doubt, failedMs);
 }
 
 function wishToJoin(turn: Turn): Roles | null {
@@ -80,7 +87,8 @@ function wishToJoin(turn: Turn): Roles | null {
   const linkedMs = span('linked', link !== null);
   const limit = Math.min(JOIN_LAG_BYTES + linkedMs * JOIN_LAG_BYTES_PER_MS, JOIN_LAG_BYTES_MAX);
   const isClose = link !== null && (server.stage === 'joining' || link.lagBytes <= limit);
-  const joins = isClose && readyFollower(turn) !== null && !world.isStopped && !restartsInPlace(turn);
+  const isFit = readyFollower(turn) !== null && !needsMending(turn);
+  const joins = isClose && isFit && !world.isStopped && !restartsInPlace(turn);
   enter(turn, joins ? 'joining' : 'leading');
   const isProven =
     server.stage === 'joining' && server.seenUnder === server.order && link?.isCaughtUp === true;
@@ -93,14 +101,16 @@ function wishInSync(turn: Turn, own: SeatDyno | null): Roles | null {
   const { roles } = votes;
   // A sole voter cannot rule out that the other copy was promoted while this host was off.
   if (roles.witness === null && !state.isConfirmed) return null;
-  if (world.isStopped) return outOfSync(roles);
+  if (world.isStopped) return ownDoubt(state) === null ? outOfSync(roles) : sparingFollower(outOfSync(roles));
   const follower = readyFollower(turn);
   if (
     server.stage === 'yielding' ||
     (votes.accepted?.next.cause === 'switch' && votes.accepted.next.epoch > roles.epoch)
   ) {
     enter(turn, 'yielding');
-    if (!isRunning(liveFollower(turn))) return outOfSync(roles);
+    const successor = liveFollower(turn);
+    // A follower that has restarted meanwhile may have lost writes.
+    if (!isRunning(successor) || successor?.replica?.doubt === 'restarted') return outOfSync(roles);
     if (server.seen.tag === 'idle') return swapped(roles, 'switch');
     return span('yielding', true) >= timing.YIELD_MS ? swapped(roles, 'failover') : null;
   }
@@ -108,9 +118,12 @@ function wishInSync(turn: Turn, own: SeatDyno | null): Roles | null {
     const isOver =
       server.seen.tag === 'empty' || (own !== null && own.phase !== 'fetching' && !isRunning(own));
     const waitMs = follower?.replica?.state === 'streaming' ? timing.HUNG_MS : timing.DOWN_MS;
-    if (span('down', follower !== null) >= (isOver ? 0 : waitMs)) return swapped(roles, 'failover');
+    const downMs = span('down', follower !== null);
     // The follower may now have the only good copy, so it stays in sync.
-    return null;
+    if (follower === null || downMs < (isOver ? 0 : waitMs)) return null;
+    // Waiting brings no data back to an empty copy.
+    const failedMs = server.seen.tag === 'empty' ? Infinity : downMs;
+    return failedOver(roles, doubtAbout(follower, confirmedOf(state)), failedMs);
   }
   return leads(server) ? wishWhileLeading(turn, own) : wishAfterRestart(turn);
 }
@@ -120,11 +133,23 @@ function wishAfterRestart(turn: Turn): Roles | null {
   const { state, world, span } = turn;
   const { roles } = state.votes;
   const { seen } = state.server;
-  const theirs = readyFollower(turn)?.replica?.position;
-  if (theirs !== undefined && 'position' in seen)
-    return theirs > seen.position ? swapped(roles, 'failover') : outOfSync(roles);
+  const doubt = ownDoubt(state);
+  const follower = readyFollower(turn);
+  const theirs = follower?.replica?.position;
+  const isCompared = theirs !== undefined && 'position' in seen;
+  if (follower !== null && doubtAbout(follower, confirmedOf(state)) !== 'behind') {
+    if (isCompared && theirs > seen.position) return swapped(roles, 'failover');
+    // Out of sync, the follower could no longer help.
+    if (mustEscape(turn)) {
+      const left = hasAllOf(follower, state.server) ? null : doubtAbout(follower, confirmedOf(state));
+      return failedOver(roles, left, span('down', true));
+    }
+  }
+  if (doubt === 'behind') return null;
+  if (isCompared && theirs <= seen.position) return outOfSync(roles);
   const isComing = roles.follower !== null && world.verdictOf(roles.follower.peer) === 'alive';
-  return span('comparing', true) >= (isComing ? timing.COMPARE_MS : timing.HEAR_MS) ? outOfSync(roles) : null;
+  if (span('comparing', true) < (isComing ? timing.COMPARE_MS : timing.HEAR_MS)) return null;
+  return doubt === null ? outOfSync(roles) : sparingFollower(outOfSync(roles));
 }
 
 function wishWhileLeading(turn: Turn, own: SeatDyno | null): Roles | null {
@@ -133,6 +158,12 @@ function wishWhileLeading(turn: Turn, own: SeatDyno | null): Roles | null {
   const { roles } = votes;
   const silentMs = span('silent', soundLink(server) === null);
   const follower = liveFollower(turn);
+  // This comes first, since the fault may also have ended the stream. A flush would fail or hang.
+  if (mustEscape(turn) && follower?.replica?.doubt === undefined) {
+    state.failedAt = turn.world.now;
+    enter(turn, 'yielding');
+    return null;
+  }
   if (silentMs >= timing.DROP_MS || (follower !== null && !isRunning(follower))) {
     enter(turn, silentMs >= timing.FENCE_MS ? 'fenced' : 'leading');
     return outOfSync(roles);
@@ -145,7 +176,7 @@ function wishWhileLeading(turn: Turn, own: SeatDyno | null): Roles | null {
     return null;
   }
   enter(turn, 'leading');
-  if (restartsInPlace(turn)) return outOfSync(roles);
+  if (restartsInPlace(turn) || needsMending(turn)) return outOfSync(roles);
   const witness = chooseWitness(turn);
   return newFollower(turn) ?? (witness === roles.witness ? null : inSync(roles, witness));
 }
@@ -155,9 +186,30 @@ function wantsSwitch(turn: Turn, own: SeatDyno | null): boolean {
   const peer = state.votes.roles.follower?.peer;
   if (peer === undefined || readyFollower(turn)?.outdated !== 'no' || own?.outdated === 'stack') return false;
   if (world.isDraining(peer) || !world.wantsFollower) return false;
-  if ('cannotWrite' in state.server.seen) return true;
+  if (readyFollower(turn)?.replica?.doubt !== undefined || needsMending(turn)) return false;
   if ((soundLink(state.server)?.backlogBytes ?? 0) > SWITCH_BACKLOG_BYTES) return false;
   return state.target === peer || world.isDraining(world.self) || own?.outdated === 'yes';
+}
+
+/** Whether clients cannot write here, and could at the follower. */
+function mustEscape(turn: Turn): boolean {
+  const { state, world } = turn;
+  const peer = state.votes.roles.follower?.peer;
+  const theirs = readyFollower(turn)?.replica;
+  if (peer === undefined || theirs === undefined || theirs.fault !== undefined) return false;
+  if (world.diskOf(peer) !== 'sound') return false;
+  if (world.diskOf(world.self) === 'bad') return true;
+  // A fault that has followed the role here would also follow it back.
+  return 'cannotWrite' in state.server.seen && theirs.hasFailed !== true;
+}
+
+/** A damaged follower is copied again, which it may do only out of sync. */
+function needsMending(turn: Turn): boolean {
+  return liveFollower(turn)?.replica?.fault === 'damaged' && turn.state.server.fault !== 'damaged';
+}
+
+function hasAllOf({ replica }: SeatDyno, { seen }: Server): boolean {
+  return 'position' in seen && (replica?.position ?? -1) >= seen.position;
 }
 
 function newFollower(turn: Turn): Roles | null {
@@ -165,11 +217,11 @@ function newFollower(turn: Turn): Roles | null {
   const peer = chooseFollower(turn);
   if (peer === (roles.follower?.peer ?? null)) return null;
   if (turn.state.server.stage === 'joining') enter(turn, 'leading');
-  const { preferred, newCopy } = turn.world;
+  const { preferred, newCopy, wantsFollower } = turn.world;
   const hasFailed =
     preferred !== null && preferred.peer === roles.follower?.peer && turn.state.avoided.has(preferred.peer);
   return {
-    ...withFollower(roles, peer && { peer, copy: newCopy() }),
+    ...(wantsFollower ? withSuccessor(roles, peer, newCopy) : withFollower(withoutFormer(roles), null)),
     ...(hasFailed && { failedWish: preferred.wish }),
   };
 }
@@ -182,7 +234,9 @@ function liveFollower({ state, world }: Turn): SeatDyno | null {
 /** The follower's dyno, if it could be promoted now. */
 function readyFollower(turn: Turn): SeatDyno | null {
   const dyno = liveFollower(turn);
-  if (!isRunning(dyno) || dyno?.replica?.epoch !== turn.state.votes.roles.epoch) return null;
+  const { epoch, follower } = turn.state.votes.roles;
+  if (!isRunning(dyno) || dyno?.replica?.epoch !== epoch) return null;
+  if (follower === null || turn.world.diskOf(follower.peer) === 'bad') return null;
   return ['idle', 'following', 'streaming'].includes(dyno.replica.state) ? dyno : null;
 }
 

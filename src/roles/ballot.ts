@@ -19,6 +19,8 @@ export type Votes = {
   readonly roles: Roles;
   readonly promised: Ballot | null;
   readonly accepted: Accepted | null;
+  /** See `confirmed.ts`. */
+  readonly confirmed?: number;
 };
 
 /** Each message also shows all of its sender's votes, so `tell` serves as promise, refusal and result. */

@@ -10,7 +10,27 @@ export function outOfSync(roles: Roles): Roles {
 }
 
 export function inSync(roles: Roles, witness: PeerId | null): Roles {
-  return { ...roles, version: roles.version + 1, isInSync: true, witness };
+  const overruled = roles.overruled.filter((copy) => copy !== roles.follower?.copy);
+  return { ...withoutFormer(roles), version: roles.version + 1, isInSync: true, witness, overruled };
+}
+
+/** Keeps the version, so it must be part of another change. */
+export function withoutFormer({ former: _, ...roles }: Roles): Roles {
+  return roles;
+}
+
+/** Moves the follower to `peer`. The last complete copy stays until the new one is complete, or is used again. */
+export function withSuccessor(roles: Roles, peer: PeerId | null, newCopy: () => string): Roles {
+  const { follower, former = follower && { peer: follower.peer, copy: follower.copy } } = roles;
+  if (former?.peer === peer) return withFollower(withoutFormer(roles), former);
+  return { ...withFollower(roles, peer && { peer, copy: newCopy() }), former };
+}
+
+/** Notes that the follower may hold writes that the primary lacks, until it is in sync again. Keeps the version. */
+export function sparingFollower(roles: Roles): Roles {
+  const { follower, overruled } = roles;
+  if (follower === null || overruled.includes(follower.copy)) return roles;
+  return { ...roles, overruled: [...overruled, follower.copy].slice(-OVERRULED_MAX) };
 }
 
 export function withFollower(roles: Roles, place: VolumePlace | null): Roles {
@@ -26,19 +46,20 @@ export function swapped(roles: Roles, cause: 'switch' | 'failover'): Roles | nul
 
 /** The other copy does not become the follower, because rewinding it could erase acknowledged writes. */
 export function forced(roles: Roles, primary: Seat): Roles {
-  const others = seatsOf(roles).flatMap(({ copy }) => (copy === primary.copy ? [] : copy));
+  const copies = new Set([...roles.overruled, ...seatsOf(roles).map(({ copy }) => copy)]);
+  copies.delete(primary.copy);
   return {
-    ...withFollower(roles, null),
+    ...withFollower(roles.former?.copy === primary.copy ? withoutFormer(roles) : roles, null),
     term: roles.term + 1,
     founder: primary.copy,
     epoch: roles.epoch + 1,
     cause: 'forced',
     primary,
-    overruled: [...roles.overruled, ...others].slice(-OVERRULED_MAX),
+    overruled: [...copies].slice(-OVERRULED_MAX),
   };
 }
 
 /** A primary of an earlier epoch waits for another name, so this follower can never confirm its writes. */
-export function followerName({ copy }: Seat, epoch: number): string {
+export function followerName({ copy }: VolumePlace, epoch: number): string {
   return `f${copy}_${epoch}`;
 }

@@ -6,7 +6,7 @@ import { AVOID_MS, NEW_FOLLOWER_MS } from './timing.ts';
 /** Where the follower should be. A failing one stays until another host can replace it. */
 export function chooseFollower(turn: Turn): PeerId | null {
   const { state, world, span } = turn;
-  const { follower, failedWish } = state.votes.roles;
+  const { follower, former, failedWish } = state.votes.roles;
   if (!world.wantsFollower) return null;
   const isWelcome = (peer: PeerId): boolean =>
     peer !== follower?.peer && (state.avoided.get(peer) ?? 0) <= world.now;
@@ -15,8 +15,14 @@ export function chooseFollower(turn: Turn): PeerId | null {
   const isAskedFree =
     asked !== undefined && asked !== follower?.peer && (asked === preferred || isWelcome(asked));
   if (isAskedFree && world.hosts().includes(asked)) return asked;
+  // A complete copy catches up sooner than a new one is built.
+  const isBack = former != null && isWelcome(former.peer) && world.hosts().includes(former.peer);
+  if (isBack && (follower === null || (follower.peer !== asked && !streams(turn, follower))))
+    return former.peer;
   if (follower === null || world.verdictOf(follower.peer) === 'removed')
     return world.hosts().find(isWelcome) ?? null;
+  // No whole copy can be made from a damaged primary.
+  if (state.server.fault === 'damaged') return follower.peer;
   const isAway = world.verdictOf(follower.peer) !== 'alive' || world.isDraining(follower.peer);
   if (span('follower away', isAway) >= NEW_FOLLOWER_MS) return world.hosts().find(isWelcome) ?? follower.peer;
   if (span('follower fails', !isAway && fails(turn, follower)) < NEW_FOLLOWER_MS) return follower.peer;
@@ -24,9 +30,13 @@ export function chooseFollower(turn: Turn): PeerId | null {
   return world.hosts().find(isWelcome) ?? follower.peer;
 }
 
+function streams({ world }: Turn, follower: Seat): boolean {
+  return world.verdictOf(follower.peer) === 'alive' && world.dynoOf(follower)?.replica?.state === 'streaming';
+}
+
 function fails({ world }: Turn, follower: Seat): boolean {
   const dyno = world.dynoOf(follower);
-  if (dyno === null) return true;
+  if (dyno === null || world.diskOf(follower.peer) === 'bad') return true;
   const state = dyno.replica?.state ?? 'unknown';
   if (isRunning(dyno) && state === 'streaming') return false;
   return dyno.replica?.problem !== undefined || (dyno.crashes > 0 && state === 'unknown');

@@ -12,6 +12,8 @@ export type Order =
       readonly tag: 'lead';
       /** The name under which the follower connects. It is new in each epoch. Null if there is no follower. */
       readonly follower: string | null;
+      /** The name of the former follower, which may return and then needs the writes that it has missed. */
+      readonly former?: string;
       /** Acknowledge only the writes that this follower has confirmed. */
       readonly waits: boolean;
       /** `idle` comes next, so do its slow part now. */
@@ -25,6 +27,8 @@ export type Order =
       readonly name: string;
       /** Allows rewinding or replacing data that cannot follow. */
       readonly mayRebuild: boolean;
+      /** The primary has every write that this copy acknowledged, so a rewind need keep nothing. */
+      readonly isLossless?: true;
     };
 
 /** The follower, as its primary sees it. */

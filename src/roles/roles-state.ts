@@ -24,6 +24,8 @@ export type RolesWorld = VoterWorld & {
   /** The host that a user named, and the op of that wish. */
   readonly preferred: { readonly peer: PeerId; readonly wish: string } | null;
   readonly isDraining: (peer: PeerId) => boolean;
+  /** `tight`: it still takes writes, but too few to relieve a full one. */
+  readonly diskOf: (peer: PeerId) => 'sound' | 'tight' | 'bad';
   readonly dynoOf: (seat: Seat) => SeatDyno | null;
 };
 
@@ -39,6 +41,8 @@ export type Server = {
   readonly isAnswering: boolean;
   readonly problem: string | undefined;
   readonly fault: ServerFault | undefined;
+  /** It has been in sync since it started, so no disk can have dropped writes behind its back. */
+  readonly isWhole: boolean;
   /** `joining`: it waits for a follower that is not in sync yet. The last two lead to a switch. */
   readonly stage: 'passive' | 'leading' | 'joining' | 'fenced' | 'flushing' | 'yielding';
 };
@@ -48,8 +52,12 @@ export type RolesState = VoterState & {
   readonly server: Server;
   /** Since this agent started, it has seen that the other copy was not promoted by force. */
   readonly isConfirmed: boolean;
-  /** This primary has let no client in since the other copy was complete, so it may still hand over. */
-  readonly isUnopened: boolean;
+  /** This primary has let no client in since the other copy had this position, so it may still hand over. */
+  readonly unopened: { readonly confirmed: number } | null;
+  /** This copy was in sync when the current epoch began, so it acknowledged nothing alone. */
+  readonly wasInSync: boolean;
+  /** When this server last began to hand over because clients could not write. */
+  readonly failedAt: number | null;
   /** The peer that a user wants as the primary. */
   readonly target: PeerId | null;
   /** Until when each host on which a follower failed is passed over. */
@@ -86,6 +94,7 @@ export function newServer(dyno: DynoId | null): Server {
     isAnswering: false,
     problem: undefined,
     fault: undefined,
+    isWhole: false,
     stage: 'passive',
   };
 }
@@ -95,7 +104,9 @@ export function restoreRoles(votes: Votes, now: number): RolesState {
     votes,
     server: newServer(null),
     isConfirmed: false,
-    isUnopened: false,
+    unopened: null,
+    wasInSync: false,
+    failedAt: null,
     target: null,
     avoided: new Map(),
     spans: new Map(),

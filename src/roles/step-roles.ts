@@ -8,7 +8,12 @@
  *    (ballot.ts). A new primary that fails before its first client may hand back, since nothing was written.
  * 4. A promoted follower confirms nothing more, so the old primary can acknowledge nothing more.
  *
- * A user's `force` breaks rule 3, and keeps the other copy. The ledger spreads the roles to placement
+ * Disks can lose what they had stored, so two more rules limit the harm:
+ *
+ * 5. No copy below the confirmed position leads (confirmed.ts), and one that has restarted waits first (doubt.ts).
+ * 6. Unless the primary is known to have all its writes, the other copy is kept when it is rewound or replaced.
+ *
+ * A user's `force` breaks rules 3 and 5, and keeps the other copy. The ledger spreads the roles to placement
  * (src/placement/seat-slots.ts) and routers (src/peer/routes/writer-route.ts), which may lag without harm.
  */
 import { dequal } from 'dequal';
@@ -18,12 +23,14 @@ import type { Step } from '../step.ts';
 import { followerOrder, followerWish } from './as-follower.ts';
 import { primaryOrder, primaryWish } from './as-primary.ts';
 import { freshVotes, learn, votersOf, type Votes } from './ballot.ts';
-import { forced } from './changes.ts';
+import { forced, withSuccessor } from './changes.ts';
+import { confirmedOf, learnConfirmed } from './confirmed.ts';
+import { ownDoubt } from './doubt.ts';
 import { replicaFact } from './replica-fact.ts';
 import { hasData, leads, newServer } from './roles-state.ts';
 import type { RolesEffect, RolesEvent, RolesState, RolesWorld, Turn } from './roles-state.ts';
 import { RESEND_MS } from './timing.ts';
-import { beginTurn, peersOf, publish, send, takeVote } from './voting.ts';
+import { beginTurn, peersOf, publish, send, takeVote, tellConfirmed } from './voting.ts';
 
 export function stepRoles(
   before: RolesState,
@@ -36,7 +43,11 @@ export function stepRoles(
   if (event.tag === 'message') adopt(turn, learn(state.votes, event.message.votes.roles));
   followDyno(turn);
   note(turn, event);
-  takeVote(turn, event.tag === 'message' ? event : null, wishOf(turn), (votes) => adopt(turn, votes));
+  const heard = event.tag === 'message' ? event : null;
+  const { seen } = state.server;
+  learnConfirmed(turn, heard, leads(state.server) && seen.tag === 'leading' ? seen.link?.confirmed : 0);
+  state.server = { ...state.server, isWhole: isWhole(state) };
+  takeVote(turn, heard, wishOf(turn), (votes) => adopt(turn, votes));
   direct(turn);
   spread(turn);
   return { state, effects: turn.effects };
@@ -44,14 +55,16 @@ export function stepRoles(
 
 function adopt({ state }: Turn, votes: Votes): void {
   const [before, after] = [state.votes.roles, votes.roles];
+  const confirmed = confirmedOf(state);
   state.votes = votes;
   if (before === after) return;
   const isNext = before.isInSync && after.term === before.term && after.version === before.version + 1;
   const isOtherComplete = isNext && (after.cause === 'switch' || after.epoch === before.epoch);
-  state.isUnopened = isOtherComplete && 'position' in state.server.seen;
+  state.unopened = isOtherComplete && 'position' in state.server.seen ? { confirmed } : null;
   if (before.epoch === after.epoch && before.primary.copy === after.primary.copy) return;
   state.server = { ...state.server, stage: 'passive' };
   state.target = null;
+  state.wasInSync = before.isInSync && after.term === before.term && after.epoch === before.epoch + 1;
 }
 
 function followDyno({ state, world }: Turn): void {
@@ -86,20 +99,29 @@ function observe(
   // Without an order, this is a server that the previous agent left leading.
   const isMeant = isPrimary && order === server.order && (order === null || order.tag === 'lead');
   let { stage } = server;
-  if (seen.tag === 'leading') state.isUnopened = false;
+  if (seen.tag === 'leading') state.unopened = null;
   if (seen.tag === 'leading' && stage === 'passive' && isMeant) stage = 'leading';
   if (seen.tag !== 'leading' && stage !== 'yielding') stage = 'passive';
   state.server = seen.tag === 'unknown' ? server : { ...server, seen, seenUnder: order, stage };
 }
 
+function isWhole(state: RolesState): boolean {
+  const { seen, isWhole: wasWhole } = state.server;
+  const isLinked = seen.tag === 'following' ? seen.isStreaming : seen.tag === 'leading' && seen.link !== null;
+  if (wasWhole) return seen.tag !== 'empty';
+  return isLinked && state.votes.roles.isInSync && ownDoubt(state) !== 'behind';
+}
+
 function force(turn: Turn): void {
   const { state, world } = turn;
   const { roles } = state.votes;
-  const seat = seatAt(roles, world.self);
-  if (seat === undefined || !hasData(state.server) || !world.canPersist) return;
+  const isFormer = roles.former?.peer === world.self;
+  const seat = seatAt(isFormer ? withSuccessor(roles, world.self, world.newCopy) : roles, world.self);
+  if (seat === undefined || !(isFormer || hasData(state.server)) || !world.canPersist) return;
   state.isConfirmed = true;
   // A sole voter needs no new term, and then yields to a copy that was promoted meanwhile.
-  if (seat !== roles.primary || votersOf(roles).length > 1) adopt(turn, freshVotes(forced(roles, seat)));
+  if (seat !== roles.primary || votersOf(roles).length > 1 || ownDoubt(state) === 'behind')
+    adopt(turn, freshVotes(forced(roles, seat)));
 }
 
 function wishOf(turn: Turn): Roles | null {
@@ -125,6 +147,7 @@ function spread(turn: Turn): void {
   const { server, votes } = state;
   const { roles } = votes;
   if (seatAt(roles, world.self) === undefined) return;
+  tellConfirmed(turn);
   const aheadMs = publish(turn);
   if (every('ask', RESEND_MS, !state.isConfirmed || aheadMs >= RESEND_MS)) send(turn, peersOf(roles), 'ask');
   const isAlone = roles.follower === null && leads(server) && server.seenUnder === server.order;

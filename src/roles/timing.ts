@@ -34,3 +34,12 @@ export const NEW_WITNESS_MS = 30_000;
 export const NEW_FOLLOWER_MS = 60_000;
 export const AVOID_MS = 3_600_000;
 export const LAG_NEWS_MS = 5_000;
+/** How often the voters hear of a new confirmed position, and of an unchanged one. */
+export const TELL_MS = 2_000;
+export const RETELL_MS = 60_000;
+/** How long a copy that has restarted waits for the primary's host, which may be checking its disk after a power cut. */
+export const BOOT_MS = 180_000;
+/** How long a follower lets a primary with a bad disk try to hand over, which loses nothing in Redis either. */
+export const BAD_DISK_MS = 6_000;
+/** A server that handed over because of a fault is not given the role back for the same reason within this time. */
+export const FAILED_MS = 3_600_000;

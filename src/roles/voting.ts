@@ -11,7 +11,8 @@ import {
   type VoteMessage,
   type Votes,
 } from './ballot.ts';
-import { GAP_MS_MAX, HEAR_MS, NEW_WITNESS_MS, RESEND_MS, TICK_MS } from './timing.ts';
+import { confirmedOf, withConfirmed, type Confirmed } from './confirmed.ts';
+import { GAP_MS_MAX, HEAR_MS, NEW_WITNESS_MS, RESEND_MS, RETELL_MS, TELL_MS, TICK_MS } from './timing.ts';
 
 /** What every voter knows, for a database or for a mirror. */
 export type VoterWorld = {
@@ -34,6 +35,9 @@ export type VoterWorld = {
 /** Only `votes` is stored. If a step changes them, store them before anything else follows from that step. */
 export type VoterState = {
   readonly votes: Votes;
+  readonly confirmed?: Confirmed;
+  /** The position that this primary last sent to the voters. */
+  readonly told?: number;
   /** For how many ms each named condition has held. */
   readonly spans: ReadonlyMap<string, number>;
   readonly steppedAt: number;
@@ -106,6 +110,18 @@ export function publish({ state, world, effects, span, every }: VoterTurn): numb
   return aheadMs;
 }
 
+/** Lets the primary tell the other voters the confirmed position. */
+export function tellConfirmed(turn: VoterTurn): void {
+  const { state, world, every } = turn;
+  const { roles } = state.votes;
+  const position = confirmedOf(state);
+  if (roles.primary.peer !== world.self || position === 0) return;
+  const isNews = every('tell', TELL_MS, true) && position !== state.told;
+  if (!every(`retell ${roles.version}`, RETELL_MS, true) && !isNews) return;
+  state.told = position;
+  send(turn, peersOf(roles), 'tell');
+}
+
 /** A lost witness goes even without a replacement. Otherwise losing the follower next would stop the primary. */
 export function chooseWitness({ state, world, span }: VoterTurn): PeerId | null {
   const { roles } = state.votes;
@@ -126,7 +142,7 @@ export function send(
   kind: VoteMessage['kind'],
 ): void {
   for (const to of new Set(peers))
-    if (to !== world.self) effects.push({ tag: 'send', to, message: { kind, votes: state.votes } });
+    if (to !== world.self) effects.push({ tag: 'send', to, message: { kind, votes: withConfirmed(state) } });
 }
 
 function propose(turn: VoterTurn, wish: Roles | null, adopt: (votes: Votes) => void): void {

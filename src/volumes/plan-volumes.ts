@@ -112,7 +112,7 @@ function adoptions(volume: Volume, self: PeerId, held: readonly HeldCopy[]): rea
 /** A copy that could become the mirror stays until the new writer has chosen another host. */
 function copiesToKeep(volume: Volume, self: PeerId): readonly string[] {
   const seed = (mirrorOf(volume)?.peer ?? self) === self ? seedOf(volume) : null;
-  const places = holdersOf(volume).concat(seed ?? []);
+  const places = holdersOf(volume).concat(seed ?? [], volume.roles?.former ?? []);
   return places.filter(({ peer }) => peer === self).map(({ copy }) => copy);
 }
 

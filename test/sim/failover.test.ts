@@ -87,6 +87,10 @@ describe('three hosts', () => {
     stage.run(60_000);
     expect(stage.servers.leaders()).toHaveLength(0);
     cast[second].start();
+    if (first !== 'primary' && second !== 'primary') {
+      stage.run(170_000);
+      expect(stage.servers.leaders()).toHaveLength(0);
+    }
     stage.until('writes work', () => stage.isServing, 30_000);
   });
 

@@ -89,7 +89,8 @@ export class SimServers {
       this.flaw === 'claims to have caught up' ||
       (server.next === null && obeyed.waits && link.confirmed >= server.waitsFrom);
     const seen = { lagBytes: position - link.confirmed, silentMs: clock.now - link.at, isCaughtUp };
-    return { tag: 'leading', link: { ...seen, backlogBytes: this.backlogBytes }, isFlushed: obeyed.flushes };
+    const more = { backlogBytes: this.backlogBytes, confirmed: link.confirmed };
+    return { tag: 'leading', link: { ...seen, ...more }, isFlushed: obeyed.flushes };
   }
 
   leaders(): readonly SimPeer[] {

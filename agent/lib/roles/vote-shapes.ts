@@ -10,6 +10,7 @@ export const votesShape: z.ZodType<Votes> = z.object({
   roles: rolesShape,
   promised: ballot.nullable(),
   accepted: z.object({ ballot, next: rolesShape }).nullable(),
+  confirmed: z.number().min(0).exactOptional(),
 });
 
 export const refFields = { app: idShape<AppId>(), volume: idShape<VolumeId>() };

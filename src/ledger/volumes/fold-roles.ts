@@ -12,7 +12,8 @@ export function withRoles(lines: RoleLines, line: Line): RoleLines {
   const { base, roles, by } = line;
   const key = `${base} ${roles.term} ${roles.founder}`;
   const known = lines.get(key);
-  const wins = known === undefined || (roles.version - known.roles.version || Number(by > known.by)) > 0;
+  const wins =
+    known === undefined || isNewer(roles, known.roles) || (!isNewer(known.roles, roles) && by > known.by);
   return wins ? new Map(lines).set(key, line) : lines;
 }
 

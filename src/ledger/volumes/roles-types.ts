@@ -24,7 +24,12 @@ export type Roles = {
   readonly isInSync: boolean;
   /** The third voter, which needs no data. Null unless `isInSync`. */
   readonly witness: PeerId | null;
-  /** Copies that a forced promotion left out. They may hold writes that the primary lacks, so they are never deleted. */
+  /**
+   * Present until a new follower is complete: the last follower that was, or null if there is none. Its host keeps that
+   * copy, but runs nothing on it.
+   */
+  readonly former?: Pick<Seat, 'peer' | 'copy'> | null;
+  /** Copies that may hold writes that the primary lacks. Once such a copy has no seat, it is set aside for the user. */
   readonly overruled: readonly string[];
   /** The op of a wish whose host could not run the follower. That host is not preferred until the user asks again. */
   readonly failedWish?: string;

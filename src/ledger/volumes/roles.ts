@@ -19,9 +19,11 @@ export function firstRoles({ peer, copy }: VolumePlace): Roles {
   };
 }
 
+/** If a voter's disk went back in time, a version can have two successors. The one with the later primary wins. */
 export function isNewer(a: Roles, b: Roles): boolean {
   if (a.term !== b.term) return a.term > b.term;
-  return a.founder === b.founder ? a.version > b.version : a.founder > b.founder;
+  if (a.founder !== b.founder) return a.founder > b.founder;
+  return a.epoch === b.epoch ? a.version > b.version : a.epoch > b.epoch;
 }
 
 export function seatsOf({ primary, follower }: Roles): readonly Seat[] {

@@ -36,6 +36,7 @@ export const rolesShape: z.ZodType<Roles> = z.object({
   follower: seat.nullable(),
   isInSync: z.boolean(),
   witness: peer.nullable(),
+  former: z.object({ peer, copy }).nullable().exactOptional(),
   failedWish: text(100).exactOptional(),
   overruled: z.array(copy).max(100),
 });

@@ -17,6 +17,8 @@ const replica = z.object({
   isOpen: z.boolean(),
   position: z.number().exactOptional(),
   lagBytes: z.number().exactOptional(),
+  doubt: z.enum(['restarted', 'behind']).exactOptional(),
+  hasFailed: z.literal(true).exactOptional(),
   mayRestart: z.literal(true).exactOptional(),
   problem: z.string().max(PROBLEM_LENGTH_MAX).exactOptional(),
   fault: z.string().max(40).exactOptional(),
