@@ -124,11 +124,13 @@ test(
   'a client disconnect stops its command but not the dyno',
   { timeout: TEST_MS, tags: ['procps'] },
   async () => {
+    // Without bubblewrap, a dyno also sees other test runs, and the client, whose arguments contain the command.
+    const command = `sleep 4321.${process.pid}`;
     const count = async (): Promise<number> =>
-      Number((await ash.tryKith([...INSIDE, '--', 'bash', '-c', 'pgrep -fc "[s]leep 4321" || true'])).stdout);
+      Number((await ash.tryKith([...INSIDE, '--', 'bash', '-c', `pgrep -fxc "${command}" || true`])).stdout);
     for (const peer of cluster.peers) {
       {
-        using terminal = openCli(peer, [...INSIDE, 'sleep 4321']);
+        using terminal = openCli(peer, [...INSIDE, command]);
         await terminal.shows(/up, worker\.1/);
         await eventually(async () => (await count()) === 1, { withinMs: WAIT_MS });
       }

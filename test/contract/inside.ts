@@ -295,13 +295,15 @@ export function insideContract(name: string, makeRuntime: RuntimeMaker): void {
       });
 
       test('closing the stream early stops only the copy', { tags: ['procps'] }, async () => {
-        const dyno = await ready('head -c 50000000 /dev/zero >big');
+        // Without bubblewrap, a dyno also sees the archives that other tests are making.
+        const big = `big-${process.pid}`;
+        const dyno = await ready(`head -c 50000000 /dev/zero >${big}`);
         for (let round = 0; round < 5; round += 1) {
-          const tar = await runtime.copyOut(dyno, 'big');
+          const tar = await runtime.copyOut(dyno, big);
           await once(tar, 'readable');
           tar.destroy();
           await eventually(
-            async () => (await output(dyno, 'pgrep -x -u "$(id -u)" tar || echo none')).includes('none'),
+            async () => (await output(dyno, `pgrep -fx 'tar .* ${big}' || echo none`)).includes('none'),
             { withinMs: 40_000 },
           );
         }
