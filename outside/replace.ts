@@ -1,0 +1,134 @@
+/*
+ * Replaces files and folders so that a power cut never leaves a part of one. A rename alone is not enough: the new name
+ * can reach the disk before the content. So the order is: sync the draft, rename it, sync the folder with the new name.
+ */
+import { execFile } from 'node:child_process';
+import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { open, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+
+export type ReplaceOptions = {
+  /** By default, only the owner can read the file. */
+  readonly mode?: number;
+  /** `PATH.new` by default, so that crashes leave at most one. Concurrent writers each need their own. */
+  readonly draft?: string;
+  /** Skips the syncs. Only for a file that changes often, and whose reader accepts an old or damaged one. */
+  readonly isExpendable?: boolean;
+};
+
+/** Each fsync waits for the disk. Above this count, one sync of the file system is faster, even with others' writes. */
+const SINGLE_SYNCS_MAX = 100;
+
+/** Windows and some network file systems cannot sync a folder. Nor can a user who may write it but not list it. */
+const CANNOT_SYNC = ['EINVAL', 'ENOTSUP', 'ENOSYS', 'EBADF', 'EISDIR', 'EPERM', 'EACCES'];
+
+/** Creates or replaces a file, and never writes through a symlink. If writing fails, the old file stays. */
+export async function replaceFile(
+  path: string,
+  content: Parameters<typeof writeFile>[1],
+  { mode = 0o600, draft = `${path}.new`, isExpendable = false }: ReplaceOptions = {},
+): Promise<void> {
+  await rm(draft, { force: true });
+  try {
+    await writeFile(draft, content, { flag: 'wx', mode, flush: !isExpendable });
+    await rename(draft, path);
+  } catch (error) {
+    await rm(draft, { force: true });
+    throw error;
+  }
+  if (!isExpendable) await syncFolder(dirname(path));
+}
+
+/** Like `replaceFile`, but blocks the process. */
+export function replaceFileSync(
+  path: string,
+  content: string,
+  { mode = 0o600, draft = `${path}.new`, isExpendable = false }: ReplaceOptions = {},
+): void {
+  rmSync(draft, { force: true });
+  try {
+    writeFileSync(draft, content, { flag: 'wx', mode, flush: !isExpendable });
+    renameSync(draft, path);
+  } catch (error) {
+    rmSync(draft, { force: true });
+    throw error;
+  }
+  if (isExpendable) return;
+  let folder: number | null = null;
+  try {
+    folder = openSync(dirname(path), 'r');
+    fsyncSync(folder);
+  } catch (error) {
+    if (!CANNOT_SYNC.includes(codeOf(error))) throw error;
+  } finally {
+    if (folder !== null) closeSync(folder);
+  }
+}
+
+/**
+ * Gives the finished folder `draft` the name `path`, and deletes the folder that had it. Node cannot swap two names in
+ * one step, so a crash can leave `path` missing and the old folder at `PATH.replaced`.
+ */
+export async function replaceFolder(path: string, draft: string): Promise<void> {
+  const old = `${path}.replaced`;
+  await syncTree(draft);
+  try {
+    await moveDurably(draft, path);
+  } catch (error) {
+    if (!['ENOTEMPTY', 'EEXIST'].includes(codeOf(error))) throw error;
+    await rm(old, { recursive: true, force: true });
+    await rename(path, old);
+    await moveDurably(draft, path);
+  }
+  await rm(old, { recursive: true, force: true });
+}
+
+/** Renames a file or folder whose content is already on the disk. */
+export async function moveDurably(from: string, to: string): Promise<void> {
+  await rename(from, to);
+  await syncFolder(dirname(to));
+}
+
+/** Syncs the names in a folder, but not the content of its files. */
+export async function syncFolder(path: string): Promise<void> {
+  try {
+    await syncEntry(path);
+  } catch (error) {
+    if (!CANNOT_SYNC.includes(codeOf(error))) throw error;
+  }
+}
+
+/** Also waits for the writes of all other programs to that file system. */
+export async function syncFileSystem(path: string): Promise<void> {
+  await promisify(execFile)('sync', ['-f', path]);
+}
+
+async function syncTree(root: string): Promise<void> {
+  const folders = [root];
+  const files: string[] = [];
+  try {
+    for (const folder of folders) {
+      for (const entry of await readdir(folder, { withFileTypes: true })) {
+        if (entry.isDirectory()) folders.push(join(folder, entry.name));
+        else if (entry.isFile()) files.push(join(folder, entry.name));
+      }
+      if (folders.length + files.length > SINGLE_SYNCS_MAX) return await syncFileSystem(root);
+    }
+    for (const file of files) await syncEntry(file);
+    for (const folder of folders) await syncFolder(folder);
+  } catch (error) {
+    // An entry is unreadable, or its name is too long or not UTF-8.
+    if (!['EACCES', 'ENAMETOOLONG', 'ENOENT'].includes(codeOf(error))) throw error;
+    await syncFileSystem(root);
+  }
+}
+
+async function syncEntry(path: string): Promise<void> {
+  await using handle = await open(path, 'r');
+  await handle.sync();
+}
+
+function codeOf(error: unknown): string {
+  return (error as NodeJS.ErrnoException).code ?? '';
+}
