@@ -3,7 +3,16 @@
  * can reach the disk before the content. So the order is: sync the draft, rename it, sync the folder with the new name.
  */
 import { execFile } from 'node:child_process';
-import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  fsyncSync,
+  lstatSync,
+  openSync,
+  renameSync,
+  rmSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { open, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -46,7 +55,7 @@ export function replaceFileSync(
   content: string,
   { mode = 0o600, draft = `${path}.new`, isExpendable = false }: ReplaceOptions = {},
 ): void {
-  rmSync(draft, { force: true });
+  if (lstatSync(draft, { throwIfNoEntry: false }) !== undefined) unlinkSync(draft);
   try {
     writeFileSync(draft, content, { flag: 'wx', mode, flush: !isExpendable });
     renameSync(draft, path);

@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { access, open, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { access, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
+import { replaceFile } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { type Chunks, failureText, BACKUP_MS } from './parts.ts';
 import { type BackupStorage, MARKER_NAME, MARKER_TEXT } from './storage.ts';
@@ -46,17 +47,7 @@ export class DirectoryStorage implements BackupStorage {
     await this.check();
     await this.removeAbandoned();
     const path = join(this.#path, name);
-    const draft = path + this.#mark + RUN + UNFINISHED;
-    await rm(draft, { force: true });
-    try {
-      await writeFile(draft, chunks, { flag: 'wx', mode: 0o600, flush: true });
-      await rename(draft, path);
-    } finally {
-      await rm(draft, { force: true });
-    }
-    await using folder = await open(this.#path);
-    // Some network file systems cannot sync a directory.
-    await folder.sync().catch(() => undefined);
+    await replaceFile(path, chunks, { draft: path + this.#mark + RUN + UNFINISHED });
   }
 
   async *read(name: string): Chunks {

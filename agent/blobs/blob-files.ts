@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { createHash, randomUUID, type Hash } from 'node:crypto';
 import { statSync } from 'node:fs';
-import { mkdir, open, readdir, rename, rm, statfs, type FileHandle } from 'node:fs/promises';
+import { mkdir, open, readdir, rm, statfs, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
+import { moveDurably } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { isNoSpace } from '../lib/files/no-space.ts';
@@ -137,13 +138,7 @@ export class BlobDraft {
     const id = await this.digest();
     await this.#file.sync();
     await this.#file.close();
-    await rename(this.#path, this.#files.path(id));
-    const folder = await open(this.#files.dir, 'r');
-    try {
-      await folder.sync();
-    } finally {
-      await folder.close();
-    }
+    await moveDurably(this.#path, this.#files.path(id));
     return id;
   }
 

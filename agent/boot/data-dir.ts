@@ -2,8 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { access, constants, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { replaceFileSync } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
-import { readSecretFile, writeSecretFile } from '../lib/files/secret-file.ts';
+import { readSecretFile } from '../lib/files/secret-file.ts';
 
 /** Paths in a peer's data directory. */
 export type DataDir = {
@@ -74,7 +75,7 @@ async function makeFolder(path: string): Promise<void> {
 }
 
 export function writeSeed(dir: string, seed: Uint8Array): void {
-  writeSecretFile(join(dir, 'key'), `${Buffer.from(seed).toString('hex')}\n`);
+  replaceFileSync(join(dir, 'key'), `${Buffer.from(seed).toString('hex')}\n`);
 }
 
 /** Loads the peer's Ed25519 seed, or creates it on first start. The router process reads the same file. */

@@ -1,11 +1,12 @@
 import { createHash, randomBytes, randomUUID } from 'node:crypto';
+import { replaceFileSync } from '../../outside/replace.ts';
 import { roleOf } from '../../src/api/access.ts';
 import type { Token } from '../../src/ledger/access/access-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { createClusterCa } from '../api/ca.ts';
 import type { DataKeys } from '../keys/data-keys.ts';
-import { readSecretFile, writeSecretFile } from '../lib/files/secret-file.ts';
+import { readSecretFile } from '../lib/files/secret-file.ts';
 import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
 
 export const CA_KEY_NAME = 'ca-key';
@@ -36,7 +37,7 @@ export async function ensureToken(localPeer: LocalPeer, path: string, name: stri
   let token = readSecretFile(path)?.trim() ?? null;
   if (token === null || findToken(localPeer.view(), hashOf(token))?.revoked === true) {
     token = `kith-${randomBytes(32).toString('base64url')}`;
-    writeSecretFile(path, `${token}\n`);
+    replaceFileSync(path, `${token}\n`);
   }
   const hash = hashOf(token);
   if (findToken(localPeer.view(), hash) !== undefined) return;

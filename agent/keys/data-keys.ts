@@ -9,9 +9,10 @@
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { replaceFileSync } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { SealOwner } from '../../src/interfaces/local-peer.ts';
-import { readSecretFile, writeSecretFile } from '../lib/files/secret-file.ts';
+import { readSecretFile } from '../lib/files/secret-file.ts';
 
 const KEY_ID_BYTES = 8;
 const NONCE_BYTES = 12;
@@ -53,7 +54,7 @@ export class DataKeys {
       const bytes = Buffer.from(key, 'base64');
       if (/^[0-9a-f]{16}$/.test(id) && bytes.length === 32 && !this.#keys.has(id)) this.#keys.set(id, bytes);
     }
-    if (this.#keys.size > before) writeSecretFile(this.#path, JSON.stringify(this.export()));
+    if (this.#keys.size > before) replaceFileSync(this.#path, JSON.stringify(this.export()));
   }
 
   seal(keyId: string, owner: SealOwner, name: string, value: string): Uint8Array {

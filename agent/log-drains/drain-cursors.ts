@@ -1,6 +1,7 @@
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { decode, encode } from '@ipld/dag-cbor';
 import type { Logger } from 'pino';
+import { replaceFileSync } from '../../outside/replace.ts';
 import type { LogDrainId, PeerId } from '../../src/ids.ts';
 import { LogDrainCursor, parseRows, toRows } from '../../src/logs/drain-cursor.ts';
 import { isRecord } from '../../src/logs/wire.ts';
@@ -83,8 +84,7 @@ export class LogDrainCursors implements Disposable {
     for (const drain of this.#cursors.keys()) if (!exists(drain)) this.#forget(drain);
     const rows = [...this.#cursors].map(([drain, { positions }]) => [drain, toRows(positions)]);
     try {
-      writeFileSync(`${path}.new`, JSON.stringify(Object.fromEntries(rows)), { mode: 0o600 });
-      renameSync(`${path}.new`, path);
+      replaceFileSync(path, JSON.stringify(Object.fromEntries(rows)), { isExpendable: true });
     } catch (err) {
       log.warn({ err }, 'failed to save log drain cursors');
     }

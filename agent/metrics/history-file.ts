@@ -1,9 +1,10 @@
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import type { Logger } from 'pino';
 import { z } from 'zod';
+import { replaceFile } from '../../outside/replace.ts';
 import { historyShape, momentShape, NO_HISTORY, resumeHistory } from '../../src/metrics/history.ts';
 import type { History, Moment } from '../../src/metrics/history.ts';
 
@@ -26,8 +27,7 @@ export async function loadHistory(path: string, log: Logger): Promise<History> {
 export async function saveHistory(path: string, history: History, log: Logger): Promise<void> {
   try {
     const bytes = await promisify(gzip)(JSON.stringify({ saved: await thisMoment(), history }));
-    await writeFile(`${path}.new`, bytes, { mode: 0o600, flush: true });
-    await rename(`${path}.new`, path);
+    await replaceFile(path, bytes);
   } catch (err) {
     log.warn({ err }, 'cannot save the metrics history');
   }

@@ -1,8 +1,9 @@
 import { type FileHandle, open, rename, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { syncFolder } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { UNPACK_RESERVE_MIB } from '../lib/files/keep-room.ts';
-import { namesOf, syncFolder } from '../lib/volume-files/disk.ts';
+import { namesOf } from '../lib/volume-files/disk.ts';
 
 export type Batch = { readonly number: number; readonly token: string; readonly newNodes: number };
 

@@ -1,7 +1,8 @@
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { replaceFile, syncFolder } from '../../outside/replace.ts';
 import type { VolumeId } from '../../src/ids.ts';
-import { syncFolder, unlessMissing } from '../lib/volume-files/disk.ts';
+import { unlessMissing } from '../lib/volume-files/disk.ts';
 
 export type HeldRecord = {
   readonly copy: string;
@@ -48,9 +49,7 @@ export class HeldRecords {
       }
       const text = JSON.stringify(Object.fromEntries(records));
       if (text === JSON.stringify(Object.fromEntries(this.#records))) return;
-      await writeFile(`${this.#path}.new`, text, { flush: true, mode: 0o600 });
-      await rename(`${this.#path}.new`, this.#path);
-      await syncFolder(dirname(this.#path));
+      await replaceFile(this.#path, text);
       this.#records = records;
     });
     this.#written = writing.catch(() => undefined);

@@ -1,17 +1,11 @@
 import { existsSync } from 'node:fs';
 import { rename, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { syncFileSystem, syncFolder } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import type { HeldMirror, MirrorPart } from '../../src/interfaces/mirrors.ts';
-import {
-  makeFolder,
-  moveFolder,
-  namesOf,
-  syncFolder,
-  syncFileSystem,
-  unlessMissing,
-} from '../lib/volume-files/disk.ts';
+import { makeFolder, moveFolder, namesOf, unlessMissing } from '../lib/volume-files/disk.ts';
 import { type Feeder, Mirror, type MirrorParts, now } from './mirror.ts';
 
 /** The mirrors on this peer. One exists if it has both a record and a folder of files. */

@@ -1,11 +1,12 @@
 import { join } from 'node:path';
+import { syncFolder } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import type { HeldMirror } from '../../src/interfaces/mirrors.ts';
 import { hasCode } from '../lib/volume-files/system-calls.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { Batches } from './batches.ts';
-import { type Bin, makeFolder, syncFolder } from '../lib/volume-files/disk.ts';
+import { type Bin, makeFolder } from '../lib/volume-files/disk.ts';
 import type { FileThread, Remote } from './file-thread.ts';
 import type { MirrorFiles } from './files/mirror-files.ts';
 import type { HeldRecord, HeldRecords } from './held-records.ts';

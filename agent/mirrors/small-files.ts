@@ -1,6 +1,7 @@
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { makeFolder, syncFolder, unlessMissing } from '../lib/volume-files/disk.ts';
+import { replaceFile, syncFolder } from '../../outside/replace.ts';
+import { makeFolder, unlessMissing } from '../lib/volume-files/disk.ts';
 
 /** Empty if the file is missing. */
 export async function readSmall(path: string): Promise<string> {
@@ -11,7 +12,6 @@ export async function readSmall(path: string): Promise<string> {
 export async function writeSmall(path: string, text: string): Promise<void> {
   const dir = dirname(path);
   await makeFolder(dir);
-  await writeFile(`${path}.new`, text, { flush: true });
-  await rename(`${path}.new`, path);
-  for (const each of [dir, dirname(dir)]) await syncFolder(each);
+  await replaceFile(path, text);
+  await syncFolder(dirname(dir));
 }

@@ -1,12 +1,13 @@
 import type { Logger } from 'pino';
 import { z } from 'zod';
+import { replaceFileSync } from '../../outside/replace.ts';
 import { setbackProblem } from '../../src/api/unattended/setback-problem.ts';
 import { isForgotten, withFailure, type Setback } from '../../src/api/unattended/setback.ts';
 import type { Problem } from '../../src/examination.ts';
 import { CHORE_KINDS, type Setbacks, type Work } from '../../src/interfaces/setbacks.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import type { View } from '../../src/ledger/view.ts';
-import { readSecretFile, writeSecretFile } from '../lib/files/secret-file.ts';
+import { readSecretFile } from '../lib/files/secret-file.ts';
 
 /** A peer may report 100 problems in all. */
 const PROBLEMS_MAX = 30;
@@ -77,7 +78,7 @@ export class HostSetbacks implements Setbacks {
       ({ isLasting, kind }) => isLasting && savedKind.safeParse(kind).success,
     );
     try {
-      writeSecretFile(this.#path, JSON.stringify(saved.parse(lasting)));
+      replaceFileSync(this.#path, JSON.stringify(saved.parse(lasting)));
     } catch (err) {
       // A full disk has its own alarm.
       this.#log.info({ err }, 'cannot save the failing work');

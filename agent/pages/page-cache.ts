@@ -1,6 +1,7 @@
 import { z } from 'zod';
+import { replaceFileSync } from '../../outside/replace.ts';
 import type { CustomPage } from '../../src/routing/custom-pages.ts';
-import { readSecretFile, writeSecretFile } from '../lib/files/secret-file.ts';
+import { readSecretFile } from '../lib/files/secret-file.ts';
 
 /** Even with every byte escaped, all pages fit in one message to the router. */
 const ALL_BYTES_MAX = 8 * 1024 * 1024;
@@ -47,7 +48,7 @@ export class PageCache {
   }
 
   save(): void {
-    if (!this.#isSaved) writeSecretFile(this.#path, JSON.stringify([...this.#pages]));
+    if (!this.#isSaved) replaceFileSync(this.#path, JSON.stringify([...this.#pages]));
     this.#isSaved = true;
   }
 }

@@ -1,5 +1,6 @@
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import type { Logger } from 'pino';
+import { replaceFileSync } from '../../outside/replace.ts';
 import type { DynoId } from '../../src/ids.ts';
 
 /** Longer than logs take to reach the disk, so that a position is never saved before its line. */
@@ -53,8 +54,7 @@ export class OutputPositions implements Disposable {
 
   #save(seqs: Record<string, number>): void {
     try {
-      writeFileSync(`${this.#path}.new`, JSON.stringify(seqs), { mode: 0o600 });
-      renameSync(`${this.#path}.new`, this.#path);
+      replaceFileSync(this.#path, JSON.stringify(seqs), { isExpendable: true });
     } catch (err) {
       this.#log.warn({ err }, 'failed to save output positions');
     }

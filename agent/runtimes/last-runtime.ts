@@ -1,5 +1,6 @@
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { replaceFile } from '../../outside/replace.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 
 /** The runtime last used with this data directory. Null if none was, or if an older version did not record it. */
@@ -14,9 +15,7 @@ export async function lastRuntime(dir: string): Promise<Runtime['kind'] | null> 
 }
 
 export async function noteRuntime(dir: string, kind: Runtime['kind']): Promise<void> {
-  const path = pathIn(dir);
-  await writeFile(`${path}.new`, `${kind}\n`, { mode: 0o600 });
-  await rename(`${path}.new`, path);
+  await replaceFile(pathIn(dir), `${kind}\n`);
 }
 
 function pathIn(dir: string): string {

@@ -2,12 +2,13 @@ import { rmSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import type { Logger } from 'pino';
 import { z } from 'zod';
+import { replaceFileSync } from '../../outside/replace.ts';
 import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import type { DockerFact } from '../../src/facts.ts';
 import { hideUrlSecrets } from '../../src/names/secret-url.ts';
 import { plainLine } from '../../src/text/plain-text.ts';
 import { reasonOf } from '../lib/docker/engine.ts';
-import { readSecretFile, writeSecretFile } from '../lib/files/secret-file.ts';
+import { readSecretFile } from '../lib/files/secret-file.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import type { BuildContainer, BuildJob } from './build-container.ts';
 
@@ -107,7 +108,7 @@ export class StackBuilder {
   #save(made: Attempts): void {
     this.#attempts = made;
     try {
-      writeSecretFile(this.#parts.path, JSON.stringify(made));
+      replaceFileSync(this.#parts.path, JSON.stringify(made));
     } catch (err) {
       // On a full disk, the attempts must still run out.
       this.#parts.log.info({ err }, 'cannot save the attempts to build the stack');

@@ -3,7 +3,8 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import gte from 'semver/functions/gte.js';
 import valid from 'semver/functions/valid.js';
-import { readSecretFile, writeSecretFile } from '../lib/files/secret-file.ts';
+import { replaceFileSync } from '../../outside/replace.ts';
+import { readSecretFile } from '../lib/files/secret-file.ts';
 
 export type StoredVersion = { readonly version: string; readonly blob: string };
 
@@ -39,7 +40,7 @@ export function readChoice(dir: string): Choice {
 }
 
 export function updateChoice(dir: string, change: Partial<Choice>): void {
-  writeSecretFile(choicePath(dir), JSON.stringify({ ...readChoice(dir), ...change }));
+  replaceFileSync(choicePath(dir), JSON.stringify({ ...readChoice(dir), ...change }));
 }
 
 /** Returns the stored version to start, or null for the installed one. A trial gets one start. */

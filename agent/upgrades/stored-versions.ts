@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { replaceFolder } from '../../outside/replace.ts';
 import { SIDE_FLAGS } from '../lib/processes/compile-ahead.ts';
 import { unpackTar } from '../lib/archives/unpack-tar.ts';
 import { programOf, readChoice, versionsDir, type StoredVersion } from './choice.ts';
@@ -26,9 +27,7 @@ export async function storeVersion(
       version?: string;
     };
     if (found.version !== version) throw new Error(`Expected Kith ${version}, got ${found.version}`);
-    await run('sync', ['-f', staging]);
-    await rm(home, { recursive: true, force: true });
-    await rename(staging, home);
+    await replaceFolder(home, staging);
   } finally {
     await rm(staging, { recursive: true, force: true });
   }

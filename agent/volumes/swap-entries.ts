@@ -3,10 +3,10 @@ import type { Stats } from 'node:fs';
 import { lchown, lstat, mkdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { syncFileSystem } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { entryIn, parentsOf } from '../lib/files/entry-in.ts';
 import { mayChangeOwners } from '../lib/processes/capabilities.ts';
-import { syncFileSystem } from '../lib/volume-files/disk.ts';
 import { dropSwap, readSwap, recordSwap, type Swap, swapRecordsIn, type Trees } from './swap-record.ts';
 
 /**

@@ -5,7 +5,7 @@
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { z } from 'zod';
-import { syncFolder } from '../lib/volume-files/disk.ts';
+import { syncFolder } from '../../outside/replace.ts';
 
 const SUFFIX = '.swap';
 

@@ -1,8 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { createWriteStream } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
-import { rename, rm } from 'node:fs/promises';
-import { pipeline } from 'node:stream/promises';
+import { replaceFile } from '../../outside/replace.ts';
 import { fileError } from './line/file-error.ts';
 
 /**
@@ -11,15 +9,20 @@ import { fileError } from './line/file-error.ts';
  */
 export async function writeWhole(target: string, sent: IncomingMessage): Promise<number> {
   // A unique name, so that neither a second download nor the remains of a killed one get in the way.
-  const partial = `${target}.${randomBytes(4).toString('hex')}.partial`;
-  const file = createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true });
-  try {
-    await pipeline(sent, file);
+  const draft = `${target}.${randomBytes(4).toString('hex')}.partial`;
+  let bytes = 0;
+  async function* whole(): AsyncGenerator<Buffer> {
+    for await (const chunk of sent as AsyncIterable<Buffer>) {
+      bytes += chunk.length;
+      yield chunk;
+    }
     if (!sent.complete) throw new Error('the download was interrupted');
-    await rename(partial, target);
+  }
+  try {
+    await replaceFile(target, whole(), { draft });
   } catch (error) {
-    await rm(partial, { force: true });
+    sent.destroy();
     throw fileError(target, error);
   }
-  return file.bytesWritten;
+  return bytes;
 }

@@ -1,7 +1,8 @@
 import type { Logger } from 'pino';
 import { z } from 'zod';
+import { replaceFileSync } from '../../../outside/replace.ts';
 import { Attempts } from '../../../src/api/sign-in/attempts.ts';
-import { readSecretFile, writeSecretFile } from '../../lib/files/secret-file.ts';
+import { readSecretFile } from '../../lib/files/secret-file.ts';
 
 /** Limits the writes that strangers can cause. A crash forgets the attempts of this long. */
 const SAVE_AFTER_MS = 5_000;
@@ -19,7 +20,7 @@ export function openAttempts(path: string, log: Logger, closing: AbortSignal): S
     clearTimeout(timer);
     timer = null;
     try {
-      writeSecretFile(
+      replaceFileSync(
         path,
         JSON.stringify({ savedAt: Date.now(), refills: attempts.refills(performance.now()) }),
       );

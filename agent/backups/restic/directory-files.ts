@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { mkdir, open, readdir, rename, rm, stat, unlink, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, rm, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { replaceFile, syncFolder } from '../../../outside/replace.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
 import { within } from '../../lib/waiting/within.ts';
@@ -75,13 +76,7 @@ export class DirectoryFiles implements RepositoryFiles {
         const made = await mkdir(join(this.#path, folder), { recursive: true, mode: 0o700 });
         if (made !== undefined) await syncFolder(dirname(made));
       }
-      try {
-        await writeFile(draft, bytes, { mode: 0o600, flush: true });
-        await rename(draft, path);
-      } finally {
-        await rm(draft, { force: true });
-      }
-      await syncFolder(dirname(path));
+      await replaceFile(path, bytes, { draft });
     });
   }
 
@@ -121,12 +116,6 @@ export class DirectoryFiles implements RepositoryFiles {
       );
     }
   }
-}
-
-async function syncFolder(path: string): Promise<void> {
-  await using folder = await open(path);
-  // Some network file systems cannot sync a directory.
-  await folder.sync().catch(() => undefined);
 }
 
 function nullIfAbsent(error: unknown): null {

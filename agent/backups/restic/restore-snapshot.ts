@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process';
 import { chmod, lstat, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { syncFileSystem } from '../../../outside/replace.ts';
 import type { StoredBackup } from '../../../src/ledger/backups/stored-backups.ts';
 import { disarm } from '../../lib/archives/folder-tar.ts';
 import { notInBackup } from '../../lib/archives/volume-tar.ts';
@@ -56,7 +55,7 @@ export async function restoreSnapshot(
   if (!(await exists(join(into, wanted)))) throw notInBackup(path ?? '/');
   await lift(into, snapshot.folder);
   await disarm(into);
-  await promisify(execFile)('sync', ['-f', into]);
+  await syncFileSystem(into);
 }
 
 /** Replaces a folder by its only child, which has the owner, mode and attributes of the volume's root. */

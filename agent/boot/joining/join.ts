@@ -1,16 +1,17 @@
 import { decode, encode } from '@ipld/dag-cbor';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { rename, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
+import { moveDurably, replaceFileSync } from '../../../outside/replace.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { decodeOp } from '../../../src/ledger/codec.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { JoinGrant, Mesh } from '../../../src/interfaces/mesh.ts';
 import type { Store } from '../../../src/interfaces/store.ts';
 import type { DataKeys } from '../../keys/data-keys.ts';
-import { readSecretFile, writeSecretFile } from '../../lib/files/secret-file.ts';
+import { readSecretFile } from '../../lib/files/secret-file.ts';
 import { openMesh } from '../../mesh/mesh.ts';
 import { parseInvite } from '../../peer/invite-token.ts';
 import type { Joining } from '../../sync/copy-ledger.ts';
@@ -127,7 +128,7 @@ type SavedGrant = {
  * An agent restarts after joining another cluster. Saving the grant lets the next start find it, even after a crash.
  */
 function saveGrant(path: string, saved: SavedGrant): void {
-  writeSecretFile(path, Buffer.from(encode(saved)).toString('base64'));
+  replaceFileSync(path, Buffer.from(encode(saved)).toString('base64'));
 }
 
 export async function takeSavedGrant(dir: DataDir): Promise<SavedGrant | null> {
@@ -150,7 +151,7 @@ export async function takeNewIdentity({ path, grant }: DataDir): Promise<void> {
   if (seed === null) return;
   writeSeed(path, seed);
   const volumes = join(path, 'volumes');
-  if (existsSync(volumes)) await rename(volumes, `${volumes}.copied-${randomId(6)}`);
+  if (existsSync(volumes)) await moveDurably(volumes, `${volumes}.copied-${randomId(6)}`);
 }
 
 /** Resets the store records that describe runs under the previous identity. */

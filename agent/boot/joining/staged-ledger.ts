@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
-import { open, mkdir, rename, rm } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { Logger } from 'pino';
+import { replaceFolder } from '../../../outside/replace.ts';
 import type { StagedLedger } from '../../backups/parts.ts';
 import { Snapshots } from '../../snapshots/snapshots.ts';
 import { openStore } from '../../store/store.ts';
@@ -45,12 +46,8 @@ export async function stageLedger({ dir, closing, log }: Parts): Promise<StagedL
 export async function useStagedLedger(dir: DataDir, name: string): Promise<void> {
   for (const target of [dir.snapshots, dir.store]) {
     const staged = join(dir.path, FOLDER, name, basename(target));
-    if (!existsSync(staged)) continue;
-    await rm(target, { recursive: true, force: true });
-    await rename(staged, target);
+    if (existsSync(staged)) await replaceFolder(target, staged);
   }
-  await using folder = await open(dir.path);
-  await folder.sync();
 }
 
 /** Removes what an interrupted restore left behind. */

@@ -1,8 +1,9 @@
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { chown, mkdir, readdir, readFile, rename, stat, utimes, writeFile } from 'node:fs/promises';
+import { chown, mkdir, readdir, readFile, rename, stat, utimes } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
+import { replaceFile } from '../../../outside/replace.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import { unpackTar } from '../../lib/archives/unpack-tar.ts';
@@ -172,9 +173,7 @@ export class LayerStore {
   }
 
   async #write(dir: string, record: LayerRecord): Promise<void> {
-    const draft = join(dir, 'record.new');
-    await writeFile(draft, JSON.stringify(record), { mode: 0o600 });
-    await rename(draft, join(dir, 'record'));
+    await replaceFile(join(dir, 'record'), JSON.stringify(record), { isExpendable: true });
   }
 }
 

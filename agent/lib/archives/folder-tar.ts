@@ -2,6 +2,7 @@ import { execFile, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
+import { syncFileSystem } from '../../../outside/replace.ts';
 import { RoomKeeper } from '../files/keep-room.ts';
 import { mayChangeOwners } from '../processes/capabilities.ts';
 
@@ -31,7 +32,7 @@ export async function unpackFolder(
   const fault = feed.status === 'rejected' && !isReaderGone(feed.reason) ? feed : end;
   if (fault.status === 'rejected') throw fault.reason;
   await disarm(dir);
-  await promisify(execFile)('sync', ['-f', dir]);
+  await syncFileSystem(dir);
 }
 
 /** Removes device files and setuid/setgid bits, because archives are untrusted. */

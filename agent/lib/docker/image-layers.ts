@@ -1,9 +1,10 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdCompress, createZstdDecompress } from 'node:zlib';
+import { replaceFile } from '../../../outside/replace.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import { shortDigest } from '../../../src/names/image-name.ts';
 import { Expansion } from '../../../src/images/expansion.ts';
@@ -141,11 +142,5 @@ export async function readLayerRecord(path: string, blobs: Pick<Blobs, 'has'>): 
 }
 
 export async function writeLayerRecord(path: string, known: ReadonlyMap<string, Part>): Promise<void> {
-  const draft = `${path}.${randomUUID()}`;
-  try {
-    await writeFile(draft, JSON.stringify(Object.fromEntries(known)), { mode: 0o600 });
-    await rename(draft, path);
-  } finally {
-    await rm(draft, { force: true });
-  }
+  await replaceFile(path, JSON.stringify(Object.fromEntries(known)), { draft: `${path}.${randomUUID()}` });
 }

@@ -1,20 +1,11 @@
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { chmod, mkdir, open, readdir, rename, stat } from 'node:fs/promises';
+import { chmod, mkdir, readdir, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Logger } from 'pino';
 import { mayChangeOwners } from '../processes/capabilities.ts';
 import { hasCode } from './system-calls.ts';
-
-export async function syncFolder(path: string): Promise<void> {
-  await using handle = await open(path, 'r');
-  await handle.sync();
-}
-
-export async function syncFileSystem(path: string): Promise<void> {
-  await promisify(execFile)('sync', ['-f', path]);
-}
 
 export async function unlessMissing<T>(work: Promise<T>): Promise<T | null> {
   try {

@@ -1,5 +1,6 @@
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { replaceFileSync } from '../../../outside/replace.ts';
 import type { Settings } from './borrowed-settings.ts';
 import type { Place } from './commands.ts';
 
@@ -20,8 +21,10 @@ export function readJournal(dir: string): Journal {
 
 export function writeJournal(dir: string, journal: Journal): void {
   try {
-    writeFileSync(join(dir, 'undo.next'), JSON.stringify({ boot: bootId(), ...journal }));
-    renameSync(join(dir, 'undo.next'), join(dir, 'undo.json'));
+    replaceFileSync(join(dir, 'undo.json'), JSON.stringify({ boot: bootId(), ...journal }), {
+      mode: 0o644,
+      isExpendable: true,
+    });
   } catch (error) {
     // A full disk must not keep an address from moving.
     console.error(String(error));

@@ -1,5 +1,6 @@
 import { X509Certificate, createPublicKey, type KeyObject } from 'node:crypto';
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
+import { replaceFile } from '../../../outside/replace.ts';
 import { certificatePath, rawKeyOf, readPeerKey } from '../links/identity.ts';
 
 /**
@@ -10,9 +11,7 @@ export async function ensureCertificate(dir: string): Promise<void> {
   const privateKey = readPeerKey(dir);
   const path = certificatePath(dir);
   if (await isFor(path, privateKey)) return;
-  const pem = await selfSign(privateKey);
-  await writeFile(`${path}.new`, pem, { mode: 0o600 });
-  await rename(`${path}.new`, path);
+  await replaceFile(path, await selfSign(privateKey));
 }
 
 async function isFor(path: string, privateKey: KeyObject): Promise<boolean> {

@@ -1,6 +1,7 @@
 import { accessSync, constants } from 'node:fs';
-import { chmod, chown, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { chmod, chown, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { replaceFile } from '../../../outside/replace.ts';
 import { DYNO_UID } from '../../../src/containers/users.ts';
 import type { DynoFile, VolumeMount } from '../../../src/interfaces/runtime.ts';
 import { mayChangeOwners } from '../../lib/processes/capabilities.ts';
@@ -88,8 +89,7 @@ export class LaunchFiles {
   async savePosition(dyno: string, position: LogPosition): Promise<void> {
     const path = join(this.#positionsDir, dyno);
     const positions = [...(await this.#positions(dyno)), position].slice(-POSITIONS_MAX);
-    await writeFile(`${path}.new`, JSON.stringify(positions), { mode: 0o600 });
-    await rename(`${path}.new`, path);
+    await replaceFile(path, JSON.stringify(positions), { isExpendable: true });
   }
 
   async remove(dyno: string): Promise<void> {

@@ -1,6 +1,7 @@
-import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { replaceFileSync } from '../../../outside/replace.ts';
 import { CliError } from '../line/cli-error.ts';
 import { fileError } from '../line/file-error.ts';
 import type { World } from '../line/world.ts';
@@ -80,12 +81,10 @@ export function rememberCluster(env: World['env'], base: string, cluster: KnownC
 export function writeLogins(env: World['env'], hosts: Logins): void {
   const path = loginsPath(env);
   // Another command may write at the same time.
-  const fresh = `${path}.${process.pid}.new`;
+  const draft = `${path}.${process.pid}.new`;
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    writeFileSync(fresh, `${JSON.stringify(hosts, null, 2)}\n`, { mode: 0o600 });
-    chmodSync(fresh, 0o600);
-    renameSync(fresh, path);
+    replaceFileSync(path, `${JSON.stringify(hosts, null, 2)}\n`, { draft });
   } catch (error) {
     throw fileError(path, error);
   }

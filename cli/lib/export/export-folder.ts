@@ -1,7 +1,8 @@
 import { createWriteStream, mkdirSync } from 'node:fs';
-import { lstat, rename } from 'node:fs/promises';
+import { lstat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { moveDurably } from '../../../outside/replace.ts';
 import { CliError } from '../line/cli-error.ts';
 import { fileError, fileReason } from '../line/file-error.ts';
 import { scratchFolder, type ScratchFolder } from '../scratch-folder.ts';
@@ -51,7 +52,7 @@ export class ExportFolder implements Disposable {
   }
 
   async finish(): Promise<void> {
-    await rename(this.#partial.path, this.#target).catch((error: unknown) => {
+    await moveDurably(this.#partial.path, this.#target).catch((error: unknown) => {
       throw fileError(this.#target, error);
     });
   }

@@ -1,5 +1,6 @@
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { replaceFileSync } from '../../../outside/replace.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { readWhole } from '../line/read-whole.ts';
@@ -66,9 +67,10 @@ export async function writeCa({ api, world }: Context): Promise<string> {
   const certificates = new Set([own, ...others].flatMap((text) => text.match(CERTIFICATE) ?? []));
   const file = join(dirname(loginsPath(world.env)), `ca-${id}.pem`);
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-  const fresh = `${file}.${process.pid}.new`;
-  writeFileSync(fresh, `${[...certificates].join('\n')}\n`);
-  renameSync(fresh, file);
+  replaceFileSync(file, `${[...certificates].join('\n')}\n`, {
+    mode: 0o644,
+    draft: `${file}.${process.pid}.new`,
+  });
   return file;
 }
 

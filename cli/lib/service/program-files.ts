@@ -1,5 +1,6 @@
-import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { replaceFolder } from '../../../outside/replace.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { CommandList } from '../line/command-list.ts';
 import { completionScript } from '../line/completion-script.ts';
@@ -53,17 +54,14 @@ async function replaceCopy(): Promise<void> {
       hint: 'Move that folder elsewhere and try again',
     });
   }
-  const [next, last] = [`${PROGRAM_DIR}.installing`, `${PROGRAM_DIR}.replaced`];
-  await runProgram('rm', ['-rf', next, last]);
+  const next = `${PROGRAM_DIR}.installing`;
+  await runProgram('rm', ['-rf', next]);
   try {
     await packInstallation(next);
     putFile(join(next, COPY_MARK), '');
     await runProgram('chown', ['-hR', '0:0', next]);
-    // A power cut after the rename must not leave empty files.
-    await runProgram('sync', ['-f', next]);
-    if (existsSync(PROGRAM_DIR)) renameSync(PROGRAM_DIR, last);
-    renameSync(next, PROGRAM_DIR);
+    await replaceFolder(PROGRAM_DIR, next);
   } finally {
-    await runProgram('rm', ['-rf', next, last]);
+    await runProgram('rm', ['-rf', next]);
   }
 }

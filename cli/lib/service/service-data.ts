@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
+import { syncFileSystem } from '../../../outside/replace.ts';
 import { CliError } from '../line/cli-error.ts';
 import { DATA_DIR, SERVICE_USER } from './paths.ts';
 import { runProgram, succeeds } from './program.ts';
@@ -53,7 +54,7 @@ export async function moveData(from: string): Promise<string> {
     // The key comes last, so that an interrupted copy does not pass for a peer's data.
     for (const names of [readdirSync(source).filter((name) => name !== 'key'), ['key']]) {
       await runProgram('cp', ['-a', '--', ...names, `${DATA_DIR}/`], { cwd: source });
-      await runProgram('sync', ['-f', DATA_DIR]);
+      await syncFileSystem(DATA_DIR);
     }
     // A mount point cannot be renamed.
     const kept = (await succeeds('mv', ['-T', source, `${source}.moved`])) ? `${source}.moved` : source;

@@ -3,6 +3,7 @@ import { existsSync, type Stats } from 'node:fs';
 import { chmod, chown, mkdir, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { replaceFolder } from '../../../../outside/replace.ts';
 import type { Owner } from '../../../../src/containers/users.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { VolumeMount } from '../../../../src/interfaces/runtime.ts';
@@ -73,7 +74,7 @@ async function copySeed(
     // Another image may have set the permissions of a shared volume.
     if (archive === null && hasOtherWriters === true) return;
     if (archive !== null) await sendArchive(archive, (tar) => unpackFolder([tar], partial));
-    await rename(partial, seed);
+    await replaceFolder(seed, partial);
   } finally {
     await rm(partial, { recursive: true, force: true });
   }
