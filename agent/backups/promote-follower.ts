@@ -50,7 +50,7 @@ export async function promoteFollower(
       },
     );
   }
-  if (!follower.in_sync) {
+  if (!follower.in_sync || follower.doubt === 'behind') {
     throw new PlatformError(
       'conflict',
       `Cannot recover "${app.name}": its follower on "${host}" was not in sync, so a backup may be newer`,

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { REPLICATION_TYPE } from '../../src/databases/takes-orders.ts';
 import type { DynoId, ProcessType } from '../../src/ids.ts';
@@ -27,6 +28,7 @@ export function openReplicas(agent: AgentContext & HostServices, localPeer: Loca
     localPeer,
     state: () => loop.state,
     report: (dyno, fact) => loop.dispatch({ tag: 'dyno', dyno, event: { tag: 'replica', fact } }),
+    hasCopy: (volume, copy) => existsSync(join(agent.dir.path, 'volumes', `${volume}.${copy}`)),
     openDriver: (found, dyno) => openDriver(agent, found, dyno),
     log: log.child({ component: 'replicas' }),
   });

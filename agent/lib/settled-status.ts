@@ -1,4 +1,4 @@
-import { mayReturnUnaided } from '../../src/api/servers/plan-switch.ts';
+import { isOpen, mayReturnUnaided } from '../../src/api/servers/plan-switch.ts';
 import type { ServerStatus } from '../../src/api/servers/status-types.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 
@@ -12,7 +12,7 @@ export async function settledStatus(
 ): Promise<ServerStatus> {
   const isSettled = (): boolean => {
     const status = look();
-    return status.accepts_writes || !mayReturnUnaided(status);
+    return isOpen(status) || !mayReturnUnaided(status);
   };
   await localPeer.when(isSettled, { withinMs: UNAIDED_MS, signal: closing });
   return look();

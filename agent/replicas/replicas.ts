@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { whyNotOn } from '../../src/databases/follower-hosts.ts';
 import { hasLeader } from '../../src/databases/has-leader.ts';
 import { PlatformError } from '../../src/errors.ts';
-import type { PeerId } from '../../src/ids.ts';
+import type { PeerId, VolumeId } from '../../src/ids.ts';
 import type { Replicas } from '../../src/interfaces/replicas.ts';
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import type { CommandContext } from '../../src/ledger/command.ts';
@@ -26,12 +26,14 @@ const OPEN_MS = 5 * 60_000;
 /** An obstacle that passes within this time does not end a request. */
 const OBSTACLE_MS = 20_000;
 
+type Parts = RolesKeepersParts & { readonly hasCopy: (volume: VolumeId, copy: string) => boolean };
+
 /** Performs users' requests about followers, on the peer that must decide them. */
 export class AgentReplicas implements Replicas {
-  readonly #parts: RolesKeepersParts;
+  readonly #parts: Parts;
   readonly #keepers: RolesKeepers;
 
-  constructor(parts: RolesKeepersParts) {
+  constructor(parts: Parts) {
     this.#parts = parts;
     this.#keepers = new RolesKeepers(parts);
   }
@@ -116,12 +118,13 @@ export class AgentReplicas implements Replicas {
 
   async #force(ref: VolumeRef): Promise<void> {
     const keeper = this.#keepers.of(this.#must(ref));
+    const { localPeer, hasCopy } = this.#parts;
     const isAble = (): boolean => {
       const { state } = keeper;
+      const former = state?.votes.roles.former;
+      if (former?.peer === localPeer.self) return hasCopy(ref.volume, former.copy);
       return (
-        state !== null &&
-        seatAt(state.votes.roles, this.#parts.localPeer.self) !== undefined &&
-        hasData(state.server)
+        state !== null && seatAt(state.votes.roles, localPeer.self) !== undefined && hasData(state.server)
       );
     };
     if (!(await this.#when(isAble, OBSTACLE_MS)))

@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { PlatformError } from '../../src/errors.ts';
+import { folderBytes } from './folder-size.ts';
 import type { BackupId, BlobId, PeerId, VolumeId } from '../../src/ids.ts';
 import { blobsInReach } from '../../src/blobs/reach.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
@@ -164,8 +163,7 @@ export class VolumeCopying {
     // Measuring would only slow the copying down.
     if (doing !== null) return { bytes: null, doing };
     try {
-      const { stdout } = await promisify(execFile)('du', ['-sk', path], { timeout: MEASURE_MS });
-      return { bytes: Number.parseInt(stdout, 10) * 1024, doing };
+      return { bytes: await folderBytes(path, MEASURE_MS), doing };
     } catch {
       // `du` can time out on a large tree or fail on a changing one. Report the size as unknown.
       return { bytes: null, doing };

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import type { VolumeId } from '../../src/ids.ts';
 import type { HeldCopy } from '../../src/volumes/plan-volumes.ts';
 import type { ScratchFolder } from '../../src/interfaces/volumes.ts';
+import { folderBytes } from './folder-size.ts';
 import { finishSwaps } from './swap-entries.ts';
 
 /** Discarded copies can be recovered manually for this long. */
@@ -11,6 +12,7 @@ const TRASH_KEPT_MS = 7 * 24 * 3_600_000;
 /** How long to keep a received copy whose sender never completed the move. */
 const ARRIVED_KEPT_MS = 24 * 3_600_000;
 const CLOCK_JUMP_MS = 3_600_000;
+const MEASURE_MS = 60_000;
 const FOLLOWER = '.follower';
 const NAME = /^([0-9a-f-]{36})\.([0-9a-f]{16})$/;
 
@@ -103,12 +105,18 @@ export class VolumeFolders {
     this.#held.delete(nameOf(volume, copy));
   }
 
-  /** Keeps only the latest such copy of a volume in the trash, because followers are replaced unattended. */
+  /** Followers are replaced unattended, so their trash must not grow. An earlier copy stays only if it is the largest, since a later one may be unfinished. */
   async discardFollower(volume: VolumeId, copy: string): Promise<void> {
     const trash = join(this.#dir, '.trash');
-    const earlier = (await readdir(trash)).filter((name) => name.includes(volume) && name.endsWith(FOLLOWER));
     await this.discard(volume, copy, FOLLOWER);
-    for (const name of earlier) await rm(join(trash, name), { recursive: true, force: true });
+    const names = (await readdir(trash)).filter((name) => name.includes(volume) && name.endsWith(FOLLOWER));
+    const latest = names.find((name) => name.includes(nameOf(volume, copy)));
+    if (latest === undefined || names.length === 1) return;
+    const all = [latest, ...names.filter((name) => name !== latest)];
+    const sizes = await Promise.all(all.map((name) => folderBytes(join(trash, name), MEASURE_MS)));
+    const largest = all[sizes.indexOf(Math.max(...sizes))];
+    for (const name of all.slice(1))
+      if (name !== largest) await rm(join(trash, name), { recursive: true, force: true });
   }
 
   async scratch(): Promise<ScratchFolder> {
@@ -128,8 +136,11 @@ export class VolumeFolders {
     this.#held.delete(nameOf(volume, copy));
   }
 
-  /** Moves expired `arrived` copies to the trash and deletes expired trash. */
-  async sweep(now: number): Promise<void> {
+  /**
+   * Moves expired `arrived` copies to the trash and deletes expired trash.
+   * @param atRisk volumes whose trash may be all that is left of them
+   */
+  async sweep(now: number, atRisk: readonly VolumeId[] = []): Promise<void> {
     for (const { volume, copy, state } of this.held()) {
       if (state !== 'arrived') continue;
       const { ctimeMs } = await stat(this.#at('.arrived', volume, copy));
@@ -143,7 +154,8 @@ export class VolumeFolders {
       // A host without a clock battery may return after weeks, and discard its folder before it learns the date.
       if (trueAt - thrownAt > CLOCK_JUMP_MS)
         await rename(join(trash, name), join(trash, name.replace(/^\d+/, String(trueAt))));
-      else if (now - thrownAt >= TRASH_KEPT_MS) await rm(join(trash, name), { recursive: true, force: true });
+      else if (now - thrownAt >= TRASH_KEPT_MS && !atRisk.some((id) => name.includes(id)))
+        await rm(join(trash, name), { recursive: true, force: true });
     }
   }
 

@@ -2,7 +2,12 @@ import type { Logger } from 'pino';
 import type { VolumeId } from '../../src/ids.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import { planVolumes, type HeldCopy, type VolumeStep } from '../../src/volumes/plan-volumes.ts';
+import {
+  planVolumes,
+  volumesAtRisk,
+  type HeldCopy,
+  type VolumeStep,
+} from '../../src/volumes/plan-volumes.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { every } from '../lib/waiting/timers.ts';
 import type { VolumeFolders } from './volume-folders.ts';
@@ -16,7 +21,7 @@ const SWEEP_EVERY_MS = 3_600_000;
 const SELF = { user: 'kith', request: null } as const;
 
 export type VolumeKeeperParts = {
-  readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'command'>;
+  readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers' | 'command'>;
   readonly folders: VolumeFolders;
   readonly mirrorEngine: Pick<MirrorEngine, 'held' | 'take' | 'adopt'>;
   /** Volumes that are being copied here. */
@@ -38,8 +43,11 @@ export class VolumeKeeper {
 
   repeat(signal: AbortSignal): void {
     every(AGAIN_MS, signal, () => this.look());
+    const { tasks, folders, localPeer } = this.#parts;
     const sweep = (): void =>
-      this.#parts.tasks.run('sweep volumes', () => this.#parts.folders.sweep(Date.now()));
+      tasks.run('sweep volumes', () =>
+        folders.sweep(Date.now(), volumesAtRisk(localPeer.view(), localPeer.peers())),
+      );
     sweep();
     every(SWEEP_EVERY_MS, signal, sweep);
   }

@@ -1,5 +1,5 @@
 import type { Roles, Seat } from '../ledger/volumes/roles-types.ts';
-import { followerName, sparingFollower } from './changes.ts';
+import { followerName, sparing } from './changes.ts';
 import { failedOver, ownDoubt } from './doubt.ts';
 import type { Order } from './replica-types.ts';
 import { hasData, isRunning, type Turn } from './roles-state.ts';
@@ -21,13 +21,15 @@ export function followerWish({ state, world, span }: Turn, seat: Seat): Roles | 
   const isThere = verdict === 'alive' || (verdict === 'restarting' && isStreaming);
   // A follower that hears nobody is probably the one that is cut off.
   const lostMs = span('primary lost', !isThere && world.verdictOf(witness) === 'alive');
-  const stuckMs = span('primary stuck', isThere && world.dynoOf(primary)?.replica?.state !== 'leading');
+  const theirs = world.dynoOf(primary)?.replica;
+  const serves = theirs?.state === 'leading' || theirs?.fault === 'too_many_clients';
+  const stuckMs = span('primary stuck', isThere && !serves);
   // Such a primary may be unable to store the vote that hands over.
   const badMs = span('bad disk', isThere && disk === 'sound' && world.diskOf(primary.peer) === 'bad');
   const isRisky = span('primary unheard', !isThere) >= FRESH_MS || server.fault === 'damaged';
   const isDue = lostMs >= (isConfirmed ? CLAIM_MS : HEAR_MS) || stuckMs >= STUCK_MS || badMs >= BAD_DISK_MS;
   const next = isDue ? failedOver(votes.roles, ownDoubt(state), Math.max(lostMs, stuckMs, badMs)) : null;
-  return next !== null && isRisky ? sparingFollower(next) : next;
+  return next !== null && isRisky ? sparing(next, next.follower) : next;
 }
 
 export function followerOrder({ state, world }: Turn, seat: Seat): Order {

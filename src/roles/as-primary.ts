@@ -1,5 +1,5 @@
 import type { Roles } from '../ledger/volumes/roles-types.ts';
-import { followerName, inSync, outOfSync, sparingFollower, swapped } from './changes.ts';
+import { followerName, inSync, outOfSync, sparing, swapped } from './changes.ts';
 import { withFollower, withoutFormer, withSuccessor } from './changes.ts';
 import { chooseFollower } from './choose-hosts.ts';
 import { confirmedOf } from './confirmed.ts';
@@ -92,7 +92,10 @@ function wishToJoin(turn: Turn): Roles | null {
   enter(turn, joins ? 'joining' : 'leading');
   const isProven =
     server.stage === 'joining' && server.seenUnder === server.order && link?.isCaughtUp === true;
-  return joins && isProven ? inSync(state.votes.roles, chooseWitness(turn)) : null;
+  if (!joins || !isProven) return null;
+  const { roles } = state.votes;
+  // This gives up the former follower, which may have writes that this copy lost in a restart.
+  return inSync(server.isWhole ? roles : sparing(roles, roles.former), chooseWitness(turn));
 }
 
 function wishInSync(turn: Turn, own: SeatDyno | null): Roles | null {
@@ -101,7 +104,7 @@ function wishInSync(turn: Turn, own: SeatDyno | null): Roles | null {
   const { roles } = votes;
   // A sole voter cannot rule out that the other copy was promoted while this host was off.
   if (roles.witness === null && !state.isConfirmed) return null;
-  if (world.isStopped) return ownDoubt(state) === null ? outOfSync(roles) : sparingFollower(outOfSync(roles));
+  if (world.isStopped) return outOfSync(roles);
   const follower = readyFollower(turn);
   if (
     server.stage === 'yielding' ||
@@ -115,6 +118,8 @@ function wishInSync(turn: Turn, own: SeatDyno | null): Roles | null {
     return span('yielding', true) >= timing.YIELD_MS ? swapped(roles, 'failover') : null;
   }
   if (!hasData(server) || !isRunning(own)) {
+    // The clients that keep the agent out would fill the follower too.
+    if (server.fault === 'too_many_clients' && isRunning(own)) return null;
     const isOver =
       server.seen.tag === 'empty' || (own !== null && own.phase !== 'fetching' && !isRunning(own));
     const waitMs = follower?.replica?.state === 'streaming' ? timing.HUNG_MS : timing.DOWN_MS;
@@ -133,7 +138,6 @@ function wishAfterRestart(turn: Turn): Roles | null {
   const { state, world, span } = turn;
   const { roles } = state.votes;
   const { seen } = state.server;
-  const doubt = ownDoubt(state);
   const follower = readyFollower(turn);
   const theirs = follower?.replica?.position;
   const isCompared = theirs !== undefined && 'position' in seen;
@@ -145,11 +149,10 @@ function wishAfterRestart(turn: Turn): Roles | null {
       return failedOver(roles, left, span('down', true));
     }
   }
-  if (doubt === 'behind') return null;
+  if (ownDoubt(state) === 'behind') return null;
   if (isCompared && theirs <= seen.position) return outOfSync(roles);
   const isComing = roles.follower !== null && world.verdictOf(roles.follower.peer) === 'alive';
-  if (span('comparing', true) < (isComing ? timing.COMPARE_MS : timing.HEAR_MS)) return null;
-  return doubt === null ? outOfSync(roles) : sparingFollower(outOfSync(roles));
+  return span('comparing', true) >= (isComing ? timing.COMPARE_MS : timing.HEAR_MS) ? outOfSync(roles) : null;
 }
 
 function wishWhileLeading(turn: Turn, own: SeatDyno | null): Roles | null {

@@ -26,11 +26,11 @@ export function withSuccessor(roles: Roles, peer: PeerId | null, newCopy: () => 
   return { ...withFollower(roles, peer && { peer, copy: newCopy() }), former };
 }
 
-/** Notes that the follower may hold writes that the primary lacks, until it is in sync again. Keeps the version. */
-export function sparingFollower(roles: Roles): Roles {
-  const { follower, overruled } = roles;
-  if (follower === null || overruled.includes(follower.copy)) return roles;
-  return { ...roles, overruled: [...overruled, follower.copy].slice(-OVERRULED_MAX) };
+/** Notes that a copy may hold writes that the primary lacks, until it is in sync again. Keeps the version. */
+export function sparing(roles: Roles, place: VolumePlace | null | undefined): Roles {
+  const { overruled } = roles;
+  if (place == null || overruled.includes(place.copy)) return roles;
+  return { ...roles, overruled: [...overruled, place.copy].slice(-OVERRULED_MAX) };
 }
 
 export function withFollower(roles: Roles, place: VolumePlace | null): Roles {

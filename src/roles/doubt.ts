@@ -1,6 +1,6 @@
 import type { Roles } from '../ledger/volumes/roles-types.ts';
 import type { Doubt } from '../reports/replica.ts';
-import { sparingFollower, swapped } from './changes.ts';
+import { sparing, swapped } from './changes.ts';
 import { confirmedOf } from './confirmed.ts';
 import type { RolesState, SeatDyno } from './roles-state.ts';
 import { BOOT_MS } from './timing.ts';
@@ -24,5 +24,5 @@ export function doubtAbout({ replica }: SeatDyno, confirmed: number): Doubt | nu
 export function failedOver(roles: Roles, doubt: Doubt | null, failedMs: number): Roles | null {
   const next = swapped(roles, 'failover');
   if (next === null || doubt === null) return next;
-  return doubt === 'restarted' && failedMs >= BOOT_MS ? sparingFollower(next) : null;
+  return doubt === 'restarted' && failedMs >= BOOT_MS ? sparing(next, next.follower) : null;
 }

@@ -1,4 +1,5 @@
 import type { AppId, PeerId, VolumeId } from '../ids.ts';
+import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { View } from '../ledger/view.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
 import { valuesWhere } from '../collections/from-values.ts';
@@ -82,6 +83,19 @@ export function planVolumes(
     });
   }
   return steps;
+}
+
+/** The volumes whose writer is away, has a failing disk, or has found damage. */
+export function volumesAtRisk(view: View, peers: readonly PeerStatus[]): readonly VolumeId[] {
+  const isSound = (app: AppId, volume: Volume): boolean => {
+    const { verdict, facts } = peers.find(({ peer }) => peer === writerOf(volume)) ?? {};
+    // A full disk has lost nothing, and may need the space.
+    if (verdict !== 'alive' || (facts?.disk?.trouble ?? 'full') !== 'full') return false;
+    return !facts?.dynos.some((dyno) => dyno.app === app && dyno.replica?.fault === 'damaged');
+  };
+  return appsWithVolumes(view.apps).flatMap(({ id, volumes, destroyed }) =>
+    [...volumes.values()].flatMap((volume) => (destroyed || isSound(id, volume) ? [] : volume.id)),
+  );
 }
 
 function stepsFor(

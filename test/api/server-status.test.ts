@@ -37,6 +37,9 @@ const ROLES = {
 };
 const TWO = { witness: null };
 const BEHIND = { isInSync: false, witness: null };
+const DAMAGED = { fault: 'damaged', problem: 'A bad page' };
+const FULL = { fault: 'memory_full', problem: 'No memory' };
+const REPLACED = { ...BEHIND, former: { peer: 'pi' as never, copy: 'c' } };
 const WAITING = { state: 'idle', isOpen: false } as const;
 
 function build({ roles, off = [], ash, birch, quantity = 1, format = 8 }: Scene): {
@@ -88,6 +91,21 @@ test.each<[string, Scene, string, RegExp]>([
   ['never had a follower', { roles: null }, 'no', /^info .*kith redis:follow/],
   ['just lost its follower', { off: ['birch'] }, 'no', /^warning .*"birch" is not reachable/],
   ['has a failing follower', { roles: BEHIND, birch: { problem: 'No room' } }, 'no', /^warning .*No room/],
+  ['has a bad page', { ash: DAMAGED }, 'automatic', /^error .*A bad page.*"birch".*redis:switch[^,]*,[^,]*$/],
+  ['has two bad copies', { ash: DAMAGED, birch: DAMAGED }, 'automatic', /^error .*restore a backup/],
+  ['is full', { ash: FULL }, 'automatic', /^error .*Apps cannot write.*No memory.*ps:type/],
+  [
+    'awaits a booting primary',
+    { off: ['ash'], birch: { doubt: 'restarted' } },
+    'no',
+    /^warning .*waits 3 minutes/,
+  ],
+  [
+    'has only a copy that lost data',
+    { off: ['ash'], birch: { doubt: 'behind' } },
+    'no',
+    /^error .*has lost writes.*Start the missing host/,
+  ],
   ['is switching', { ash: WAITING }, 'no', /^warning .*not ready/],
   ['is scaled to zero', { roles: null, quantity: 0 }, 'no', /^warning .*"shop".*ps:scale/],
   ['lost its only host', { roles: null, off: ['ash'] }, 'no', /^error .*"shop".*volumes:recover/],
@@ -111,6 +129,9 @@ test.each<[Scene, string | null, RegExp]>([
   [{}, null, /switch.*birch/],
   [{}, 'pi', /switch.*pi/],
   [{}, 'ash', /done/],
+  [{ ash: FULL }, null, /"switch".*birch/],
+  [{ off: ['ash'], birch: { doubt: 'behind' } }, null, /force.*has lost acknowledged writes/],
+  [{ roles: REPLACED, off: ['ash'], birch: { state: 'empty' } }, null, /force.*pi.*former follower/],
   [{ roles: null }, null, /refuse.*redis:follow/],
   [{ off: ['birch'] }, null, /refuse.*not reachable/],
   [{ roles: TWO, off: ['ash'] }, null, /force.*3 seconds.*went on alone/],
@@ -127,6 +148,7 @@ test.each<[Scene, string | null, RegExp]>([
 test.each<[Scene, string]>([
   [{ roles: { cause: 'switch' } }, 'up protected'],
   [{ roles: TWO }, 'up protected'],
+  [{ ash: DAMAGED }, 'up protected damaged'],
   [{ roles: { ...BEHIND, cause: 'failover' } }, 'up unprotected failover'],
   [{ roles: { cause: 'forced' } }, 'up protected forced'],
   [{ off: ['ash'] }, 'down'],

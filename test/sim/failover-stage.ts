@@ -112,6 +112,27 @@ export class FailoverStage extends Stage {
     this.ask(at, { type: 'formation.restart', app: this.id, process: null, index: null });
   }
 
+  /** Returns a function that cuts the host's power and puts its disk back to this moment. */
+  snapshot(host: SimPeer): () => void {
+    const restore = host.disk.backup();
+    const copies = () => [...this.servers.copies.values()].filter((copy) => copy.host === host);
+    const logs = new Map(copies().map((copy) => [copy, copy.log?.slice()]));
+    return () => {
+      host.crash('power-off');
+      restore();
+      host.isRestored = true;
+      this.keepers.hasForgotten = true;
+      for (const copy of copies()) copy.log = logs.get(copy) ?? null;
+    };
+  }
+
+  setDisk(host: SimPeer, trouble: string | null, freeMiB = trouble === 'full' ? 0 : 50_000): void {
+    this.servers.unwritable[trouble === null ? 'delete' : 'add'](host);
+    this.keepers.full = trouble === null ? null : host;
+    const disk = { freeMiB, totalMiB: 100_000, ...(trouble !== null && { trouble }) };
+    host.dispatch({ tag: 'resources', disk, memoryUsedMiB: 0 });
+  }
+
   freeze(host: SimPeer, ms: number): void {
     host.suspend(ms);
     this.servers.frozen.set(host, this.sim.clock.now + ms);
@@ -146,6 +167,48 @@ export function playFailover(seed: number, flaw: SimServers['flaw'] = null): num
   // Outlasts the longest back-off of a crashed dyno.
   stage.untilSafe(1_800_000);
   return stage.roles.epoch - 1;
+}
+
+/** Pairs a fault of one disk with another fault. After a disk has lost data, commits may end up in a kept copy. */
+export function playDisks(seed: number): void {
+  const stage = new FailoverStage([3, 2, 3, 4][seed % 4] ?? 3, seed);
+  const { servers, keepers } = stage;
+  const { random } = stage.sim;
+  for (let round = 0; round < 4; round += 1) {
+    const host = random.pick(Object.values(stage.cast())) ?? stage.peer(0);
+    const revert = stage.snapshot(host);
+    const wait = (): void =>
+      stage.run(random.between(0, random.pick([3_000, 15_000, 15_000, 80_000, 220_000]) ?? 0));
+    const goBack = (): void => {
+      servers.isLossExpected = true;
+      if (random.chance(0.4)) for (const peer of stage.peers) peer.crash('power-off');
+      // Kith cannot come back from the loss of the only copy.
+      if (servers.copies.size === copies.size && [...servers.copies.keys()].every((copy) => copies.has(copy)))
+        revert();
+      for (const peer of stage.peers) if (peer === host || random.chance(0.5)) peer.start();
+    };
+    const copies = new Set(servers.copies.keys());
+    const faults: readonly (() => unknown)[] = [
+      goBack,
+      goBack,
+      () => stage.setDisk(host, random.pick(['full', 'failing', 'hung']) ?? null),
+      () => servers.refusing.add(host),
+      () => servers.damaged.add(host),
+    ];
+    const pair = [() => strike(stage), random.pick(faults)];
+    stage.run(random.between(0, 10_000));
+    for (const fault of random.chance(0.5) ? pair : pair.reverse()) {
+      fault?.();
+      wait();
+    }
+    for (const hosts of [servers.broken, servers.refusing, servers.damaged]) hosts.clear();
+    stage.heal();
+    for (const peer of stage.peers) peer.start();
+    stage.setDisk(host, null);
+    stage.run(20_000);
+    stage.untilSafe(600_000);
+    servers.isLossExpected = keepers.hasForgotten = false;
+  }
 }
 
 function runToChange(stage: FailoverStage): void {

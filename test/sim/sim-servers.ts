@@ -41,7 +41,7 @@ type Server = {
 /**
  * Database servers with synchronous replication. Clients keep committing to a server until it stops leading, even
  * if no route leads there any more. Throws if a server acknowledges a commit while it lacks one that was acknowledged earlier.
- * That covers both a lost commit and a second writer.
+ * That covers both a lost commit and a second writer. Also throws if Kith destroys the last copy of an acknowledged commit.
  */
 export class SimServers {
   readonly copies = new Map<string, Copy>();
@@ -53,8 +53,16 @@ export class SimServers {
   readonly frozen = new Map<SimPeer, number>();
   /** Hosts whose servers can neither begin to lead nor make a copy. */
   readonly broken = new Set<SimPeer>();
+  /** Hosts whose servers can store nothing. */
+  readonly unwritable = new Set<SimPeer>();
+  /** Hosts whose servers take no clients while they lead. */
+  readonly refusing = new Set<SimPeer>();
+  /** Hosts whose copy has a bad page. */
+  readonly damaged = new Set<SimPeer>();
+  /** The logs that were set aside for the user. */
+  readonly kept: (readonly number[])[] = [];
   /** Breaks a rule on purpose. */
-  flaw: 'never waits' | 'claims to have caught up' | null = null;
+  flaw: 'never waits' | 'claims to have caught up' | 'keeps nothing' | null = null;
   /** Set before a forced promotion. */
   isLossExpected = false;
   orderMsMax = 200;
@@ -62,6 +70,7 @@ export class SimServers {
   readonly #sim: Sim;
   readonly #servers = new Map<DynoId, Server>();
   readonly #tables = new WeakMap<PeerState, RouteTable>();
+  readonly #promised = new Set<number>();
   #commits = 0;
 
   constructor(sim: Sim) {
@@ -72,6 +81,14 @@ export class SimServers {
 
   /** Mirrors `ReplicaDriver.step`. */
   step(dyno: DynoId, order: Order | null): Observation {
+    const [seen, host] = [this.#observe(dyno, order), this.#servers.get(dyno)?.host];
+    if (host === undefined) return seen;
+    if (seen.tag === 'leading' && this.refusing.has(host))
+      return { ...seen, fault: 'refuses', cannotWrite: true };
+    return this.damaged.has(host) ? { ...seen, fault: 'damaged' } : seen;
+  }
+
+  #observe(dyno: DynoId, order: Order | null): Observation {
     const { clock, random } = this.#sim;
     const server = this.#servers.get(dyno);
     if (server === undefined || !this.#isAwake(server)) return { tag: 'unknown' };
@@ -151,19 +168,22 @@ export class SimServers {
     Object.assign(server, { order, next: null });
   }
 
-  #follow(server: Server, { name, mayRebuild }: Order & { tag: 'follow' }): void {
+  #follow(server: Server, { name, mayRebuild, isLossless }: Order & { tag: 'follow' }): void {
     const { clock, network, random } = this.#sim;
     const { host, copy } = server;
     const source = server.source ?? this.#servers.get(this.routed(host, REPLICATION_TYPE) as DynoId);
-    if (source === undefined || source === server) return;
+    if (source === undefined || source === server || this.unwritable.has(host)) return;
     if (source.order.tag !== 'lead' || clock.now - server.heardAt > LINK_TIMEOUT_MS) server.source = null;
     if (!this.#servers.has(source.dyno) && source.host.hostState !== 'power-off') server.source = null;
     const reaches = (a: SimPeer, b: SimPeer): boolean =>
       !network.isCut(a.peer, b.peer) || network.carries(a.peer, b.peer);
     const theirs = source.order.tag === 'lead' && this.#isAwake(source) ? source.copy.log : null;
     if (theirs === null || !reaches(source.host, host)) return;
-    if (copy.log === null || copy.log.at(-1) !== theirs[copy.log.length - 1]) {
+    const mends = mayRebuild && this.damaged.has(host) && !this.damaged.has(source.host);
+    if (mends || copy.log === null || copy.log.at(-1) !== theirs[copy.log.length - 1]) {
       if (!mayRebuild || this.broken.has(host)) return;
+      this.#giveUp(copy, isLossless !== true && this.flaw !== 'keeps nothing');
+      this.damaged.delete(host);
       server.rebuiltAt ??= clock.now + random.between(200, 4_000);
       copy.log = clock.now < server.rebuiltAt ? null : theirs.slice(0, -random.int(1, 60));
       return;
@@ -176,7 +196,7 @@ export class SimServers {
   #commit(server: Server, { waits, follower }: Order & { tag: 'lead' }): void {
     const { host, dyno, link } = server;
     server.hasClients ||= this.routed(host, 'server') === dyno;
-    if (!server.hasClients) return;
+    if (!server.hasClients || this.unwritable.has(host) || this.refusing.has(host)) return;
     const log = server.copy.log ?? [];
     const confirmed = link?.name === follower ? link.confirmed : 0;
     const mustWait = waits && this.flaw !== 'never waits';
@@ -192,8 +212,18 @@ export class SimServers {
         );
       known.length = 0;
     }
+    for (const commit of log.slice(known.length, length)) this.#promised.add(commit);
     known.push(...log.slice(known.length, length));
     if (this.routed(host, 'server') === dyno) this.servedAt = this.#sim.clock.now;
+  }
+
+  #giveUp(copy: Copy, isKept: boolean): void {
+    if (copy.log === null) return;
+    if (isKept) return void this.kept.push(copy.log);
+    const others = [...this.copies.values()].flatMap((other) => (other === copy ? [] : (other.log ?? [])));
+    const left = new Set(others.concat(...this.kept));
+    const lost = copy.log.find((commit) => this.#promised.has(commit) && !left.has(commit));
+    if (lost !== undefined) throw new Error(`${copy.host.name} destroyed the acknowledged commit ${lost}`);
   }
 
   /** Mirrors `agent/volumes/volume-keeper.ts`. */
@@ -206,6 +236,7 @@ export class SimServers {
         ({ tag }) => tag === 'discard',
       );
       if (step?.tag !== 'discard') continue;
+      this.#giveUp(copy, step.isOverruled === true);
       copy.fate = step.isOverruled ? 'kept' : 'trash';
       if (copy.fate === 'trash') this.copies.delete(name);
     }

@@ -20,6 +20,8 @@ export abstract class SimVoters<State extends VoterState, Event, World extends V
   loss = 0;
   /** The peer whose votes cannot be stored. */
   full: SimPeer | null = null;
+  /** A voter's disk went back in time, so it may vote twice. */
+  hasForgotten = false;
   protected readonly sim: Sim;
   readonly #name: string;
   readonly #keepers = new Map<SimPeer, Keeper<State, Event | VoterEvent>>();
@@ -122,7 +124,7 @@ export abstract class SimVoters<State extends VoterState, Event, World extends V
 
   #check(base: string, roles: Roles): void {
     const key = `${base} ${roles.term} ${roles.founder} ${roles.version}`;
-    if (!dequal(this.#chosen.get(key) ?? roles, roles))
+    if (!this.hasForgotten && !dequal(this.#chosen.get(key) ?? roles, roles))
       throw new Error(`Version ${roles.version} was chosen twice`);
     this.#chosen.set(key, roles);
   }

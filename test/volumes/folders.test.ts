@@ -133,6 +133,26 @@ test("the trash keeps one follower's copy of a volume, and a sweep leaves an ove
   expect(readdirSync(join(dir.path, '.kept'))).toEqual([expect.stringContaining(overruled)]);
 });
 
+test('an unfinished copy does not push a larger one out of the trash', async () => {
+  await using dir = await tempDir('kith-volumes-');
+  const folders = await VolumeFolders.open(dir.path);
+  const copies = [C1, C2, '00000000000000c3'];
+  for (const copy of copies) await folders.take(VOLUME, copy, true);
+  writeFileSync(join(folders.path(VOLUME, C1), 'table'), 'x'.repeat(100_000));
+  for (const copy of copies) await folders.discardFollower(VOLUME, copy);
+  const left = readdirSync(join(dir.path, '.trash')).map((name) => name.split('.')[1]);
+  expect(new Set(left)).toEqual(new Set([C1, copies[2]]));
+});
+
+test('the trash of a volume at risk does not expire', async () => {
+  await using dir = await tempDir('kith-volumes-');
+  const folders = await VolumeFolders.open(dir.path);
+  await folders.take(VOLUME, C1, true);
+  await folders.discard(VOLUME, C1);
+  await folders.sweep(Date.now() + 8 * 24 * 3_600_000, [VOLUME]);
+  expect(readdirSync(join(dir.path, '.trash'))).toHaveLength(1);
+});
+
 test('discards a copy whose folder an admin has already deleted', async () => {
   await using dir = await tempDir('kith-volumes-');
   const folders = await VolumeFolders.open(dir.path);

@@ -2,7 +2,7 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { followerEndpoints } from '../../../src/api/endpoints/followers.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { ENGINE_NAMES } from '../../../src/api/servers/engines.ts';
-import { planSwitch } from '../../../src/api/servers/plan-switch.ts';
+import { isOpen, planSwitch } from '../../../src/api/servers/plan-switch.ts';
 import { concerns, watchedServers, type WatchedServer } from '../../../src/api/servers/watched-servers.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
@@ -42,7 +42,7 @@ async function follow(
   const { app, volume, engine, status } = server;
   const peer = body.peer == null ? null : peerNamed(request, body.peer);
   // The follower of a server that is down may be the only copy left.
-  if (!status.accepts_writes && (body.enabled || status.follower !== null)) {
+  if (!isOpen(status) && (body.enabled || status.follower !== null)) {
     throw new PlatformError(
       'conflict',
       `Cannot change the follower while "${app.name}" is down. ${status.why_down}`,

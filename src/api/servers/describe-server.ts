@@ -19,7 +19,7 @@ export function describeServer(
   status: ServerStatus,
   { promotion, size }: Wording,
 ): Readonly<Record<string, string | undefined>> {
-  const { primary, follower, witness, reason } = status;
+  const { primary, follower, former, witness, reason } = status;
   const failover = {
     automatic: 'automatic',
     manual: `${promotion}. ${reason}`,
@@ -29,6 +29,7 @@ export function describeServer(
     Status: status.accepts_writes ? 'accepts writes' : `down. ${status.why_down}`,
     Primary: describeCopy(primary, STATES[primary.state]),
     Follower: follower === null ? 'none' : describeFollower(follower, size),
+    'Former follower': former && `${former.peer.name} (kept until the new one is complete)`,
     Witness: witness === null ? undefined : `${witness.peer.name}${witness.alive ? '' : ' (not reachable)'}`,
     Failover: status.accepts_writes ? failover[status.survives] : undefined,
   };

@@ -21,6 +21,7 @@ export function serverProblems(
   const hasOtherHosts = [...view.members.values()].filter(({ state }) => state === 'member').length > 1;
   const ignored = 'database followers, and may send apps to the wrong copy';
   return [
+    ...servers.flatMap(damageProblems),
     ...servers.flatMap((server) => {
       if (!server.status.accepts_writes) return outageProblems(server, peers);
       return hasOtherHosts ? protectionProblems(server) : [];
@@ -44,12 +45,44 @@ export function outageHint(server: WatchedServer): string {
   if (isScaledToZero(server)) return `Start it with \`kith ps:scale server=1 -a ${app.name}\``;
   const logs = `If this lasts, see \`kith logs -a ${app.name}\``;
   const plan = planSwitch(status, null);
+  if (status.rejects_writes === true) return faultHint(server) ?? logs;
   if (plan.tag === 'force') {
     const first = mayReturnUnaided(status) ? logs : 'Start the missing host, which loses nothing';
     return `${first}. To go on with the copy on "${plan.to.name}", run \`kith ${ENGINE_NAMES[engine].topic}:switch\`, which first says what may be lost`;
   }
   if (status.primary.state !== 'unreachable') return logs;
   return `Start "${status.primary.peer.name}". If it is gone for good, run \`kith volumes:recover ${volume.name} -a ${app.name}\``;
+}
+
+function faultHint({ app, status: { primary } }: WatchedServer): string | undefined {
+  const resize = `give the server a larger dyno with \`kith ps:type ${SERVER_TYPE}=SIZE -a ${app.name}\``;
+  const hints: Readonly<Record<string, string>> = {
+    disk: `Free space on "${primary.peer.name}", or check its disk with \`dmesg\``,
+    refuses: `See \`kith logs -a ${app.name}\`, then restart it with \`kith ps:restart -a ${app.name}\``,
+    too_many_clients: "Make the apps' connection pools smaller, or restart an app that leaks connections",
+    memory_full: `Delete keys, or ${resize}`,
+  };
+  return hints[primary.fault ?? ''];
+}
+
+/** Kith does not switch by itself, because nothing may have read the follower's pages yet. */
+export function damageProblems({ app, engine, status }: WatchedServer): readonly Problem[] {
+  const { title, topic, provider } = ENGINE_NAMES[engine];
+  const { primary, follower } = status;
+  if (primary.fault !== 'damaged') return [];
+  const hasOther = follower !== null && follower.state !== 'empty' && follower.fault !== 'damaged';
+  const next = hasOther
+    ? `The copy on "${follower.peer.name}" has shown no damage. ${follower.in_sync ? 'Switch' : 'Once it is in sync, switch'} to it with \`kith ${topic}:switch\`, and Kith replaces the damaged one`
+    : `There is no whole copy, so restore a backup: see \`kith backups\` and \`kith logs -a ${app.name}\``;
+  return [
+    {
+      id: 'database_damaged',
+      severity: 'error',
+      message: `The ${title} server has damaged data on "${primary.peer.name}". ${primary.problem}`,
+      hint: `${next}. Check the disk of "${primary.peer.name}" too`,
+      remedy: hasOther && follower.in_sync ? { type: 'promote_follower', provider } : undefined,
+    },
+  ];
 }
 
 function outageRemedy(server: WatchedServer): Remedy | undefined {
@@ -70,10 +103,12 @@ function outageProblems(server: WatchedServer, peers: readonly PeerStatus[]): re
   const verdict = peers.find(({ peer }) => peer === status.primary.peer.id)?.verdict ?? 'gone';
   const isStuck =
     status.follower === null ? verdict === 'down' || verdict === 'gone' : !mayReturnUnaided(status);
+  const { problem, fault } = status.primary;
+  const isBroken = problem !== null && fault !== 'too_many_clients';
   return [
     {
       id: 'database_down',
-      severity: !isStopped && (isStuck || status.primary.problem !== null) ? 'error' : 'warning',
+      severity: !isStopped && (isStuck || isBroken) ? 'error' : 'warning',
       message: `${outageTitle(server)}. ${status.why_down}`,
       hint: outageHint(server),
       remedy: outageRemedy(server),
@@ -97,7 +132,7 @@ function protectionProblems({ app, engine, volume, status }: WatchedServer): rea
   }
   const hint = `If this lasts, see \`kith ${topic}:info -a ${app.name}\` and \`kith logs -a ${app.name}\``;
   if (survives === 'no') return [{ id: 'database_follower_behind', severity: 'warning', message, hint }];
-  const problems = [primary, follower]
+  const problems = (primary.fault === 'damaged' ? [follower] : [primary, follower])
     .filter(({ problem }) => problem !== null)
     .map(({ peer, problem }): Problem => ({
       id: 'database_problem',

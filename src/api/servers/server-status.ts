@@ -7,6 +7,8 @@ import type { View } from '../../ledger/view.ts';
 import type { Engine } from '../../ledger/volumes/roles-types.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { dynosByApp } from '../../reports/dynos-by-app.ts';
+import { diskTrouble } from '../../limits/disk-need.ts';
+import { BOOT_MS } from '../../roles/timing.ts';
 import { peerRef } from '../peer-names.ts';
 import type { CopyStatus, ServerStatus } from './status-types.ts';
 import { serverSlug, takesOrders } from '../../databases/servers.ts';
@@ -17,6 +19,7 @@ export type Server = { readonly engine: Engine; readonly app: App; readonly volu
 type Hosts = Pick<ServerStatus, 'primary' | 'follower' | 'witness'>;
 type Survival = Pick<ServerStatus, 'survives' | 'reason'>;
 
+const LOST_WRITES = 'has lost writes that were on its disk';
 const HELD = { move: 'moved', backup: 'backed up', restore: 'restored' } as const;
 
 /** Combines the recorded roles with what their hosts report. Commands, `doctor`, metrics and notifications all use it. */
@@ -33,24 +36,28 @@ export function serverStatus(view: View, peers: readonly PeerStatus[], server: S
           lag_bytes: dyno?.replica?.lagBytes ?? null,
         }
       : null,
-    witness: roles?.witness
-      ? { peer: peerRef(view, roles.witness), alive: reachable(peers, roles.witness)?.verdict === 'alive' }
-      : null,
+    witness: roles?.witness ? hostAt(view, peers, roles.witness) : null,
   };
   const isOpen =
     dyno?.phase === 'up' && ((dyno.replica?.isOpen ?? roles === undefined) || awaitsFirstOrder(volume, dyno));
+  const rejects = isOpen && hosts.primary.fault !== undefined && hosts.primary.fault !== 'damaged';
+  const whyRejects = rejects
+    ? withProblem(`Apps cannot write to it on "${hosts.primary.peer.name}"`, hosts.primary)
+    : null;
   const follows = replication?.isOn === true;
   const obstacle = hosts.follower === null && follows ? whyNoFollower(view, peers, app, volume) : null;
   return {
     app: { id: app.id, name: app.name },
     engine,
-    accepts_writes: isOpen,
-    why_down: isOpen ? null : whyDown(server, hosts),
+    accepts_writes: isOpen && !rejects,
+    ...(rejects && { rejects_writes: true }),
+    why_down: isOpen ? whyRejects : whyDown(server, hosts),
     follows,
     needs_update: !takesOrders(serverSlug(app)),
     epoch: roles?.epoch ?? null,
     cause: roles?.cause ?? null,
     ...hosts,
+    ...(roles?.former && { former: hostAt(view, peers, roles.former.peer) }),
     ...(isOpen ? survival(hosts, obstacle) : unprotected('The server is down')),
     obstacle,
   };
@@ -71,6 +78,10 @@ function reachable(peers: readonly PeerStatus[], id: PeerId): PeerStatus | undef
   return peers.find(({ peer, verdict }) => peer === id && (verdict === 'alive' || verdict === 'restarting'));
 }
 
+function hostAt(view: View, peers: readonly PeerStatus[], id: PeerId): NonNullable<Hosts['witness']> {
+  return { peer: peerRef(view, id), alive: reachable(peers, id)?.verdict === 'alive' };
+}
+
 function dynoAt(host: PeerStatus | undefined, { app, volume }: Server): DynoFact | undefined {
   if (host?.facts == null || host.facts.dynosLost === true) return undefined;
   const dynos = dynosByApp(host.facts)
@@ -89,7 +100,11 @@ function copyAt(view: View, peers: readonly PeerStatus[], server: Server, id: Pe
     return { peer, state: 'stopped', problem: `Its dyno ${host.facts?.ends?.[dyno.slot] ?? 'crashed'}` };
   const isAlone = dyno.phase === 'up' && server.volume.roles === undefined;
   const state = dyno.replica?.state ?? (isAlone ? 'leading' : 'unknown');
-  return { peer, state, problem: dyno.replica?.problem ?? null };
+  const trouble = diskTrouble(host.facts?.disk);
+  if (trouble !== null) return { peer, state, problem: `Its disk ${trouble}`, fault: 'disk' };
+  const { problem = null, fault, doubt } = dyno.replica ?? {};
+  const isDoubted = doubt !== undefined && state !== 'leading' && server.volume.roles?.isInSync === true;
+  return { peer, state, problem, ...(fault !== undefined && { fault }), ...(isDoubted && { doubt }) };
 }
 
 function whyDown(server: Server, { primary, follower, witness }: Hosts): string {
@@ -102,11 +117,18 @@ function whyDown(server: Server, { primary, follower, witness }: Hosts): string 
     const other = `the follower on "${follower.peer.name}"`;
     if (follower.state === 'unreachable') return `${lost}, and neither is ${other}`;
     if (!follower.in_sync) return `${lost}, and ${other} was not in sync`;
+    if (follower.doubt === 'behind') return `${lost}, and ${other} ${LOST_WRITES}`;
     if (witness === null) return `${lost}, and ${other} cannot take over without a witness`;
     if (!witness.alive) return `${lost}, and neither is the witness "${witness.peer.name}"`;
-    return `${lost}, and ${other} has not taken over yet`;
+    if (follower.doubt === 'restarted' && follower.state !== 'empty')
+      return `${lost}. Since ${other} has restarted and may lack writes, it waits ${BOOT_MS / 60_000} minutes for ${host} before it takes over`;
+    return withProblem(`${lost}, and ${other} has not taken over yet`, follower);
   }
   if (hold !== null) return `Its volume is being ${HELD[hold]}`;
+  if (primary.doubt === 'behind') {
+    const next = follower?.doubt === 'behind' ? 'and so has' : 'so it waits for';
+    return `The primary on ${host} ${LOST_WRITES}, ${next} the follower on "${follower?.peer.name}"`;
+  }
   if (primary.state === 'stopped') return withProblem(`It is not running on ${host}`, primary);
   if (primary.state === 'leading')
     return withProblem(`The primary on ${host} waits for its follower`, primary);
@@ -122,8 +144,9 @@ function survival({ follower, witness }: Hosts, obstacle: string | null): Surviv
     return unprotected(`It has no follower${obstacle === null ? '' : `, because ${obstacle}`}`);
   const subject = `The follower on "${follower.peer.name}"`;
   if (follower.state === 'unreachable') return unprotected(`${subject} is not reachable`);
-  if (!follower.in_sync || follower.state !== 'streaming')
+  if (!follower.in_sync || follower.state !== 'streaming' || follower.doubt !== undefined)
     return unprotected(withProblem(`${subject} is not in sync`, follower));
+  if (follower.fault === 'disk') return unprotected(withProblem(`${subject} cannot write`, follower));
   if (witness === null) return { survives: 'manual', reason: 'There is no third host to act as witness' };
   if (!witness.alive)
     return { survives: 'manual', reason: `The witness "${witness.peer.name}" is not reachable` };

@@ -1,5 +1,5 @@
 import type { Engine, Roles } from '../../ledger/volumes/roles-types.ts';
-import type { ReplicaFact } from '../../reports/replica.ts';
+import type { Doubt, ReplicaFact } from '../../reports/replica.ts';
 import type { PeerRef } from '../peer-names.ts';
 
 export type CopyStatus = {
@@ -7,6 +7,10 @@ export type CopyStatus = {
   /** `stopped` describes its dyno, and `unreachable` its host. */
   readonly state: ReplicaFact['state'] | 'stopped' | 'unreachable';
   readonly problem: string | null;
+  /** The kind of `problem`, if it is a `ServerFault`. */
+  readonly fault?: string;
+  /** Only while the roles call the copies in sync. */
+  readonly doubt?: Doubt;
 };
 
 export type FollowerStatus = CopyStatus & {
@@ -20,6 +24,8 @@ export type ServerStatus = {
   readonly app: { readonly id: string; readonly name: string };
   readonly engine: Engine;
   readonly accepts_writes: boolean;
+  /** Clients reach the primary, but its fault makes their writes fail. */
+  readonly rejects_writes?: true;
   readonly why_down: string | null;
   /** Whether it should have a follower. */
   readonly follows: boolean;
@@ -30,6 +36,8 @@ export type ServerStatus = {
   readonly cause: Roles['cause'] | null;
   readonly primary: CopyStatus;
   readonly follower: FollowerStatus | null;
+  /** The host of the last complete follower, until the new one is complete. */
+  readonly former?: { readonly peer: PeerRef; readonly alive: boolean };
   readonly witness: { readonly peer: PeerRef; readonly alive: boolean } | null;
   /** Whether it would survive the loss of any one host now: by itself, after a command, or not at all. */
   readonly survives: 'automatic' | 'manual' | 'no';

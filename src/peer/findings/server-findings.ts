@@ -1,5 +1,5 @@
 import { peerRef } from '../../api/peer-names.ts';
-import { outageHint, outageTitle } from '../../api/servers/doctor-servers.ts';
+import { damageProblems, outageHint, outageTitle } from '../../api/servers/doctor-servers.ts';
 import { ENGINE_NAMES } from '../../api/servers/engines.ts';
 import { isScaledToZero } from '../../api/servers/server-status.ts';
 import type { WatchedServer } from '../../api/servers/watched-servers.ts';
@@ -14,7 +14,11 @@ const UNPROTECTED_MS = 10 * 60_000;
 export function serverFindings(server: WatchedServer): readonly Finding[] {
   if (isScaledToZero(server)) return [];
   const wasProtected = server.status.follows && server.volume.roles !== undefined;
-  return [outageFinding(server), ...(wasProtected ? [protectionFinding(server)] : [])];
+  return [
+    outageFinding(server),
+    ...(wasProtected ? [protectionFinding(server)] : []),
+    ...damageFindings(server),
+  ];
 }
 
 /** The latest change of primary, unless it was planned. */
@@ -51,6 +55,16 @@ function outageFinding(server: WatchedServer): Finding {
     title: outageTitle(server),
     text: `${status.why_down}. ${outageHint(server)}`,
   });
+}
+
+function damageFindings(server: WatchedServer): readonly Finding[] {
+  const { engine, volume, status } = server;
+  const title = `The ${ENGINE_NAMES[engine].title} server has damaged data on "${status.primary.peer.name}"`;
+  return damageProblems(server).map(({ hint }) => ({
+    subject: `damage/${volume.place.copy}/${status.epoch}`,
+    state: 'once',
+    notice: { event: 'database.damaged', title, text: hint },
+  }));
 }
 
 function protectionFinding({ app, engine, status }: WatchedServer): Finding {
