@@ -15,7 +15,7 @@ import { postgresReplica } from '../databases/postgres/replica/driver.ts';
 import { savingKeptData } from '../databases/postgres/replica/kept-data.ts';
 import { redisReplica } from '../databases/redis/replica/driver.ts';
 
-const DRIVERS: Readonly<Record<Engine, (dyno: ReplicaDyno) => ReplicaDriver>> = {
+const DRIVERS: Readonly<Record<Engine, (dyno: ReplicaDyno, folder: string) => ReplicaDriver>> = {
   postgresql: postgresReplica,
   redis: redisReplica,
 };
@@ -41,22 +41,25 @@ function openDriver(
 ): ReplicaDriver | null {
   const life = loop.state.dynos.get(dyno);
   if (life?.address == null || replication === undefined) return null;
-  const driver = DRIVERS[replication.engine]({
-    address: () => loop.state.dynos.get(dyno)?.address ?? null,
-    // The port opens after the first roles, and a split can renumber it.
-    get upstream() {
-      const port = view()
-        .apps.get(app.id)
-        ?.ports.get(REPLICATION_TYPE as ProcessType);
-      if (port === undefined) throw new Error('The internal port for replication is not open yet');
-      return { host: runtime.internalHost, port: port.number };
-    },
-    env: lifeEnvironment(life, view(), keys),
-    secret: keys.open(app.id, SECRET_KEY, replication.secret),
-    exec: (spec) => runtime.exec(dyno, spec),
-  });
   const seat = roles && seatAt(roles, loop.state.self);
   // Before the first roles, only the primary has a dyno.
   const folder = join(dir.path, 'volumes', `${id}.${(seat ?? place).copy}`);
+  const driver = DRIVERS[replication.engine](
+    {
+      address: () => loop.state.dynos.get(dyno)?.address ?? null,
+      // The port opens after the first roles, and a split can renumber it.
+      get upstream() {
+        const port = view()
+          .apps.get(app.id)
+          ?.ports.get(REPLICATION_TYPE as ProcessType);
+        if (port === undefined) throw new Error('The internal port for replication is not open yet');
+        return { host: runtime.internalHost, port: port.number };
+      },
+      env: lifeEnvironment(life, view(), keys),
+      secret: keys.open(app.id, SECRET_KEY, replication.secret),
+      exec: (spec) => runtime.exec(dyno, spec),
+    },
+    folder,
+  );
   return replication.engine === 'postgresql' ? savingKeptData(driver, folder, log) : driver;
 }

@@ -27,6 +27,10 @@ const OPENING_MS = 30_000;
 const HEAD_BYTES = 4_096;
 /** Time for the facts to show that a failure came from a switch or a crash. */
 const NEWS_MS = 2_000;
+/** A server that must stop for its backup first has its pages verified, which prints nothing. */
+const VERIFY_MS = 6 * 3_600_000;
+/** From `services/backups/postgresql`. */
+const DAMAGED_TAG = 'kith:damaged';
 
 /**
  * A consistent tar archive of a database server's volume. Null unless the volume belongs to one that is serving, and
@@ -73,12 +77,26 @@ export async function* runBackup(
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   const args = ['-c', await backupScript(words[0]), ...words];
+  const deadline = performance.now() + VERIFY_MS;
+  let hasBegun = false;
   const program = await Program.start(
     'The online backup',
     () => startInServer(localPeer, app, ['bash', args, {}]),
     signal,
+    () => Promise.resolve(words[0] === 'postgresql' && !hasBegun && performance.now() < deadline),
   );
-  yield* program.output();
+  try {
+    for await (const chunk of program.output()) {
+      hasBegun = true;
+      yield chunk;
+    }
+  } catch (cause) {
+    if (!(cause instanceof PlatformError) || !cause.message.includes(DAMAGED_TAG)) throw cause;
+    throw new PlatformError('conflict', 'Cannot back up the server: some of its pages fail their checksums', {
+      hint: 'Earlier backups are kept. See `kith doctor`',
+      cause,
+    });
+  }
 }
 
 export function backupScript(name: Engine | 'rollback'): Promise<string> {

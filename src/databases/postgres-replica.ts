@@ -83,7 +83,10 @@ export function hasSettingsOf(order: LeadOrder, row: PrimaryRow): boolean {
   return row.hasSafeSettings && row.awaited === awaited;
 }
 
-export function hasSlotsOf({ follower }: LeadOrder, { slots }: PrimaryRow): boolean {
+export function hasSlotsOf({ follower, former }: LeadOrder, row: PrimaryRow): boolean {
+  const slots = row.slots.filter(
+    (slot) => slot.follower === follower || slot.follower !== former || slot.isLost,
+  );
   const count = follower === null ? 0 : 1;
   return slots.length === count && slots.every((slot) => slot.follower === follower && !slot.isLost);
 }

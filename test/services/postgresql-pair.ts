@@ -66,13 +66,16 @@ export class Copy {
   }
 
   step(order: Order | null): Promise<Observation> {
-    this.#driver ??= postgresReplica({
-      address: () => ({ host: HOST, port: this.service.port }),
-      upstream: { host: HOST, port: this.#upstreamPort },
-      env: {},
-      secret: SECRET,
-      exec: ({ command }) => Promise.resolve(this.#exec(command)),
-    });
+    this.#driver ??= postgresReplica(
+      {
+        address: () => ({ host: HOST, port: this.service.port }),
+        upstream: { host: HOST, port: this.#upstreamPort },
+        env: { ADMIN_PASSWORD: this.service.password },
+        secret: SECRET,
+        exec: ({ command }) => Promise.resolve(this.#exec(command)),
+      },
+      this.service.volume,
+    );
     return this.#driver.step(order);
   }
 
@@ -111,6 +114,7 @@ export class Copy {
 export class Pair implements AsyncDisposable {
   primary!: Copy;
   follower!: Copy;
+  isLossless = true;
   #epoch = 1;
   #target: Copy | null = null;
   readonly #sockets = new Set<Socket>();
@@ -142,7 +146,7 @@ export class Pair implements AsyncDisposable {
   }
 
   follow(mayRebuild = true): Order {
-    return { tag: 'follow', name: this.name, mayRebuild };
+    return { tag: 'follow', name: this.name, mayRebuild, ...(this.isLossless && { isLossless: true }) };
   }
 
   /** Leaves connections open, but passes nothing on. */

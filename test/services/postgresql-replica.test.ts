@@ -82,6 +82,9 @@ test('lets a new agent in while apps use all connections', async () => {
   };
   await expect(fill()).rejects.toThrow(/reserved/);
   await pair.sync();
+  expect(await pair.primary.until(pair.lead(), { fault: 'too_many_clients' })).not.toHaveProperty(
+    'cannotWrite',
+  );
   await Promise.all(clients.map((client) => client.end()));
 });
 
@@ -246,6 +249,7 @@ test('caps the slot by free space, and copies a follower that lost it', async ()
   pair.follower.replace('df', '');
   await pair.sync();
   expect(pair.follower.service.said).toContain('too far behind');
+  expect(pair.follower.service.said).not.toContain('It is kept');
 });
 
 test('counts as empty after a kill during a rewind or a copy, and finishes later', async () => {
@@ -295,7 +299,7 @@ test.each([
     await pair.primary.sql("SELECT pg_logical_emit_message(true, 'test', ''), pg_switch_wal()");
   await pair.sync();
   expect(kept()).toHaveLength(before + 1);
-  expect(pair.follower.service.said).toContain('The primary has lost changes');
+  expect(pair.follower.service.said).toContain('commits that the primary lacks');
 });
 
 test('replaces the data of another major version', async () => {
@@ -316,9 +320,13 @@ test('stops while its follower is dead', async () => {
   await pair.sync(false);
 });
 
-test("drops a former follower's slot, and no other", async () => {
+test("drops a former follower's slot once it cannot return, and no other", async () => {
   await pair.follower.idlePosition();
   await pair.primary.sql(`SELECT pg_create_physical_replication_slot('other')`);
+  await eventually(async () => {
+    await pair.primary.step(pair.lead({ follower: 'next', former: pair.name, waits: false }));
+    return pair.primary.sql('SELECT count(*) = 3 FROM pg_replication_slots');
+  });
   await eventually(async () => {
     await pair.primary.step(pair.lead({ follower: null, waits: false }));
     return pair.primary.sql(`SELECT array_agg(slot_name) = '{other}' FROM pg_replication_slots`);

@@ -6,14 +6,18 @@ import type { ReplicaDyno } from '../../../../src/interfaces/replicas.ts';
 const ROLE = 'kith_replication';
 const CONNECT_MS = 3_000;
 
+type Login = { readonly user: string; readonly password: string };
+
 /** A lasting connection to the local server. After any failure, the next query opens a new one. */
 export class Connection implements Disposable {
   readonly #dyno: ReplicaDyno;
   readonly #queryMs: number;
+  readonly #login: Login;
   #open: { readonly client: Client; readonly socket: Socket } | null = null;
   #isDisposed: boolean = false;
 
-  constructor(dyno: ReplicaDyno, queryMs: number) {
+  constructor(dyno: ReplicaDyno, queryMs: number, login: Login = { user: ROLE, password: dyno.secret }) {
+    this.#login = login;
     this.#dyno = dyno;
     this.#queryMs = queryMs;
   }
@@ -44,8 +48,7 @@ export class Connection implements Disposable {
     const client = new driver.Client({
       ...address,
       stream: () => socket,
-      user: ROLE,
-      password: this.#dyno.secret,
+      ...this.#login,
       database: 'postgres',
       ssl: false,
       application_name: 'kith-agent',

@@ -80,8 +80,8 @@ export function orderWords(order: Order, dyno: ReplicaDyno): string {
   if (order.tag === 'idle') return 'idle';
   const word = (flag: boolean): string => (flag ? 'yes' : 'no');
   return order.tag === 'lead'
-    ? `lead ${dyno.secret} ${order.follower ?? '-'} ${word(order.waits)} ${word(order.isTakeover)}`
-    : `follow ${dyno.secret} ${order.name} ${word(order.mayRebuild)} ${dyno.upstream.host} ${dyno.upstream.port}`;
+    ? `lead ${dyno.secret} ${order.follower ?? '-'} ${word(order.waits)} ${word(order.isTakeover)} ${order.former ?? '-'}`
+    : `follow ${dyno.secret} ${order.name} ${word(order.mayRebuild)} ${dyno.upstream.host} ${dyno.upstream.port} ${word(order.isLossless === true)}`;
 }
 
 async function ask(stdio: Duplex, line: string): Promise<ScriptState> {

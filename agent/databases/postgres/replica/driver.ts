@@ -4,6 +4,7 @@
  * It never commits, so it never waits for the follower. While all is well, a step is one query.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { callsForSwitch } from '../../../../src/databases/postgres-probe.ts';
 import {
   hasSettingsOf,
   hasSlotsOf,
@@ -17,6 +18,7 @@ import { Connection } from './connection.ts';
 import { Control, orderWords } from './control.ts';
 import type { ScriptState } from './control.ts';
 import { PrimaryWatch } from './primary-watch.ts';
+import { Probe } from './probe.ts';
 
 const QUERY_MS = 3_000;
 const REPAIR_EVERY_MS = 2_000;
@@ -25,8 +27,9 @@ const EFFECT_MS = 500;
 const EFFECT_EVERY_MS = 20;
 const UNKNOWN: Observation = { tag: 'unknown' };
 
-export function postgresReplica(dyno: ReplicaDyno): ReplicaDriver {
-  return new PostgresReplica(dyno);
+/** @param folder this host's copy of the volume */
+export function postgresReplica(dyno: ReplicaDyno, folder: string): ReplicaDriver {
+  return new PostgresReplica(dyno, folder);
 }
 
 class PostgresReplica implements ReplicaDriver {
@@ -34,26 +37,45 @@ class PostgresReplica implements ReplicaDriver {
   readonly #control: Control;
   readonly #connection: Connection;
   readonly #primary: PrimaryWatch;
+  readonly #probe: Probe;
   /** The order that the script is known to have. */
   #given: string | null = null;
   #repairAt: number = 0;
   /** The script's last state. It is reused while the server answers as expected. */
   #steady: ScriptState | null = null;
 
-  constructor(dyno: ReplicaDyno) {
+  constructor(dyno: ReplicaDyno, folder: string) {
     this.#dyno = dyno;
     this.#control = new Control(dyno);
     this.#connection = new Connection(dyno, QUERY_MS);
     this.#primary = new PrimaryWatch(dyno);
+    this.#probe = new Probe(dyno, folder);
   }
 
   async step(order: Order | null): Promise<Observation> {
+    const seen = await this.#obey(order)
+      .finally(() => this.#probe.poll())
+      .catch((error: unknown) => {
+        if (this.#probe.found === null) throw error;
+        return UNKNOWN;
+      });
+    const { found } = this.#probe;
+    if (found === null) return seen;
+    // Checkpoints only shorten a switch, and would fail here.
+    if (seen.tag === 'leading' && callsForSwitch(found))
+      return { ...seen, ...found, cannotWrite: true, isFlushed: true };
+    return { ...seen, ...found, problem: [found.problem, seen.problem ?? []].flat().join('. ') };
+  }
+
+  async #obey(order: Order | null): Promise<Observation> {
     const steady = this.#steady;
     this.#steady = null;
     const words = order === null ? null : orderWords(order, this.#dyno);
     const isNew = words !== null && words !== this.#given;
     const state = isNew ? await this.#give(words) : (steady ?? (await this.#control.state()));
+    this.#probe.notePhase(state.phase);
     const seen = await this.#observe(order, state);
+    this.#probe.noteAnswer();
     return state.problem === '' ? seen : { ...seen, problem: state.problem };
   }
 

@@ -1,0 +1,144 @@
+// @module-tag postgresql
+// Each test leaves the pair in sync for the next.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { backupScript } from '../../agent/databases/online-backup.ts';
+import { eventually } from '../helpers/eventually.ts';
+import { Pair, type Copy } from './postgresql-pair.ts';
+
+let pair: Pair;
+
+beforeAll(async () => {
+  pair = await Pair.make();
+  await pair.primary.start({ KITH_REPLICATED: 'no' });
+  await pair.follower.start();
+  await pair.primary.until(null, { tag: 'leading' });
+  await pair.primary.sql(
+    'CREATE TABLE words (word text); CREATE TABLE cold AS SELECT generate_series(1, 500)',
+  );
+  await pair.primary.sql('VACUUM FREEZE ANALYZE cold');
+  await pair.sync();
+});
+afterAll(() => pair[Symbol.asyncDispose]());
+
+const add = () => pair.primary.sql(`INSERT INTO words VALUES ('acknowledged')`);
+const kept = ({ service }: Copy) =>
+  readdirSync(service.volume).filter((name) => name.includes('-kept-')).length;
+const inVolume = ({ service }: Copy, script: string) =>
+  execFileSync('sh', ['-c', script], { cwd: service.volume });
+const untilSaid = ({ service }: Copy, text: string) =>
+  eventually(() => service.said.includes(text), { withinMs: 60_000 });
+
+async function flipBit(copy: Copy): Promise<void> {
+  const path = join(
+    copy.service.volume,
+    'postgresql',
+    String(await copy.sql(`SELECT pg_relation_filepath('cold')`)),
+  );
+  const bytes = readFileSync(path);
+  bytes.writeUInt8(bytes.readUInt8(6_000) ^ 1, 6_000);
+  writeFileSync(path, bytes);
+}
+
+async function confirmed(): Promise<number> {
+  const seen = await pair.primary.until(pair.lead(), { link: { lagBytes: 0 } });
+  return (seen.tag === 'leading' && seen.link?.confirmed) || NaN;
+}
+
+test('reports at least the confirmed position after a kill, also for WAL that was not replayed', async () => {
+  await pair.follower.sql('SELECT pg_wal_replay_pause()');
+  await pair.primary.sql('SELECT pg_switch_wal()');
+  await pair.primary.sql(`SELECT pg_logical_emit_message(true, 'test', repeat('x', 300000))`);
+  const position = await confirmed();
+  for (const copy of [pair.primary, pair.follower]) {
+    await copy.start();
+    expect(await copy.idlePosition()).toBeGreaterThanOrEqual(position);
+  }
+  await pair.sync(false);
+});
+
+test('keeps the old primary if the promoted disk had gone back, even under a lossless order', async () => {
+  await pair.follower.kill();
+  inVolume(pair.follower, 'cp -a postgresql image');
+  await pair.follower.start();
+  await pair.sync(false);
+  await add();
+  const position = await confirmed();
+  await pair.follower.kill();
+  await pair.primary.start();
+  inVolume(pair.follower, 'rm -r postgresql && mv image postgresql');
+  await pair.follower.start();
+  expect(await pair.follower.idlePosition()).toBeLessThan(position);
+  await pair.promote();
+  await pair.sync();
+  expect(kept(pair.follower)).toBe(1);
+});
+
+test.each([
+  ['rewinds WAL without commits', 'ROLLBACK', 0],
+  ['keeps commits', 'COMMIT', 1],
+])('%s after a promotion that may have lost some', async (_, ending, count) => {
+  const before = kept(pair.primary);
+  pair.split();
+  await pair.primary.sql(
+    `BEGIN; SET synchronous_commit = local; INSERT INTO words VALUES ('late'); ${ending}`,
+  );
+  await pair.primary.idlePosition();
+  await pair.promote();
+  pair.isLossless = false;
+  await pair.sync();
+  pair.isLossless = true;
+  expect(kept(pair.follower)).toBe(before + count);
+});
+
+test('reports a suspended postmaster, and still steps down', async () => {
+  process.kill(Number(inVolume(pair.primary, 'head -n 1 postgresql/postmaster.pid')), 'SIGSTOP');
+  await eventually(async () => 'cannotWrite' in (await pair.primary.step(pair.lead())), { withinMs: 60_000 });
+  await pair.switchOver();
+  await pair.sync();
+});
+
+test('reports a database that lacks a file', async () => {
+  inVolume(pair.primary, 'mv postgresql/base/1/PG_VERSION .');
+  await pair.primary.dropDriver();
+  await pair.primary.until(pair.lead(), { fault: 'refuses', cannotWrite: true });
+  inVolume(pair.primary, 'mv PG_VERSION postgresql/base/1');
+  await pair.primary.dropDriver();
+});
+
+test('fails the backup of a bad page, remembers it, and replaces the copy once there is room', async () => {
+  const damaged = pair.primary;
+  await flipBit(damaged);
+  const { home: HOME, port, password: ADMIN_PASSWORD } = damaged.service;
+  const backup = spawnSync('bash', ['-c', await backupScript('postgresql'), 'postgresql', 'volume'], {
+    env: { PATH: process.env['PATH'], HOME, ADMIN_PASSWORD, PGHOST: '127.0.0.1', PGPORT: String(port) },
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
+  expect([backup.status, String(backup.stderr)]).toEqual([1, expect.stringContaining('kith:damaged')]);
+  await damaged.until(pair.lead(), { fault: 'damaged' });
+  damaged.replace('df', 'echo 330; exit');
+  await damaged.start();
+  await pair.sync(false);
+  expect(await damaged.until(pair.lead(), { fault: 'damaged' })).not.toHaveProperty('cannotWrite');
+  await pair.switchOver();
+  await pair.sync();
+  expect(damaged.service.said).toContain('too little free space');
+  damaged.replace('df', '');
+  await damaged.idlePosition();
+  await pair.sync();
+  expect(await damaged.sql('SELECT count(*)::int FROM cold')).toBe(500);
+  await eventually(async () => (await damaged.step(pair.follow())).fault === undefined);
+});
+
+test('finds a bad page of the follower in the background, and copies it afresh', async () => {
+  await flipBit(pair.follower);
+  await pair.follower.kill();
+  inVolume(pair.follower, 'echo 0 >postgresql/kith-pages-checked');
+  await pair.follower.start();
+  await pair.sync(false);
+  await untilSaid(pair.follower, 'has damaged pages');
+  await pair.sync();
+  expect(await pair.follower.sql('SELECT count(*)::int FROM cold')).toBe(500);
+});
