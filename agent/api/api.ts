@@ -5,6 +5,7 @@ import type { z } from 'zod';
 import type { Images } from '../../src/interfaces/images.ts';
 import type { Backups } from '../../src/interfaces/backups.ts';
 import type { Histories } from '../../src/interfaces/history.ts';
+import type { KeptData } from '../../src/interfaces/kept-data.ts';
 import type { OpId } from '../../src/ids.ts';
 import type { Metrics } from '../../src/interfaces/metrics.ts';
 import type { Notifications } from '../../src/interfaces/notifications.ts';
@@ -58,6 +59,7 @@ export type Api = {
   readonly images: Images;
   readonly backups: Backups;
   readonly histories: Histories;
+  readonly keptData: KeptData;
   readonly blobs: Blobs;
   readonly addons: Addons;
   readonly servers: Servers;

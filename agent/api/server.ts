@@ -13,6 +13,7 @@ import type { Logger } from 'pino';
 import type { Images } from '../../src/interfaces/images.ts';
 import type { Backups } from '../../src/interfaces/backups.ts';
 import type { Histories } from '../../src/interfaces/history.ts';
+import type { KeptData } from '../../src/interfaces/kept-data.ts';
 import type { Metrics } from '../../src/interfaces/metrics.ts';
 import type { Notifications } from '../../src/interfaces/notifications.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
@@ -64,6 +65,7 @@ export type ApiOptions = {
   readonly images: Images;
   readonly backups: Backups;
   readonly histories: Histories;
+  readonly keptData: KeptData;
   readonly blobs: Blobs;
   readonly addons: Addons;
   readonly servers: Servers;
@@ -133,6 +135,7 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     images: options.images,
     backups: options.backups,
     histories: options.histories,
+    keptData: options.keptData,
     volumes: options.volumes,
     replicas: options.replicas,
     log,

@@ -32,6 +32,7 @@ export async function servePeers(parts: AsyncDisposableStack, agent: AllServices
   agent.mirrorEngine.serve();
   agent.backups.serve();
   agent.histories.serve();
+  agent.keptData.serve();
   parts.use(
     await openRelaySocket({
       path: join(dir.path, 'router', 'relay.sock'),

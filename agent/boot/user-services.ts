@@ -2,9 +2,11 @@ import { join } from 'node:path';
 import { FORMAT_WITH_BUNDLE_CHAINS } from '../../src/ledger/format.ts';
 import { AgentBackups } from '../backups/backups.ts';
 import { AgentHistories } from '../backups/history/histories.ts';
+import { AgentKeptData } from '../backups/kept/kept-data.ts';
 import type { BackupParts } from '../backups/parts.ts';
 import { ResticWorkspace } from '../backups/restic/workspace.ts';
 import { historyEngine } from '../databases/postgres/history/history-engine.ts';
+import { dumpKept } from '../databases/scratch-dyno.ts';
 import { loadSeed } from './data-dir.ts';
 import { adoptCluster } from './joining/join.ts';
 import { stageLedger } from './joining/staged-ledger.ts';
@@ -40,6 +42,7 @@ export type UserServices = Monitoring & {
   readonly images: AgentImages;
   readonly backups: AgentBackups;
   readonly histories: AgentHistories;
+  readonly keptData: AgentKeptData;
   readonly builds: Builds;
   readonly clusterBuilds: ClusterBuilds;
   readonly releases: Releases;
@@ -106,6 +109,11 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       ...backupParts,
       engine: historyEngine(localPeer, runtime.internalHost),
       folder: join(dir.path, 'history'),
+    }),
+    keptData: new AgentKeptData({
+      ...backupParts,
+      addons,
+      dump: (source, signal) => dumpKept(localPeer, source, signal),
     }),
     images: new AgentImages({ ...agent, backups, recordPath: join(dir.path, 'pulled-layers.json') }),
     builds,

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { joined, peek } from '../../src/collections/peek.ts';
 import {
   isOpen,
@@ -9,6 +10,7 @@ import {
   serverVolume,
   type PrimaryDyno,
 } from '../../src/databases/servers.ts';
+import { PageHeaders } from '../../src/databases/postgres-page-headers.ts';
 import { tarBelow } from '../../src/databases/tar-below.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
@@ -78,6 +80,7 @@ export async function* runBackup(
 ): AsyncGenerator<Uint8Array> {
   const args = ['-c', await backupScript(words[0]), ...words];
   const deadline = performance.now() + VERIFY_MS;
+  const headers = words[0] === 'postgresql' ? new PageHeaders() : null;
   let hasBegun = false;
   const program = await Program.start(
     'The online backup',
@@ -88,6 +91,9 @@ export async function* runBackup(
   try {
     for await (const chunk of program.output()) {
       hasBegun = true;
+      // This marks the copy, and throws.
+      if (headers?.areSound(chunk) === false)
+        await buffer(runBackup(localPeer, app, ['postgresql', 'damaged'], signal));
       yield chunk;
     }
   } catch (cause) {
@@ -99,7 +105,7 @@ export async function* runBackup(
   }
 }
 
-export function backupScript(name: Engine | 'rollback'): Promise<string> {
+export function backupScript(name: Engine | 'rollback' | 'kept-redis'): Promise<string> {
   return readFile(join(SCRIPTS, name), 'utf8');
 }
 

@@ -74,10 +74,11 @@ export async function startBesideServer(
   localPeer: LocalPeer,
   request: Pick<OneOffRequest, 'app' | 'type' | 'env' | 'release' | 'peers'>,
   script: string,
+  size: string | null = null,
 ): Promise<Running> {
   // The command itself appears in the log and in `kith ps`.
   const env = { ...request.env, LC_ALL: 'C.UTF-8', KITH_SCRIPT: `set -- bash -c ${quoted(script)}${RUN}` };
-  const oneOff = { ...request, env, command: 'bash -c "$KITH_SCRIPT"', size: null, attach: { tty: null } };
+  const oneOff = { ...request, env, command: 'bash -c "$KITH_SCRIPT"', size, attach: { tty: null } };
   const { attach } = await localPeer.runOneOff(oneOff, { user: 'kith', request: null });
   if (attach === null) throw new Error('An attached one-off dyno has no stream');
   return follow(attach);

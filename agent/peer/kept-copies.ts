@@ -4,6 +4,8 @@ import type { Problem } from '../../src/examination.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { takeoverOf } from '../../src/api/survival/takeover.ts';
 import { ownedVolumes } from '../../src/api/data/volume.ts';
+import { serverKind } from '../../src/databases/servers.ts';
+import { appOfKept, keptFolders, type KeptFolder } from '../lib/files/kept-folders.ts';
 
 /** A peer may report 100 problems in all. */
 const COPIES_MAX = 10;
@@ -14,18 +16,26 @@ export async function keptCopies(
   host: string,
   view: Pick<View, 'apps'>,
 ): Promise<readonly Problem[]> {
-  const dir = join(dataDir, 'volumes', '.kept');
-  const names = await readdir(dir).catch((): string[] => []);
-  return names.slice(0, COPIES_MAX).map((name) => {
-    const app = view.apps.values().find(({ volumes }) => volumes.keys().some((id) => name.includes(id)));
-    const path = join(dir, name);
+  return (await keptFolders(dataDir)).slice(0, COPIES_MAX).map((folder) => {
+    const app = appOfKept(view, folder);
     return {
       id: 'database_copy_kept',
       severity: 'warning',
-      message: `"${host}" keeps the data that ${app ? `"${app.name}"` : 'a database server'} had there before a forced promotion, or before the primary returned with older data. It may have writes that the server lacks: ${path}`,
-      hint: `To read it, start a scratch server on a copy of that folder: see "Kept data" in docs/failover.md. To delete it, run on "${host}": sudo rm -r '${path.replaceAll("'", `'\\''`)}'`,
+      message: `"${host}" keeps an earlier copy of the data of ${app ? `"${app.name}"` : 'a volume'}. It may have writes that the current copy lacks: ${folder.path}`,
+      hint: `${howToRead(view, folder)}. To delete it: \`kith kept:destroy ${folder.id}\``,
     };
   });
+}
+
+function howToRead({ apps }: Pick<View, 'apps'>, { id, engine }: KeptFolder): string {
+  for (const { name, addons } of apps.values()) {
+    const [oldest] = [...addons.values()]
+      .filter(({ service, state }) => state === 'provisioned' && serverKind(service)?.engine === engine)
+      .sort((a, b) => a.createdAt - b.createdAt);
+    if (oldest !== undefined)
+      return `Open each app's part as a new database, for example with \`kith kept:open ${id} ${oldest.name} -a ${name}\``;
+  }
+  return 'Copy what you need from that folder';
 }
 
 /** Reports the files that this host had when a mirror took over, while they are in its trash. */

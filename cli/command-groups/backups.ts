@@ -33,6 +33,9 @@ export const backups: CommandGroup = {
       'delete the history and stop keeping it',
       () => import('../commands/pg-history-destroy.ts'),
     ),
+    kept: entry('list data that hosts have set aside', () => import('../commands/kept.ts')),
+    'kept:open': entry('load kept data into a new database', () => import('../commands/kept-open.ts')),
+    'kept:destroy': entry('delete kept data', () => import('../commands/kept-destroy.ts')),
     'cluster:backup': entry(
       'back up the cluster to one sealed file',
       () => import('../commands/cluster-backup.ts'),

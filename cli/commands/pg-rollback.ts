@@ -1,12 +1,10 @@
-import type { AddonResource } from '../../src/api/addons/addon.ts';
 import { prepareRollback } from '../../src/api/data/prepare-rollback.ts';
 import { formatTime } from '../../src/text/zoned-time.ts';
-import { untilProvisioned } from '../lib/data/addons.ts';
+import { createBeside } from '../lib/databases/create-beside.ts';
 import { DUMP_MS, findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import type { Context } from '../lib/line/context.ts';
 import { localZone } from '../lib/local-zone.ts';
 
 export default defineCommand({
@@ -68,23 +66,3 @@ export default defineCommand({
     );
   },
 });
-
-function createBeside(
-  { api, screen, world }: Pick<Context, 'api' | 'screen' | 'world'>,
-  { app, plan }: AddonResource,
-  name: string | undefined,
-): Promise<AddonResource> {
-  const create = async (): Promise<AddonResource> => {
-    const attachment = name === undefined ? {} : { attachment: { name } };
-    const made = await api.post(`/apps/${app.id}/addons`, {
-      plan: { name: plan.name },
-      ...attachment,
-    });
-    return made.state === 'provisioning' ? untilProvisioned(api, world, made) : made;
-  };
-  return screen.progress(
-    `Creating a database on ${screen.app(app.name)}`,
-    create,
-    (made) => `done, ${made.name} as ${made.config_vars.join(', ')}`,
-  );
-}

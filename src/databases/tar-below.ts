@@ -1,4 +1,4 @@
-const BLOCK_BYTES = 512;
+export const BLOCK_BYTES = 512;
 /** Offsets in a ustar header. */
 const [SIZE, CHECKSUM, PREFIX] = [124, 148, 345];
 
@@ -31,7 +31,7 @@ export async function* tarBelow(
 }
 
 /** Sizes from 8 GiB on are binary. */
-function sizeIn(header: Buffer): number {
+export function sizeIn(header: Buffer): number {
   if (header[SIZE] === 0x80) return header.readUIntBE(SIZE + 6, 6);
   return Number.parseInt(header.toString('latin1', SIZE, SIZE + 12), 8);
 }

@@ -18,6 +18,7 @@ export function scratchHosts(
   volume: Volume,
   peers: readonly PeerStatus[],
   neededMiB: number,
+  action: string = 'roll back',
 ): readonly PeerId[] {
   const primary = peers.find(({ peer }) => peer === writerOf(volume))?.facts;
   const rank = ({ peer }: PeerFacts): number => holdersOf(volume).findIndex((each) => each.peer === peer);
@@ -27,20 +28,25 @@ export function scratchHosts(
   if (able.length > 0) return able.sort((a, b) => rank(b) - rank(a)).map(({ peer }) => peer);
   throw new PlatformError(
     'disk_full',
-    `Cannot roll back: no host with the server's architecture and runtime has ${neededMiB + RESERVE_MIB} MiB of free disk space`,
+    `Cannot ${action}: no host with the server's architecture and runtime has ${neededMiB + RESERVE_MIB} MiB of free disk space`,
     { hint: 'See `kith peers`' },
   );
 }
 
 /** A load in place also needs the room, because the old rows stay until it commits. */
-export function mustFitLoad(volume: Volume, peers: readonly PeerStatus[], neededMiB: number): void {
+export function mustFitLoad(
+  volume: Volume,
+  peers: readonly PeerStatus[],
+  neededMiB: number,
+  action: string = 'roll back',
+): void {
   const full = liveFacts(peers).find(
     (host) => holdersOf(volume).some(({ peer }) => peer === host.peer) && !hasRoom(host, neededMiB),
   );
   if (full === undefined) return;
   throw new PlatformError(
     'disk_full',
-    `Cannot roll back: "${full.name}" needs ${neededMiB + RESERVE_MIB} MiB of free disk space for a second copy of the database, and has ${full.disk?.freeMiB}`,
+    `Cannot ${action}: "${full.name}" needs ${neededMiB + RESERVE_MIB} MiB of free disk space for a second copy of the database, and has ${full.disk?.freeMiB}`,
     { hint: 'Free some space on that host' },
   );
 }

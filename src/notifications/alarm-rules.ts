@@ -60,6 +60,7 @@ export const ALARM_RULES: Readonly<Record<string, AlarmRule>> = {
   health_check_failing: { event: 'app.degraded', holdMs: 5 * DOWN_MS },
 
   clock_wrong: { ...HOST, holdMs: EXPECTED_MS },
+  database_copy_kept: HOST,
   docker_rules_missing: HOST,
   docker_unfit: HOST,
   dyno_slow_start: { ...HOST, holdMs: 4 * EXPECTED_MS },

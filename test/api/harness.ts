@@ -109,6 +109,11 @@ export async function startApi(
     stack: new FakeStack(),
     images: { pull: noImages, store: noImages, check: noImages, probe: noImages },
     backups: NO_BACKUPS,
+    keptData: {
+      list: () => Promise.resolve({ copies: [], silent_peers: [] }),
+      load: noBackups,
+      destroy: noBackups,
+    },
     histories: { check: noBackups, survey: noBackups, rollBack: noBackups },
     volumes: new NoVolumes(),
     addons,

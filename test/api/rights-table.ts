@@ -243,6 +243,10 @@ admin          global          GET    /kith/providers/:provider/history
 admin          global          PATCH  /kith/providers/:provider/history
 user           read            GET    /kith/addons/:addon/history
 user           write-protected POST   /kith/addons/:addon/actions/rollback
+admin          global          GET    /kith/kept-copies
+admin          global          GET    /kith/kept-copies/:copy
+admin          global          DELETE /kith/kept-copies/:copy
+admin          global          POST   /kith/kept-copies/:copy/actions/load
 nothing        -               GET    /kith/ca.pem
 user           read            GET    /kith/catalogue
 user           read            GET    /kith/cluster

@@ -1,5 +1,5 @@
 // @module-tag postgresql
-import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import type { DoctorResource } from '../../src/api/doctor/doctor.ts';
@@ -25,7 +25,7 @@ let rows = 0;
 async function write(peer: Peer): Promise<void> {
   const sql = `CREATE TABLE IF NOT EXISTS t (); INSERT INTO t DEFAULT VALUES; SELECT count(*) || ' in all' FROM t`;
   rows += 1;
-  expect(await peer.kith(['pg:psql', '-a', 'blog', '-c', sql])).toContain(` ${rows} in all`);
+  expect(await peer.kith(['pg:psql', 'DATABASE', '-a', 'blog', '-c', sql])).toContain(` ${rows} in all`);
 }
 
 async function until(peer: Peer, wanted: object): Promise<void> {
@@ -138,12 +138,19 @@ test('with two hosts, a lost primary affects its apps until a confirmed switch',
   await write(ash);
 });
 
-test('the overruled host follows again, and doctor shows its old data until that is deleted', async () => {
+test('the overruled host follows again, and its old data can be opened and deleted', async () => {
   await birch.start();
   await until(ash, { survives: 'manual', follower: on(birch) });
   const kept = join(birch.dir, 'volumes', '.kept');
-  await expect.poll(async () => (await finding(ash, 'database_copy_kept'))?.hint, POLL).toContain(kept);
-  for (const name of await readdir(kept)) await rm(join(kept, name), { recursive: true });
+  await expect.poll(async () => (await finding(ash, 'database_copy_kept'))?.message, POLL).toContain(kept);
+  const words = /`kith (kept:open .*?)`/.exec((await finding(ash, 'database_copy_kept'))?.hint ?? '')?.[1];
+  const { id, into } = await ash.json<{ id: string; into: { name: string } }>(words?.split(' ') ?? []);
+  const count = `SELECT count(*) || ' in all' FROM t`;
+  expect(await ash.kith(['pg:psql', into.name, '-a', 'blog', '-c', count])).toContain(` ${rows - 1} in all`);
+  expect((await ash.tryKith(['kept:destroy', id])).status).toBe(2);
+  expect(await birch.kith(['kept'])).toContain(id);
+  await ash.kith(['kept:destroy', id, '--confirm', id]);
+  expect(await readdir(kept)).toEqual([]);
   expect(await finding(ash, 'database_copy_kept')).toBeUndefined();
 });
 

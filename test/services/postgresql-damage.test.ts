@@ -5,6 +5,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { backupScript } from '../../agent/databases/online-backup.ts';
+import { PageHeaders } from '../../src/databases/postgres-page-headers.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { Pair, type Copy } from './postgresql-pair.ts';
 
@@ -106,6 +107,24 @@ test('reports a database that lacks a file', async () => {
   await pair.primary.until(pair.lead(), { fault: 'refuses', cannotWrite: true });
   inVolume(pair.primary, 'mv PG_VERSION postgresql/base/1');
   await pair.primary.dropDriver();
+});
+
+test('finds an overwritten page in a base backup', async () => {
+  const flags = [
+    '--pgdata=-',
+    '--format=tar',
+    '--wal-method=none',
+    '--checkpoint=fast',
+    '--dbname',
+    pair.primary.url,
+  ];
+  const tar = execFileSync('pg_basebackup', flags, { maxBuffer: 2 ** 28, stdio: 'pipe' });
+  const isSound = (headers = new PageHeaders()) =>
+    headers.areSound(tar.subarray(0, 777)) && headers.areSound(tar.subarray(777));
+  expect(isSound()).toBe(true);
+  const page = tar.indexOf('base/1/1259\0') + 512 + 8_192;
+  tar.fill(0xa5, page, page + 512);
+  expect(isSound()).toBe(false);
 });
 
 test('fails the backup of a bad page, remembers it, and replaces the copy once there is room', async () => {

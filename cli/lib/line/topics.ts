@@ -9,7 +9,7 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   Web: ['domains', 'certs', 'routing', 'zones'],
   Network: ['addresses', 'ports', 'names', 'networks'],
   Databases: ['addons', 'pg', 'redis', 'providers'],
-  'Files and backups': ['volumes', 'folders', 'backups'],
+  'Files and backups': ['volumes', 'folders', 'backups', 'kept'],
   Monitoring: ['dashboard', 'doctor', 'logs', 'top', 'notify', 'drains'],
   Hosts: ['peers', 'invite', 'join', 'cluster', 'upgrade', 'service', 'agent'],
   People: ['login', 'logout', 'auth', 'members', 'access', 'tokens'],

@@ -21,6 +21,7 @@ import type { followerEndpoints } from './followers.ts';
 import type { formationEndpoints } from './formation.ts';
 import type { healthCheckEndpoints } from './health-checks.ts';
 import type { historyEndpoints } from './history.ts';
+import type { keptDataEndpoints } from './kept-data.ts';
 import type { imageEndpoints, registryAccessEndpoints } from './images.ts';
 import type { importEndpoints, slugTransferEndpoints } from './imports.ts';
 import type { installEndpoints } from './installs.ts';
@@ -88,6 +89,7 @@ type Group =
   | typeof formationEndpoints
   | typeof healthCheckEndpoints
   | typeof historyEndpoints
+  | typeof keptDataEndpoints
   | typeof imageEndpoints
   | typeof registryAccessEndpoints
   | typeof importEndpoints

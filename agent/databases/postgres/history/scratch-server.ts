@@ -5,13 +5,12 @@ import { SEGMENT_BYTES } from '../../../../src/history/wal.ts';
 import type { Replay } from '../../../../src/interfaces/history.ts';
 import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
 import { backupScript } from '../../online-backup.ts';
-import { Program, type Running } from '../../program.ts';
+import type { Running } from '../../program.ts';
+import { dumpInScratch } from '../../scratch-dyno.ts';
 import { startBesideServer } from '../../server-dyno.ts';
 import { rolesOf } from '../postgres-roles.ts';
 
-const NEWLINE = 0x0a;
-
-/** Runs `services/backups/rollback`. Its dyno and files go away when this peer stops reading, also by a crash. */
+/** Runs `services/backups/rollback`. */
 export async function* replayInScratch(
   localPeer: LocalPeer,
   replay: Replay,
@@ -32,20 +31,12 @@ export async function* replayInScratch(
   };
   const start = async (): Promise<Running> =>
     startBesideServer(localPeer, request, await backupScript('rollback'));
-  const broken = new AbortController();
-  const program = await Program.start('The rollback', start, AbortSignal.any([signal, broken.signal]));
-  // Incomplete input must never count as the end of the WAL.
-  program.take(input).catch((error: unknown) => broken.abort(error));
-  let hasBegun = false;
-  for await (const chunk of program.output()) {
-    const first: number = hasBegun ? 0 : chunk.findIndex((byte) => byte !== NEWLINE);
-    hasBegun = first >= 0;
-    if (hasBegun) yield chunk.subarray(first);
-  }
+  yield* dumpInScratch('The rollback', start, input, signal);
 }
 
 function scratchEnvironment({ span, addon, at }: Replay): Record<string, string> {
   return {
+    SOURCE: 'history',
     MAJOR: String(span.major),
     BASE_BYTES: String(span.baseBytes),
     NEEDED_MIB: String(scratchMiB(span)),

@@ -1,0 +1,43 @@
+import { mustFindAddon } from '../../../src/api/addons/find-addon.ts';
+import type { KeptCopyResource } from '../../../src/api/data/kept-copy.ts';
+import { keptDataEndpoints } from '../../../src/api/endpoints/kept-data.ts';
+import { grantOf } from '../../../src/api/people/grant.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import { type ApiRequest, ok } from '../api.ts';
+import { route } from '../router.ts';
+import { ownAddon } from './addon-data.ts';
+
+export const keptDataRoutes = [
+  route(keptDataEndpoints.list, async ({ api }) => ok(await api.keptData.list())),
+  route(keptDataEndpoints.info, async (request) => ok(await mustFindCopy(request))),
+  route(keptDataEndpoints.load, async (request, asked) => {
+    const copy = await mustFindCopy(request);
+    const view = request.view();
+    const from = mustFindAddon(view, null, asked.addon);
+    const into = ownAddon(request, 'operate', mustFindAddon(view, null, asked.into));
+    // The original has newer writes, and another app's users must not get the data.
+    if (into.id === from.id || into.app !== from.app || into.service !== from.service)
+      throw new PlatformError(
+        'invalid_params',
+        `"${into.name}" is not another ${from.service} add-on of the same app`,
+      );
+    using watch = request.api.openStreams.watch(grantOf(view, request.caller, 'operate', from.app));
+    await request.api.keptData.load(copy, from, into, watch.signal);
+    return ok(copy);
+  }),
+  route(keptDataEndpoints.destroy, async (request) => {
+    const copy = await mustFindCopy(request);
+    await request.api.keptData.destroy(copy);
+    return ok(copy);
+  }),
+];
+
+async function mustFindCopy(request: ApiRequest): Promise<KeptCopyResource> {
+  const id = request.param('copy');
+  const copy = (await request.api.keptData.list()).copies.find((each) => each.id === id);
+  if (copy !== undefined) return copy;
+  throw new PlatformError('not_found', `No running host has a kept copy "${id}"`, {
+    resource: 'copy',
+    hint: 'See `kith kept`',
+  });
+}

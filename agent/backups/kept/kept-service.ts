@@ -1,0 +1,62 @@
+import { execFile, spawn } from 'node:child_process';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { promisify } from 'node:util';
+import { z } from 'zod';
+import { PlatformError } from '../../../src/errors.ts';
+import { endOf, TAR_ENV } from '../../lib/archives/folder-tar.ts';
+import { keptFolders } from '../../lib/files/kept-folders.ts';
+import type { StreamReply } from '../../lib/peer-service/serve.ts';
+import { anyReply, type PeerService } from '../../lib/peer-service/service.ts';
+
+const request = z.discriminatedUnion('do', [
+  z.object({ do: z.literal('list') }),
+  z.object({ do: z.enum(['read', 'destroy']), id: z.string() }),
+]);
+export type KeptRequest = z.infer<typeof request>;
+
+export const keptService: PeerService<KeptRequest> = { name: 'kept-data', request, reply: anyReply };
+export const listReply = z.array(
+  z.object({ id: z.string(), path: z.string(), engine: z.enum(['postgresql', 'redis']).nullable() }),
+);
+/** A tar archive of the database's folder follows. */
+export const readReply = z.object({ sizeMiB: z.number() });
+
+export async function answerKept(dataDir: string, asked: KeptRequest): Promise<StreamReply<unknown>> {
+  const folders = await keptFolders(dataDir);
+  if (asked.do === 'list') return { reply: folders };
+  const folder = folders.find(({ id }) => id === asked.id);
+  if (folder === undefined)
+    throw new PlatformError('not_found', `The kept copy "${asked.id}" is gone`, { resource: 'copy' });
+  try {
+    if (asked.do === 'destroy') return { reply: await rm(folder.path, { recursive: true }).then(() => null) };
+    const data = join(folder.path, folder.engine ?? '');
+    const { stdout } = await promisify(execFile)('du', ['-sm', '--apparent-size', data]);
+    return {
+      reply: { sizeMiB: Number.parseInt(stdout, 10) },
+      out: Readable.from(pack(data), { objectMode: false }),
+    };
+  } catch (cause) {
+    throw new PlatformError('conflict', `Cannot ${asked.do} ${folder.path}: ${(cause as Error).message}`, {
+      hint: "Check that host's disk, and the owner of the files",
+      cause,
+    });
+  }
+}
+
+async function* pack(dir: string): AsyncGenerator<Buffer> {
+  const tar = spawn('tar', ['--create', '--file=-', `--directory=${dir}`, '.'], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+    env: TAR_ENV,
+  });
+  const ended = endOf(tar);
+  // The reader may leave before the end.
+  ended.catch(() => null);
+  try {
+    yield* tar.stdout;
+    await ended;
+  } finally {
+    tar.kill('SIGKILL');
+  }
+}

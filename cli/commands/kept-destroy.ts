@@ -1,0 +1,20 @@
+import { DUMP_MS } from '../lib/databases/databases.ts';
+import { defineCommand } from '../lib/line/command.ts';
+import { confirm } from '../lib/line/confirm.ts';
+
+export default defineCommand({
+  args: { id: { is: 'required', summary: 'id from `kith kept`' } },
+  flags: { confirm: { kind: 'string', short: 'c', value: 'ID', summary: 'the id again, to confirm' } },
+  async run({ api, screen, args, flags, world }) {
+    const path = `/kith/kept-copies/${encodeURIComponent(args.id)}` as const;
+    const copy = await api.get(path);
+    await confirm(
+      world,
+      copy.id,
+      flags.confirm,
+      `This deletes ${copy.path} on ${copy.peer.name}, which may have writes that exist nowhere else`,
+    );
+    await screen.progress(`Deleting ${copy.id}`, () => api.delete(path, undefined, { timeoutMs: DUMP_MS }));
+    if (screen.isJson) screen.json(copy);
+  },
+});

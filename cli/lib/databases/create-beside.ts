@@ -1,0 +1,24 @@
+import type { AddonResource } from '../../../src/api/addons/addon.ts';
+import { untilProvisioned } from '../data/addons.ts';
+import type { Context } from '../line/context.ts';
+
+/** Creates an empty add-on with the app and plan of another. */
+export function createBeside(
+  { api, screen, world }: Pick<Context, 'api' | 'screen' | 'world'>,
+  { app, plan }: AddonResource,
+  name: string | undefined,
+): Promise<AddonResource> {
+  const create = async (): Promise<AddonResource> => {
+    const attachment = name === undefined ? {} : { attachment: { name } };
+    const made = await api.post(`/apps/${app.id}/addons`, {
+      plan: { name: plan.name },
+      ...attachment,
+    });
+    return made.state === 'provisioning' ? untilProvisioned(api, world, made) : made;
+  };
+  return screen.progress(
+    `Creating a database on ${screen.app(app.name)}`,
+    create,
+    (made) => `done, ${made.name} as ${made.config_vars.join(', ')}`,
+  );
+}
