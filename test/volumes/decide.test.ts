@@ -254,3 +254,23 @@ test('a copy that was promoted while the other side removed the follower is kept
   sync(a, b);
   expect(b.app().volumes.get(id(1))?.overruled).toContain(seat.copy);
 });
+
+test('a former follower is kept when a backup replaces the primary', () => {
+  const { b, ref, seat, roles, publish } = withRoles();
+  b.run(publish({ ...withFollower(roles, null), former: { peer: seat.peer, copy: seat.copy } }));
+  b.run({
+    type: 'volume.recover',
+    ...ref,
+    from: roles.primary,
+    to: { peer: b.id, copy: '00000000000000c3' },
+  });
+  expect(b.app().volumes.get(id(1))?.overruled).toContain(seat.copy);
+});
+
+test('the later primary wins if a forgetful voter gave one version two successors', () => {
+  const { a, b, seat, roles, publish } = withRoles();
+  b.run(publish({ ...roles, version: roles.version + 1, epoch: 2, primary: seat, follower: roles.primary }));
+  a.run(publish({ ...roles, version: 9 }));
+  sync(a, b);
+  for (const peer of [a, b]) expect(peer.app().volumes.get(id(1))?.place.peer).toBe(b.id);
+});

@@ -30,7 +30,11 @@ export function rolesView(lines: RoleLines, base: string, from: VolumePlace | un
   // The writes of these copies went on into the current line, or were replaced on purpose.
   const continued = [roles?.primary.copy, roles?.term ? roles.founder : undefined, from?.copy];
   const left = all.map((line) => line.roles.primary.copy).filter((copy) => !continued.includes(copy));
-  const overruled = [...new Set([...left, ...all.flatMap((line) => line.roles.overruled)])].sort();
+  // A former follower may be newer than the backup that ended its line.
+  const stranded = all.flatMap((line) => (line.base === base ? [] : (line.roles.former?.copy ?? [])));
+  const overruled = [
+    ...new Set([...left, ...stranded, ...all.flatMap((line) => line.roles.overruled)]),
+  ].sort();
   return {
     ...(roles && { roles, place: { peer: roles.primary.peer, copy: roles.primary.copy }, ready: true }),
     ...(overruled.length > 0 && { overruled }),
