@@ -44,9 +44,14 @@ export async function storeTar(
   blobs: Pick<Blobs, 'write'>,
   onBytes: (bytes: number) => void,
 ): Promise<{ readonly id: BlobId; readonly bytes: number }> {
-  await using packed = createZstdCompress();
-  const [blob] = await Promise.all([blobs.write(packed), pipeline(tar, new Counter(onBytes), packed)]);
-  return blob;
+  const packed = createZstdCompress();
+  try {
+    const [blob] = await Promise.all([blobs.write(packed), pipeline(tar, new Counter(onBytes), packed)]);
+    return blob;
+  } finally {
+    // Disposal would throw the server's error again, and hide it in a SuppressedError.
+    packed.destroy();
+  }
 }
 
 /** Like `unpackArchive`, for a file. */
