@@ -7,6 +7,7 @@ import type { Addon } from '../../src/ledger/addons/addon-types.ts';
 import { findAddonById, varsOf } from '../../src/ledger/addons/attachments.ts';
 import { PROVIDER_PASSWORD_KEY, PROVIDER_SALT_KEY } from '../../src/ledger/addons/provider-types.ts';
 import type { Provider } from '../../src/ledger/addons/provider-types.ts';
+import { isRehearsal, mustBeReal } from '../../src/ledger/safeguards/standing.ts';
 import type { Sealed } from '../../src/ledger/values.ts';
 import { serviceOfManifest } from '../../src/api/addons/addon-service.ts';
 import type {
@@ -18,6 +19,7 @@ import type {
 } from '../../src/interfaces/addon-provider.ts';
 import type { Addons, ProviderCaller, ProviderTokens as Tokens } from '../../src/interfaces/addons.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
+import type { View } from '../../src/ledger/view.ts';
 import { FailedLogins } from './failed-logins.ts';
 import { HttpProvider } from './http-provider.ts';
 import { drain } from './log-drain.ts';
@@ -49,13 +51,25 @@ export class AgentAddons implements Addons {
     return this.#builtIns.get(service)?.settings ?? null;
   }
 
-  serverApp(service: string): AppId | null {
-    const { server = '' } = this.#settings(service);
-    return serverAt(this.#localPeer.view(), URL.parse(server));
+  serverApp(service: string, view: View = this.#localPeer.view()): AppId | null {
+    const { server = '' } = this.#settings(service, view);
+    return serverAt(view, URL.parse(server));
   }
 
   /** @throws PlatformError `unavailable` if the service's provider is no longer registered */
   providerOf(service: string): AddonProvider {
+    const view = this.#localPeer.view();
+    if (isRehearsal(view) && this.#isOutside(service)) mustBeReal(view, `use the provider "${service}"`);
+    return this.#provider(service);
+  }
+
+  #isOutside(service: string): boolean {
+    return (
+      !this.isBuiltIn(service) || ('server' in this.#settings(service) && this.serverApp(service) === null)
+    );
+  }
+
+  #provider(service: string): AddonProvider {
     const builtIn = this.#builtIns.get(service);
     if (builtIn !== undefined) return builtIn.provider;
     const { manifest } = this.#localPeer.view().providers.get(service) ?? { manifest: null };
@@ -108,7 +122,7 @@ export class AgentAddons implements Addons {
   }
 
   rotates(service: string): boolean {
-    return this.providerOf(service).rotate !== undefined;
+    return this.#provider(service).rotate !== undefined;
   }
 
   async dump(addon: Addon, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
@@ -164,7 +178,7 @@ export class AgentAddons implements Addons {
 
   ssoUrl(addon: Addon, email: string): string | null {
     const app = this.#localPeer.view().apps.get(addon.app);
-    const provider = this.providerOf(addon.service);
+    const provider = this.#provider(addon.service);
     return (
       provider.sso?.({
         uuid: addon.id,
@@ -223,9 +237,9 @@ export class AgentAddons implements Addons {
     return known.length === found.length && known.length > 0 && timingSafeEqual(known, found);
   }
 
-  #settings(service: string): Readonly<Record<string, string>> {
+  #settings(service: string, view: View = this.#localPeer.view()): Readonly<Record<string, string>> {
     const localPeer = this.#localPeer;
-    const { settings } = localPeer.view().providers.get(service) ?? { settings: {} };
+    const { settings } = view.providers.get(service) ?? { settings: {} };
     return Object.fromEntries(
       Object.entries<Sealed>(settings).map(([name, value]) => [
         name,

@@ -1,11 +1,12 @@
 import { expiredRuns } from '../../src/backups/retention.ts';
 import { backupRunsOf } from '../../src/ledger/backups/backup-duties.ts';
 import type { BackupSchedule } from '../../src/ledger/backups/backup-types.ts';
+import { repositoryOfFile } from '../../src/ledger/backups/snapshots.ts';
 import { destroyBackup } from './backup-files.ts';
 import { type BackupParts, AS_AGENT, failureText } from './parts.ts';
 import { openFiles } from './restic/open-files.ts';
 import type { Repository } from './restic/repository-files.ts';
-import { freeSpace, keepUp, removeUnrecorded } from './restic/upkeep.ts';
+import { freeSpace, keepUp, removeUnrecorded, pendingNotes } from './restic/upkeep.ts';
 
 export async function removeExpired(
   parts: BackupParts,
@@ -23,7 +24,7 @@ export async function removeExpired(
         await destroyBackup(
           parts,
           { schedule, run, file },
-          { isPrunedLater: file.name === schedule.repository },
+          { isPrunedLater: repositoryOfFile(file) === schedule.repository },
         );
     } catch (err) {
       log.warn({ schedule: schedule.id, file: file?.name, err }, 'failed to delete an old backup');
@@ -39,13 +40,22 @@ export async function tidyRepository(
   parts: BackupParts,
   schedule: string,
   repository: Repository,
-  { error, signal }: { readonly error: string | null; readonly signal: AbortSignal },
+  {
+    error,
+    hasFile,
+    signal,
+  }: { readonly error: string | null; readonly hasFile: boolean; readonly signal: AbortSignal },
 ): Promise<void> {
   const work = { kind: 'prune', key: `prune/${schedule}/backup data` } as const;
   try {
-    await removeUnrecorded(parts, repository.name, openFiles(parts, repository, parts.closing));
-    if (error === null) await keepUp(parts, schedule, repository, signal);
-    else if (signal.aborted || /no space left/i.test(error)) await freeSpace(parts, repository);
+    const { name } = repository;
+    const files = openFiles(parts, repository, parts.closing);
+    const isGivenUp = signal.aborted || /no space left/i.test(error ?? '');
+    await removeUnrecorded(parts, name, files);
+    // After a crash, the newest archive of the cluster may name snapshots that the ledger lacks.
+    if (hasFile || isGivenUp) await removeUnrecorded(parts, name, files, pendingNotes(name));
+    if (hasFile) await keepUp(parts, schedule, repository, signal);
+    else if (isGivenUp) await freeSpace(parts, repository);
     parts.setbacks.succeeded(work);
   } catch (err) {
     parts.log.warn({ schedule, err }, 'failed to tidy a restic repository');

@@ -16,6 +16,8 @@ const FILE_KEY_BYTES = 16;
 const NONCE = Buffer.alloc(12);
 const MAGIC = 'age-encryption.org/v1\n';
 
+export class WrongPassphrase extends PlatformError {}
+
 export async function* sealStream(
   plain: Chunks,
   passphrase: string,
@@ -91,7 +93,7 @@ async function unwrap(
   try {
     return Buffer.concat([decipher.update(stanza.body.subarray(0, FILE_KEY_BYTES)), decipher.final()]);
   } catch (cause) {
-    throw new PlatformError('invalid_params', 'Wrong passphrase for this backup', {
+    throw new WrongPassphrase('invalid_params', 'Wrong passphrase for this backup', {
       hint: 'Use the passphrase that was set when the backup was made',
       cause,
     });

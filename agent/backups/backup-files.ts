@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { repositoryOfFile } from '../../src/ledger/backups/snapshots.ts';
 import { type StoredBackup, keeperOfBackup } from '../../src/ledger/backups/stored-backups.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { BACKUP_SECRETS } from '../../src/interfaces/backups.ts';
@@ -9,7 +10,14 @@ import { pause } from '../lib/waiting/pause.ts';
 import { unsealStream, damagedBackup } from './age.ts';
 import { backupService, askBackupPeer, mustReachPeer } from './backup-service.ts';
 import { DirectoryStorage } from './directory-storage.ts';
-import { type BackupParts, type Chunks, AS_AGENT, backupDeadline, failureText } from './parts.ts';
+import {
+  type BackupParts,
+  type Chunks,
+  AS_AGENT,
+  backupDeadline,
+  failureText,
+  mustBeWritable,
+} from './parts.ts';
 import { S3Storage } from './s3-storage.ts';
 import type { BackupStorage } from './storage.ts';
 import { readBlob } from './temporary-blob.ts';
@@ -47,7 +55,7 @@ export async function* readBackup(parts: BackupParts, backup: StoredBackup): Chu
       cause,
     });
   }
-  if (sum.digest('hex') !== backup.file.sha256) throw damagedBackup();
+  if (backup.file.isFound !== true && sum.digest('hex') !== backup.file.sha256) throw damagedBackup();
 }
 
 export function readUnsealed(parts: BackupParts, backup: StoredBackup): Chunks {
@@ -76,12 +84,14 @@ export async function destroyBackup(
   backup: StoredBackup,
   { isPrunedLater = false } = {},
 ): Promise<void> {
+  mustBeWritable(parts, backup.schedule.target);
   await removeBackupFile(parts, backup);
+  await removeSnapshots(parts, backup);
   await parts.localPeer.command({ type: 'backup.forget', run: backup.run.id }, AS_AGENT);
   // A blob on another host is left to garbage collection.
   await parts.volumes.drop(backup.file.sha256);
-  const { name, passphrase, restic } = backup.file;
-  if (restic !== undefined && name !== null && !isPrunedLater)
+  const [name, { passphrase }] = [repositoryOfFile(backup.file), backup.file];
+  if (name !== null && !isPrunedLater)
     await Promise.race([
       freeSpace(parts, { target: backup.schedule.target, name, passphrase }),
       pause(PRUNE_MS, parts.closing),
@@ -98,4 +108,14 @@ export async function removeBackupFile(parts: BackupParts, backup: StoredBackup)
     await openFiles(parts, repository, parts.closing).remove(`snapshots/${file.sha256}`);
   else if (keeper === localPeer.self) await storageOf(parts, schedule.target)?.remove(file.name);
   else await askBackupPeer(parts, keeper, { do: 'remove', run: run.id }, anyReply);
+}
+
+async function removeSnapshots(
+  parts: BackupParts,
+  { schedule: { target }, file: { snapshots, passphrase } }: StoredBackup,
+): Promise<void> {
+  const isLost = target.type !== 's3' && parts.localPeer.view().members.get(target.peer)?.state === 'removed';
+  if (snapshots === undefined || isLost) return;
+  const files = openFiles(parts, { target, name: snapshots.repository, passphrase }, parts.closing);
+  for (const { id } of snapshots.list) await files.remove(`snapshots/${id}`);
 }

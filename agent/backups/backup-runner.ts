@@ -13,6 +13,7 @@ import { Semaphore } from '../lib/waiting/semaphore.ts';
 import { removeExpired, tidyRepository } from './after-backup.ts';
 import { storageOf } from './backup-files.ts';
 import { blobGaps } from './cluster-archive.ts';
+import { ClusterSnapshots, type RunSchedule } from './cluster/snapshot-cluster.ts';
 import { makeBackup, type MadeBackup } from './make-backup.ts';
 import {
   type BackupParts,
@@ -21,6 +22,7 @@ import {
   isAnyHostOff,
   isPeerAlive,
   failureText,
+  mustBeWritable,
 } from './parts.ts';
 import { makeSnapshot } from './restic/make-snapshot.ts';
 import type { Repository } from './restic/repository-files.ts';
@@ -48,12 +50,17 @@ type Order = {
 export class BackupRunner {
   readonly running: RunningBackups;
   readonly #parts: BackupParts;
+  readonly #runOther: RunSchedule;
   readonly #targets: TargetChecks;
   readonly #archives = new Semaphore(1);
   readonly #restics = new Semaphore(RESTICS_MAX);
+  /** Separate, because a backup of the cluster waits for other backups. */
+  readonly #clusters = new Semaphore(1);
   readonly #subjects = new Map<string, Semaphore>();
 
-  constructor(parts: BackupParts) {
+  /** @param runOther runs a schedule now, on the host that suits it */
+  constructor(parts: BackupParts, runOther: RunSchedule) {
+    this.#runOther = runOther;
     this.#parts = parts;
     this.#targets = new TargetChecks(parts);
     this.running = new RunningBackups(parts);
@@ -62,12 +69,14 @@ export class BackupRunner {
   /** @returns the op that records the outcome, or null if there was nothing to do */
   async run(schedule: BackupSchedule, isManual: boolean, usesRestic: boolean): Promise<OpId | null> {
     const { closing } = this.#parts;
+    mustBeWritable(this.#parts, schedule.target);
     using job = this.running.start(schedule.id);
     const repository = usesRestic ? repositoryOf(schedule) : null;
     const key = JSON.stringify(schedule.subject);
     const ofSubject = this.#subjects.get(key) ?? new Semaphore(1);
     this.#subjects.set(key, ofSubject);
-    const ofEngine = repository === null ? this.#archives : this.#restics;
+    const ofRestic = schedule.subject.type === 'cluster' ? this.#clusters : this.#restics;
+    const ofEngine = repository === null ? this.#archives : ofRestic;
     return await ofSubject.run(closing, () =>
       ofEngine.run(closing, () => this.#run({ schedule, isManual, repository, job })),
     );
@@ -82,7 +91,7 @@ export class BackupRunner {
     const [last] = backupRunsOf(localPeer.view(), id);
     const step = isManual ? 'due' : nextBackup(schedule, last, at);
     if (step === 'wait') return null;
-    const noTarget = await this.#targets.whyNot(target, repository);
+    const noTarget = await this.#targets.whyNot(target, subject.type === 'cluster' ? null : repository);
     const noData = unreachableData(
       localPeer.view(),
       subject,
@@ -96,7 +105,7 @@ export class BackupRunner {
     if (isHindered && (step === 'retry' || isStarting)) return null;
 
     // An archive can wait on this host for its target. A repository may be far too large for that.
-    const obstacle = subject.type === 'cluster' ? null : (noData ?? (repository === null ? null : noTarget));
+    const obstacle = (subject.type === 'cluster' ? null : noData) ?? (repository === null ? null : noTarget);
     const { file, faults } =
       obstacle === null
         ? await this.#attempt(order, noTarget === null, isManual || isHindered)
@@ -118,8 +127,8 @@ export class BackupRunner {
     const [op = null] = await localPeer.command({ type: 'backup.run', outcome }, AS_AGENT);
     job.finish();
     await removeExpired(parts, schedule, noTarget === null);
-    if (repository !== null && !isHindered)
-      await tidyRepository(parts, id, repository, { error, signal: job.signal });
+    if (repository !== null && (file !== null || !isHindered))
+      await tidyRepository(parts, id, repository, { error, hasFile: file !== null, signal: job.signal });
     return op;
   }
 
@@ -134,6 +143,11 @@ export class BackupRunner {
         file: await makeSnapshot(parts, repository, { app: subject.app, volume: id }, job),
         faults: [],
       };
+    }
+    if (repository !== null) {
+      await using snapshots = new ClusterSnapshots(parts, schedule, repository, job);
+      const taken = await snapshots.take(this.#runOther);
+      return await makeBackup(parts, schedule, storageOf(parts, target, job.signal), job, taken);
     }
     if (!hasTarget || target.type !== 's3')
       await mustFitArchive(parts, schedule, hasTarget && target.type === 'directory' ? target.path : null);

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { peerRef } from '../../src/api/peer-names.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AddonId, AppId, VolumeId, PeerId } from '../../src/ids.ts';
+import { snapshotShape } from '../../src/ledger/backups/backup-bodies.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { type PeerService, anyReply, withReply } from '../lib/peer-service/service.ts';
 import { idShape, blobIdShape } from '../lib/peer-service/shapes.ts';
@@ -15,6 +16,14 @@ const request = z.discriminatedUnion('do', [
     schedule: z.string(),
     isManual: z.boolean(),
     usesRestic: z.boolean().default(false),
+  }),
+  z.object({
+    do: z.literal('snapshot'),
+    schedule: z.string(),
+    repository: z.string(),
+    app: idShape<AppId>(),
+    volume: idShape<VolumeId>(),
+    parent: snapshotShape.nullable(),
   }),
   z.object({ do: z.literal('restic') }),
   z.object({ do: z.literal('running') }),

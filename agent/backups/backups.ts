@@ -3,7 +3,8 @@
  * it into place (backup-runner.ts). If that host is off, the duty's peer keeps the backup itself and makes another when
  * the host is back. No majority is needed: at worst, both sides of a split make a backup.
  *
- * A restic backup goes to the host with the volume's files instead (restic/restic.ts).
+ * A volume's restic backup goes to the host with its files instead (restic/restic.ts). The cluster's asks each such host
+ * in turn (cluster/snapshot-cluster.ts).
  */
 import { Readable } from 'node:stream';
 import { isRepositoryInUse } from '../../src/backups/restic-rules.ts';
@@ -17,6 +18,7 @@ import type {
   VolumeRecovery,
   CopyPart,
   DataSource,
+  ClusterRestore,
 } from '../../src/interfaces/backups.ts';
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
@@ -30,10 +32,11 @@ import { storageOf, openBackup, destroyBackup, removeBackupFile } from './backup
 import { BackupRunner } from './backup-runner.ts';
 import { backupService, type BackupRequest, askBackupPeer } from './backup-service.ts';
 import { packCluster, blobGaps } from './cluster-archive.ts';
+import { ClusterRestores } from './cluster/cluster-restores.ts';
+import { snapshotHere } from './cluster/snapshot-cluster.ts';
 import { DirectoryStorage } from './directory-storage.ts';
-import { type BackupParts, type Chunks, isPeerAlive } from './parts.ts';
+import { type BackupParts, type Chunks, isPeerAlive, mustBeWritable } from './parts.ts';
 import { restoreDatabaseBackup } from './recover-databases.ts';
-import { restoreCluster } from './restore-cluster.ts';
 import { writerOf } from '../../src/ledger/volumes/holders.ts';
 import { resticVersion } from '../lib/processes/restic-version.ts';
 import { localFiles } from './restic/open-files.ts';
@@ -55,11 +58,13 @@ export class AgentBackups implements Backups {
   readonly #parts: BackupParts;
   readonly #runner: BackupRunner;
   readonly #recoveries: Recoveries;
+  readonly #restores: ClusterRestores;
 
   constructor(parts: BackupParts) {
     this.#parts = parts;
     this.#recoveries = new Recoveries(parts);
-    this.#runner = new BackupRunner(parts);
+    this.#restores = new ClusterRestores(parts, this.#recoveries);
+    this.#runner = new BackupRunner(parts, (schedule) => dispatchBackup(parts, this.#runner, schedule, true));
   }
 
   serve(): void {
@@ -76,6 +81,7 @@ export class AgentBackups implements Backups {
 
   async prepare(target: BackupTarget): Promise<{ readonly isVersioned: boolean }> {
     const parts = this.#parts;
+    mustBeWritable(parts, target);
     const storage = storageOf(parts, target);
     if (target.type === 's3' || target.peer === parts.localPeer.self) await storage?.prepare();
     else
@@ -160,8 +166,16 @@ export class AgentBackups implements Backups {
     return sealStream(packCluster(parts, onGap), passphrase);
   }
 
-  restoreCluster(file: Chunks, passphrase: string): Promise<readonly string[]> {
-    return restoreCluster(this.#parts, file, passphrase);
+  restoreCluster(restore: ClusterRestore): Promise<readonly string[]> {
+    return this.#restores.begin(restore);
+  }
+
+  finishRestore(source: string): Promise<readonly string[] | null> {
+    return this.#restores.finish(source);
+  }
+
+  resumeRestore(): Promise<void> {
+    return this.#restores.resume();
   }
 
   async #answer(asked: BackupRequest): Promise<StreamReply<unknown>> {
@@ -170,6 +184,15 @@ export class AgentBackups implements Backups {
       return {
         reply: await this.#runner.run(await this.#schedule(asked.schedule), asked.isManual, asked.usesRestic),
       };
+    if (asked.do === 'snapshot') {
+      const { schedule, app, volume, parent } = asked;
+      const repository = await this.#arrived(() => {
+        const found = parts.localPeer.view().backups.schedules.get(schedule);
+        return found?.repository === asked.repository ? (repositoryOf(found) ?? undefined) : undefined;
+      });
+      using job = this.#runner.running.start(schedule);
+      return { reply: await snapshotHere(parts, repository, { app, volume }, parent, job) };
+    }
     if (asked.do === 'restic') return { reply: await resticVersion() };
     if (asked.do === 'running') return { reply: this.#runner.running.here() };
     if (asked.do === 'cancel') return { reply: this.#runner.running.cancelHere(asked.schedule) };

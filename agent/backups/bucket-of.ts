@@ -4,7 +4,7 @@ import type { BackupParts } from './parts.ts';
 import type { Bucket } from './s3-request.ts';
 
 export function bucketOf(
-  { localPeer }: BackupParts,
+  { localPeer, restoring }: BackupParts,
   target: Extract<BackupTarget, { type: 's3' }>,
   signal: AbortSignal,
 ): Bucket {
@@ -12,7 +12,10 @@ export function bucketOf(
   return {
     ...target,
     secret,
-    rules: { allowed: localPeer.view().allowedNetworks, trustsProxy: true },
+    rules: {
+      allowed: [...localPeer.view().allowedNetworks, ...(restoring?.allowedNetworks ?? [])],
+      trustsProxy: true,
+    },
     signal,
   };
 }

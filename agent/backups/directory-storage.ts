@@ -51,8 +51,10 @@ export class DirectoryStorage implements BackupStorage {
   }
 
   async *read(name: string): Chunks {
-    await this.check();
-    yield* createReadStream(join(this.#path, name));
+    const path = join(this.#path, name);
+    // A copy of the directory may lack the marker.
+    await access(path).catch(() => this.check());
+    yield* createReadStream(path);
   }
 
   async remove(name: string): Promise<void> {

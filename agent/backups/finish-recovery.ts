@@ -8,7 +8,9 @@
  */
 import { runningDynos } from '../../src/api/dynos/dyno.ts';
 import { isoTime } from '../../src/api/time.ts';
-import { storedBackups } from '../../src/ledger/backups/stored-backups.ts';
+import { isReachable } from '../../src/backups/plan-recovery.ts';
+import { SKEW_MS_MIN } from '../../src/clock-skew.ts';
+import { storedBackups, databaseBackups, keeperOfBackup } from '../../src/ledger/backups/stored-backups.ts';
 import { resetIfSupported } from '../../src/databases/postgres-reset-support.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
@@ -16,14 +18,23 @@ import type { Addon } from '../../src/ledger/addons/addon-types.ts';
 import { findAddonById } from '../../src/ledger/addons/attachments.ts';
 import { shortBackupId } from '../../src/ledger/backups/describe-backup.ts';
 import { recoverCommand, type Recovering } from '../../src/ledger/volumes/recovery.ts';
-import type {
-  DatabaseRecovery,
-  RecoveryProgress,
-  UsedBackup,
+import {
+  type DatabaseRecovery,
+  type RecoveryProgress,
+  type UsedBackup,
+  FROM_HISTORY,
 } from '../../src/ledger/volumes/recovery-types.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { readUnsealed } from './backup-files.ts';
-import { AS_AGENT, type BackupParts, POSTGRESQL_SERVICE, backupDeadline, failureText } from './parts.ts';
+import {
+  AS_AGENT,
+  type BackupParts,
+  POSTGRESQL_SERVICE,
+  backupDeadline,
+  failureText,
+  presentOf,
+} from './parts.ts';
+import { usedDump } from './recover-databases.ts';
 import { spool } from './temporary-blob.ts';
 
 const SERVER_UP_MS = 5 * 60_000;
@@ -51,8 +62,8 @@ export async function finishRecovery(
       continue;
     }
     try {
-      await open(parts, server, addon, database);
-      notes.push(...originOf(addon, database.dump, server.recovery.files));
+      const dump = await open(parts, server, addon, database, notes);
+      notes.push(...originOf(addon, dump, server.recovery.files));
     } catch (error) {
       failures.push(`"${addon.name}" stays closed: ${failureText(error)}`);
     }
@@ -84,24 +95,64 @@ async function lockOut(parts: BackupParts, server: Recovering): Promise<void> {
   if (!recovery.isLocked) await record(parts, server, 'locked');
 }
 
+/** Returns the dump that the database has got. */
 async function open(
   parts: BackupParts,
   server: Recovering,
   addon: Addon,
   database: DatabaseRecovery,
-): Promise<void> {
+  notes: string[],
+): Promise<UsedBackup | null> {
   const { stage, dump } = database;
-  if (stage === 'open') return;
+  if (stage === 'open') return dump;
   if (stage === 'waiting') {
     if (dump !== null) {
       // Keeps the user's choice of a dump, and fails if the volume has other files by now.
       await record(parts, server, database);
-      await load(parts, addon, dump);
+      try {
+        await (dump.id === FROM_HISTORY
+          ? loadHistory(parts, server.app.id, addon, dump.at)
+          : load(parts, addon, dump));
+      } catch (error) {
+        if (dump.id !== FROM_HISTORY || parts.closing.aborted) throw error;
+        // A replay needs more memory and disk space than a backup, and can still be tried later.
+        const { files } = server.recovery;
+        const older = databaseBackups(parts.localPeer.view(), addon.id).find(
+          (each) =>
+            each.run.at > (files?.at ?? 0) &&
+            each.run.at <= dump.at &&
+            isReachable(presentOf(parts), keeperOfBackup(each)),
+        );
+        if (older === undefined && files === null) throw error;
+        notes.push(
+          `The database "${addon.name}" lacks the newer rows of the rollback history: ${failureText(error)}`,
+        );
+        return open(parts, server, addon, { ...database, dump: usedDump(older) }, notes);
+      }
     }
     await record(parts, server, { ...database, stage: 'loaded' });
   }
   await revive(parts, addon);
   await record(parts, server, { ...database, stage: 'open' });
+  return dump;
+}
+
+async function loadHistory(parts: BackupParts, server: AppId, addon: Addon, at: number): Promise<void> {
+  const { spans, faults } = await parts.histories().survey(server, 0);
+  const found = spans
+    .filter(({ from, to }) => from - SKEW_MS_MIN <= at && at <= to + SKEW_MS_MIN)
+    .sort((a, b) => b.to - a.to)[0];
+  if (found === undefined) throw new Error(faults[0] ?? `The rollback history no longer has ${isoTime(at)}`);
+  const closed = parts.addons.withOtherPassword(addon);
+  await revive(parts, closed);
+  const rollback = {
+    server,
+    from: addon,
+    into: closed,
+    found,
+    at: Math.min(Math.max(at, found.from), found.to),
+  };
+  await parts.histories().rollBack(rollback, parts.closing);
 }
 
 async function load(parts: BackupParts, addon: Addon, { id }: UsedBackup): Promise<void> {
@@ -139,6 +190,8 @@ function originOf(
   dump: UsedBackup | null,
   files: UsedBackup | null,
 ): readonly string[] {
+  if (dump?.id === FROM_HISTORY)
+    return [`Restored the database "${name}" from the rollback history, as of ${isoTime(dump.at)}`];
   if (dump !== null) return [`Restored the database "${name}" from backup ${dump.id} of ${isoTime(dump.at)}`];
   return createdAt > (files?.at ?? 0)
     ? [`The database "${name}" is empty, because no usable backup has it`]

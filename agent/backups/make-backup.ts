@@ -1,15 +1,20 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { mustFindApp } from '../../src/api/app.ts';
-import { backupSubjectText } from '../../src/ledger/backups/describe-backup.ts';
+import { backupLabel } from '../../src/backups/backup-names.ts';
 import { mustFindAddon } from '../../src/api/addons/find-addon.ts';
 import { mustFindVolume } from '../../src/api/data/volume.ts';
 import { allVolumes, isAmong } from '../../src/backups/obstacles.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { BACKUP_SECRETS } from '../../src/interfaces/backups.ts';
-import type { BackupFile, BackupSchedule, BackupSubject } from '../../src/ledger/backups/backup-types.ts';
+import type {
+  BackupFile,
+  BackupSchedule,
+  BackupSubject,
+  Snapshot,
+} from '../../src/ledger/backups/backup-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { sealStream } from './age.ts';
-import { type PackOptions, packCluster } from './cluster-archive.ts';
+import { type PackOptions, packCluster, type TakenSnapshots } from './cluster-archive.ts';
 import { type BackupParts, type Chunks, backupDeadline } from './parts.ts';
 import type { BackupStorage } from './storage.ts';
 import { packedVolume, spool } from './temporary-blob.ts';
@@ -26,6 +31,7 @@ export async function makeBackup(
   { subject, passphrase, without: names }: BackupSchedule,
   storage: BackupStorage | null,
   job: BackupJob,
+  taken: TakenSnapshots | null = null,
 ): Promise<MadeBackup> {
   const { localPeer } = parts;
   const faults: string[] = [];
@@ -39,6 +45,7 @@ export async function makeBackup(
   const plain = contentOf(parts, subject, (gap) => faults.push(gap), {
     onOnline: (volume, at) => online.push({ volume, afterMs: Math.round(at - startedAt) }),
     without,
+    taken,
     signal: deadline,
   });
   const content =
@@ -62,7 +69,8 @@ export async function makeBackup(
     file: {
       name: storage === null ? null : name,
       sha256: sum.digest('hex') as BlobId,
-      bytes,
+      bytes: bytes + snapshotBytes(taken?.snapshots.list ?? []),
+      ...(taken && { snapshots: taken.snapshots }),
       gaps: faults.length,
       ...(online.length > 0 && { online }),
       ...(without.length > 0 && { without }),
@@ -95,10 +103,15 @@ async function* contentOf(
   }
 }
 
-/** Sorts by time, and has no characters that SMB shares or FAT reject. */
+/** Counts each volume once. */
+function snapshotBytes(list: readonly Snapshot[]): number {
+  return new Map(list.map(({ volume, bytes }) => [volume, bytes]))
+    .values()
+    .reduce((sum, bytes) => sum + bytes, 0);
+}
+
+/** Sorts by time. `parseArchiveName` reads it. */
 function fileName(view: View, subject: BackupSubject): string {
-  const what = subject.type === 'cluster' ? `cluster ${view.clusterName}` : backupSubjectText(view, subject);
   const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '');
-  const label = what.replaceAll(/\W+/g, '-').slice(0, 120);
-  return `kith-${label}-${time}-${randomBytes(3).toString('hex')}.${EXTENSIONS[subject.type]}.age`;
+  return `kith-${backupLabel(view, subject)}-${time}-${randomBytes(3).toString('hex')}.${EXTENSIONS[subject.type]}.age`;
 }

@@ -13,6 +13,7 @@ import { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
 import type { View } from '../../src/ledger/view.ts';
+import type { UsedBackup } from '../../src/ledger/volumes/recovery-types.ts';
 import {
   type BackupParts,
   type Chunks,
@@ -86,4 +87,8 @@ export async function restoreDatabaseBackup(
       if (resets || !isCuredByReset(cause)) throw cause;
       throw new PlatformError('conflict', cause.message, { hint: RESET_HINT, cause });
     });
+}
+
+export function usedDump(dump: StoredBackup | undefined): UsedBackup | null {
+  return dump === undefined ? null : { id: shortBackupId(dump.run), at: dump.run.at };
 }

@@ -6,12 +6,11 @@ import type { AppVolume } from '../../src/backups/obstacles.ts';
 import { databaseBackups } from '../../src/ledger/backups/stored-backups.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { VolumeRecovery } from '../../src/interfaces/backups.ts';
-import { shortBackupId } from '../../src/ledger/backups/describe-backup.ts';
-import type { RecoveryPlan } from '../../src/ledger/volumes/recovery-types.ts';
+import { type RecoveryPlan, FROM_HISTORY } from '../../src/ledger/volumes/recovery-types.ts';
 import { remainingWork } from '../../src/backups/remaining-work.ts';
 import { readUnsealed } from './backup-files.ts';
 import { type BackupParts, AS_AGENT, isPeerAlive, failureText, presentOf } from './parts.ts';
-import { hostedDatabases, mustReadAnyDump, skippedDumps } from './recover-databases.ts';
+import { hostedDatabases, mustReadAnyDump, skippedDumps, usedDump } from './recover-databases.ts';
 import { finishRecovery } from './finish-recovery.ts';
 import type { SavedCopy } from '../../src/ledger/backups/copy-types.ts';
 import { isSaved } from '../../src/ledger/backups/copies.ts';
@@ -66,18 +65,24 @@ async function recoverFiles(
     dump: asked.backup === null && dump !== undefined && dump.run.at > filesAt ? dump : undefined,
   }));
   if (asked.backup === null) notes.push(...skippedDumps(localPeer.view(), databases, filesAt));
+  const { spans } =
+    asked.backup === null && databases.length > 0
+      ? await parts.histories().survey(lost.app.id, 0)
+      : { spans: [] };
+  const history = { id: FROM_HISTORY, at: Math.floor(Math.max(0, ...spans.map(({ to }) => to))) };
   const plan: RecoveryPlan = {
     files: found && { id: found.source.id, at: filesAt },
     databases: databases.map(({ addon, dump }) => ({
       addon: addon.id,
-      dump: dump === undefined ? null : { id: shortBackupId(dump.run), at: dump.run.at },
+      dump: history.at > Math.max(filesAt, dump?.run.at ?? 0, addon.createdAt) ? history : usedDump(dump),
       stage: 'waiting',
     })),
   };
   if (found !== null) await takeOver(parts, lost, found.copy, plan);
-  else if (databases.some(({ dump }) => dump !== undefined)) {
+  else if (plan.databases.some(({ dump }) => dump !== null)) {
     const dumps = databases.flatMap(({ addon }) => databaseBackups(localPeer.view(), addon.id));
-    await mustReadAnyDump(dumps, (dump) => readUnsealed(parts, dump));
+    if (!plan.databases.some(({ dump }) => dump === history))
+      await mustReadAnyDump(dumps, (dump) => readUnsealed(parts, dump));
     const empty = await parts.volumes.restores.stage(asked.volume, () => Promise.resolve());
     await takeOver(parts, lost, empty, plan);
   } else throw noBackup(lost, asked.backup, notes);

@@ -7,6 +7,7 @@ import { PlatformError } from '../../src/errors.ts';
 import type { PeerId, VolumeId } from '../../src/ids.ts';
 import type { VolumeRecovery } from '../../src/interfaces/backups.ts';
 import { scheduledCopy } from '../../src/ledger/backups/copies.ts';
+import { repositoryOfFile } from '../../src/ledger/backups/snapshots.ts';
 import { askBackupPeer, mustReachPeer } from './backup-service.ts';
 import { type BackupParts, RESTIC_MS, isPeerAlive, presentOf } from './parts.ts';
 import { promoteFollower } from './promote-follower.ts';
@@ -95,6 +96,6 @@ export class Recoveries {
     const parts = this.#parts;
     const plan = planRecovery(parts.localPeer.view(), presentOf(parts), ownedVolume(parts, asked), asked);
     const file = plan.tag === 'backup' && plan.backup?.kind === 'scheduled' ? plan.backup.stored.file : null;
-    return file?.restic === undefined || (await resticVersionOn(parts, host)) !== null;
+    return file === null || repositoryOfFile(file) === null || (await resticVersionOn(parts, host)) !== null;
   }
 }

@@ -38,6 +38,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
   shareStack(agent, closing);
   agent.tasks.run('follow the order for a stack', () => followOrder(agent));
   agent.tasks.run('end stale sessions', () => endStaleSessions(agent));
+  agent.tasks.run('finish a restore', () => agent.backups.resumeRestore());
   agent.tasks.run('follow upgrades', () => followUpgrades(agent));
   every(LOAD_EVERY_MS, closing, () =>
     loop.dispatch({ tag: 'load', load: Math.round((loadavg()[0] ?? 0) * 10) / 10 }),

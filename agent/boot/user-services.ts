@@ -8,7 +8,7 @@ import { ResticWorkspace } from '../backups/restic/workspace.ts';
 import { historyEngine } from '../databases/postgres/history/history-engine.ts';
 import { dumpKept } from '../databases/scratch-dyno.ts';
 import { loadSeed } from './data-dir.ts';
-import { adoptCluster } from './joining/join.ts';
+import { adoptCluster, isPeerAt } from './joining/join.ts';
 import { stageLedger } from './joining/staged-ledger.ts';
 import type { Builds, ClusterBuilds } from '../../src/interfaces/builds.ts';
 import type { Releases } from '../../src/interfaces/releases.ts';
@@ -92,6 +92,9 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     seed: () => loadSeed(dir.path),
     stageLedger: () => stageLedger(agent),
     adopt: (grant, staged) => adoptCluster(grant, staged, agent),
+    isPeerAt: (peer, addrs) => isPeerAt(peer, addrs, log),
+    isAddressAnswered: async (address) => (await agent.floating.checker.check(address)).isAnswered === true,
+    histories: () => shared.histories,
     log: log.child({ component: 'backups' }),
   };
   const backups = new AgentBackups(backupParts);

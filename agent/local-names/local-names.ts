@@ -2,6 +2,7 @@ import { hostname, networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dequal } from 'dequal';
 import type { Problem } from '../../src/examination.ts';
+import { isRehearsal } from '../../src/ledger/safeguards/standing.ts';
 import { silentLink, takenNames } from '../../src/local-names/name-problems.ts';
 import { NO_WISH } from '../../src/local-names/responder-state.ts';
 import { portNamesOfApps, wishOn, type World } from '../../src/peer/local-wish.ts';
@@ -60,7 +61,7 @@ export class LocalNames implements AsyncDisposable {
     const { state } = loop;
     const { view } = state.fold;
     if (this.#isClosed || isLoopback(config.host)) return;
-    const isOn = view.safeguards.has('local-names') && !isOut(state);
+    const isOn = view.safeguards.has('local-names') && !isOut(state) && !isRehearsal(view);
     const linksFrom = [isOn, own.names, view.addresses];
     if (!isMadeFrom(this.#linksFrom, linksFrom)) this.#followLinks(isOn);
     this.#linksFrom = linksFrom;

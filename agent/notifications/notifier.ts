@@ -2,6 +2,7 @@ import type { Logger } from 'pino';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { RunsOf } from '../../src/jobs/run-types.ts';
 import type { ToldRecord } from '../../src/ledger/notifications/notify-types.ts';
+import { isRehearsal } from '../../src/ledger/safeguards/standing.ts';
 import { findingsIn } from '../../src/peer/findings/findings.ts';
 import {
   LOOK_EVERY_MS,
@@ -67,6 +68,7 @@ export class Notifier implements AsyncDisposable {
     // The copy of a data directory has left the mesh, so all other hosts look down.
     if (localPeer.twins().copyOf !== null) return;
     const view = localPeer.view();
+    if (isRehearsal(view)) return;
     const { channels } = view;
     const statuses = localPeer.peers();
     if (channels.size === 0 || this.#state.senderSince === null) this.#doctor.forget();

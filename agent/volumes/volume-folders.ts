@@ -140,9 +140,13 @@ export class VolumeFolders {
    * Moves expired `arrived` copies to the trash and deletes expired trash.
    * @param atRisk volumes whose trash may be all that is left of them
    */
-  async sweep(now: number, atRisk: readonly VolumeId[] = []): Promise<void> {
+  async sweep(
+    now: number,
+    atRisk: readonly VolumeId[] = [],
+    isAwaited: (copy: string) => boolean = () => false,
+  ): Promise<void> {
     for (const { volume, copy, state } of this.held()) {
-      if (state !== 'arrived') continue;
+      if (state !== 'arrived' || isAwaited(copy)) continue;
       const { ctimeMs } = await stat(this.#at('.arrived', volume, copy));
       if (now - ctimeMs >= ARRIVED_KEPT_MS) await this.discard(volume, copy);
     }

@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { allVolumes } from '../../src/backups/obstacles.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
@@ -44,9 +45,13 @@ export class VolumeKeeper {
   repeat(signal: AbortSignal): void {
     every(AGAIN_MS, signal, () => this.look());
     const { tasks, folders, localPeer } = this.#parts;
+    // The restore of a large cluster stages copies for days, in a cluster without apps.
+    const isAwaited = (copy: string): boolean =>
+      localPeer.view().names.size === 0 ||
+      allVolumes(localPeer.view()).some(({ volume }) => volume.place.copy === copy);
     const sweep = (): void =>
       tasks.run('sweep volumes', () =>
-        folders.sweep(Date.now(), volumesAtRisk(localPeer.view(), localPeer.peers())),
+        folders.sweep(Date.now(), volumesAtRisk(localPeer.view(), localPeer.peers()), isAwaited),
       );
     sweep();
     every(SWEEP_EVERY_MS, signal, sweep);

@@ -1,37 +1,111 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import { RESTORE_HEADER, type RecoveryResource } from '../../src/api/data/backup.ts';
+import { orAbsent } from '../lib/api/or-absent.ts';
+import { unchecked } from '../lib/api/unchecked.ts';
 import { restartedAsMember } from '../lib/join-cluster.ts';
-import { PASSPHRASE_HELP, passphraseHeaders, readPassphrase } from '../lib/data/backups.ts';
-import { UsageError } from '../lib/line/cli-error.ts';
+import {
+  PASSPHRASE_HELP,
+  passphraseHeaders,
+  readPassphrase,
+  type Fields,
+  parseTarget,
+} from '../lib/data/backups.ts';
+import { UsageError, CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import type { Context } from '../lib/line/context.ts';
 import { COPY_MS } from '../lib/data/volumes.ts';
 import { copyInsteadOfFile, wrongCopy } from '../lib/data/copies.ts';
 
+/** `id` tells a repeat from the restore of something else. */
+type Source = { readonly id: string } & (
+  | { readonly path: string; readonly bytes: number }
+  | { readonly target: Fields; readonly name?: string | undefined }
+);
+
 export default defineCommand({
-  args: { file: { is: 'required', summary: 'backup of a cluster' } },
-  details: `Run this on a new host while its agent is running. The agent must not have any apps or peers yet. It becomes the only host of the restored cluster. A damaged file or a wrong passphrase changes nothing. ${PASSPHRASE_HELP}`,
-  examples: ['kith cluster:restore home.tar.age'],
-  async run({ api, screen, args, world }) {
-    const path = resolve(world.cwd, args.file);
-    const found = await stat(path).catch(async (error: unknown) => {
-      throw wrongCopy(await copyInsteadOfFile(api, args.file, path, error), 'a file');
-    });
-    if (!found.isFile())
-      throw new UsageError(`"${path}" is not a file`, 'Name one kith-cluster-….tar.age file');
-    const headers = passphraseHeaders(await readPassphrase(world));
-    const upload = { source: () => createReadStream(path), bytes: found.size };
-    const recovery = await screen.progress('Restoring the cluster', async () => {
-      const left = await api.get('/kith/cluster');
-      const done = await api.putBytes('/kith/cluster/backup', {
-        headers,
-        upload,
-        timeoutMs: COPY_MS,
+  args: {
+    source: { is: 'required', summary: 'directory, https://HOST/BUCKET/PREFIX, or one backup of a cluster' },
+  },
+  flags: {
+    rehearsal: { kind: 'boolean', summary: 'leave addresses, jobs and backups to the original cluster' },
+    real: { kind: 'boolean', summary: 'replace the original cluster, even if one of its hosts answers' },
+    partial: { kind: 'boolean', summary: 'use older backups of volumes that cannot be read' },
+  },
+  details: `Run this on a new host while its agent is running. The agent must not have any apps or peers yet. It becomes the only host of the restored cluster. A directory or bucket gives the newest data in it. A file gives the data of its time, and the volumes that it lacks come from backups beside it. If the original cluster answers, the result is a rehearsal. Repeat the command to finish an interrupted restore. A damaged file or a wrong passphrase changes nothing. ${PASSPHRASE_HELP}`,
+  examples: ['kith cluster:restore /mnt/nas/kith', 'kith cluster:restore home.tar.age --rehearsal'],
+  async run(context) {
+    const { api, screen, args, flags, world } = context;
+    if (flags.rehearsal && flags.real) throw new UsageError('Use either --rehearsal or --real');
+    const source = await findSource(context, args.source);
+    const passphrase = await readPassphrase(world);
+    const options = {
+      source: source.id,
+      partial: flags.partial,
+      ...((flags.rehearsal || flags.real) && { rehearsal: flags.rehearsal }),
+    };
+    const left = await api.get('/kith/cluster');
+    const isOld = left.rehearsal === undefined;
+    if (isOld && (flags.rehearsal || 'target' in source))
+      throw new CliError('This agent is too old for rehearsals, and restores only single files', {
+        hint: 'Upgrade Kith on that host',
       });
+    const patiently = { timeoutMs: COPY_MS };
+    const finish = async (): Promise<RecoveryResource | null> =>
+      isOld
+        ? null
+        : await orAbsent(api.post('/kith/cluster/restore/finish', { source: source.id }, patiently));
+    const begin = (): Promise<RecoveryResource> =>
+      'target' in source
+        ? api.post(
+            '/kith/cluster/restore',
+            { ...options, passphrase, target: unchecked(source.target), name: source.name },
+            patiently,
+          )
+        : api.putBytes('/kith/cluster/backup', {
+            ...patiently,
+            headers: {
+              ...passphraseHeaders(passphrase),
+              [RESTORE_HEADER]: Buffer.from(JSON.stringify({ ...options, path: source.path })).toString(
+                'base64',
+              ),
+            },
+            upload: { source: () => createReadStream(source.path), bytes: source.bytes },
+          });
+    const recovery = await screen.progress('Restoring the cluster', async (): Promise<RecoveryResource> => {
+      const earlier = await finish();
+      if (earlier !== null)
+        return {
+          notes: [
+            'An earlier command began this restore, and it is complete. It reported:',
+            ...earlier.notes,
+          ],
+        };
+      const begun = await begin();
       await restartedAsMember(api, world, left);
-      return done;
+      return (await finish()) ?? begun;
     });
     if (screen.isJson) return screen.json(recovery);
     for (const note of recovery.notes) screen.line(note);
   },
 });
+
+async function findSource({ api, world }: Pick<Context, 'api' | 'world'>, word: string): Promise<Source> {
+  if (/^https?:\/\//.test(word)) {
+    const [, url = word, name] = /^(.*)\/(kith-[^/]+\.age)$/.exec(word) ?? [];
+    return { id: word, target: parseTarget(url, world, ''), name };
+  }
+  const local = resolve(world.cwd, word);
+  // A schedule's target names a host that is gone.
+  const onHost = /^[^:/]+:(\/.*)$/.exec(word)?.[1];
+  const found = await stat(local).catch(async (error: unknown) => {
+    if (onHost !== undefined) return null;
+    throw wrongCopy(await copyInsteadOfFile(api, word, local, error), 'a file');
+  });
+  if (found?.isFile() === true)
+    return { id: `${local} ${found.size} ${found.mtimeMs}`, path: local, bytes: found.size };
+  if (found?.isDirectory() === false) throw new UsageError(`"${local}" is not a file or directory`);
+  const path = found === null ? resolve(onHost ?? local) : local;
+  return { id: path, target: { type: 'directory', path } };
+}

@@ -10,14 +10,14 @@ const PORTS = 'web-ports=';
 export default defineCommand({
   args: { settings: { is: 'rest', summary: 'NAME=on, NAME=off or web-ports=HTTP,HTTPS' } },
   details:
-    "With web-ports=80,443, every host also serves apps on these ports. Safeguards are on in new clusters, and off in upgraded ones. With end-links, a user's apps lose an app's group, volumes, add-ons and pipeline when the user loses access to that app. With reserve-names, only admins can use the names that `kith zones` lists. With private-names, APP.localhost, APP.local and a private cluster domain answer only to the home network. With local-names, apps answer at APP.local and the dashboard at kith.local. With newest-stack, new apps get debian-13 if every host can run it. With restic-backups, new backup schedules of volumes use restic. With wait-for-tunnels, sidecars wait for their VPN's tunnel. Turning one on removes nothing: `kith doctor` lists what to check.",
+    "With web-ports=80,443, every host also serves apps on these ports. Safeguards are on in new clusters, and off in upgraded ones. With end-links, a user's apps lose an app's group, volumes, add-ons and pipeline when the user loses access to that app. With reserve-names, only admins can use the names that `kith zones` lists. With private-names, APP.localhost, APP.local and a private cluster domain answer only to the home network. With local-names, apps answer at APP.local and the dashboard at kith.local. With newest-stack, new apps get debian-13 if every host can run it. With restic-backups, new backup schedules of volumes and the cluster use restic. With wait-for-tunnels, sidecars wait for their VPN's tunnel. Turning one on removes nothing: `kith doctor` lists what to check. With rehearsal=off, a restored cluster becomes the real one.",
   examples: [
     'kith cluster:set reserve-names=on end-links=on',
     'kith cluster:set web-ports=80,443 local-names=on',
   ],
   async run({ api, args, screen }) {
     if (args.settings.length === 0) throw new UsageError('No safeguard specified', HINT);
-    const safeguards = Object.fromEntries(
+    const { rehearsal, ...safeguards } = Object.fromEntries(
       args.settings.filter((text) => !text.startsWith(PORTS)).map(parseSetting),
     );
     const ports = args.settings
@@ -25,10 +25,12 @@ export default defineCommand({
       .map(parsePorts)
       .at(-1);
     const cluster = await screen.progress(`Setting ${args.settings.join(', ')}`, () =>
-      api.patch('/kith/cluster', { safeguards, web_ports: ports }),
+      api.patch('/kith/cluster', { safeguards, rehearsal, web_ports: ports }),
     );
     if (ports !== undefined && cluster.web_ports === undefined)
       throw new CliError('This agent is too old to set web-ports', { hint: 'Upgrade Kith on that host' });
+    if (rehearsal === true && cluster.rehearsal === undefined)
+      throw new CliError('This agent is too old for rehearsals', { hint: 'Upgrade Kith on that host' });
     if (ports != null) for (const problem of await closedWebPorts(api, ports)) screen.warn(problem);
     if (screen.isJson) screen.json(cluster);
   },
@@ -46,7 +48,7 @@ function parsePorts(text: string): WebPorts | null {
 }
 
 function parseSetting(text: string): readonly [string, boolean] {
-  const name = SAFEGUARDS.find((each) => text === `${each}=on` || text === `${each}=off`);
+  const name = [...SAFEGUARDS, 'rehearsal'].find((each) => text === `${each}=on` || text === `${each}=off`);
   if (name === undefined) throw new UsageError(`Invalid setting "${text}"`, HINT);
   return [name, text.endsWith('=on')];
 }

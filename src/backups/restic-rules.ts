@@ -1,6 +1,7 @@
 import { PROVIDER_VAR, serverVolume } from '../databases/servers.ts';
 import { activeBackupSchedules } from '../ledger/backups/backup-duties.ts';
 import type { BackupRun, BackupSchedule } from '../ledger/backups/backup-types.ts';
+import { fileOfSnapshot, repositoryOfFile } from '../ledger/backups/snapshots.ts';
 import type { View } from '../ledger/view.ts';
 import { type AppVolume, isAmong, volumesOfSchedule } from './obstacles.ts';
 
@@ -11,9 +12,18 @@ const PART_BYTES = 2 * 1024 ** 3;
 /** Even the largest repository is read once a year. */
 const PARTS_MAX = 52;
 
-/** The backups in a repository, newest first. */
+/** The backups in a repository, newest first. A backup of the cluster appears once for each of its snapshots. */
 export function snapshotsIn({ backups }: Pick<View, 'backups'>, repository: string): readonly BackupRun[] {
-  return backups.runs.filter(({ file }) => file?.restic !== undefined && file.name === repository);
+  return backups.runs.flatMap((run) => {
+    const { file } = run;
+    if (file === null || repositoryOfFile(file) !== repository) return [];
+    return (
+      file.snapshots?.list.map((each) => ({
+        ...run,
+        file: fileOfSnapshot({ ...file, name: repository }, each),
+      })) ?? run
+    );
+  });
 }
 
 export function isRepositoryInUse(view: View, name: string): boolean {
@@ -34,7 +44,9 @@ export function nextCheck(
   const last = found?.repository === repository ? found : undefined;
   const passed = last?.passed ?? 0;
   if (last?.error === null && Math.abs(now - last.at) < CHECK_EVERY_MS) return { subset: null, passed };
-  const bytes = snapshotsIn(view, repository)[0]?.file?.bytes ?? 0;
+  const bytes =
+    view.backups.runs.find(({ file }) => file !== null && repositoryOfFile(file) === repository)?.file
+      ?.bytes ?? 0;
   const parts = Math.min(PARTS_MAX, Math.max(1, Math.ceil(bytes / PART_BYTES)));
   return { subset: `${(passed % parts) + 1}/${parts}`, passed };
 }
@@ -47,7 +59,7 @@ export function isServerVolume({ app, volume }: AppVolume): boolean {
 export function packedTwice(view: View, changed: BackupSchedule): readonly string[] {
   const schedules = activeBackupSchedules(view);
   return schedules
-    .filter(({ subject }) => subject.type === 'cluster')
+    .filter(({ subject, repository }) => subject.type === 'cluster' && repository === undefined)
     .flatMap((whole) => {
       const names = (whole.id === changed.id ? schedules : [changed]).flatMap(({ subject, repository }) =>
         subject.type === 'volume' && repository !== undefined ? [subject] : [],

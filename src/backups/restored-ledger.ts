@@ -13,10 +13,12 @@ import { decide } from '../ledger/decide.ts';
 import { applyOps } from '../ledger/fold.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import type { StoredOp } from '../ledger/op.ts';
+import type { ClusterStanding } from '../ledger/safeguards/safeguard-types.ts';
 import type { Signer } from '../ledger/signing.ts';
 import type { View } from '../ledger/view.ts';
+import type { RecoveryPlan } from '../ledger/volumes/recovery-types.ts';
+import { type TargetContents, inheritBackups, inheritHistories } from './inherit-target.ts';
 import { allVolumes } from './obstacles.ts';
-import { storedBackups, keeperOfBackup } from '../ledger/backups/stored-backups.ts';
 
 export type Succession = {
   /** The peer that made the backup. */
@@ -29,6 +31,14 @@ export type Succession = {
   readonly dataKey: string;
   /** The copy that the new host has unpacked, by volume id. */
   readonly copies: ReadonlyMap<string, string>;
+  /** What database servers still have to load, by volume id. */
+  readonly recoveries?: ReadonlyMap<string, RecoveryPlan>;
+  readonly found?: TargetContents | null;
+  /** The networks that the new host had allowed in order to reach the target. */
+  readonly networks?: readonly string[];
+  /** The name under which `found` lists an archive that is not in the target. It is forgotten again. */
+  readonly uploaded?: string;
+  readonly standing?: ClusterStanding;
   readonly wall: number;
 };
 
@@ -39,8 +49,9 @@ export type RestoredLedger = {
   readonly view: View;
 };
 
+/** The ids of the backups that were found do not depend on `copies`, `recoveries` or `standing`. */
 export function restoredLedger(saved: Ledger, succession: Succession): RestoredLedger {
-  const { former, heir, name, epoch, wall } = succession;
+  const { former, heir, name, epoch, wall, found = null, standing } = succession;
   const ops: StoredOp[] = [];
   let { fold, logs } = saved;
   const before = fold.view;
@@ -62,15 +73,24 @@ export function restoredLedger(saved: Ledger, succession: Succession): RestoredL
     ops.push(...written.ops);
   };
   write(former, { type: 'member.admit', peer: heir.peer, invite: null, name });
+  for (const command of inheritBackups(before, heir.peer, found)) write(heir, command);
+  for (const command of inheritHistories(before, found)) write(heir, command);
   for (const command of takeOver(before, succession)) write(heir, command);
+  if (standing !== undefined) write(heir, { type: 'cluster.standing', standing });
+  for (const { id, file } of fold.view.backups.runs)
+    if (file !== null && file.name === succession.uploaded) write(heir, { type: 'backup.forget', run: id });
   return { ops, before, view: fold.view };
 }
 
-function* takeOver(view: View, { heir, copies, dataKey }: Succession): Generator<Command> {
+function* takeOver(
+  view: View,
+  { heir, copies, dataKey, recoveries, networks = [] }: Succession,
+): Generator<Command> {
   for (const { peer, state } of view.members.values()) {
     if (state === 'member') yield { type: 'member.remove', peer, force: true };
   }
   yield { type: 'key.rotate', key: dataKey };
+  for (const network of networks) yield { type: 'network.allow', network, isAllowed: true };
   // The backup lacks the packages, and the new host must keep the version that it was given.
   yield { type: 'upgrade.set', target: null };
   for (const { app, volume } of allVolumes(view)) {
@@ -84,20 +104,15 @@ function* takeOver(view: View, { heir, copies, dataKey }: Succession): Generator
       };
     const copy = copies.get(volume.id);
     if (copy === undefined) continue;
+    const recovery = recoveries?.get(volume.id);
     yield {
       type: 'volume.recover',
       app: app.id,
       volume: volume.id,
       from: volume.place,
       to: { peer: heir.peer, copy },
+      ...(recovery && { recovery }),
     };
-  }
-  // Otherwise the retention of a rehearsal would delete the original cluster's backups.
-  for (const schedule of view.backups.schedules.values()) {
-    if (!schedule.isEnded) yield { type: 'backup.schedule', schedule: { ...schedule, isEnded: true } };
-  }
-  for (const stored of storedBackups(view)) {
-    if (keeperOfBackup(stored) !== null) yield { type: 'backup.forget', run: stored.run.id };
   }
 }
 

@@ -16,6 +16,20 @@ export type VolumeRecovery = VolumeRef & {
   readonly replaces?: PeerId | undefined;
 };
 
+export type ClusterRestore = {
+  readonly passphrase: string;
+  /** The client's name for what it restores. A request with the same one is a repeat. */
+  readonly source: string | null;
+  /** The archive's name in the target. Null for the newest data. */
+  readonly name: string | null;
+  /** Null lets Kith look for the original cluster. */
+  readonly isRehearsal: boolean | null;
+  readonly isPartial: boolean;
+} & (
+  | { readonly file: AsyncIterable<Uint8Array>; readonly target: BackupTarget | null }
+  | { readonly file: null; readonly target: BackupTarget }
+);
+
 /** A scheduled backup in progress. */
 export type RunningBackup = {
   readonly schedule: string;
@@ -73,6 +87,8 @@ export interface Backups {
   recover(recovery: VolumeRecovery): Promise<readonly string[]>;
   /** A sealed backup of the cluster. Throws if some data is unreachable, unless `isPartial` is set. */
   backUpCluster(passphrase: string, isPartial: boolean): AsyncIterable<Uint8Array>;
-  /** Replaces this peer's empty cluster with the one in the file, and restarts the agent. */
-  restoreCluster(file: AsyncIterable<Uint8Array>, passphrase: string): Promise<readonly string[]>;
+  /** Replaces this peer's empty cluster with the one in a backup, and restarts the agent. */
+  restoreCluster(restore: ClusterRestore): Promise<readonly string[]>;
+  /** Waits until all data is loaded. Null unless this host has restored its cluster from that source. */
+  finishRestore(source: string): Promise<readonly string[] | null>;
 }

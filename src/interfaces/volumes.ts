@@ -48,8 +48,8 @@ export interface VolumeRestores {
   replaceAll(ref: VolumeRef, key: string, fill: FillFolder): Promise<void>;
   /** Replaces the paths that `fill` returns, and removes those of them that it did not write. */
   replacePaths(ref: VolumeRef, key: string, fill: FillFolder<readonly string[]>): Promise<void>;
-  /** The returned copy stays unused until the ledger moves the volume to it. */
-  stage(volume: VolumeId, fill: FillFolder): Promise<string>;
+  /** The returned copy stays unused until the ledger moves the volume to it. A `copy` that exists is kept as it is. */
+  stage(volume: VolumeId, fill: FillFolder, copy?: string): Promise<string>;
   unstage(volume: VolumeId, copy: string): Promise<void>;
   scratch(): Promise<ScratchFolder>;
 }

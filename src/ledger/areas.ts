@@ -27,6 +27,7 @@ import { internalPortArea } from './internal-ports/port-area.ts';
 import { publishedPortArea } from './published-ports/published-area.ts';
 import { releaseArea } from './releases/release-area.ts';
 import { repositoryArea } from './repositories/repository-area.ts';
+import { RUNS_IN_REHEARSAL, isRehearsal } from './safeguards/standing.ts';
 import type { View } from './view.ts';
 import { volumeArea } from './volumes/volume-area.ts';
 import { upgradeArea } from './upgrades/upgrade-area.ts';
@@ -80,5 +81,6 @@ export const COMMANDS = Object.assign({}, ...all.map(({ commands }) => commands)
 
 /** All current duties in the cluster, for all peers. */
 export function dutiesIn(view: View): readonly Duty[] {
-  return all.flatMap(({ duties }) => duties?.(view) ?? []);
+  const due = all.flatMap(({ duties }) => duties?.(view) ?? []);
+  return isRehearsal(view) ? due.filter(({ kind }) => RUNS_IN_REHEARSAL[kind]) : due;
 }

@@ -28,7 +28,7 @@ import type { PortNumbers } from './internal-ports/port-numbers.ts';
 import type { View } from './view.ts';
 import { NO_HTTPS, toHttps, type HttpsState } from './https/fold-https.ts';
 import { toUpgrade, type UpgradeState } from './upgrades/fold-upgrade.ts';
-import { toSafeguards, type SafeguardsState } from './safeguards/fold-safeguards.ts';
+import { toSafeguards, type SafeguardsState, toStanding } from './safeguards/fold-safeguards.ts';
 import type { Register } from './register.ts';
 import type { WebPorts } from './web-ports/web-port-types.ts';
 import { toZones, type ZonesState } from './zones/fold-zones.ts';
@@ -179,6 +179,7 @@ export function toView(
       hasSameMembers && previous.state.safeguards === state.safeguards
         ? previous.view.safeguards
         : toSafeguards(state.safeguards, founding?.body.safeguards),
+    ...toStanding(state.safeguards),
     webPorts: state.webPorts[0]?.value ?? null,
     zones: previous?.state.zones === state.zones ? previous.view.zones : toZones(state.zones),
     acme: previous?.state.acme === state.acme ? previous.view.acme : toAcme(state.acme),

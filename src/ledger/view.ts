@@ -15,7 +15,7 @@ import type { Pipeline, Promotion } from './pipelines/pipeline-types.ts';
 import type { InternalPortHolder } from './internal-ports/port-numbers.ts';
 import type { Https } from './https/https-types.ts';
 import type { Upgrade } from './upgrades/upgrade-types.ts';
-import type { Safeguard } from './safeguards/safeguard-types.ts';
+import type { Safeguard, ClusterStanding } from './safeguards/safeguard-types.ts';
 import type { WebPorts } from './web-ports/web-port-types.ts';
 import type { Zones } from './zones/zone-types.ts';
 import type { History } from './history/history-types.ts';
@@ -61,6 +61,8 @@ export type View = {
   readonly https: Https;
   /** The safeguards that are on. */
   readonly safeguards: ReadonlySet<Safeguard>;
+  /** Absent in a real cluster. */
+  readonly standing?: Exclude<ClusterStanding, 'real'>;
   readonly webPorts: WebPorts | null;
   readonly zones: Zones;
   /** The latest `kith upgrade`. It stays when it is done, so that hosts that were off catch up. */

@@ -16,6 +16,7 @@ import {
 import { successionOf, type Succession } from '../floating/succession.ts';
 import type { PeerId } from '../ids.ts';
 import type { FloatingAddress } from '../ledger/addresses/address-types.ts';
+import { isRehearsal } from '../ledger/safeguards/standing.ts';
 import { verdictOf } from '../membership/membership.ts';
 import type { Place } from '../place.ts';
 import { mayBelong } from './boot-part.ts';
@@ -62,7 +63,7 @@ export function tendFloating(work: Work): void {
   const facts: Record<string, FloatingFact> = {};
   const formerHolders: Record<string, readonly string[]> = {};
   let dueAt = Infinity;
-  for (const floating of isOut(state) ? [] : view.addresses.values()) {
+  for (const floating of isOut(state) || isRehearsal(view) ? [] : view.addresses.values()) {
     const { address } = floating;
     const succession = successionIn(state, floating);
     const seat = state.floating.seats.get(address) ?? NEW_SEAT;

@@ -221,4 +221,5 @@ const NO_BACKUPS: Backups = {
   recover: noBackups,
   backUpCluster: noBackups,
   restoreCluster: noBackups,
+  finishRestore: noBackups,
 };

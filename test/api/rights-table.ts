@@ -232,6 +232,8 @@ admin          global          GET    /kith/backups/:backup/file
 admin          global          POST   /kith/backups/:backup/restore
 admin          global          GET    /kith/cluster/backup
 admin          global          PUT    /kith/cluster/backup
+admin          global          POST   /kith/cluster/restore
+admin          global          POST   /kith/cluster/restore/finish
 user           read            GET    /kith/copies
 user           read-protected  GET    /kith/copies/:backup/file
 user           write           POST   /kith/copies/:backup/restore

@@ -20,7 +20,7 @@ export async function chooseEngine(
   const isDefault =
     engine === 'auto' &&
     before === undefined &&
-    plain.subject.type === 'volume' &&
+    plain.subject.type !== 'database' &&
     view.safeguards.has('restic-backups');
   if (engine === 'archive' || (engine !== 'restic' && !isDefault && before?.repository === undefined))
     return { schedule: plain, notes: [] };

@@ -1,18 +1,25 @@
 import assert from 'node:assert/strict';
+import { basename, dirname, resolve } from 'node:path';
 import { z } from 'zod';
 import { entryOf } from '../../../src/api/people/grant.ts';
-import { type BackupResource, backupResource, PASSPHRASE_HEADER } from '../../../src/api/data/backup.ts';
+import {
+  type BackupResource,
+  backupResource,
+  PASSPHRASE_HEADER,
+  RESTORE_HEADER,
+} from '../../../src/api/data/backup.ts';
 import type { RecoveryResource } from '../../../src/api/data/backup.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
-import { backupEndpoints, passphraseShape } from '../../../src/api/endpoints/backups.ts';
+import { backupEndpoints, passphraseShape, uploadOptionsShape } from '../../../src/api/endpoints/backups.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import { mustFindVolume } from '../../../src/api/data/volume.ts';
+import { PlatformError } from '../../../src/errors.ts';
 import { type ApiRequest, created, ok } from '../api.ts';
 import { bodyUntil } from '../body-until.ts';
 import { downloadOnceReadable } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { seesBackupsOf, mustBackupSchedule, peerNamed } from './backup-schedules.ts';
+import { seesBackupsOf, mustBackupSchedule, peerNamed, targetOf } from './backup-schedules.ts';
 import { recoverWithHint } from './recovery-hint.ts';
 import {
   copyResource,
@@ -40,6 +47,8 @@ export const backupRoutes = [
   route(backupEndpoints.recover, recover),
   route(backupEndpoints.backUpCluster, backUpCluster),
   route(backupEndpoints.restoreCluster, restoreCluster),
+  route(backupEndpoints.restoreTarget, restoreTarget),
+  route(backupEndpoints.finishRestore, finishRestore),
 ];
 
 /** An upload pauses while each volume is unpacked. */
@@ -143,15 +152,73 @@ function backUpCluster(request: ApiRequest): Promise<null> {
 async function restoreCluster(request: ApiRequest): Promise<Reply<RecoveryResource>> {
   const { api, message } = request;
   const { socket } = message;
+  const {
+    path,
+    source = null,
+    rehearsal = null,
+    partial,
+  } = parseParams(uploadOptionsShape, uploadOptions(request));
   socket.setTimeout(SILENCE_MS, () => socket.destroy());
   using watch = request.api.openStreams.watch(entryOf(request.view(), request.caller));
   const file = bodyUntil(watch.signal, message);
   try {
-    return ok({ notes: await api.backups.restoreCluster(file, passphraseOf(request)) });
+    const notes = await api.backups.restoreCluster({
+      file,
+      target:
+        path === undefined
+          ? null
+          : { type: 'directory', peer: api.localPeer.self, path: dirname(resolve(path)) },
+      name: path === undefined ? null : basename(path),
+      passphrase: passphraseOf(request),
+      source,
+      isRehearsal: rehearsal,
+      isPartial: partial,
+    });
+    return ok({ notes });
   } finally {
     socket.setTimeout(0);
     file.destroy();
   }
+}
+
+function uploadOptions({ message }: ApiRequest): unknown {
+  try {
+    return JSON.parse(
+      Buffer.from(String(message.headers[RESTORE_HEADER] ?? ''), 'base64').toString() || '{}',
+    );
+  } catch (cause) {
+    throw new PlatformError('bad_request', `Expected base64 of JSON in the header ${RESTORE_HEADER}`, {
+      cause,
+    });
+  }
+}
+
+async function restoreTarget(
+  request: ApiRequest,
+  asked: BodyOf<typeof backupEndpoints.restoreTarget>,
+): Promise<Reply<RecoveryResource>> {
+  const { passphrase, name = null, source = null, rehearsal: isRehearsal = null, partial: isPartial } = asked;
+  const target = targetOf(request, asked);
+  return ok({
+    notes: await request.api.backups.restoreCluster({
+      file: null,
+      target,
+      name,
+      passphrase,
+      source,
+      isRehearsal,
+      isPartial,
+    }),
+  });
+}
+
+async function finishRestore(
+  { api }: ApiRequest,
+  { source }: BodyOf<typeof backupEndpoints.finishRestore>,
+): Promise<Reply<RecoveryResource>> {
+  const notes = await api.backups.finishRestore(source);
+  if (notes !== null) return ok({ notes });
+  throw new PlatformError('not_found', `This host has not restored its cluster from "${source}"`);
 }
 
 async function send(request: ApiRequest, chunks: AsyncIterable<Uint8Array>): Promise<null> {

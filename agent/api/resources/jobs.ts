@@ -5,6 +5,7 @@ import type { JobRunResource } from '../../../src/api/dynos/job.ts';
 import { FORMAT_WITH_JOB_PAUSES } from '../../../src/ledger/format.ts';
 import type { Job } from '../../../src/ledger/jobs/job-types.ts';
 import { jobIdOf, jobsOf, mustFindJob } from '../../../src/ledger/jobs/jobs-of.ts';
+import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
 import { toJobSpec } from '../../../src/schedule/job-fields.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -47,6 +48,7 @@ async function destroy(request: ApiRequest): Promise<Reply<JobResource>> {
 
 async function runNow(request: ApiRequest): Promise<Reply<JobRunResource>> {
   const job = found(request);
+  mustBeReal(request.view(), 'run a job');
   const run = await request.api.jobs.runNow(job, request.freshId('run'));
   logAction(request, job, 'started');
   return created(jobRunResource(request.view(), run));

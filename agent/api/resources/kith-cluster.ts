@@ -17,6 +17,7 @@ import {
   FORMAT_WITH_OUTCOMES,
   FORMAT_WITH_SAFEGUARDS,
   FORMAT_WITH_WAYS_IN,
+  FORMAT_WITH_VERIFIED_COPIES,
 } from '../../../src/ledger/format.ts';
 import { reservedNameProblems } from '../../../src/api/doctor/doctor-names.ts';
 import { unexaminedProblems } from '../../../src/api/doctor/doctor-hosts.ts';
@@ -47,7 +48,7 @@ function show({ api: { localPeer } }: ApiRequest): Reply<ClusterResource> {
 
 async function update(
   request: ApiRequest,
-  { safeguards, web_ports: ports }: BodyOf<typeof clusterEndpoints.update>,
+  { safeguards, rehearsal, web_ports: ports }: BodyOf<typeof clusterEndpoints.update>,
 ): Promise<Reply<ClusterResource>> {
   if (Object.values(safeguards).includes(true))
     mustHaveNewAgents(request, 'safeguards', FORMAT_WITH_SAFEGUARDS);
@@ -59,9 +60,12 @@ async function update(
   if (safeguards['private-names'] === true) mustHaveNewAgents(request, 'private names', FORMAT_WITH_WAYS_IN);
   if (safeguards['wait-for-tunnels'] === true)
     mustHaveNewAgents(request, 'the wait for tunnels', FORMAT_WITH_OUTCOMES);
+  if (rehearsal === true) mustHaveNewAgents(request, 'rehearsals', FORMAT_WITH_VERIFIED_COPIES);
   // The ports come first, because only they can be refused.
   if (ports !== undefined) await request.command({ type: 'web.ports', ports });
   await request.command({ type: 'safeguard.set', changes: safeguards });
+  if (rehearsal !== undefined)
+    await request.command({ type: 'cluster.standing', standing: rehearsal ? 'rehearsal' : 'real' });
   return show(request);
 }
 

@@ -15,7 +15,7 @@ export async function recoverWithHint(
   const { spans } = await histories.survey(recovery.app, 0);
   if (spans.length === 0) return backups.recover(recovery);
   const end = new Date(Math.max(...spans.map(({ to }) => to))).toISOString();
-  const hint = `The rollback history has each database as of ${end}. To load that once the server runs: \`kith pg:rollback --to ${end} --in-place --app APP\``;
+  const hint = `The rollback history has each database as of ${end}. To load that into a database with older data, once the server runs: \`kith pg:rollback --to ${end} --in-place --app APP\``;
   const notes = await backups.recover(recovery).catch((error: unknown) => {
     if (!(error instanceof PlatformError) || error.resource !== 'backup') throw error;
     throw PlatformError.fromRecord({ ...error.toRecord(), hint: [error.hint ?? [], hint].flat().join('. ') });

@@ -7,6 +7,7 @@ import { packedFolder } from '../../lib/archives/volume-tar.ts';
 import { entryIn } from '../../lib/files/entry-in.ts';
 import { sealStream } from '../age.ts';
 import { readBackup } from '../backup-files.ts';
+import { wholeArchive } from '../cluster/whole-archive.ts';
 import type { BackupParts, Chunks } from '../parts.ts';
 import { readCopy } from './read-copy.ts';
 import { pathOf } from './unpack-copy.ts';
@@ -15,9 +16,10 @@ import { pathOf } from './unpack-copy.ts';
 export function downloadCopy(parts: BackupParts, source: DataSource, part: CopyPart): Chunks {
   if (part.path !== null) return downloadPath(parts, source, part, part.path);
   if (source.kind !== 'scheduled' || part.volume !== null) return readCopy(parts, source, part.volume);
-  const { restic, passphrase } = source.stored.file;
-  if (restic === undefined) return readBackup(parts, source.stored);
-  const archive = readCopy(parts, source, null);
+  const { restic, snapshots, passphrase } = source.stored.file;
+  if (restic === undefined && snapshots === undefined) return readBackup(parts, source.stored);
+  const archive =
+    snapshots === undefined ? readCopy(parts, source, null) : wholeArchive(parts, source.stored);
   return passphrase === null
     ? archive
     : sealedOnceReadable(archive, parts.localPeer.open('cluster', BACKUP_SECRETS.passphrase, passphrase));

@@ -4,6 +4,7 @@ import { finished, pipeline } from 'node:stream/promises';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId, PeerId, VolumeId } from '../../../src/ids.ts';
 import type { DataSource } from '../../../src/interfaces/backups.ts';
+import { snapshotsOf } from '../../../src/ledger/backups/snapshots.ts';
 import type { StoredBackup } from '../../../src/ledger/backups/stored-backups.ts';
 import { packedFolder } from '../../lib/archives/volume-tar.ts';
 import { openStream } from '../../lib/peer-service/ask.ts';
@@ -30,9 +31,17 @@ export function readCopy(parts: BackupParts, source: DataSource, volume: VolumeI
   if ('blob' in source) return readAnyBlob(parts, source.blob, source.peer);
   if (source.kind !== 'scheduled')
     return readMirror(parts, source.volume, source.peer ?? parts.localPeer.self);
-  if (source.stored.file.restic !== undefined) return packedSnapshot(parts, source.stored);
+  const snapshot = snapshotIn(source, volume);
+  if (snapshot !== undefined) return packedSnapshot(parts, snapshot);
   const content = readUnsealed(parts, source.stored);
   return source.subject.type === 'cluster' && volume !== null ? volumeIn(content, volume) : content;
+}
+
+/** The restic snapshot that has a copy's files, if any. */
+export function snapshotIn(source: DataSource, volume: VolumeId | null): StoredBackup | undefined {
+  if (source.kind !== 'scheduled') return undefined;
+  if (source.stored.file.restic !== undefined) return source.stored;
+  return volume === null ? undefined : snapshotsOf(source.stored, volume)[0];
 }
 
 export function findSource(parts: BackupParts, id: string): DataSource | undefined {

@@ -9,7 +9,7 @@ import { notInBackup, PathAbsent, unpackArchive } from '../../lib/archives/volum
 import { entryIn } from '../../lib/files/entry-in.ts';
 import type { BackupParts } from '../parts.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';
-import { readCopy } from './read-copy.ts';
+import { readCopy, snapshotIn } from './read-copy.ts';
 
 /** A database opened with a journal from another instant is corrupt. https://www.sqlite.org/howtocorrupt.html */
 const SQLITE = { magic: 'SQLite format 3\0', journals: ['-wal', '-journal'], index: '-shm' };
@@ -22,8 +22,8 @@ export function filesOf(
   path: string | null = null,
 ): FillFolder {
   return async (into, onBytes) => {
-    if (source.kind === 'scheduled' && source.stored.file.restic !== undefined)
-      return restoreSnapshot(parts, source.stored, { into, path, onBytes });
+    const snapshot = snapshotIn(source, volume);
+    if (snapshot !== undefined) return restoreSnapshot(parts, snapshot, { into, path, onBytes });
     try {
       await unpackArchive(readCopy(parts, source, volume), into, onBytes, path);
     } catch (error) {

@@ -67,10 +67,11 @@ export class AgentHistories implements Histories {
       faults.add(failureText(error));
       return [];
     };
-    const lists = stores.map(async ({ id: store }): Promise<readonly FoundSpan[]> => {
+    const lists = stores.map(async ({ id: store, keeper }): Promise<readonly FoundSpan[]> => {
       const found = await this.#list(server, store, aheadMs);
       const last = found.at(-1);
       if (wanted === undefined || last?.span.ending !== null || last.to >= wanted) return found;
+      if (view.members.get(keeper)?.state === 'removed') return found;
       // The server's clock may be slightly behind, and its last commits not flushed yet.
       await pause(Math.max(0, wanted + SKEW_MS_MIN - aheadMs - Date.now()), this.#parts.closing);
       await this.#stores.ask('catch-up', { server, store }).catch(note);

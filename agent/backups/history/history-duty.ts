@@ -6,6 +6,7 @@ import { chooseKeeper } from '../../../src/history/choose-keeper.ts';
 import type { AppId } from '../../../src/ids.ts';
 import { BACKUP_ERROR_LENGTH_MAX } from '../../../src/ledger/backups/backup-bodies.ts';
 import type { BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
+import { isSamePlace } from '../../../src/ledger/backups/describe-backup.ts';
 import { keepsHistory } from '../../../src/ledger/history/history-duties.ts';
 import {
   NO_HISTORY,
@@ -155,13 +156,14 @@ export class HistoryDuty {
   async #isGone(verb: 'retire' | 'delete', store: HistoryStore): Promise<boolean> {
     const name = { server: this.#server, store: store.id };
     if (!this.#isOrphan(store)) return this.#stores.ask(verb, name);
-    if (verb === 'delete' || store.target.type !== 's3') return true;
+    const { target } = store;
+    if (verb === 'delete' || (target.type !== 's3' && this.#isOrphan({ keeper: target.peer }))) return true;
     // This cluster may be a restored copy of one that still uses the files, so they are only read.
     const { spans, now } = await this.#stores.ask('list', name);
     return spans.every(({ to }) => to < now - this.#history().days * 24 * 3_600_000);
   }
 
-  #isOrphan({ keeper }: HistoryStore): boolean {
+  #isOrphan({ keeper }: Pick<HistoryStore, 'keeper'>): boolean {
     return this.#parts.localPeer.view().members.get(keeper)?.state === 'removed';
   }
 
@@ -180,9 +182,4 @@ export class HistoryDuty {
   #history(): History {
     return this.#parts.localPeer.view().histories.get(this.#server) ?? NO_HISTORY;
   }
-}
-
-/** A bucket stays the same when its access key changes. */
-function isSamePlace(a: BackupTarget, b: BackupTarget): boolean {
-  return a.type === 's3' && b.type === 's3' ? a.url === b.url : isDeepStrictEqual(a, b);
 }

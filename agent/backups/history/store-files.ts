@@ -25,7 +25,7 @@ export class StoreFiles {
   readonly #key: string | null;
   readonly #folder: string;
 
-  constructor(parts: HistoryParts, store: HistoryStore) {
+  constructor(parts: Omit<HistoryParts, 'engine'>, store: HistoryStore) {
     const { id, key, target } = store;
     this.#store = store;
     this.#folder = target.type === 'directory' ? target.path : join(parts.folder, id);

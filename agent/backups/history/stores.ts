@@ -12,7 +12,7 @@ import { anyReply, type PeerService } from '../../lib/peer-service/service.ts';
 import { idShape } from '../../lib/peer-service/shapes.ts';
 import { within } from '../../lib/waiting/within.ts';
 import { mustReachPeer } from '../backup-service.ts';
-import { type Chunks, isPeerAlive } from '../parts.ts';
+import { type Chunks, isPeerAlive, mustBeWritable } from '../parts.ts';
 import type { HistoryParts } from './history-parts.ts';
 import { readSpan } from './span-files.ts';
 import { StoreFiles } from './store-files.ts';
@@ -98,10 +98,12 @@ export class Stores {
     }
   }
 
-  /** Any peer can read a bucket. */
+  /** Any peer can read a bucket. In a restored cluster, a directory is on another host than its former keeper. */
   async #peerFor(request: Request): Promise<PeerId> {
-    const { keeper, target } = this.#must(request).store;
+    const { keeper: writer, target } = this.#must(request).store;
     const isRead = request.do === 'list' || request.do === 'read';
+    if (!isRead) mustBeWritable(this.#parts, target);
+    const keeper = isRead && target.type !== 's3' ? target.peer : writer;
     if (isRead && target.type === 's3' && !isPeerAlive(this.#parts, keeper))
       return this.#parts.localPeer.self;
     const { localPeer, closing } = this.#parts;

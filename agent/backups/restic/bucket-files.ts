@@ -1,5 +1,7 @@
+import { basename } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { PlatformError } from '../../../src/errors.ts';
+import { failureText } from '../parts.ts';
 import { type Bucket, s3Request } from '../s3-request.ts';
 import { S3Storage } from '../s3-storage.ts';
 import { MARKER_NAME } from '../storage.ts';
@@ -33,15 +35,35 @@ export class BucketFiles implements RepositoryFiles {
   }
 
   async list(folder: Folder): Promise<readonly ListedFile[]> {
-    const root = (this.#root ??= await this.#findRoot());
     const files: ListedFile[] = [];
-    let token: string | undefined;
-    do {
-      const xml = await this.#page(root, `${this.#name}/${folder}/`, token);
+    for await (const xml of this.#pages(`${this.#name}/${folder}/`, false)) {
       for (const entry of xml.split('<Contents>').slice(1)) {
         const name = /\/([0-9a-f]{64})<\/Key>/.exec(entry)?.[1];
         if (name !== undefined) files.push({ name, size: Number(field(entry, 'Size')) });
       }
+    }
+    return files;
+  }
+
+  /** The size of each of Kith's files in the target, by name. Repositories have size 0. */
+  async neighbours(): Promise<ReadonlyMap<string, number>> {
+    const sizes = new Map<string, number>();
+    for await (const xml of this.#pages('kith-', true)) {
+      for (const entry of xml.split(/<Contents>|<CommonPrefixes>/).slice(1))
+        sizes.set(
+          basename(field(entry, 'Key') ?? field(entry, 'Prefix') ?? ''),
+          Number(field(entry, 'Size') ?? 0),
+        );
+    }
+    return sizes;
+  }
+
+  async *#pages(start: string, isShallow: boolean): AsyncGenerator<string> {
+    const root = (this.#root ??= await this.#findRoot());
+    let token: string | undefined;
+    do {
+      const xml = await this.#page(root, start, token, isShallow);
+      yield xml;
       const isTruncated = field(xml, 'IsTruncated') === 'true';
       const next = isTruncated ? field(xml, 'NextContinuationToken') : undefined;
       // With a short list of snapshots, restic would prune data that is in use.
@@ -49,7 +71,6 @@ export class BucketFiles implements RepositoryFiles {
         throw new PlatformError('unavailable', 'The storage sent an incomplete list of files');
       token = next;
     } while (token !== undefined);
-    return files;
   }
 
   async size(file: string): Promise<number | null> {
@@ -91,6 +112,7 @@ export class BucketFiles implements RepositoryFiles {
   async #findRoot(): Promise<Root> {
     const { origin, pathname } = new URL(this.#bucket.url);
     const steps = pathname.split('/').slice(1).filter(Boolean);
+    let refusal = '';
     for (const depth of [1, 0]) {
       const prefix = decodeURIComponent([...steps.slice(depth), ''].join('/'));
       const root = { url: [origin, ...steps.slice(0, depth)].join('/'), prefix };
@@ -100,18 +122,24 @@ export class BucketFiles implements RepositoryFiles {
           if ((await this.#page(root, known)).includes(`${known}</Key>`)) return root;
         } catch (error) {
           if (!(error instanceof PlatformError) || error.code === 'unavailable') throw error;
+          refusal ||= `: ${failureText(error)}`;
         }
       }
     }
-    throw new PlatformError('invalid_params', `Cannot list the files in "${this.#bucket.url}"`, {
-      hint: `restic needs a key with the right s3:ListBucket, and the file ${MARKER_NAME} must exist`,
+    throw new PlatformError('invalid_params', `Cannot list the files in "${this.#bucket.url}"${refusal}`, {
+      hint: `Check the URL and the key. The key needs the right s3:ListBucket, and the file ${MARKER_NAME} must exist`,
     });
   }
 
   /** @see https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListObjectsV2.html */
-  async #page({ url, prefix }: Root, start: string, token?: string): Promise<string> {
+  async #page(
+    { url, prefix }: Root,
+    start: string,
+    token?: string,
+    isShallow: boolean = false,
+  ): Promise<string> {
     const from = token === undefined ? '' : `&continuation-token=${encodeURIComponent(token)}`;
-    const query = `?list-type=2&prefix=${encodeURIComponent(prefix + start)}${from}`;
+    const query = `?list-type=2&prefix=${encodeURIComponent(prefix + start)}${from}${isShallow ? '&delimiter=%2F' : ''}`;
     return text(await s3Request({ ...this.#bucket, url }, 'GET', query));
   }
 }

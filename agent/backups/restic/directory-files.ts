@@ -118,7 +118,7 @@ export class DirectoryFiles implements RepositoryFiles {
   }
 }
 
-function nullIfAbsent(error: unknown): null {
+export function nullIfAbsent(error: unknown): null {
   if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
   throw error;
 }

@@ -1,11 +1,12 @@
 import { basename, dirname } from 'node:path';
 import { z } from 'zod';
+import { INSTANT_TAG } from '../../../src/backups/backup-names.ts';
 import { snapshotsIn } from '../../../src/backups/restic-rules.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import type { StillTree } from '../../../src/interfaces/still-trees.ts';
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
-import type { BackupFile } from '../../../src/ledger/backups/backup-types.ts';
+import type { BackupFile, BackupRun } from '../../../src/ledger/backups/backup-types.ts';
 import type { BackupParts } from '../parts.ts';
 import type { BackupJob } from '../running-backups.ts';
 import { mustFit } from '../target-room.ts';
@@ -29,12 +30,17 @@ const report = z.object({
 
 type Snapshot = { readonly id: BlobId; readonly bytes: number; readonly tree: StillTree };
 
-/** Backs up one instant of a volume whose files are on this host. */
+/**
+ * Backs up one instant of a volume whose files are on this host, or a folder that nothing changes.
+ * @param last the previous backup of the same files
+ */
 export function makeSnapshot(
   parts: BackupParts,
   repository: Repository,
-  ref: VolumeRef,
+  ref: VolumeRef | string,
   job: BackupJob,
+  last: Pick<BackupRun, 'peer' | 'file'> | null = snapshotsIn(parts.localPeer.view(), repository.name)[0] ??
+    null,
 ): Promise<BackupFile> {
   const { localPeer, stillTrees } = parts;
   const { name, passphrase } = repository;
@@ -46,7 +52,6 @@ export function makeSnapshot(
     const stored = await files.list('snapshots');
     if (stored.length === 0 && (await files.size('config')) === null) await create(parts, restic);
     // Inode numbers and change times mean nothing on another host.
-    const [last] = snapshotsIn(localPeer.view(), name);
     const parent =
       last?.peer === localPeer.self && stored.some((each) => each.name === last.file?.sha256)
         ? last.file
@@ -59,12 +64,14 @@ export function makeSnapshot(
     };
     const flags = [`--host=${parts.name}`, parent === null ? '--force' : `--parent=${parent.sha256}`];
     const { id, bytes, tree } = await whenUnlocked(files, job.signal, () =>
-      stillTrees.read(ref, {
-        since: parent?.restic?.treeAt ?? null,
-        work: (still) => backUp(restic, still, flags, job, beforeWrite),
-        discard: () => removeUnrecorded(parts, name, files),
-        signal: job.signal,
-      }),
+      typeof ref === 'string'
+        ? backUp(restic, { folder: ref, at: Date.now(), signal: job.signal }, flags, job, beforeWrite)
+        : stillTrees.read(ref, {
+            since: parent?.restic?.treeAt ?? null,
+            work: (still) => backUp(restic, still, flags, job, beforeWrite),
+            discard: () => removeUnrecorded(parts, name, files),
+            signal: job.signal,
+          }),
     );
     return {
       name,
@@ -102,7 +109,8 @@ async function backUp(
 ): Promise<Snapshot> {
   const seen: { id?: BlobId; bytes?: number; progress?: number } = {};
   const comparison = tree.ignoresCtime === true ? ['--ignore-ctime'] : [];
-  await restic.run(['backup', '--json', ...flags, ...comparison, `./${basename(tree.folder)}`], {
+  const tag = `--tag=${INSTANT_TAG}${Math.floor(tree.at)}`;
+  await restic.run(['backup', '--json', tag, ...flags, ...comparison, `./${basename(tree.folder)}`], {
     cwd: dirname(tree.folder),
     signal: tree.signal,
     beforeWrite(file, bytes) {

@@ -13,7 +13,9 @@ const ANSWER_MS = 500;
 
 /** Reports a host without restic, if a schedule would use it there. */
 export async function missingRestic(view: View, self: PeerId, name: string): Promise<Problem | null> {
-  const schedules = activeBackupSchedules(view).filter(({ subject }) => subject.type === 'volume');
+  const schedules = activeBackupSchedules(view).filter(
+    ({ subject, repository }) => subject.type === 'volume' || repository !== undefined,
+  );
   const isUsed = schedules.some(({ repository }) => repository !== undefined);
   const hasVolume = schedules
     .flatMap((schedule) => volumesOfSchedule(view, schedule))

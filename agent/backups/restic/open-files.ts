@@ -22,6 +22,7 @@ export function openFiles(
 
 export function localFiles(parts: BackupParts, { path, name }: PlaceOnHost): RepositoryFiles {
   return new DirectoryFiles(join(path ?? join(parts.dir.path, 'backups'), name), () =>
-    roomOnHost(parts, path),
+    // A restore has listed the directory, which may be a copy without the marker.
+    parts.restoring === undefined ? roomOnHost(parts, path) : Promise.resolve(null),
   );
 }

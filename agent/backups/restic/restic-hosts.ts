@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import { peerRef } from '../../../src/api/peer-names.ts';
-import { volumesOfSchedule } from '../../../src/backups/obstacles.ts';
+import { volumesOfSchedule, type AppVolume } from '../../../src/backups/obstacles.ts';
 import { isServerVolume } from '../../../src/backups/restic-rules.ts';
 import type { PeerId } from '../../../src/ids.ts';
+import { formatOfSchedule } from '../../../src/ledger/backups/backup-duties.ts';
 import type { BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
 import { FORMAT_WITH_MIRRORS } from '../../../src/ledger/format.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
@@ -28,38 +29,57 @@ export async function resticVersionOn(parts: BackupParts, peer: PeerId): Promise
 
 /** The peer that makes a schedule's next snapshot. Null if it must be an archive. */
 export async function resticPeer(parts: BackupParts, schedule: BackupSchedule): Promise<PeerId | null> {
+  const { repository, subject, target } = schedule;
+  if (repository === undefined) return null;
+  if (subject.type === 'cluster') {
+    if (olderPeers(parts, formatOfSchedule(schedule)).length > 0) return null;
+    return await unlessLacking(parts, target.type === 's3' ? parts.localPeer.self : target.peer);
+  }
   const [owned] = volumesOfSchedule(parts.localPeer.view(), schedule);
-  if (schedule.repository === undefined || owned === undefined) return null;
+  return owned === undefined ? null : await resticReader(parts, owned);
+}
+
+/** The peer that runs restic on a volume's files, if any can. */
+export async function resticReader(parts: BackupParts, owned: AppVolume): Promise<PeerId | null> {
   const writer = writerOf(owned.volume);
   const reader = parts.stillTrees.readerOf({ app: owned.app.id, volume: owned.volume.id });
   if (reader !== writer && (await resticVersionOn(parts, reader).catch(() => null)) !== null) return reader;
-  // Only a clear answer leads to an archive, because that stops the app.
-  return (await resticVersionOn(parts, writer).catch(() => 'unknown')) === null ? null : writer;
+  return await unlessLacking(parts, writer);
+}
+
+/** Only a clear answer leads to an archive, because that stops the app. */
+async function unlessLacking(parts: BackupParts, peer: PeerId): Promise<PeerId | null> {
+  return (await resticVersionOn(parts, peer).catch(() => 'unknown')) === null ? null : peer;
 }
 
 /** Why a schedule cannot start to use restic, as a sentence. */
 export async function whyNoRestic(parts: BackupParts, schedule: BackupSchedule): Promise<string | null> {
   const view = parts.localPeer.view();
-  const [owned] = volumesOfSchedule(view, schedule);
+  const [owned] = schedule.subject.type === 'volume' ? volumesOfSchedule(view, schedule) : [];
   const repository = repositoryOf(schedule);
-  if (schedule.subject.type !== 'volume' || owned === undefined || repository === null)
-    return 'restic backs up only volumes';
-  if (isServerVolume(owned)) return 'A database server writes its own archives while it runs';
-  const [older] = olderPeers(parts);
+  if (schedule.subject.type === 'database' || repository === null)
+    return 'restic backs up only volumes and the cluster';
+  if (owned !== undefined && isServerVolume(owned))
+    return 'A database server writes its own archives while it runs';
+  const [older] = olderPeers(parts, formatOfSchedule(schedule));
   if (older !== undefined)
     return `The agent on "${peerRef(view, older).name}" is too old. See \`kith help upgrade\``;
-  const host = peerRef(view, writerOf(owned.volume)).name;
-  if (!isPeerAlive(parts, writerOf(owned.volume))) return `The host "${host}" is not reachable`;
-  if ((await resticPeer(parts, schedule)) === null)
-    return `The host "${host}" lacks restic 0.12 or newer. Install it there: \`sudo apt install restic\``;
+  if (owned !== undefined && !isPeerAlive(parts, writerOf(owned.volume)))
+    return `The host "${peerRef(view, writerOf(owned.volume)).name}" is not reachable`;
+  // Any host may be asked to download or restore a backup of the cluster.
+  for (const peer of owned === undefined
+    ? parts.localPeer.peers().map((each) => each.peer)
+    : [writerOf(owned.volume)])
+    if ((await (owned === undefined ? unlessLacking(parts, peer) : resticReader(parts, owned))) === null)
+      return `The host "${peerRef(view, peer).name}" lacks restic 0.12 or newer. Install it there: \`sudo apt install restic\``;
   return openFiles(parts, repository, AbortSignal.timeout(ANSWER_MS))
     .list('keys')
     .then(() => null, failureText);
 }
 
-function olderPeers({ localPeer }: BackupParts): readonly PeerId[] {
+function olderPeers({ localPeer }: BackupParts, format: number = FORMAT_WITH_MIRRORS): readonly PeerId[] {
   return localPeer
     .peers()
-    .filter(({ facts }) => facts != null && (facts.format ?? 1) < FORMAT_WITH_MIRRORS)
+    .filter(({ facts }) => facts != null && (facts.format ?? 1) < format)
     .map(({ peer }) => peer);
 }

@@ -8,7 +8,7 @@
 import { PlatformError } from '../../../src/errors.ts';
 import { BACKUP_SECRETS } from '../../../src/interfaces/backups.ts';
 import { resticVersion } from '../../lib/processes/restic-version.ts';
-import type { BackupParts } from '../parts.ts';
+import { type BackupParts, isReadOnly, mustBeWritable } from '../parts.ts';
 import { openFiles } from './open-files.ts';
 import type { Repository, RepositoryFiles } from './repository-files.ts';
 import { type ServedFiles, startRestServer } from './rest-server.ts';
@@ -45,12 +45,17 @@ export async function withRestic<T>(
   signal: AbortSignal,
   work: (restic: Restic) => Promise<T>,
 ): Promise<T> {
-  const version = await resticVersion();
-  if (version === null)
-    throw new PlatformError('unavailable', `The host "${parts.name}" lacks restic 0.12 or newer`, {
-      hint: 'Install it there: `sudo apt install restic`',
-    });
+  const version = await mustHaveRestic(parts);
   return parts.resticWorkspace.use(signal, () => work(new Restic(parts, repository, version, signal)));
+}
+
+/** Returns its minor version. */
+export async function mustHaveRestic({ name }: BackupParts): Promise<number> {
+  const version = await resticVersion();
+  if (version !== null) return version;
+  throw new PlatformError('unavailable', `The host "${name}" lacks restic 0.12 or newer`, {
+    hint: 'Install it there: `sudo apt install restic`',
+  });
 }
 
 /** Runs restic's commands on one repository. */
@@ -101,6 +106,7 @@ export class Restic {
     };
     // Few connections bound the memory, and the time that one file takes on a slow link.
     const flags = ['--option=rest.connections=2', '--cleanup-cache'];
+    if (isReadOnly(this.#parts, this.#repository.target)) flags.push('--no-lock');
     if (this.version >= VERSION_WITH_REQUEST_TIMEOUT) flags.push('--stuck-request-timeout=1h');
     try {
       await runRestic([...args, ...flags], { env: this.#env(server.url), cwd: options.cwd, onLine, signal });
@@ -133,6 +139,8 @@ export class Restic {
     const { resticWorkspace: workspace } = this.#parts;
     const { name } = this.#repository;
     const files = openFiles(this.#parts, this.#repository, signal);
+    // The cluster can become a rehearsal during a command.
+    const guard = (): void => mustBeWritable(this.#parts, this.#repository.target);
     return {
       list: (folder) => files.list(folder),
       size: (file) => files.size(file),
@@ -142,6 +150,7 @@ export class Restic {
         return bytes;
       },
       async write(file, bytes) {
+        guard();
         await beforeWrite?.(file, bytes.length);
         // restic would report success, and leave files that no key opens. A later prune removes stray data.
         if (/^(index|snapshots)\//.test(file) && (await files.size('config')) === null)
@@ -154,6 +163,7 @@ export class Restic {
         await files.write(file, bytes);
       },
       async remove(file) {
+        guard();
         await files.remove(file);
         await workspace.dropNote(name, file);
       },

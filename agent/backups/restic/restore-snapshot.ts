@@ -35,7 +35,7 @@ export async function restoreSnapshot(
   };
   const restore = async (restic: Restic, signal: AbortSignal): Promise<void> => {
     const args = ['restore', file.sha256, `--target=${into}`];
-    if (path !== null) args.push(`--include=${wanted.replaceAll(/[\\*?[]/g, '\\$&')}`);
+    if (path !== null) args.push(includeFlag(wanted));
     if (restic.version >= VERSION_WITH_SPARSE) args.push('--sparse');
     try {
       await restic.run(args, { afterRead });
@@ -56,6 +56,10 @@ export async function restoreSnapshot(
   await lift(into, snapshot.folder);
   await disarm(into);
   await syncFileSystem(into);
+}
+
+export function includeFlag(path: string): string {
+  return `--include=${path.replaceAll(/[\\*?[]/g, '\\$&')}`;
 }
 
 /** Replaces a folder by its only child, which has the owner, mode and attributes of the volume's root. */

@@ -1,7 +1,7 @@
 import { isRepositoryInUse, nextCheck, snapshotsIn } from '../../../src/backups/restic-rules.ts';
 import { BACKUP_ERROR_LENGTH_MAX } from '../../../src/ledger/backups/backup-bodies.ts';
 import { shortBackupId } from '../../../src/ledger/backups/describe-backup.ts';
-import { type BackupParts, AS_AGENT, failureText } from '../parts.ts';
+import { type BackupParts, AS_AGENT, failureText, isReadOnly } from '../parts.ts';
 import { openFiles } from './open-files.ts';
 import type { Repository, RepositoryFiles } from './repository-files.ts';
 import { type Restic, withRestic } from './restic.ts';
@@ -10,24 +10,31 @@ import { RepositoryLocked } from './run-restic.ts';
 /** Bounds the traffic of one prune. The next one continues. */
 const REPACK_BYTES_MAX = 2 * 1024 ** 3;
 
+/** Names the notes on complete snapshots that wait for the rest of a backup of the cluster. */
+export function pendingNotes(repository: string): string {
+  return `${repository}.pending`;
+}
+
 /** Removes snapshots that this host wrote but never recorded. They may be inconsistent. */
 export async function removeUnrecorded(
   { localPeer, resticWorkspace }: BackupParts,
   name: string,
   files: RepositoryFiles,
+  notes: string = name,
 ): Promise<void> {
   const recorded = new Set(
     snapshotsIn(localPeer.view(), name).map(({ file }) => `snapshots/${file?.sha256}`),
   );
-  for (const file of await resticWorkspace.noted(name, 'snapshots')) {
+  for (const file of await resticWorkspace.noted(notes, 'snapshots')) {
     if (!recorded.has(file)) await files.remove(file);
-    await resticWorkspace.dropNote(name, file);
+    await resticWorkspace.dropNote(notes, file);
   }
 }
 
 /** Deletes data that no snapshot needs, or the whole repository once nothing uses it. A failure loses only space. */
 export async function freeSpace(parts: BackupParts, repository: Repository): Promise<void> {
   const { localPeer, closing, log } = parts;
+  if (isReadOnly(parts, repository.target)) return;
   try {
     const files = openFiles(parts, repository, closing);
     const isEmpty = (await files.list('snapshots')).length === 0;
@@ -60,7 +67,9 @@ export async function keepUp(
       );
       await prune(restic);
       if (missing.length > 0)
-        throw new Error(`The repository lacks these backups: ${missing.map(shortBackupId).join(', ')}`);
+        throw new Error(
+          `The repository lacks these backups: ${[...new Set(missing.map(shortBackupId))].join(', ')}`,
+        );
       if (subset !== null)
         await restic.run([
           'check',

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 import { moveDurably, replaceFileSync } from '../../../outside/replace.ts';
 import { PlatformError } from '../../../src/errors.ts';
+import type { PeerId } from '../../../src/ids.ts';
 import { decodeOp } from '../../../src/ledger/codec.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { JoinGrant, Mesh } from '../../../src/interfaces/mesh.ts';
@@ -104,6 +105,30 @@ export async function adoptCluster(
 ): Promise<void> {
   saveGrant(dir.grant, { grant, staged, ports: (await store.getRecord('ports')) ?? {} });
   setTimeout(() => startOver('stay'), ANSWER_FIRST_MS);
+}
+
+/**
+ * Whether a peer of another cluster runs at one of these addresses. Agents of every version prove their identity before
+ * they refuse an empty invite. A separate mesh with a new key asks, so that no ops can pass between the clusters.
+ */
+export async function isPeerAt(peer: PeerId, addrs: readonly string[], log: Logger): Promise<boolean> {
+  await using mesh = await openMesh({
+    seed: randomBytes(32),
+    listen: [],
+    log: log.child({}, { level: 'error' }),
+    mdns: null,
+  });
+  const request = { invite: '', secret: '', name: '' };
+  return await mesh
+    .join(
+      addrs.map((addr) => `${addr}/p2p/${peer}`),
+      request,
+      AbortSignal.timeout(JOIN_MS),
+    )
+    .then(
+      () => true,
+      (error: unknown) => error instanceof PlatformError && error.code === 'bad_invite',
+    );
 }
 
 /** Joins with a new key, so that the members see a new host. */

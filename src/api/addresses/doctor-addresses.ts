@@ -1,10 +1,12 @@
 import type { Problem } from '../../examination.ts';
 import { obstacleHint } from '../../floating/obstacles.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import { isRehearsal } from '../../ledger/safeguards/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import { addressResource, type AddressResource } from './address.ts';
 
 export function addressProblems(view: View, statuses: readonly PeerStatus[]): readonly Problem[] {
+  if (isRehearsal(view)) return [];
   const all = [...view.addresses.values()].map((floating) => addressResource(view, statuses, floating));
   return [...all.flatMap((one) => holderProblem(one) ?? []), ...hostProblems(all)];
 }

@@ -16,6 +16,8 @@ import { isoTime } from '../time.ts';
 
 /** Carries a passphrase as base64 of its UTF-8, in requests whose body is a file or absent. */
 export const PASSPHRASE_HEADER = 'kith-passphrase';
+/** Carries the options of an uploaded cluster's restore, as base64 of JSON. */
+export const RESTORE_HEADER = 'kith-restore';
 export const PASSPHRASE_LENGTH_MIN = 12;
 
 type About = {

@@ -3,6 +3,7 @@ import { historyProblems } from '../../ledger/history/history-duties.ts';
 import type { Examination, Problem } from '../../examination.ts';
 import type { PeerId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
+import { standingProblems } from '../../ledger/safeguards/standing.ts';
 import { lostVolumeText, lostWith, mirrorHostName } from '../../ledger/volumes/lost-volume.ts';
 import { whyNotOrdered } from '../../ledger/domains/certificate-duties.ts';
 import type { View } from '../../ledger/view.ts';
@@ -79,6 +80,7 @@ export function doctorResource(
     ...folderProblems(view, statuses),
     ...unattendedProblems(view, now),
     ...linkProblems(view),
+    ...standingProblems(view),
     ...backupProblems(view),
     ...historyProblems(view),
     ...[...view.apps.values()].flatMap(dumpProblems),

@@ -69,6 +69,14 @@ const recover = z.object({
   backup: label(100).nullish(),
   replaces: label(200).nullish(),
 });
+const longText = z.string().max(5_000);
+const restoreOptions = z.object({
+  source: longText.optional(),
+  rehearsal: z.boolean().optional(),
+  partial: z.boolean().default(false),
+});
+/** `path` is where the client has the file. */
+export const uploadOptionsShape = restoreOptions.extend({ path: longText.optional() });
 
 export const backupEndpoints = {
   schedules: get('/kith/backup-schedules', {
@@ -155,6 +163,24 @@ export const backupEndpoints = {
     title: 'Download a sealed backup of the cluster',
     needs: 'admin',
     isStream: true,
+  }),
+  restoreTarget: post('/kith/cluster/restore', {
+    title: 'Restore a cluster on a new host from a directory or bucket',
+    needs: 'admin',
+    body: restoreOptions.extend({
+      target: targetShape,
+      name: label(300).optional(),
+      passphrase: passphraseShape,
+    }),
+    status: 200,
+    result: json<RecoveryResource>(),
+  }),
+  finishRestore: post('/kith/cluster/restore/finish', {
+    title: 'Wait until a restored cluster has all its data',
+    needs: 'admin',
+    body: z.object({ source: longText }),
+    status: 200,
+    result: json<RecoveryResource>(),
   }),
   restoreCluster: put('/kith/cluster/backup', {
     title: 'Restore a cluster on a new host',

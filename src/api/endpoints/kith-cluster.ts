@@ -21,6 +21,7 @@ export const clusterEndpoints = {
     needs: 'admin',
     body: z.object({
       safeguards: z.partialRecord(z.enum(SAFEGUARDS), z.boolean()).default({}),
+      rehearsal: z.boolean().optional(),
       web_ports: webPorts.nullable().optional(),
     }),
     result: json<ClusterResource>(),

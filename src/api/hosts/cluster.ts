@@ -1,3 +1,4 @@
+import { isRehearsal } from '../../ledger/safeguards/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import type { PeerId } from '../../ids.ts';
 import { peerRef } from '../peer-names.ts';
@@ -19,6 +20,8 @@ export type ClusterResource = {
   readonly safeguards?: Readonly<Record<string, boolean>>;
   /** The ports for apps that every host opens besides its own. Older agents omit it. */
   readonly web_ports?: WebPorts | null;
+  /** Whether this restored cluster holds back what would harm its original. Older agents omit it. */
+  readonly rehearsal?: boolean;
 };
 
 export type InviteResource = { readonly token: string; readonly expires_at: string };
@@ -36,5 +39,6 @@ export function clusterResource(view: View, self: PeerId, run: string): ClusterR
     run,
     safeguards: Object.fromEntries(SAFEGUARDS.map((name) => [name, view.safeguards.has(name)])),
     web_ports: view.webPorts,
+    rehearsal: isRehearsal(view),
   };
 }

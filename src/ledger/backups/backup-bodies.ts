@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { VolumeId } from '../../ids.ts';
 import {
   addon,
   app,
@@ -9,6 +10,7 @@ import {
   name,
   peer,
   text,
+  UUID,
   type BodySchemas,
 } from '../body-fields.ts';
 import type { BackupBody } from './backup-types.ts';
@@ -29,6 +31,20 @@ export const backupTarget = z.discriminatedUnion('type', [
 ]);
 /** Restricted because retention deletes the file of this name. */
 export const backupFileName = matching<string>(/^kith-[\w.-]{1,240}$/);
+const restic = z.object({
+  folder: matching<string>(/^(?!\.\.?$)[^/]{1,255}$/),
+  sentBytes: count,
+  treeAt: count.optional(),
+});
+export const snapshotShape = z.object({
+  id: blob,
+  volume: matching<VolumeId>(UUID).nullable(),
+  peer,
+  at: count,
+  bytes: count,
+  restic,
+});
+export const snapshotsShape = z.object({ repository: backupFileName, list: z.array(snapshotShape) });
 const file = z.object({
   name: backupFileName.nullable(),
   sha256: blob,
@@ -36,17 +52,12 @@ const file = z.object({
   gaps: count.optional(),
   online: z.array(z.object({ volume: name, afterMs: count })).optional(),
   without: z.array(name).optional(),
+  snapshots: snapshotsShape.optional(),
+  isFound: z.boolean().optional(),
   isVersioned: z.boolean().optional(),
   passphrase,
 });
-const snapshot = file.extend({
-  name: backupFileName,
-  restic: z.object({
-    folder: matching<string>(/^(?!\.\.?$)[^/]{1,255}$/),
-    sentBytes: count,
-    treeAt: count.optional(),
-  }),
-});
+const snapshot = file.extend({ name: backupFileName, restic });
 const error = text(BACKUP_ERROR_LENGTH_MAX).nullable();
 const schedule = z.object({
   id,

@@ -1,16 +1,21 @@
 import type { Duty } from '../duty.ts';
-import { FORMAT_WITH_MIRRORS, FORMAT_WITH_UPKEEP } from '../format.ts';
+import { FORMAT_WITH_MIRRORS, FORMAT_WITH_UPKEEP, FORMAT_WITH_VERIFIED_COPIES } from '../format.ts';
+import { isRehearsal } from '../safeguards/standing.ts';
 import type { View } from '../view.ts';
 import type { BackupRun, BackupSchedule, BackupSubject } from './backup-types.ts';
 
 const PREFIX = 'backup/';
 
 export function backupDuties(view: View): readonly Duty[] {
-  return activeBackupSchedules(view).map(({ id, repository }) => ({
-    kind: 'backup',
-    key: PREFIX + id,
-    format: repository === undefined ? FORMAT_WITH_UPKEEP : FORMAT_WITH_MIRRORS,
-  }));
+  return activeBackupSchedules(view)
+    .filter(({ target }) => target.type === 'peer' || !isRehearsal(view))
+    .map((schedule) => ({ kind: 'backup', key: PREFIX + schedule.id, format: formatOfSchedule(schedule) }));
+}
+
+/** The first version that can run a schedule. */
+export function formatOfSchedule({ subject, repository }: BackupSchedule): number {
+  if (repository === undefined) return FORMAT_WITH_UPKEEP;
+  return subject.type === 'cluster' ? FORMAT_WITH_VERIFIED_COPIES : FORMAT_WITH_MIRRORS;
 }
 
 export function backupScheduleOf(view: View, { key }: Duty): BackupSchedule | undefined {

@@ -1,4 +1,4 @@
-import type { AddonId, AppId, BlobId, OpId, PeerId } from '../../ids.ts';
+import type { AddonId, AppId, BlobId, OpId, PeerId, VolumeId } from '../../ids.ts';
 import type { Sealed } from '../values.ts';
 
 /** What a schedule backs up. A volume goes by its name, so that a schedule also covers its replacement. */
@@ -54,8 +54,28 @@ export type BackupFile = {
   readonly restic?:
     | { readonly folder: string; readonly sentBytes: number; readonly treeAt?: number | undefined }
     | undefined;
+  /** Set for an archive of the cluster whose data is in a restic repository. `bytes` includes that data. */
+  readonly snapshots?: Snapshots | undefined;
+  /** A restore found this archive, so only its seal vouches for it, and `sha256` is that of its name. */
+  readonly isFound?: boolean | undefined;
   readonly passphrase: Sealed | null;
 };
+
+/** One part of a backup of the cluster. */
+export type Snapshot = {
+  readonly id: BlobId;
+  /** Null for the blobs. */
+  readonly volume: VolumeId | null;
+  /** The peer that read the files. */
+  readonly peer: PeerId;
+  /** In wall ms of the peer that made the backup, so that all its parts use one clock. */
+  readonly at: number;
+  readonly bytes: number;
+  readonly restic: NonNullable<BackupFile['restic']>;
+};
+
+/** `list` has the newest first. */
+export type Snapshots = { readonly repository: string; readonly list: readonly Snapshot[] };
 
 /** One attempt at a backup. With both a file and an error, the file is incomplete or did not reach the target. */
 export type BackupOutcome = {

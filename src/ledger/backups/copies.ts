@@ -8,6 +8,7 @@ import type { Volume } from '../volumes/volume-types.ts';
 import type { BackupSubject, BackupTarget } from './backup-types.ts';
 import type { Copy, FollowingCopy, SavedCopy } from './copy-types.ts';
 import { locationOfRun, shortBackupId } from './describe-backup.ts';
+import { snapshotsOf } from './snapshots.ts';
 import { type StoredBackup, storedBackups } from './stored-backups.ts';
 
 /** What the ledger lacks: the peers report the age of mirrors, and the trash expires. `now` is in wall ms. */
@@ -117,6 +118,8 @@ function narrowed(view: View, copy: Copy, wanted: BackupSubject): Copy | null {
   if (copy.kind !== 'scheduled' || volume === undefined) return isOwn ? copy : null;
   const { online, without, gaps = 0 } = copy.stored.file;
   if (without?.includes(volume.id) === true) return null;
+  const [snapshot] = snapshotsOf(copy.stored, volume.id);
+  if (snapshot !== undefined) return { ...copy, at: snapshot.run.at, mayLack: false };
   const afterMs = online?.find((each) => each.volume === volume.id)?.afterMs ?? 0;
   return { ...copy, at: copy.at + afterMs, mayLack: !isOwn && (gaps > 0 || copy.at < volume.createdAt) };
 }

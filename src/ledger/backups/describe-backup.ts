@@ -1,3 +1,4 @@
+import { dequal } from 'dequal';
 import type { View } from '../view.ts';
 import type { BackupRun, BackupSchedule, BackupSubject, BackupTarget } from './backup-types.ts';
 
@@ -22,4 +23,9 @@ export function backupTargetText(view: View, target: BackupTarget): string {
   if (target.type === 's3') return target.url;
   const name = view.members.get(target.peer)?.name ?? target.peer;
   return target.type === 'peer' ? name : `${name}:${target.path}`;
+}
+
+/** A bucket stays the same when its access key changes. */
+export function isSamePlace(a: BackupTarget, b: BackupTarget): boolean {
+  return a.type === 's3' && b.type === 's3' ? a.url === b.url : dequal(a, b);
 }

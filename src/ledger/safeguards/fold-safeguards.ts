@@ -1,5 +1,6 @@
 import type { Register } from '../register.ts';
-import { SAFEGUARDS, type Safeguard } from './safeguard-types.ts';
+import type { View } from '../view.ts';
+import { SAFEGUARDS, type Safeguard, RESTORED_STANDINGS } from './safeguard-types.ts';
 
 /** The choices that admins made, by safeguard. */
 export type SafeguardsState = ReadonlyMap<string, Register<boolean>>;
@@ -13,4 +14,9 @@ export function toSafeguards(
   founded: readonly string[] = [],
 ): ReadonlySet<Safeguard> {
   return new Set(SAFEGUARDS.filter((name) => state.get(name)?.[0]?.value ?? founded.includes(name)));
+}
+
+export function toStanding(state: SafeguardsState): Pick<View, 'standing'> {
+  const standing = RESTORED_STANDINGS.find((name) => state.get(name)?.[0]?.value === true);
+  return standing === undefined ? {} : { standing };
 }

@@ -16,10 +16,13 @@ export const SAFEGUARDS = [
 ] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];
 
+/** See standing.ts. */
+export const RESTORED_STANDINGS = ['rehearsal', 'provisional'] as const;
+export type ClusterStanding = (typeof RESTORED_STANDINGS)[number] | 'real';
+
 /** `name` is any text, because newer agents know more safeguards. */
 export type SafeguardBody = { readonly kind: 'safeguard.set'; readonly name: string; readonly isOn: boolean };
 
-export type SafeguardCommand = {
-  readonly type: 'safeguard.set';
-  readonly changes: Readonly<Partial<Record<Safeguard, boolean>>>;
-};
+export type SafeguardCommand =
+  | { readonly type: 'safeguard.set'; readonly changes: Readonly<Partial<Record<Safeguard, boolean>>> }
+  | { readonly type: 'cluster.standing'; readonly standing: ClusterStanding };

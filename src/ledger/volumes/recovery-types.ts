@@ -3,6 +3,9 @@ import type { AddonId } from '../../ids.ts';
 /** A backup's short id, and its time in wall ms. */
 export type UsedBackup = { readonly id: string; readonly at: number };
 
+/** The id of a dump that is made from the rollback history. */
+export const FROM_HISTORY = 'history';
+
 /** One database of a recovered server. Its logins stay closed until its data is complete. */
 export type DatabaseRecovery = {
   readonly addon: AddonId;

@@ -1,0 +1,183 @@
+import { hash } from 'node:crypto';
+import { readdir, stat } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { z } from 'zod';
+import {
+  INSTANT_TAG,
+  backupLabel,
+  parseArchiveName,
+  repositoryLabel,
+  subjectsByLabel,
+} from '../../../src/backups/backup-names.ts';
+import type { FoundBackup } from '../../../src/backups/inherit-target.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { BlobId } from '../../../src/ids.ts';
+import type { BackupFile, BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
+import type { Sealed } from '../../../src/ledger/values.ts';
+import type { View } from '../../../src/ledger/view.ts';
+import { blobIdShape } from '../../lib/peer-service/shapes.ts';
+import { WrongPassphrase, unsealStream } from '../age.ts';
+import { storageOf } from '../backup-files.ts';
+import { bucketOf } from '../bucket-of.ts';
+import { type BackupParts, type Chunks, failureText, openPassphrase } from '../parts.ts';
+import { BucketFiles } from '../restic/bucket-files.ts';
+import type { Repository } from '../restic/repository-files.ts';
+import { withRestic } from '../restic/restic.ts';
+
+/** The files and repositories in a directory on this host, or in a bucket. */
+export type Listing = { readonly target: BackupTarget; readonly sizes: ReadonlyMap<string, number> };
+
+type Dated = Pick<FoundBackup, 'at' | 'file'>;
+
+const snapshotList = z
+  .array(
+    z.object({
+      id: blobIdShape,
+      time: z.string(),
+      paths: z.array(z.string()),
+      tags: z.array(z.string()).nullish(),
+    }),
+  )
+  .nullable();
+
+export async function listTarget(parts: BackupParts, target: BackupTarget): Promise<Listing> {
+  if (target.type === 's3')
+    return { target, sizes: await new BucketFiles(bucketOf(parts, target, parts.closing), '').neighbours() };
+  const path = target.type === 'peer' ? join(parts.dir.path, 'backups') : target.path;
+  const names = await readdir(path).catch((cause: unknown) => {
+    throw new PlatformError(
+      'invalid_params',
+      `Cannot read "${path}" on "${parts.name}": ${failureText(cause)}`,
+      {
+        hint: "Mount it on that host, such as below /mnt, and let the agent's user read it",
+        cause,
+      },
+    );
+  });
+  const sizes = new Map<string, number>();
+  for (const name of names.filter((each) => each.startsWith('kith-')))
+    sizes.set(
+      name,
+      parseArchiveName(name) === null ? 0 : ((await stat(join(path, name)).catch(() => null))?.size ?? 0),
+    );
+  return { target, sizes };
+}
+
+/**
+ * Finds the backups of volumes and databases by their names, because the ledger lacks those that came after it.
+ * @param given the user's passphrase. Those of the ledger's schedules are tried too
+ * @param notes receives a sentence about each thing that cannot be used
+ */
+export async function searchTarget(
+  parts: BackupParts,
+  view: View,
+  listing: Listing,
+  given: Sealed,
+  notes: string[],
+): Promise<readonly FoundBackup[]> {
+  const subjects = subjectsByLabel(view);
+  const series = Map.groupBy(
+    [...listing.sizes.keys()].sort().reverse(),
+    (name) => parseArchiveName(name)?.label ?? name,
+  );
+  const found: FoundBackup[] = [];
+  for (const names of series.values()) {
+    const [name = ''] = names;
+    const label = parseArchiveName(name)?.label ?? repositoryLabel(name);
+    if (label === null || !/^(volume|database)-/.test(label)) continue;
+    const [subject, ...others] = subjects.get(label) ?? [];
+    if (subject === undefined || others.length > 0) {
+      notes.push(`Skipped ${name}, because the backup of the cluster does not say whose data that is`);
+      continue;
+    }
+    const known = [...view.backups.schedules.values()].filter(
+      (each) => backupLabel(view, each.subject) === label,
+    );
+    const passphrases = new Map(
+      [...known.flatMap(({ passphrase }) => (passphrase === null ? [] : [passphrase])), given].map((each) => [
+        openPassphrase(parts, each),
+        each,
+      ]),
+    );
+    let failure: unknown = null;
+    for (const passphrase of passphrases.values()) {
+      try {
+        const files = await (repositoryLabel(name) === null
+          ? archives(parts, listing, names, passphrase)
+          : snapshots(parts, { target: listing.target, name, passphrase }));
+        found.push(...files.map((each) => ({ ...each, subject })));
+        failure = null;
+        break;
+      } catch (error) {
+        failure = error;
+      }
+    }
+    if (failure !== null) notes.push(`Cannot open ${name}: ${failureText(failure)}`);
+  }
+  return found;
+}
+
+export function foundArchive({ sizes }: Listing, name: string, passphrase: Sealed): BackupFile {
+  return {
+    name,
+    sha256: hash('sha256', name) as BlobId,
+    bytes: sizes.get(name) ?? 0,
+    isFound: true,
+    passphrase,
+  };
+}
+
+export async function* readListed(parts: BackupParts, { target }: Listing, name: string): Chunks {
+  try {
+    yield* storageOf(parts, target)?.read(name) ?? [];
+  } catch (cause) {
+    throw new PlatformError('unavailable', `Cannot read ${name}: ${failureText(cause)}`, { cause });
+  }
+}
+
+/** Rejects unless the passphrase opens the file. */
+export async function mustOpen(
+  parts: BackupParts,
+  listing: Listing,
+  name: string,
+  passphrase: string,
+): Promise<void> {
+  const plain = unsealStream(readListed(parts, listing, name), passphrase)[Symbol.asyncIterator]();
+  await plain.next();
+  await plain.return?.();
+}
+
+async function archives(
+  parts: BackupParts,
+  listing: Listing,
+  names: readonly string[],
+  passphrase: Sealed,
+): Promise<readonly Dated[]> {
+  // Other damage must not hide the older files. It shows when the file is used.
+  await mustOpen(parts, listing, names[0] ?? '', openPassphrase(parts, passphrase)).catch(
+    (error: unknown) => {
+      if (error instanceof WrongPassphrase) throw error;
+    },
+  );
+  return names.map((name) => ({
+    at: parseArchiveName(name)?.at ?? 0,
+    file: foundArchive(listing, name, passphrase),
+  }));
+}
+
+async function snapshots(parts: BackupParts, repository: Repository): Promise<readonly Dated[]> {
+  const { name, passphrase } = repository;
+  let json = 'null';
+  const onLine = (line: string): boolean => {
+    if (line.startsWith('[')) json = line;
+    return true;
+  };
+  await withRestic(parts, repository, parts.closing, (restic) =>
+    restic.run(['snapshots', '--json'], { onLine }),
+  );
+  return (snapshotList.parse(JSON.parse(json)) ?? []).map(({ id, time, paths: [path = ''], tags }) => ({
+    at:
+      Number(tags?.find((tag) => tag.startsWith(INSTANT_TAG))?.slice(INSTANT_TAG.length)) || Date.parse(time),
+    file: { name, sha256: id, bytes: 0, passphrase, restic: { folder: basename(path), sentBytes: 0 } },
+  }));
+}

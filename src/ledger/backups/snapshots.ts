@@ -1,0 +1,33 @@
+import type { VolumeId } from '../../ids.ts';
+import type { BackupFile, Snapshot } from './backup-types.ts';
+import type { StoredBackup } from './stored-backups.ts';
+
+/**
+ * The snapshots in a backup of the cluster, newest first, each in the form of a restic backup.
+ * @param volume null for the blobs
+ */
+export function snapshotsOf(
+  { schedule, run, file }: StoredBackup,
+  volume: VolumeId | null,
+): readonly StoredBackup[] {
+  const { repository: name = '', list = [] } = file.snapshots ?? {};
+  return list
+    .filter((each) => each.volume === volume)
+    .map((each) => ({
+      schedule,
+      run: { ...run, at: each.at },
+      file: fileOfSnapshot({ name, passphrase: file.passphrase }, each),
+    }));
+}
+
+export function fileOfSnapshot(
+  { name, passphrase }: Pick<BackupFile, 'name' | 'passphrase'>,
+  { id, bytes, restic }: Snapshot,
+): BackupFile {
+  return { name, sha256: id, bytes, restic, passphrase };
+}
+
+/** The restic repository that has a backup's data, or null. */
+export function repositoryOfFile({ name, restic, snapshots }: BackupFile): string | null {
+  return snapshots?.repository ?? (restic === undefined ? null : name);
+}

@@ -1,0 +1,114 @@
+// @module-tag postgresql
+// @module-tag restic
+import { globSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { BackupResource, BackupScheduleResource, RecoveryResource } from '../../src/api/data/backup.ts';
+import { useCluster } from './cluster.ts';
+import type { Peer } from './peer.ts';
+
+const SLOW = { timeout: 600_000 };
+const PATIENT = { timeout: 240_000, interval: 500 };
+const SEALED = { env: { KITH_BACKUP_PASSPHRASE: 'twelve green apples' } };
+/** Twelve hours away, so that no scheduled time falls into the test. */
+const LATER = ['--at', `0 ${(new Date().getUTCHours() + 12) % 24} * * *`, '--time-zone', 'UTC'];
+
+const cluster = useCluster(1);
+const ash = cluster.peer('ash');
+const nas = join(cluster.dir, 'nas');
+const made = { volume: '', cluster: '' };
+
+async function backUp(...words: readonly string[]): Promise<string> {
+  const { id } = await ash.json<BackupScheduleResource>(
+    ['backups:schedule', ...words, '--to', nas, ...LATER],
+    SEALED,
+  );
+  const first = async (): Promise<BackupResource | undefined> =>
+    (await ash.call<BackupResource[]>('/kith/backups')).find(({ schedule }) => schedule === id);
+  await expect.poll(first, PATIENT).toBeDefined();
+  expect(await first()).toMatchObject({ error: null });
+  return (await first())?.id ?? '';
+}
+
+async function sql(peer: Peer, text: string): Promise<string> {
+  const { stdout, stderr, status } = await peer.tryKith(['pg:psql', '-a', 'pics', '-c', text]);
+  if (status !== 0) throw new Error(stderr);
+  return stdout;
+}
+
+function folderOn({ dir }: Peer): string {
+  return globSync(join(dir, 'volumes', `${made.volume}.*`))[0] ?? '';
+}
+
+async function addPhoto(name: string): Promise<void> {
+  writeFileSync(join(folderOn(ash), name), name);
+  await sql(ash, `CREATE TABLE IF NOT EXISTS photos (name text); INSERT INTO photos VALUES ('${name}')`);
+}
+
+function changeTimes(): readonly string[] {
+  return globSync(join(nas, '**')).map((path) => `${path} ${statSync(path).mtimeMs}`);
+}
+
+test(
+  'a download of a backup with restic is whole, and is a rehearsal beside its original',
+  SLOW,
+  async () => {
+    mkdirSync(nas);
+    await ash.kith(['providers:run', 'kith-postgresql', '--no-follower']);
+    await ash.kith(['apps:create', 'pics', '--no-remote']);
+    await ash.kith(['addons:create', 'kith-postgresql', '--wait', '-a', 'pics']);
+    const source = join(cluster.dir, 'pics');
+    mkdirSync(source);
+    writeFileSync(join(source, 'Procfile'), 'worker: true\n');
+    await ash.kith(['buildpacks:set', 'procfile', '-a', 'pics']);
+    await ash.kith(['builds:create', '--source', source, '-a', 'pics']);
+    made.volume = (await ash.json<{ id: string }>(['volumes:create', 'data', '-a', 'pics'])).id;
+    await expect.poll(() => folderOn(ash), PATIENT).not.toBe('');
+    await addPhoto('cat.jpg');
+    writeFileSync(join(folderOn(ash), 'index.db-wal'), 'outdated soon');
+    made.cluster = await backUp('cluster');
+    expect(statSync(globSync(join(nas, 'kith-cluster-*.age')).join()).size).toBeLessThan(100_000);
+
+    const [spare, file] = [cluster.stranger('spare'), join(cluster.dir, 'whole.tar.age')];
+    await Promise.all([ash.kith(['backups:download', made.cluster, '-o', file]), spare.start()]);
+    await spare.kith(['cluster:restore', file], SEALED);
+    expect(readdirSync(folderOn(spare))).toContain('cat.jpg');
+    expect(JSON.stringify(await spare.call('/kith/doctor'))).toContain('cluster:set rehearsal=off');
+    const { stderr } = await spare.tryKith(['backups:schedule', 'cluster', '--to', nas], SEALED);
+    expect(stderr).toContain('rehearsal');
+    expect(await spare.json(['cluster:set', 'rehearsal=off'])).toMatchObject({ rehearsal: false });
+    spare.kill();
+  },
+);
+
+test('a target restores rows with all their files, and yields to a returning original', SLOW, async () => {
+  await addPhoto('dog.jpg');
+  await backUp('database', '-a', 'pics');
+  for (const name of ['cat.jpg', 'index.db-wal']) rmSync(join(folderOn(ash), name));
+  await addPhoto('elk.jpg');
+  await backUp('volume', 'data', '-a', 'pics');
+  const fresh = cluster.stranger('fresh');
+  await fresh.start();
+  ash.kill();
+
+  const data = globSync(join(nas, 'kith-volume-*.restic', 'index')).join();
+  renameSync(data, `${data}.away`);
+  expect((await fresh.tryKith(['cluster:restore', nas], SEALED)).stderr).toContain('--partial');
+  expect(await fresh.call('/apps')).toEqual([]);
+  renameSync(`${data}.away`, data);
+
+  const before = changeTimes();
+  const { notes } = await fresh.json<RecoveryResource>(['cluster:restore', nas], SEALED);
+  expect(notes.join('\n')).toContain('Restored the database');
+  expect((await sql(fresh, 'TABLE photos')).match(/\w+\.jpg/g)).toEqual(['cat.jpg', 'dog.jpg']);
+  expect(readdirSync(folderOn(fresh)).sort()).toEqual(['cat.jpg', 'dog.jpg', 'elk.jpg']);
+  expect((await fresh.json<RecoveryResource>(['cluster:restore', nas], SEALED)).notes.slice(1)).toEqual(
+    notes,
+  );
+  expect(changeTimes()).toEqual(before);
+
+  expect(JSON.stringify(await fresh.call('/kith/doctor'))).toContain('restore_provisional');
+  await ash.start();
+  await expect.poll(() => fresh.call('/kith/cluster'), PATIENT).toMatchObject({ rehearsal: true });
+  expect(await ash.call('/kith/cluster')).toMatchObject({ rehearsal: false, members: [{ name: 'ash' }] });
+});
