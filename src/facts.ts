@@ -55,13 +55,19 @@ export type OneOffFact = {
 export type TookOneOff = Pick<OneOffFact, 'dyno' | 'name' | 'release'>;
 
 /**
- * Free space on a peer's disk. `trouble` is why the disk accepts no data: `full`, or `read-only` after a disk fault.
+ * Free space on a peer's disk. `trouble` is why the disk accepts no data: `full`, `read-only`, `failing` or `hung`.
  * Newer peers may report other values.
  */
 export type DiskFact = {
   readonly freeMiB: number;
   readonly totalMiB: number;
   readonly trouble?: string;
+  /** Present if the volumes are on a separate disk. */
+  readonly volumesFreeMiB?: number;
+  /** Only that disk has the trouble. */
+  readonly isVolumesOnly?: boolean;
+  /** A disk has not answered for some seconds. It may soon count as hung. */
+  readonly isStalled?: boolean;
 };
 
 /** A message that could not be sent. `reason` is `too_large`, `queue_full` or `invalid`; newer peers may add others. */

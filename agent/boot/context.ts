@@ -94,7 +94,10 @@ export async function openContext(
     now(),
   );
   const loop: PeerLoop = new PeerLoop(state, log.child({ component: 'peer' }), (event, handle) =>
-    arrivals.guard(event, handle, (op) => loop.state.fold.graph.awaited.has(op)),
+    // The guard writes a file, which would block the agent on a hung disk.
+    loop.state.resources?.disk.isStalled === true
+      ? handle(event)
+      : arrivals.guard(event, handle, (op) => loop.state.fold.graph.awaited.has(op)),
   );
   keepSnapshot(parts, { ...options, ...storeAndMesh, loop, tasks });
   loop.perform('saveNaps', ({ naps }) => tasks.run('save naps', () => store.putRecord('naps', naps)));

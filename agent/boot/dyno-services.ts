@@ -23,7 +23,7 @@ import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
 import { openJobs } from './jobs.ts';
 import { createLocalPeer, type LocalPeerServices } from './local-peer.ts';
-import { LeaseFiles } from '../peer/lease-files.ts';
+import { findMemoryDir, LeaseFiles } from '../peer/lease-files.ts';
 import type { AgentReplicas } from '../replicas/replicas.ts';
 import { openReplicas } from './replicas.ts';
 import { onlineBackup } from '../databases/online-backup.ts';
@@ -125,7 +125,7 @@ function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {
     leases: new OneOffLeases({
       dispatch: (event) => loop.dispatch(event),
       whyUnleased: (mounts) => whyUnleased(loop.state, biddersOf(mounts)),
-      files: new LeaseFiles(agent.dir.leases),
+      files: new LeaseFiles(agent.dir.leases, findMemoryDir(agent.runtime.kind === 'docker')),
     }),
     mayRemove: (fact) => mayRemove(agent, fact),
     onUnmounted: () => loop.changes.announce(),
@@ -146,7 +146,7 @@ function createDynoManager(
     appName: (app) => view().apps.get(app)?.name,
     makeCopy: (volume, copy) => folders.take(volume, copy, true),
     container: (slot) => withLocalLender(loop.state, slotContainer(slot, view(), keys)),
-    leaseFiles: new LeaseFiles(agent.dir.leases),
+    leaseFiles: new LeaseFiles(agent.dir.leases, findMemoryDir(agent.runtime.kind === 'docker')),
     report: (dyno, event) => loop.dispatch({ tag: 'dyno', dyno, event }),
     environment: (life) => lifeEnvironment(life, view(), keys),
     onForeign(event) {

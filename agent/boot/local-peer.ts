@@ -5,7 +5,7 @@ import type { OneOffs } from '../one-offs/one-offs.ts';
 import { AgentPeer } from '../peer/agent-peer.ts';
 import { Collector } from '../peer/collector.ts';
 import { Commands } from '../peer/commands.ts';
-import { DiskWatch } from '../peer/disk-watch.ts';
+import { DiskWatch } from '../peer/disks/disk-watch.ts';
 import type { Examine } from '../peer/examination-calls.ts';
 import { examineHost, runChecks } from '../peer/examine-host.ts';
 import { examinePorts } from '../published-ports/examine-ports.ts';
@@ -61,6 +61,8 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
     ];
   };
   const examine: Examine = async ({ published, isRoutine }) => {
+    // The checks would wait for the disk, and the facts already report it.
+    if (loop.state.own.disk?.trouble === 'hung') return [];
     if (isRoutine === true) return [...(runtime.knownProblems?.(name) ?? []), ...(await routine())];
     if (published !== undefined) return await examinePorts(portHost, published);
     const proxy = proxyProblem(name, router.untrustedProxy, Date.now(), config.trustProxy ?? []);

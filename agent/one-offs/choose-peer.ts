@@ -1,5 +1,5 @@
 import type { ContainerRules } from '../../src/ledger/containers/container-of.ts';
-import { diskNeedMiB, diskTrouble } from '../../src/limits/disk-need.ts';
+import { diskNeedMiB, dataDiskTrouble } from '../../src/limits/disk-need.ts';
 import { reservedBy, unreservedIn } from '../../src/limits/memory-use.ts';
 import { sizeOf } from '../../src/dyno-sizes.ts';
 import { PlatformError } from '../../src/errors.ts';
@@ -57,7 +57,7 @@ function obstacleAt(facts: PeerFacts, { slug, size, volumes, isInGroup, containe
   const need = whyNoStart(facts, container);
   if (need !== null) return need;
   const { disk, blobs } = facts;
-  const trouble = diskTrouble(disk);
+  const trouble = dataDiskTrouble(disk);
   if (trouble !== null) return `has a disk that ${trouble}`;
   if (slug !== null && disk !== undefined && disk.freeMiB < diskNeedMiB(slug) && !blobs.includes(slug.id))
     return `has ${disk.freeMiB} MiB of free disk space, and ${diskNeedMiB(slug)} MiB are needed`;

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { PlatformError, type ErrorRecord } from '../../src/errors.ts';
 import type { OpId } from '../../src/ids.ts';
 import type { Command, CommandContext, CommandResult } from '../../src/ledger/command.ts';
-import type { DiskWatch } from './disk-watch.ts';
+import type { DiskWatch } from './disks/disk-watch.ts';
 import type { PeerLoop } from './peer-loop.ts';
 
 /** Longer than the state machine's waits combined: first for an unresponsive home peer, then for late ops. */

@@ -144,7 +144,6 @@ async function writeMs(dir: string): Promise<number | null> {
     return performance.now() - began;
   } catch (error) {
     if (hasCode(error, ['EROFS'])) return null;
-    // DiskWatch counts only bytes, so it misses a disk that has run out of inodes.
     if (hasCode(error, ['ENOSPC']) && (await statfs(dir)).bavail === 0) return null;
     throw error;
   }

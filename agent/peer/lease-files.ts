@@ -37,8 +37,10 @@ export class LeaseFiles {
 
   /** Overwrites the file in place, because it may be mounted into a container. */
   extend(dyno: DynoId, untilUptimeMs: number): void {
-    if (!existsSync(this.path(dyno))) this.#create(dyno);
-    const file = openSync(this.path(dyno), constants.O_WRONLY | constants.O_CREAT);
+    const isNew = !existsSync(this.path(dyno));
+    if (isNew) this.#create(dyno);
+    // O_CREAT waits for a frozen disk, even if the link leads elsewhere.
+    const file = openSync(this.path(dyno), constants.O_WRONLY | (isNew ? constants.O_CREAT : 0));
     try {
       const until = Math.floor(untilUptimeMs);
       fchmodSync(file, 0o644);
@@ -82,7 +84,9 @@ export class LeaseFiles {
  * An ordinary user has none: systemd empties their files in /run/user and /dev/shm when they log out. Without systemd,
  * root may be in a container, whose /run the Docker Engine cannot see.
  */
-function findMemoryDir(): string | null {
+export function findMemoryDir(mayUseDocker: boolean = true): string | null {
   if (process.env['RUNTIME_DIRECTORY'] === SERVICE_DIR) return `${SERVICE_DIR}/leases`;
-  return process.getuid?.() === 0 && existsSync('/run/systemd/system') ? '/run/kith-leases' : null;
+  return process.getuid?.() === 0 && (!mayUseDocker || existsSync('/run/systemd/system'))
+    ? '/run/kith-leases'
+    : null;
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { Logger } from 'pino';
-import { replaceFileSync } from '../../outside/replace.ts';
+import { replaceFile } from '../../outside/replace.ts';
 import type { DynoId } from '../../src/ids.ts';
 
 /** Longer than logs take to reach the disk, so that a position is never saved before its line. */
@@ -10,13 +10,14 @@ const SAVE_AFTER_MS = 500;
  * Tracks how far each dyno's output has been read. After a crash, the agent resumes from the saved positions. No line
  * is lost, but lines from the last second may be repeated.
  */
-export class OutputPositions implements Disposable {
+export class OutputPositions implements AsyncDisposable {
   readonly #path: string;
   readonly #log: Logger;
   readonly #seqs: Map<DynoId, number>;
   #timer: NodeJS.Timeout | null = null;
   /** A position has advanced since the pending save took its snapshot. */
   #hasMore = false;
+  #saved: Promise<void> = Promise.resolve();
 
   constructor(path: string, log: Logger) {
     this.#path = path;
@@ -46,24 +47,26 @@ export class OutputPositions implements Disposable {
     const seqs = Object.fromEntries(this.#seqs);
     this.#hasMore = false;
     this.#timer = setTimeout(() => {
-      this.#timer = null;
-      this.#save(seqs);
-      if (this.#hasMore) this.#saveLater();
+      this.#saved = this.#save(seqs).then(() => {
+        this.#timer = null;
+        if (this.#hasMore) this.#saveLater();
+      });
     }, SAVE_AFTER_MS);
   }
 
-  #save(seqs: Record<string, number>): void {
+  async #save(seqs: Record<string, number>): Promise<void> {
     try {
-      replaceFileSync(this.#path, JSON.stringify(seqs), { isExpendable: true });
+      await replaceFile(this.#path, JSON.stringify(seqs), { isExpendable: true });
     } catch (err) {
       this.#log.warn({ err }, 'failed to save output positions');
     }
   }
 
-  [Symbol.dispose](): void {
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#saved;
     if (this.#timer === null) return;
     clearTimeout(this.#timer);
-    this.#save(Object.fromEntries(this.#seqs));
+    await this.#save(Object.fromEntries(this.#seqs));
   }
 }
 

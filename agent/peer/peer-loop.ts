@@ -132,6 +132,7 @@ export class PeerLoop {
   #apply(next: Step<PeerState, PeerEffect>): void {
     this.#state = next.state;
     this.#carryOut(next.effects);
+    this.#rescue();
     this.#schedule();
     this.changes.announce();
   }
@@ -162,7 +163,7 @@ export class PeerLoop {
   #carryOut(effects: readonly PeerEffect[]): void {
     const persists = effects.some((effect) => effect.tag === 'persist');
     for (const effect of effects) {
-      const waits = persists || !(overtakes(effect.tag, effect) || this.#isCryForHelp(effect));
+      const waits = persists || !overtakes(effect.tag, effect);
       if (effect.tag === 'persist' || effect.tag === 'sendOps' || (waits && this.#isDraining)) {
         this.#ordered.push(effect);
         if (!this.#isDraining) this.#drained = this.#drain();
@@ -172,13 +173,13 @@ export class PeerLoop {
     }
   }
 
-  /**
-   * A failing store blocks the queue, but other peers must learn of the failure. Facts and refusals promise no op, so
-   * they skip it.
-   */
-  #isCryForHelp(effect: PeerEffect): boolean {
-    if (this.#storeError === null || !('message' in effect)) return false;
-    return effect.message.t.startsWith('facts') || effect.message.t === 'result';
+  /** A bad disk blocks the queue, but this peer must still tell the others, follow their routes and give up its work. */
+  #rescue(): void {
+    const trouble = this.#storeError ?? this.#state.storage;
+    if (trouble === null || !this.#ordered.some(needsNoDisk)) return;
+    const rescued = this.#ordered.filter(needsNoDisk);
+    this.#ordered = this.#ordered.filter((effect) => !needsNoDisk(effect));
+    for (const effect of rescued) this.#perform(effect);
   }
 
   async #drain(): Promise<void> {
@@ -204,6 +205,7 @@ export class PeerLoop {
         if (this.#storeError === null) this.#log.error({ err }, 'failed to write to store');
         const isNews = this.#storeError === null;
         this.#storeError = err instanceof Error ? err : new Error(String(err));
+        this.#rescue();
         if (isNews) this.changes.announce();
         await new Promise((resolve) => setTimeout(resolve, STORE_RETRY_MS));
       }
@@ -235,4 +237,13 @@ export class PeerLoop {
 
 function overtakes<Tag extends EffectTag>(tag: Tag, effect: EffectOf<Tag>): boolean {
   return OVERTAKES[tag](effect);
+}
+
+/** Whether the effect is right even if the write of its own step is lost. */
+function needsNoDisk(effect: PeerEffect): boolean {
+  if (effect.tag === 'dyno') return effect.effect.tag !== 'start';
+  if (!('message' in effect)) return effect.tag !== 'oneOffLease' && overtakes(effect.tag, effect);
+  const { message } = effect;
+  if (message.t === 'result') return !message.result.ok;
+  return message.t.startsWith('facts') || message.t === 'swim' || message.t === 'lease-release';
 }

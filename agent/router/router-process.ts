@@ -29,6 +29,7 @@ import { startSuccessor, type NamedListener, type Predecessor } from './control/
 import { BACKLOG, listenAll, portsOf, type Servers } from './io/listen.ts';
 import type { PrimaryLink } from './workers/primary-link.ts';
 import { Workers } from './workers/workers.ts';
+import { watchAgent } from './control/agent-watch.ts';
 
 /** Connects this process to the agent and to the other router processes, and owns its listeners. */
 export class RouterProcess {
@@ -41,6 +42,7 @@ export class RouterProcess {
   readonly #requests = new RequestCounters();
   readonly #connections = new Roster<Connection>('connectionSlot');
   #hasFailed = false;
+  #agentWatch: NodeJS.Timeout | undefined;
   #state: RouterState | null = null;
   #servers: readonly NamedListener[] = [];
   #apps: AppListeners | null = null;
@@ -258,6 +260,16 @@ export class RouterProcess {
     }
   }
 
+  #onAgentBlocked(): void {
+    const table = this.#state?.core.routes.table;
+    // On a single host, the routes stay true and clients have nowhere else to go.
+    if ((table?.members ?? []).every((peer) => peer === table?.self)) return;
+    clearInterval(this.#agentWatch);
+    // The exit itself may wait for the disk.
+    this.#connections.each((connection) => connection.destroy());
+    this.ending.shutdown(0);
+  }
+
   #tellPorts(report: PortReport): void {
     this.#control.send({ t: 'ports', ...report });
   }
@@ -287,6 +299,10 @@ export class RouterProcess {
         void this.#workers
           .deliver(message)
           .then(() => this.#control.send({ t: 'counts', counts: this.#requests.read() }));
+        return;
+      case 'watch':
+        clearInterval(this.#agentWatch);
+        this.#agentWatch = watchAgent(message.pid, () => this.#onAgentBlocked());
         return;
       case 'pack-logs':
         this.#control.takesPacked = true;

@@ -29,7 +29,8 @@ export function successionOf(view: View, floating: FloatingAddress, live: readon
 }
 
 /**
- * The app's dyno counts most, because a dyno with a volume stays on a drained host. A peer that has yet to report on a
+ * A sound disk counts most. The app's dyno is next, because a dyno with a volume stays on a drained host.
+ * A peer that has yet to report on a
  * new address counts as fit, so that the peers do not all take it at once. Closed ports count least.
  */
 function fitnessOf(view: View, floating: FloatingAddress, facts: PeerFacts, holder: PeerId | null): number {
@@ -37,7 +38,14 @@ function fitnessOf(view: View, floating: FloatingAddress, facts: PeerFacts, hold
   if (factOn(facts, floating.address)?.obstacle !== undefined) return UNFIT;
   // The address must not move just because one peer reports on a new port sooner than another.
   const closed = closedPorts(view, facts) ?? (facts.peer === holder ? 0 : Infinity);
-  return (runsFollowedDyno(view, floating, facts) ? 2 : 0) + (facts.draining ? 0 : 1) + 1 / (2 + closed);
+  // A full disk does not harm the router. With a broken one, it may stop at any moment.
+  const isSound = (facts.disk?.trouble ?? 'full') === 'full' || facts.disk?.isVolumesOnly === true;
+  return (
+    (isSound ? 4 : 0) +
+    (runsFollowedDyno(view, floating, facts) ? 2 : 0) +
+    (facts.draining ? 0 : 1) +
+    1 / (2 + closed)
+  );
 }
 
 /** Whether a dyno that the address follows is up on the peer: one with published ports, or else `web`, or else any. */

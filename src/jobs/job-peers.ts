@@ -5,6 +5,7 @@ import { rendezvousOrder } from '../ledger/home.ts';
 import type { Job } from '../ledger/jobs/job-types.ts';
 import { isClockSet } from '../schedule/schedule.ts';
 import type { JobsState, JobsWorld } from './jobs-state.ts';
+import { dataDiskTrouble } from '../limits/disk-need.ts';
 
 /** The live peers whose agents know jobs, including this one. */
 export function votersIn({ peers }: JobsWorld): readonly PeerStatus[] {
@@ -42,7 +43,7 @@ export function clusterTime(
 /** Why no tick of the job could run now, or null. */
 export function problemOf(state: JobsState, world: JobsWorld, job: Job): string | null {
   if (!isClockSet(clusterTime(state, world, job))) return 'no reachable host has set its clock';
-  const voters = votersIn(world).filter(({ facts }) => facts?.disk?.trouble === undefined).length;
+  const voters = votersIn(world).filter(({ facts }) => dataDiskTrouble(facts?.disk) === null).length;
   const needed = majorityIn(world);
   if (job.isAtMostOnce && voters < needed)
     return `no majority: ${voters} of ${world.peers.length} peers could vote, and ${needed} are needed`;

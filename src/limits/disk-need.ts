@@ -18,3 +18,12 @@ export function diskNeedMiB({ bytes, layers = [] }: Pick<SlugRef, 'bytes' | 'lay
 export function diskTrouble(disk: DiskFact | undefined): string | null {
   return disk?.trouble === undefined ? null : `is ${disk.trouble}`;
 }
+
+/** The same for work that needs no volume. */
+export function dataDiskTrouble(disk: DiskFact | undefined): string | null {
+  return disk?.isVolumesOnly === true ? null : diskTrouble(disk);
+}
+
+export function volumeRoomMiB({ volumesFreeMiB, freeMiB }: DiskFact): number {
+  return volumesFreeMiB ?? freeMiB;
+}

@@ -4,7 +4,7 @@
  *
  * Effects that promise nothing about the ledger, such as probes, digests and dyno effects, may skip the queue if their
  * own step persists nothing. If a write fails (on a full disk, for example), it is retried every 500 ms and the queue
- * stays blocked. `agent/peer/peer-loop.ts` implements these rules.
+ * stays blocked, except for facts, routes and the like. `agent/peer/peer-loop.ts` implements these rules.
  */
 
 import type { AppId, DynoId, OpId, PeerId, ReleaseId } from '../ids.ts';

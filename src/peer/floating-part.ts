@@ -55,6 +55,7 @@ export function tendFloating(work: Work): void {
     stopping,
     verdictChanges,
     state.own.portTally,
+    state.own.disk,
     mayBelong(work),
   ];
   if (now.mono < state.floating.dueAt && isMadeFrom(state.floating.from, from)) return;

@@ -20,6 +20,7 @@ import type { DueRelease, PeerState } from './state.ts';
 import { withEntry, withoutEntry, type Work } from './work.ts';
 import { fromValues } from '../collections/from-values.ts';
 import { nameApp } from '../text/name-app.ts';
+import { dataDiskTrouble } from '../limits/disk-need.ts';
 
 /** Another peer's attempt may already be on its way here. */
 const ASSIGN_DELAY_MS = 100;
@@ -136,7 +137,7 @@ function roomiestFor(work: Work, app: App, slug: SlugRef): PeerId | null {
       peer: facts.peer,
       spare: spareOf(facts),
       holds: facts.blobs.includes(slug.id),
-      stores: facts.disk?.trouble === undefined,
+      stores: dataDiskTrouble(facts.disk) === null,
     }))
     .filter(({ spare }) => spare >= memoryMiB)
     .sort(

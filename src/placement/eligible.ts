@@ -1,4 +1,4 @@
-import { diskTrouble } from '../limits/disk-need.ts';
+import { dataDiskTrouble } from '../limits/disk-need.ts';
 import { runsStack } from '../stacks.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { unmetNeed } from './host-needs.ts';
@@ -52,7 +52,7 @@ export function misfitOf({ facts }: Pick<PlacementPeer, 'facts'>, slot: WantedSl
   if (sidecarsOf(slot).some((sidecar) => misfitOf({ facts }, sidecar) !== null)) return 'sidecar';
   if (hasLostFolder(facts, slot.container)) return 'folder';
   // Disk trouble affects dynos too. A dyno with a volume or pin stays, because it cannot run anywhere else.
-  return boundTo(slot) === undefined && diskTrouble(facts.disk) !== null ? 'disk' : null;
+  return boundTo(slot) === undefined && dataDiskTrouble(facts.disk) !== null ? 'disk' : null;
 }
 
 /** The first of a slot's volumes whose dynos must not run now. */
@@ -155,7 +155,7 @@ export function explainUnplaced(snapshot: ClusterSnapshot, slot: WantedSlot): st
   for (const { facts } of by.get('need') ?? [])
     parts.push(`"${facts.name}" ${unmetNeed(facts, slot.container)}`);
   for (const { facts } of by.get('disk') ?? [])
-    parts.push(`the disk of "${facts.name}" ${diskTrouble(facts.disk)}`);
+    parts.push(`the disk of "${facts.name}" ${dataDiskTrouble(facts.disk)}`);
   for (const { facts } of by.get('space') ?? [])
     parts.push(
       `the disk of "${facts.name}" has ${facts.disk?.freeMiB} MiB free, and ${slot.diskMiB} MiB are needed`,

@@ -62,3 +62,13 @@ test('does not answer a write that was still queued when the loop closed', async
   await setImmediate();
   expect(performed).toEqual(['persist']);
 });
+
+test('follows routes behind a write that hangs, but still does not answer', () => {
+  const { loop, state, performed } = createLoop();
+  loop.perform('persist', () => new Promise(() => {}));
+  const answer = { tag: 'answer', id: '1', result: { ok: true, ops: [] } } as const;
+  loop.start({ state, effects: [{ tag: 'persist', ops: [], records: {} }, answer, { tag: 'routes' }] });
+  expect(performed).toEqual([]);
+  loop.dispatch({ tag: 'storage', error: { code: 'disk_full', message: 'Hung' } });
+  expect([performed.includes('routes'), performed.includes('answer')]).toEqual([true, false]);
+});

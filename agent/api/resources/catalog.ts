@@ -8,6 +8,7 @@ import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { defaultStack } from '../../../src/stack/default-stack.ts';
+import { dataDiskTrouble } from '../../../src/limits/disk-need.ts';
 
 /** Resources that do not depend on an app. */
 export const catalogRoutes = [
@@ -27,6 +28,6 @@ function health({
   const isOut =
     localPeer.twins().copyOf !== null || localPeer.view().members.get(localPeer.self)?.state === 'removed';
   const disk = localPeer.peers().find(({ peer }) => peer === localPeer.self)?.facts?.disk;
-  if (!isOut && disk?.trouble === undefined) return ok({ ok: true });
+  if (!isOut && dataDiskTrouble(disk) === null) return ok({ ok: true });
   return { status: 503, body: { ok: false, fault: isOut ? 'removed' : 'disk' } };
 }

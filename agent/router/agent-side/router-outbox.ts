@@ -39,6 +39,7 @@ export class RouterOutbox {
     this.#socket = socket;
     this.#deltas = new DeltaEncoder(hello);
     this.#hasGate = hello.hasGate === true;
+    this.send({ t: 'watch', pid: process.pid });
     if (hello.packsLogs === true) this.send({ t: 'pack-logs' });
     for (const message of this.#others.values()) this.send(message);
     this.#sendTable();

@@ -38,6 +38,8 @@ export type AgentMessage =
   | { readonly t: 'count' }
   /** From now on, log lines may come as in packed-lines.ts instead of as `logs` messages. */
   | { readonly t: 'pack-logs' }
+  /** See agent-watch.ts. Older routers ignore it. */
+  | { readonly t: 'watch'; readonly pid: number }
   /** Older routers ignore `isUrgent`, and wait for streams. */
   | { readonly t: 'drain'; readonly n: number; readonly dyno: DynoId; readonly isUrgent?: boolean }
   /** See succession.ts. The router closes the connection afterwards, whether or not it was replaced. */

@@ -59,12 +59,21 @@ export function unexaminedProblems(
 export function diskProblems(view: View, { peer, disk }: PeerFacts): readonly Problem[] {
   const { name } = peerRef(view, peer);
   const trouble = diskTrouble(disk);
+  const message =
+    disk?.isVolumesOnly === true
+      ? `The disk with the volumes of "${name}" ${trouble}: no volume or database can be written there`
+      : `The disk of "${name}" ${trouble}: nothing can be written or started there`;
+  if (disk?.trouble === 'failing' || disk?.trouble === 'hung') {
+    const hint = `Check \`dmesg\` on "${name}", and the disk's cable and power. Kith uses the disk again once it works`;
+    if (disk.trouble === 'hung') return [{ id: 'disk_hung', severity: 'error', message, hint }];
+    return [{ id: 'disk_failing', severity: 'error', message, hint }];
+  }
   if (disk?.trouble === 'read-only') {
     return [
       {
         id: 'disk_read_only',
         severity: 'error',
-        message: `The disk of "${name}" is read-only: nothing can be written or started there`,
+        message,
         hint: `The kernel remounts a disk read-only after errors. Check \`dmesg\` on "${name}", back up the data, then repair or replace the disk`,
       },
     ];
@@ -74,7 +83,7 @@ export function diskProblems(view: View, { peer, disk }: PeerFacts): readonly Pr
       {
         id: 'disk_full',
         severity: 'error',
-        message: `The disk of "${name}" ${trouble}: nothing can be written or started there`,
+        message,
         // The data directory may not be on the system disk.
         hint: `Free some space there: \`df -h\` on "${name}" shows which disk is full, and \`kith peers:collect ${name}\` removes what Kith does not need`,
         remedy: { type: 'free_space', peer },

@@ -1,6 +1,7 @@
 import type { DiskFact } from '../../facts.ts';
 import type { PeerEvent } from '../events.ts';
 import type { Work } from '../work.ts';
+import { volumeRoomMiB } from '../../limits/disk-need.ts';
 
 /** Disk and memory use change constantly, so only changes above these thresholds are published. */
 const MEMORY_SHARE = 0.05;
@@ -19,8 +20,15 @@ export function onResources(work: Work, { disk, memoryUsedMiB }: PeerEvent & { t
   if (isDiskNews) work.replan = true;
 }
 
-/** The threshold shrinks as the disk fills. */
 function isNews(known: DiskFact, disk: DiskFact): boolean {
-  const newsMiB = Math.max(FREE_DISK_MIB, known.freeMiB * FREE_DISK_SHARE);
-  return known.trouble !== disk.trouble || Math.abs(known.freeMiB - disk.freeMiB) > newsMiB;
+  return (
+    (['trouble', 'isVolumesOnly', 'isStalled'] as const).some((key) => known[key] !== disk[key]) ||
+    isRoomNews(known.freeMiB, disk.freeMiB) ||
+    isRoomNews(volumeRoomMiB(known), volumeRoomMiB(disk))
+  );
+}
+
+/** The threshold shrinks as the disk fills. */
+function isRoomNews(knownMiB: number, freeMiB: number): boolean {
+  return Math.abs(knownMiB - freeMiB) > Math.max(FREE_DISK_MIB, knownMiB * FREE_DISK_SHARE);
 }

@@ -57,6 +57,9 @@ const disk = z.object({
   freeMiB: z.number(),
   totalMiB: z.number(),
   trouble: z.string().max(64).exactOptional(),
+  volumesFreeMiB: z.number().min(0).exactOptional(),
+  isVolumesOnly: z.boolean().exactOptional(),
+  isStalled: z.boolean().exactOptional(),
 });
 const nap = z.object({
   turn: z.number().int().min(0).max(COUNT_MAX),

@@ -1,0 +1,127 @@
+/*
+ * Finds out whether one disk accepts writes, normally without writing. Removing a folder that does not exist waits for a
+ * frozen file system, and opening a file for writing fails on one that has shut down. One block is really written only
+ * if the disk is in doubt, or has written 1,000 times as much anyway.
+ */
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { constants, open, readFile, realpath, rmdir, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { mountOf, parseMounts, type Mount } from '../../../src/folders/mount-table.ts';
+import { SOUND_DISK, stepDiskHealth } from '../../../src/limits/disk-health.ts';
+import type { DiskHealth, DiskRoom, DiskSight } from '../../../src/limits/disk-health.ts';
+import { isReadOnlyIn } from '../../lib/files/read-only.ts';
+import { unlessMissing } from '../../lib/volume-files/disk.ts';
+import { hasCode } from '../../lib/volume-files/system-calls.ts';
+import { deviceCounters, hasWorked, type DeviceCounters } from './device-counters.ts';
+
+const BLOCK_BYTES = 4096;
+const WRITE_AFTER_BYTES = 1_000 * BLOCK_BYTES;
+/** The probe's file gives this up on a full disk, so that the agent can still store a vote. */
+const RESERVE_BYTES = 1024 ** 2;
+/** Some drivers count a request as in flight for ever. */
+const DOUBT_EVERY_MS = 60_000;
+/** libuv has no name for EUCLEAN and EBADMSG, which file systems return for damage, nor for ESTALE and EDQUOT. */
+const FAILING_ERRNOS = [-117, -74, -116];
+const EDQUOT = -122;
+
+export class DiskProbe {
+  health: DiskHealth = SOUND_DISK;
+  room: DiskRoom | null = null;
+  readonly #dir: string;
+  #mount: Mount | undefined;
+  #counters: DeviceCounters | null = null;
+  #wroteAtBytes: number | null = null;
+  #doubtedAt = -Infinity;
+  #isProbing = false;
+  #isChildWaiting = false;
+
+  constructor(dir: string) {
+    this.#dir = dir;
+  }
+
+  /**
+   * Updates `health`. While an earlier look still waits for the disk, this returns at once.
+   * @param isInDoubt other writes have failed
+   */
+  async look(isInDoubt: boolean): Promise<void> {
+    const before = this.#counters;
+    const counters = (this.#counters = this.#mount === undefined ? null : deviceCounters(this.#mount));
+    const isWorking = before !== null && counters !== null && hasWorked(before, counters);
+    const isJammed = !isWorking && (before?.inFlight ?? 0) > 0 && (counters?.inFlight ?? 0) > 0;
+    if (this.#isProbing) {
+      const isStuck = isJammed || (!isWorking && this.#blocksChild());
+      return this.#see(isStuck ? { tag: 'stuck', hasCounters: counters !== null } : { tag: 'busy' });
+    }
+    this.#isProbing = true;
+    try {
+      this.#see(await this.#probe(this.#isWriteDue(isJammed) || isInDoubt).catch(refusalOf));
+    } finally {
+      this.#isProbing = false;
+    }
+  }
+
+  async measure(): Promise<void> {
+    const { bavail, blocks, bsize, files, ffree } = await statfs(this.#dir);
+    // btrfs has no fixed number of inodes.
+    this.room = {
+      freeBytes: bavail * bsize,
+      totalBytes: blocks * bsize,
+      freeInodes: files === 0 ? Infinity : ffree,
+    };
+    this.#see({ tag: 'room', room: this.room });
+  }
+
+  #see(sight: DiskSight): void {
+    this.health = stepDiskHealth(this.health, sight);
+  }
+
+  #isWriteDue(isJammed: boolean): boolean {
+    const bytes = this.#counters?.writtenBytes ?? null;
+    this.#wroteAtBytes ??= bytes;
+    if (isJammed && performance.now() - this.#doubtedAt >= DOUBT_EVERY_MS)
+      this.#doubtedAt = performance.now();
+    else if ((bytes ?? 0) - (this.#wroteAtBytes ?? 0) >= WRITE_AFTER_BYTES) this.#wroteAtBytes = bytes;
+    else return this.health.fault !== null || this.health.last === 'refused';
+    return true;
+  }
+
+  async #probe(writes: boolean): Promise<DiskSight> {
+    const [path, mounts] = await Promise.all([realpath(this.#dir), readFile('/proc/self/mountinfo', 'utf8')]);
+    this.#mount = mountOf(parseMounts(mounts), path);
+    await this.measure();
+    if (isReadOnlyIn(mounts, path)) return { tag: 'refused', trouble: 'read-only' };
+    await unlessMissing(rmdir(join(this.#dir, '.absent')));
+    await using file = await open(join(this.#dir, '.probe'), constants.O_WRONLY | constants.O_CREAT, 0o600);
+    const { size } = await file.stat();
+    if (this.health.isFull) {
+      if (size > 0) await file.truncate(0);
+    } else if (writes || size < RESERVE_BYTES) {
+      await file.writeFile(randomBytes(size < RESERVE_BYTES ? RESERVE_BYTES : BLOCK_BYTES));
+      await file.datasync();
+    }
+    return { tag: 'sound' };
+  }
+
+  /** The probe may only be waiting for a thread, as behind a dead NAS. Another process shows whether this disk is the cause. */
+  #blocksChild(): boolean {
+    if (this.#isChildWaiting) return true;
+    const end = (): void => void (this.#isChildWaiting = false);
+    spawn('rmdir', [join(this.#dir, '.absent')], { stdio: 'ignore' })
+      .on('error', end)
+      .on('exit', end)
+      .unref();
+    this.#isChildWaiting = true;
+    return false;
+  }
+}
+
+/** Throws errors that say nothing about the disk, such as a lack of file descriptors. */
+function refusalOf(error: unknown): DiskSight {
+  const { errno = 0 } = error as NodeJS.ErrnoException;
+  if (hasCode(error, ['EROFS'])) return { tag: 'refused', trouble: 'read-only' };
+  if (hasCode(error, ['ENOSPC']) || errno === EDQUOT) return { tag: 'refused', trouble: 'full' };
+  if (hasCode(error, ['EIO', 'ENXIO', 'ENODEV', 'ENOTCONN']) || FAILING_ERRNOS.includes(errno))
+    return { tag: 'refused', trouble: 'failing' };
+  throw error;
+}
