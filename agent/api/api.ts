@@ -49,6 +49,7 @@ import type { OpenStreams } from './open-streams.ts';
 import type { Sources } from './sources.ts';
 import type { Replicas } from '../../src/interfaces/replicas.ts';
 import type { PackageUpgrades } from './installs/package-upgrades.ts';
+import type { Mirrors } from '../../src/interfaces/mirrors.ts';
 
 /** The dependencies of all handlers: the local peer, and the short-lived sessions that this server issues URLs for. */
 export type Api = {
@@ -70,6 +71,7 @@ export type Api = {
   readonly stack: LocalStack;
   readonly volumes: Volumes;
   readonly replicas: Replicas;
+  readonly mirrors: Pick<Mirrors, 'verify'>;
   readonly log: Logger;
   readonly tasks: Tasks;
   readonly webUrl: (app: App) => string;

@@ -54,6 +54,7 @@ import { Sources } from './sources.ts';
 import { TrackedServer } from './tracked-server.ts';
 import type { Replicas } from '../../src/interfaces/replicas.ts';
 import { PackageUpgrades } from './installs/package-upgrades.ts';
+import type { Mirrors } from '../../src/interfaces/mirrors.ts';
 
 export type ApiOptions = {
   readonly localPeer: LocalPeer;
@@ -77,6 +78,7 @@ export type ApiOptions = {
   readonly stack: LocalStack;
   readonly volumes: Volumes;
   readonly replicas: Replicas;
+  readonly mirrors: Pick<Mirrors, 'verify'>;
   /** For finding source archives on other peers, and reporting wrong passwords. Omit it if there are no other peers. */
   readonly peerSources?: PeerSourcesParts;
   readonly log: Logger;
@@ -138,6 +140,7 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     keptData: options.keptData,
     volumes: options.volumes,
     replicas: options.replicas,
+    mirrors: options.mirrors,
     log,
     tasks,
     webUrl: options.webUrl,

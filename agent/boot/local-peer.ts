@@ -19,6 +19,7 @@ import { webPortProblems } from './network/web-ports.ts';
 import { missingRestic } from '../backups/restic/missing-restic.ts';
 import { keptCopies, trashedWrites } from '../peer/kept-copies.ts';
 import type { Problem } from '../../src/examination.ts';
+import { unclearFiles } from '../mirrors/unclear-files.ts';
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
 export type LocalPeerServices = {
@@ -76,6 +77,7 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
       ...(await runChecks(name, {
         'the ports': routine,
         'old copies of databases': () => keptCopies(dir.path, name, fold.view),
+        'unclear changes': () => unclearFiles(`${dir.path}/volumes`, name, fold.view),
         'the trash': () => trashedWrites(dir.path, name, fold.view),
         restic: () => missingRestic(fold.view, self, name),
       })),

@@ -33,6 +33,7 @@ export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): 
   const engine = await openMirrorEngine({
     ...agent,
     dir: join(dir.path, 'volumes'),
+    name: agent.config.name,
     admits: (from, part) => admitsFeed(view(), from, part, folders.held()),
     onChange: () => loop.changes.announce(),
     log,

@@ -22,6 +22,8 @@ export class FeedLink {
   hasChanges = true;
   /** When `setOpened` last ran. Monotonic. */
   openedAt = -Infinity;
+  /** False if the holder's agent is too old. */
+  canVerify = false;
   onSent: (bytes: number) => void = () => undefined;
   readonly #lanes: readonly Lane[];
   readonly #turns: Semaphore;
@@ -46,12 +48,15 @@ export class FeedLink {
     await this.wire.send({ tag: 'hello', parts });
     for (;;) {
       const { message, data } = await this.wire.receive();
-      if (message.tag === 'ok') return;
+      if (message.tag === 'ok') {
+        this.canVerify = message.canVerify === true;
+        return;
+      }
       const files = 'part' in message ? this.#lanes[message.part]?.files : undefined;
       await this.inTurn(() => {
         if (files && message.tag === 'reset') return files.call('reset', message.key);
         if (files && message.tag === 'index') return files.call('learn', data);
-        if (files && message.tag === 'indexed') return files.call('commit', message.token);
+        if (files && message.tag === 'indexed') return files.call('learned', message.token);
         throw new Error(`Unexpected message "${message.tag}"`);
       });
     }

@@ -1,19 +1,25 @@
 import type { Duplex } from 'node:stream';
+import type { Logger } from 'pino';
 import { PlatformError } from '../../src/errors.ts';
 import type { Freezer } from '../../src/interfaces/freezer.ts';
 import type { MirrorFeed, MirrorPart, RoundResult } from '../../src/interfaces/mirrors.ts';
-import type { Semaphore } from '../lib/waiting/semaphore.ts';
+import { Changes } from '../lib/waiting/changes.ts';
+import { Semaphore } from '../lib/waiting/semaphore.ts';
 import { FeedLink, type Source } from './feed-link.ts';
 import type { FileThread } from './file-thread.ts';
 import type { SourcePaths } from './files/source-files.ts';
 import { restAfter } from './pacing.ts';
 import { captureRunning, captureStopped } from './round.ts';
 import { forUsers, Wire } from './wire.ts';
+import { Pair } from './verification/pair.ts';
+import { Verifier } from './verification/verifier.ts';
 
 export type FeedOptions = {
   readonly volumes: readonly { readonly part: MirrorPart; readonly paths: SourcePaths }[];
   /** The holder's name. */
   readonly host: string;
+  readonly ownHost: string;
+  readonly log: Logger;
   readonly connect: (signal: AbortSignal) => Promise<Duplex>;
   readonly freezer: Freezer;
   readonly thread: FileThread;
@@ -24,6 +30,10 @@ type RoundOptions = Parameters<MirrorFeed['round']>[0];
 
 const CONNECT_MS = 10_000;
 const REFUSALS_PER_WALK = 5;
+/** A step of a verifier gives up after this many broken connections or failed rounds. */
+const STEP_ATTEMPTS = 5;
+/** Longer than any rest between rounds. */
+const NEXT_ROUND_MS = 60_000;
 
 /** Its sources outlive a connection, so that a failed round loses neither the list of changes nor the batch. */
 export class Feed implements MirrorFeed {
@@ -33,23 +43,43 @@ export class Feed implements MirrorFeed {
   #sources: readonly Source[] = [];
   #link: FeedLink | null = null;
   #refusals = 0;
-  #round: Promise<unknown> = Promise.resolve();
+  readonly #verifiers: ReadonlyMap<string, Verifier>;
+  /** Rounds and the steps of verifiers share the connection. */
+  readonly #turn = new Semaphore(1);
+  readonly #rounds = new Changes();
+  #roundCount = 0;
+  #failure: unknown = new PlatformError('unavailable', 'The live copy is not current');
+  #canVerify = false;
 
   constructor(options: FeedOptions) {
     this.#options = options;
     this.paths = options.volumes.map(({ paths }) => paths);
+    this.#verifiers = new Map(
+      options.volumes.map(({ part: { volume, source, copy } }, at) => [
+        copy,
+        new Verifier({
+          between: (work) => this.#between(at, work),
+          copies: { writer: source, holder: copy },
+          hosts: { writer: options.ownHost, holder: options.host },
+          closing: this.#closing.signal,
+          log: options.log.child({ volume }),
+        }),
+      ]),
+    );
+  }
+
+  verifierOf(copy: string): Verifier | undefined {
+    return this.#canVerify ? this.#verifiers.get(copy) : undefined;
   }
 
   round(options: RoundOptions): Promise<RoundResult> {
-    const round = this.#run(options);
-    this.#round = round.catch(() => undefined);
-    return round;
+    return this.#turn.run(options.signal, () => this.#run(options));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort(new PlatformError('unavailable', 'The copying was stopped'));
     this.#link?.wire.close(this.#closing.signal.reason);
-    await this.#round;
+    await this.#turn.run(new AbortController().signal, () => Promise.resolve());
     for (const { files } of this.#sources) await files.close();
     this.#options.onClosed();
   }
@@ -71,16 +101,47 @@ export class Feed implements MirrorFeed {
       const { workMs, pauseMs } = await (isStopped ? captureStopped(parts) : captureRunning(parts));
       await link.finish();
       this.#refusals = 0;
+      this.#canVerify = link.canVerify;
       // The first round walks the tree, which says nothing about the next.
       return { sentBytes, pauseMs, restMs: restAfter(kept === null ? 0 : workMs, pauseMs) };
     } catch (error) {
       this.#link?.wire.close();
       signal.throwIfAborted();
       const explained = forUsers(error, 'sending');
+      this.#failure = explained;
       if (explained.code === 'disk_full') await this.#giveUpBatches();
       throw explained;
     } finally {
       signal.removeEventListener('abort', abort);
+      this.#roundCount += 1;
+      this.#rounds.announce();
+    }
+  }
+
+  /** Every failure closes the connection, so an open one means that the last round was complete. */
+  async #between<T>(at: number, work: (pair: Pair) => Promise<T>): Promise<T> {
+    const { signal } = this.#closing;
+    const folders = this.paths.map(({ folder }) => folder);
+    for (let attempt = 1; ; attempt += 1) {
+      const done = await this.#turn.run(signal, async () => {
+        const [link, files] = [this.#link, this.#sources[at]?.files];
+        if (link?.canVerify !== true || link.wire.signal.aborted || files === undefined) return null;
+        try {
+          return {
+            value: await work(
+              new Pair(link, at, files, (limitMs) => this.#options.freezer.freeze(folders, limitMs)),
+            ),
+          };
+        } catch (error) {
+          link.wire.close();
+          this.#failure = forUsers(error, 'sending');
+          return null;
+        }
+      });
+      if (done !== null) return done.value;
+      if (attempt === STEP_ATTEMPTS) throw this.#failure;
+      const seen = this.#roundCount;
+      await this.#rounds.when(() => this.#roundCount > seen, { withinMs: NEXT_ROUND_MS, signal });
     }
   }
 

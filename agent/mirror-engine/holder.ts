@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { syncFileSystem, syncFolder } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { VolumeId } from '../../src/ids.ts';
-import type { HeldMirror, MirrorPart } from '../../src/interfaces/mirrors.ts';
+import type { BackupScope, HeldMirror, MirrorPart } from '../../src/interfaces/mirrors.ts';
 import { makeFolder, moveFolder, namesOf, unlessMissing } from '../lib/volume-files/disk.ts';
 import { type Feeder, Mirror, type MirrorParts, now } from './mirror.ts';
 
@@ -107,9 +107,15 @@ export class Holder implements AsyncDisposable {
   async holdStill<T>(
     volume: VolumeId,
     work: (folder: string, signal: AbortSignal) => Promise<T>,
+    backup?: BackupScope & { readonly signal: AbortSignal },
   ): Promise<T> {
-    const reader = await this.#alone(volume, () => this.#must(volume).addReader());
+    const reader = await this.#alone(volume, () => this.#must(volume).addReader(backup ? 'verified' : 'use'));
     try {
+      if (backup)
+        await this.#must(volume).mustBeWhole(
+          { since: backup.since, at: backup.at },
+          AbortSignal.any([reader.signal, backup.signal]),
+        );
       const result = await work(join(this.#dir, volume, 'files'), reader.signal);
       reader.signal.throwIfAborted();
       return result;

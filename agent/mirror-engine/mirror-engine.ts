@@ -30,6 +30,8 @@ import { forUsers, SERVICE, Wire } from './wire.ts';
 export type MirrorEngineOptions = {
   /** The folder of the volumes. */
   readonly dir: string;
+  /** This host's name. */
+  readonly name: string;
   readonly mesh: AskingMesh & Pick<Mesh, 'serve'>;
   readonly freezer: Freezer;
   /** Asked when a feed connects, and before anything is stored. */
@@ -56,7 +58,7 @@ export async function openMirrorEngine(
   const records = new HeldRecords(join(dir, 'held.json'));
   // The holder has a separate thread, so that its syncs never lengthen a freeze.
   const holder = new Holder(join(dir, 'held'), { records, bin, closing, onChange, thread: new FileThread() });
-  const sending = { freezer, thread: new FileThread(), turns: new Semaphore(1) };
+  const sending = { freezer, log, ownHost: options.name, thread: new FileThread(), turns: new Semaphore(1) };
   const feeds = new Set<Feed>();
   await bin.resume();
   await records.load();
@@ -75,7 +77,8 @@ export async function openMirrorEngine(
     held: () => holder.held(),
     take: (volume, folder) => holder.take(volume, folder, takenIndex(volume)).catch(explain),
     drop: (volume) => holder.drop(volume),
-    holdStill: (volume, work) => holder.holdStill(volume, work),
+    holdStill: (volume, work, backup) => holder.holdStill(volume, work, backup),
+    verifierOf: (copy) => [...feeds].map((feed) => feed.verifierOf(copy)).findLast(Boolean),
     feed(to, parts) {
       const volumes = parts.map(({ volume, source, copy, folder }) => ({
         part: { volume, source, copy },

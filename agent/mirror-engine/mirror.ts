@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { syncFolder } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { VolumeId } from '../../src/ids.ts';
-import type { HeldMirror } from '../../src/interfaces/mirrors.ts';
+import type { BackupScope, HeldMirror } from '../../src/interfaces/mirrors.ts';
 import { hasCode } from '../lib/volume-files/system-calls.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { Batches } from './batches.ts';
@@ -11,6 +11,9 @@ import type { FileThread, Remote } from './file-thread.ts';
 import type { MirrorFiles } from './files/mirror-files.ts';
 import type { HeldRecord, HeldRecords } from './held-records.ts';
 import type { Wire } from './wire.ts';
+import type { Ask, Inspection } from './verification/requests.ts';
+import { LIST_START, type Spot, WALK_START } from './verification/spots.ts';
+import { FAST } from './verification/verifier.ts';
 
 export type MirrorParts = {
   readonly records: HeldRecords;
@@ -29,7 +32,7 @@ const DAMAGE = ['DAMAGED', 'ENOENT', 'ENOTDIR', 'EISDIR', 'ENOTEMPTY', 'ELOOP'];
 const MISFIT = ['EFBIG', 'EMLINK', 'ENAMETOOLONG', 'EILSEQ', 'EINVAL'];
 const READERS_POLL_MS = 200;
 /** How many names to look for, in case someone has deleted files. A whole walk would lengthen a move's downtime. */
-const PROBED = { round: 20, use: 2000 };
+const PROBED = { round: 20, use: 2000, verified: 0 };
 
 export function now(): Moment {
   return { wall: Date.now(), monotonic: performance.now() };
@@ -47,6 +50,7 @@ export class Mirror {
   readonly #parts: MirrorParts;
   readonly #readers = new Set<AbortController>();
   #files: Remote<MirrorFiles> | null = null;
+  #isDamaged = false;
   #applied: Promise<unknown> = Promise.resolve();
 
   constructor(volume: VolumeId, dir: string, parts: MirrorParts) {
@@ -72,7 +76,12 @@ export class Mirror {
 
   describe(): HeldMirror {
     const { copy, instant } = this.record;
-    const held = { volume: this.volume, copy, isFed: this.feeder !== null };
+    const held = {
+      volume: this.volume,
+      copy,
+      isFed: this.feeder !== null,
+      ...(this.#isDamaged && { isDamaged: true }),
+    };
     if (instant === null) return { ...held, instant };
     const { measured } = this;
     const ageMs =
@@ -103,14 +112,49 @@ export class Mirror {
   }
 
   /** Holds the folder still until the result is aborted. */
-  addReader(): Promise<AbortController> {
+  addReader(purpose: keyof typeof PROBED): Promise<AbortController> {
     return this.#inOrder(async () => {
-      await this.#applyDue(PROBED.use);
+      await this.#applyDue(PROBED[purpose]);
       this.mustHaveInstant();
       const reader = new AbortController();
       this.#readers.add(reader);
       reader.signal.addEventListener('abort', () => this.#readers.delete(reader));
       return reader;
+    });
+  }
+
+  readonly verify: Ask = (request) =>
+    this.#inOrder(async () => {
+      await this.#applyDue(0);
+      const reply = await this.files.call('verify', request);
+      this.#isDamaged = await this.files.call('hasDamage');
+      return reply as never;
+    });
+
+  /** Verifies all names, and the contents that a backup will read. The caller holds the folder still. */
+  async mustBeWhole(scope: BackupScope, signal: AbortSignal): Promise<void> {
+    for (let from: Spot | null = WALK_START; from !== null; signal.throwIfAborted()) {
+      const request: Inspection = { do: 'inspect', from, scope, ...FAST };
+      from = (await this.verify(request)).next;
+    }
+    const [damage] = await this.verify({ do: 'list', after: LIST_START });
+    if (damage === undefined) return;
+    throw new PlatformError(
+      'unavailable',
+      `The live copy has a damaged file: ${JSON.stringify(damage.path)}`,
+      {
+        hint: 'Until it is mended, backups read the volume itself. See `kith doctor`',
+      },
+    );
+  }
+
+  /** Makes the next connection compare the files with the index. The mirror keeps its instant. False while it is being read. */
+  distrust(): Promise<boolean> {
+    return this.#inOrder(async () => {
+      if (this.#readers.size > 0) return false;
+      await this.#applyDue(0);
+      await this.files.call('distrust');
+      return true;
     });
   }
 
@@ -158,7 +202,7 @@ export class Mirror {
         await this.files.call('apply', this.batches.path(batch), batch.token);
         await this.batches.remove(batch);
       }
-      if (this.record.instant !== null) await this.files.call('probe', probed);
+      if (this.record.instant !== null && probed > 0) await this.files.call('probe', probed);
     } catch (error) {
       if (hasCode(error, [...DAMAGE, ...MISFIT])) await this.#giveUpInstant(error);
       throw error;

@@ -5,6 +5,7 @@ import type { HeldRecord, HeldRecords } from './held-records.ts';
 import type { Holder } from './holder.ts';
 import { type Mirror, type Moment, now } from './mirror.ts';
 import { forUsers, type Wire } from './wire.ts';
+import { parseRequest } from './verification/requests.ts';
 
 export type Reception = {
   readonly wire: Wire;
@@ -43,7 +44,7 @@ export async function receiveFeed(reception: Reception): Promise<void> {
       if (!(await mirror.resumeFrom(message.parts[at]?.token ?? '', wire.signal)))
         await sendIndex(wire, mirror, at);
     }
-    await wire.send({ tag: 'ok' });
+    await wire.send({ tag: 'ok', canVerify: true });
     await receiveRounds(reception, fed);
   } catch (error) {
     wire.refuse(error);
@@ -80,6 +81,12 @@ async function receiveRounds(reception: Reception, fed: readonly Fed[]): Promise
     const mirror = 'part' in message ? fed[message.part]?.mirror : undefined;
     if (message.tag === 'data' && mirror) {
       await mirror.batches.append(data);
+      continue;
+    }
+    if ((message.tag === 'verify' || message.tag === 'rescan') && mirror) {
+      mustAdmit(reception, parts);
+      const reply = await (message.tag === 'verify' ? mirror.verify(parseRequest(data)) : mirror.distrust());
+      await wire.send({ tag: 'ok' }, Buffer.from(JSON.stringify(reply)));
       continue;
     }
     if (message.tag === 'mark') mark = now();

@@ -24,11 +24,14 @@ function messageShape() {
     z.object({ tag: z.literal('data'), part }),
     z.object({ tag: z.literal('store'), part, token: name, newNodes: z.int().min(0) }),
     z.object({ tag: z.literal('confirm'), isInstant: z.boolean() }),
+    // Only to a holder whose first `ok` had `canVerify`. The data of `verify`, and of its `ok`, is JSON.
+    z.object({ tag: z.literal('verify'), part }),
+    z.object({ tag: z.literal('rescan'), part }),
     // From the holder.
     z.object({ tag: z.literal('reset'), part, key: name }),
     z.object({ tag: z.literal('index'), part }),
     z.object({ tag: z.literal('indexed'), part, token: name }),
-    z.object({ tag: z.literal('ok') }),
+    z.object({ tag: z.literal('ok'), canVerify: z.boolean().optional() }),
     z.object({ tag: z.literal('error'), isFull: z.boolean(), message: z.string() }),
     // From both.
     z.object({ tag: z.literal('tick') }),
@@ -89,10 +92,11 @@ export class Wire {
     }
   }
 
-  async ask(message: Message): Promise<void> {
-    await this.send(message);
-    const { tag } = (await this.receive()).message;
-    if (tag !== 'ok') throw new Error(`Unexpected message "${tag}"`);
+  async ask(message: Message, data: Uint8Array = NO_DATA): Promise<Buffer> {
+    await this.send(message, data);
+    const reply = await this.receive();
+    if (reply.message.tag !== 'ok') throw new Error(`Unexpected message "${reply.message.tag}"`);
+    return reply.data;
   }
 
   /** Tells the other side, which then closes the channel. */

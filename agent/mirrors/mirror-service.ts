@@ -10,8 +10,8 @@ const feedCount = z.object({
 
 const request = z.discriminatedUnion('do', [
   voteRequest,
-  /** `refresh` goes to the writer, `promote` to the holder, and `prepare` to the target of a move. */
-  z.object({ do: z.enum(['refresh', 'promote', 'prepare']), ...refFields }),
+  /** `refresh`, `mend` and `verify` go to the writer, `promote` to the holder, and `prepare` to the target of a move. */
+  z.object({ do: z.enum(['refresh', 'mend', 'verify', 'promote', 'prepare']), ...refFields }),
   z.object({ do: z.literal('count'), counts: z.array(feedCount).readonly() }),
 ]);
 

@@ -24,7 +24,7 @@ export type MirrorUpkeepParts = FeedsParts & {
   readonly prepare: (slot: WantedSlot) => Promise<void>;
 };
 
-/** Reports this peer's mirrors, deletes those that nobody needs, and keeps the slugs of the others ready. */
+/** Reports and verifies this peer's mirrors, deletes those that nobody needs, and keeps the slugs of the others ready. */
 export class MirrorUpkeep {
   readonly #parts: MirrorUpkeepParts;
   readonly #feeds: Feeds;
@@ -32,6 +32,7 @@ export class MirrorUpkeep {
   #dropAt = new Map<string, number>();
   /** When to prepare each slug again. */
   #prepareAt = new Map<string, number>();
+  #steps = 0;
   #reported: Facts = {};
   #sources: ReadonlySet<string> | null = null;
 
@@ -44,16 +45,23 @@ export class MirrorUpkeep {
     this.report();
     this.#dropSpare();
     this.#prepareSlugs();
+    this.#verify();
   }
 
   report(): void {
     const { localPeer, engine, report } = this.#parts;
     const facts: Record<VolumeId, MirrorFact> = {};
-    for (const held of engine.held()) facts[held.volume] = heldFact(localPeer.view(), held, Date.now());
+    for (const held of engine.held())
+      facts[held.volume] = {
+        ...heldFact(localPeer.view(), held, Date.now()),
+        ...(held.isDamaged === true && { isDamaged: true }),
+      };
     for (const { volume } of mirroredIn(localPeer.view().apps)) {
       const copy = mirrorOf(volume)?.copy;
       const feed = this.#feeds.find(copy);
-      if (copy !== undefined && feed !== undefined) facts[volume.id] = { copy, ...feed.fact };
+      if (copy === undefined || feed === undefined) continue;
+      const verification = engine.verifierOf(copy)?.fact;
+      facts[volume.id] = { copy, ...feed.fact, ...(verification && { verification }) };
     }
     if (dequal(facts, this.#reported)) return;
     this.#reported = facts;
@@ -80,6 +88,18 @@ export class MirrorUpkeep {
     return tiedUsers(view, owned).flatMap(
       ({ app, type }) => knownSlots(view, app).find((slot) => slot.type === type) ?? [],
     );
+  }
+
+  /** The volumes take turns, so that the budget holds for all of them together. */
+  #verify(): void {
+    const { localPeer, engine, tasks } = this.#parts;
+    const waiting = mirroredIn(localPeer.view().apps)
+      .flatMap(
+        ({ volume }) => (volume.hold === null && engine.verifierOf(mirrorOf(volume)?.copy ?? '')) || [],
+      )
+      .filter(({ hasWork }) => hasWork);
+    const next = waiting[(this.#steps += 1) % waiting.length];
+    if (next !== undefined) tasks.run('verify a mirror', () => next.step());
   }
 
   #dropSpare(): void {

@@ -6,7 +6,13 @@
 import { peerRef } from '../../src/api/peer-names.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { OpId, PeerId, VolumeId } from '../../src/ids.ts';
-import type { MirrorMoves, MirrorPart, Mirrors, MoveFeed } from '../../src/interfaces/mirrors.ts';
+import type {
+  MirrorMoves,
+  MirrorPart,
+  Mirrors,
+  MirrorVerifier,
+  MoveFeed,
+} from '../../src/interfaces/mirrors.ts';
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import { failsOver, mirrorOf, writerOf } from '../../src/ledger/volumes/holders.ts';
 import { tiedVolumes, type OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
@@ -87,6 +93,19 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     await this.#ask(writerOf(this.#must({ app, volume }).volume), { do: 'refresh', app, volume }, signal);
   }
 
+  async mend({ app, volume }: VolumeRef, signal: AbortSignal): Promise<void> {
+    await this.#ask(writerOf(this.#must({ app, volume }).volume), { do: 'mend', app, volume }, signal);
+  }
+
+  async verify({ app, volume }: VolumeRef): Promise<number> {
+    const writer = writerOf(this.#must({ app, volume }).volume);
+    return Number(await this.#ask(writer, { do: 'verify', app, volume }, this.#parts.closing));
+  }
+
+  verifierOf(copy: string): MirrorVerifier | undefined {
+    return this.#parts.engine.verifierOf(copy);
+  }
+
   async promote(ref: VolumeRef): Promise<void> {
     const { localPeer, closing } = this.#parts;
     const before = this.#must(ref).volume;
@@ -128,18 +147,17 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     return (await keeper?.when(isSafe, { withinMs: VOTE_MS, signal: this.#parts.closing })) ?? true;
   }
 
-  async #ask(peer: PeerId, request: MirrorRequest, signal: AbortSignal): Promise<void> {
+  async #ask(peer: PeerId, request: MirrorRequest, signal: AbortSignal): Promise<unknown> {
     const { localPeer, mesh } = this.#parts;
-    if (peer === localPeer.self) await this.#answer(request, peer);
-    else
-      await askPeer(mesh, peer, mirrorService, request, {
-        withinMs: WORK_MS,
-        host: peerRef(localPeer.view(), peer).name,
-        signal: AbortSignal.any([signal]),
-      });
+    if (peer === localPeer.self) return this.#answer(request, peer);
+    return askPeer(mesh, peer, mirrorService, request, {
+      withinMs: WORK_MS,
+      host: peerRef(localPeer.view(), peer).name,
+      signal: AbortSignal.any([signal]),
+    });
   }
 
-  async #answer(request: MirrorRequest, from: PeerId): Promise<void> {
+  async #answer(request: MirrorRequest, from: PeerId): Promise<number | void> {
     if (request.do === 'vote')
       return this.#keepers
         .of(request.volume, request.base)
@@ -150,6 +168,8 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
       throw rollbackError(this.#parts.localPeer.view(), from, volume);
     }
     if (request.do === 'promote') return this.#promoteHere(request);
+    if (request.do === 'mend') return (await this.#mustVerifier(request)).mendCopy();
+    if (request.do === 'verify') return (await this.#mustVerifier(request)).start();
     if (request.do === 'refresh') return this.#refreshHere(request);
     await Promise.all(this.#upkeep.slotsOf(this.#must(request)).map((slot) => this.#parts.prepare(slot)));
     await this.#untilVoting(request);
@@ -165,6 +185,14 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     const feed = this.#feeds.find(mirrorOf(this.#must(ref).volume)?.copy);
     if (feed === undefined) throw this.#failure(ref, 'it has no live copy');
     await feed.round(false);
+  }
+
+  async #mustVerifier(ref: VolumeRef): Promise<MirrorVerifier> {
+    // A round fails once if it meets damage.
+    await this.#refreshHere(ref).catch(() => this.#refreshHere(ref));
+    const verifier = this.verifierOf(mirrorOf(this.#must(ref).volume)?.copy ?? '');
+    if (verifier === undefined) throw this.#failure(ref, 'the agent on its host is too old to verify it');
+    return verifier;
   }
 
   async #promoteHere(ref: VolumeRef): Promise<void> {

@@ -4,6 +4,7 @@ import type { PeerId } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Diagnosis } from '../../src/notifications/alarms.ts';
 import { answersRoutinely } from '../../src/notifications/senders.ts';
+import { damageProblems } from '../../src/api/survival/doctor-damage.ts';
 
 const EVERY_MS = 10_000;
 /** In a large cluster, this bounds the average rate of requests. */
@@ -46,6 +47,7 @@ export class RoutineDoctor {
       examinations,
       localPeer.self,
       Date.now(),
+      damageProblems(localPeer.view(), statuses, Date.now()),
     );
     this.diagnosis = { problems, silent };
   }

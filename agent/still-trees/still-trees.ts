@@ -25,10 +25,13 @@ export type StillTreeParts = {
     held(): readonly { readonly volume: VolumeId }[];
   };
   readonly freezer: Freezer;
-  readonly mirrors: Pick<Mirrors, 'refresh'>;
+  readonly mirrors: Pick<Mirrors, 'refresh' | 'mend'>;
   readonly mirrorEngine: Pick<MirrorEngine, 'holdStill'>;
   readonly tasks: Tasks;
 };
+
+/** The app may change a damaged file between two attempts. */
+const MIRROR_ATTEMPTS = 3;
 
 export class AgentStillTrees implements StillTrees {
   readonly #parts: StillTreeParts;
@@ -45,7 +48,9 @@ export class AgentStillTrees implements StillTrees {
   readerOf(ref: VolumeRef): PeerId {
     const volume = this.#mustFind(ref);
     const mirror = mirrorStatus(this.#parts.localPeer.peers(), volume);
-    return mirror?.isCurrent === true && mirror.problem === null ? mirror.peer : writerOf(volume);
+    return mirror?.isCurrent === true && mirror.problem === null && !mirror.isDamaged
+      ? mirror.peer
+      : writerOf(volume);
   }
 
   async read<T>(ref: VolumeRef, reading: StillReading<T>): Promise<T> {
@@ -74,15 +79,27 @@ export class AgentStillTrees implements StillTrees {
     return await readInUse({ ...paths, freezer, mustBeCurrent }, reading);
   }
 
-  async #readMirror<T>(ref: VolumeRef, { work, signal }: StillReading<T>): Promise<T> {
+  async #readMirror<T>(ref: VolumeRef, { work, signal, since = null }: StillReading<T>): Promise<T> {
     const { localPeer, mirrors, mirrorEngine } = this.#parts;
     const at = Date.now();
-    await mirrors.refresh(ref, signal);
-    const volume = this.#mustFind(ref);
-    if (mirrorOf(volume)?.peer !== localPeer.self) throw moved(volume);
-    return await mirrorEngine.holdStill(volume.id, (folder, lost) =>
-      work({ folder, at, signal: AbortSignal.any([signal, lost]) }),
-    );
+    for (let attempt = 1; ; attempt += 1) {
+      const reached = { work: false };
+      const read = (folder: string, lost: AbortSignal): Promise<T> => {
+        reached.work = true;
+        return work({ folder, at, signal: AbortSignal.any([signal, lost]) });
+      };
+      try {
+        await mirrors.refresh(ref, signal);
+        const volume = this.#mustFind(ref);
+        if (mirrorOf(volume)?.peer !== localPeer.self) throw moved(volume);
+        return await mirrorEngine.holdStill(volume.id, read, { since, at, signal });
+      } catch (error) {
+        if (reached.work || signal.aborted || attempt === MIRROR_ATTEMPTS) throw error;
+        await mirrors.mend(ref, signal).catch(() => {
+          throw error;
+        });
+      }
+    }
   }
 
   /** Removes all trees, and the lists of volumes that have left this host. */

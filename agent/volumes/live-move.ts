@@ -8,6 +8,7 @@ import { mustBeMovable } from '../../src/volumes/move-rules.ts';
 import { PauseError } from '../../src/volumes/pause-error.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import type { VolumeWork, VolumeWorkParts } from './volume-work.ts';
+import { planHandover } from '../../src/mirrors/plan-verification.ts';
 
 /** After a round this short, little is left for the one with stopped dynos. */
 const SHORT_MS = 700;
@@ -53,11 +54,27 @@ export async function moveLive(
   const say = (doing: string): void => {
     for (const { volume } of refs) work.say(volume, doing);
   };
+  let hasInstant: boolean;
   {
     say('copying');
     using _ = setInterval(() => say(`copying, ${Math.ceil(feed.sentBytes() / 1024 ** 2)} MB`), SAY_MS);
-    await copyAhead(feed, Promise.all(refs.slice(0, 1).map((ref) => mirrors.prepare(ref, to))), closing);
+    hasInstant = await copyAhead(
+      feed,
+      Promise.all(refs.slice(0, 1).map((ref) => mirrors.prepare(ref, to))),
+      closing,
+    );
   }
+  const own = localPeer.peers().find(({ peer }) => peer === localPeer.self)?.facts;
+  const isHurried = own?.draining === true || own?.disk?.trouble !== undefined;
+  say('verifying the copy');
+  const verified = (hasInstant ? parts : []).map(async (part) => {
+    const isSwap = mirrorOf(work.must(part).volume)?.copy === part.copy;
+    for (const { scope, withinMs } of planHandover(isSwap, isHurried))
+      await mirrors.verifierOf(part.copy)?.verifyCopy(scope, withinMs);
+  });
+  const startedAt = performance.now();
+  await Promise.all(verified);
+  if (performance.now() - startedAt > SHORT_MS) await copyAhead(feed, Promise.resolve(), closing);
   // Mounts and formations may have changed during a long copy.
   const along = refs.map(({ volume }) => volume);
   for (const { app, volume } of refs.map((ref) => work.must(ref)))
@@ -74,18 +91,20 @@ export async function moveLive(
   });
 }
 
-/** Sends all that it can while the dynos run. If they cannot be paused, the rest waits until they have stopped. */
+/** Sends all that it can while the dynos run. If they cannot be paused, the rest waits until they have stopped, and the result is false. */
 export async function copyAhead(
   feed: Rounds,
   prepared: Promise<unknown>,
   closing: AbortSignal,
-): Promise<void> {
+): Promise<boolean> {
   try {
     await Promise.all([persist(feed, false, closing), prepared]);
     await catchUp(feed, closing);
+    return true;
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
     await prepared;
+    return false;
   }
 }
 

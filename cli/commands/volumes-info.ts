@@ -3,6 +3,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { formatMoment } from '../lib/print/time.ts';
 import { formatMount, formatShare, paintVolumeState, readShares, volumesPath } from '../lib/data/volumes.ts';
 import { liveCopyFacts } from '../lib/data/live-copies.ts';
+import { verificationFacts } from '../lib/data/verification.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -23,6 +24,7 @@ export default defineCommand({
       Peer: volume.peer.name,
       Follower: volume.follower?.name,
       ...liveCopyFacts(volume),
+      ...verificationFacts(volume, world.now()),
       Settings: volume.warn === false ? 'warn=off' : undefined,
       'Mounted at': formatMount(volume) || undefined,
       'Shared at': shares.join(', ') || undefined,

@@ -5,6 +5,7 @@ import { awaitLiveCopy, liveCopyFacts, requestLiveCopy } from '../lib/data/live-
 import { peerPath } from '../lib/peers.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import { volumesPath } from '../lib/data/volumes.ts';
+import { verifyLiveCopy } from '../lib/data/verification.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -17,18 +18,23 @@ export default defineCommand({
       summary: 'manual (the default), or auto, which needs three hosts',
     },
     off: { kind: 'boolean', summary: 'stop copying and delete the copy' },
-    'no-wait': { kind: 'boolean', summary: 'return before the first copy is complete' },
+    verify: { kind: 'boolean', summary: 'read the volume and its copy now, and mend damaged files' },
+    'no-wait': { kind: 'boolean', summary: 'return before the first copy or the verification is complete' },
   },
   details:
     'Copies the volume to another host while the app runs, and then sends its changes every few seconds. Applies to all volumes that are mounted together with it. Settings that you do not name stay as they are. With `--failover auto`, the copy takes over when the host dies; the dynos restart once, and then run only while their host reaches a majority of the hosts. A live copy is not a backup: it also copies deletions.',
   examples: [
     'kith volumes:replicate data -a notes',
     'kith volumes:replicate data --peer attic --failover auto -a notes',
+    'kith volumes:replicate data --verify -a notes',
     'kith volumes:replicate data --off -a notes',
   ],
   async run(context) {
     const { api, screen, args, flags } = context;
     const { off, failover } = flags;
+    if (flags.verify && (off || (flags.peer ?? failover) !== undefined))
+      throw new UsageError('Use --verify without --off, --peer and --failover');
+    if (flags.verify) return verifyLiveCopy(context, args.name, !flags['no-wait']);
     if (off && (flags.peer ?? failover) !== undefined)
       throw new UsageError('Use --off without --peer and --failover');
     if (failover !== undefined && failover !== 'auto' && failover !== 'manual')

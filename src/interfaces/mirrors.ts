@@ -1,5 +1,6 @@
 import type { OpId, PeerId, VolumeId } from '../ids.ts';
 import type { VolumeRef } from './volumes.ts';
+import type { VerificationFact } from '../reports/mirror.ts';
 
 /** `source` names the writer's copy, and `copy` the mirror. */
 export type MirrorPart = { readonly volume: VolumeId; readonly source: string; readonly copy: string };
@@ -27,12 +28,32 @@ export interface MirrorFeed extends AsyncDisposable {
   }): Promise<RoundResult>;
 }
 
+/** Compares a volume and its mirror with their recorded sums, and mends each from the other. Its feed must keep sending rounds. */
+export interface MirrorVerifier {
+  /** Null before the first step. */
+  readonly fact: VerificationFact | null;
+  readonly hasWork: boolean;
+  /** Does one second's share of the background work, or all of an urgent walk. Never rejects. */
+  step(): Promise<void>;
+  /** Begins an urgent walk over both sides. Returns the `verifiedAt` with which it will end. */
+  start(): Promise<number>;
+  /** Mends the damage that the holder has found so far. */
+  mendCopy(): Promise<void>;
+  /** Walks over the mirror at full speed, and mends it. Rejects if it remains worse than the volume. */
+  verifyCopy(scope: 'all' | 'names', withinMs: number): Promise<void>;
+}
+
+/** The times of a backup and of its parent, whose unchanged files it does not read. */
+export type BackupScope = { readonly since: number | null; readonly at: number };
+
 /** A peer holds at most one mirror per volume. A feed under another name continues from its files. */
 export type HeldMirror = {
   readonly volume: VolumeId;
   readonly copy: string;
   /** Whether a feed is connected. */
   readonly isFed: boolean;
+  /** Some files are known to be damaged. */
+  readonly isDamaged?: boolean;
   /** Null until the mirror has a complete instant. */
   readonly instant: null | {
     /** The writer's copy from which it was taken. */
@@ -48,6 +69,8 @@ export type HeldMirror = {
 export interface MirrorEngine extends AsyncDisposable {
   /** A volume can have feeds to two peers at once, as during a move to a third host. */
   feed(to: PeerId, parts: readonly (MirrorPart & { readonly folder: string })[]): MirrorFeed;
+  /** By the mirror's name. Undefined before its feed's first round, and if the holder's agent is too old. */
+  verifierOf(copy: string): MirrorVerifier | undefined;
   held(): readonly HeldMirror[];
   /** Ends any feed, finishes applying the last complete round, and durably renames the files to `folder`. */
   take(volume: VolumeId, folder: string): Promise<void>;
@@ -59,14 +82,23 @@ export interface MirrorEngine extends AsyncDisposable {
   /**
    * Keeps the mirror's folder at one instant while `work` reads it. Later rounds are stored, and applied afterwards.
    * `take` and `drop` abort the signal, and the call then rejects.
+   * @param backup first verifies what this backup will read, and rejects if the mirror is damaged
    */
-  holdStill<T>(volume: VolumeId, work: (folder: string, signal: AbortSignal) => Promise<T>): Promise<T>;
+  holdStill<T>(
+    volume: VolumeId,
+    work: (folder: string, signal: AbortSignal) => Promise<T>,
+    backup?: BackupScope & { readonly signal: AbortSignal },
+  ): Promise<T>;
 }
 
 /** Works on any peer. */
 export interface Mirrors {
   /** Resolves once the mirror has an instant from after this call. */
   refresh(ref: VolumeRef, signal: AbortSignal): Promise<void>;
+  /** Lets the writer mend the damage that the holder has found. */
+  mend(ref: VolumeRef, signal: AbortSignal): Promise<void>;
+  /** See `MirrorVerifier.start`. */
+  verify(ref: VolumeRef): Promise<number>;
   /**
    * Moves the volume to its mirror without the writer, which loses later writes. Tied volumes with a mirror on the same
    * host go with it. Resolves once they are ready.
@@ -88,6 +120,7 @@ export interface MirrorMoves {
   feed(to: PeerId, parts: readonly MirrorPart[]): MoveFeed;
   /** Waits until `to` has the slugs of the volume's dynos and can get a lease. If that fails, they only start later. */
   prepare(ref: VolumeRef, to: PeerId): Promise<void>;
+  verifierOf(copy: string): MirrorVerifier | undefined;
   /** Waits until no mirror can take over while this hold lasts. False if too few voters answer. */
   barFailover(volume: VolumeId, hold: OpId): Promise<boolean>;
 }

@@ -2,7 +2,7 @@ import type { PeerId } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import { mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
-import type { MirrorFact } from '../reports/mirror.ts';
+import type { MirrorFact, VerificationFact } from '../reports/mirror.ts';
 
 /** An older mirror takes over only by command. */
 export const CURRENT_MS = 60_000;
@@ -16,6 +16,8 @@ export type MirrorStatus = {
   /** The progress of a long round. */
   readonly sentBytes: number | null;
   readonly problem: string | null;
+  readonly isDamaged: boolean;
+  readonly verification: VerificationFact | null;
 };
 
 /** Null if the volume has no mirror. If the writer was lost while it built a new one, this is the previous one. */
@@ -39,6 +41,8 @@ export function mirrorStatus(peers: readonly PeerStatus[], volume: Volume): Mirr
     isReachable: live.has(peer),
     ageSeconds: factAt(peer)?.ageSeconds ?? null,
     isCurrent: ageAt(peer) * 1_000 <= CURRENT_MS,
+    isDamaged: factAt(peer)?.isDamaged === true,
+    verification: factAt(writerOf(volume))?.verification ?? null,
     sentBytes,
     problem,
   };

@@ -77,6 +77,7 @@ export const ALARM_RULES: Readonly<Record<string, AlarmRule>> = {
   published_port_refused: HOST,
   published_port_taken: HOST,
   runtime_down: HOST,
+  volume_change_unclear: HOST,
   web_port_closed: HOST,
 
   app_name_taken_twice: CLUSTER,
@@ -86,5 +87,6 @@ export const ALARM_RULES: Readonly<Record<string, AlarmRule>> = {
   port_published_twice: CLUSTER,
   recovery_unfinished: CLUSTER,
   service_name_taken: CLUSTER,
+  volume_damaged: CLUSTER,
   volume_lost: CLUSTER,
 };

@@ -8,4 +8,27 @@ export type MirrorFact = {
   readonly sentBytes?: number;
   /** From the writer: why the last round failed. */
   readonly problem?: string;
+  /** From the writer. */
+  readonly verification?: VerificationFact;
+  /** From the holder: some files are known to be damaged. */
+  readonly isDamaged?: boolean;
+};
+
+export const FILES_LISTED_MAX = 5;
+export const PATH_LENGTH_MAX = 120;
+
+/** `host` names the host whose disk had the damage. */
+export type DamagedFile = { readonly host: string; readonly path: string };
+
+/** Times are by the writer's wall clock. */
+export type VerificationFact = {
+  /** When the last complete walk over both copies began. */
+  readonly verifiedAt: number | null;
+  readonly isRunning: boolean;
+  /** The latest few, newest first. */
+  readonly mended: readonly (DamagedFile & { readonly at: number })[];
+  /** The first few of each side. */
+  readonly damaged: readonly DamagedFile[];
+  /** Why the last step failed. */
+  readonly problem: string | null;
 };

@@ -124,6 +124,7 @@ export async function startApi(
       replicas: { replicate: async () => {} },
       survey: async () => [],
     }),
+    mirrors: { verify: refuse },
     replicas: { replicate: refuse, switchTo: refuse, force: refuse },
     git: {
       async handle(message, response, { app, user }) {

@@ -213,6 +213,7 @@ view           read            GET    /kith/apps/:app/volumes/:volume
 operate        read-protected  GET    /kith/apps/:app/volumes/:volume/backup
 operate        write           POST   /kith/apps/:app/volumes/:volume/backups
 operate        write           PUT    /kith/apps/:app/volumes/:volume/live-copy
+operate        write           POST   /kith/apps/:app/volumes/:volume/live-copy/verifications
 operate        write           POST   /kith/apps/:app/volumes/:volume/move
 operate        write           PUT    /kith/apps/:app/volumes/:volume/files
 operate        read            GET    /kith/apps/:app/volumes/:volume/recover

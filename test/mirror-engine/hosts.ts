@@ -70,6 +70,7 @@ export class Hosts {
       await this[host]?.[Symbol.asyncDispose]();
       const engine = await openMirrorEngine({
         dir: join(this.dir, host),
+        name: host,
         mesh: {
           serve: (_, handler) => void this.#handlers.set(host, handler),
           nameOf: String,

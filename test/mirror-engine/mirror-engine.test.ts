@@ -5,7 +5,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { writeXattrs } from '../../agent/lib/volume-files/xattrs.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { Hosts, signal, treeOf, VOLUME } from './hosts.ts';
@@ -118,11 +118,14 @@ test('SQLite opens from every instant; when idle, it causes no freeze and no wri
   await round();
   await round();
   const traces = () => [hosts.freezes, sh('find ../.. -printf "%p %C@\\n"')];
-  const before = traces();
-  const askedAt = Date.now();
-  expect(await round()).toMatchObject({ sentBytes: 0, pauseMs: 0 });
-  expect(hosts.b.held()[0]?.instant?.ageMs).toBeLessThanOrEqual(Date.now() - askedAt + 2);
-  expect(traces()).toEqual(before);
+  // The index notes once of each file that it has come to rest.
+  await vi.waitFor(async () => {
+    const before = traces();
+    const askedAt = Date.now();
+    expect(await round()).toMatchObject({ sentBytes: 0, pauseMs: 0 });
+    expect(hosts.b.held()[0]?.instant?.ageMs).toBeLessThanOrEqual(Date.now() - askedAt + 2);
+    expect(traces()).toEqual(before);
+  }, PATIENT);
 });
 
 test('copies writes through a mapping, also if it has ended', { tags: ['python'] }, async () => {

@@ -31,6 +31,7 @@ import { copyProblems } from '../../../src/api/survival/doctor-copies.ts';
 import { hostLosses } from '../../../src/api/survival/host-losses.ts';
 import { lossesOf } from './live-copies.ts';
 import { missingSteps } from '../../../src/api/hosts/missing-steps.ts';
+import { damageProblems } from '../../../src/api/survival/doctor-damage.ts';
 
 export const clusterRoutes = [
   route(clusterEndpoints.info, show),
@@ -118,6 +119,7 @@ async function doctor({
       ...unexaminedProblems(localPeer.view(), localPeer.peers(), examinations),
       ...serverProblems(localPeer.view(), localPeer.peers(), servers),
       ...copyProblems(localPeer.view(), localPeer.peers(), servers, losses, Date.now()),
+      ...damageProblems(localPeer.view(), localPeer.peers(), Date.now()),
       ...differingWebPorts(localPeer.view(), localPeer.peers()),
       ...reservedNameProblems(localPeer.view(), localPeer.peers(), hostDomain),
       ...routingProblems(localPeer.view(), localPeer.peers(), hostDomain),

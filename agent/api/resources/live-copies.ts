@@ -22,6 +22,7 @@ import type { HostLoss } from '../../../src/api/survival/loss-types.ts';
 
 export const liveCopyRoutes = [
   route(volumeEndpoints.replicate, replicate),
+  route(volumeEndpoints.verify, verify),
   route(volumeEndpoints.settings, settings),
 ];
 
@@ -56,6 +57,13 @@ async function replicate(
     ...shown(request, owned),
     tied: tied.map((each) => shown(request, each)),
   } satisfies ReplicatedResource);
+}
+
+/** The verification is over once the copy's `verified_at` has reached `started_at`. Both have milliseconds. */
+async function verify(request: ApiRequest): Promise<Reply<{ readonly started_at: string }>> {
+  const { app, volume } = mustFind(request);
+  const startedAt = await request.api.mirrors.verify({ app: app.id, volume: volume.id });
+  return ok({ started_at: new Date(startedAt).toISOString() });
 }
 
 async function settings(

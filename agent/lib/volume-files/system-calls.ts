@@ -9,6 +9,7 @@ type Koffi = { load(name: string): { func(signature: string): Call }; errno(): n
 const SIGNATURES = {
   close: 'int close(int)',
   fallocate: 'int fallocate(int, int, int64_t, int64_t)',
+  fcntl: 'int fcntl(int, int, long)',
   getsockopt: 'int getsockopt(int, int, int, void *, void *)',
   getxattr: 'long getxattr(const char *, void *, void *, size_t)',
   inotifyAdd: 'int inotify_add_watch(int, const char *, uint32_t)',
@@ -17,6 +18,7 @@ const SIGNATURES = {
   ioctl: 'int ioctl(int, unsigned long, void *)',
   listxattr: 'long listxattr(const char *, void *, size_t)',
   lseek: 'int64_t lseek(int, int64_t, int)',
+  memset: 'uintptr_t memset(void *, int, size_t)',
   mkfifo: 'int mkfifo(const char *, uint32_t)',
   readlinkat: 'long readlinkat(int, const char *, void *, size_t)',
   removexattr: 'int removexattr(const char *, void *)',

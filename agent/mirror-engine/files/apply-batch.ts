@@ -35,6 +35,7 @@ import {
 import type { FileIndex, Node } from './file-index.ts';
 import { closing, stampOf, statOf } from './inodes.ts';
 import { MirrorTree } from './mirror-tree.ts';
+import { keepUnclear } from '../verification/keep-unclear.ts';
 
 const PUNCH_HOLE = 3;
 
@@ -44,7 +45,7 @@ export function applyBatch(dir: string, index: FileIndex, path: string, token: s
   const isHalfDone = index.fact('token') === token;
   const changes = isHalfDone
     ? Array.from(readChanges(batch), ([change]) => change)
-    : takeApart(dir, index, batch);
+    : takeApart(dir, index, batch, token);
   if (!isHalfDone) {
     for (const change of changes) index.apply(change);
     index.setFact('token', token);
@@ -54,7 +55,7 @@ export function applyBatch(dir: string, index: FileIndex, path: string, token: s
   index.commit();
 }
 
-function takeApart(dir: string, index: FileIndex, batch: number): Change[] {
+function takeApart(dir: string, index: FileIndex, batch: number, token: string): Change[] {
   using tree = new MirrorTree(dir, index);
   const changes: Change[] = [];
   let file: { readonly id: number; readonly fd: number } | undefined;
@@ -62,6 +63,7 @@ function takeApart(dir: string, index: FileIndex, batch: number): Change[] {
     for (const [change, data] of readChanges(batch)) {
       changes.push(change);
       const { tag, id } = change;
+      if (change.isUnclear === true) keepUnclear({ dir, index, tree, token }, change);
       if (tag === 'create') unless(['EEXIST'], () => create(tree.staged(id), change.kind, change.target));
       if (tag === 'link' || tag === 'unlink') stage(tree, index, id);
       if (tag === 'unlink' && index.child(change.parent, change.name) === id)
@@ -151,7 +153,7 @@ function openToWrite(tree: MirrorTree, id: number): number {
   return openSync(pathOf(handle), 'r+');
 }
 
-function writeRuns(
+export function writeRuns(
   fd: number,
   offset: number,
   runs: readonly (readonly [number, number])[],
@@ -167,14 +169,14 @@ function writeRuns(
   }
 }
 
-function punch(fd: number, start: number, end: number): void {
+export function punch(fd: number, start: number, end: number): void {
   if (unless(['ENOTSUP'], () => systemCall('fallocate', fd, PUNCH_HOLE, start, end - start)) !== null) return;
   const [zeros, last] = [Buffer.alloc(CHUNK_BYTES), Math.min(end, Number(statOf(fd).size))];
   for (let at = start; at < last; at += CHUNK_BYTES)
     writeRuns(fd, at, [[0, Math.min(CHUNK_BYTES, last - at)]], zeros);
 }
 
-function setAttributes(handle: number, { kind, attributes }: Node): void {
+export function setAttributes(handle: number, { kind, attributes }: Node): void {
   if (attributes === null) return;
   const { mode, uid, gid, mtimeNs, xattrs = [] } = JSON.parse(attributes) as Attributes;
   // A user namespace may lack the owner.

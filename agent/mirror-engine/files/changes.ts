@@ -13,7 +13,11 @@ export type Attributes = {
 export type Link = { readonly id: number; readonly parent: number; readonly name: string };
 
 /** One step from a tree to the next. `id` names a node, which is an inode with any number of names. */
-export type Change =
+export type Change = Step & {
+  /** The cause may be damage on the writer, so the holder saves what it had. */
+  readonly isUnclear?: true;
+};
+type Step =
   | { readonly tag: 'create'; readonly id: number; readonly kind: Kind; readonly target: string }
   | { readonly tag: 'attributes'; readonly id: number; readonly attributes: Attributes }
   | { readonly tag: 'size'; readonly id: number; readonly size: number }

@@ -62,7 +62,7 @@ function compareBlocks(
   const runs: [number, number][] = [];
   for (let start = 0, at = TAG_BYTES; start < data.length; start += BLOCK_BYTES, at += HASH_BYTES) {
     const block = data.subarray(start, start + BLOCK_BYTES);
-    if (isHashed) hashes.push(hash('sha256', block, 'buffer').subarray(0, HASH_BYTES));
+    if (isHashed) hashes.push(hashOf(block));
     if (old === undefined ? isZero(block) : hashes.at(-1)?.equals(old.subarray(at, at + HASH_BYTES)))
       continue;
     const last = runs.at(-1);
@@ -72,7 +72,29 @@ function compareBlocks(
   return { hashes, runs };
 }
 
-function tagOf(key: KeyObject, data: Buffer): Buffer {
+export function fitsSums(key: KeyObject, data: Buffer, sums: Uint8Array | undefined): boolean {
+  if (sums === undefined) return data.length === 0 || isZero(data);
+  return tagOf(key, data).equals(sums.subarray(0, TAG_BYTES));
+}
+
+/** Takes from `theirs` only the blocks that are wrong in `own`. The others may have changed there, or be damaged too. */
+export function pieceTogether(own: Buffer | null, theirs: Buffer, sums: Uint8Array | undefined): Buffer {
+  if (own === null || sums === undefined) return theirs;
+  const blocks: Buffer[] = [];
+  for (let start = 0, at = TAG_BYTES; start < own.length; start += BLOCK_BYTES, at += HASH_BYTES) {
+    const isRight = hashOf(own.subarray(start, start + BLOCK_BYTES)).equals(
+      sums.subarray(at, at + HASH_BYTES),
+    );
+    blocks.push((isRight ? own : theirs).subarray(start, start + BLOCK_BYTES));
+  }
+  return Buffer.concat(blocks);
+}
+
+function hashOf(block: Buffer): Buffer {
+  return hash('sha256', block, 'buffer').subarray(0, HASH_BYTES);
+}
+
+export function tagOf(key: KeyObject, data: Buffer): Buffer {
   const cipher = createCipheriv('chacha20-poly1305', key, NONCE, { authTagLength: TAG_BYTES });
   cipher.setAAD(data, { plaintextLength: 0 }).final();
   return cipher.getAuthTag();

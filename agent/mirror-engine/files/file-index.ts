@@ -1,3 +1,5 @@
+import { join } from 'node:path';
+import type { Spot } from '../verification/spots.ts';
 import { type Attributes, type Change, CHUNK_BYTES, type Kind, type Link, ROOT } from './changes.ts';
 import { IndexDatabase } from './index-database.ts';
 
@@ -15,7 +17,7 @@ export type Node = {
 };
 
 /** Two indexes with the same `token` describe the same tree. `role` is "mirror" while only batches change the files. */
-type Fact = 'token' | 'key' | 'role';
+type Fact = 'token' | 'key' | 'role' | 'verification';
 type ChunkRow = { readonly id: number; readonly chunk: number; readonly sums: Uint8Array };
 
 const PAGE_ROWS = 256;
@@ -36,6 +38,10 @@ export class FileIndex extends IndexDatabase {
 
   nodeWith(inode: string): Node | undefined {
     return this.all<Node>('SELECT * FROM nodes WHERE inode = ?', inode)[0];
+  }
+
+  nodeUpTo(id: number): Node | undefined {
+    return this.all<Node>('SELECT * FROM nodes WHERE id <= ? ORDER BY id DESC LIMIT 1', id)[0];
   }
 
   lastId(): number {
@@ -99,6 +105,83 @@ export class FileIndex extends IndexDatabase {
     );
   }
 
+  nextChunk(id: number, from: number): number | undefined {
+    return this.#ids(
+      'SELECT chunk AS id FROM chunks WHERE chunks.id = ? AND chunk >= ? ORDER BY chunk LIMIT 1',
+      id,
+      from,
+    )[0];
+  }
+
+  /** @param extra a name in this folder that the index lacks */
+  noteDamage({ id, chunk }: Spot, extra: string = ''): void {
+    this.run(
+      'INSERT OR IGNORE INTO damage VALUES (?, ?, ?)',
+      id,
+      chunk,
+      Buffer.from(extra, 'latin1').toString(),
+    );
+  }
+
+  clearDamage({ id, chunk }: Spot): void {
+    this.run('DELETE FROM damage WHERE id = ? AND chunk = ?', id, chunk);
+  }
+
+  clearDamageOf(id: number): void {
+    this.run('DELETE FROM damage WHERE id = ?', id);
+  }
+
+  /** For when the index has been compared with the names and sizes on the disk. */
+  clearMisfits(): void {
+    this.run('DELETE FROM damage WHERE chunk < 0');
+  }
+
+  hasDamage(id: number): boolean {
+    return this.#ids('SELECT id FROM damage WHERE id = ? LIMIT 1', id).length > 0;
+  }
+
+  damageCount(): number {
+    return this.#ids('SELECT count(*) AS id FROM damage')[0] ?? 0;
+  }
+
+  /** One page. */
+  damageAfter(after: Spot): (Spot & { readonly path: string })[] {
+    const sql = `SELECT * FROM damage WHERE (id, chunk) > (?, ?) ORDER BY id, chunk LIMIT ${PAGE_ROWS}`;
+    return this.all<Spot & { extra: string }>(sql, after.id, after.chunk).map(({ id, chunk, extra }) => ({
+      id,
+      chunk,
+      path: join(this.pathTo(id), extra),
+    }));
+  }
+
+  /** The time of the first backup that verified the file in the state that `mark` stands for. */
+  backedUpAt(id: number, mark: number): number | undefined {
+    return this.all<{ at: number }>('SELECT at FROM backups WHERE id = ? AND mark = ?', id, mark)[0]?.at;
+  }
+
+  noteBackup(id: number, mark: number, at: number): void {
+    if (this.backedUpAt(id, mark) === undefined)
+      this.run('REPLACE INTO backups VALUES (?, ?, ?)', id, mark, at);
+  }
+
+  /**
+   * Takes over what an earlier index of the same folder knew about files with the same contents. Otherwise all files
+   * would be read again, and their damage would pass for changes.
+   */
+  inherit(dir: string): void {
+    this.run('ATTACH ? AS former', join(dir, 'index.db'));
+    const lacks = (a: string, b: string): string =>
+      `EXISTS (SELECT 1 FROM ${a}.chunks a LEFT JOIN ${b}.chunks b USING (id, chunk)
+        WHERE a.id = old.id AND substr(a.sums, 1, 16) IS NOT substr(b.sums, 1, 16))`;
+    this.run(`UPDATE main.nodes AS new SET inode = old.inode, stamp = iif(old.id = ${ROOT}, NULL, old.stamp)
+      FROM former.nodes old WHERE new.id = old.id AND (old.id = ${ROOT} OR old.kind = 'file' AND new.kind = 'file'
+        AND new.size = old.size AND new.attributes = old.attributes
+        AND NOT ${lacks('main', 'former')} AND NOT ${lacks('former', 'main')})`);
+    this.run('INSERT INTO main.damage SELECT * FROM former.damage WHERE id IN (SELECT id FROM main.nodes)');
+    this.run("INSERT INTO main.facts SELECT * FROM former.facts WHERE name = 'verification'");
+    for (const sql of ['COMMIT', 'DETACH former', 'BEGIN']) this.run(sql);
+  }
+
   bind(id: number, inode: string): void {
     this.run('UPDATE nodes SET inode = NULL, stamp = NULL WHERE inode = ?', inode);
     this.run('UPDATE nodes SET inode = ? WHERE id = ?', inode, id);
@@ -151,7 +234,8 @@ export class FileIndex extends IndexDatabase {
           id,
         );
       case 'forget':
-        for (const table of ['nodes', 'chunks', 'orphans']) this.run(`DELETE FROM ${table} WHERE id = ?`, id);
+        for (const table of ['nodes', 'chunks', 'orphans', 'damage', 'backups'])
+          this.run(`DELETE FROM ${table} WHERE id = ?`, id);
     }
   }
 

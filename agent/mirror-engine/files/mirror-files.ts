@@ -7,6 +7,9 @@ import { newToken } from './index-database.ts';
 import { MirrorTree } from './mirror-tree.ts';
 import { Scanner } from './scanner.ts';
 import { Suspects } from './suspects.ts';
+import { Inspector } from '../verification/inspector.ts';
+import type { Replies, Request } from '../verification/requests.ts';
+import { HolderSide } from '../verification/holder-side.ts';
 
 const CHECK_MS = 300;
 const PAGE_CHARACTERS = 256 * 1024;
@@ -79,6 +82,18 @@ export class MirrorFiles {
     }
   }
 
+  /** No batch may be half applied. */
+  verify(request: Request): Replies[Request['do']] {
+    this.#description?.return(undefined);
+    if (!this.facts().isChecked) throw damaged('its index is out of date');
+    using inspector = new Inspector(this.#index, new HolderSide(join(this.#dir, 'files'), this.#index));
+    return inspector.answer(request);
+  }
+
+  hasDamage(): boolean {
+    return this.#index.damageCount() > 0;
+  }
+
   close(): void {
     this.#check?.return(undefined);
     this.#index[Symbol.dispose]();
@@ -95,6 +110,7 @@ export class MirrorFiles {
     if (!(yield* scanner.pass(new Set(), false)))
       throw new Error('Another program is changing the live copy');
     yield* scanner.forget();
+    index.clearMisfits();
     index.setFact('role', 'mirror');
   }
 }

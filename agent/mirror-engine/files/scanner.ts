@@ -1,16 +1,13 @@
 import { createSecretKey } from 'node:crypto';
-import { closeSync, statfsSync, statSync } from 'node:fs';
+import { closeSync, statSync } from 'node:fs';
 import { namesIn, openHandle, openRoot, targetOf } from '../../lib/volume-files/handles.ts';
 import { type Emit, type Link, ROOT } from './changes.ts';
-import { compareNode, type Pass } from './compare-node.ts';
+import { compareNode, folderStampOf, type Pass, timesMappings } from './compare-node.ts';
 import type { FileIndex, Node } from './file-index.ts';
-import { closing, inodeOf, kindOf, statOf } from './inodes.ts';
+import { closing, inodeOf, kindOf, stampOf, statOf } from './inodes.ts';
 import { naming } from './naming.ts';
 import { OpenFolders } from './open-folders.ts';
 import { type Suspects, WHY } from './suspects.ts';
-
-/** ext4, XFS, btrfs and F2FS. See statfs(2). */
-const TIMING_MAPPINGS = [0xef53, 0x58465342, 0x9123683e, 0xf2f52010];
 
 /**
  * Compares the suspects with the index, and emits the changes that make the index equal to the folder. The generators
@@ -52,7 +49,7 @@ export class Scanner {
       isStill,
       emit: this.#emit,
       key: createSecretKey(index.fact('key'), 'hex'),
-      timesMappings: TIMING_MAPPINGS.includes(statfsSync(this.#folder).type),
+      timesMappings: timesMappings(this.#folder),
       why: suspects.gather() ? WHY.unknown : 0,
       isSettled: true,
     };
@@ -111,14 +108,18 @@ export class Scanner {
     const compare = (name: string, reason: number): Generator<void> =>
       this.#compareName(pass, { parent: id, folder: handle, name }, reason, waiting);
     if (why !== undefined) suspects.watch(node, handle);
+    const stamp = folderStampOf(statOf(handle));
     yield* compareNode(pass, node, handle, WHY.unknown);
     for (const name of names ?? []) yield* compare(name, WHY.unknown);
-    if (why === undefined) return;
-    for (const { name } of index.children(id)) yield* compare(name, why);
-    for (const name of namesIn(handle)) {
-      if (index.child(id, name) === undefined) yield* compare(name, WHY.unknown);
-      else yield;
+    if (why !== undefined) {
+      for (const { name } of index.children(id)) yield* compare(name, why);
+      for (const name of namesIn(handle)) {
+        if (index.child(id, name) === undefined) yield* compare(name, WHY.unknown);
+        else yield;
+      }
     }
+    // A name that is missing under this stamp was not deleted by a program.
+    index.stamp(id, suspects.isQuiet(id) ? stamp : null);
   }
 
   *#compareName(
@@ -132,7 +133,13 @@ export class Scanner {
     const handle = openHandle(folder, name);
     using _ = handle === null ? null : closing(handle);
     const node = handle === null ? null : this.#identify(handle, old);
-    if (old !== undefined && old !== node?.id) this.#emit({ tag: 'unlink', id: old, parent, name });
+    if (old !== undefined && old !== node?.id) {
+      const isUnclear =
+        handle === null &&
+        this.#index.node(parent)?.stamp === stampOf(statOf(folder)) &&
+        pass.suspects.isQuiet(parent);
+      this.#emit({ tag: 'unlink', id: old, parent, name, ...(isUnclear && { isUnclear }) });
+    }
     if (handle === null || node === null) return;
     const { id } = node;
     if (id !== old && node.kind === 'folder' && node.inode !== null) {

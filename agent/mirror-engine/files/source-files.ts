@@ -5,6 +5,9 @@ import { FileIndex } from './file-index.ts';
 import { Scanner } from './scanner.ts';
 import { Spool } from './spool.ts';
 import { Suspects, WHY } from './suspects.ts';
+import { Inspector } from '../verification/inspector.ts';
+import type { Replies, Request } from '../verification/requests.ts';
+import { WriterSide } from '../verification/writer-side.ts';
 
 export type SourcePaths = {
   readonly folder: string;
@@ -36,6 +39,8 @@ const PATROL_NAMES = 2000;
 /** The writer's side of one volume in a feed. Its committed index describes the batches that the holder has stored. */
 export class SourceFiles {
   readonly #paths: SourcePaths;
+  /** Where the last index waits while the holder's arrives. */
+  readonly #former: string;
   readonly #spool: Spool;
   readonly #timer: NodeJS.Timeout;
   #index: FileIndex;
@@ -51,6 +56,7 @@ export class SourceFiles {
   constructor(paths: SourcePaths) {
     if (!existsSync(paths.index)) unless(['ENOENT'], () => renameSync(paths.taken, paths.index));
     this.#paths = paths;
+    this.#former = `${paths.index}.former`;
     this.#spool = new Spool(paths.index);
     this.#index = new FileIndex(paths.index);
     this.#suspects = new Suspects(this.#index, true);
@@ -64,6 +70,8 @@ export class SourceFiles {
   /** Empties the index, for `learn` to fill it with the holder's. */
   reset(key: string): void {
     this.#release();
+    // After an interrupted attempt, the index from before that is the one with the stamps.
+    if (!existsSync(this.#former)) unless(['ENOENT'], () => renameSync(this.#paths.index, this.#former));
     rmSync(this.#paths.index, { recursive: true, force: true });
     this.#index = new FileIndex(this.#paths.index);
     this.#index.setFact('key', key);
@@ -75,8 +83,40 @@ export class SourceFiles {
       this.#index.apply(checked(change));
   }
 
+  /** Ends the learning. */
+  learned(token: string): void {
+    this.#index.setFact('token', token);
+    try {
+      // Opening it adds the tables that an older agent did not make.
+      {
+        using former = new FileIndex(this.#former);
+        former.commit();
+      }
+      this.#index.inherit(this.#former);
+    } finally {
+      rmSync(this.#former, { recursive: true, force: true });
+    }
+  }
+
+  /** Only between rounds, because it commits the index. */
+  verify(request: Request): Replies[Request['do']] {
+    if (this.#job !== null || this.#spool.bytes > 0) throw new Error('A round is under way');
+    using inspector = new Inspector(
+      this.#index,
+      new WriterSide(this.#paths.folder, this.#index, this.#suspects),
+    );
+    return inspector.answer(request);
+  }
+
+  /** Makes the next round read the file. */
+  suspect(id: number): void {
+    this.#index.stamp(id, null);
+    this.#suspects.addNode(id, WHY.written);
+  }
+
   /** Adds the next few folders of an hourly walk, which an idle volume is spared. */
   patrol(): void {
+    this.#suspects.addRevisits();
     const isDue = this.#suspects.hasSeenEvents && performance.now() - this.#patrolledAt > PATROL_EVERY_MS;
     if (isDue && this.#unpatrolled.length === 0) {
       this.#unpatrolled = this.#index.folders();

@@ -45,6 +45,10 @@ export class Suspects implements Disposable {
   readonly #watchedFiles = new Set<number>();
   readonly #unwatchedFolders = new Set<number>();
   readonly #polled = new Set<number>();
+  /** Files that have had their own watch since they were compared, with no event lost. */
+  readonly #followed = new Set<number>();
+  /** When to look again at files whose stamps prove nothing yet. Monotonic. */
+  readonly #unproven = new Map<number, number>();
   #addedNames = 0;
   #isAll = true;
 
@@ -71,6 +75,36 @@ export class Suspects implements Disposable {
 
   addAll(): void {
     this.#isAll = true;
+    this.#followed.clear();
+  }
+
+  /** Whether no event up to now suggests a change of the file's contents, or of the folder's names. */
+  isQuiet(id: number): boolean {
+    this.drain();
+    const isWritten = ((this.nodes.get(id) ?? 0) & (WHY.written | WHY.mapped)) !== 0;
+    return !this.#isAll && !isWritten && !this.names.has(id);
+  }
+
+  follow(id: number): void {
+    if (!this.#isAll && this.#watchedFiles.has(id)) this.#followed.add(id);
+  }
+
+  /** Whether the events prove that nothing has written to the file since it was compared. */
+  vouchesFor(id: number): boolean {
+    return this.#followed.has(id) && !this.opened.has(id) && this.isQuiet(id);
+  }
+
+  revisit(id: number, afterMs: number): void {
+    if (this.#unproven.size < SUSPECTS_MAX) this.#unproven.set(id, performance.now() + afterMs);
+  }
+
+  addRevisits(): void {
+    const now = performance.now();
+    for (const [id, at] of this.#unproven) {
+      if (at > now) continue;
+      this.#unproven.delete(id);
+      this.addNode(id, WHY.patrolled);
+    }
   }
 
   addNode(id: number, why: number): void {
@@ -124,6 +158,7 @@ export class Suspects implements Disposable {
       this.listings,
       this.#unwatchedFolders,
       this.#polled,
+      this.#unproven,
       this.opened,
     ])
       list.delete(id);
@@ -143,6 +178,7 @@ export class Suspects implements Disposable {
     if (id === undefined) return;
     this.#watched.delete(watch);
     this.#watches.delete(id);
+    this.#followed.delete(id);
     if (this.#watchedFiles.delete(id)) fileWatches -= 1;
   }
 

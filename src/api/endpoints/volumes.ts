@@ -73,6 +73,11 @@ export const volumeEndpoints = {
     body: replicate,
     result: json<ReplicatedResource>(),
   }),
+  verify: post('/kith/apps/:app/volumes/:volume/live-copy/verifications', {
+    title: 'Start to verify and mend a volume and its live copy',
+    needs: 'operate',
+    result: json<{ readonly started_at: string }>(),
+  }),
   settings: patch('/kith/apps/:app/volumes/:volume/settings', {
     title: 'Change the settings of a volume',
     needs: 'operate',

@@ -1,5 +1,6 @@
 import { formatDuration } from '../../text/duration.ts';
 import type { LiveCopyResource } from './live-copy-types.ts';
+import type { DamagedFile } from '../../reports/mirror.ts';
 
 /** The one reason against a failover that passes by itself. */
 export const NOT_CONFIRMED = 'the other hosts have not confirmed its lease and its copy yet';
@@ -20,4 +21,9 @@ export function describeLiveCopy({
 
 export function describeFailover({ failover, why_no_failover: why }: LiveCopyResource): string {
   return why === null ? failover : `auto, but not now: ${why}`;
+}
+
+/** `"2019/cat.jpg" on attic, "notes.db" on pi` */
+export function describeFiles(files: readonly DamagedFile[]): string {
+  return files.map(({ host, path }) => `${JSON.stringify(path)} on ${host}`).join(', ');
 }

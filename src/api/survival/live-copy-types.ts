@@ -1,4 +1,5 @@
 import type { MirrorWish } from '../../ledger/volumes/mirror-types.ts';
+import type { DamagedFile } from '../../reports/mirror.ts';
 
 export type LiveCopyResource = {
   /** Only a `current` or `stale` copy is complete. A `waiting` one has no host yet. */
@@ -15,4 +16,18 @@ export type LiveCopyResource = {
   readonly fails_over: boolean;
   /** Why it would not, although `failover` is `auto`. */
   readonly why_no_failover: string | null;
+  /** Absent until the copy is complete, and if an agent is too old. */
+  readonly verification?: VerificationResource;
+};
+
+export type VerificationResource = {
+  /** When the last complete comparison of the volume and its copy began. */
+  readonly verified_at: string | null;
+  readonly is_running: boolean;
+  /** The latest few files, newest first. */
+  readonly mended: readonly (DamagedFile & { readonly mended_at: string })[];
+  /** The first few files that Kith could not mend. */
+  readonly damaged: readonly DamagedFile[];
+  /** Why the comparison was interrupted. */
+  readonly problem: string | null;
 };

@@ -7,7 +7,9 @@ import { mirrorStatus, type MirrorStatus } from '../../mirrors/mirror-status.ts'
 import { peerRef } from '../peer-names.ts';
 import type { PeerId } from '../../ids.ts';
 import { NOT_CONFIRMED } from './describe-live-copy.ts';
-import type { LiveCopyResource } from './live-copy-types.ts';
+import type { LiveCopyResource, VerificationResource } from './live-copy-types.ts';
+import type { VerificationFact } from '../../reports/mirror.ts';
+import { isoTime } from '../time.ts';
 
 /** The writer, the holder of the mirror, and a witness. */
 export const FAILOVER_HOSTS_MIN = 3;
@@ -31,6 +33,7 @@ export function liveCopyOf(
     problem: status === null ? whyWaiting(view, peers, owned) : status.problem,
     fails_over: failsOver(volume) && why === null,
     why_no_failover: why,
+    ...(status?.verification && { verification: verificationResource(status.verification) }),
   };
 }
 
@@ -40,6 +43,16 @@ export function hostCount({ members }: Pick<View, 'members'>): number {
 
 export function isAlive(peers: readonly PeerStatus[], id: PeerId): boolean {
   return peers.some(({ peer, verdict }) => peer === id && verdict === 'alive');
+}
+
+function verificationResource(fact: VerificationFact): VerificationResource {
+  return {
+    verified_at: fact.verifiedAt === null ? null : new Date(fact.verifiedAt).toISOString(),
+    is_running: fact.isRunning,
+    mended: fact.mended.map(({ host, path, at }) => ({ host, path, mended_at: isoTime(at) })),
+    damaged: fact.damaged,
+    problem: fact.problem,
+  };
 }
 
 function stateOf(status: MirrorStatus | null): LiveCopyResource['state'] {

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { PeerFacts } from '../../facts.ts';
 import { COUNT_MAX, Flaw } from './read-fields.ts';
 import { PROBLEM_LENGTH_MAX } from '../../reports/replica.ts';
+import { FILES_LISTED_MAX, PATH_LENGTH_MAX } from '../../reports/mirror.ts';
 
 /** The longest crash reason in `ends`. A longer one makes peers reject the whole record. */
 export const END_LENGTH_MAX = 300;
@@ -73,7 +74,17 @@ const floating = z.object({
   obstacle: z.string().max(64).exactOptional(),
   isAnswered: z.literal(true).exactOptional(),
 });
+const damagedFile = z.object({ host: z.string().max(256), path: z.string().max(PATH_LENGTH_MAX) });
+const verification = z.object({
+  verifiedAt: z.number().nullable(),
+  isRunning: z.boolean(),
+  mended: z.array(damagedFile.extend({ at: z.number() })).max(FILES_LISTED_MAX),
+  damaged: z.array(damagedFile).max(2 * FILES_LISTED_MAX),
+  problem: z.string().max(PROBLEM_LENGTH_MAX).nullable(),
+});
 const mirror = z.object({
+  verification: verification.exactOptional(),
+  isDamaged: z.boolean().exactOptional(),
   copy: z.string().max(64),
   ageSeconds: z.number().min(0).exactOptional(),
   sentBytes: z.number().min(0).exactOptional(),
