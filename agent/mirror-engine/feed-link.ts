@@ -24,6 +24,8 @@ export class FeedLink {
   openedAt = -Infinity;
   /** False if the holder's agent is too old. */
   canVerify = false;
+  /** By the mirror's name: a file that the holder has lost, and that the first round sends again. */
+  readonly lost = new Map<string, string>();
   onSent: (bytes: number) => void = () => undefined;
   readonly #lanes: readonly Lane[];
   readonly #turns: Semaphore;
@@ -52,6 +54,8 @@ export class FeedLink {
         this.canVerify = message.canVerify === true;
         return;
       }
+      if (message.tag === 'indexed' && message.lost)
+        this.lost.set(parts[message.part]?.copy ?? '', message.lost);
       const files = 'part' in message ? this.#lanes[message.part]?.files : undefined;
       await this.inTurn(() => {
         if (files && message.tag === 'reset') return files.call('reset', message.key);
@@ -62,7 +66,7 @@ export class FeedLink {
     }
   }
 
-  async tell(method: 'patrol' | 'suspectAll'): Promise<void> {
+  async tell(method: 'patrol' | 'suspectAll' | 'settle'): Promise<void> {
     for (const { files } of this.#lanes) await this.inTurn(() => files.call(method));
   }
 

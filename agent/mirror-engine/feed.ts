@@ -101,7 +101,10 @@ export class Feed implements MirrorFeed {
       const { workMs, pauseMs } = await (isStopped ? captureStopped(parts) : captureRunning(parts));
       await link.finish();
       this.#refusals = 0;
-      this.#canVerify = link.canVerify;
+      if (kept === null) {
+        await link.tell('settle');
+        for (const [copy, path] of link.lost) this.#verifiers.get(copy)?.noteResent(path);
+      }
       // The first round walks the tree, which says nothing about the next.
       return { sentBytes, pauseMs, restMs: restAfter(kept === null ? 0 : workMs, pauseMs) };
     } catch (error) {
@@ -167,6 +170,7 @@ export class Feed implements MirrorFeed {
     this.#link = new FeedLink(new Wire(channel, host), this.#sources, turns);
     signal.throwIfAborted();
     await this.#link.greet();
+    this.#canVerify = this.#link.canVerify;
     return this.#link;
   }
 }

@@ -68,7 +68,7 @@ async function sendIndex(wire: Wire, { files }: Mirror, part: number): Promise<v
     page = await files.call('describe', false)
   )
     await wire.send({ tag: 'index', part }, page);
-  await wire.send({ tag: 'indexed', part, token });
+  await wire.send({ tag: 'indexed', part, token, lost: await files.call('takeLost') });
 }
 
 async function receiveRounds(reception: Reception, fed: readonly Fed[]): Promise<never> {

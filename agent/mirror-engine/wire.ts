@@ -30,7 +30,7 @@ function messageShape() {
     // From the holder.
     z.object({ tag: z.literal('reset'), part, key: name }),
     z.object({ tag: z.literal('index'), part }),
-    z.object({ tag: z.literal('indexed'), part, token: name }),
+    z.object({ tag: z.literal('indexed'), part, token: name, lost: z.string().optional() }),
     z.object({ tag: z.literal('ok'), canVerify: z.boolean().optional() }),
     z.object({ tag: z.literal('error'), isFull: z.boolean(), message: z.string() }),
     // From both.

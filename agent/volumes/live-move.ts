@@ -8,7 +8,7 @@ import { mustBeMovable } from '../../src/volumes/move-rules.ts';
 import { PauseError } from '../../src/volumes/pause-error.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import type { VolumeWork, VolumeWorkParts } from './volume-work.ts';
-import { planHandover } from '../../src/mirrors/plan-verification.ts';
+import { verifySource, verifyTarget } from './verify-move.ts';
 
 /** After a round this short, little is left for the one with stopped dynos. */
 const SHORT_MS = 700;
@@ -33,11 +33,12 @@ type Rounds = Pick<MoveFeed, 'round' | 'sentBytes'>;
  * @param refs sorted by volume
  */
 export async function moveLive(
-  { localPeer, mirrors, closing }: VolumeWorkParts,
+  workParts: VolumeWorkParts,
   work: VolumeWork,
   refs: readonly VolumeRef[],
   to: PeerId,
 ): Promise<void> {
+  const { localPeer, mirrors, closing } = workParts;
   const parts = refs.map((ref) => {
     const { volume } = work.must(ref);
     const mirror = mirrorOf(volume);
@@ -47,6 +48,7 @@ export async function moveLive(
       copy: mirror?.peer === to ? mirror.copy : randomBytes(8).toString('hex'),
     };
   });
+  for (const part of parts) await verifySource(workParts, work, part);
   await using feed = mirrors.feed(
     to,
     parts.map(({ volume, source, copy }) => ({ volume, source, copy })),
@@ -64,16 +66,8 @@ export async function moveLive(
       closing,
     );
   }
-  const own = localPeer.peers().find(({ peer }) => peer === localPeer.self)?.facts;
-  const isHurried = own?.draining === true || own?.disk?.trouble !== undefined;
-  say('verifying the copy');
-  const verified = (hasInstant ? parts : []).map(async (part) => {
-    const isSwap = mirrorOf(work.must(part).volume)?.copy === part.copy;
-    for (const { scope, withinMs } of planHandover(isSwap, isHurried))
-      await mirrors.verifierOf(part.copy)?.verifyCopy(scope, withinMs);
-  });
   const startedAt = performance.now();
-  await Promise.all(verified);
+  if (hasInstant) await Promise.all(parts.map((part) => verifyTarget(workParts, work, part)));
   if (performance.now() - startedAt > SHORT_MS) await copyAhead(feed, Promise.resolve(), closing);
   // Mounts and formations may have changed during a long copy.
   const along = refs.map(({ volume }) => volume);

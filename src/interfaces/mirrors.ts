@@ -30,8 +30,7 @@ export interface MirrorFeed extends AsyncDisposable {
 
 /** Compares a volume and its mirror with their recorded sums, and mends each from the other. Its feed must keep sending rounds. */
 export interface MirrorVerifier {
-  /** Null before the first step. */
-  readonly fact: VerificationFact | null;
+  readonly fact: VerificationFact;
   readonly hasWork: boolean;
   /** Does one second's share of the background work, or all of an urgent walk. Never rejects. */
   step(): Promise<void>;
@@ -69,7 +68,7 @@ export type HeldMirror = {
 export interface MirrorEngine extends AsyncDisposable {
   /** A volume can have feeds to two peers at once, as during a move to a third host. */
   feed(to: PeerId, parts: readonly (MirrorPart & { readonly folder: string })[]): MirrorFeed;
-  /** By the mirror's name. Undefined before its feed's first round, and if the holder's agent is too old. */
+  /** By the mirror's name. Undefined until its feed has connected, and if the holder's agent is too old. */
   verifierOf(copy: string): MirrorVerifier | undefined;
   held(): readonly HeldMirror[];
   /** Ends any feed, finishes applying the last complete round, and durably renames the files to `folder`. */

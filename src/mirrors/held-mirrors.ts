@@ -11,6 +11,7 @@ import { mirrorStatus } from './mirror-status.ts';
 import { fromValues } from '../collections/from-values.ts';
 import { remembered } from '../collections/remembered.ts';
 import type { App } from '../ledger/apps/app-types.ts';
+import { isKnownWhole } from './plan-verification.ts';
 
 const entriesIn = fromValues((app: App): (readonly [VolumeId, Volume | null])[] => [
   ...app.volumes.values().map((volume) => [volume.id, app.destroyed ? null : volume] as const),
@@ -59,6 +60,7 @@ export function needOf(
   // The successor may have begun with older files than these.
   const isReplaced =
     successor !== null &&
+    isKnownWhole(successor.verification) &&
     successor.peer === mirrorOf(volume)?.peer &&
     (successor.ageSeconds ?? Infinity) * 1_000 <= (held.instant?.ageMs ?? 0);
   return volume.mirror?.isOn === true && held.instant !== null && !isReplaced ? 'needed' : 'spare';

@@ -15,6 +15,8 @@ import { pastSubjects } from '../../src/peer/findings/findings.ts';
 import { liveCopyFindings, takeoverFindings } from '../../src/peer/findings/volume-findings.ts';
 import { clusterWithApp, deploy, type TestPeer } from '../ledger/builders.ts';
 import { peerFacts } from '../placement/builders.ts';
+import { damageProblems } from '../../src/api/survival/doctor-damage.ts';
+import { needOf } from '../../src/mirrors/held-mirrors.ts';
 
 /** Differences from three hosts, with the app and its volume on ash. A live copy is on birch. */
 type Scene = {
@@ -23,6 +25,7 @@ type Scene = {
   readonly failover?: 'manual' | 'auto';
   readonly age?: number | null;
   readonly problem?: string;
+  readonly verification?: object;
   readonly backupOn?: string;
   readonly format?: number;
   readonly volume?: object;
@@ -57,7 +60,10 @@ function build(scene: Scene): { view: View; peers: PeerStatus[]; app: App; volum
   };
   const names = ['ash', 'birch', 'pi'].slice(0, hosts);
   const facts = [
-    { dynos: [{ app: app.id, type: 'web', phase: 'up' }], mirrors: { v: { problem } } },
+    {
+      dynos: [{ app: app.id, type: 'web', phase: 'up' }],
+      mirrors: { v: { verification: scene.verification, problem } },
+    },
     { mirrors: { v: { ageSeconds: age ?? undefined } } },
     { format },
   ];
@@ -181,4 +187,27 @@ test("metrics have each copy's age once, even if two volumes share a name", () =
     'kith_volume_live_copy_age_seconds{app="blog",volume="data"} 10',
     'kith_data_copy_age_seconds{app="blog",type="volume",name="data"} 10',
   ]);
+});
+
+const CAT = { host: 'birch', path: 'cat.jpg' };
+
+test.each([
+  [{ verifiedAt: null }, '', 'needed'],
+  [{ damaged: [CAT] }, 'volume_damaged', 'needed'],
+  [{ mended: [{ ...CAT, at: NOW }] }, 'volume_mended', 'spare'],
+  [{ mended: [{ ...CAT, at: -20 * NOW }] }, '', 'spare'],
+])('after the verification %j, doctor reports "%s" and an earlier copy is %s', (found, ids, need) => {
+  const { view, peers, volume } = build({
+    ...MANUAL,
+    verification: { verifiedAt: 0, mended: [], damaged: [], ...found },
+  });
+  expect(
+    damageProblems(view, peers, NOW)
+      .map(({ id }) => id)
+      .join(),
+  ).toBe(ids);
+  const instant = { source: 'a', ageMs: 60_000, isMeasured: true };
+  expect(needOf(view, peers, peers[2]!.peer, { volume: volume.id, copy: 'c', isFed: false, instant })).toBe(
+    need,
+  );
 });

@@ -89,6 +89,7 @@ test('a drain moves both volumes of a dyno to their live copies, and loses nothi
   await ash.kith(['peers:drain', 'ash', '--off']);
   await copiedTo(ash);
   expect(trashAt(ash)).toEqual([]);
+  await ash.kith(['volumes:replicate', 'data', '--verify', '-a', APP]);
 });
 
 test('a command promotes the live copies, and the old host puts its folders in the trash', TEST, async () => {

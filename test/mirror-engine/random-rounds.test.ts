@@ -46,6 +46,13 @@ test(
           timeout: 30_000,
         })
         .toBe(true);
+      if (round % 4 === 0) {
+        // The app has changed files since the instant, and none of that may pass for damage.
+        const verifier = hosts.a.verifierOf('m')!;
+        const verifiedAt = await verifier.start();
+        await verifier.step();
+        expect(verifier.fact).toMatchObject({ verifiedAt, mended: [], damaged: [] });
+      }
       if (round % 13 === 0) await hosts.restart('b');
       if (round % 11 === 0) {
         await hosts.restart('a');

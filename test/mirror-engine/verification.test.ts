@@ -60,7 +60,7 @@ async function start(more = '') {
     verify: async () => {
       const verifiedAt = await verifier().start();
       await amidRounds(verifier().step());
-      const fact = verifier().fact!;
+      const fact = verifier().fact;
       expect(fact).toMatchObject({ verifiedAt, isRunning: false, problem: null });
       const [mended, damaged] = [fact.mended, fact.damaged].map((files) =>
         files.map(({ host, path }) => `${host}:${path}`).sort(),
@@ -194,7 +194,7 @@ test('a background walk takes small steps, skips holes, continues after a restar
   const restartedAt = Date.now();
   await restart();
   while (verifier().hasWork) await verifier().step();
-  expect(verifier().fact?.verifiedAt).toBeLessThanOrEqual(restartedAt);
+  expect(verifier().fact.verifiedAt).toBeLessThanOrEqual(restartedAt);
 });
 
 test('opens indexes of format 11, and mends wrong sums without touching the files', async () => {
@@ -207,4 +207,20 @@ test('opens indexes of format 11, and mends wrong sums without touching the file
   await restart();
   expect(await verify()).toEqual({ mended: [`a:${CAT}`, `b:${CAT}`], damaged: [] });
   expect([treeOf(folder), await hosts.mirrored()]).toEqual([good, good]);
+});
+
+test('a copy on a new host does not give rot fresh sums', async () => {
+  const { rot, sh, stop, restart, verify } = await start();
+  await stop();
+  sh('rm -r b/.mirrors; mv a/.mirrors/sources/data.a.{b,c}');
+  rot(`a/data/${CAT}`, 5);
+  await restart();
+  expect(await verify()).toEqual({ mended: [], damaged: [`a:${CAT}`, `b:${CAT}`] });
+});
+
+test('reports a file that a round has missed in the copy and sent again', async () => {
+  const { sh, round, verify } = await start();
+  sh(`rm ${COPY}/1`);
+  await round().catch(round);
+  expect(await verify()).toEqual({ mended: ['b:1'], damaged: [] });
 });

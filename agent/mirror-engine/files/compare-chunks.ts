@@ -9,7 +9,11 @@ import { CHUNK_BYTES, type Emit } from './changes.ts';
 import type { FileIndex } from './file-index.ts';
 
 export type Comparison = { readonly index: FileIndex; readonly key: KeyObject; readonly emit: Emit };
+/** Whether a chunk is known to differ from what was written. */
+export type RotTest = (chunk: number, data: Buffer) => boolean;
 
+/** One byte, which no data fits. Both sides then report the chunk as damaged. */
+const UNKNOWN_SUMS = 'AA==';
 export const BLOCK_BYTES = 4096;
 const TAG_BYTES = 16;
 const HASH_BYTES = 12;
@@ -24,6 +28,7 @@ export function* compareChunks(
   id: number,
   fd: number,
   size: number,
+  isRotten?: RotTest,
 ): Generator<void, boolean> {
   const count = Math.ceil(size / CHUNK_BYTES);
   for (let chunk = 0; chunk < count;) {
@@ -31,7 +36,20 @@ export function* compareChunks(
     const data = scratch.subarray(0, Math.min(CHUNK_BYTES, size - offset));
     if (readSync(fd, data, 0, data.length, offset) < data.length) return false;
     let next = chunk + 1;
-    if (isZero(data)) {
+    if (isRotten?.(chunk, data) === true) {
+      const overwrites = (index.sums(id, chunk)?.length ?? 0) >= TAG_BYTES;
+      emit(
+        {
+          tag: 'chunk',
+          id,
+          chunk,
+          sums: UNKNOWN_SUMS,
+          runs: [[0, data.length]],
+          ...(overwrites && { isUnclear: true }),
+        },
+        [data],
+      );
+    } else if (isZero(data)) {
       next = Math.min(count, Math.max(next, Math.floor((nextData(fd, offset) ?? Infinity) / CHUNK_BYTES)));
       if (index.hasChunks(id, chunk, next)) emit({ tag: 'hole', id, from: chunk, to: next });
     } else {

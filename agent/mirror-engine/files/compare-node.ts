@@ -15,9 +15,11 @@ import { BLOCK_BYTES, compareChunks, type Comparison } from './compare-chunks.ts
 import type { Node } from './file-index.ts';
 import { attributesOf, closing, contentStampOf, stampOf, statOf } from './inodes.ts';
 import { type Suspects, WHY } from './suspects.ts';
+import type { FormerIndex } from '../verification/former-index.ts';
 
 export type Pass = Comparison & {
   readonly suspects: Suspects;
+  readonly former: FormerIndex | null;
   readonly mapped: ReadonlySet<bigint>;
   /** The app is waiting, and nothing writes. */
   readonly isStill: boolean;
@@ -142,7 +144,8 @@ function* compareContents(
     pass.index.clearDamageOf(id);
   };
   if (size !== node.size) emit({ tag: 'size', id, size });
-  if (yield* compareChunks({ index: pass.index, key: pass.key, emit }, id, fd, size)) return stamp;
+  const isRotten = pass.timesMappings && !(why & WHY.written) ? pass.former?.rotTestOf(fd) : undefined;
+  if (yield* compareChunks({ index: pass.index, key: pass.key, emit }, id, fd, size, isRotten)) return stamp;
   pass.suspects.addNode(id, WHY.written);
   pass.isSettled = false;
   return null;

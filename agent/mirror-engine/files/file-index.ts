@@ -17,7 +17,7 @@ export type Node = {
 };
 
 /** Two indexes with the same `token` describe the same tree. `role` is "mirror" while only batches change the files. */
-type Fact = 'token' | 'key' | 'role' | 'verification';
+type Fact = 'token' | 'key' | 'role' | 'verification' | 'lost';
 type ChunkRow = { readonly id: number; readonly chunk: number; readonly sums: Uint8Array };
 
 const PAGE_ROWS = 256;
@@ -177,7 +177,9 @@ export class FileIndex extends IndexDatabase {
       FROM former.nodes old WHERE new.id = old.id AND (old.id = ${ROOT} OR old.kind = 'file' AND new.kind = 'file'
         AND new.size = old.size AND new.attributes = old.attributes
         AND NOT ${lacks('main', 'former')} AND NOT ${lacks('former', 'main')})`);
-    this.run('INSERT INTO main.damage SELECT * FROM former.damage WHERE id IN (SELECT id FROM main.nodes)');
+    this.run(
+      'INSERT INTO main.damage SELECT * FROM former.damage WHERE id IN (SELECT id FROM main.nodes WHERE inode IS NOT NULL)',
+    );
     this.run("INSERT INTO main.facts SELECT * FROM former.facts WHERE name = 'verification'");
     for (const sql of ['COMMIT', 'DETACH former', 'BEGIN']) this.run(sql);
   }

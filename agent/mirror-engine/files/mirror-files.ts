@@ -77,7 +77,11 @@ export class MirrorFiles {
     const links = folders.values().flatMap((id) => this.#index.children(id));
     for (const link of links.take(count)) {
       const stat = lstatSync(tree.path(link), { throwIfNoEntry: false });
-      if (stat === undefined) throw damaged('a file is missing');
+      if (stat === undefined) {
+        this.#index.setFact('lost', this.#index.pathTo(link.id));
+        this.#index.commit();
+        throw damaged('a file is missing');
+      }
       if (stat.isDirectory()) folders.push(link.id);
     }
   }
@@ -88,6 +92,14 @@ export class MirrorFiles {
     if (!this.facts().isChecked) throw damaged('its index is out of date');
     using inspector = new Inspector(this.#index, new HolderSide(join(this.#dir, 'files'), this.#index));
     return inspector.answer(request);
+  }
+
+  /** The path that `probe` last missed, or "". It is returned once. */
+  takeLost(): string {
+    const path = this.#index.fact('lost');
+    this.#index.setFact('lost', '');
+    this.#index.commit();
+    return path;
   }
 
   hasDamage(): boolean {

@@ -8,6 +8,7 @@ import { closing, inodeOf, kindOf, stampOf, statOf } from './inodes.ts';
 import { naming } from './naming.ts';
 import { OpenFolders } from './open-folders.ts';
 import { type Suspects, WHY } from './suspects.ts';
+import type { FormerIndex } from '../verification/former-index.ts';
 
 /**
  * Compares the suspects with the index, and emits the changes that make the index equal to the folder. The generators
@@ -38,7 +39,11 @@ export class Scanner {
   }
 
   /** Returns whether every change from before the pass has been found. */
-  *pass(mapped: ReadonlySet<bigint>, isStill: boolean): Generator<void, boolean> {
+  *pass(
+    mapped: ReadonlySet<bigint>,
+    isStill: boolean,
+    former: FormerIndex | null = null,
+  ): Generator<void, boolean> {
     const [index, suspects] = [this.#index, this.#suspects];
     if (`${statSync(this.#folder, { bigint: true }).ino}` !== index.node(ROOT)?.inode)
       throw new Error(`The folder "${this.#folder}" was replaced`);
@@ -47,6 +52,7 @@ export class Scanner {
       suspects,
       mapped,
       isStill,
+      former,
       emit: this.#emit,
       key: createSecretKey(index.fact('key'), 'hex'),
       timesMappings: timesMappings(this.#folder),

@@ -1,6 +1,6 @@
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { unless } from '../../lib/volume-files/system-calls.ts';
-import { type Change, checked, encodeChange } from './changes.ts';
+import { type Change, checked, encodeChange, ROOT } from './changes.ts';
 import { FileIndex } from './file-index.ts';
 import { Scanner } from './scanner.ts';
 import { Spool } from './spool.ts';
@@ -8,6 +8,7 @@ import { Suspects, WHY } from './suspects.ts';
 import { Inspector } from '../verification/inspector.ts';
 import type { Replies, Request } from '../verification/requests.ts';
 import { WriterSide } from '../verification/writer-side.ts';
+import { FormerIndex } from '../verification/former-index.ts';
 
 export type SourcePaths = {
   readonly folder: string;
@@ -39,8 +40,7 @@ const PATROL_NAMES = 2000;
 /** The writer's side of one volume in a feed. Its committed index describes the batches that the holder has stored. */
 export class SourceFiles {
   readonly #paths: SourcePaths;
-  /** Where the last index waits while the holder's arrives. */
-  readonly #former: string;
+  readonly #former: FormerIndex;
   readonly #spool: Spool;
   readonly #timer: NodeJS.Timeout;
   #index: FileIndex;
@@ -56,7 +56,7 @@ export class SourceFiles {
   constructor(paths: SourcePaths) {
     if (!existsSync(paths.index)) unless(['ENOENT'], () => renameSync(paths.taken, paths.index));
     this.#paths = paths;
-    this.#former = `${paths.index}.former`;
+    this.#former = new FormerIndex(paths.index);
     this.#spool = new Spool(paths.index);
     this.#index = new FileIndex(paths.index);
     this.#suspects = new Suspects(this.#index, true);
@@ -69,9 +69,9 @@ export class SourceFiles {
 
   /** Empties the index, for `learn` to fill it with the holder's. */
   reset(key: string): void {
+    const isBlank = this.#index.lastId() === ROOT;
     this.#release();
-    // After an interrupted attempt, the index from before that is the one with the stamps.
-    if (!existsSync(this.#former)) unless(['ENOENT'], () => renameSync(this.#paths.index, this.#former));
+    this.#former.keep(isBlank);
     rmSync(this.#paths.index, { recursive: true, force: true });
     this.#index = new FileIndex(this.#paths.index);
     this.#index.setFact('key', key);
@@ -86,16 +86,7 @@ export class SourceFiles {
   /** Ends the learning. */
   learned(token: string): void {
     this.#index.setFact('token', token);
-    try {
-      // Opening it adds the tables that an older agent did not make.
-      {
-        using former = new FileIndex(this.#former);
-        former.commit();
-      }
-      this.#index.inherit(this.#former);
-    } finally {
-      rmSync(this.#former, { recursive: true, force: true });
-    }
+    this.#former.passOn(this.#index);
   }
 
   /** Only between rounds, because it commits the index. */
@@ -154,6 +145,11 @@ export class SourceFiles {
     );
   }
 
+  /** Called once the holder has stored an instant. */
+  settle(): void {
+    this.#former.remove();
+  }
+
   suspectAll(): void {
     this.#suspects.addAll();
   }
@@ -184,7 +180,7 @@ export class SourceFiles {
     // A file may have been written through an old mapping, and unmapped since.
     const mapped = new Set([...this.#mapped, ...job.mapped]);
     this.#mapped = job.mapped;
-    return this.#scanner.pass(mapped, job.isStill);
+    return this.#scanner.pass(mapped, job.isStill, this.#former);
   }
 
   #isFull(): boolean {
@@ -202,6 +198,7 @@ export class SourceFiles {
     this.#job = null;
     this.#scanner = null;
     this.#clear();
+    this.#former[Symbol.dispose]();
     this.#suspects[Symbol.dispose]();
     this.#index[Symbol.dispose]();
   }

@@ -17,6 +17,7 @@ import { newWalk, type Progress, readProgress } from './progress.ts';
 import type { Replies } from './requests.ts';
 import { LIST_START, MISFIT, type Spot, WALK_START } from './spots.ts';
 import { PROBLEM_LENGTH_MAX } from '../../../src/reports/replica.ts';
+import { backOffMs } from '../../../src/back-off.ts';
 
 export type VerifierParts = {
   /** Runs `work` after a complete round, and before the next. */
@@ -34,7 +35,8 @@ export const FAST = { limitMs: 200, bytesMax: 1024 ** 3 };
 /** Spares SD cards. A restart repeats this much of a walk. */
 const SAVE_EVERY_MS = 300_000;
 const MEND_EVERY_MS = { fresh: 60_000, old: 3_600_000 };
-const AFTER_FAILURE_MS = 600_000;
+/** A failed step costs the feed its connection. */
+const AGAIN = { firstMs: 15_000, maxMs: 3_600_000 };
 /** Lets the app run between two freezes. */
 const REPAIR_REST_MS = 200;
 /** The app may change a chunk just before the holder needs it. */
@@ -48,27 +50,31 @@ export class Verifier implements MirrorVerifier {
   readonly #found = { writer: 0, holder: 0 };
   #hasFreshDamage = false;
   #isStepping = false;
+  #failures = 0;
+  #resent: string | null = null;
   #problem: string | null = null;
   /** These three are monotonic. */
   #savedAt = -Infinity;
   #mendedAt = -Infinity;
-  #failedAt = -Infinity;
+  #againAt = -Infinity;
 
   constructor(parts: VerifierParts) {
     this.#parts = parts;
   }
 
-  get fact(): VerificationFact | null {
-    if (this.#progress === null) return null;
+  get fact(): VerificationFact {
+    if (this.#progress === null)
+      return { verifiedAt: null, isRunning: false, mended: [], damaged: [], problem: null };
     const { verifiedAt, walk, mended, damaged } = this.#progress;
     return { verifiedAt, isRunning: walk !== null, mended, damaged, problem: this.#problem };
   }
 
   get hasWork(): boolean {
-    if (this.#isStepping || performance.now() - this.#failedAt < AFTER_FAILURE_MS) return false;
+    if (this.#isStepping || performance.now() < this.#againAt) return false;
     const progress = this.#progress;
     return (
       progress === null ||
+      this.#resent !== null ||
       progress.walk !== null ||
       isWalkDue(progress, Date.now()) ||
       this.#isMendDue(progress)
@@ -79,18 +85,21 @@ export class Verifier implements MirrorVerifier {
     this.#isStepping = true;
     try {
       const progress = await this.#load();
+      if (this.#resent !== null) {
+        this.#report(progress, 'holder', this.#resent);
+        progress.walk ??= newWalk(false);
+        this.#resent = null;
+      }
       if (isWalkDue(progress, Date.now())) progress.walk ??= newWalk(false);
       do await this.#walkOn(progress);
       while (progress.walk?.isUrgent === true);
       if (this.#isMendDue(progress)) await this.#mend(SIDES);
-      this.#problem = null;
+      [this.#problem, this.#failures] = [null, 0];
     } catch (err) {
       if (this.#parts.closing.aborted) return;
       this.#parts.log.warn({ err }, 'failed to verify a live copy');
-      [this.#failedAt, this.#problem] = [
-        performance.now(),
-        (err as Error).message.slice(0, PROBLEM_LENGTH_MAX),
-      ];
+      this.#problem = (err as Error).message.slice(0, PROBLEM_LENGTH_MAX);
+      this.#againAt = performance.now() + backOffMs(AGAIN, (this.#failures += 1), Math.random());
     } finally {
       this.#isStepping = false;
     }
@@ -99,8 +108,13 @@ export class Verifier implements MirrorVerifier {
   async start(): Promise<number> {
     const walk = newWalk(true);
     (await this.#load()).walk = walk;
-    [this.#failedAt, this.#savedAt, this.#problem] = [-Infinity, -Infinity, null];
+    [this.#againAt, this.#savedAt, this.#problem] = [-Infinity, -Infinity, null];
     return walk.startedAt;
+  }
+
+  /** A round has replaced a file that the holder had lost. That disk may have more damage. */
+  noteResent(path: string): void {
+    this.#resent = path;
   }
 
   mendCopy(): Promise<void> {
@@ -188,16 +202,8 @@ export class Verifier implements MirrorVerifier {
   }
 
   async #mendSide(side: SideName, progress: Progress): Promise<void> {
-    const { between, closing, hosts, log } = this.#parts;
-    const host = hosts[side];
-    const report = ({ path, chunk }: Damage): void => {
-      log.warn({ host, path, ...(chunk >= 0 && { chunk }) }, 'mended a damaged file');
-      const others = progress.mended.filter((each) => each.host !== host || each.path !== shortPath(path));
-      progress.mended = [{ host, path: shortPath(path), at: Date.now() }, ...others].slice(
-        0,
-        FILES_LISTED_MAX,
-      );
-    };
+    const { between, closing } = this.#parts;
+    const report = ({ path }: Damage): void => this.#report(progress, side, path);
     const misfits: Damage[] = [];
     for await (const damage of this.#list(side)) {
       if (damage.chunk === MISFIT) misfits.push(damage);
@@ -208,6 +214,13 @@ export class Verifier implements MirrorVerifier {
     }
     if (side === 'writer' || misfits.length === 0 || !(await between((pair) => pair.rescan()))) return;
     await between(async () => misfits.forEach(report));
+  }
+
+  #report(progress: Progress, side: SideName, fullPath: string): void {
+    const [host, path] = [this.#parts.hosts[side], shortPath(fullPath)];
+    this.#parts.log.warn({ host, path: fullPath }, 'mended a damaged file');
+    const others = progress.mended.filter((each) => each.host !== host || each.path !== path);
+    progress.mended = [{ host, path, at: Date.now() }, ...others].slice(0, FILES_LISTED_MAX);
   }
 
   async #damagedOn(side: SideName): Promise<DamagedFile[]> {

@@ -16,7 +16,7 @@ export type LiveCopyResource = {
   readonly fails_over: boolean;
   /** Why it would not, although `failover` is `auto`. */
   readonly why_no_failover: string | null;
-  /** Absent until the copy is complete, and if an agent is too old. */
+  /** Absent until the copying has begun, and if an agent is too old. */
   readonly verification?: VerificationResource;
 };
 
