@@ -67,6 +67,12 @@ async function start(more = '') {
       );
       return { mended, damaged };
     },
+    /** Goes on with a changed image, because another mount namespace may still have the first one mounted. */
+    debugfs: async (...commands: string[]) => {
+      await stop();
+      sh('mount -o remount,ro disk; cp image broken; umount -l disk', top);
+      sh(`debugfs -wf - broken <<< '${commands.join('\n')}'; mount -o loop broken disk`, top);
+    },
     /** Flips a bit below the file system. */
     rot: (path: string, offset: number, staysCached = false) => {
       const [file, image] = [fs.openSync(join(dir, path), 'r'), fs.openSync(join(top, 'image'), 'r+')];
@@ -143,13 +149,9 @@ test('a repair never overwrites a write, even one that hides its time; the copy 
 });
 
 test('the copy saves files that the file system has lost or cut short, but not deleted ones', async () => {
-  const { hosts, sh, stop, restart, isWhole } = await start('echo old > deleted');
-  await stop();
-  sh(
-    `rm disk/a/data/deleted; mount -o remount,ro disk; cp image broken; umount -l disk
-    printf 'unlink a/data/z/deep/letter\nsif a/data/${CAT} size 4096\n' | debugfs -wf - broken; mount -o loop broken disk`,
-    join(hosts.dir, '..'),
-  );
+  const { hosts, sh, debugfs, restart, isWhole } = await start('echo old > deleted');
+  sh('rm a/data/deleted');
+  await debugfs('unlink a/data/z/deep/letter', `sif a/data/${CAT} size 4096`);
   await restart();
   expect(sh('cd b/.unclear/data/*; find * -type f | sort')).toBe(`${CAT}\nz/deep/letter\n`);
   expect(isWhole(sh(`ls b/.unclear/data/*/${CAT}`).trim())).toBe(true);
@@ -223,4 +225,17 @@ test('reports a file that a round has missed in the copy and sent again', async 
   sh(`rm ${COPY}/1`);
   await round().catch(round);
   expect(await verify()).toEqual({ mended: ['b:1'], damaged: [] });
+});
+
+test('mends a block that the disk cannot read', async () => {
+  const { hosts, sh, debugfs, restart, verify, isWhole } = await start();
+  await debugfs('setb 102399', `bmap a/data/${CAT} 1 102399`);
+  const resize = (size: string) => sh(`truncate -s ${size} ../broken; losetup -c "$(findmnt -no SOURCE .)"`);
+  // The block lies beyond the disk's end until the repair, like a bad sector that a write replaces.
+  resize('399M');
+  expect(() => isWhole(`a/data/${CAT}`)).toThrow('EIO');
+  await restart();
+  hosts.onFreeze = () => resize('400M');
+  expect(await verify()).toEqual({ mended: [`a:${CAT}`], damaged: [] });
+  expect(isWhole(`a/data/${CAT}`)).toBe(true);
 });

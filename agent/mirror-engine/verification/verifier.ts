@@ -147,7 +147,10 @@ export class Verifier implements MirrorVerifier {
 
   async #load(): Promise<Progress> {
     if (this.#progress !== null) return this.#progress;
-    const text = await this.#parts.between((pair) => pair.writer({ do: 'note', text: null }));
+    const request = { do: 'note', text: null } as const;
+    const text = await this.#parts.between(
+      async (pair) => (await pair.writer(request)) || pair.holder(request),
+    );
     return (this.#progress ??= readProgress(text, this.#parts.copies));
   }
 
