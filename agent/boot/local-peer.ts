@@ -17,7 +17,7 @@ import type { HostServices } from './host-services.ts';
 import { rejoinWith } from './joining/join.ts';
 import { webPortProblems } from './network/web-ports.ts';
 import { missingRestic } from '../backups/restic/missing-restic.ts';
-import { keptCopies, trashedWrites } from '../peer/kept-copies.ts';
+import { keptCopies, laterWrites } from '../peer/kept-copies.ts';
 import type { Problem } from '../../src/examination.ts';
 import { unclearFiles } from '../mirrors/unclear-files.ts';
 
@@ -78,7 +78,7 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
         'the ports': routine,
         'old copies of databases': () => keptCopies(dir.path, name, fold.view),
         'unclear changes': () => unclearFiles(`${dir.path}/volumes`, name, fold.view),
-        'the trash': () => trashedWrites(dir.path, name, fold.view),
+        'the trash': () => laterWrites(dir.path, name, fold.view),
         restic: () => missingRestic(fold.view, self, name),
       })),
       ...unsent,

@@ -48,6 +48,10 @@ export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): 
   const mirrors = new AgentMirrors({
     ...agent,
     engine: parts.use(engine),
+    async setAside(volume) {
+      const copy = engine.held().find((each) => each.volume === volume)?.copy;
+      if (copy !== undefined) await engine.take(volume, await folders.keptPath(volume, copy));
+    },
     countsDir: join(dir.path, 'volumes', '.mirrors', 'counts'),
     state: () => loop.state,
     abstainsForMs: () => abstainsForMs(loop.state, now()),

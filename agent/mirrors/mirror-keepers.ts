@@ -17,6 +17,7 @@ import { Voters, type VotersParts } from '../lib/roles/voters.ts';
 import { VotesKeeper } from '../lib/roles/votes-keeper.ts';
 import type { Feeds } from './feeds.ts';
 import { mirrorService } from './mirror-service.ts';
+import type { RollbackGuard } from './rollback-guard.ts';
 
 export type MirrorKeeper = VotesKeeper<MirrorState, Heard, MirrorWorld, MirrorEffect>;
 
@@ -29,10 +30,12 @@ export type MirrorKeepersParts = VotersParts & {
 /** The shell of `stepMirror`, for each volume in which this peer has a seat or a vote. */
 export class MirrorKeepers {
   readonly #parts: MirrorKeepersParts;
+  readonly #guard: RollbackGuard;
   readonly #feeds: Feeds;
   readonly #voters: Voters<MirrorKeeper>;
 
-  constructor(parts: MirrorKeepersParts, feeds: Feeds) {
+  constructor(parts: MirrorKeepersParts, feeds: Feeds, guard: RollbackGuard) {
+    this.#guard = guard;
     this.#parts = parts;
     this.#feeds = feeds;
     this.#voters = new Voters(parts);
@@ -68,10 +71,18 @@ export class MirrorKeepers {
       const found = this.#find(volume);
       return found?.volume.mirror?.base === base && !closing.aborted ? found : null;
     };
+    const writer = current()?.volume.place.peer ?? state().self;
+    this.#parts.tasks.run(
+      'read the count of a mirror',
+      async () => void (await this.#guard.readHeld(volume, writer)),
+    );
     const shell = {
       canPersist: true,
       newCopy: () => randomBytes(8).toString('hex'),
       fedAgeMs: (copy: string) => this.#feeds.find(copy)?.ageMs ?? null,
+      fedPosition: (copy: string) => this.#guard.fedPosition(copy),
+      heldPosition: () => this.#guard.heldPosition(volume, writer),
+      isBehind: (source: string) => this.#guard.isBehind(source),
       held: () => engine.held(),
     };
     return new VotesKeeper({

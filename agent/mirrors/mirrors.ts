@@ -16,20 +16,21 @@ import type {
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import { failsOver, mirrorOf, writerOf } from '../../src/ledger/volumes/holders.ts';
 import { tiedVolumes, type OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
-import { takeOver } from '../../src/mirrors/held-mirrors.ts';
+import { needOf, takeOver, volumesById } from '../../src/mirrors/held-mirrors.ts';
 import { mirrorStatus } from '../../src/mirrors/mirror-status.ts';
 import { isMadeFrom } from '../../src/peer/work.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import { every } from '../lib/waiting/timers.ts';
 import { rollbackError, tellCounts } from './feed-counts.ts';
-import { RollbackGuard } from './rollback-guard.ts';
+import { RollbackGuard, type FeedCount } from './rollback-guard.ts';
 import { Feeds } from './feeds.ts';
 import type { LostFolders } from './lost-folders.ts';
 import { MirrorKeepers, type MirrorKeepersParts } from './mirror-keepers.ts';
 import { mirrorService, type MirrorRequest } from './mirror-service.ts';
 import { MirrorUpkeep, type MirrorUpkeepParts } from './mirror-upkeep.ts';
 import { pause } from '../lib/waiting/pause.ts';
+import { FORMAT_WITH_VERIFIED_COPIES } from '../../src/ledger/format.ts';
 
 const LOOK_MS = 1_000;
 const COLLECT_MS = 60_000;
@@ -41,6 +42,7 @@ const SELF = { user: 'kith', request: null } as const;
 
 type Parts = MirrorKeepersParts &
   MirrorUpkeepParts & {
+    readonly setAside: (volume: VolumeId) => Promise<void>;
     readonly countsDir: string;
     readonly lostFolders: LostFolders;
     readonly abstainsForMs: () => number;
@@ -62,8 +64,11 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
       tell: (to, counts, signal) => tellCounts(parts.mesh, to, counts, signal),
     });
     this.#feeds = new Feeds({ ...parts, engine: this.#guard });
-    this.#keepers = new MirrorKeepers(parts, this.#feeds);
-    this.#upkeep = new MirrorUpkeep(parts, this.#feeds);
+    this.#keepers = new MirrorKeepers(parts, this.#feeds, this.#guard);
+    this.#upkeep = new MirrorUpkeep(
+      { ...parts, engine: { ...parts.engine, drop: (id) => this.#giveUp(id) } },
+      this.#feeds,
+    );
   }
 
   serve(): void {
@@ -167,12 +172,47 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
       if (volume === null) return;
       throw rollbackError(this.#parts.localPeer.view(), from, volume);
     }
+    if (request.do === 'reached') return this.#mustHaveReached(request, from);
     if (request.do === 'promote') return this.#promoteHere(request);
     if (request.do === 'mend') return (await this.#mustVerifier(request)).mendCopy();
     if (request.do === 'verify') return (await this.#mustVerifier(request)).start();
     if (request.do === 'refresh') return this.#refreshHere(request);
     await Promise.all(this.#upkeep.slotsOf(this.#must(request)).map((slot) => this.#parts.prepare(slot)));
     await this.#untilVoting(request);
+  }
+
+  /** Deletes a replaced mirror, unless the writer's disk went back while this host was away. */
+  async #giveUp(id: VolumeId): Promise<void> {
+    const { localPeer, engine, setAside, state, closing, log } = this.#parts;
+    const volume = volumesById(localPeer.view().apps).get(id);
+    const source = engine.held().find((each) => each.volume === id)?.instant?.source;
+    if (volume?.mirror?.isOn !== true || source === undefined) return engine.drop(id);
+    if (this.#guard.isBehind(source)) return setAside(id);
+    const writer = writerOf(volume);
+    if (
+      source !== volume.place.copy ||
+      (state().facts.get(writer)?.format ?? 1) < FORMAT_WITH_VERIFIED_COPIES
+    )
+      return engine.drop(id);
+    try {
+      const count = await this.#guard.readHeld(id, writer);
+      const signal = AbortSignal.any([closing, AbortSignal.timeout(VOTE_MS)]);
+      await this.#ask(writer, { do: 'reached', volume: id, source, count }, signal);
+    } catch (err) {
+      if (err instanceof PlatformError && err.code === 'conflict') return setAside(id);
+      return log.debug({ volume: id, err }, 'failed to compare a replaced mirror');
+    }
+    const held = engine.held().find((each) => each.volume === id);
+    if (held !== undefined && needOf(localPeer.view(), localPeer.peers(), localPeer.self, held) !== 'needed')
+      await engine.drop(id);
+  }
+
+  async #mustHaveReached({ volume, source, count }: FeedCount, to: PeerId): Promise<void> {
+    const { localPeer } = this.#parts;
+    if (volumesById(localPeer.view().apps).get(volume)?.place.copy !== source)
+      throw new PlatformError('unavailable', 'The volume has moved');
+    if (!(await this.#guard.hasReached({ volume, source, to }, count)))
+      throw rollbackError(localPeer.view(), localPeer.self, volume);
   }
 
   /** Otherwise the dynos would be down while the new writer waits for its lease. */

@@ -1,10 +1,11 @@
 /*
  * A writer that was restored from a disk image must not overwrite its mirror, which has the only newer files.
  *
- * The writer keeps a count on the volumes' disk, and raises it after changes. It tells the holder the count before each
- * round, but only once the count is durable. A lower count than the holder has seen therefore proves a rollback.
- * A writer that has lost its folder tells 0.
+ * The writer keeps a count on the volumes' disk, and raises it after each round with changes. The holder stores it once
+ * it is durable there. The writer also shows it before each round, so a lower count than the holder's proves a rollback.
+ * A writer that has lost its folder shows 0. The count is the position that voters confirm (src/roles/confirmed.ts).
  */
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { PeerId, VolumeId } from '../../src/ids.ts';
@@ -14,10 +15,13 @@ import { Semaphore } from '../lib/waiting/semaphore.ts';
 import type { FedFolder, LostFolders } from './lost-folders.ts';
 import { readSmall, writeSmall } from './small-files.ts';
 
-/** Spares SD cards. A rollback by less than this may go unnoticed. */
-const RAISE_EVERY_MS = 60_000;
-
-export type FeedCount = { readonly volume: VolumeId; readonly source: string; readonly count: number };
+export type FeedCount = {
+  readonly volume: VolumeId;
+  readonly source: string;
+  readonly count: number;
+  /** A holder whose own disk went back has not caught up with this count yet. */
+  readonly isBeforeRound?: boolean;
+};
 
 type Parts = {
   readonly dir: string;
@@ -25,6 +29,8 @@ type Parts = {
   readonly lostFolders: LostFolders;
   /** Rejects unless the holder's `findRollback` finds none. */
   readonly tell: (to: PeerId, counts: readonly FeedCount[], signal: AbortSignal) => Promise<void>;
+  /** Moves a mirror to the kept folders. */
+  readonly setAside: (volume: VolumeId) => Promise<void>;
   readonly closing: AbortSignal;
   readonly log: Logger;
 };
@@ -32,6 +38,10 @@ type Parts = {
 export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
   readonly #parts: Parts;
   readonly #counts = new Map<string, number>();
+  /** By the mirror's name. */
+  readonly #confirmed = new Map<string, number>();
+  /** Sources that are older than their mirror here. */
+  readonly #behind = new Set<string>();
   readonly #turn = new Semaphore(1);
 
   constructor(parts: Parts) {
@@ -41,19 +51,29 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
   feed(to: PeerId, parts: readonly (MirrorPart & { readonly folder: string })[]): MirrorFeed {
     const feed = this.#parts.engine.feed(to, parts);
     const folders = parts.map(({ volume, source }) => ({ volume, source, to }));
-    let [hasChanged, raisedAt, hasAsked] = [false, -Infinity, false];
+    let [hasChanged, isConfirmed, hasAsked] = [false, false, false];
     return {
       round: async (options) => {
         if (!hasAsked) await this.#askEarlierHolders(folders, options.signal);
         hasAsked = true;
-        const isDue =
-          hasChanged && options.isStopped !== true && performance.now() - raisedAt >= RAISE_EVERY_MS;
-        if (isDue) [hasChanged, raisedAt] = [false, performance.now()];
+        const wasConfirmed = isConfirmed;
+        isConfirmed = false;
         // Only an accepted count may rise. Otherwise a restored writer could catch up.
-        const counts = await this.#tell(to, folders, 0, options.signal);
-        if (isDue || counts.includes(0)) await this.#tell(to, folders, 1, options.signal);
-        const result = await feed.round(options);
-        hasChanged ||= result.sentBytes > 0;
+        if ((await this.#tell(to, folders, 0, options.signal)).includes(0))
+          await this.#tell(to, folders, 1, options.signal);
+        const result = await feed.round({
+          ...options,
+          onProgress(bytes) {
+            hasChanged = true;
+            options.onProgress?.(bytes);
+          },
+        });
+        if ((hasChanged || !wasConfirmed) && options.isStopped !== true) {
+          const counts = await this.#tell(to, folders, Number(hasChanged), options.signal, false);
+          for (const [at, { copy }] of parts.entries()) this.#confirmed.set(copy, counts[at] ?? 0);
+          hasChanged = false;
+        }
+        isConfirmed = true;
         // The round may have sent a folder's first files.
         await Promise.allSettled(folders.map((folder) => this.#parts.lostFolders.isLost(folder)));
         return result;
@@ -64,15 +84,43 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
 
   /** On the holder: notes the counts, and returns a volume whose mirror is newer than the writer's files. */
   async findRollback(from: PeerId, counts: readonly FeedCount[]): Promise<VolumeId | null> {
-    for (const { volume, source, count } of counts) {
-      const held = this.#parts.engine.held().find((each) => each.volume === volume);
-      const isAtRisk = held?.instant?.source === source;
+    for (const { volume, source, count, isBeforeRound = false } of counts) {
+      const held = this.#parts.engine.held().find((each) => each.volume === volume)?.instant?.source;
+      const isAtRisk = held === source;
+      // The older files have moved to another host, which is about to send them.
+      if (!isAtRisk && held !== undefined && this.isBehind(held)) await this.#parts.setAside(volume);
       const seen = await this.#update(`${volume}.from.${from}`, (known) =>
-        isAtRisk ? Math.max(known, count) : count,
+        isAtRisk ? Math.max(known, isBeforeRound ? 0 : count) : count,
       );
-      if (isAtRisk && seen > count) return volume;
+      this.#behind.delete(source);
+      if (!isAtRisk || seen <= count) continue;
+      this.#behind.add(source);
+      return volume;
     }
     return null;
+  }
+
+  isBehind(source: string): boolean {
+    return this.#behind.has(source);
+  }
+
+  fedPosition(copy: string): number | null {
+    return this.#confirmed.get(copy) ?? null;
+  }
+
+  /** 0 until the count has been read. */
+  heldPosition(volume: VolumeId, from: PeerId): number {
+    return this.#counts.get(`${volume}.from.${from}`) ?? 0;
+  }
+
+  readHeld(volume: VolumeId, from: PeerId): Promise<number> {
+    return this.#update(`${volume}.from.${from}`, (known) => known);
+  }
+
+  /** On the writer: whether its folder has all that a former holder has counted. */
+  async hasReached(folder: FedFolder, count: number): Promise<boolean> {
+    if (await this.#parts.lostFolders.isLost(folder)) return false;
+    return (await this.#update(`${folder.volume}.to.${folder.to}`, (known) => known)) >= count;
   }
 
   /** A lost folder could otherwise replace its mirror by way of a third host. A dead holder must not block a new one. */
@@ -90,6 +138,7 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
     folders: readonly FedFolder[],
     step: number,
     signal: AbortSignal,
+    isBeforeRound: boolean = true,
   ): Promise<readonly number[]> {
     const { lostFolders, tell } = this.#parts;
     const lost: FedFolder[] = [];
@@ -99,7 +148,7 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
       const isLost = await lostFolders.isLost(folder);
       if (isLost) lost.push(folder);
       const count = isLost ? 0 : await this.#update(`${volume}.to.${to}`, (known) => known + step);
-      counts.push({ volume, source, count });
+      counts.push({ volume, source, count, isBeforeRound });
     }
     await tell(to, counts, signal);
     for (const folder of lost) await lostFolders.accept(folder);
@@ -113,7 +162,12 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
       const known = this.#counts.get(name) ?? (Number.parseInt(await readSmall(join(dir, name)), 10) || 0);
       let count = change(known);
       try {
-        if (count !== known) await writeSmall(join(dir, name), String(count));
+        const [path, text] = [join(dir, name), String(count)];
+        // Overwriting one sector is atomic, and wears an SD card less than a new file.
+        const fits = known > 0 && text.length === String(known).length;
+        const replace = (): Promise<void> => writeSmall(path, text);
+        if (count !== known)
+          await (fits ? writeFile(path, text, { flag: 'r+', flush: true }).catch(replace) : replace());
       } catch (err) {
         log.debug({ name, err }, 'failed to store the count of a feed');
         count = known;

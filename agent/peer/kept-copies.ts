@@ -18,8 +18,10 @@ export async function keptCopies(
 ): Promise<readonly Problem[]> {
   return (await keptFolders(dataDir)).slice(0, COPIES_MAX).map((folder) => {
     const app = appOfKept(view, folder);
+    const isMirrored =
+      app?.volumes.values().some(({ id, mirror }) => mirror && folder.path.includes(id)) === true;
     return {
-      id: 'database_copy_kept',
+      id: isMirrored ? 'volume_copy_kept' : 'database_copy_kept',
       severity: 'warning',
       message: `"${host}" keeps an earlier copy of the data of ${app ? `"${app.name}"` : 'a volume'}. It may have writes that the current copy lacks: ${folder.path}`,
       hint: `${howToRead(view, folder)}. To delete it: \`kith kept:destroy ${folder.id}\``,
@@ -38,16 +40,18 @@ function howToRead({ apps }: Pick<View, 'apps'>, { id, engine }: KeptFolder): st
   return 'Copy what you need from that folder';
 }
 
-/** Reports the files that this host had when a mirror took over, while they are in its trash. */
-export async function trashedWrites(dataDir: string, host: string, view: View): Promise<readonly Problem[]> {
-  const dir = join(dataDir, 'volumes', '.trash');
-  const names = await readdir(dir).catch((): string[] => []);
+/** Reports the files that this host had when a mirror took over, until the volume moves again. `keptCopies` goes on. */
+export async function laterWrites(dataDir: string, host: string, view: View): Promise<readonly Problem[]> {
+  const trash = join(dataDir, 'volumes', '.trash');
+  // Older agents put such files in the trash.
+  const trashed = (await readdir(trash).catch((): string[] => [])).map((name) => join(trash, name));
+  const paths = [...(await keptFolders(dataDir)).map(({ path }) => path), ...trashed];
   const problems = ownedVolumes(view).flatMap((owned): readonly Problem[] => {
     const found = takeoverOf(view, owned);
     if (found === null) return [];
-    const name = names.find((each) => each.endsWith(`-${owned.volume.id}.${found.from.copy}`));
-    if (name === undefined) return [];
-    const hint = `Copy what you need from ${join(dir, name)} on "${host}". Kith deletes that folder after a week`;
+    const path = paths.find((each) => each.endsWith(`-${owned.volume.id}.${found.from.copy}`));
+    if (path === undefined) return [];
+    const hint = `Copy what you need from ${path} on "${host}"${trashed.includes(path) ? '. Kith deletes that folder after a week' : ''}`;
     return [{ id: 'volume_taken_over', severity: 'info', message: `${found.title}. ${found.loss}`, hint }];
   });
   return problems.slice(0, COPIES_MAX);

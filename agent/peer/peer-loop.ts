@@ -240,7 +240,7 @@ function overtakes<Tag extends EffectTag>(tag: Tag, effect: EffectOf<Tag>): bool
 }
 
 /** Whether the effect is right even if the write of its own step is lost. */
-function needsNoDisk(effect: PeerEffect): boolean {
+export function needsNoDisk(effect: PeerEffect): boolean {
   if (effect.tag === 'dyno') return effect.effect.tag !== 'start';
   if (!('message' in effect)) return effect.tag !== 'oneOffLease' && overtakes(effect.tag, effect);
   const { message } = effect;

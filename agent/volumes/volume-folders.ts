@@ -131,9 +131,16 @@ export class VolumeFolders {
 
   /** Moves a live copy to `.kept`, which only the user empties. */
   async setAside(volume: VolumeId, copy: string): Promise<void> {
-    await mkdir(join(this.#dir, '.kept'), { recursive: true, mode: 0o700 });
-    await rename(this.path(volume, copy), join(this.#dir, '.kept', `${Date.now()}-${nameOf(volume, copy)}`));
+    // A failover also follows the loss of the folder.
+    if (existsSync(this.path(volume, copy)))
+      await rename(this.path(volume, copy), await this.keptPath(volume, copy));
     this.#held.delete(nameOf(volume, copy));
+  }
+
+  /** A new name in `.kept`. */
+  async keptPath(volume: VolumeId, copy: string): Promise<string> {
+    await mkdir(join(this.#dir, '.kept'), { recursive: true, mode: 0o700 });
+    return join(this.#dir, '.kept', `${Date.now()}-${nameOf(volume, copy)}`);
   }
 
   /**

@@ -14,7 +14,7 @@ const REAL_HOST_FINDINGS = [
   'no_sandbox',
 ];
 /** True of a healthy lab. */
-const LASTING_FINDINGS = ['volume_no_copy', 'database_no_copy', 'volume_taken_over'];
+const LASTING_FINDINGS = ['volume_no_copy', 'database_no_copy', 'volume_taken_over', 'volume_copy_kept'];
 
 type Finding = { readonly id: string; readonly message: string };
 type Peer = { readonly id: string; readonly state: string };

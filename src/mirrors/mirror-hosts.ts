@@ -13,7 +13,7 @@ import type { View } from '../ledger/view.ts';
 import { failsOver, writerOf } from '../ledger/volumes/holders.ts';
 import { sharesFrom, usersOf } from '../ledger/volumes/shares.ts';
 import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
-import { diskTrouble } from '../limits/disk-need.ts';
+import { diskTrouble, volumeRoomMiB } from '../limits/disk-need.ts';
 import { runsStack } from '../stacks.ts';
 import { mirrorStatus } from './mirror-status.ts';
 
@@ -44,7 +44,7 @@ export function mirrorHosts(view: View, peers: Peers, owned: OwnedVolume): reado
   const rank = ({ peer, mirrors }: PeerFacts): number =>
     2 * Number(whyNotRunOn(view, peers, owned, peer) === null) +
     Number(mirrors?.[owned.volume.id] !== undefined);
-  const freeMiB = ({ disk }: PeerFacts): number => disk?.freeMiB ?? 0;
+  const freeMiB = ({ disk }: PeerFacts): number => (disk === undefined ? 0 : volumeRoomMiB(disk));
   return peers
     .flatMap(({ peer, facts }) => (whyNotMirrorOn(view, peers, owned, peer) === null ? (facts ?? []) : []))
     .map((facts) => ({ peer: facts.peer, rank: rank(facts), free: freeMiB(facts) }))

@@ -61,6 +61,7 @@ export const ALARM_RULES: Readonly<Record<string, AlarmRule>> = {
 
   clock_wrong: { ...HOST, holdMs: EXPECTED_MS },
   database_copy_kept: HOST,
+  volume_copy_kept: HOST,
   docker_rules_missing: HOST,
   docker_unfit: HOST,
   dyno_slow_start: { ...HOST, holdMs: 4 * EXPECTED_MS },

@@ -9,6 +9,7 @@ import {
   drainTarget,
   knowsMirrors,
   mirrorHosts,
+  tiedUsers,
   whyNoFailover,
   whyNotRunOn,
 } from '../mirrors/mirror-hosts.ts';
@@ -18,14 +19,25 @@ import { areWritersLeased } from './leases/leased-writers.ts';
 import { livePeersIn, peerStatusesIn } from './peer-statuses.ts';
 import type { PeerState } from './state.ts';
 import { seedOf, volumesById } from '../mirrors/held-mirrors.ts';
+import type { PeerFacts } from '../facts.ts';
+import { volumeRoomMiB } from '../limits/disk-need.ts';
 
-type Shell = Pick<MirrorWorld, 'now' | 'canPersist' | 'newCopy' | 'fedAgeMs'> & {
+/** With less, the holder's disk is about as full as a full writer's. */
+const ROOM_MIB_MIN = 256;
+
+type Shell = Pick<
+  MirrorWorld,
+  'now' | 'canPersist' | 'newCopy' | 'fedAgeMs' | 'fedPosition' | 'heldPosition'
+> & {
+  readonly isBehind: (source: string) => boolean;
   readonly held: () => readonly HeldMirror[];
 };
 
 export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell): MirrorWorld {
   const { view } = state.fold;
   const { id, place, mirror, hold, heldBy } = owned.volume;
+  const factsOf = (peer: PeerId): PeerFacts | undefined =>
+    peer === state.self ? state.own : state.facts.get(peer);
   return {
     ...shell,
     self: state.self,
@@ -44,6 +56,17 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
       (whyNoFailover(view, owned) ?? whyNotRunOn(view, peerStatusesIn(state), owned, peer)) === null &&
       areWritersLeased(state, id),
     heldAgeMs: () => heldAgeMs(tiedVolumes(view, owned), shell.held()),
+    isWriterBehind: () => tiedVolumes(view, owned).some(({ volume }) => shell.isBehind(volume.place.copy)),
+    hasWriterStopped: () =>
+      !tiedUsers(view, owned).some(({ app, type }) =>
+        factsOf(place.peer)?.dynos.some((dyno) => dyno.app === app.id && dyno.type === type),
+      ),
+    isComplete: (peer) => factsOf(peer)?.mirrors?.[id]?.ageSeconds !== undefined,
+    troubleOf: (peer) =>
+      peer === state.self || verdictOf(state.membership, peer) === 'alive'
+        ? factsOf(peer)?.disk?.trouble
+        : undefined,
+    hasRoom: () => state.own.disk === undefined || volumeRoomMiB(state.own.disk) >= ROOM_MIB_MIN,
     claim: () => claimOf(state, owned),
     hasMajority: () => livePeersIn(state).length + 1 >= state.electorate.majority,
   };
@@ -88,12 +111,15 @@ function tiedHolder({ fold }: PeerState, owned: OwnedVolume): PeerId | null | un
   return first === undefined || first.id === owned.volume.id ? undefined : (mirrorOf(first)?.peer ?? null);
 }
 
-function heldAgeMs(tied: readonly OwnedVolume[], held: readonly HeldMirror[]): number {
-  const ages = tied.map(({ volume }) => {
+function heldAgeMs(tied: readonly OwnedVolume[], held: readonly HeldMirror[]): number | null {
+  const instants = tied.flatMap(({ volume }) => {
     const instant = held.find((each) => each.volume === volume.id)?.instant;
-    return instant?.isMeasured === true && instant.source === volume.place.copy ? instant.ageMs : Infinity;
+    return instant?.source === volume.place.copy ? instant : [];
   });
-  return Math.max(...ages);
+  if (instants.length < tied.length) return Infinity;
+  return instants.every(({ isMeasured }) => isMeasured)
+    ? Math.max(...instants.map(({ ageMs }) => ageMs))
+    : null;
 }
 
 function claimOf(

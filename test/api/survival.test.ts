@@ -171,7 +171,7 @@ test.each<[Scene, string]>([
 test('a failover says what was lost and where it is, except to a later channel', () => {
   const { view, app } = build({ volume: { from: BIRCH, handover: { cause: 'failover', asOf: NOW } } });
   const found = takeoverFindings(view, app);
-  expect(JSON.stringify(found)).toMatch(/volume\.failover.*wrote after 1970-01-01T10:00.*\.trash/);
+  expect(JSON.stringify(found)).toMatch(/volume\.failover.*wrote after 1970-01-01T10:00.*\.kept/);
   expect(pastSubjects(view)).toEqual([found[0]?.subject]);
 });
 

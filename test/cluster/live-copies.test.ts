@@ -92,7 +92,7 @@ test('a drain moves both volumes of a dyno to their live copies, and loses nothi
   await ash.kith(['volumes:replicate', 'data', '--verify', '-a', APP]);
 });
 
-test('a command promotes the live copies, and the old host puts its folders in the trash', TEST, async () => {
+test('a command promotes the live copies, and the old host keeps its folders', TEST, async () => {
   birch.kill();
   await eventually(
     async () => (await ash.peers()).some(({ id, state }) => id === birch.id && state !== 'alive'),
@@ -101,7 +101,10 @@ test('a command promotes the live copies, and the old host puts its folders in t
   await ash.kith(['volumes:recover', 'data', '-a', APP]);
   expect(await addOn(ash)).toBe(3);
   await birch.start();
-  await eventually(() => trashAt(birch).length === 2, WITHIN);
+  await eventually(
+    async () => (await ash.tryKith(['doctor', '--json'])).stdout.split('"volume_copy_kept"').length === 3,
+    WITHIN,
+  );
 });
 
 test('with --failover auto, the app follows its files to another host by itself', TEST, async () => {

@@ -31,6 +31,7 @@ async function guardedHosts() {
         if ((await guard('b', lostFolders).findRollback('a' as PeerId, counts)) !== null)
           throw new PlatformError('conflict', 'rolled back');
       },
+      setAside: (volume) => hosts[host].take(volume, join(hosts.dir, 'kept')),
       closing: signal,
       lostFolders,
       log,
@@ -47,10 +48,12 @@ async function guardedHosts() {
     await using feed = guard('a', lostFolders).feed(to as PeerId, [
       { volume: VOLUME, source: 'a', copy: 'm', folder },
     ]);
-    for (let round = 0; round < 2; round += 1) await feed.round({ signal });
+    await feed.round({ signal });
     sh(atStop);
   };
-  return { hosts, sh, send };
+  const guardOf = (host: 'a' | 'b') =>
+    guard(host, new LostFolders({ dir: join(hosts.dir, 'notes'), folderOf: () => folder, log }));
+  return { hosts, sh, send, guardOf };
 }
 
 test.for(['rm a/data/*', 'rm -r a/data', 'rm -r a/data; mkdir -p a/data/lost+found', 'rm -r a'])(
@@ -102,4 +105,19 @@ test('a move goes on to stop dynos that cannot be paused', async () => {
   await round(true);
   expect(hosts.freezes).toBeGreaterThan(0);
   expect(await hosts.mirrored()).toEqual(treeOf(hosts.folder('a')));
+});
+
+test('a mirror that is newer than its writer is kept when the older files come from another host', async () => {
+  const { sh, send, guardOf } = await guardedHosts();
+  await send('new');
+  const [holder, a] = [guardOf('b'), 'a' as PeerId];
+  const count = await holder.readHeld(VOLUME, a);
+  const folder = { volume: VOLUME, source: 'a', to: 'b' as PeerId };
+  expect(await guardOf('a').hasReached(folder, count)).toBe(true);
+  expect(await guardOf('a').hasReached(folder, count + 1)).toBe(false);
+  await holder.findRollback(a, [{ ...folder, count: count + 1, isBeforeRound: true }]);
+  expect(holder.heldPosition(VOLUME, a)).toBe(count);
+  expect(await holder.findRollback(a, [{ ...folder, count: count - 1 }])).toBe(VOLUME);
+  await holder.findRollback('c' as PeerId, [{ volume: VOLUME, source: 'c', count: 0 }]);
+  expect(String(sh('ls kept'))).toBe('new\n');
 });

@@ -61,6 +61,19 @@ describe('a floating address', () => {
     }
   });
 
+  test.each(['read-only', 'failing', 'hung'] as const)(
+    'leaves a disk that is %s, unless all are',
+    (trouble) => {
+      const stage = new AddressStage(2).add();
+      const first = stage.holder();
+      first.setDisk(trouble);
+      stage.handOver(first);
+      stage.holder().setDisk(trouble);
+      stage.run(20_000);
+      expect([stage.holders().length, stage.takes()]).toEqual([1, 2]);
+    },
+  );
+
   test('needs no majority: the last of four hosts takes it', () => {
     const stage = new AddressStage(4).add();
     const [last] = stage.others(stage.holder()) as [SimPeer];

@@ -97,9 +97,10 @@ export function playMirrors(seed: number): number {
     // Races are likeliest during a move, and when the holder claims.
     stage.run(random.pick([random.between(0, 2_000), random.between(22_000, 28_000), 70_000]) ?? 0);
     if (random.chance(0.6)) strike(stage);
-    stage.run(random.pick([0, 0, 30_000, 150_000]) ?? 0);
+    stage.run(random.pick([0, 0, 30_000, 220_000]) ?? 0);
     for (const voters of mirrors.voters) voters.full = null;
     files.full.clear();
+    for (const peer of stage.peers) if (peer.trouble !== null) peer.setDisk(null);
     stage.heal();
     for (const peer of stage.peers) if (random.chance(0.8)) peer.start();
     stage.run(random.between(0, 45_000));
@@ -110,8 +111,12 @@ export function playMirrors(seed: number): number {
   // Outlasts the longest back-off of a crashed dyno.
   stage.untilSafe(1_800_000);
   stage.run(20_000);
-  if (!files.losses.every(({ content }) => files.trash.some((folder) => folder.content === content)))
-    throw new Error('Writes that a takeover left behind are not in the trash');
+  if (
+    !files.losses.every(({ content }) =>
+      files.trash.some((folder) => folder.isKept && folder.content === content),
+    )
+  )
+    throw new Error('Writes that a takeover left behind are not kept');
   return files.losses.length;
 }
 
@@ -127,6 +132,8 @@ function strike(stage: MirrorStage): void {
     () => stage.split([holder, witness]),
     () => network.cut(host.peer, other.peer),
     () => host.stall(random.between(1_000, 40_000)),
+    () => host.setDisk(random.pick(['full', 'read-only', 'failing', 'hung'] as const) ?? null),
+    () => writer.setDisk('read-only'),
     () => stage.files.full.add(holder),
     () => ((random.pick(stage.mirrors.voters) ?? stage.mirrors.voters[0]).full = host),
     () => stage.mirrors.move(writer, other.peer),

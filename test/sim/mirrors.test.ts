@@ -10,7 +10,7 @@ test.each(SEEDS)('keeps one writer, bounds the loss, and recovers, under the fau
 });
 
 describe('three hosts', () => {
-  test('the holder takes over from a writer that lost power, whose folders later go to the trash', () => {
+  test('the holder takes over from a writer that lost power, whose folders are later set aside', () => {
     const stage = new MirrorStage(3);
     const { writer, holder } = stage.cast();
     writer.crash('power-off');
@@ -165,4 +165,87 @@ test.each([2, 3])('with %i hosts, a drain loses nothing, and the old folders bec
   stage.until('the holder serves', () => stage.serves(holder), 10_000);
   stage.untilSafe();
   expect([stage.cast().holder.name, stage.files.losses, stage.files.trash]).toEqual([writer.name, [], []]);
+});
+
+describe('bad disks', () => {
+  test.each(['full', 'read-only', 'failing', 'hung'] as const)(
+    'a volume leaves a disk that is %s, for good',
+    (trouble) => {
+      const stage = new MirrorStage(3);
+      const { writer, holder } = stage.cast();
+      writer.setDisk(trouble);
+      stage.until('the holder serves', () => stage.serves(holder), 35_000);
+      writer.setDisk(null);
+      stage.untilSafe();
+      expect(stage.serves(holder)).toBe(true);
+      if (trouble === 'full' || trouble === 'read-only') expect(stage.files.losses).toEqual([]);
+    },
+  );
+
+  test.each(['is nearly full', 'is read-only', 'found its copy damaged'])(
+    'a volume stays on a full disk if the other host %s',
+    (fault) => {
+      const stage = new MirrorStage(3);
+      const { writer, holder } = stage.cast();
+      holder.setDisk(fault === 'is read-only' ? 'read-only' : null, fault === 'is nearly full' ? 150 : 9_000);
+      if (fault === 'found its copy damaged') {
+        stage.files.mirrors.clear();
+        stage.files.full.add(holder);
+      }
+      writer.setDisk('full');
+      stage.run(60_000);
+      expect(stage.serves(writer)).toBe(true);
+    },
+  );
+
+  test.each([0, 90_000])(
+    'after a power cut, only a whole mirror replaces a dead writer (lost: %i ms)',
+    (lostMs) => {
+      const stage = new MirrorStage(3);
+      const { holder, witness } = stage.cast();
+      stage.run(100_000);
+      for (const peer of stage.peers) peer.crash('power-off');
+      stage.files.goBack(holder, lostMs);
+      for (const key of holder.disk.records.keys())
+        if (lostMs > 0 && key.startsWith('votes')) holder.disk.records.delete(key);
+      for (const peer of [holder, witness]) peer.start();
+      stage.run(170_000);
+      expect(stage.up(stage.id)).toEqual([]);
+      stage.run(50_000);
+      expect(stage.serves(holder)).toBe(lostMs === 0);
+    },
+  );
+
+  test('a mirror does not take over if the writer went on without both other voters', () => {
+    const stage = new MirrorStage(5);
+    const { writer, holder, witness } = stage.cast();
+    stage.run(10_000);
+    for (const peer of [holder, witness]) peer.crash('power-off');
+    stage.run(90_000);
+    writer.crash('power-off');
+    for (const peer of [holder, witness]) peer.start();
+    stage.run(240_000);
+    expect(stage.up(stage.id)).toEqual([]);
+  });
+
+  test('the mirror takes over from a writer whose disk went back', () => {
+    const stage = new MirrorStage(3);
+    const { writer, holder } = stage.cast();
+    stage.run(30_000);
+    for (const peer of stage.peers) peer.crash('power-off');
+    stage.files.goBack(writer, 10_000);
+    for (const peer of stage.peers) peer.start();
+    stage.until('the holder serves', () => stage.serves(holder), 45_000);
+  });
+
+  test('a former mirror is used again if it returns before its successor is complete', () => {
+    const stage = new MirrorStage(3);
+    const { holder, witness } = stage.cast();
+    stage.files.full.add(witness);
+    holder.crash('power-off');
+    stage.run(11 * 60_000);
+    holder.start();
+    stage.untilSafe();
+    expect(stage.cast().holder.name).toBe(holder.name);
+  });
 });

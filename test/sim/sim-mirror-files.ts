@@ -19,7 +19,8 @@ type Mirror = Folder & { readonly source: string; readonly at: number; readonly 
 export class SimMirrorFiles {
   readonly folders = new Set<Folder>();
   readonly mirrors = new Set<Mirror>();
-  readonly trash: Folder[] = [];
+  /** Discarded folders. Those that are not kept expire. */
+  readonly trash: (Folder & { isKept: boolean })[] = [];
   /** Copies that took over, and have no writes of their own yet. */
   readonly promoted = new Set<string>();
   /** The writes that a takeover left behind. */
@@ -28,6 +29,8 @@ export class SimMirrorFiles {
   readonly full = new Set<SimPeer>();
   #writes = 0;
   readonly #sim: Sim;
+  readonly #positions = new Map<string, number>();
+  readonly #behind = new Set<string>();
   readonly #confirmed = new Map<string, number>();
 
   constructor(sim: Sim) {
@@ -50,6 +53,23 @@ export class SimMirrorFiles {
     return time === undefined ? null : this.#sim.clock.now - time;
   }
 
+  fedPosition(writer: SimPeer, copy: string): number | null {
+    return this.#positions.get(`${writer.name} ${writer.run} ${copy}`) ?? null;
+  }
+
+  heldPosition(host: SimPeer, volume: VolumeId): number {
+    return at(this.mirrors, host).find((mirror) => mirror.volume === volume)?.content ?? 0;
+  }
+
+  isBehind(host: SimPeer, source: string): boolean {
+    return this.#behind.has(`${host.name} ${host.run} ${source}`);
+  }
+
+  /** The host's files lose their last writes, as with a lost cache or an old image. */
+  goBack(host: SimPeer, ms: number): void {
+    for (const copy of at([...this.folders, ...this.mirrors], host)) copy.content -= ms;
+  }
+
   /** Returns whether the writer got the confirmation. */
   round(writer: SimPeer, { to, parts }: FeedPlan): boolean {
     const { peers, network, clock } = this.#sim;
@@ -59,10 +79,21 @@ export class SimMirrorFiles {
       admitsFeed(host.state.fold.view, writer.peer, part, at(this.folders, host)),
     );
     if (!isAdmitted || !network.carries(writer.peer, to)) return false;
+    if (host.trouble !== null || writer.trouble === 'failing' || writer.trouble === 'hung') return false;
+    const newer = at(this.mirrors, host).find(({ source, content }) =>
+      parts.some((part) => part.source === source && this.#folder(writer, source).content < content),
+    );
+    if (newer !== undefined) {
+      this.#behind.add(`${host.name} ${host.run} ${newer.source}`);
+      return false;
+    }
     const isConfirmed = network.carries(to, writer.peer);
     for (const part of parts) {
       this.#store({ ...this.#folder(writer, part.source), ...part, host, at: clock.now, run: host.run });
-      if (isConfirmed) this.#confirmed.set(`${writer.name} ${writer.run} ${part.copy}`, clock.now);
+      if (!isConfirmed) continue;
+      const key = `${writer.name} ${writer.run} ${part.copy}`;
+      this.#confirmed.set(key, clock.now);
+      this.#positions.set(key, this.heldPosition(host, part.volume));
     }
     return isConfirmed;
   }
@@ -79,7 +110,7 @@ export class SimMirrorFiles {
     const folder = this.#folder(host, step.tag === 'adopt' ? step.source : copy);
     this.folders.delete(folder);
     if (step.tag === 'adopt') this.#store({ ...folder, ...step, at: this.#sim.clock.now, run: null });
-    else this.trash.push(folder);
+    else this.trash.push(Object.assign(folder, { isKept: 'isOverruled' in step }));
   }
 
   drop(host: SimPeer, volume: VolumeId): void {
@@ -94,7 +125,7 @@ export class SimMirrorFiles {
       const [process] = host.runtime.processes.values();
       const folders = (process?.life.slot.volumes ?? []).map(({ copy }) => this.#folder(host, copy));
       const [first] = folders;
-      if (first === undefined) continue;
+      if (first === undefined || host.trouble !== null) continue;
       if (folders.some(({ content }) => content !== first.content))
         throw new Error('Tied volumes have different instants');
       const ms = this.#writes - first.content;

@@ -51,6 +51,9 @@ class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffe
     return mirrorWorldOf(peer.state, this.at(peer) as OwnedVolume, {
       ...shell,
       fedAgeMs: (copy) => this.#files.fedAgeMs(peer, copy),
+      fedPosition: (copy) => this.#files.fedPosition(peer, copy),
+      heldPosition: () => this.#files.heldPosition(peer, this.#volume),
+      isBehind: (source) => this.#files.isBehind(peer, source),
       held: () => this.#files.held(peer),
     });
   }
@@ -161,7 +164,7 @@ export class SimMirrors {
   }
 
   #keep(peer: SimPeer): void {
-    if (!peer.isRunning()) return;
+    if (!peer.isRunning() || peer.trouble !== null) return;
     const busy = this.#moves.has(peer) ? this.#volumes : new Set<VolumeId>();
     const [step] = planVolumes(peer.state.fold.view, peer.peer, this.files.copies(peer), busy);
     if (step !== undefined && 'copy' in step) this.files.keep(peer, step);

@@ -33,6 +33,9 @@ import { storedLedger } from './sim-snapshots.ts';
 import { SimRuntime } from './sim-runtime.ts';
 import type { Fences } from '../../src/leases/voter.ts';
 import type { Naps } from '../../src/reports/nap.ts';
+import { needsNoDisk } from '../../agent/peer/peer-loop.ts';
+import { mayRenewVolume } from '../../src/leases/volume-lease.ts';
+import type { DiskTrouble } from '../../src/limits/disk-health.ts';
 
 /** The peer's membership status. The final checks cover only members. */
 export type Standing = 'stranger' | 'member' | 'removed';
@@ -99,6 +102,7 @@ export class SimPeer implements Endpoint {
   /** The addresses to dial for each member, from the last `members` effect. */
   #dials: ReadonlyMap<PeerId, readonly string[]> = new Map();
   diskDelayMs = 1;
+  #trouble: { readonly kind: DiskTrouble; readonly run: number } | null = null;
   /** The virtual time at which the event loop's stall ends. */
   stalledUntil = 0;
   #stalledAt = 0;
@@ -398,6 +402,28 @@ export class SimPeer implements Endpoint {
     });
   }
 
+  /** Why the disk stores nothing. A restart repairs it. */
+  get trouble(): DiskTrouble | null {
+    return this.#trouble?.run === this.#run ? this.#trouble.kind : null;
+  }
+
+  setDisk(kind: DiskTrouble | null, freeMiB = 9_000): void {
+    if (!this.isRunning()) return;
+    this.#trouble = kind && { kind, run: this.#run };
+    const disk = { freeMiB, totalMiB: 9_000, ...(kind && { trouble: kind, isStalled: kind === 'hung' }) };
+    this.dispatch({ tag: 'storage', error: kind && { code: 'disk_full', message: kind } });
+    this.dispatch({ tag: 'resources', disk, memoryUsedMiB: 0 });
+  }
+
+  #rescue(): void {
+    const passes = (effect: PeerEffect): boolean =>
+      needsNoDisk(effect) ||
+      (effect.tag === 'send' && effect.message.t === 'lease-ask' && mayRenewVolume(effect.message));
+    const rescued = this.#ordered.filter(passes);
+    this.#ordered = this.#ordered.filter((effect) => !passes(effect));
+    for (const effect of rescued) this.#perform(effect);
+  }
+
   /** Ends a stall early. */
   thaw(): void {
     const { clock } = this.#options;
@@ -411,6 +437,7 @@ export class SimPeer implements Endpoint {
   #after(next: Step<PeerState, PeerEffect>, before: PeerState = next.state): void {
     this.#state = next.state;
     this.#carryOut(next.effects);
+    if (this.trouble !== null) this.#rescue();
     this.floating.follow();
     this.#options.onStep(this, before, next.effects);
     this.#schedule();
@@ -466,12 +493,14 @@ export class SimPeer implements Endpoint {
     const run = this.#run;
     const { clock, random } = this.#options;
     this.#writing = effect;
-    clock.after(random.between(0.1, this.diskDelayMs), () => {
+    const write = (): void => {
       if (this.#run !== run) return;
+      if (this.trouble !== null) return clock.after(500, write);
       this.#writing = null;
       this.disk.write(effect.ops, effect.records);
       this.#drain();
-    });
+    };
+    clock.after(random.between(0.1, this.diskDelayMs), write);
   }
 
   #holders(blob: string): readonly PeerId[] {

@@ -91,7 +91,7 @@ export abstract class SimVoters<State extends VoterState, Event, World extends V
   #world(peer: SimPeer): World {
     return this.world(peer, {
       now: peer.now().mono,
-      canPersist: peer !== this.full,
+      canPersist: peer !== this.full && peer.trouble === null,
       newCopy: () => this.newCopy(),
     });
   }
@@ -112,7 +112,7 @@ export abstract class SimVoters<State extends VoterState, Event, World extends V
       this.follow?.(peer, before, state);
       this.#work(peer);
     };
-    if (state.votes === before.votes || peer === this.full) return finish();
+    if (state.votes === before.votes || peer === this.full || peer.trouble !== null) return finish();
     keeper.isStoring = true;
     // The agent may die before the write, or between the write and its effects.
     clock.after(random.between(0, peer.diskDelayMs), () => {

@@ -1,4 +1,5 @@
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { closeSync, openSync, statfsSync, existsSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { unless } from '../../lib/volume-files/system-calls.ts';
 import { type Change, checked, encodeChange, ROOT } from './changes.ts';
 import { FileIndex } from './file-index.ts';
@@ -33,6 +34,7 @@ const BATCH_BYTES = 16 * 1024 ** 2;
 const BATCH_CHANGES = 20_000;
 /** The kernel queues 16,384 events by default. */
 const DRAIN_MS = 500;
+const COMMIT_ROOM_BYTES = 2 * 1024 ** 2;
 const PATROL_EVERY_MS = 3_600_000;
 const PATROL_FOLDERS_MAX = 50;
 const PATROL_NAMES = 2000;
@@ -161,7 +163,8 @@ export class SourceFiles {
   /** Ends the batch. An empty one has no token. */
   commit(token: string | null): void {
     if (token !== null) this.#index.setFact('token', token);
-    this.#index.commit();
+    // The last round from a bad disk keeps its index in memory. If that is lost, the holder sends its own.
+    if (takesWrites(this.#paths.index)) this.#index.commit();
     this.#clear();
   }
 
@@ -202,4 +205,11 @@ export class SourceFiles {
     this.#suspects[Symbol.dispose]();
     this.#index[Symbol.dispose]();
   }
+}
+
+function takesWrites(index: string): boolean {
+  const { bavail, bsize } = statfsSync(index);
+  // SQLite holds no lock on its log that closing it would release.
+  const tryLog = (): void => closeSync(openSync(join(index, 'index.db-wal'), 'a'));
+  return bavail * bsize >= COMMIT_ROOM_BYTES && unless(['EROFS'], tryLog) !== null;
 }

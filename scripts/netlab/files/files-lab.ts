@@ -131,13 +131,13 @@ export class FilesLab extends FaultLab {
   }
 
   /** The rows in each host's latest discarded copy. */
-  async trashedIds(): Promise<ReadonlySet<string>> {
+  async keptIds(): Promise<ReadonlySet<string>> {
     const volumes = await this.volumes();
     const lists = this.lab.hosts.map(async (host) => {
-      const folders = volumes.flatMap(({ id }) => foldersOf(host, id, '.trash').slice(-1));
+      const folders = volumes.flatMap(({ id }) => foldersOf(host, id, '.kept').slice(-1));
       if (folders.length < volumes.length) return [];
       const checked = await checkFolders(...folders);
-      mustBeSound(`The copy in the trash of ${host.name}`, checked);
+      mustBeSound(`The kept copy on ${host.name}`, checked);
       return checked.ids;
     });
     return new Set((await Promise.all(lists)).flat());

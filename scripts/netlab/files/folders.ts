@@ -9,7 +9,7 @@ export const APP_SOURCE = join(import.meta.dirname, 'app');
 export type Checked = { readonly problems: readonly string[]; readonly ids: readonly string[] };
 
 /** A volume's folders on a host, oldest first. */
-export function foldersOf({ dir }: LabHost, volume: string, below: '' | '.trash' = ''): readonly string[] {
+export function foldersOf({ dir }: LabHost, volume: string, below: '' | '.kept' = ''): readonly string[] {
   const parent = join(dir, 'volumes', below);
   const names = existsSync(parent) ? readdirSync(parent) : [];
   return names.toSorted().flatMap((name) => (name.includes(volume) ? join(parent, name) : []));

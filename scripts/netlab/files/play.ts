@@ -48,7 +48,7 @@ async function playRound(files: FilesLab, { name, round }: Entry, isNewLab: bool
   await files.ready();
   const verdict = await files.check();
   const problems = [...violations(verdict, round.mayLose ? LOSS_MS_MAX : null)];
-  if (round.mayLose) await mustBeInTrash(files, verdict);
+  if (round.mayLose) await mustBeKept(files, verdict);
   const acks = files.clients.acks(since);
   const spared = new Set(files.lab.others(...files.struck).map((host) => host.name));
   const errors = files.clients.attempts.flatMap((each) =>
@@ -69,12 +69,12 @@ async function playRound(files: FilesLab, { name, round }: Entry, isNewLab: bool
   );
 }
 
-async function mustBeInTrash(files: FilesLab, { lost }: Verdict): Promise<void> {
+async function mustBeKept(files: FilesLab, { lost }: Verdict): Promise<void> {
   const ids = new Set(lost.map(({ id }) => id));
   if (ids.size > 0)
     await until(
-      `${ids.size} lost rows in the trash`,
-      async () => ids.isSubsetOf(await files.trashedIds()),
+      `${ids.size} lost rows in a kept folder`,
+      async () => ids.isSubsetOf(await files.keptIds()),
       1_000,
     );
 }

@@ -10,6 +10,7 @@ import { NOT_CONFIRMED } from './describe-live-copy.ts';
 import type { LiveCopyResource, VerificationResource } from './live-copy-types.ts';
 import type { VerificationFact } from '../../reports/mirror.ts';
 import { isoTime } from '../time.ts';
+import { diskTrouble } from '../../limits/disk-need.ts';
 
 /** The writer, the holder of the mirror, and a witness. */
 export const FAILOVER_HOSTS_MIN = 3;
@@ -80,6 +81,8 @@ function whyStays(
   const lasting = whyNoFailover(view, owned) ?? (status && whyNotRunOn(view, peers, owned, status.peer));
   if (lasting !== null) return lasting;
   if (status?.isCurrent !== true) return 'it has no current copy';
+  const trouble = diskTrouble(peers.find(({ peer }) => peer === status.peer)?.facts?.disk);
+  if (trouble !== null) return `the disk of its copy ${trouble}`;
   const others = peers.filter(({ peer, verdict }) => verdict === 'alive' && peer !== writerOf(owned.volume));
   if (others.length <= hosts / 2) return 'the other reachable hosts are not a majority';
   const roles = owned.volume.mirror?.roles;

@@ -25,6 +25,6 @@ export function takeoverOf(view: View, { app, volume }: OwnedVolume): Takeover |
     from,
     title: `The volume "${volume.name}" of "${app.name}" ${verb} its live copy on "${peerRef(view, writerOf(volume)).name}"`,
     loss: `It lacks what "${former}" wrote after ${isoTime(handover.asOf)}`,
-    whereabouts: `If "${former}" returns, it keeps its files for a week in volumes/.trash/*.${from.copy} of its data directory`,
+    whereabouts: `If "${former}" returns, it keeps its files in volumes/.kept/*.${from.copy} of its data directory`,
   };
 }

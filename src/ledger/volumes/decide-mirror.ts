@@ -4,7 +4,7 @@ import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { mustMember, mustVolume, pastOf } from './decide-volume.ts';
-import { isNewer } from './roles.ts';
+import { supersedes } from './roles.ts';
 
 export function mirrorVolume(
   fold: Fold,
@@ -27,7 +27,7 @@ export function publishMirrorRoles(
 ): readonly OpDraft[] {
   const { state, volume } = mustVolume(fold, app, id);
   if (volume.mirror?.base !== base) return [];
-  if (volume.mirror.roles !== undefined && !isNewer(roles, volume.mirror.roles)) return [];
+  if (volume.mirror.roles !== undefined && !supersedes(roles, volume.mirror.roles)) return [];
   const parents = [...pastOf(state), ...headsOf(state.mirror)];
   return [{ parents, body: { kind: 'volume.mirror-roles', app, volume: id, base, roles } }];
 }

@@ -1,6 +1,6 @@
 import type { OpId } from '../../ids.ts';
 import type { Roles } from './roles-types.ts';
-import { isNewer } from './roles.ts';
+import { isNewer, supersedes } from './roles.ts';
 import type { Volume, VolumePlace } from './volume-types.ts';
 
 type Line = { readonly base: string; readonly roles: Roles; readonly by: OpId };
@@ -13,7 +13,9 @@ export function withRoles(lines: RoleLines, line: Line): RoleLines {
   const key = `${base} ${roles.term} ${roles.founder}`;
   const known = lines.get(key);
   const wins =
-    known === undefined || isNewer(roles, known.roles) || (!isNewer(known.roles, roles) && by > known.by);
+    known === undefined ||
+    supersedes(roles, known.roles) ||
+    (!supersedes(known.roles, roles) && by > known.by);
   return wins ? new Map(lines).set(key, line) : lines;
 }
 

@@ -32,6 +32,8 @@ export type VolumeState = {
   readonly roles: RoleLines;
   readonly mirror: Register<MirrorWish>;
   readonly mirrorRoles: RoleLines;
+  /** Copies whose mirror took over without them. They may have later writes. */
+  readonly left?: readonly string[];
   readonly silence: Register<boolean>;
   /** The moves that are only for older agents. */
   readonly echoes: Register<null>;
@@ -77,7 +79,12 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
       if (isEcho === true)
         return { ...state, echoes: writeRegister(state.echoes, { id, hlc, value: null }, parents) };
       const value = { to, from, ...(recovery && { recovery }), ...(handover && { handover }) };
-      return { ...state, moved: writeRegister(state.moved, { id, hlc, value }, parents) };
+      const left = handover && handover.cause !== 'switch' && [...new Set(state.left).add(from.copy)].sort();
+      return {
+        ...state,
+        ...(left && { left }),
+        moved: writeRegister(state.moved, { id, hlc, value }, parents),
+      };
     }
     case 'volume.ready': {
       const ready = new Set([...state.ready, body.copy]);
@@ -156,6 +163,7 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
       }),
       ...(moved?.value.handover && { handover: { ...moved.value.handover, at: moved.hlc.ms } }),
       ...(state.silence[0]?.value === true && { isSilenced: true }),
+      ...(state.left && { overruled: state.left }),
       ...rolesView(state.roles, base, moved?.value.from),
     });
   }

@@ -31,6 +31,8 @@ export type Roles = {
   readonly former?: Pick<Seat, 'peer' | 'copy'> | null;
   /** Copies that may hold writes that the primary lacks. Once such a copy has no seat, it is set aside for the user. */
   readonly overruled: readonly string[];
+  /** Equals `version` if a mirror's writer wanted to leave sync, but could not hold a vote. */
+  readonly lapsedVersion?: number;
   /** The op of a wish whose host could not run the follower. That host is not preferred until the user asks again. */
   readonly failedWish?: string;
 };

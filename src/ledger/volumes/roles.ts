@@ -48,3 +48,12 @@ export function replicatedFor(app: App, type: string): (Volume & { readonly role
 export function isFollowerIndex(app: App, type: string, index: number): boolean {
   return index === 2 && replicatedFor(app, type)?.roles.follower != null;
 }
+
+export function hasLapsed({ version, lapsedVersion }: Roles): boolean {
+  return lapsedVersion === version;
+}
+
+/** The order in the ledger, where a lapse can be added to known roles. */
+export function supersedes(a: Roles, b: Roles): boolean {
+  return isNewer(a, b) || (!isNewer(b, a) && hasLapsed(a) && !hasLapsed(b));
+}

@@ -37,6 +37,7 @@ export const rolesShape: z.ZodType<Roles> = z.object({
   isInSync: z.boolean(),
   witness: peer.nullable(),
   former: z.object({ peer, copy }).nullable().exactOptional(),
+  lapsedVersion: z.number().int().min(0).exactOptional(),
   failedWish: text(100).exactOptional(),
   overruled: z.array(copy).max(100),
 });

@@ -32,6 +32,7 @@ export function tendLeases(work: Work): void {
   }
   state.leaseAt = copies.size + state.guards.size > 0 ? now.mono + RETRY_MS : Infinity;
   for (const bidder of copies.values()) {
+    if (letsRunOut(state, bidder)) continue;
     const lease = state.leases.get(bidder.dyno) ?? newLease({ ...bidder, token: 0 });
     tend(work, hasEnded(work, lease) ? newLease(lease) : lease, null);
   }
@@ -68,6 +69,14 @@ function wantedCopies(state: PeerState, writers: readonly Writer[]): ReadonlyMap
       wanted.push(bidderOf({ volume: volume.id, copy: volume.place.copy }));
   }
   return new Map(wanted.map((bidder) => [bidder.dyno, bidder]));
+}
+
+/** Dynos on a bad disk may never exit. If the mirror can take over, the wait for the lease's end therefore begins early. */
+function letsRunOut({ resources, fold, self }: PeerState, { slot }: Bidder): boolean {
+  const { trouble, isStalled = false } = resources?.disk ?? {};
+  if (trouble === undefined && !isStalled) return false;
+  const roles = leasableVolumes(fold.view.apps).get(slot)?.volume.mirror?.roles;
+  return roles !== undefined && (roles.primary.peer !== self || (isStalled && roles.isInSync));
 }
 
 /** An adopted dyno already has a token. If only its guard knows when its lease ends, `until` is an upper bound. */

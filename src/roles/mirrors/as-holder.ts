@@ -1,8 +1,9 @@
 import type { Roles } from '../../ledger/volumes/roles-types.ts';
-import { seatAt } from '../../ledger/volumes/roles.ts';
+import { hasLapsed, seatAt } from '../../ledger/volumes/roles.ts';
 import { CURRENT_MS } from '../../mirrors/mirror-status.ts';
 import { swapped } from '../changes.ts';
-import { RESEND_MS } from '../timing.ts';
+import { confirmedOf } from '../confirmed.ts';
+import { BOOT_MS, RESEND_MS } from '../timing.ts';
 import type { MirrorTurn } from './mirror-state.ts';
 
 /** A failover loses writes, and no dyno can start before the old leases have ended. An earlier claim would gain nothing. */
@@ -13,19 +14,62 @@ const RESTART_MS = 60_000;
 export const TAKEOVER_AGE_MS_MAX = 2 * CURRENT_MS;
 /** How long a winner waits for the votes on tied volumes. A move that it has asked for is written long before. */
 const HAND_BACK_MS = 5_000;
+/** A disk that is full for a moment causes no failover. */
+const TROUBLE_MS = 4_000;
+/** How long a winner waits for the last writes on a bad disk. */
+const LAST_ROUND_MS = 15_000;
 
 /** The roles that a peer other than the writer wants next. */
-export function holderWish({ state, world, effects, span, every }: MirrorTurn): Roles | null {
+export function holderWish(turn: MirrorTurn): Roles | null {
+  const { state, world, effects, span, every } = turn;
   const { roles } = state.votes;
   if (seatAt(roles, world.self) === undefined) return null;
-  const verdict = world.verdictOf(world.place.peer);
-  const lostMs = span('writer lost', verdict !== 'alive' && world.hasMajority());
-  const isDue =
-    lostMs >= (verdict === 'restarting' ? RESTART_MS : CLAIM_MS) && world.heldAgeMs() <= TAKEOVER_AGE_MS_MAX;
-  const claim = isDue ? world.claim() : 'barred';
+  const [isLost, isUnable] = [isWriterLost(turn), isWriterUnable(turn)];
+  const isAble = world.troubleOf(world.self) === undefined && world.heldPosition() >= confirmedOf(state);
+  const claim = (isLost || isUnable) && isAble ? world.claim() : 'barred';
   if (roles.primary.peer !== world.self) return claim === 'barred' ? null : swapped(roles, 'failover');
-  if (every('take', RESEND_MS, claim === 'won')) effects.push({ tag: 'take' });
+  if (every('take', RESEND_MS, claim === 'won' && (isLost || isLastRoundOver(turn))))
+    effects.push({ tag: 'take' });
   return span('cannot take', claim !== 'won') >= HAND_BACK_MS
     ? swapped({ ...roles, isInSync: true }, 'switch')
     : null;
+}
+
+function isWriterLost(turn: MirrorTurn): boolean {
+  const { world, span } = turn;
+  const verdict = world.verdictOf(world.place.peer);
+  const awayMs = span('writer away', verdict !== 'alive');
+  const lostMs = span('writer lost', awayMs >= 0 && world.hasMajority());
+  if (lostMs < (verdict === 'restarting' ? RESTART_MS : CLAIM_MS)) return false;
+  const ageMs = world.heldAgeMs();
+  if (ageMs !== null && ageMs <= TAKEOVER_AGE_MS_MAX) return true;
+  // After a power cut, the writer gets time to boot. Only the roles can then show that the mirror was current.
+  return lostMs >= BOOT_MS && (ageMs ?? 0) - awayMs <= TAKEOVER_AGE_MS_MAX && wasCurrent(turn);
+}
+
+/** The writer lives, but its disk takes no writes or has lost some. */
+function isWriterUnable(turn: MirrorTurn): boolean {
+  const { world, span } = turn;
+  const trouble = world.troubleOf(world.place.peer);
+  if (
+    span('writer unable', (trouble !== undefined || world.isWriterBehind()) && world.hasMajority()) <
+    TROUBLE_MS
+  )
+    return false;
+  if (world.isWriterBehind()) return world.heldAgeMs() !== Infinity && wasCurrent(turn);
+  return (world.heldAgeMs() ?? Infinity) <= TAKEOVER_AGE_MS_MAX && (trouble !== 'full' || world.hasRoom());
+}
+
+/** An older writer confirms no position, and would not have recorded a lapse. A winner has passed this test. */
+function wasCurrent({ state, world }: MirrorTurn): boolean {
+  return (
+    state.votes.roles.primary.peer === world.self || (confirmedOf(state) > 0 && !hasLapsed(world.published))
+  );
+}
+
+/** The new roles stop the writer's dynos. A round that begins after that leaves nothing behind. */
+function isLastRoundOver({ world, span }: MirrorTurn): boolean {
+  if (world.isWriterBehind() || world.troubleOf(world.place.peer) === 'hung') return true;
+  const stoppedMs = span('writer stopped', world.hasWriterStopped());
+  return span('last round', true) >= LAST_ROUND_MS || (world.heldAgeMs() ?? Infinity) < stoppedMs;
 }

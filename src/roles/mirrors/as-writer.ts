@@ -1,9 +1,11 @@
 import type { PeerId } from '../../ids.ts';
 import type { Roles, Seat } from '../../ledger/volumes/roles-types.ts';
-import { seatAt, seatsOf } from '../../ledger/volumes/roles.ts';
+import { hasLapsed, isNewer, seatAt, seatsOf } from '../../ledger/volumes/roles.ts';
 import { CURRENT_MS } from '../../mirrors/mirror-status.ts';
 import { freshVotes } from '../ballot.ts';
 import { forced, inSync, outOfSync, withFollower } from '../changes.ts';
+import { confirmedOf } from '../confirmed.ts';
+import { RESEND_MS } from '../timing.ts';
 import { chooseWitness } from '../voting.ts';
 import type { MirrorTurn } from './mirror-state.ts';
 
@@ -17,6 +19,8 @@ const OBSTACLE_MS = 10_000;
 const LAPSES_FREE = 3;
 const PROOF_MS_MAX = 10 * 60_000;
 const FORGIVE_MS = 3_600_000;
+/** Longer than a vote normally takes. */
+const LAPSE_MS = 2_000;
 
 /** The roles that the volume's writer wants next. */
 export function writerWish(turn: MirrorTurn): Roles | null {
@@ -32,6 +36,17 @@ export function writerWish(turn: MirrorTurn): Roles | null {
   const witness = isFit(turn, roles.follower) ? chooseWitness(turn) : null;
   if (witness === roles.witness) return null;
   return witness === null ? outOfSync(roles) : inSync(roles, witness);
+}
+
+/**
+ * A writer that cannot leave sync may still get leases from other peers. It says so in the ledger, which reaches the
+ * holder through any majority.
+ */
+export function recordLapse({ state, world, effects, span, every }: MirrorTurn, wish: Roles | null): void {
+  const { roles } = state.votes;
+  const isStuck = span('cannot leave sync', roles.isInSync && wish?.isInSync === false) >= LAPSE_MS;
+  if (every('lapse', RESEND_MS, isStuck && !hasLapsed(world.published)))
+    effects.push({ tag: 'publish', roles: { ...roles, lapsedVersion: roles.version } });
 }
 
 /** Takes the roles back without a vote, once a user has removed the holder or turned automatic failover off. */
@@ -58,6 +73,13 @@ function chooseHolder({ state, world, span }: MirrorTurn): PeerId | null {
   if (named !== null && hosts.includes(named)) return named;
   const known = holder ?? world.previous();
   if (known === null || world.verdictOf(known) === 'removed') return hosts[0] ?? null;
+  const former = world.previous();
+  const isNew =
+    known !== named &&
+    !world.isComplete(known) &&
+    world.fedAgeMs(state.votes.roles.follower?.copy ?? '') === null;
+  // A former mirror that returns needs only the changes.
+  if (isNew && former !== null && world.isComplete(former) && hosts.includes(former)) return former;
   const awayMs = span('holder away', known !== named && !hosts.includes(known));
   return awayMs >= NEW_HOLDER_MS ? (hosts[0] ?? known) : known;
 }
@@ -67,6 +89,9 @@ function isFit({ state, world, span }: MirrorTurn, follower: Seat): boolean {
   const ageMs = world.fedAgeMs(follower.copy);
   const isAble = world.mayFailOverTo(follower.peer);
   if (state.votes.roles.isInSync) {
+    if (hasLapsed(world.published) && !isNewer(state.votes.roles, world.published)) return false;
+    // A mirror that was made anew may count from a lower position. New roles forget the old one.
+    if ((world.fedPosition(follower.copy) ?? Infinity) < confirmedOf(state)) return false;
     if (span('in sync', true) >= FORGIVE_MS) state.lapses = 0;
     return (ageMs ?? span('unfed', true)) <= CURRENT_MS && span('unable', !isAble) < OBSTACLE_MS;
   }

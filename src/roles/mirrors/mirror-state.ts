@@ -20,8 +20,21 @@ export type MirrorWorld = VoterWorld & {
   readonly mayFailOverTo: (peer: PeerId) => boolean;
   /** The age of the last round that the holder confirmed to this writer. Null if there was none since the agent's start. */
   readonly fedAgeMs: (copy: string) => number | null;
-  /** The highest age among this holder's mirrors of the tied volumes. Infinity if it has not measured one. */
-  readonly heldAgeMs: () => number;
+  /** The highest age among this holder's mirrors of the tied volumes. Infinity if one is incomplete, null after a restart. */
+  readonly heldAgeMs: () => number | null;
+  /** How many rounds with changes the holder has confirmed to this writer. Null like `fedAgeMs`. */
+  readonly fedPosition: (copy: string) => number | null;
+  /** The same count on this holder's disk. */
+  readonly heldPosition: () => number;
+  /** The writer has shown this holder a lower count for one of the tied volumes. */
+  readonly isWriterBehind: () => boolean;
+  readonly hasWriterStopped: () => boolean;
+  /** Whether the peer last reported a complete mirror. */
+  readonly isComplete: (peer: PeerId) => boolean;
+  /** Why a live peer's disk takes no writes. */
+  readonly troubleOf: (peer: PeerId) => string | undefined;
+  /** Whether this peer's disk is far from full. */
+  readonly hasRoom: () => boolean;
   /** How far this holder is with all tied volumes. */
   readonly claim: () => 'barred' | 'open' | 'won';
   /** Without a majority, no dyno gets a lease here, and the writer may still have one. */

@@ -3,17 +3,18 @@
  * (../step-roles.ts), but a mirror lags and fences nobody:
  *
  * 1. "In sync" means that the mirror is current and that the writer's dynos hold leases.
- * 2. The holder claims a lost writer's place. The writer leaves sync before any move. Both change the same version of
- *    the roles, so only one of them goes on to move the volume.
- * 3. The winner writes an ordinary `volume.move`, but only while its own clock shows that the mirror is young. Otherwise
- *    it hands the roles back. Until one of these happens, the dynos stay stopped.
+ * 2. The holder claims the place of a writer that is lost or has a bad disk, if it has the confirmed position. The writer
+ *    leaves sync before any move. Both change the same version of the roles, so only one goes on to move the volume.
+ * 3. The winner writes an ordinary `volume.move`, but only while the reason for its claim lasts. Otherwise it hands the
+ *    roles back. Until one of these happens, the dynos stay stopped.
  * 4. Leases keep the new dynos from starting while old ones may run (src/leases/lease.ts).
  */
 import type { Step } from '../../step.ts';
 import { learn, type Votes } from '../ballot.ts';
-import { beginTurn, publish, takeVote, type VoterEvent } from '../voting.ts';
+import { learnConfirmed } from '../confirmed.ts';
+import { beginTurn, publish, takeVote, tellConfirmed, type VoterEvent } from '../voting.ts';
 import { holderWish } from './as-holder.ts';
-import { writerWish } from './as-writer.ts';
+import { recordLapse, writerWish } from './as-writer.ts';
 import type { MirrorEffect, MirrorState, MirrorTurn, MirrorWorld } from './mirror-state.ts';
 
 export function stepMirror(
@@ -29,7 +30,13 @@ export function stepMirror(
   const heard = event.tag === 'message' ? event : null;
   adopt(learn(state.votes, world.published));
   if (heard !== null) adopt(learn(state.votes, heard.message.votes.roles));
-  takeVote(turn, heard, world.place.peer === world.self ? writerWish(turn) : holderWish(turn), adopt);
+  const isWriter = world.place.peer === world.self;
+  const { follower } = state.votes.roles;
+  learnConfirmed(turn, heard, (isWriter && follower !== null ? world.fedPosition(follower.copy) : null) ?? 0);
+  const wish = isWriter ? writerWish(turn) : holderWish(turn);
+  if (isWriter) recordLapse(turn, wish);
+  takeVote(turn, heard, wish, adopt);
+  tellConfirmed(turn);
   publish(turn);
   const { primary, isInSync } = state.votes.roles;
   if (before.votes.roles.isInSync && !isInSync) state.lapses += 1;

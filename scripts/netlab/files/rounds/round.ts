@@ -10,7 +10,7 @@ export type FilesRound = {
   readonly hosts?: 2;
   /** The database and the files are in two volumes. */
   readonly isTied?: true;
-  /** The copy may take over without the latest rows. They must then be in the old writer's trash. */
+  /** The copy may take over without the latest rows. They must then be in the old writer's kept folder. */
   readonly mayLose?: boolean;
   /** No request through a spared host may fail. */
   readonly failsNothing?: boolean;

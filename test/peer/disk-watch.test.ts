@@ -1,0 +1,89 @@
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { DiskWatch } from '../../agent/peer/disks/disk-watch.ts';
+import { watchAgent } from '../../agent/router/control/agent-watch.ts';
+import { diskProblems } from '../../src/api/doctor/doctor-hosts.ts';
+import type { DiskFact } from '../../src/facts.ts';
+import { SOUND_DISK, stepDiskHealth, troubleOf, type DiskSight } from '../../src/limits/disk-health.ts';
+import type { PeerEvent } from '../../src/peer/events.ts';
+import { eventually } from '../helpers/eventually.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
+import { benches } from './builders.ts';
+
+const WITHIN = { withinMs: 60_000 };
+const DISKS = { tags: ['disks' as const], timeout: 180_000 };
+
+/** A data directory in memory, whose volumes are on a real disk. */
+async function watched() {
+  const dir = await tempDir();
+  const sh = (script: string) => execFileSync('sh', ['-ec', script], { cwd: dir.path, stdio: 'pipe' });
+  sh(`mkdir data; mount -t tmpfs -o size=400m tmpfs data; cd data; mkdir volumes
+    truncate -s 128M image; mkfs.ext4 -q -m0 image; mount -o loop image volumes`);
+  const end = new AbortController();
+  onTestFinished(async () => {
+    end.abort();
+    sh('fsfreeze -u data/volumes || true; umount -l data');
+    await dir[Symbol.asyncDispose]();
+  });
+  const facts: DiskFact[] = [];
+  const dispatch = (event: PeerEvent) => void (event.tag === 'resources' && facts.push(event.disk));
+  const watch = new DiskWatch(join(dir.path, 'data'), 'ash');
+  watch.watch({ dispatch, storeError: null }, end.signal, () => {}, 100);
+  const probe = join(dir.path, 'data/volumes/.probe');
+  await eventually(() => statSync(probe, { throwIfNoEntry: false })?.size === 1024 ** 2, WITHIN);
+  return { sh, facts, watch, probe };
+}
+
+test.for([
+  ['full', 'fallocate -l $(($(stat -fc "%a*%S" .) - 2000000)) ballast', 'rm ballast'],
+  ['read-only', 'mount --bind -o ro . .', 'cd ..; umount -l volumes'],
+  ['hung', 'fsfreeze -f .', 'fsfreeze -u .'],
+])('reports a disk of volumes that is %s, until it works again', DISKS, async ([trouble, fault, repair]) => {
+  const { sh, facts, watch } = await watched();
+  sh(`cd data/volumes; ${fault}`);
+  await eventually(() => facts.at(-1)?.trouble === trouble && facts.at(-1)?.isVolumesOnly === true, WITHIN);
+  expect(await watch.look()).toBeNull();
+  sh(`cd data/volumes; ${repair}`);
+  await eventually(() => facts.at(-1)?.trouble === undefined, WITHIN);
+});
+
+test('the router notices a process that a hung disk blocks', DISKS, async () => {
+  const { sh, probe } = await watched();
+  sh('fsfreeze -f data/volumes');
+  const child = spawn('touch', [probe]);
+  const blocked = Promise.withResolvers<void>();
+  const timer = watchAgent(child.pid!, blocked.resolve, 20);
+  await blocked.promise;
+  clearInterval(timer);
+  sh('fsfreeze -u data/volumes');
+  expect(await once(child, 'exit')).toEqual([0, null]);
+});
+
+const SIGHTS: Record<string, DiskSight> = {
+  '.': { tag: 'sound' },
+  b: { tag: 'busy' },
+  s: { tag: 'stuck', hasCounters: true },
+  e: { tag: 'refused', trouble: 'failing' },
+};
+
+test.each([
+  ['slow progress', 'ssssbssssbbbbbbssss', null],
+  ['no progress', 'sssss', 'hung'],
+  ['single errors', 'e.e.e', null],
+  ['slow errors', 'ebe', 'failing'],
+  ['a short recovery', 'ee....e....', 'failing'],
+  ['a lasting recovery', 'ee..b...', null],
+])('judges a disk after %s', (_, sights, trouble) => {
+  expect(troubleOf(Array.from(sights, (key) => SIGHTS[key]!).reduce(stepDiskHealth, SOUND_DISK))).toBe(
+    trouble,
+  );
+});
+
+test.each(['failing', 'hung'])('doctor names a disk that is %s', (trouble) => {
+  const { fold, own } = benches(1)[0]!.state;
+  const problems = diskProblems(fold.view, { ...own, disk: { freeMiB: 900, totalMiB: 900, trouble } });
+  expect(problems).toMatchObject([{ id: `disk_${trouble}`, severity: 'error' }]);
+});
