@@ -149,6 +149,8 @@ export type PeerFacts = {
   readonly ends?: Readonly<Record<SlotKey, string>>;
   /** Why each dyno that this peer has claimed has no lease yet, by slot. */
   readonly waits?: Readonly<Record<SlotKey, string>>;
+  /** Dynos that wait for their replacement's slug, and singletons that wait for their own. The text is the latest failure, or empty. */
+  readonly slugWaits?: Readonly<Record<DynoId, string>>;
   /** Why a health check of a running dyno does not pass, by dyno. */
   readonly checkProblems?: Readonly<Record<DynoId, string>>;
   /** The apps that may sleep, by id. Absent if this peer's agent or router is too old to wake them. */

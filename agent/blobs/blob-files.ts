@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash, randomUUID, type Hash } from 'node:crypto';
 import { statSync } from 'node:fs';
-import { mkdir, open, readdir, rm, statfs, type FileHandle } from 'node:fs/promises';
+import { mkdir, open, readdir, rm, statfs, type FileHandle, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { moveDurably } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
@@ -10,6 +10,8 @@ import { isNoSpace } from '../lib/files/no-space.ts';
 import { isBlobId } from '../lib/peer-service/shapes.ts';
 
 const TEMP_PREFIX = 'tmp-';
+/** Names an empty file beside a damaged blob. */
+const DAMAGED = '.damaged';
 const READ_BYTES = 1024 * 1024;
 // Bytes written between checks of free space: enough to make the checks cheap, but far less than the reserve.
 const FREE_CHECK_BYTES = 16 * 1024 * 1024;
@@ -28,23 +30,29 @@ export class BlobFiles {
   static async open(
     dir: string,
     freeBytesMin: number,
-  ): Promise<{ files: BlobFiles; found: Map<BlobId, number> }> {
+  ): Promise<{ files: BlobFiles; found: Map<BlobId, number>; damaged: Set<BlobId> }> {
     await mkdir(dir, { recursive: true, mode: 0o700 });
     const found = new Map<BlobId, number>();
+    const names = new Set(await readdir(dir));
     // There may be tens of thousands, and handing each `stat` to a thread costs more than the call itself.
-    for (const name of await readdir(dir)) {
+    for (const name of names) {
       if (name.startsWith(TEMP_PREFIX)) await rm(join(dir, name), { force: true });
       else if (isBlobId(name)) found.set(name, statSync(`${dir}/${name}`).size);
     }
-    return { files: new BlobFiles(dir, freeBytesMin), found };
+    const damaged = new Set(found.keys().filter((id) => names.has(id + DAMAGED)));
+    return { files: new BlobFiles(dir, freeBytesMin), found, damaged };
   }
 
   path(id: BlobId): string {
     return join(this.dir, id);
   }
 
-  remove(id: BlobId): Promise<void> {
-    return rm(this.path(id), { force: true });
+  async remove(id: BlobId): Promise<void> {
+    for (const suffix of ['', DAMAGED]) await rm(this.path(id) + suffix, { force: true });
+  }
+
+  markDamaged(id: BlobId): Promise<void> {
+    return writeFile(this.path(id) + DAMAGED, '');
   }
 
   /** Throws `disk_full` if writing `bytes` would leave less than `freeBytesMin` free. */
@@ -138,6 +146,7 @@ export class BlobDraft {
     const id = await this.digest();
     await this.#file.sync();
     await this.#file.close();
+    await rm(this.#files.path(id) + DAMAGED, { force: true });
     await moveDurably(this.#path, this.#files.path(id));
     return id;
   }

@@ -6,8 +6,9 @@ import { PlatformError } from '../../src/errors.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
+import { matchesId } from '../lib/files/blob-hash.ts';
 import { serveStream, type StreamReply } from '../lib/peer-service/serve.ts';
-import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
+import { hasCode } from '../lib/volume-files/system-calls.ts';
 import { Tasks } from '../lib/waiting/tasks.ts';
 import { BlobDownload } from './blob-download.ts';
 import { BlobFiles } from './blob-files.ts';
@@ -27,17 +28,20 @@ export type BlobStoreOptions = {
 const FREE_BYTES_MIN = 512 * 1024 * 1024;
 // More concurrent uploads would only share the same uplink. A rejected peer tries another holder.
 const UPLOADS_MAX = 16;
+// Each push offers its layers again. Reading larger ones would delay it, so they are left to blob-scrub.ts.
+const OFFER_CHECK_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Opens the blobs of this peer and serves them to others over the services `blob` and `blob-offer`. */
 export async function openBlobs(options: BlobStoreOptions): Promise<BlobStore> {
-  const { files, found } = await BlobFiles.open(options.dir, options.freeBytesMin ?? FREE_BYTES_MIN);
-  return new BlobStore(options, files, found);
+  const { files, found, damaged } = await BlobFiles.open(options.dir, options.freeBytesMin ?? FREE_BYTES_MIN);
+  return new BlobStore(options, files, found, damaged);
 }
 
 export class BlobStore implements Blobs, AsyncDisposable {
   readonly #files: BlobFiles;
   /** Size in bytes of each complete, durable blob on this peer. */
   readonly #held: Map<BlobId, number>;
+  readonly #damaged: Set<BlobId>;
   readonly #mesh: BlobStoreOptions['mesh'];
   readonly #log: Logger;
   readonly #tasks: Tasks;
@@ -48,7 +52,8 @@ export class BlobStore implements Blobs, AsyncDisposable {
   readonly #closing = new AbortController();
   #uploads = 0;
 
-  constructor(options: BlobStoreOptions, files: BlobFiles, held: Map<BlobId, number>) {
+  constructor(options: BlobStoreOptions, files: BlobFiles, held: Map<BlobId, number>, damaged: Set<BlobId>) {
+    this.#damaged = damaged;
     this.#files = files;
     this.#held = held;
     this.#mesh = options.mesh;
@@ -56,7 +61,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
     this.#tasks = new Tasks(this.#log);
     this.#paused = new PausedDownloads(this.#tasks);
     serveStream(this.#mesh, blobService, (request) => this.#upload(request));
-    serveOffers(this.#mesh, this, this.#tasks);
+    serveOffers(this.#mesh, { fetch: this.#take.bind(this), path: this.path.bind(this) }, this.#tasks);
   }
 
   has(id: BlobId): boolean {
@@ -64,7 +69,27 @@ export class BlobStore implements Blobs, AsyncDisposable {
   }
 
   list(): readonly BlobId[] {
-    return [...this.#held.keys()];
+    return [...this.#held.keys()].filter((id) => !this.#damaged.has(id));
+  }
+
+  /**
+   * Blobs that do not match their id. They are neither listed nor sent. Each stays until a good copy replaces it: it may
+   * be all that is left of a backup, or the slug of an app whose unpacked files are whole.
+   */
+  get damaged(): ReadonlySet<BlobId> {
+    return this.#damaged;
+  }
+
+  /** Reads a blob, and records whether it is damaged. */
+  async verify(id: BlobId, pace?: (bytes: number) => Promise<void>): Promise<void> {
+    const file = { id, path: this.#files.path(id) };
+    if (!this.has(id) || this.#damaged.has(id) || (await matchesId(file, pace))) return;
+    // A good copy may have arrived during the slow read.
+    if ((await matchesId(file)) || !this.has(id)) return;
+    this.#log.warn({ blob: id }, 'blob is damaged');
+    this.#damaged.add(id);
+    this.#changed();
+    await this.#files.markDamaged(id);
   }
 
   path(id: BlobId): string {
@@ -92,7 +117,18 @@ export class BlobStore implements Blobs, AsyncDisposable {
   }
 
   async fetch(id: BlobId, from: readonly PeerId[], signal?: AbortSignal): Promise<void> {
-    if (this.has(id)) return;
+    if (!this.has(id)) await this.#download(id, from, signal);
+    else if (this.#damaged.has(id) && from.length > 0)
+      await this.#download(id, from, signal).catch(() => signal?.throwIfAborted());
+  }
+
+  /** Like `fetch`, for a peer that will count this copy. */
+  async #take(id: BlobId, from: readonly PeerId[], signal?: AbortSignal): Promise<void> {
+    if ((this.#held.get(id) ?? 0) <= OFFER_CHECK_BYTES_MAX) await this.verify(id);
+    if (!this.has(id) || this.#damaged.has(id)) await this.#download(id, from, signal);
+  }
+
+  async #download(id: BlobId, from: readonly PeerId[], signal?: AbortSignal): Promise<void> {
     const others = from.filter((peer) => peer !== this.#mesh.self);
     const running = this.#downloads.get(id);
     if (running !== undefined && !running.isStopped) {
@@ -129,6 +165,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
 
   async remove(id: BlobId): Promise<void> {
     if (!this.#held.delete(id)) return;
+    this.#damaged.delete(id);
     await this.#files.remove(id);
     this.#changed();
   }
@@ -146,7 +183,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
   }
 
   #add(id: BlobId, bytes: number): void {
-    if (this.#held.has(id)) return;
+    if (!this.#damaged.delete(id) && this.#held.has(id)) return;
     this.#held.set(id, bytes);
     this.#changed();
   }
@@ -158,16 +195,14 @@ export class BlobStore implements Blobs, AsyncDisposable {
   #check(id: BlobId): void {
     if (this.#checking.has(id)) return;
     this.#checking.add(id);
-    this.#tasks.run('check blob', async () => {
-      await removeIfDamaged(this, id).finally(() => this.#checking.delete(id));
-      if (!this.has(id)) this.#log.warn({ blob: id }, 'damaged blob removed');
-    });
+    this.#tasks.run('check blob', () => this.verify(id).finally(() => this.#checking.delete(id)));
   }
 
   #upload({ id, offset, end = Infinity, check = false }: BlobRequest): StreamReply<BlobReply> {
     const size = this.#held.get(id);
     const name = this.#mesh.nameOf(this.#mesh.self);
-    if (size === undefined) throw new PlatformError('not_found', `Peer "${name}" does not have this blob`);
+    if (size === undefined || this.#damaged.has(id))
+      throw new PlatformError('not_found', `Peer "${name}" does not have this blob`);
     if (check) this.#check(id);
     if (offset > size || this.#uploads >= UPLOADS_MAX) {
       throw new PlatformError('unavailable', `Peer "${name}" cannot send this blob now`);
@@ -176,9 +211,10 @@ export class BlobStore implements Blobs, AsyncDisposable {
     const out = createReadStream(this.path(id), { start: offset, end: Math.min(end, size) - 1 });
     this.#uploads += 1;
     this.#tasks.run('serve blob', async () => {
-      await finished(out).catch((err: unknown) =>
-        this.#log.debug({ blob: id, err }, 'blob upload ended early'),
-      );
+      await finished(out).catch((err: unknown) => {
+        this.#log.debug({ blob: id, err }, 'blob upload ended early');
+        if (hasCode(err, ['ENOENT', 'EIO'])) this.#check(id);
+      });
       this.#uploads -= 1;
     });
     return { reply: { size }, out };

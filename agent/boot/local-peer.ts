@@ -1,5 +1,6 @@
 import { slowStarts } from '../../src/api/doctor/doctor-dynos.ts';
 import { unsentProblems } from '../../src/api/doctor/doctor-messages.ts';
+import { blobsInReach } from '../../src/blobs/reach.ts';
 import { Inside } from '../one-offs/inside.ts';
 import type { OneOffs } from '../one-offs/one-offs.ts';
 import { AgentPeer } from '../peer/agent-peer.ts';
@@ -20,6 +21,9 @@ import { missingRestic } from '../backups/restic/missing-restic.ts';
 import { keptCopies, laterWrites } from '../peer/kept-copies.ts';
 import type { Problem } from '../../src/examination.ts';
 import { unclearFiles } from '../mirrors/unclear-files.ts';
+import type { BlobId } from '../../src/ids.ts';
+import { slugsInUse } from '../../src/peer/dynos/slugs-in-use.ts';
+import { damagedBlobs, mendBlobs, scrubBlobs } from '../blobs/blob-scrub.ts';
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
 export type LocalPeerServices = {
@@ -50,6 +54,10 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
     budgetBytes: config.diskBudgetMiB * 1024 ** 2,
     log: log.child({ component: 'collector' }),
   });
+  const isNeeded = (blob: BlobId): boolean =>
+    blobsInReach(loop.state.fold.view).has(blob) || slugsInUse(loop.state).has(blob);
+  collector.include({ collect: () => mendBlobs(agent, isNeeded) });
+  agent.tasks.run('verify blobs', () => scrubBlobs(agent));
   const portHost = { name, router, runtime, forwards: agent.forwards, state: () => loop.state };
   const routine = async (): Promise<readonly Problem[]> => {
     const { fold, own, duties } = loop.state;
@@ -57,6 +65,7 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
       ...(await webPortProblems(config, loop.state, router)),
       ...(await examinePorts(portHost)),
       ...agent.localNames.problems(),
+      ...damagedBlobs(agent.blobs, name),
       ...slowStarts(fold.view, own, Date.now()),
       ...agent.setbacks.problems(fold.view, name, duties),
     ];

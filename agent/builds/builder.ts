@@ -31,6 +31,7 @@ import { OutputLog } from '../lib/output-log.ts';
 import { mustHaveRoom } from './must-have-room.ts';
 import { packUpload } from './pack-upload.ts';
 import { nameApp } from '../../src/text/name-app.ts';
+import { sumPath } from '../lib/files/folder-sum.ts';
 import type { BuilderOptions } from './builder-options.ts';
 import { BuildOutputs } from './build-outputs.ts';
 import { mustFindApp, runBuild, type BuildSite, type Running } from './run-build.ts';
@@ -121,6 +122,7 @@ export class Builder implements Builds {
 
   async purgeCache(app: AppId): Promise<void> {
     await removeTree(join(this.#site.root, app));
+    await removeTree(sumPath(join(this.#site.root, app)));
     const { engine } = this.#site.parts;
     if (engine !== null) await removeOldImages(engine, (id) => id !== app);
   }

@@ -16,6 +16,7 @@ import { mustHaveRoom } from './must-have-room.ts';
 import { recordBuild } from './record-build.ts';
 import { releaseSlug } from './release-slug.ts';
 import { awaitedStack } from '../../src/stack/host-runtimes.ts';
+import { matchesSum, recordSum } from '../lib/files/folder-sum.ts';
 import type { BuilderOptions } from './builder-options.ts';
 
 /** What all builds on this peer share. */
@@ -59,11 +60,13 @@ export async function runBuild(
   const workDir = join(site.root, WORK, request.app);
   site.onLog(request.app, buildStartedText(request.user));
   let buildpacks: readonly string[] = [];
+  let hasCompiled = false;
   let outcome: BuildOutcome;
   try {
     signal.throwIfAborted();
     if (!isImage) warnOfAwaitedStack(site, print);
     await mustHaveRoom(site.root, site.hostName);
+    hasCompiled = !isImage;
     const slug = isImage
       ? { ref: await request.make(report, signal), buildpacks }
       : await compile(site, request, workDir, report, signal);
@@ -81,7 +84,7 @@ export async function runBuild(
     outcome = { status: 'failed', reason };
   } finally {
     ended.abort();
-    if (!isImage) await cleanUp(site, workDir);
+    if (!isImage) await cleanUp(site, workDir, hasCompiled ? join(site.root, request.app) : null);
   }
   running.output.end();
   // Record in the background, so that a push does not wait for the output to be replicated.
@@ -116,6 +119,7 @@ async function compile(
   await removeTree(workDir);
   await mkdir(workDir, { mode: 0o711 });
   const cacheDir = join(site.root, request.app);
+  if (!(await matchesSum(cacheDir))) await removeTree(cacheDir);
   // The folder's date marks the cache as used. It also stands for the images that a Dockerfile build leaves.
   await mkdir(cacheDir, { recursive: true, mode: 0o700 });
   await utimes(cacheDir, new Date(), new Date()).catch(() => undefined);
@@ -125,10 +129,11 @@ async function compile(
   return sourceBases.length === 0 ? slug : { ...slug, ref: { ...slug.ref, sourceBases } };
 }
 
-async function cleanUp(site: BuildSite, workDir: string): Promise<void> {
+async function cleanUp(site: BuildSite, workDir: string, usedCache: string | null): Promise<void> {
   try {
     await site.parts.layers.settle();
     await removeTree(workDir);
+    if (usedCache !== null) await recordSum(usedCache);
     const { engine } = site.parts;
     if (engine === null) return;
     await removeLeftovers(engine);

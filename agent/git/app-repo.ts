@@ -1,11 +1,14 @@
-import { access, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { access, mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { replaceFile } from '../../outside/replace.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { latestPush } from '../../src/ledger/releases/latest-push.ts';
 import { loadHistory, type FetchBundle, type HistoryStore } from './bundles.ts';
 import { mustGit, outputOf, type Quarantine } from './git-process.ts';
 import { staleEntries } from '../lib/files/stale-entries.ts';
+import { mendRepo } from './mend-repo.ts';
 
 /** The branches that are built when they are pushed. */
 export const DEPLOY_REFS: readonly string[] = ['refs/heads/main', 'refs/heads/master'];
@@ -18,36 +21,41 @@ const PACKS_MAX = 50;
 // Overrides the pushed .gitattributes, so that a build gets every file unchanged.
 const ATTRIBUTES = '* -export-ignore -export-subst\n';
 
-/** Creates the bare repository if it is missing. The final rename makes this atomic. Not safe for concurrent calls. */
+const CONFIG = '[core]\n\trepositoryformatversion = 0\n\tfilemode = true\n\tbare = true\n';
+
+/** Creates a bare repository, or restores the files without which git rejects one. Not safe for concurrent calls. */
 export async function ensureRepo(path: string): Promise<void> {
-  try {
-    await access(path);
-    return;
-  } catch {
-    // The repository does not exist yet.
-  }
-  const draft = `${path}.new`;
-  await rm(draft, { recursive: true, force: true });
-  await mkdir(draft, { recursive: true, mode: 0o700 });
-  await mustGit(draft, ['init', '--quiet', '--bare', '--initial-branch=main', draft]);
-  await mkdir(join(draft, 'info'), { recursive: true });
-  await writeFile(join(draft, 'info', 'attributes'), ATTRIBUTES);
-  await rename(draft, path);
+  const read = (name: string): Promise<string> => readFile(join(path, name), 'utf8').catch(() => '');
+  for (const folder of ['info', 'objects/info', 'objects/pack', 'refs/heads', 'refs/tags'])
+    await mkdir(join(path, folder), { recursive: true, mode: 0o700 });
+  for (const [name, text] of Object.entries({ config: CONFIG, 'info/attributes': ATTRIBUTES }))
+    if ((await read(name)) !== text) await replaceFile(join(path, name), text);
+  const head = await read('HEAD');
+  if (DEPLOY_REFS.some((ref) => head === `ref: ${ref}\n`)) return;
+  const packed = await read('packed-refs');
+  const branch = DEPLOY_REFS.find((ref) => existsSync(join(path, ref)) || packed.includes(` ${ref}\n`));
+  await replaceFile(join(path, 'HEAD'), `ref: ${branch ?? 'refs/heads/main'}\n`);
 }
 
 /**
  * Moves the app's branch to the latest push on any peer, fetching bundles only if the branch differs. Rollbacks do
  * not move the branch, so users can keep pushing from where they were. The caller must hold the app's lock.
  */
-export async function refreshRepo(store: HistoryStore, app: App, fetch: FetchBundle): Promise<void> {
+export async function refreshRepo(
+  store: HistoryStore,
+  app: App,
+  fetch: FetchBundle,
+  isDoubted: boolean,
+): Promise<void> {
   const { repo } = store;
   await forgetLocks(repo);
+  await forgetTornRefs(repo);
+  await mendRepo(repo, isDoubted);
   await forgetShallow(repo);
   const latest = latestPush(app);
   if (latest === null) return;
   const heads = (await mustGit(repo, ['for-each-ref', '--format=%(objectname)', ...DEPLOY_REFS])).split('\n');
   if (heads.includes(latest.commit)) return;
-  await forgetTornRefs(repo);
   const ref = await loadHistory(store, latest.bundles, fetch);
   await mustGit(repo, ['update-ref', ref, latest.commit]);
   await mustGit(repo, ['symbolic-ref', 'HEAD', ref]);

@@ -33,8 +33,9 @@ export class AppRepos {
   readonly env: Readonly<Record<string, string>>;
   readonly #root: string;
   readonly #options: AppReposOptions;
-  /** Repositories that exist or are being created. */
-  readonly #made = new Map<AppId, Promise<void>>();
+  readonly #ensuring = new Map<AppId, Promise<void>>();
+  /** Repositories that this agent has checked, and in which git has not failed since. */
+  readonly #trusted = new Set<AppId>();
 
   private constructor(options: AppReposOptions, root: string) {
     this.#options = options;
@@ -55,15 +56,15 @@ export class AppRepos {
   /** Creates the app's repository if necessary, and returns its path. */
   async ensure({ id }: App): Promise<string> {
     const repo = this.#path(id);
-    const made = this.#made.get(id) ?? ensureRepo(repo);
-    this.#made.set(id, made);
-    try {
-      await made;
-    } catch (error) {
-      this.#made.delete(id);
-      throw error;
-    }
+    const ensuring = this.#ensuring.get(id) ?? ensureRepo(repo).finally(() => this.#ensuring.delete(id));
+    this.#ensuring.set(id, ensuring);
+    await ensuring;
     return repo;
+  }
+
+  /** Makes the next refresh check the whole repository. */
+  doubt({ id }: App): void {
+    this.#trusted.delete(id);
   }
 
   /**
@@ -74,8 +75,10 @@ export class AppRepos {
     const { blobs, gitHolders } = this.#options;
     const fetch = (bundle: BlobId): Promise<void> => blobs.fetch(bundle, gitHolders(bundle));
     try {
-      await refreshRepo({ repo: this.#path(app.id), blobs }, app, fetch);
+      await refreshRepo({ repo: this.#path(app.id), blobs }, app, fetch, !this.#trusted.has(app.id));
+      this.#trusted.add(app.id);
     } catch (cause) {
+      if (this.#trusted.delete(app.id)) return this.refresh(app);
       const reason = cause instanceof Error ? cause.message : String(cause);
       const commit = latestPush(app)?.commit.slice(0, 8);
       const orPush = commit === undefined ? '' : `, or push a main branch that contains commit ${commit}`;
@@ -99,7 +102,7 @@ export class AppRepos {
         ? rm(this.#path(id), { recursive: true, force: true })
         : tryGit(this.#path(id), ['gc', '--quiet']);
       await work.finally(unlock);
-      if (destroyed) this.#made.delete(id);
+      if (destroyed) this.#trusted.delete(id);
     }
   }
 

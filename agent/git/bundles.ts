@@ -123,7 +123,9 @@ export async function hasWholeHistory(
   commit: string,
   quarantine?: Quarantine,
 ): Promise<boolean> {
-  return (await tryGit(repo, ['rev-list', '--count', commit, '--not', '--all'], quarantine)) !== null;
+  return (
+    (await tryGit(repo, ['rev-list', '--objects', '--quiet', commit, '--not', '--all'], quarantine)) !== null
+  );
 }
 
 async function headerOf(path: string): Promise<Header | null> {

@@ -107,6 +107,9 @@ class SmartHttp implements GitServer {
       env: { ...repos.env, ...protocolEnv(request) },
       stdio: ['pipe', 'pipe', 'ignore'],
     });
+    git.once('exit', (status) => {
+      if (status !== 0 && status !== null) repos.doubt(app);
+    });
     response.on('close', () => git.kill('SIGTERM'));
     ended.addEventListener('abort', () => response.destroy(), { once: true });
     start(response, 'application/x-git-upload-pack-result');

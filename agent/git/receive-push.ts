@@ -89,6 +89,7 @@ function settings(hooks: string): readonly string[] {
     'receive.maxInputSize': String(PUSH_BYTES_MAX),
     // Git syncs packs to disk but not loose objects, which a power cut could leave empty.
     'receive.unpackLimit': '1',
+    'core.fsync': 'reference',
     'receive.denyDeleteCurrent': 'refuse',
     // CI systems push from clones without history.
     'receive.shallowUpdate': 'true',
@@ -108,7 +109,11 @@ async function answerHook(
   leave: () => void,
 ): Promise<(() => void) | null> {
   const push = await readPush(socket);
-  if (push === null) return null;
+  if (push === null) {
+    // Git may have rejected the pack because an object that it builds on is damaged.
+    repos.doubt(app);
+    return null;
+  }
   const gone = new AbortController();
   socket.once('close', () => gone.abort());
   const tell = (line: string): void => {
@@ -150,6 +155,7 @@ async function answerHook(
     log.warn({ app: app.id, err }, 'push failed');
     say(` !     Push rejected, ${describeError(err)}`);
   }
+  if (!isAccepted) repos.doubt(app);
   tell(`${verdict} ${isAccepted ? 'accept' : 'reject'}`);
   return unlock;
 }

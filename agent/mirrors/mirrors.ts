@@ -139,10 +139,21 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
   }
 
   async prepare({ app, volume }: VolumeRef, to: PeerId): Promise<void> {
-    const { closing, log } = this.#parts;
-    await this.#ask(to, { do: 'prepare', app, volume }, closing).catch((err: unknown) =>
-      log.info({ volume, peer: to, err }, 'failed to prefetch slugs for a move'),
-    );
+    const { localPeer, closing, log } = this.#parts;
+    await this.#ask(to, { do: 'prepare', app, volume }, closing).catch((err: unknown) => {
+      log.info({ volume, peer: to, err }, 'failed to prefetch slugs for a move');
+      const owned = this.#must({ app, volume });
+      const slots = new Set(this.#upkeep.slotsOf(owned).map(({ slot }) => slot));
+      const dynos = localPeer.peers().find(({ peer }) => peer === localPeer.self)?.facts?.dynos ?? [];
+      // An app that is down loses nothing by the move.
+      if (!dynos.some(({ slot, phase }) => phase === 'up' && slots.has(slot))) return;
+      const reason = err instanceof Error ? err.message : String(err);
+      throw new PlatformError(
+        'unavailable',
+        `Cannot move volume "${owned.volume.name}": the app's release is not on "${peerRef(localPeer.view(), to).name}" yet. ${reason}`,
+        { hint: 'The app keeps running. Try again, or scale it to 0 to move the volume anyway', cause: err },
+      );
+    });
     await this.#untilVoting({ app, volume });
   }
 

@@ -10,6 +10,8 @@ import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { every } from '../lib/waiting/timers.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import type { Setbacks } from '../../src/interfaces/setbacks.ts';
+import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
+import { unlessMissing } from '../lib/volume-files/disk.ts';
 
 const COLLECT_EVERY_MS = 10 * 60_000;
 const OWN_WORK = 'slugs and images';
@@ -100,8 +102,9 @@ export class Collector {
 async function heldBlobs(blobs: Blobs): Promise<readonly HeldBlob[]> {
   const held: HeldBlob[] = [];
   for (const id of blobs.list()) {
-    const { size, mtimeMs } = await stat(blobs.path(id));
-    held.push({ id, bytes: size, since: mtimeMs });
+    const found = blobs.has(id) ? await unlessMissing(stat(blobs.path(id))) : null;
+    if (found === null) await removeIfDamaged(blobs, id);
+    else held.push({ id, bytes: found.size, since: found.mtimeMs });
   }
   return held;
 }

@@ -5,7 +5,7 @@ import { FETCH_TIMEOUT_MS } from '../../src/dynos/timeouts.ts';
 import type { DynoEffect, DynoEvent, DynoLife } from '../../src/dynos/types.ts';
 import type { When } from '../../src/interfaces/when.ts';
 import { withInternalHost } from '../../src/names/internal-host.ts';
-import type { AppId, BlobId, DynoId, PeerId, VolumeId } from '../../src/ids.ts';
+import type { AppId, BlobId, DynoId, PeerId, SlotKey, VolumeId } from '../../src/ids.ts';
 import type { WantedSlot } from '../../src/placement/types.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
@@ -16,6 +16,7 @@ import type {
   DynoSpec,
   Runtime,
   RuntimeEvent,
+  SlugDoubt,
 } from '../../src/interfaces/runtime.ts';
 import type { MountOf } from '../../src/volumes/mount-of.ts';
 import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
@@ -76,6 +77,7 @@ export class DynoManager {
   readonly #wakes = new StartQueue();
   readonly #starts = new StartQueue();
   readonly #prefetches = new StartQueue(PREFETCHES_AT_ONCE);
+  readonly #lastSlugs = new Map<SlotKey, BlobId>();
   readonly #warming = new Set<BlobId>();
   /** Volumes of dynos that were started, until the runtime has removed them. */
   readonly #mounted = new Map<DynoId, ReadonlySet<VolumeId>>();
@@ -180,7 +182,8 @@ export class DynoManager {
     const beat = setInterval(() => report(life.dyno, { tag: 'preparing' }), FETCH_TIMEOUT_MS / 4).unref();
     const signal = AbortSignal.any([abort.signal, closing]);
     try {
-      await queue.prepare(this.#preparation(slugOf(life.slot)), signal);
+      const doubt = this.#doubtOf(life, queue === this.#wakes);
+      await queue.prepare(this.#preparation(slugOf(life.slot), doubt), signal);
       signal.throwIfAborted();
       const { isSeat, volumes } = life.slot;
       for (const { volume, copy } of isSeat ? volumes : []) await this.#parts.makeCopy(volume, copy);
@@ -199,21 +202,32 @@ export class DynoManager {
 
   async #prepareNext(dyno: DynoId, next: WantedSlot): Promise<void> {
     const { closing, report } = this.#parts;
-    // After a failure, the new dyno tries again and tells the user why it cannot start.
-    await this.#starts
+    const failure = await this.#starts
       .prepare(this.#preparation(slugOf(next)), AbortSignal.any([closing]))
-      .catch(() => undefined);
-    if (!closing.aborted) report(dyno, { tag: 'nextPrepared', slug: next.slug });
+      .then(
+        () => ({}),
+        (error: unknown) => ({ problem: reasonOf(error) }),
+      );
+    if (!closing.aborted) report(dyno, { tag: 'nextPrepared', slug: next.slug, ...failure });
   }
 
-  #preparation(slug: SlugBlobs): Preparation {
+  /** A wake or a failover has no time to read all files, so only a restart in place does. */
+  #doubtOf({ slot, crashes }: DynoLife, isWake: boolean): SlugDoubt | undefined {
+    const isRestart = this.#lastSlugs.get(slot.slot) === slot.slug;
+    this.#lastSlugs.set(slot.slot, slot.slug);
+    // Docker reports a reboot as one crash.
+    if (crashes > 1) return 'crashing';
+    return crashes > 0 || (isRestart && !isWake) ? 'restart' : undefined;
+  }
+
+  #preparation(slug: SlugBlobs, doubt?: SlugDoubt): Preparation {
     const { blobs, runtime } = this.#parts;
     const parts = new Set([slug.id, slug.root ?? slug.id, ...slug.layers]);
     const isHere = parts.values().every((blob) => blobs.has(blob));
     return {
       download: isHere ? null : (signal) => fetchSlug(this.#parts, slug, signal),
       unpack: () =>
-        runtime.prepare(slugFiles(blobs, slug)).catch(async (error: unknown) => {
+        runtime.prepare(slugFiles(blobs, slug), doubt).catch(async (error: unknown) => {
           this.#parts.closing.throwIfAborted();
           // The next attempt then fetches a good copy.
           for (const blob of parts) await removeIfDamaged(blobs, blob);

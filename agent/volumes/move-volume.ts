@@ -36,7 +36,8 @@ export function moveVolume(
     if (writerOf(volume) === to) return;
     await work.reached(to, `Cannot move volume "${volume.name}"`);
     const [view, peers] = [localPeer.view(), localPeer.peers()];
-    const isLive = volume.roles === undefined && knowsMirrors(peers.find(({ peer }) => peer === to)?.facts);
+    const canPrepare = knowsMirrors(peers.find(({ peer }) => peer === to)?.facts);
+    const isLive = volume.roles === undefined && canPrepare;
     if (!isLive || refs.length === 1) mustBeMovable(view, app, volume);
     if (hasLeader(app, volume, peers) && whyNotOn(view, peers, owned, to) === null) {
       work.say(ref.volume, 'switching to a follower');
@@ -46,6 +47,7 @@ export function moveVolume(
       work.mustHaveNoOneOff(each);
       mustAllowHold(view, work.must(each), 'move');
     }
+    if (!isLive && canPrepare) await parts.mirrors.prepare(ref, to);
     await (isLive ? moveLive(parts, work, refs, to) : movePacked());
     const see = `See \`kith volumes:info ${volume.name} -a ${app.name}\``;
     await work.until(TAKEN_MS, () => refs.every((each) => work.must(each).volume.ready), {

@@ -64,6 +64,10 @@ export default defineCommand({
             .join('  ')
             .trimEnd(),
         );
+        if (dyno.next_release !== undefined)
+          screen.line(
+            `  Runs until the next release is on its host: ${dyno.next_release.problem ?? 'downloading'}`,
+          );
         if (dyno.check_problem !== undefined) screen.line(`  Health check: ${dyno.check_problem}`);
       }
       for (const each of late)

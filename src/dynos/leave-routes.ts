@@ -1,11 +1,8 @@
-import type { BlobId } from '../ids.ts';
 import type { Now } from '../step.ts';
 import { enter, stay, type LifeStep } from './life-step.ts';
 import { DRAIN_MS_MIN, DRAIN_TIMEOUT_MS } from './timeouts.ts';
 import { terminate } from './transitions.ts';
-import type { DynoEffect, DynoLife, DynoState, Replacement } from './types.ts';
-
-type Up = DynoState & { readonly tag: 'up' };
+import type { DynoEffect, DynoLife, Replacement } from './types.ts';
 
 const DRAIN_URGENTLY: DynoEffect = { tag: 'drain', isUrgent: true };
 
@@ -17,17 +14,11 @@ export function leaveRoutes(life: DynoLife, now: Now): LifeStep {
 }
 
 /**
- * Stops a dyno whose replacement cannot start until it has exited. To keep that gap short, the dyno serves
- * until the new slug is unpacked, and its streams are not awaited. Placement repeats the stop in every plan.
+ * Stops a dyno whose replacement cannot start until it has exited. To keep that gap short, its streams are not awaited.
+ * A server with a follower is exempt: it needs its connections to hand over.
  */
-export function makeWayFor({ slot: next, isHere }: Replacement, life: DynoLife, up: Up, now: Now): LifeStep {
-  if (isHere && next.slug !== life.slot.slug) {
-    if (up.next?.slug !== next.slug) {
-      const state: Up = { ...up, next: { slug: next.slug, isPrepared: false } };
-      return stay({ ...life, state }, [{ tag: 'prepareNext', slot: next }]);
-    }
-    if (!up.next.isPrepared) return stay(life);
-  }
+export function makeWayFor({ slot: next }: Replacement, life: DynoLife, now: Now): LifeStep {
+  if (next.isSeat === true) return leaveRoutes(life, now);
   if (life.slot.listens)
     return enter(life, { tag: 'draining', deadline: drainDeadline(life, now), isUrgent: true }, now, [
       DRAIN_URGENTLY,
@@ -35,11 +26,6 @@ export function makeWayFor({ slot: next, isHere }: Replacement, life: DynoLife, 
   // It may still have connections on a service's port or a fixed one.
   const { state, effects } = terminate(life, now);
   return { state, effects: [...effects, DRAIN_URGENTLY] };
-}
-
-export function onNextPrepared(life: DynoLife, slug: BlobId): LifeStep {
-  if (life.state.tag !== 'up' || life.state.next?.slug !== slug) return stay(life);
-  return stay({ ...life, state: { ...life.state, next: { slug, isPrepared: true } } });
 }
 
 export function onDrained(life: DynoLife, now: Now): LifeStep {

@@ -23,7 +23,7 @@ import { exitTimeoutLine } from './container-times.ts';
 import { exitStatus } from './exit-status.ts';
 import { R99 } from './error-lines.ts';
 import { CHECKING, onCheckProblem, onHealthy, onUnhealthy } from './health.ts';
-import { leaveRoutes, makeWayFor, onDrained, onNextPrepared } from './leave-routes.ts';
+import { leaveRoutes, makeWayFor, onDrained } from './leave-routes.ts';
 import type { LifeStep } from './life-step.ts';
 import { enter, log, signal, stay } from './life-step.ts';
 import { FETCH_TIMEOUT_MS, KILL_AGAIN_MS } from './timeouts.ts';
@@ -31,10 +31,11 @@ import { backOff, crash, terminate, toUp } from './transitions.ts';
 import type { DynoEvent, DynoLife, DynoState } from './types.ts';
 import { withReplica } from './replica-role.ts';
 import { needsLease } from '../limits/needs-lease.ts';
+import { awaitNext, nextAttemptAt, onNextPrepared, withAttemptDue, withoutNext } from './next-slug.ts';
 
 /** Creates a dyno for a slot and fetches its slug. `crashes` counts the consecutive crashes before this start. */
 export function beginLife(
-  start: Pick<DynoLife, 'dyno' | 'slot' | 'claimedAt' | 'crashes' | 'lastEnd' | 'usedMiB'>,
+  start: Pick<DynoLife, 'dyno' | 'slot' | 'claimedAt' | 'crashes' | 'lastEnd' | 'usedMiB' | 'next'>,
   now: Now,
 ): LifeStep {
   const state: DynoState = { tag: 'fetching', deadline: now.mono + FETCH_TIMEOUT_MS };
@@ -118,9 +119,11 @@ export function stepDyno(life: DynoLife, event: DynoEvent, now: Now): LifeStep {
     case 'failed':
       return onFailed(life, event.reason, now);
     case 'stop':
-      return onStop(life, event, now);
+      return (event.next && awaitNext(life, event.next)) ?? onStop(withoutNext(life), event, now);
+    case 'spared':
+      return stay(withoutNext(life));
     case 'nextPrepared':
-      return onNextPrepared(life, event.slug);
+      return onNextPrepared(life, event, now);
     case 'measured':
       return onMeasured(life, event.memoryMiB);
     case 'replica':
@@ -147,8 +150,9 @@ export function nextDynoWake(life: DynoLife): number {
       return life.state.killAt;
     case 'crashed':
       return life.state.retryAt;
-    case 'leasing':
     case 'up':
+      return nextAttemptAt(life);
+    case 'leasing':
     case 'gone':
       return Infinity;
     default:
@@ -273,7 +277,7 @@ function onStop(life: DynoLife, { next }: DynoEvent & { tag: 'stop' }, now: Now)
     case 'starting':
       return terminate(life, now);
     case 'up':
-      return next === undefined ? leaveRoutes(life, now) : makeWayFor(next, life, life.state, now);
+      return next === undefined ? leaveRoutes(life, now) : makeWayFor(next, life, now);
     case 'stopping': {
       const { isUnhealthy, ...state } = life.state;
       return isUnhealthy === true ? enter(life, state, now) : stay(life);
@@ -316,8 +320,9 @@ function onTick(life: DynoLife, now: Now): LifeStep {
       return terminate(life, now);
     case 'stopping':
       return kill(life, life.state, now);
-    case 'leasing':
     case 'up':
+      return stay(withAttemptDue(life));
+    case 'leasing':
     case 'crashed':
     case 'gone':
       return stay(life);

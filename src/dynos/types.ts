@@ -30,20 +30,22 @@ export type DynoLife = {
   /** The published use of an unsized dyno. A new dyno starts with the figure of the one before. */
   readonly usedMiB?: number;
   readonly replica?: ReplicaFact;
+  readonly next?: NextSlug;
   readonly state: DynoState;
 };
+
+/** The slug of a replacement that waits for this dyno to exit. `problem` is why the latest attempt failed. */
+export type NextSlug = { readonly slug: BlobId; readonly failures: number; readonly problem?: string } & (
+  | { readonly stage: 'due' | 'preparing' | 'prepared' }
+  | { readonly stage: 'failed'; readonly retryAt: number }
+);
 
 export type DynoState =
   | { readonly tag: 'fetching'; readonly deadline: number }
   /** The dyno has its slug and waits for a lease. `why` is null until a request has failed. */
   | { readonly tag: 'leasing'; readonly why: string | null }
   | { readonly tag: 'starting'; readonly deadline: number; readonly isChecking?: true }
-  | {
-      readonly tag: 'up';
-      readonly at: number;
-      /** The slug of a replacement that waits for this dyno to exit. */
-      readonly next?: { readonly slug: BlobId; readonly isPrepared: boolean };
-    }
+  | { readonly tag: 'up'; readonly at: number }
   /** Removed from all route tables, and waiting for open requests to finish. */
   | { readonly tag: 'draining'; readonly deadline: number; readonly isUrgent?: true }
   /** SIGTERM was sent. SIGKILL follows at `killAt`, sets `killed`, and repeats every 5 s until the dyno exits. */
@@ -90,7 +92,9 @@ export type DynoEvent =
   | { readonly tag: 'measured'; readonly memoryMiB: number }
   | { readonly tag: 'replica'; readonly fact: ReplicaFact | null }
   | { readonly tag: 'stop'; readonly next?: Replacement }
-  | { readonly tag: 'nextPrepared'; readonly slug: BlobId }
+  | { readonly tag: 'nextPrepared'; readonly slug: BlobId; readonly problem?: string }
+  /** Placement no longer stops the dyno, for example after a rollback. */
+  | { readonly tag: 'spared' }
   /** The dyno is due for its daily replacement. */
   | { readonly tag: 'cycle' }
   /** The router has no more open requests for the dyno. */
@@ -109,7 +113,7 @@ export type DynoEffect =
   | { readonly tag: 'saveHealth'; readonly isHealthy: boolean }
   /** Ask the router to report when the last request has finished. With `isUrgent`, it ends streams. */
   | { readonly tag: 'drain'; readonly isUrgent?: true }
-  /** Fetch and unpack the replacement's slug. Answer with `nextPrepared`, even after a failure. */
+  /** Fetch and unpack the replacement's slug. Answer with `nextPrepared`, which has a `problem` after a failure. */
   | { readonly tag: 'prepareNext'; readonly slot: WantedSlot }
   | { readonly tag: 'signal'; readonly signal: 'SIGTERM' | 'SIGKILL' }
   /** A `heroku[web.1]` log line, in Heroku's wording. */

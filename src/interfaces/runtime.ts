@@ -178,7 +178,7 @@ export interface Runtime extends AsyncDisposable {
    */
   list(lastSeq: (dyno: DynoId) => number): Promise<readonly FoundDyno[]>;
   /** Unpacks a slug in advance, so that starting a dyno only has to spawn it. Idempotent. */
-  prepare(slug: SlugFiles): Promise<void>;
+  prepare(slug: SlugFiles, doubt?: SlugDoubt): Promise<void>;
   /** Resolves once the process runs; rejects with PlatformError when it cannot. */
   start(spec: DynoSpec): Promise<void>;
   /**
@@ -215,3 +215,6 @@ export interface Runtime extends AsyncDisposable {
   /** Stops all dynos and the runtime's own processes. Disposing the runtime leaves dynos running for the next agent. */
   shutdown(): Promise<void>;
 }
+
+/** A reason to check an unpacked slug for damage, or to unpack it again. */
+export type SlugDoubt = 'restart' | 'crashing';

@@ -58,7 +58,9 @@ export const ALARM_RULES: Readonly<Record<string, AlarmRule>> = {
   dyno_crashing: { event: 'app.degraded', holdMs: CRASHES_FORGIVEN_MS + REPAIR_MS },
   dyno_unplaced: { event: 'app.degraded', holdMs: REPAIR_MS },
   health_check_failing: { event: 'app.degraded', holdMs: 5 * DOWN_MS },
+  release_not_fetched: { event: 'app.degraded', holdMs: EXPECTED_MS },
 
+  blob_damaged: { ...HOST, holdMs: 2 * EXPECTED_MS },
   clock_wrong: { ...HOST, holdMs: EXPECTED_MS },
   database_copy_kept: HOST,
   volume_copy_kept: HOST,

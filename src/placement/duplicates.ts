@@ -12,6 +12,7 @@ type Hold = {
   readonly peer: PeerId;
   readonly isWilling: boolean;
   readonly standing: number;
+  readonly isPrepared: boolean;
   readonly claimedAt: Hlc;
 };
 
@@ -38,9 +39,9 @@ export function settleDuplicate(
   const [first] = [...holds].sort(compareHolds);
   const own = holds.find(({ peer }) => peer === snapshot.me);
   if (first === undefined || own === undefined || first === own) return { isBelow: false, stop: [] };
-  // A singleton's winner cannot start until the loser has stopped.
+  // A singleton's winner cannot start until the loser has stopped, but it can fetch its slug.
   const mayGo =
-    slot.singleton === true ||
+    (slot.singleton === true && (first.isPrepared || own.standing < UP)) ||
     first.standing === UP_AS_WANTED ||
     (first.standing === UP && own.standing < UP) ||
     own.standing === CRASHED;
@@ -58,6 +59,9 @@ function holdsOf(snapshot: ClusterSnapshot, slot: WantedSlot, claims: readonly C
         known !== undefined &&
         (isWilling(known, slot.slot) || slot.pin?.peer === peer) &&
         misfitOf(known, slot) === null,
+      isPrepared: facts.some(({ dyno, phase }) =>
+        phase === 'fetching' ? known?.facts.slugWaits?.[dyno] === undefined : phase !== 'crashed',
+      ),
       standing: Math.max(...facts.map((fact) => standingOf(fact, slot))),
       claimedAt: facts.map((fact) => fact.claimedAt).reduce((a, b) => (compareHlc(b, a) < 0 ? b : a)),
     };

@@ -5,10 +5,12 @@ import { join } from 'node:path';
 import { PassThrough, Readable, type Duplex } from 'node:stream';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
+import { damagedBlobs, mendBlobs } from '../../agent/blobs/blob-scrub.ts';
 import { isBlobId } from '../../agent/lib/peer-service/shapes.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { openBlobs, type BlobStore } from '../../agent/blobs/blob-store.ts';
 import { eventually } from '../helpers/eventually.ts';
+import { rot } from '../helpers/rot.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { MemoryMesh, peerId } from './memory-mesh.ts';
 
@@ -269,7 +271,7 @@ test('fetches ranges from several peers, with a slow, a dying and an older one a
   expect(idOf(await readFile(peers.stores[1]!.path(id)))).toBe(id);
 });
 
-test('a damaged copy among several does not spoil the fetch, and its holder removes it', async () => {
+test('a damaged copy among several does not spoil the fetch, and its holder stops listing it', async () => {
   const mesh = new MemoryMesh();
   await using peers = await openPeers(mesh, 'a', 'b', 'c');
   const [a, b, c] = peers.stores;
@@ -278,7 +280,7 @@ test('a damaged copy among several does not spoil the fetch, and its holder remo
   await writeFile(a!.path(id), Buffer.alloc(LARGE.length));
   await c!.fetch(id, [peerId('a'), peerId('b')]);
   expect(idOf(await readFile(c!.path(id)))).toBe(id);
-  await eventually(() => !a!.has(id), { withinMs: 60_000 });
+  await eventually(() => a!.list().length === 0, { withinMs: 60_000 });
   expect(b!.has(id)).toBe(true);
 });
 
@@ -307,4 +309,37 @@ test('an old copy that is offered again counts as new for collection', async () 
   await utimes(b!.path(id), 0, 0);
   await a!.replicate(id, [peerId('b')], 1);
   expect((await stat(b!.path(id))).mtimeMs).toBeGreaterThan(0);
+});
+
+test('keeps and reports a damaged blob until a good copy replaces it', async () => {
+  const mesh = new MemoryMesh();
+  await using peers = await openPeers(mesh, 'a', 'b');
+  const id = idOf(Buffer.from('backup'));
+  for (const store of peers.stores) await store.write(Readable.from(['backup']));
+  await rot(peers.stores[0]!.path(id));
+  await peers.stores[0]!.verify(id);
+  await using blobs = await openBlobs({
+    dir: join(peers.dir, 'a'),
+    mesh: mesh.peer('restarted'),
+    log,
+    freeBytesMin: 0,
+  });
+  await mendBlobs({ blobs, holders: () => [] }, () => true);
+  expect([blobs.has(id), blobs.list(), damagedBlobs(blobs, 'a')]).toMatchObject([
+    true,
+    [],
+    [{ id: 'blob_damaged' }],
+  ]);
+  await mendBlobs({ blobs, holders: () => [peerId('b')] }, () => true);
+  expect([await readFile(blobs.path(id), 'utf8'), blobs.list()]).toEqual(['backup', [id]]);
+  expect(await readdir(join(peers.dir, 'a'))).toEqual([id]);
+});
+
+test('replaces a damaged copy before it confirms an offer', async () => {
+  await using peers = await openPeers(new MemoryMesh(), 'a', 'b');
+  const id = idOf(Buffer.from('slug'));
+  for (const store of peers.stores) await store.write(Readable.from(['slug']));
+  await rot(peers.stores[1]!.path(id));
+  await peers.stores[0]!.replicate(id, [peerId('b')], 1);
+  expect(await readFile(peers.stores[1]!.path(id), 'utf8')).toBe('slug');
 });

@@ -95,7 +95,7 @@ test('repacks a layer to the same bytes after its blob was collected', async () 
   for (const { id } of layers) expect(peer.blobs.has(id)).toBe(true);
 });
 
-test('restores a layer from its blob after a reboot', async () => {
+test('restores a damaged layer from its blob', async () => {
   await using packs = await tempDir();
   await using peer = await openLayeredPeer(packs.path);
   const app = peer.localPeer.createApp('one');
@@ -104,8 +104,7 @@ test('restores a layer from its blob after a reboot', async () => {
     path.endsWith('rt@rt-1'),
   );
   const at = (name: string): string => join(peer.dir, root, name);
-  const record = JSON.parse(await readFile(at('record'), 'utf8')) as object;
-  await writeFile(at('record'), JSON.stringify({ ...record, boot: 'an earlier one' }));
+
   await writeFile(at('app/.kith/rt/bin/rt'), '');
   const { output } = await peer.build(app, APP);
   expect(output).toContain('I am rt-1\n');

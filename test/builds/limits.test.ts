@@ -1,4 +1,4 @@
-import { readdir, utimes } from 'node:fs/promises';
+import { readdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { BuildTimer } from '../../agent/builds/build-timer.ts';
@@ -14,7 +14,7 @@ test('collection removes only the caches of apps that were not built for a month
   for (const name of before) await utimes(join(root, name), 0, 0);
   await peer.build(used, { Procfile: 'web: x' });
   await peer.builds.collect();
-  expect(await readdir(root)).toEqual(before.filter((name) => name !== idle.id));
+  expect(await readdir(root)).toEqual(before.filter((name) => !name.endsWith(idle.id)));
 }, 120_000);
 
 test.each([
@@ -30,3 +30,13 @@ test.each([
   }
   expect(timer.signal.reason).toBe(reason);
 });
+
+test('discards a build cache that has changed since the last build', async () => {
+  await using peer = await openBuildPeer();
+  const app = peer.localPeer.createApp('blog');
+  const cache = join(peer.dir, 'build-cache', app.id);
+  await peer.build(app, { Procfile: 'web: x' });
+  await writeFile(join(cache, 'torn'), '');
+  await peer.build(app, { Procfile: 'web: x' });
+  expect(await readdir(cache)).not.toContain('torn');
+}, 120_000);

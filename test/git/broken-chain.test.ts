@@ -1,9 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { truncate } from 'node:fs/promises';
+import { globSync } from 'node:fs';
+import { chmod, truncate } from 'node:fs/promises';
+import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { bundlesOfSlug } from '../../src/ledger/releases/blobs-of-slug.ts';
 import { MemoryMesh, peerId } from '../blobs/memory-mesh.ts';
 import { FakeHost } from '../builds/fake-host.ts';
+import { rot } from '../helpers/rot.ts';
 import { openGitPeer, workingCopy, type GitPeer } from './git-peer.ts';
 
 vi.setConfig({ testTimeout: 240_000 });
@@ -64,4 +67,21 @@ test('does not build on a bundle whose bases an older agent left out of a releas
   Reflect.deleteProperty(slug(), 'sourceBases');
   const latest = await push(a);
   expect(await refsOn(b)).toContain(latest);
+});
+
+test.each([
+  ['empty files', '{HEAD,config,refs/heads/main,objects/pack/*}', truncate],
+  ['a rotten pack', 'objects/pack/*.pack', rot],
+  ['a rotten ref', 'refs/heads/main', rot],
+])('rebuilds a repository with %s, and keeps the damaged packs', async (_, pattern, harm) => {
+  const { a, app, copy, slug, push, refsOn } = await startChain();
+  const repo = join(a.dir, 'git', `${app.id}.git`);
+  for (const path of globSync(join(repo, pattern))) {
+    await chmod(path, 0o600);
+    await harm(path);
+  }
+  expect(await refsOn(a)).toContain(slug().commit);
+  await push(a);
+  expect(await copy.git('clone', a.url(app), 'clone')).toMatchObject({ status: 0 });
+  expect(globSync(join(repo, 'damaged/*.pack'))).toHaveLength(pattern.includes('pack') ? 1 : 0);
 });

@@ -1,15 +1,15 @@
 import { existsSync, readdirSync } from 'node:fs';
-import { lstat, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { lstat, mkdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { execFile } from 'node:child_process';
-import { zstdCompressSync } from 'node:zlib';
+import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { SlugStore } from '../../agent/runtimes/process/slug-store.ts';
 import { SLUG_UID } from '../../agent/runtimes/process/users.ts';
-import type { BlobId } from '../../src/ids.ts';
+import { rot } from '../helpers/rot.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { makeLayer, makeSlug } from './slug.ts';
+import { keepBlob, makeLayer, makeSlug } from './slug.ts';
 
 const unpackUid = process.getuid?.() === 0 ? SLUG_UID : null;
 
@@ -34,9 +34,9 @@ test('replaces a used spare copy, unless the slug has been removed', async () =>
   const slug = await makeSlug(temp.path, { file: 'text' });
   await store.prepare(slug);
   await store.copyTo(slug, join(temp.path, 'dyno'));
-  expect(readdirSync(dir)).toEqual([slug.id]);
+  expect(readdirSync(dir)).toEqual([`.sum-${slug.id}`, slug.id]);
   await store.respare(slug.id);
-  expect(readdirSync(dir).toSorted()).toEqual([`.spare-${slug.id}`, slug.id]);
+  expect(readdirSync(dir).toSorted()).toEqual([`.spare-${slug.id}`, `.sum-${slug.id}`, slug.id]);
   await store.collect(new Set());
   await store.respare(slug.id);
   expect(readdirSync(dir)).toEqual([]);
@@ -60,10 +60,9 @@ test('rejects device nodes in a slug, even if the agent is root', { tags: ['root
   const run = promisify(execFile);
   await run('mknod', [join(tree, 'null'), 'c', '1', '3']);
   const { stdout } = await run('tar', ['-c', '-C', tree, '.'], { encoding: 'buffer' });
-  await writeFile(join(temp.path, 'slug.tar.zst'), zstdCompressSync(stdout));
-  await expect(
-    store.prepare({ id: 'slug' as BlobId, path: join(temp.path, 'slug.tar.zst'), layers: [] }),
-  ).rejects.toThrow('Cannot mknod');
+  await expect(store.prepare({ ...(await keepBlob(temp.path, stdout)), layers: [] })).rejects.toThrow(
+    'Cannot mknod',
+  );
 });
 
 test('collects unused slugs, and removes unfinished directories at the next start', async () => {
@@ -77,7 +76,7 @@ test('collects unused slugs, and removes unfinished directories at the next star
   expect(existsSync(join(dir, one.id))).toBe(false);
   await mkdir(join(dir, '.unfinished-x'));
   await SlugStore.open(dir, unpackUid);
-  expect(readdirSync(dir).toSorted()).toEqual([`.spare-${two.id}`, two.id]);
+  expect(readdirSync(dir).toSorted()).toEqual([`.spare-${two.id}`, `.sum-${two.id}`, two.id]);
 });
 
 test('overlays a slug on its layers, which are unpacked once and never modified', async () => {
@@ -100,5 +99,35 @@ test('overlays a slug on its layers, which are unpacked once and never modified'
   }
   expect(await readFile(join(dir, node.id, 'rt/both'), 'utf8')).toBe('layer');
   await store.collect(new Set([node.id]));
-  expect(readdirSync(dir)).toEqual([node.id]);
+  expect(readdirSync(dir)).toEqual([`.sum-${node.id}`, node.id]);
+});
+
+test.each([
+  ['empty', truncate],
+  ['rotten', rot],
+  ['missing', rm],
+])('unpacks a slug again if a file is %s', async (_, harm) => {
+  await using temp = await tempDir();
+  const dir = join(temp.path, 'slugs');
+  const slug = await makeSlug(temp.path, { own: 'text' }, [await makeLayer(temp.path, { shared: 'text' })]);
+  await (await SlugStore.open(dir, unpackUid)).prepare(slug);
+  const store = await SlugStore.open(dir, unpackUid);
+  const files = [`${slug.id}/own`, `${slug.id}/shared`, `.spare-${slug.id}/own`];
+  for (const [round, file] of files.entries()) {
+    await harm(join(dir, file));
+    await store.prepare(slug, round > 0);
+    for (const each of files) expect(await readFile(join(dir, each), 'utf8')).toBe('text');
+  }
+});
+
+test('uses a whole tree without its archive, but not a tree that has no checksum', async () => {
+  await using temp = await tempDir();
+  const dir = join(temp.path, 'slugs');
+  const store = await SlugStore.open(dir, unpackUid);
+  const slug = await makeSlug(temp.path, { file: randomBytes(9_000).toString('hex') });
+  await store.prepare(slug);
+  await rot(slug.path);
+  await store.prepare(slug, true);
+  await rm(join(dir, `.sum-${slug.id}`));
+  await expect(store.prepare(slug, true)).rejects.toThrow('is damaged');
 });

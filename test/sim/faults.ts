@@ -63,7 +63,12 @@ export class Faults {
     network.healAll();
     Object.assign(network.faults, CALM);
     for (const peer of peers) {
-      Object.assign(peer.runtime.faults, { crashChance: 0, bootFailChance: 0, slowFetchMs: 0 });
+      Object.assign(peer.runtime.faults, {
+        crashChance: 0,
+        bootFailChance: 0,
+        slowFetchMs: 0,
+        failsFetches: false,
+      });
       peer.runtime.comeBack();
       peer.diskDelayMs = 1;
       peer.thaw();

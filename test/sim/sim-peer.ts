@@ -637,7 +637,11 @@ export class SimPeer implements Endpoint {
         network.challenge(this.peer, effect.peer);
         break;
       case 'dyno':
-        this.runtime.perform(effect.life, effect.effect, this.#holders(effect.life.slot.slug));
+        this.runtime.perform(
+          effect.life,
+          effect.effect,
+          this.#holders((effect.effect.tag === 'prepareNext' ? effect.effect : effect.life).slot.slug),
+        );
         break;
       case 'removeDyno':
         this.runtime.remove(effect.dyno);

@@ -1,13 +1,18 @@
 import type { DynoEffect, DynoEvent, DynoLife } from '../../src/dynos/types.ts';
 import type { AdoptedDyno } from '../../src/peer/create.ts';
-import type { DynoId, PeerId } from '../../src/ids.ts';
+import type { BlobId, DynoId, PeerId } from '../../src/ids.ts';
 import type { ClockQueue } from './clock-queue.ts';
 import { SimHealth } from './sim-health.ts';
 import type { Disk } from './disk.ts';
 import type { Random } from './random.ts';
 import { SimGuards } from './sim-guards.ts';
 
-export type RuntimeFaults = { crashChance: number; bootFailChance: number; slowFetchMs: number };
+export type RuntimeFaults = {
+  crashChance: number;
+  bootFailChance: number;
+  slowFetchMs: number;
+  failsFetches: boolean;
+};
 
 type Process = {
   life: DynoLife;
@@ -20,7 +25,7 @@ type Process = {
 
 /** A host's dynos: they outlive the agent, and die with the host. */
 export class SimRuntime {
-  readonly faults: RuntimeFaults = { crashChance: 0, bootFailChance: 0, slowFetchMs: 0 };
+  readonly faults: RuntimeFaults = { crashChance: 0, bootFailChance: 0, slowFetchMs: 0, failsFetches: false };
   readonly processes = new Map<DynoId, Process>();
   /** Docker is not responding: nothing starts or stops, and exits are reported only when it returns. */
   isAway = false;
@@ -96,7 +101,7 @@ export class SimRuntime {
         this.guards.extend(life.dyno, effect.until);
         break;
       case 'prepareNext':
-        this.#clock.after(50, () => this.#report(life.dyno, { tag: 'nextPrepared', slug: effect.slot.slug }));
+        this.#prepareNext(life.dyno, effect.slot.slug, holders);
         break;
       case 'drain':
         this.#clock.after(this.#random.between(5, 400), () => this.#report(life.dyno, { tag: 'drained' }));
@@ -149,12 +154,27 @@ export class SimRuntime {
 
   fetch(slug: string, holders: readonly PeerId[], done: (ok: boolean) => void): void {
     const delay = this.#random.between(1, 150) + this.faults.slowFetchMs;
-    this.#clock.after(delay, () => {
-      const isHere = this.#disk.blobs.has(slug as never);
-      if (!isHere && !holders.some((peer) => this.#canFetch(peer, slug))) return done(false);
-      this.#disk.blobs.add(slug as never);
-      done(true);
-    });
+    this.#clock.after(delay, () => done(this.#download(slug as BlobId, holders)));
+  }
+
+  #download(slug: BlobId, holders: readonly PeerId[]): boolean {
+    if (
+      !this.#disk.blobs.has(slug) &&
+      !this.faults.failsFetches &&
+      holders.some((peer) => this.#canFetch(peer, slug))
+    )
+      this.#disk.blobs.add(slug);
+    return this.#disk.blobs.has(slug);
+  }
+
+  #prepareNext(dyno: DynoId, slug: BlobId, holders: readonly PeerId[]): void {
+    this.#clock.after(50, () =>
+      this.#report(dyno, {
+        tag: 'nextPrepared',
+        slug,
+        ...(!this.#download(slug, holders) && { problem: 'no peer that holds it answered' }),
+      }),
+    );
   }
 
   #fetch(life: DynoLife, holders: readonly PeerId[]): void {

@@ -69,7 +69,7 @@ export class Stage {
     return app;
   }
 
-  /** Deploys a slug that every host already has. */
+  /** Deploys a slug that every host already has, unless its downloads fail. */
   deploy(
     at: SimPeer,
     app: AppId,
@@ -78,7 +78,7 @@ export class Stage {
     types: Readonly<Record<string, string>> = {},
   ): readonly string[] {
     const id = createHash('sha256').update(text).digest('hex') as BlobId;
-    for (const peer of this.peers) {
+    for (const peer of this.peers.filter((each) => each === at || !each.runtime.faults.failsFetches)) {
       peer.disk.blobs.add(id);
       peer.dispatch({ tag: 'blobs', held: [...peer.disk.blobs].sort() });
     }

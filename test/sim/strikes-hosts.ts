@@ -90,6 +90,8 @@ export const HOST_STRIKES = {
   },
   'slow-fetch': (peer, { random }) => {
     peer.runtime.faults.slowFetchMs = random.between(0, 8_000);
+    // The slowest downloads break off.
+    peer.runtime.faults.failsFetches = peer.runtime.faults.slowFetchMs > 6_000;
   },
 } as const satisfies Record<string, Strike>;
 

@@ -1,5 +1,6 @@
 import { createHash, randomUUID } from 'node:crypto';
-import { access, chown, cp, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { access, chown, cp, mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getUrl } from '../../../outside/get-url.ts';
 import { gitCaEnv } from '../../../outside/git-cas.ts';
@@ -7,6 +8,7 @@ import type { UrlRules } from '../../../src/outside/url-rules.ts';
 import { parseBuildpack, type BuildpackSource } from '../../../src/builds/buildpack-choice.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { hideUrlSecrets, shownUrl } from '../../../src/names/secret-url.ts';
+import { matchesSum, recordSum, sumPath } from '../../lib/files/folder-sum.ts';
 import { addressOfRepository, isRedirect, redirected } from '../../lib/outside/git-address.ts';
 import type { GitAddress } from '../../lib/outside/git-address.ts';
 import { runInSandbox } from '../sandbox/run-in-sandbox.ts';
@@ -99,11 +101,12 @@ export class BuildpackStore {
       else await this.#fetchGit(source, fresh, rules, deadline);
       await rm(kept, { recursive: true, force: true });
       await rename(fresh, kept);
+      await recordSum(kept);
     } catch (cause) {
       await rm(fresh, { recursive: true, force: true });
       signal.throwIfAborted();
       const reason = hideUrlSecrets(cause instanceof Error ? cause.message : String(cause));
-      if (cause instanceof PlatformError || (await packRoot(kept)) === null) {
+      if (cause instanceof PlatformError || !(await isUsable(kept))) {
         throw new PlatformError('build_failed', `Cannot fetch buildpack "${shownUrl(text)}": ${reason}`, {
           cause,
           hint:
@@ -167,6 +170,13 @@ export class BuildpackStore {
       for (const path of [loginFile, caFile]) await rm(path, { force: true });
     }
   }
+}
+
+async function isUsable(kept: string): Promise<boolean> {
+  const root = await packRoot(kept);
+  if (root === null) return false;
+  // Older agents recorded no checksum, and their copy may be the last one.
+  return existsSync(sumPath(kept)) ? matchesSum(kept) : (await stat(join(root, 'bin', 'compile'))).size > 0;
 }
 
 async function fetchTar(url: string, dir: string, rules: UrlRules, signal: AbortSignal): Promise<void> {

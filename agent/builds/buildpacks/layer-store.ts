@@ -7,6 +7,8 @@ import { replaceFile } from '../../../outside/replace.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import { unpackTar } from '../../lib/archives/unpack-tar.ts';
+import { matchesId, mustMatchId } from '../../lib/files/blob-hash.ts';
+import { matchesSum, recordSum } from '../../lib/files/folder-sum.ts';
 import { removeTree } from '../build-folders.ts';
 import type { BuildpackStore } from './buildpack-store.ts';
 import type { HostTools } from '../host-tools.ts';
@@ -38,7 +40,7 @@ export type LayerParts = {
 };
 
 /** Stored next to a layer's tree and written last, so a tree without a record is incomplete. */
-type LayerRecord = { readonly boot: string; readonly packed: PackedLayer | null };
+type LayerRecord = { readonly packed: PackedLayer | null };
 
 // No app build runs as this user, which protects layers even without bubblewrap.
 const LAYER_UID = 65_533;
@@ -49,22 +51,21 @@ const LAYERS_KEPT = 5;
 export class LayerStore {
   readonly #dir: string;
   readonly #workDir: string;
-  readonly #boot: string;
+
   readonly #parts: LayerParts;
   readonly #packing = new Set<Promise<PackedLayer>>();
 
-  private constructor(dir: string, workDir: string, boot: string, parts: LayerParts) {
+  private constructor(dir: string, workDir: string, parts: LayerParts) {
     this.#dir = dir;
     this.#workDir = workDir;
-    this.#boot = boot;
+
     this.#parts = parts;
   }
 
   static async open(dir: string, workDir: string, parts: LayerParts): Promise<LayerStore> {
     await mkdir(dir, { recursive: true, mode: 0o711 });
-    // Trees are not synced to disk and may be corrupt after a power cut, so they are unpacked again after each boot.
-    const boot = await readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => randomUUID());
-    return new LayerStore(dir, workDir, boot.trim(), parts);
+
+    return new LayerStore(dir, workDir, parts);
   }
 
   /**
@@ -97,21 +98,23 @@ export class LayerStore {
     for (const { dir } of old) await removeTree(dir);
   }
 
-  /** Returns the cached layer's record, restoring its tree from the blob after a reboot. Null if it must be rebuilt. */
+  /** Returns the cached layer's record, restoring a damaged tree from the blob. Null if it must be rebuilt. */
   async #kept(dir: string): Promise<LayerRecord | null> {
     const record = await readRecord(dir);
-    if (record === null || record.boot === this.#boot) return record;
+    if (record === null || (await matchesSum(join(dir, 'app')))) return record;
     if (record.packed === null || !this.#parts.blobs.has(record.packed.id)) return null;
     const app = join(this.#workDir, `layer-${randomUUID()}`);
     await mkdir(app, { mode: 0o755 });
     try {
-      await unpackTar(this.#parts.blobs.path(record.packed.id), app, null);
+      const path = this.#parts.blobs.path(record.packed.id);
+      await mustMatchId({ id: record.packed.id, path });
+      await unpackTar(path, app, null);
     } catch {
       // The blob is corrupt, so rebuild the layer.
       await removeTree(app);
       return null;
     }
-    return await this.#keep(dir, app, { ...record, boot: this.#boot });
+    return await this.#keep(dir, app, record);
   }
 
   /** Runs the buildpack's `bin/make-layer KEY DIR CACHE_DIR` without access to any app. */
@@ -148,7 +151,7 @@ export class LayerStore {
       if (status !== 0)
         throw new PlatformError('build_failed', `failed to build the layer "${key}" for ${path}.`);
       await closeToWriters(app);
-      return await this.#keep(dir, app, { boot: this.#boot, packed: null });
+      return await this.#keep(dir, app, { packed: null });
     } finally {
       await removeTree(work);
     }
@@ -158,13 +161,20 @@ export class LayerStore {
     await removeTree(dir);
     await mkdir(dir, { mode: 0o711 });
     await rename(app, join(dir, 'app'));
+    await recordSum(join(dir, 'app'));
     await this.#write(dir, record);
     return record;
   }
 
   async #packedOf(dir: string, record: LayerRecord, signal: AbortSignal): Promise<PackedLayer> {
     const { blobs, arch: hostArch } = this.#parts;
-    if (record.packed !== null && blobs.has(record.packed.id)) return record.packed;
+    const known = record.packed;
+    if (
+      known !== null &&
+      blobs.has(known.id) &&
+      (await matchesId({ id: known.id, path: blobs.path(known.id) }))
+    )
+      return known;
     const app = join(dir, 'app');
     const [blob, arch] = await Promise.all([packSlug(app, blobs, signal), slugArch(app, hostArch)]);
     const packed = { ...blob, arch };

@@ -32,6 +32,7 @@ import type {
   RouterPort,
   Runtime,
   RuntimeEvent,
+  SlugDoubt,
 } from '../../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../../src/interfaces/slug-files.ts';
 import { isAlive } from '../../lib/docker/docker.ts';
@@ -191,8 +192,8 @@ class DockerRuntime implements Runtime {
     }));
   }
 
-  async prepare(slug: SlugFiles): Promise<void> {
-    await this.#images.prepare(slug);
+  async prepare(slug: SlugFiles, doubt?: SlugDoubt): Promise<void> {
+    await this.#images.prepare(slug, doubt === 'crashing');
   }
 
   async start(spec: DynoSpec): Promise<void> {

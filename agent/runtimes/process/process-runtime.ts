@@ -22,6 +22,7 @@ import type {
   FoundDyno,
   Runtime,
   RuntimeEvent,
+  SlugDoubt,
 } from '../../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../../src/interfaces/slug-files.ts';
 import { splitsOutput } from '../../lib/processes/splits-output.ts';
@@ -162,8 +163,8 @@ class ProcessRuntime implements Runtime {
     }));
   }
 
-  async prepare(slug: SlugFiles): Promise<void> {
-    await this.#parts.slugs.prepare(mustBeSlug(slug));
+  async prepare(slug: SlugFiles, doubt?: SlugDoubt): Promise<void> {
+    await this.#parts.slugs.prepare(mustBeSlug(slug), doubt !== undefined);
   }
 
   async start(spec: DynoSpec): Promise<void> {

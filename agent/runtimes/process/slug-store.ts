@@ -2,12 +2,15 @@ import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { chown, mkdir, readdir, rename, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { PlatformError } from '../../../src/errors.ts';
 import type { SlugFile, SlugFiles } from '../../../src/interfaces/slug-files.ts';
 import { killWhenStuck } from '../../lib/processes/kill-when-stuck.ts';
 import { unpackTar } from '../../lib/archives/unpack-tar.ts';
+import { mustMatchId } from '../../lib/files/blob-hash.ts';
+import { SUM_PREFIX, matchesSum, recordSum } from '../../lib/files/folder-sum.ts';
+import { unlessMissing } from '../../lib/volume-files/disk.ts';
 
 /** Prefixes for the store's other directories. Slug ids never start with a dot. */
 const UNFINISHED = '.unfinished-';
@@ -20,11 +23,15 @@ type Tree = Pick<SlugFiles, 'id' | 'path' | 'layers'>;
  * Unpacked slugs in DIR/slugs/ID. They are never modified: each dyno gets a copy. A prepared slug also has a spare
  * copy, so the first start after a failover needs only a rename instead of copying all of node_modules. Each layer is
  * unpacked once and hard-linked into the slugs that use it.
+ *
+ * Nothing here is synced. Instead, each agent compares a slug with its checksum before the first use.
  */
 export class SlugStore {
   readonly #dir: string;
   readonly #unpackUid: number | null;
   readonly #unpacking = new Map<string, Promise<void>>();
+  /** Slugs that this agent has unpacked or checked. */
+  readonly #trusted = new Set<string>();
   /** Reference counts. A slug in use is not collected. */
   readonly #inUse = new Map<string, number>();
 
@@ -43,7 +50,8 @@ export class SlugStore {
   }
 
   /** Unpacks the slug if necessary and creates its spare copy. */
-  async prepare(slug: Tree): Promise<void> {
+  async prepare(slug: Tree, isDoubted: boolean = false): Promise<void> {
+    if (isDoubted) this.#trusted.delete(slug.id);
     using _ = this.#use(slug.id);
     await this.#unpackOnce(slug);
     await this.#makeSpare(slug.id);
@@ -86,18 +94,38 @@ export class SlugStore {
   async collect(keep: ReadonlySet<string>): Promise<void> {
     for (const name of await readdir(this.#dir)) {
       if (name.startsWith(UNFINISHED)) continue;
-      const id = name.startsWith(SPARE) ? name.slice(SPARE.length) : name;
-      if (keep.has(id) || this.#inUse.has(id)) continue;
-      // Rename first, so that a partly deleted slug never looks complete.
-      const gone = `${UNFINISHED}${randomUUID()}`;
-      await rename(this.#path(name), this.#path(gone));
-      await this.#remove(gone);
+      const prefix = [SPARE, SUM_PREFIX].find((each) => name.startsWith(each)) ?? '';
+      const id = basename(name.slice(prefix.length), '.new');
+      if (!keep.has(id) && !this.#inUse.has(id)) await this.#discard(name);
     }
   }
 
+  /** Renames first, so that a partly deleted slug never looks complete. */
+  async #discard(name: string): Promise<void> {
+    const gone = `${UNFINISHED}${randomUUID()}`;
+    this.#trusted.delete(name);
+    await unlessMissing(rename(this.#path(name), this.#path(gone)));
+    await this.#remove(gone);
+  }
+
+  async #mend(slug: Tree): Promise<void> {
+    const [tree, spare] = [this.#path(slug.id), SPARE + slug.id];
+    const [isWhole, isSpareWhole] = await Promise.all([
+      matchesSum(tree),
+      matchesSum(this.#path(spare), tree),
+    ]);
+    if (!isSpareWhole) await this.#discard(spare);
+    if (!isWhole) {
+      // The new checksum must not cover a damaged layer.
+      for (const { id } of slug.layers) this.#trusted.delete(id);
+      await this.#unpack(slug);
+    }
+    this.#trusted.add(slug.id);
+  }
+
   async #unpackOnce(slug: Tree): Promise<void> {
-    if (existsSync(this.#path(slug.id))) return;
-    const running = this.#unpacking.get(slug.id) ?? this.#unpack(slug);
+    if (this.#trusted.has(slug.id) && existsSync(this.#path(slug.id))) return;
+    const running = this.#unpacking.get(slug.id) ?? this.#mend(slug);
     this.#unpacking.set(slug.id, running);
     try {
       await running;
@@ -113,8 +141,11 @@ export class SlugStore {
       const uid = this.#unpackUid;
       if (uid !== null) await chown(unfinished, uid, uid);
       for (const layer of layers) await this.#linkLayer(layer, unfinished);
+      await mustMatchId({ id, path });
       await unpackTar(path, unfinished, uid);
+      await this.#discard(id);
       await rename(unfinished, this.#path(id));
+      await recordSum(this.#path(id));
     } catch (cause) {
       await rm(unfinished, { recursive: true, force: true });
       throw cause instanceof PlatformError ? cause : slugError(id, path, cause);

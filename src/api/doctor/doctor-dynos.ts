@@ -51,6 +51,7 @@ export function dynoProblems(
     ...crashing.values(),
     ...moved.values(),
     ...statuses.flatMap((status) => failingChecks(view, status)),
+    ...statuses.flatMap((status) => awaitedReleases(view, status)),
     ...olderAgents(view, statuses, 'health checks', FORMAT_WITH_HEALTH_CHECKS).filter(() => hasChecks(view)),
     ...others.map((each) => unplacedProblem(view, each, startsSoon(statuses, each, now))),
     ...(liveApps(view).some(({ canary, redirect, hsts }) => (canary ?? redirect ?? hsts) !== null)
@@ -193,6 +194,22 @@ function failingChecks(view: View, { verdict, facts }: PeerStatus): readonly Pro
       severity: 'warning',
       message: `${dyno} of "${app}" does not pass its health check on "${facts.name}": ${problem}`,
       hint: `See \`kith checks -a ${app}\` and \`kith logs -a ${app} --dyno ${dyno}\``,
+    };
+  });
+}
+
+function awaitedReleases(view: View, { verdict, facts }: PeerStatus): readonly Problem[] {
+  if (facts?.slugWaits === undefined || verdict !== 'alive') return [];
+  return facts.dynos.flatMap(({ slot, dyno: id }) => {
+    const problem = facts.slugWaits?.[id] ?? '';
+    if (problem === '') return [];
+    const { dyno, app } = nameOf(view, slot);
+    return {
+      id: 'release_not_fetched',
+      about: processOf(view, slot),
+      severity: 'warning',
+      message: `${dyno} of "${app}" runs an earlier release, because the next one is not on "${facts.name}" yet: ${problem}`,
+      hint: "Kith keeps trying. Check that host's free space, and its links with `kith peers`",
     };
   });
 }

@@ -31,6 +31,8 @@ export type DynoResource = {
   readonly last_end?: string | null;
   /** Kith extension, present while a health check does not pass: the cause and the check's output. */
   readonly check_problem?: string;
+  /** The dyno runs until the next release is on its host. `problem` is why the latest download failed. */
+  readonly next_release?: { readonly problem: string | null };
   /** Kith extension, present while the dyno's host does not answer. `state` is then the last one known. */
   readonly unreachable?: true;
   /** Kith extension, present if a release, restart or changed setting is about to replace or stop the dyno. */
@@ -61,6 +63,7 @@ export type RunningDyno = {
   readonly lastEnd: string | null;
   readonly isUnreachable?: boolean;
   readonly checkProblem?: string | undefined;
+  readonly slugWait?: string | undefined;
   readonly replica?: ReplicaFact | undefined;
 };
 
@@ -84,6 +87,7 @@ export function runningDynos(app: App, peers: readonly PeerStatus[]): readonly R
     for (const fact of dynosByApp(facts).get(app.id) ?? [])
       found.push({
         ...fromDyno(peer, fact, facts.ends?.[fact.slot]),
+        slugWait: fact.phase === 'up' ? facts.slugWaits?.[fact.dyno] : undefined,
         checkProblem: facts.checkProblems?.[fact.dyno],
         replica: fact.replica,
         isUnreachable: verdict === 'unreachable',
@@ -119,6 +123,7 @@ export function dynoResource(
     peer: peerRef(view, dyno.peer),
     crashes: dyno.crashes,
     last_end: dyno.lastEnd,
+    ...(dyno.slugWait === undefined ? {} : { next_release: { problem: dyno.slugWait || null } }),
     ...(dyno.checkProblem === undefined ? {} : { check_problem: dyno.checkProblem }),
     ...(dyno.isUnreachable === true ? { unreachable: true } : {}),
     ...(isCanaryIndex(dyno.index ?? 0) ? { canary: true } : {}),

@@ -2,7 +2,7 @@ import { isChecked } from '../../dynos/health.ts';
 import { nextDynoWake } from '../../dynos/life.ts';
 import type { DynoLife } from '../../dynos/types.ts';
 import type { PeerState } from '../state.ts';
-import { fromChunks, fromMap, joined } from '../../collections/from-values.ts';
+import { fromChunks, fromMap, joined, valuesWhere } from '../../collections/from-values.ts';
 import { needsLease } from '../../limits/needs-lease.ts';
 
 type BusyDynos = {
@@ -24,7 +24,7 @@ const busyChunks = fromChunks(
     for (const life of lives) {
       if (needsLease(life.slot)) leased.push(life);
       if (isChecked(life)) checked.push(life);
-      if (life.state.tag === 'up') continue;
+      if (life.state.tag === 'up' && life.next === undefined) continue;
       changing.push(life);
       if (life.state.tag === 'crashed') crashed.push(life);
       else wakeAt = Math.min(wakeAt, nextDynoWake(life));
@@ -45,7 +45,7 @@ export const busyIn: (dynos: ReadonlyMap<unknown, DynoLife>) => BusyDynos = from
   },
 );
 
-/** The dynos that are not up. In a cold boot, that is nearly all. */
+/** The dynos that are not up, or wait for the next slug. In a cold boot, that is nearly all. */
 export function changingDynos({ dynos }: PeerState): readonly DynoLife[] {
   return joined(busyChunks(dynos).map(({ changing }) => changing));
 }
@@ -61,3 +61,9 @@ export function maybeDueDynos({ dynos }: PeerState, now: number): readonly DynoL
 export function busyDynos({ dynos }: PeerState): BusyDynos {
   return busyIn(dynos);
 }
+
+/** The dynos that run until their replacement's slug is here, and the singletons that fetch their own. */
+export const awaitingSlugs: (dynos: ReadonlyMap<unknown, DynoLife>) => readonly DynoLife[] = valuesWhere(
+  ({ next, slot, state }: DynoLife) =>
+    next !== undefined || (slot.singleton === true && state.tag === 'fetching'),
+);

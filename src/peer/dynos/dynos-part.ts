@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { ChunkedMap } from '../../collections/chunked-map.ts';
 import { cycleAt } from '../../dynos/cycling.ts';
 import { beginLife, nextDynoWake, stepDyno, wantsRestart } from '../../dynos/life.ts';
+import { withAttemptDue } from '../../dynos/next-slug.ts';
 import { FETCH_TIMEOUT_MS } from '../../dynos/timeouts.ts';
 import type { DynoEvent, DynoLife } from '../../dynos/types.ts';
 import type { DynoId } from '../../ids.ts';
@@ -12,6 +13,7 @@ import { busyDynos, changingDynos, maybeDueDynos } from './busy-dynos.ts';
 import { random, type Work } from '../work.ts';
 import { isWaking, sleepsHere } from './sleep-part.ts';
 import { evadesLease } from '../leases/leased-writers.ts';
+import { lastLiveStart } from './last-live.ts';
 
 const FRESH_DEADLINE_MS = 0.75 * FETCH_TIMEOUT_MS;
 
@@ -76,14 +78,14 @@ export function restartCrashed(work: Work): void {
     if (!wantsRestart(life, work.now)) continue;
     work.state.dynos = ChunkedMap.from(work.state.dynos).without(life.dyno);
     work.effects.push({ tag: 'removeDyno', dyno: life.dyno });
-    const { token: _token, checkProblem: _problem, replica: _replica, ...start } = life;
-    begin(work, start);
+    const { token: _token, checkProblem: _problem, replica: _replica, ...start } = withAttemptDue(life);
+    begin(work, { ...start, ...lastLiveStart(work.state, life.slot) });
   }
 }
 
 function begin(
   work: Work,
-  start: Pick<DynoLife, 'slot' | 'claimedAt' | 'crashes' | 'lastEnd' | 'usedMiB'>,
+  start: Pick<DynoLife, 'slot' | 'claimedAt' | 'crashes' | 'lastEnd' | 'usedMiB' | 'next'>,
 ): DynoLife {
   const { state, now } = work;
   const dyno = freshDynoId(work);
@@ -136,12 +138,12 @@ export function act(work: Work, action: PlacementAction): void {
   }
 }
 
-/** Names the replacement if it must wait. A server with a follower is exempt: it needs its connections to hand over. */
+/** Names the replacement if it must wait. */
 function stopOf({ state }: Work, { slot }: DynoLife, isReplacedHere: boolean): DynoEvent {
   const { view } = state.fold;
   const app = view.apps.get(slot.app);
   const next = app && knownSlots(view, app).find((each) => each.slot === slot.slot);
-  if (next === undefined || next.isSeat === true || !stopsFirst(next)) return { tag: 'stop' };
+  if (next === undefined || !stopsFirst(next)) return { tag: 'stop' };
   return { tag: 'stop', next: { slot: next, isHere: isReplacedHere } };
 }
 

@@ -2,13 +2,14 @@ import { nextPlacementWake, planPlacement } from '../../placement/plan.ts';
 import type { PlacementPeer, WantedSlot } from '../../placement/types.ts';
 import { wantedSlots } from '../../placement/wanted.ts';
 import { hasBooted } from '../boot-part.ts';
-import { act } from './dynos-part.ts';
+import { act, onDyno } from './dynos-part.ts';
 import { ownFacts } from '../facts/facts-part.ts';
 import { sleepsHere } from './sleep-part.ts';
 import type { PeerState } from '../state.ts';
 import type { Work } from '../work.ts';
 import { isBehind } from './outdated-part.ts';
 import { awaitsLease } from '../leases/leased-writers.ts';
+import { awaitingSlugs } from './busy-dynos.ts';
 
 /** The pause between plans grows with the cluster. A small cluster has none. */
 const SLOTS_WITHOUT_PAUSE = 100;
@@ -76,6 +77,10 @@ function place(work: Work): void {
   state.placement = plan.state;
   if (plan.unplaced.length > 0 || state.unplaced.length > 0) state.unplaced = plan.unplaced;
   for (const action of plan.actions) act(work, action);
+  for (const { dyno } of awaitingSlugs(state.dynos)) {
+    if (!plan.actions.some((action) => action.tag === 'stop' && action.dyno === dyno))
+      onDyno(work, dyno, { tag: 'spared' });
+  }
   // A dyno without a process is gone at once, so no exit prompts the plan that starts its successor.
   if (plan.actions.some((action) => action.tag === 'stop' && !state.dynos.has(action.dyno)))
     state.routineAt = now.mono + 1;

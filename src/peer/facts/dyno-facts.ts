@@ -6,12 +6,12 @@ import { remembered } from '../../collections/remembered.ts';
 import { END_LENGTH_MAX } from '../parsing/parse-facts.ts';
 import type { PeerState } from '../state.ts';
 import { fromMap, fromValues, valuesWhere } from '../../collections/from-values.ts';
-import { busyIn } from '../dynos/busy-dynos.ts';
+import { awaitingSlugs, busyIn } from '../dynos/busy-dynos.ts';
 
 /** After this many consecutive crashes, a peer avoids the slot so that another peer can take it. */
 const AVOID_AFTER_CRASHES = 3;
 
-type DynoFacts = Pick<PeerFacts, 'dynos' | 'shy' | 'ends' | 'waits' | 'checkProblems'>;
+type DynoFacts = Pick<PeerFacts, 'dynos' | 'shy' | 'ends' | 'waits' | 'checkProblems' | 'slugWaits'>;
 
 const factOf = remembered(dynoFact);
 const allFacts = fromValues((life: DynoLife) => (life.state.tag === 'gone' ? [] : [factOf(life)]));
@@ -28,6 +28,7 @@ export const dynoFacts: (dynos: PeerState['dynos']) => DynoFacts = fromMap(
       shy: troubled.filter(({ crashes }) => crashes >= AVOID_AFTER_CRASHES).map(({ slot }) => slot.slot),
       ...endsOf(troubled),
       ...waitsOf(troubled),
+      ...slugWaitsOf(awaitingSlugs(dynos)),
       ...checkProblemsOf(busyIn(dynos).checked),
     };
   },
@@ -46,6 +47,11 @@ function waitsOf(lives: Iterable<DynoLife>): Pick<PeerFacts, 'waits'> {
     state.tag === 'leasing' && state.why !== null ? [[slot.slot, state.why]] : [],
   );
   return waits.length === 0 ? {} : { waits: Object.fromEntries(waits) };
+}
+
+function slugWaitsOf(lives: readonly DynoLife[]): Pick<PeerFacts, 'slugWaits'> {
+  const waits = lives.map(({ dyno, next }) => [dyno, next?.problem?.slice(0, END_LENGTH_MAX) ?? '']);
+  return waits.length === 0 ? {} : { slugWaits: Object.fromEntries(waits) };
 }
 
 function checkProblemsOf(lives: readonly DynoLife[]): Pick<PeerFacts, 'checkProblems'> {

@@ -106,6 +106,7 @@ function saysMore(said: PeerFacts, next: PeerFacts): boolean {
         'ends',
         'waits',
         'checkProblems',
+        'slugWaits',
         'sleep',
         'floating',
         'portTally',

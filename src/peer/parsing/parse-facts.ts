@@ -130,6 +130,7 @@ const facts = z.looseObject({
   memoryUsedMiB: z.number().exactOptional(),
   ends: z.record(z.string().max(300), z.string().max(END_LENGTH_MAX)).exactOptional(),
   waits: z.record(z.string().max(300), z.string().max(1_000)).exactOptional(),
+  slugWaits: z.record(z.string().max(64), z.string().max(1_000)).exactOptional(),
   checkProblems: z.record(z.string().max(64), z.string().max(1_000)).exactOptional(),
   sleep: z.record(z.string().max(64), nap).exactOptional(),
   portTally: z.object({ tried: z.number().int().min(0), closed: z.number().int().min(0) }).exactOptional(),

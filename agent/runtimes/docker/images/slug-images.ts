@@ -11,6 +11,7 @@ import { followAnswer } from '../../../lib/docker/docker.ts';
 import { STACK_LABEL } from '../../../lib/docker/stack-engine.ts';
 import { appTar, folderTar } from '../../../../src/containers/app-tar.ts';
 import { engineError, statusOf, unlessGone, within, type Engine } from '../../../lib/docker/engine.ts';
+import { matchesId, mustMatchId } from '../../../lib/files/blob-hash.ts';
 import { unlessAborted } from '../../../lib/waiting/unless-aborted.ts';
 import { LABEL, ownedBy } from '../labels.ts';
 import { loadImage } from './load-image.ts';
@@ -33,6 +34,8 @@ export class SlugImages {
   readonly #stackImage: string;
   readonly #slugImage: string;
   readonly #making = new Map<string, Promise<string>>();
+  /** Slugs that this agent has unpacked, so no power cut came after. */
+  readonly #fresh = new Set<string>();
   readonly #closing = new AbortController();
 
   constructor({ engine, peer, stackImage, slugImage = stackImage }: Options) {
@@ -48,8 +51,8 @@ export class SlugImages {
   }
 
   /** Returns the id of a slug's image, building it if necessary. */
-  async prepare(slug: SlugFiles): Promise<string> {
-    const running = this.#making.get(slug.id) ?? this.#make(slug);
+  async prepare(slug: SlugFiles, isDoubted: boolean = false): Promise<string> {
+    const running = this.#making.get(slug.id) ?? this.#make(slug, isDoubted);
     this.#making.set(slug.id, running);
     try {
       return await unlessAborted(running, this.#closing.signal);
@@ -83,6 +86,7 @@ export class SlugImages {
     });
     const isKept = (id: string | undefined): boolean =>
       id !== undefined && (keep.has(id) || this.#making.has(id));
+    for (const id of this.#fresh) if (!isKept(id)) this.#fresh.delete(id);
     const layers = new Set(
       images
         .filter(({ Labels }) => isKept(Labels?.[LABEL.slug]))
@@ -99,12 +103,38 @@ export class SlugImages {
     }
   }
 
-  async #make(slug: SlugFiles): Promise<string> {
+  async #make(slug: SlugFiles, isDoubted: boolean): Promise<string> {
     if (slug.format === 'image') return await this.#load(slug);
     let base = await this.#baseOf(slug);
     const below = layersOf(slug);
     for (const layer of slug.layers) base = await this.#onTop(base, layer, 'layer', []);
-    return await this.#onTop(base, slug, 'slug', below);
+    const image = await this.#onTop(base, slug, 'slug', below);
+    return isDoubted && !this.#fresh.has(slug.id) ? await this.#remake(base, slug, image) : image;
+  }
+
+  /** Unpacks the slug and its layers again, because the Engine never checks the files of an image that it has. */
+  async #remake(base: string, slug: SlugFiles, old: string): Promise<string> {
+    this.#fresh.add(slug.id);
+    const files = [...slug.layers, slug];
+    for (const file of files) if (!(await matchesId(file))) return old;
+    const made = hashOf([base, slug.id]);
+    const labels = { [LABEL.slug]: slug.id, [LABEL.made]: made, [LABEL.layers]: layersOf(slug).join(',') };
+    // Containers may still use the old image. Collection finds it by this tag.
+    await this.#engine.getImage(old).tag(parts(this.#tag('slug', hashOf([old]))));
+    // The Engine would reuse the damaged layers, unless a new one lies below them.
+    const draft = this.#tag('slug', hashOf([old, 'draft']));
+    let image = await this.#commit(base, folderTar([`/.kith-${randomUUID()}`]), draft, labels);
+    for (const file of files) {
+      const content: Readable = createReadStream(file.path).compose(createZstdDecompress());
+      image = await this.#commit(
+        image,
+        appTar(content),
+        file === slug ? this.#tag('slug', made) : draft,
+        labels,
+      );
+    }
+    await this.#untag(draft);
+    return image;
   }
 
   /** A slug's base image: the root file system shipped with the slug, or else this host's stack image. */
@@ -131,7 +161,7 @@ export class SlugImages {
       const stack = await this.#inspect(image);
       if (stack?.Config.Labels?.[STACK_LABEL] === root.id) return stack.Id;
     }
-    await access(root.path);
+    await mustMatchId(root);
     const labels = { [LABEL.slug]: root.id, [LABEL.made]: hashOf([root.id]) };
     const changes = Object.entries(labels).map(([name, value]) => `LABEL ${name}=${value}`);
     const files = createReadStream(root.path).compose(createZstdDecompress()) as Readable;
@@ -154,7 +184,8 @@ export class SlugImages {
       await this.#engine.getImage(twin.Id).tag(parts(tag));
       return twin.Id;
     }
-    await access(file.path);
+    await mustMatchId(file);
+    this.#fresh.add(file.id);
     const labels = { [LABEL.slug]: file.id, [LABEL.made]: made, [LABEL.layers]: below.join(',') };
     const files: Readable = createReadStream(file.path).compose(createZstdDecompress());
     return await this.#commit(base, appTar(files), tag, labels);
@@ -193,6 +224,7 @@ export class SlugImages {
     const found = await this.#idOf(tag);
     if (found !== null) return found;
     await Promise.all([slug, ...slug.layers].map(({ path }) => access(path)));
+
     await loadImage({ engine: this.#engine, slug, tag, signal: AbortSignal.any([this.#closing.signal]) });
     const loaded = await this.#idOf(tag);
     if (loaded === null) throw new Error('the image is missing after it was loaded');

@@ -1,0 +1,64 @@
+import { randomInt } from 'node:crypto';
+import type { Logger } from 'pino';
+import type { Problem } from '../../src/examination.ts';
+import type { BlobId, PeerId } from '../../src/ids.ts';
+import { pause } from '../lib/waiting/pause.ts';
+import type { BlobStore } from './blob-store.ts';
+
+/** A tenth of what an SD card reads, and more than a terabyte in a week. */
+const BYTES_PER_MS = 2_000;
+const FIRST_PASS_MS = 10 * 60_000;
+const REST_MS = 7 * 24 * 3_600_000;
+
+export type ScrubParts = {
+  readonly blobs: BlobStore;
+  readonly holders: (blob: BlobId) => readonly PeerId[];
+  readonly closing: AbortSignal;
+  readonly log: Logger;
+};
+
+/** Reads all blobs slowly, because a backup or an old slug is otherwise first read when it is needed. */
+export async function scrubBlobs({ blobs, holders, closing, log }: ScrubParts): Promise<void> {
+  const pace = async (bytes: number): Promise<void> => {
+    await pause(bytes / BYTES_PER_MS, closing);
+    closing.throwIfAborted();
+  };
+  await pause(FIRST_PASS_MS, closing);
+  while (!closing.aborted) {
+    const ids = blobs.list();
+    // A host that restarts often still reaches every blob, without saving its position.
+    const first = randomInt(ids.length + 1);
+    for (const id of [...ids.slice(first), ...ids.slice(0, first)]) {
+      try {
+        await blobs.verify(id, pace);
+        if (blobs.damaged.has(id)) await blobs.fetch(id, holders(id));
+      } catch (err) {
+        if (closing.aborted) return;
+        log.warn({ blob: id, err }, 'failed to verify blob');
+      }
+    }
+    await pause(REST_MS, closing);
+  }
+}
+
+/** Fetches damaged blobs again, and removes those that are no longer needed. */
+export async function mendBlobs(
+  { blobs, holders }: Pick<ScrubParts, 'blobs' | 'holders'>,
+  isNeeded: (blob: BlobId) => boolean,
+): Promise<void> {
+  for (const id of blobs.damaged) await (isNeeded(id) ? blobs.fetch(id, holders(id)) : blobs.remove(id));
+}
+
+export function damagedBlobs(blobs: BlobStore, host: string): readonly Problem[] {
+  const [first] = blobs.damaged;
+  if (first === undefined) return [];
+  const more = blobs.damaged.size > 1 ? ` and ${blobs.damaged.size - 1} more` : '';
+  return [
+    {
+      id: 'blob_damaged',
+      severity: 'warning',
+      message: `"${host}" has a damaged slug or backup that no peer has replaced yet: "${blobs.path(first)}"${more}`,
+      hint: "Check that host's disk. If no other host has a copy, deploy your apps again and make new backups",
+    },
+  ];
+}

@@ -1,0 +1,52 @@
+/*
+ * Checksums for folders that can be made again. Syncing thousands of files would slow every push, so neither the folder
+ * nor its checksum is synced. After a power cut or a flipped bit the two disagree, and the owner rebuilds the folder.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { crc32 } from 'node:zlib';
+import { replaceFile } from '../../../outside/replace.ts';
+
+export const SUM_PREFIX = '.sum-';
+
+/** A build can leave a sparse file that would take days to read. */
+const READ_MS_MAX = 10 * 60_000;
+/** Names, modes, links and content count. Owners and times do not. */
+const TAR_ARGS = [
+  '--sort=name',
+  '--mtime=@0',
+  '--owner=0',
+  '--group=0',
+  '--numeric-owner',
+  '--format=gnu',
+  '--hard-dereference',
+  '--ignore-failed-read',
+  '--blocking-factor=256',
+];
+
+export function sumPath(dir: string): string {
+  return join(dirname(dir), SUM_PREFIX + basename(dir));
+}
+
+export async function recordSum(dir: string): Promise<void> {
+  await replaceFile(sumPath(dir), (await sumOf(dir)) ?? '', { isExpendable: true });
+}
+
+/** Whether `dir` has the content that was recorded for `original`. False without a record. */
+export async function matchesSum(dir: string, original: string = dir): Promise<boolean> {
+  const recorded = await readFile(sumPath(original), 'utf8').catch(() => '');
+  return recorded !== '' && recorded === (await sumOf(dir));
+}
+
+async function sumOf(dir: string): Promise<string | null> {
+  const tar = spawn('tar', [...TAR_ARGS, '-C', dir, '-cf', '-', '.'], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+    signal: AbortSignal.timeout(READ_MS_MAX),
+  });
+  let sum = 0;
+  tar.stdout.on('data', (chunk: Buffer) => (sum = crc32(chunk, sum)));
+  const [status] = (await once(tar, 'close').catch(() => [null])) as [number | null];
+  return status === 0 ? String(sum) : null;
+}
