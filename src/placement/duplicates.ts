@@ -1,7 +1,7 @@
 import type { DynoFact } from '../facts.ts';
 import type { PeerId } from '../ids.ts';
 import type { Hlc } from '../ledger/hlc.ts';
-import type { ClusterSnapshot } from './cluster-snapshot.ts';
+import { isLeaving, type ClusterSnapshot } from './cluster-snapshot.ts';
 import { isWilling, runsAsWanted } from './cluster-snapshot.ts';
 import { misfitOf } from './eligible.ts';
 import type { Claim, WantedSlot } from './types.ts';
@@ -13,6 +13,8 @@ type Hold = {
   readonly isWilling: boolean;
   readonly standing: number;
   readonly isPrepared: boolean;
+  /** A singleton leaves a drained host even for a peer that avoids it after failed downloads. */
+  readonly mustLeave: boolean;
   readonly claimedAt: Hlc;
 };
 
@@ -62,6 +64,7 @@ function holdsOf(snapshot: ClusterSnapshot, slot: WantedSlot, claims: readonly C
       isPrepared: facts.some(({ dyno, phase }) =>
         phase === 'fetching' ? known?.facts.slugWaits?.[dyno] === undefined : phase !== 'crashed',
       ),
+      mustLeave: slot.singleton === true && known !== undefined && isLeaving(known),
       standing: Math.max(...facts.map((fact) => standingOf(fact, slot))),
       claimedAt: facts.map((fact) => fact.claimedAt).reduce((a, b) => (compareHlc(b, a) < 0 ? b : a)),
     };
@@ -71,6 +74,7 @@ function holdsOf(snapshot: ClusterSnapshot, slot: WantedSlot, claims: readonly C
 function compareHolds(a: Hold, b: Hold): number {
   return (
     Number(b.isWilling) - Number(a.isWilling) ||
+    Number(a.mustLeave) - Number(b.mustLeave) ||
     b.standing - a.standing ||
     compareHlc(a.claimedAt, b.claimedAt) ||
     compareText(a.peer, b.peer)
