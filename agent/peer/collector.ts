@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises';
 import type { Logger } from 'pino';
+import { cautiousTime } from '../../src/blobs/cautious-clock.ts';
 import { UNKNOWN_KEPT_MS, blobsToRemove, type HeldBlob } from '../../src/blobs/collect.ts';
 import { blobsInReach, successorsOf } from '../../src/blobs/reach.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
@@ -10,6 +11,7 @@ import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { every } from '../lib/waiting/timers.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import type { Setbacks } from '../../src/interfaces/setbacks.ts';
+import type { Now } from '../../src/step.ts';
 import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
 import { unlessMissing } from '../lib/volume-files/disk.ts';
 
@@ -33,6 +35,7 @@ type Collectable = { collect(): Promise<unknown> };
 export class Collector {
   readonly #parts: CollectorParts;
   readonly #others: Collectable[] = [];
+  #readings: readonly Now[] = [];
   #running: Promise<Collected> | null = null;
 
   constructor(parts: CollectorParts) {
@@ -70,7 +73,11 @@ export class Collector {
     const { loop, blobs, runtime, holders, budgetBytes, log } = this.#parts;
     const inUse = slugsInUse(loop.state);
     const held = await heldBlobs(blobs);
-    const now = Date.now();
+    const { wall: now, readings } = cautiousTime(this.#readings, {
+      wall: Date.now(),
+      mono: performance.now(),
+    });
+    this.#readings = readings;
     const inReach = blobsInReach(loop.state.fold.view, now);
     const gone = new Set(
       blobsToRemove({

@@ -13,6 +13,13 @@ const RETRY: BackOff = { firstMs: 1_000, maxMs: 60_000 };
 /** Null if the dyno may stop now. A dyno that crashes during the wait starts again with its old slug. */
 export function awaitNext(life: DynoLife, { slot, isHere }: Replacement): LifeStep | null {
   if (!isHere || slot.slug === life.slot.slug) return null;
+  // Writes to a copy that was unmounted or replaced would be lost.
+  if (
+    life.slot.volumes.some(
+      ({ volume, copy }) => !slot.volumes.some((each) => each.volume === volume && each.copy === copy),
+    )
+  )
+    return null;
   if (life.state.tag !== 'up' && life.next === undefined) return null;
   const next: NextSlug =
     life.next?.slug === slot.slug ? life.next : { slug: slot.slug, stage: 'due', failures: 0 };

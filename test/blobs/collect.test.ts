@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { cautiousTime } from '../../src/blobs/cautious-clock.ts';
 import { blobsToRemove, type CollectInput } from '../../src/blobs/collect.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 
@@ -71,4 +72,11 @@ test('removes a superseded slug at once, unless it was built again or is needed'
   const held = [blob('old', at - 3), blob('needed', at - 3), blob('newest', at - 2), blob('again', at - 1)];
   const successors = new Map(held.map(({ id }) => [id, 'newest' as BlobId]));
   expect(blobsToRemove(input({ held, successors, inReach: new Set(['needed', 'newest']) }))).toEqual(['old']);
+});
+
+test('expiry follows a jump of the clock only after a week', () => {
+  const day = 24 * 3_600_000;
+  const { readings } = cautiousTime([], { mono: 0, wall: 0 });
+  expect(cautiousTime(readings, { mono: day, wall: 400 * day }).wall).toBe(day);
+  expect(cautiousTime(readings, { mono: 8 * day, wall: 407 * day }).wall).toBe(407 * day);
 });
