@@ -76,6 +76,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
   const { freezer } = agent.runtime;
   const mirroring = await openMirrors(parts, { ...agent, localPeer, folders, freezer, dynos });
   const volumes = new AgentVolumes({
+    stored: () => agent.loop.drained.then(() => agent.closing.throwIfAborted()),
     ...agent,
     ...mirroring,
     replicas,

@@ -27,6 +27,8 @@ export type VolumeKeeperParts = {
   readonly mirrorEngine: Pick<MirrorEngine, 'held' | 'take' | 'adopt'>;
   /** Volumes that are being copied here. */
   readonly busy: ReadonlySet<VolumeId>;
+  /** Resolves once the ops of the current view are on the disk. */
+  readonly stored: () => Promise<void>;
   readonly tasks: Tasks;
   readonly setbacks: Setbacks;
   readonly log: Logger;
@@ -98,6 +100,8 @@ export class VolumeKeeper {
     if (busy.has(volume)) return;
     const work = { kind: 'volume', key: `volume/${volume}/maintain` } as const;
     try {
+      // A power cut could otherwise undo the op, and leave a live volume in the trash.
+      if (step.tag === 'discard') await this.#parts.stored();
       await this.perform(step);
       log.info({ volume, step: step.tag }, 'volume reconciled');
       setbacks.succeeded(work);

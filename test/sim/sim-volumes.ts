@@ -93,7 +93,7 @@ export class SimVolumes {
     const disk = this.#disk(peer);
     if (step.tag === 'adopt') throw new Error('These volumes have no mirrors');
     if (step.tag === 'discard') {
-      disk.delete(step.copy);
+      peer.onceDurable(() => disk.delete(step.copy));
       return;
     }
     const { app, volume } = step;

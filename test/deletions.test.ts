@@ -1,0 +1,69 @@
+import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+
+const root = join(import.meta.dirname, '..');
+const read = (file: string): string => readFileSync(join(root, file), 'utf8');
+const files = (patterns: string[]): string[] => globSync(patterns, { cwd: root });
+const page = read('docs/deletions.md');
+
+function filesWith(code: RegExp, patterns: string[], allowed: string[]): string[] {
+  const known = new Set(files(allowed));
+  return files(patterns).filter(
+    (file) => !known.has(file) && statSync(join(root, file)).isFile() && code.test(read(file)),
+  );
+}
+
+test('each deletion names code and a test that exist', () => {
+  const rows = page
+    .split('\n')
+    .filter((line) => line.startsWith('| '))
+    .slice(1);
+  const wrong = rows.filter((row) => {
+    const [, file, name = ''] = /`(test\/\S+)` "(.+)" \|$/.exec(row) ?? [];
+    const exists = row.matchAll(/`(\w+\/\S+)`/g).every(([, path = '']) => existsSync(join(root, path)));
+    return file === undefined || !exists || !read(file).includes(name);
+  });
+  expect(wrong).toEqual([]);
+});
+
+test('docs/deletions.md lists each file that deletes data', () => {
+  const found = filesWith(
+    /\b(?:rm|unlink)(?:Sync)?\(|\brm -|bin\.add\(|blobs\.remove\(|query\(`DROP DATABASE|'FLUSH(?:DB|ALL)'/,
+    ['agent/{addons,backups,blobs,databases,git,mirror-engine,mirrors,replicas,volumes}/**', 'services/**'],
+    // These delete only their own drafts, markers and indexes.
+    [
+      'agent/backups/{copies/{read,unpack}-copy,restic/{restore-snapshot,workspace},temporary-blob}.ts',
+      'agent/{databases/server-dyno,git/remote-repositories,volumes/{swap-record,volume-copying}}.ts',
+      'agent/mirror-engine/{batches,mirror,mirror-engine,files/{index-database,source-files,spool}}.ts',
+      'agent/mirror-engine/verification/{former-index,keep-unclear}.ts',
+      'services/{backups/{redis,rollback},export/postgresql}',
+      'services/postgresql/{prepare-upgrade,start,replication/{lead,standby}}',
+    ],
+  );
+  expect(found.filter((file) => !page.includes(`\`${file}\``))).toEqual([]);
+});
+
+test('files and folders are replaced through outside/replace.ts', () => {
+  const found = filesWith(
+    /\brename(?:Sync)?\(/,
+    ['{agent,cli}/**/*.ts'],
+    [
+      // Work folders, downloads, sockets and logs.
+      'agent/backups/{cluster/deleted-files,copies/unpack-copy,restic/restore-snapshot}.ts',
+      'agent/builds/{app-tree,layout/place-app}.ts',
+      'agent/{logs/ring-file,router/control/control-server,still-trees/file-copier}.ts',
+      'cli/lib/{deploy/unpack,upgrade/kith-package}.ts',
+      // Caches with a checksum.
+      'agent/{builds/buildpacks/{buildpack,layer}-store,runtimes/process/slug-store}.ts',
+      // Moves of existing data, and steps that share one sync.
+      'agent/{databases/postgres/replica/kept-data,lib/volume-files/disk,snapshots/snapshots}.ts',
+      'agent/mirror-engine/{batches,holder,files/{apply-batch,source-files}}.ts',
+      'agent/mirror-engine/verification/{former-index,keep-unclear}.ts',
+      'agent/{runtimes/docker/images/image-volumes,upgrades/stored-versions}.ts',
+      'agent/volumes/{swap-entries,volume-folders}.ts',
+      'cli/lib/service/service-data.ts',
+    ],
+  );
+  expect(found).toEqual([]);
+});
