@@ -5,12 +5,15 @@ import type { Duplex } from 'node:stream';
 import { PlatformError } from '../../src/errors.ts';
 import { errorResource } from '../../src/api/error.ts';
 import { FRAME, encodeFrame } from '../../src/api/dynos/attach-frames.ts';
+import { closeWhenReset } from '../lib/close-when-reset.ts';
 import { onAbort, type AttachSession, type AttachSessions } from './attach-sessions.ts';
 import { serveTerminal } from './dashboard/terminal-socket.ts';
 
 const PATH = /^\/kith\/attach\/([A-Za-z0-9_-]+)$/;
 const PROTOCOL = 'kith-attach';
 const KEEP_ALIVE_MS = 30_000;
+/** A process that does not read its last input must still learn that the client has left. */
+const FLUSH_MS = 5_000;
 
 const protocolOf = ({ headers }: IncomingMessage): string => headers.upgrade?.toLowerCase() ?? '';
 
@@ -49,7 +52,7 @@ export function attachNotFound(): PlatformError {
 
 /** Enables TCP keepalive, to distinguish a vanished client from an idle one. */
 export function keepAlive(socket: Duplex): void {
-  if (socket instanceof Socket) socket.setKeepAlive(true, KEEP_ALIVE_MS);
+  if (socket instanceof Socket) closeWhenReset(socket.setKeepAlive(true, KEEP_ALIVE_MS));
 }
 
 /**
@@ -58,7 +61,10 @@ export function keepAlive(socket: Duplex): void {
  */
 function join(client: Duplex, { stream, ended }: AttachSession): void {
   client.on('error', () => client.destroy());
-  client.once('end', () => stream.end(() => stream.destroy()));
+  client.once('end', () => {
+    stream.end(() => stream.destroy());
+    setTimeout(() => stream.destroy(), FLUSH_MS).unref();
+  });
   client.once('close', () => stream.destroy());
   stream.on('error', () => client.destroy());
   stream.once('close', () => client.end());

@@ -35,6 +35,8 @@ export type RouterSettings = {
   readonly doubtMs: number;
   /** If an inquiry goes unanswered for this long, the far router is considered unreachable. */
   readonly silentMs: number;
+  /** Links end once a peer's agent is lost and its router has been silent for this long. */
+  readonly lostPeerMs: number;
   /** Interval between inquiries while the far router responds but its dyno is slow. */
   readonly askAgainMs: number;
   /**
@@ -138,6 +140,7 @@ export const DEFAULT_SETTINGS: RouterSettings = {
   askMs: 100,
   doubtMs: 200,
   silentMs: 1_000,
+  lostPeerMs: 9_000,
   askAgainMs: 1_000,
   triesMax: 100,
   attemptsMax: 10,

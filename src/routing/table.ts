@@ -155,4 +155,6 @@ export type RouteTable = {
    * Members not heard from since this agent started. They may be alive, but their dynos are missing from this table.
    */
   readonly unheard?: readonly PeerId[];
+  /** The addresses of routers whose agent has stopped answering, by peer. Absent if there are none. */
+  readonly lost?: Readonly<Record<string, readonly Place[]>>;
 };

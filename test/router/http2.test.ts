@@ -9,6 +9,7 @@ import {
 } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
 import { finished } from 'node:stream/promises';
+import { setImmediate as turn } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
 import { WebSocketServer } from 'ws';
@@ -93,6 +94,26 @@ test.for([
 ] as const)('answers %s and keeps the connection', async ([, headers, status]) => {
   expect(await once(ask('/', headers), 'response')).toHaveProperty([0, ':status'], status);
   expect((await answerOf(ask('/'))).status).toBe(200);
+});
+
+test('ends the downloads of clients that reset their connections', async () => {
+  const film = Buffer.alloc(32 * 2 ** 20);
+  const paths = Array.from({ length: 20 }, (_, at) => `/film-${at}`);
+  for (const path of paths) {
+    const socket = connectTcp(router.handle.httpPort, '127.0.0.1');
+    const viewer = connect(`https://${HOST}`, {
+      settings: { initialWindowSize: film.length },
+      createConnection: () => connectTls({ socket, servername: HOST, ca: own.ca, ALPNProtocols: ['h2'] }),
+    }).on('error', () => {});
+    await once(viewer, 'connect');
+    viewer.setLocalWindowSize(film.length);
+    const started = once(viewer.request({ ':path': path }).on('error', () => {}), 'data');
+    (await heldAt(path)).write(film);
+    await started;
+    await turn();
+    socket.resetAndDestroy();
+  }
+  for (const path of paths) await logged(new RegExp(`code=H27 .*path="${path}"`));
 });
 
 test('offers HTTP/2 to a client that must repeat its TLS hello', async () => {

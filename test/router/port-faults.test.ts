@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as tlsConnect } from 'node:tls';
 import { expect, test } from 'vitest';
 import { PeerTls } from '../../agent/router/links/peer-tls.ts';
@@ -23,7 +24,7 @@ import {
   WHERE,
 } from './helpers/ports.ts';
 import { routerPid, rssMiB } from './helpers/router-pid.ts';
-import { HOST, routeApp, startRouter, tableOf, target, type TestRouter } from './helpers/test-router.ts';
+import { HOST, PATIENT, routeApp, startRouter, tableOf, target, type TestRouter } from './helpers/test-router.ts';
 
 /** A dyno that sends a greeting, then echoes its input. */
 const echo = (greeting = 'hi'): Promise<TestDyno> =>
@@ -61,6 +62,40 @@ test.each(WHERE)('aborts the connection to a %s dyno when the client aborts', as
   expect(dyno.sockets.size).toBe(1);
   socket.resetAndDestroy();
   await eventually(() => dyno.sockets.size === 0);
+});
+
+test('keeps the connections of a peer without an agent, and ends them once its router is silent too', async () => {
+  await using dyno = await echo();
+  await using near = await startRouter(PATIENT);
+  await using far = await startRouter({ lostPeerMs: 3_000 });
+  const { socket } = await greeted(await linkPort(near, far, dyno));
+  const lost = { [near.peer]: [{ host: '127.0.0.1', port: near.handle.proxyPort }] };
+  const fields = { self: far.peer, members: [near.peer, far.peer], lost };
+  await far.handle.setTable(portTable(ownHost(), routePort([target({ port: dyno.port })]), fields));
+  await sleep(4_000);
+  expect(dyno.sockets.size).toBe(1);
+  const pid = routerPid(near.dir);
+  process.kill(pid, 'SIGSTOP');
+  try {
+    await eventually(() => dyno.sockets.size === 0);
+  } finally {
+    process.kill(pid, 'SIGCONT');
+  }
+  await endOf(socket);
+});
+
+test('frees a half-closed connection whose client then aborts', async () => {
+  await using dyno = await rawDyno((socket) => {
+    socket.allowHalfOpen = true;
+    socket.on('end', () => socket.write('still here')).resume().write('hi');
+  });
+  await using router = await startRouter({ connectionsPerPortMax: 1 });
+  const host = ownHost();
+  await listenAt(router, portTable(host, routePort([target({ port: dyno.port })])));
+  const { socket } = await greeted(host);
+  await Promise.all([once(socket.end(), 'finish'), once(socket, 'data')]);
+  socket.resetAndDestroy();
+  (await eventually(() => greeted(host))).socket.destroy();
 });
 
 test('closes connections when the far router is killed, and routes the next one to another dyno', async () => {

@@ -10,6 +10,7 @@ import { shareOf } from '../../../src/routing/client-of.ts';
 import type { Caller } from '../../../src/routing/client-story.ts';
 import { authorityOf } from '../../../src/routing/http2/to-http1.ts';
 import { hostName, matchHostname } from '../../../src/routing/match-hostname.ts';
+import { closeWhenReset } from '../../lib/close-when-reset.ts';
 import type { Timed } from '../io/deadlines.ts';
 import type { Connection, RouterCore } from '../router-core.ts';
 import { AssetQueue, isAsset } from './asset-queue.ts';
@@ -54,6 +55,7 @@ export class ClientSession implements Connection, Timed {
         this.#onStream(stream, fields),
     );
     core.deadlines.add(this);
+    closeWhenReset(socket);
     socket.once('end', () => socket.destroy());
     socket.once('close', () => core.deadlines.delete(this));
   }

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { DynoId } from '../../../src/ids.ts';
 import type { RouteTarget } from '../../../src/routing/table.ts';
+import { closeWhenReset } from '../../lib/close-when-reset.ts';
 import { connectDyno } from '../dynos/dyno-connect.ts';
 import type { Failure } from '../requests/failures.ts';
 import { ignore } from './bridge.ts';
@@ -88,6 +89,7 @@ export class DynoSessions {
 function greet(socket: Socket): Link {
   const session = connect('http://localhost', { ...DYNO_OPTIONS, createConnection: () => socket });
   session.on('error', ignore).setLocalWindowSize(CONNECTION_WINDOW_BYTES);
+  closeWhenReset(socket);
   socket.once('end', () => socket.destroy());
   return { session, socket };
 }

@@ -17,6 +17,7 @@ export type BareConnection = {
   useUserBuffer(buffer: Buffer): void;
   readStart(): number;
   setNoDelay(isOn: boolean): number;
+  setKeepAlive(isOn: boolean, afterSeconds: number): number;
   getpeername(into: { address?: string }): number;
   close(): void;
   reset(): number;
@@ -36,9 +37,12 @@ type TcpParts = {
 };
 type ReadState = { readonly streamBaseState?: Int32Array; readonly kReadBytesOrError?: number };
 
+/** Finds clients that vanish during a quiet stream. Idle connections close sooner, so no phone wakes for those. */
+const CLIENT_PROBE_SECONDS = 180;
+
 /** libuv's `UV_EOF`. */
 export const END_OF_INPUT = -4095;
-const METHODS = ['onconnection', 'useUserBuffer', 'readStart', 'setNoDelay', 'getpeername', 'reset'] as const;
+const METHODS = ['onconnection', 'useUserBuffer', 'readStart', 'setNoDelay', 'setKeepAlive', 'getpeername', 'reset'] as const;
 const { streamBaseState: RESULTS, kReadBytesOrError: LAST_READ = -1 } = partsOf('stream_wrap');
 const { TCP, TCPConnectWrap, constants } = partsOf('tcp_wrap');
 // A connection that later gets a socket keeps reading into the shared buffer.
@@ -49,8 +53,9 @@ export function acceptBare(server: Server, onAccept: (bare: BareConnection, addr
   const { _handle: listener } = server as { readonly _handle?: Listener | null };
   if (!CAN_READ_BARE || listener == null) return;
   if (METHODS.some((name) => typeof listener[name] !== 'function')) return;
-  // Accepted connections inherit the option, which saves a system call each.
+  // Accepted connections inherit the options, which saves system calls.
   listener.setNoDelay(true);
+  listener.setKeepAlive(true, CLIENT_PROBE_SECONDS);
   const accept = inBursts((bare: BareConnection) => {
     const peer = { address: '', family: '', port: 0 };
     bare.getpeername(peer);

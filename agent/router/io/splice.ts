@@ -1,6 +1,10 @@
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
+import { closeWhenReset } from '../../lib/close-when-reset.ts';
+
+/** A side that has closed for good looks half-closed, until its kernel forgets the connection and rejects a probe. */
+const HALF_CLOSED_PROBE_MS = 30_000;
 
 /** Returns the bytes to forward in place of a chunk, or null for none. */
 export type Rewrite = (chunk: Buffer, from: Duplex) => Buffer | null;
@@ -29,11 +33,14 @@ export function splice(left: Duplex, right: Duplex, { rewrite, onBytes, onEnd }:
       if (!to.write(chunk)) from.pause();
     });
     to.on('drain', () => from.resume());
-    from.on('end', () => to.end());
+    if (from.readableEnded) passEnd(from, to);
+    else from.on('end', () => passEnd(from, to));
     // `error` is always followed by `close`.
     from.on('error', () => {});
     from.on('close', () => {
-      if (!from.readableEnded || !from.writableFinished) cut(to);
+      // A reset would discard the end of a complete message, which the kernel may still hold.
+      if (!from.writableFinished && to.writableFinished) to.destroy();
+      else if (!from.readableEnded || !from.writableFinished) cut(to);
       open -= 1;
       if (open === 0) onEnd();
     });
@@ -42,6 +49,13 @@ export function splice(left: Duplex, right: Duplex, { rewrite, onBytes, onEnd }:
   pass(right, left);
   left.resume();
   right.resume();
+}
+
+function passEnd(from: Duplex, to: Duplex): void {
+  to.end(() => {
+    if (from.writableEnded || from.destroyed || !(from instanceof Socket)) return;
+    closeWhenReset(from.setKeepAlive(true, HALF_CLOSED_PROBE_MS));
+  });
 }
 
 /** Aborts a connection so that the remote side sees an abnormal close, where the protocol allows it. */

@@ -41,6 +41,7 @@ export function createFarServer(
     const inbound = new Inbound(wireOf(socket), owner(peer), context);
     connections.add(inbound);
     links.add(peer, inbound);
+    core.links.lost.watch(peer, socket);
   });
   // Node leaves the connection open when a handshake times out. Strangers can cause this, so it is not logged.
   server.on('tlsClientError', (_error, socket) => socket.destroy());

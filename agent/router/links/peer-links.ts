@@ -7,7 +7,8 @@ import { dialPeer } from './dial-peer.ts';
 import { DialQueue } from './dial-queue.ts';
 import { dialWay, type DialFailure } from './dial-way.ts';
 import { eventTime } from '../io/event-time.ts';
-import { isSameWay, PeerLink, type Way } from './peer-link.ts';
+import { LostPeers } from './lost-peers.ts';
+import { isSameWay, PeerLink, type Dialled, type Way } from './peer-link.ts';
 import type { PeerTls } from './peer-tls.ts';
 import { Probes } from './probes.ts';
 import type { RouterSettings } from '../settings.ts';
@@ -26,6 +27,7 @@ type Parts = {
  * peers until a probe succeeds.
  */
 export class PeerLinks {
+  readonly lost: LostPeers;
   readonly #parts: Parts;
   /** Idle connections, most recently used last. */
   readonly #idle = new Map<PeerId, PeerLink[]>();
@@ -47,6 +49,18 @@ export class PeerLinks {
     const { peerRetryMs, peerRetryMsMax, directRetryMs, directRetryMsMax } = parts.settings;
     this.#returns = new Probes(peerRetryMs, peerRetryMsMax);
     this.#shortcuts = new Probes(directRetryMs, directRetryMsMax);
+    this.lost = new LostPeers(parts.settings.lostPeerMs, (peer, places, withinMs, onAnswer) =>
+      dialPeer(
+        places,
+        (way, each) => dialWay(parts, peer, way, each),
+        { ...parts.settings, withinMs },
+        (result) => {
+          if (typeof result === 'string') return;
+          result.socket.destroy();
+          onAnswer();
+        },
+      ),
+    );
   }
 
   /**
@@ -181,6 +195,7 @@ export class PeerLinks {
 
   /** Applies a new table. Forgets removed peers and stops probing peers that have no dynos to reach. */
   follow(table: RouteTable): void {
+    this.lost.follow(table);
     const members = new Set(table.members);
     // Tables from older agents have no `ports`.
     const served = [
@@ -246,7 +261,7 @@ export class PeerLinks {
       (result) => {
         if (typeof result === 'string') return done(result);
         this.#remember(target, result.way);
-        done(new PeerLink(peer, result));
+        done(this.#linkOf(peer, result));
       },
     );
   }
@@ -257,8 +272,13 @@ export class PeerLinks {
       [way],
       (only, each) => dialWay(this.#parts, peer, only, each),
       { nextAddressMs: withinMs, relayMs: withinMs, withinMs },
-      (result) => done(typeof result === 'string' ? result : new PeerLink(peer, result)),
+      (result) => done(typeof result === 'string' ? result : this.#linkOf(peer, result)),
     );
+  }
+
+  #linkOf(peer: PeerId, dialled: Dialled): PeerLink {
+    this.lost.watch(peer, dialled.socket);
+    return new PeerLink(peer, dialled);
   }
 
   #remember(target: RouteTarget, way: Way): void {

@@ -13,6 +13,7 @@ import type { PeerState } from '../state.ts';
 import { clusterDomain } from '../../ledger/https/cluster-domain.ts';
 import { LOCAL_SUFFIX } from '../../names/local-name.ts';
 import { parsePlace } from '../../place.ts';
+import { routerPlaces } from './reach.ts';
 import { routePolicy } from './route-policy.ts';
 import { ChunkedMap } from '../../collections/chunked-map.ts';
 import { toHosts } from '../../routing/hosts.ts';
@@ -83,6 +84,7 @@ export function nextRoutes(
     localDynos: last?.index.dynos === state.dynos ? last.table.localDynos : localDynosOf(state),
     ...dynoPortFields(state),
     ...membersOf(state),
+    ...lostOf(state, index),
     ...gateFields(state, settings.domain),
     dynoNetworks: settings.dynoNetworks ?? [],
   };
@@ -163,6 +165,12 @@ function membersOf(state: PeerState): Pick<RouteTable, 'members' | 'unheard'> {
       (peer) => peer !== state.self && !state.facts.has(peer) && verdictOf(state.membership, peer) !== 'down',
     ),
   };
+}
+
+function lostOf(state: PeerState, { remote }: RouteIndex): Pick<RouteTable, 'lost'> {
+  if (remote.size === state.facts.size) return {};
+  const lost = state.facts.values().filter(({ peer }) => !remote.has(peer));
+  return { lost: Object.fromEntries(lost.map((facts) => [facts.peer, routerPlaces(state, facts)])) };
 }
 
 /** Open ACME challenges by hostname. Only those of the app that currently owns the hostname count. */
