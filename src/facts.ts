@@ -1,7 +1,7 @@
 import type { AppId, BlobId, DynoId, PeerId, ProcessType, ReleaseId, SlotKey } from './ids.ts';
 import type { Hlc } from './ledger/hlc.ts';
 import type { NapFact } from './reports/nap.ts';
-import type { ReplicaFact } from './reports/replica.ts';
+import type { ReplicaFact, ServerTrouble } from './reports/replica.ts';
 import type { MirrorFact } from './reports/mirror.ts';
 
 /** What a dyno is doing, as peers, routers and `ps` see it. Only `up` is routed. */
@@ -37,6 +37,7 @@ export type DynoFact = {
   readonly reservedMiB?: number;
   readonly usedMiB?: number;
   readonly replica?: ReplicaFact;
+  readonly trouble?: ServerTrouble;
 };
 
 /** A one-off dyno (`run.1234`): shown by `ps`, never placed or moved. */

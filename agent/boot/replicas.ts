@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { REPLICATION_TYPE } from '../../src/databases/takes-orders.ts';
+import { PROVIDER_VAR, serverKind, serverVolume } from '../../src/databases/servers.ts';
+import { REPLICATION_TYPE, SERVER_COMMAND } from '../../src/databases/takes-orders.ts';
+import type { DynoLife } from '../../src/dynos/types.ts';
 import type { DynoId, ProcessType } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { ReplicaDriver, ReplicaDyno } from '../../src/interfaces/replicas.ts';
@@ -12,7 +14,7 @@ import { AgentReplicas, SECRET_KEY } from '../replicas/replicas.ts';
 import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
 import { postgresReplica } from '../databases/postgres/replica/driver.ts';
-import { savingKeptData } from '../databases/postgres/replica/kept-data.ts';
+import { savingKeptData } from '../databases/kept-data.ts';
 import { redisReplica } from '../databases/redis/replica/driver.ts';
 
 const DRIVERS: Readonly<Record<Engine, (dyno: ReplicaDyno, folder: string) => ReplicaDriver>> = {
@@ -30,6 +32,8 @@ export function openReplicas(agent: AgentContext & HostServices, localPeer: Loca
     report: (dyno, fact) => loop.dispatch({ tag: 'dyno', dyno, event: { tag: 'replica', fact } }),
     hasCopy: (volume, copy) => existsSync(join(agent.dir.path, 'volumes', `${volume}.${copy}`)),
     openDriver: (found, dyno) => openDriver(agent, found, dyno),
+    openObserver: (life) => openObserver(agent, life),
+    reportTrouble: (dyno, trouble) => loop.dispatch({ tag: 'dyno', dyno, event: { tag: 'trouble', trouble } }),
     log: log.child({ component: 'replicas' }),
   });
 }
@@ -61,5 +65,27 @@ function openDriver(
     },
     folder,
   );
-  return replication.engine === 'postgresql' ? savingKeptData(driver, folder, log) : driver;
+  return savingKeptData(driver, folder, log);
+}
+
+function openObserver({ loop, runtime, keys, view, dir, log }: AgentContext & HostServices, life: DynoLife): ReplicaDriver | null {
+  const { dyno, slot } = life;
+  const app = view().apps.get(slot.app);
+  const volume = app?.config.has(PROVIDER_VAR) === true ? serverVolume(app) : null;
+  if (volume === null || volume.roles !== undefined) return null;
+  const env = lifeEnvironment(life, view(), keys);
+  const engine = serverKind(env[PROVIDER_VAR] ?? null)?.engine;
+  // PostgreSQL's driver talks to a script that older servers lack.
+  if (engine === undefined || (engine === 'postgresql' && slot.command !== SERVER_COMMAND)) return null;
+  const folder = join(dir.path, 'volumes', `${volume.id}.${volume.place.copy}`);
+  const driver = DRIVERS[engine]({
+    address: () => loop.state.dynos.get(dyno)?.address ?? null,
+    get upstream(): never {
+      throw new Error('A server without roles has no primary to follow');
+    },
+    env,
+    secret: '',
+    exec: (spec) => runtime.exec(dyno, spec),
+  }, folder);
+  return savingKeptData(driver, folder, log);
 }

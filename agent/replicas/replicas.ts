@@ -12,6 +12,7 @@ import type { Replicated } from '../../src/peer/roles-world.ts';
 import { hasData } from '../../src/roles/roles-state.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
+import { LoneServers, type LoneServersParts } from './lone-servers.ts';
 import { RolesKeepers, type RolesKeepersParts } from './roles-keepers.ts';
 import { rolesService, type RolesRequest } from './roles-service.ts';
 import { writerOf } from '../../src/ledger/volumes/holders.ts';
@@ -26,16 +27,19 @@ const OPEN_MS = 5 * 60_000;
 /** An obstacle that passes within this time does not end a request. */
 const OBSTACLE_MS = 20_000;
 
-type Parts = RolesKeepersParts & { readonly hasCopy: (volume: VolumeId, copy: string) => boolean };
+type Parts = RolesKeepersParts &
+  LoneServersParts & { readonly hasCopy: (volume: VolumeId, copy: string) => boolean };
 
 /** Performs users' requests about followers, on the peer that must decide them. */
 export class AgentReplicas implements Replicas {
   readonly #parts: Parts;
   readonly #keepers: RolesKeepers;
+  readonly #lone: LoneServers;
 
   constructor(parts: Parts) {
     this.#parts = parts;
     this.#keepers = new RolesKeepers(parts);
+    this.#lone = new LoneServers(parts);
   }
 
   serve(): void {
@@ -44,6 +48,7 @@ export class AgentReplicas implements Replicas {
 
   follow(): void {
     this.#keepers.follow();
+    this.#lone.follow();
   }
 
   async replicate(

@@ -128,6 +128,8 @@ export function stepDyno(life: DynoLife, event: DynoEvent, now: Now): LifeStep {
       return onMeasured(life, event.memoryMiB);
     case 'replica':
       return withReplica(life, event.fact);
+    case 'trouble':
+      return stay({ ...life, trouble: event.trouble });
     case 'cycle':
       return onCycle(life);
     case 'drained':

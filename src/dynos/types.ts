@@ -4,7 +4,7 @@ import type { DynoAddress } from '../interfaces/runtime.ts';
 import type { HealthCheck, Outcome } from '../ledger/health-checks/check-types.ts';
 import type { Now } from '../step.ts';
 import type { WantedSlot } from '../placement/types.ts';
-import type { ReplicaFact } from '../reports/replica.ts';
+import type { ReplicaFact, ServerTrouble } from '../reports/replica.ts';
 
 /** The lifecycle state of one dyno on this peer, from claim to `gone`. Times are in mono ms. */
 export type DynoLife = {
@@ -31,6 +31,7 @@ export type DynoLife = {
   readonly usedMiB?: number;
   readonly replica?: ReplicaFact;
   readonly next?: NextSlug;
+  readonly trouble?: ServerTrouble | null;
   readonly state: DynoState;
 };
 
@@ -91,6 +92,7 @@ export type DynoEvent =
   | { readonly tag: 'unhealthy'; readonly why: string }
   | { readonly tag: 'measured'; readonly memoryMiB: number }
   | { readonly tag: 'replica'; readonly fact: ReplicaFact | null }
+  | { readonly tag: 'trouble'; readonly trouble: ServerTrouble | null }
   | { readonly tag: 'stop'; readonly next?: Replacement }
   | { readonly tag: 'nextPrepared'; readonly slug: BlobId; readonly problem?: string }
   /** Placement no longer stops the dyno, for example after a rollback. */

@@ -9,7 +9,7 @@ import type { VolumeRef } from './volumes.ts';
 export type ReplicaDyno = {
   /** Where the agent reaches the dyno's $PORT. */
   readonly address: () => DynoAddress | null;
-  /** Where the dyno reaches the server that leads, also while that is closed to clients. Connections wait if none does. */
+  /** Where dyno and agent reach the server that leads, also while that is closed to clients. Connections wait if none does. */
   readonly upstream: DynoAddress;
   /** The dyno's config vars. Those of the other copy may be older or newer. */
   readonly env: Readonly<Record<string, string>>;

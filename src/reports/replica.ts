@@ -13,6 +13,9 @@ export type ServerFault = 'disk' | 'refuses' | 'too_many_clients' | 'memory_full
  */
 export type Doubt = 'restarted' | 'behind';
 
+/** The fault of a server without roles. `fault` is a `ServerFault`, but newer peers may report other values. */
+export type ServerTrouble = { readonly fault: string; readonly problem: string };
+
 /** What a peer reports about a dyno that serves one copy of a replicated volume. */
 export type ReplicaFact = {
   readonly role: 'primary' | 'follower';

@@ -107,7 +107,10 @@ test('ends the downloads of clients that reset their connections', async () => {
     }).on('error', () => {});
     await once(viewer, 'connect');
     viewer.setLocalWindowSize(film.length);
-    const started = once(viewer.request({ ':path': path }).on('error', () => {}), 'data');
+    const started = once(
+      viewer.request({ ':path': path }).on('error', () => {}),
+      'data',
+    );
     (await heldAt(path)).write(film);
     await started;
     await turn();

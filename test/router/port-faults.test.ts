@@ -24,7 +24,15 @@ import {
   WHERE,
 } from './helpers/ports.ts';
 import { routerPid, rssMiB } from './helpers/router-pid.ts';
-import { HOST, PATIENT, routeApp, startRouter, tableOf, target, type TestRouter } from './helpers/test-router.ts';
+import {
+  HOST,
+  PATIENT,
+  routeApp,
+  startRouter,
+  tableOf,
+  target,
+  type TestRouter,
+} from './helpers/test-router.ts';
 
 /** A dyno that sends a greeting, then echoes its input. */
 const echo = (greeting = 'hi'): Promise<TestDyno> =>
@@ -86,10 +94,12 @@ test('keeps the connections of a peer without an agent, and ends them once its r
 
 test('frees a half-closed connection whose client then aborts', async () => {
   await using dyno = await rawDyno((socket) => {
-    socket.allowHalfOpen = true;
-    socket.on('end', () => socket.write('still here')).resume().write('hi');
+    socket
+      .on('end', () => socket.write('still here'))
+      .resume()
+      .write('hi');
   });
-  await using router = await startRouter({ connectionsPerPortMax: 1 });
+  await using router = await startRouter({ portConnectionsMax: 1 });
   const host = ownHost();
   await listenAt(router, portTable(host, routePort([target({ port: dyno.port })])));
   const { socket } = await greeted(host);

@@ -1,12 +1,15 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { symlinkSync } from 'node:fs';
+import { readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { redisReplica } from '../../agent/databases/redis/replica/driver.ts';
+import { RECORDS } from '../../agent/databases/redis/replica/server-state.ts';
+import { parseReplicationInfo } from '../../src/databases/redis/replication-info.ts';
+import { parseStamp, positionOf } from '../../src/databases/redis/stamps.ts';
 import type { ReplicaDriver } from '../../src/interfaces/replicas.ts';
 import type { ExecSession, ExecSpec } from '../../src/interfaces/runtime.ts';
 import type { Observation, Order } from '../../src/roles/replica-types.ts';
@@ -50,6 +53,38 @@ export class RedisCopy implements AsyncDisposable {
 
   send(...words: readonly string[]): Promise<unknown> {
     return send(this.url, ...words);
+  }
+
+  /** The file to which Redis appends. */
+  get appendedFile(): string {
+    const folder = join(this.service.volume, 'redis', 'appendonlydir');
+    return join(folder, readdirSync(folder).find((name) => name.endsWith('.incr.aof')) ?? '');
+  }
+
+  /** The content of each set of files that was set aside. */
+  get kept(): readonly string[] {
+    const { volume } = this.service;
+    return readdirSync(volume)
+      .filter((name) => name.startsWith('redis-kept-'))
+      .map((name) => join(volume, name, 'appendonlydir'))
+      .map((folder) =>
+        readdirSync(folder)
+          .map((name) => readFileSync(join(folder, name), 'latin1'))
+          .join(),
+      );
+  }
+
+  get position(): number {
+    return 'position' in this.seen ? this.seen.position : NaN;
+  }
+
+  /** Waits until this primary has stamped all writes, and returns their position. */
+  stamped(): Promise<number> {
+    return eventually(async () => {
+      const stamp = parseStamp(String(await send(`${this.url}/1`, 'HGET', RECORDS, 'stamp')));
+      const { runId, changes, areFilesStill } = parseReplicationInfo(String(await this.send('INFO')));
+      return areFilesStill && stamp.changes === `${runId}-${changes}` && positionOf(stamp.number, false);
+    });
   }
 
   /** Acts like a disk that is full. */
@@ -121,7 +156,8 @@ export class RedisCopy implements AsyncDisposable {
   #exec({ command, env }: ExecSpec): ExecSession {
     this.execs += 1;
     const child = spawn('bash', ['-c', command], {
-      env: { ...env, PATH: `${this.service.home}/bin:/usr/bin:/bin` },
+      env: { ...env, HOME: this.service.home, PATH: `${this.service.home}/bin:/usr/bin:/bin` },
+      ...owner,
     });
     return {
       stdio: Duplex.from(child.stdout),

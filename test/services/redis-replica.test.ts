@@ -1,5 +1,7 @@
 // @module-tag redis
 import { randomBytes, randomUUID } from 'node:crypto';
+import { appendFileSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { createClient } from '@redis/client';
 import { expect, test, type TestContext } from 'vitest';
 import { addressHere } from '../../agent/databases/address-here.ts';
@@ -66,6 +68,7 @@ test.concurrent('switches under writes without loss or a full sync, and then res
   await sync(b, 'e2');
 
   const work = async () => [a.execs, b.execs, /aof_current_size:\d+/.exec(String(await b.send('INFO')))?.[0]];
+  await b.stamped();
   const before = await work();
   for (const copy of [a, b]) await copy.stopAgent().then(() => copy.startAgent());
   await b.obey(b.order, CAUGHT_UP);
@@ -143,7 +146,7 @@ test.concurrent('a full sync counts only once it is on disk, and a kill before t
   await sync(a, 'e1');
   await b.stop('SIGKILL');
   await b.boot('yes');
-  await b.obey(follow('e1', false), { tag: 'idle', position: 0 });
+  await b.obey(follow('e1', false), IDLE);
   // With a preamble, Valkey 9 adopts the received file and needs no rewrite.
   await b.send('CONFIG', 'SET', 'rdb-key-save-delay', '100000000', 'aof-use-rdb-preamble', 'no');
   await b.obey(follow('e1'), STREAMING);
@@ -208,6 +211,113 @@ test.concurrent('a primary with a full disk says so, and hands over all of its w
   await b.obey(lead('e2'), LEADING);
   expect(await b.send('GET', 'bee')).toBe('2');
 });
+
+test.concurrent('reaches the confirmed position after a kill, unless its file was cut', async (context) => {
+  const [a, b] = await twoCopies(context);
+  await sync(a, 'e1');
+  const { size } = statSync(b.appendedFile);
+  await a.send('SET', 'bee', '2');
+  const confirmed = await a.stamped();
+  await a.obey(a.order, { link: { confirmed } });
+  for (const copy of [a, b]) {
+    await copy.stop('SIGKILL');
+    await copy.boot('yes');
+    await copy.obey(IDLE, IDLE);
+    expect(copy.position).toBeGreaterThanOrEqual(confirmed);
+  }
+  await b.stop('SIGKILL');
+  truncateSync(b.appendedFile, size + 5);
+  await b.boot('yes');
+  await b.obey(IDLE, IDLE);
+  expect(b.position).toBeLessThan(confirmed);
+  await sync(a, 'e1');
+  expect([await b.send('GET', 'bee'), b.kept]).toEqual(['2', []]);
+});
+
+test.concurrent('keeps the writes that a primary has lost, even if that has overtaken a follower without an agent', async (context) => {
+  const [a, b] = await twoCopies(context);
+  await sync(a, 'e1');
+  await a.stamped();
+  const { size } = statSync(a.appendedFile);
+  await a.send('SET', 'bee', 'precious');
+  const position = await a.stamped();
+  await eventually(() => b.position >= position);
+  await b.stopAgent();
+  await a.stop('SIGKILL');
+  truncateSync(a.appendedFile, size);
+  await a.boot('yes');
+  await a.obey(lead('e1'), LEADING);
+  while ((await a.stamped()) < position + 4) await a.send('INCR', 'cat');
+  b.order = follow('e1', false);
+  b.startAgent();
+  await b.steps(20);
+  expect(await b.send('GET', 'bee')).toBe('precious');
+  await sync(a, 'e1');
+  expect([await b.send('GET', 'bee'), b.kept]).toEqual([null, [expect.stringContaining('precious')]]);
+});
+
+test.concurrent.for([
+  ['a wrong length', '$3\r\nbee', '$999\r\nbee'],
+  ['a wrong marker', '$3\r\nbee', '%3\r\nbee'],
+] as const)('keeps the original when it cuts its file off at %s', async ([, sound, damaged]) => {
+  await using a = await RedisCopy.start('no');
+  for (const key of ['ant', 'bee', 'cat']) await a.send('SET', key, '1');
+  await a.stop('SIGTERM');
+  const original = readFileSync(a.appendedFile, 'latin1').replace(sound, () => damaged);
+  writeFileSync(a.appendedFile, original);
+  await a.boot('no');
+  expect([await a.send('KEYS', '*'), a.kept]).toEqual([['ant'], [expect.stringContaining(original)]]);
+});
+
+test.concurrent('starts without an alarm after a power cut has torn its last write', async () => {
+  await using a = await RedisCopy.start('no');
+  const tails = ['\0'.repeat(100), '*3\r\n$3\r\nSE', '*1\r\n$5\r\nMULTI\r\n*2\r\n$3\r\nDEL\r\n$3\r\nant\r\n'];
+  for (const tail of tails) {
+    await a.send('INCR', 'ant');
+    await a.stop('SIGTERM');
+    appendFileSync(a.appendedFile, tail);
+    await a.boot('no');
+  }
+  expect([await a.send('GET', 'ant'), a.kept]).toEqual(['3', []]);
+});
+
+test.concurrent.for<[string, (file: string) => void]>([
+  ['a missing manifest', (file) => rmSync(join(dirname(file), 'appendonly.aof.manifest'))],
+  ['a damaged base', (file) => truncateSync(file.replace('incr.aof', 'base.rdb'), 30)],
+  ['an unknown command', (file) => appendFileSync(file, '*1\r\n$3\r\nSEU\r\n')],
+])('with %s, it refuses to run alone, and keeps its files as one of two copies', async ([, damage]) => {
+  await using a = await RedisCopy.start('no');
+  await a.send('SET', 'ant', 'precious');
+  await a.stop('SIGTERM');
+  damage(a.appendedFile);
+  await a.service.failure();
+  expect(await a.service.failure()).toContain('The data is damaged');
+  await a.boot('yes');
+  await a.obey(lead(null), EMPTY);
+  expect(a.kept).toEqual([expect.stringContaining('precious')]);
+});
+
+test.concurrent.for([
+  ['maxmemory', '1', 'memory_full', false],
+  ['maxclients', '1', 'too_many_clients', false],
+  ['port', '0', 'refuses', true],
+] as const)(
+  'with %s at %s, it reports %s until that is undone',
+  async ([setting, value, fault, switches]) => {
+    await using a = await RedisCopy.start('no');
+    await a.obey(null, LEADING);
+    const admin = await createClient({ url: a.url })
+      .on('error', () => {})
+      .connect();
+    const before = await admin.configGet(setting);
+    await admin.configSet(setting, value);
+    await a.obey(null, { ...LEADING, fault });
+    expect('cannotWrite' in a.seen).toBe(switches);
+    await admin.configSet(before);
+    admin.destroy();
+    await eventually(() => a.seen.fault === undefined);
+  },
+);
 
 test('disconnects a follower whose unsent writes exceed an eighth of the memory', async (context) => {
   const [a, b] = await twoCopies(context);

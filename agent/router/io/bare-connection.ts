@@ -42,7 +42,15 @@ const CLIENT_PROBE_SECONDS = 180;
 
 /** libuv's `UV_EOF`. */
 export const END_OF_INPUT = -4095;
-const METHODS = ['onconnection', 'useUserBuffer', 'readStart', 'setNoDelay', 'setKeepAlive', 'getpeername', 'reset'] as const;
+const METHODS = [
+  'onconnection',
+  'useUserBuffer',
+  'readStart',
+  'setNoDelay',
+  'setKeepAlive',
+  'getpeername',
+  'reset',
+] as const;
 const { streamBaseState: RESULTS, kReadBytesOrError: LAST_READ = -1 } = partsOf('stream_wrap');
 const { TCP, TCPConnectWrap, constants } = partsOf('tcp_wrap');
 // A connection that later gets a socket keeps reading into the shared buffer.

@@ -54,7 +54,8 @@ export class LostPeers {
     const timer = setTimeout(() => {
       this.#stopRound(peer);
       const open = [...(this.#links.get(peer) ?? [])];
-      if (hasAnswered || open.some((link) => link.bytesRead !== read.get(link))) this.#startRound(peer, ROUNDS);
+      if (hasAnswered || open.some((link) => link.bytesRead !== read.get(link)))
+        this.#startRound(peer, ROUNDS);
       else if (left > 1) this.#startRound(peer, left - 1);
       else for (const link of open) link.destroy();
     }, this.#roundMs);

@@ -102,7 +102,8 @@ function copyAt(view: View, peers: readonly PeerStatus[], server: Server, id: Pe
   const state = dyno.replica?.state ?? (isAlone ? 'leading' : 'unknown');
   const trouble = diskTrouble(host.facts?.disk);
   if (trouble !== null) return { peer, state, problem: `Its disk ${trouble}`, fault: 'disk' };
-  const { problem = null, fault, doubt } = dyno.replica ?? {};
+  const { problem = null, fault } = dyno.replica ?? dyno.trouble ?? {};
+  const doubt = dyno.replica?.doubt;
   const isDoubted = doubt !== undefined && state !== 'leading' && server.volume.roles?.isInSync === true;
   return { peer, state, problem, ...(fault !== undefined && { fault }), ...(isDoubted && { doubt }) };
 }

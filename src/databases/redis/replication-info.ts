@@ -7,10 +7,10 @@ export const NOWHERE = ['127.0.0.1', '0'] as const;
  */
 const FENCED_AFTER_SECONDS = 5;
 
-/** What `INFO` says about replication. Valkey uses the same field names. */
+/** What `INFO` says about replication and writes. Valkey uses the same field names. */
 export type ReplicationInfo = {
   readonly role: 'primary' | 'follower' | 'idle';
-  /** Bytes of the replication stream. Redis forgets them at a restart, so a copy that kept running compares higher. */
+  /** Bytes of the replication stream. Redis forgets them at a restart. */
   readonly offset: number;
   /** The server can continue a stream without a full sync. */
   readonly canResume: boolean;
@@ -18,7 +18,19 @@ export type ReplicationInfo = {
   readonly isPartial: boolean;
   /** False during any rewrite, because `INFO` does not single out the one that ends a full sync. */
   readonly isOnDisk: boolean;
+  /** The files have all writes, and no rewrite is changing them. */
+  readonly areFilesStill: boolean;
+  readonly isFsyncing: boolean;
   readonly cannotWrite: boolean;
+  /** Names this process. */
+  readonly runId: string;
+  /** Counts the changes of the data. */
+  readonly changes: number;
+  /** The used part of `maxmemory`. */
+  readonly memoryShare: number;
+  readonly evicts: boolean;
+  /** Counts the commands that failed for lack of memory. */
+  readonly rejectedForMemory: number;
   readonly isCopying: boolean;
   readonly isStreaming: boolean;
   /** How long a streaming follower has heard nothing from its primary. */
@@ -39,15 +51,24 @@ export function parseReplicationInfo(text: string): ReplicationInfo {
   const role = field('role') === 'master' ? 'primary' : replicaRole;
   const canResume = isSet('repl_backlog_active');
   const downSeconds = Number(field('master_link_down_since_seconds'));
+  const isOnDisk =
+    !isSet('aof_rewrite_in_progress') &&
+    !isSet('aof_rewrite_scheduled') &&
+    field('aof_last_write_status') === 'ok';
+  const usedBytes = Number(field('used_memory')) - Number(field('mem_not_counted_for_evict'));
   return {
     role,
     offset: canResume ? Number(field('master_repl_offset')) : 0,
     canResume,
     isPartial: isSet('loading') || (role !== 'primary' && !isSet('aof_enabled')),
-    isOnDisk:
-      !isSet('aof_rewrite_in_progress') &&
-      !isSet('aof_rewrite_scheduled') &&
-      field('aof_last_write_status') === 'ok',
+    isOnDisk,
+    areFilesStill: isOnDisk && field('aof_buffer_length') === '0',
+    isFsyncing: field('aof_pending_bio_fsync') !== '0',
+    runId: field('run_id'),
+    changes: Number(field('rdb_changes_since_last_save')),
+    memoryShare: usedBytes / (Number(field('maxmemory')) || Infinity),
+    evicts: field('maxmemory_policy') !== 'noeviction',
+    rejectedForMemory: Number(field('errorstat_OOM').replace('count=', '')),
     cannotWrite: field('aof_last_write_status') === 'err',
     isCopying: isSet('master_sync_in_progress'),
     isStreaming: field('master_link_status') === 'up',

@@ -84,5 +84,6 @@ function dynoFact(life: DynoLife): DynoFact {
       usedMiB: life.usedMiB ?? FIRST_GUESS_MIB,
     }),
     ...(life.replica && { replica: life.replica }),
+    ...(life.trouble && { trouble: life.trouble }),
   };
 }

@@ -43,6 +43,9 @@ const dyno = z.object({
   reservedMiB: z.int().min(0).exactOptional(),
   usedMiB: z.int().min(0).exactOptional(),
   replica: replica.exactOptional(),
+  trouble: z
+    .object({ fault: z.string().max(40), problem: z.string().max(PROBLEM_LENGTH_MAX) })
+    .exactOptional(),
 });
 const oneOff = z.object({
   dyno: z.string().max(64),

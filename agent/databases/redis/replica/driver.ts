@@ -7,14 +7,14 @@
  * - Each follower name is a login, so a follower of an earlier epoch never counts. Users travel in a key (`users.ts`).
  * - `services/redis/start` marks data that is missing or was being replaced. Only a full sync removes the mark, and a
  *   follower counts only once that sync is on its disk (`confirmation.ts`).
+ * - Positions come from stamps in the data (`stamping.ts`). Data that the primary lacks is kept (`sync-guard.ts`).
  */
 
-import { isIPv6 } from 'node:net';
 import type { ReplicaDriver, ReplicaDyno } from '../../../../src/interfaces/replicas.ts';
 import type { Observation, Order } from '../../../../src/roles/replica-types.ts';
-import { BOOKS_DATABASE } from '../redis-databases.ts';
-import { RedisServer } from '../redis-server.ts';
-import { DISK_PROBLEM, isReply } from './server-state.ts';
+import { PROBLEMS, TOO_MANY_CLIENTS } from './client-probe.ts';
+import { connectTo } from './connect.ts';
+import { isReply } from './server-state.ts';
 import { Session } from './session.ts';
 
 const STEP_MS = 3_000;
@@ -26,6 +26,7 @@ export function redisReplica(dyno: ReplicaDyno): ReplicaDriver {
   const hangUp = (): void => {
     connection.abort();
     connection = new AbortController();
+    session?.[Symbol.dispose]();
     session = null;
   };
   return {
@@ -39,7 +40,9 @@ export function redisReplica(dyno: ReplicaDyno): ReplicaDriver {
         if (isReply(error, 'LOADING')) return { tag: 'empty' };
         hangUp();
         if (String(error).includes('trying to save the ACLs'))
-          return { tag: 'unknown', problem: DISK_PROBLEM };
+          return { tag: 'unknown', fault: 'disk', problem: PROBLEMS.disk };
+        if (String(error).includes(TOO_MANY_CLIENTS))
+          return { tag: 'unknown', fault: 'too_many_clients', problem: PROBLEMS.too_many_clients };
         throw error;
       } finally {
         clearTimeout(timer);
@@ -52,10 +55,6 @@ export function redisReplica(dyno: ReplicaDyno): ReplicaDriver {
 async function openSession(dyno: ReplicaDyno, signal: AbortSignal): Promise<Session | null> {
   const address = dyno.address();
   if (address === null) return null;
-  const host = isIPv6(address.host) ? `[${address.host}]` : address.host;
-  const password = encodeURIComponent(dyno.env['ADMIN_PASSWORD'] ?? '');
-  const server = new RedisServer(`redis://kith:${password}@${host}:${address.port}`, (url) => new URL(url));
-  const { admin } = await server.connect(signal);
-  await admin.send('SELECT', BOOKS_DATABASE);
-  return new Session(admin, dyno);
+  const login = { user: 'kith', password: dyno.env['ADMIN_PASSWORD'] ?? '' };
+  return new Session(await connectTo(address, login, signal), dyno);
 }

@@ -1,23 +1,34 @@
+import { NOWHERE } from '../../../../src/databases/redis/replication-info.ts';
+import { storedNumber, withSample, type Samples } from '../../../../src/databases/redis/stamps.ts';
 import type { ReplicaDyno } from '../../../../src/interfaces/replicas.ts';
 import type { RedisAdmin } from '../redis-server.ts';
-import { confirm } from './confirmation.ts';
 import type { ServerState } from './server-state.ts';
+import { SyncGuard, type FollowOrder } from './sync-guard.ts';
+import { Upstream } from './upstream.ts';
 import { applyUsers, followerLogin, markAsFollower, type Login } from './users.ts';
 
 /** The primary pings each second, and Redis rounds this count up or down. */
 const UNHEARD_SECONDS_MAX = 2;
 const CONFIRM_AGAIN_MS = 1_000;
+/** See `sync-guard.ts`. */
+const WRONG_PASSWORD = 'withheld';
 const UNLINKED_MS_MAX = 10_000;
 const UNLINKED =
   "The follower cannot copy from the primary. Check its free space, its network and the server's log";
 
 /** Keeps a server following under one name. */
-export class Following {
+export class Following implements Disposable {
   readonly name: string;
   problem: string | null = null;
   readonly #admin: RedisAdmin;
   readonly #dyno: ReplicaDyno;
   readonly #login: Login;
+  readonly #upstream: Upstream;
+  /** Null while the server is linked to the primary. */
+  #guard: SyncGuard | null = null;
+  #hasPassword = false;
+  #samples: Samples = [];
+  #toldStored = 0;
   #isConnected = false;
   #usersVersion: string | null = null;
   #mayConfirmAt = 0;
@@ -28,13 +39,18 @@ export class Following {
     this.#admin = admin;
     this.#dyno = dyno;
     this.#login = followerLogin(name, dyno.secret);
+    this.#upstream = new Upstream(dyno, this.#login);
   }
 
-  async step(state: ServerState): Promise<void> {
+  async step(order: FollowOrder, state: ServerState): Promise<void> {
     if (!this.#isConnected || state.role !== 'follower') return this.#connect();
-    if (state.isStreaming || state.isCopying) this.#linkedAt = performance.now();
+    if (!state.isStreaming && !state.isCopying) return this.#link(order, state);
+    this.#linkedAt = performance.now();
+    this.#guard?.[Symbol.dispose]();
+    this.#guard = null;
+    await this.#setPassword(false);
     if (!state.isStreaming) {
-      this.problem = performance.now() - this.#linkedAt > UNLINKED_MS_MAX ? UNLINKED : null;
+      this.problem = null;
       return;
     }
     if (state.unheardSeconds > UNHEARD_SECONDS_MAX) {
@@ -45,31 +61,64 @@ export class Following {
     if (state.usersVersion !== this.#usersVersion) await applyUsers(this.#admin);
     this.#usersVersion = state.usersVersion;
     if (state.isConfirmed) this.problem = null;
-    else if (state.isOnDisk && state.requested !== null) void this.#confirm(state.requested);
+    if (state.isBetweenFsyncs)
+      this.#samples = withSample(this.#samples, state.stamp.number, performance.now());
+    if (state.isOnDisk) void this.#confirm(state);
+  }
+
+  [Symbol.dispose](): void {
+    this.#guard?.[Symbol.dispose]();
+    this.#upstream[Symbol.dispose]();
+  }
+
+  async #link(order: FollowOrder, state: ServerState): Promise<void> {
+    this.#upstream[Symbol.dispose]();
+    [this.#samples, this.#toldStored] = [[], 0];
+    const guard = (this.#guard ??= new SyncGuard(this.#dyno, this.#login));
+    await this.#setPassword(await guard.consents(order, state));
+    if (guard.isKeeping) this.#linkedAt = performance.now();
+    this.problem = guard.problem ?? (performance.now() - this.#linkedAt > UNLINKED_MS_MAX ? UNLINKED : null);
+  }
+
+  async #setPassword(isKnown: boolean): Promise<void> {
+    if (isKnown === this.#hasPassword) return;
+    const admin = this.#admin;
+    const { host, port } = this.#dyno.upstream;
+    await Promise.all([
+      admin.send('CONFIG', 'SET', 'masterauth', isKnown ? this.#login.password : WRONG_PASSWORD),
+      // Redis would wait up to a second before its next attempt.
+      ...(isKnown ? [admin.send('REPLICAOF', ...NOWHERE), admin.send('REPLICAOF', host, String(port))] : []),
+    ]);
+    this.#hasPassword = isKnown;
   }
 
   async #connect(): Promise<void> {
     const admin = this.#admin;
-    const { user, password } = this.#login;
+    const { user } = this.#login;
     const { host, port } = this.#dyno.upstream;
     await markAsFollower(admin);
     const [, before] = (await admin.send('CONFIG', 'GET', 'masteruser')) as readonly string[];
     await Promise.all([
-      admin.send('CONFIG', 'SET', 'masteruser', user, 'masterauth', password),
+      admin.send('CONFIG', 'SET', 'masteruser', user, 'masterauth', WRONG_PASSWORD),
       before === user ? null : admin.send('CLIENT', 'KILL', 'TYPE', 'master'),
       admin.send('REPLICAOF', host, String(port)),
     ]);
+    this.#hasPassword = false;
     this.#isConnected = true;
   }
 
-  /** May outlast the order: the primary accepts it only for the same name and full sync. Never rejects. */
-  async #confirm(sync: string): Promise<void> {
-    if (performance.now() < this.#mayConfirmAt) return;
+  /** Tells the primary what is on this disk. Never rejects. */
+  async #confirm({ isConfirmed, requested }: ServerState): Promise<void> {
+    const stored = storedNumber(this.#samples);
+    if (performance.now() < this.#mayConfirmAt || (isConfirmed && stored === this.#toldStored)) return;
     this.#mayConfirmAt = Infinity;
     try {
-      await confirm(this.#dyno, this.#login, sync);
+      if (!isConfirmed && requested !== null) await this.#upstream.confirm(requested);
+      await this.#upstream.tellStored(stored);
+      this.#toldStored = stored;
     } catch (error) {
-      this.problem = `The follower cannot confirm its copy to the primary: ${(error as Error).message}`;
+      if (!isConfirmed)
+        this.problem = `The follower cannot confirm its copy to the primary: ${(error as Error).message}`;
     }
     this.#mayConfirmAt = performance.now() + CONFIRM_AGAIN_MS;
   }

@@ -3,6 +3,7 @@ import type { FollowerLink, Order } from '../../../../src/roles/replica-types.ts
 import type { RedisAdmin } from '../redis-server.ts';
 import { requestConfirmation } from './confirmation.ts';
 import { isReply, type ServerState } from './server-state.ts';
+import { Stamping } from './stamping.ts';
 import { admitFollower, followerLogin, recordUsers } from './users.ts';
 
 /** The provider records its changes at once. This finds those that an admin makes by hand. */
@@ -22,6 +23,7 @@ export class Leading {
   readonly follower: string | null;
   readonly #admin: RedisAdmin;
   readonly #secret: string;
+  readonly #stamping: Stamping;
   #isAdmitted = false;
   #progress: Progress | null = null;
   #stalledSince: number | null = null;
@@ -37,6 +39,7 @@ export class Leading {
     this.follower = follower;
     this.#admin = admin;
     this.#secret = secret;
+    this.#stamping = new Stamping(admin);
   }
 
   /** Returns whether it changed the server, which outdates `state`. */
@@ -66,6 +69,7 @@ export class Leading {
 
   /** Returns null until the follower has its last full sync on disk. */
   async watch({ waits, flushes }: LeadOrder, state: ServerState): Promise<FollowerLink | null> {
+    await this.#stamping.stamp(state).catch(ignoreRejectedWrite);
     if (this.follower === null || state.follower === null) return null;
     const sync = `${this.follower}-${state.lastSync}`;
     const isNew = state.requested !== sync;
@@ -81,7 +85,9 @@ export class Leading {
     this.#progress = stepProgress(this.#progress, state.offset, offset, now);
     this.#waitsFrom ??= state.offset;
     if (waits) await this.#dropIfStalled(this.#progress, now);
+    const confirmed = await this.#stamping.confirmed(followerLogin(this.follower, this.#secret).user);
     return {
+      ...(confirmed > 0 && { confirmed }),
       lagBytes: Math.max(0, state.offset - offset),
       silentMs: Math.max(this.#progress.behindMs, (lagSeconds - 1) * 1_000),
       isCaughtUp: waits && offset >= this.#waitsFrom,
@@ -109,8 +115,7 @@ export class Leading {
       if (sync !== null) await requestConfirmation(this.#admin, sync);
       this.#checksUsersAt = performance.now() + CHECK_USERS_MS;
     } catch (error) {
-      // The server still leads while a late follower or a full disk makes it reject writes.
-      if (!isReply(error, 'NOREPLICAS') && !isReply(error, 'MISCONF')) throw error;
+      ignoreRejectedWrite(error);
     }
   }
 
@@ -121,4 +126,9 @@ export class Leading {
     this.#stalledSince = null;
     await this.#admin.send('CLIENT', 'KILL', 'TYPE', 'replica');
   }
+}
+
+/** The server still leads while a late follower or a full disk makes it reject writes. */
+function ignoreRejectedWrite(error: unknown): void {
+  if (!isReply(error, 'NOREPLICAS') && !isReply(error, 'MISCONF')) throw error;
 }

@@ -1,10 +1,13 @@
 import { isOldPrimaryFenced, NOWHERE } from '../../../../src/databases/redis/replication-info.ts';
+import { positionOf } from '../../../../src/databases/redis/stamps.ts';
 import type { ReplicaDyno } from '../../../../src/interfaces/replicas.ts';
 import type { Observation, Order } from '../../../../src/roles/replica-types.ts';
 import type { RedisAdmin } from '../redis-server.ts';
+import { ClientProbe, PROBLEMS } from './client-probe.ts';
 import { Following } from './following.ts';
 import { Leading, type LeadOrder } from './leading.ts';
-import { DISK_PROBLEM, readState, type ServerState } from './server-state.ts';
+import { readState, type ServerState } from './server-state.ts';
+import type { FollowOrder } from './sync-guard.ts';
 import { applyUsers, hasFollowedLast } from './users.ts';
 
 /** More followers than a server ever has, so that it rejects every write. */
@@ -12,9 +15,10 @@ const TOO_MANY = '1000';
 const HAND_OVER = { waitMs: 500, attemptsMax: 20, lagSecondsMax: 2 };
 
 /** Carries out orders over one connection. All that it remembers can be found again on the next connection. */
-export class Session {
+export class Session implements Disposable {
   readonly #admin: RedisAdmin;
   readonly #dyno: ReplicaDyno;
+  readonly #probe: ClientProbe;
   #leading: Leading | null = null;
   #following: Following | null = null;
   #handOvers = 0;
@@ -23,13 +27,22 @@ export class Session {
   constructor(admin: RedisAdmin, dyno: ReplicaDyno) {
     this.#admin = admin;
     this.#dyno = dyno;
+    this.#probe = new ClientProbe(dyno);
   }
 
   async step(order: Order | null): Promise<Observation> {
     const state = await readState(this.#admin);
+    const fault = this.#probe.step(state);
     const seen = await this.#obey(order, state);
-    if (!state.cannotWrite) return seen;
-    return { ...(seen.tag === 'leading' ? { ...seen, cannotWrite: true } : seen), problem: DISK_PROBLEM };
+    if (fault === null) return seen;
+    // The clients and the data would follow a switch, so it helps with neither of the other faults.
+    const cannotWrite = seen.tag === 'leading' && (fault === 'disk' || fault === 'refuses');
+    return { ...seen, ...(cannotWrite && { cannotWrite }), fault, problem: PROBLEMS[fault] };
+  }
+
+  [Symbol.dispose](): void {
+    this.#probe[Symbol.dispose]();
+    this.#following?.[Symbol.dispose]();
   }
 
   async #obey(order: Order | null, state: ServerState): Promise<Observation> {
@@ -40,7 +53,7 @@ export class Session {
     // Redis cannot refuse a full sync, so a copy that is sure to need one does not connect.
     if (order.tag === 'idle' || state.cannotWrite || (!order.mayRebuild && !state.canResume))
       return observe(await this.#idle(state));
-    return this.#follow(order.name, state.role === 'primary' ? await this.#idle(state) : state);
+    return this.#follow(order, state.role === 'primary' ? await this.#idle(state) : state);
   }
 
   async #lead(order: LeadOrder, found: ServerState): Promise<Observation> {
@@ -62,17 +75,20 @@ export class Session {
     return { tag: 'leading', link: await this.#leading.watch(order, state), isFlushed: order.flushes };
   }
 
-  async #follow(name: string, state: ServerState): Promise<Observation> {
+  async #follow(order: FollowOrder, state: ServerState): Promise<Observation> {
+    const { name } = order;
     const following =
       this.#following?.name === name ? this.#following : new Following(this.#admin, this.#dyno, name);
     const isNew = following !== this.#following;
+    if (isNew) this.#following?.[Symbol.dispose]();
     this.#following = following;
-    await following.step(state);
+    await following.step(order, state);
     const seen = observe(isNew ? await readState(this.#admin) : state);
     return following.problem === null ? seen : { ...seen, problem: following.problem };
   }
 
   async #idle(state: ServerState): Promise<ServerState> {
+    this.#following?.[Symbol.dispose]();
     this.#following = null;
     if (state.role === 'idle') return state;
     await this.#admin.send('REPLICAOF', ...NOWHERE);
@@ -96,10 +112,9 @@ export class Session {
   }
 }
 
-function observe({ role, isComplete, isStreaming, offset }: ServerState): Observation {
+function observe({ role, isComplete, isStreaming, stamp, canResume }: ServerState): Observation {
   if (role === 'primary') return { tag: 'leading', link: null, isFlushed: false };
   if (!isComplete) return { tag: 'empty' };
-  return role === 'idle'
-    ? { tag: 'idle', position: offset }
-    : { tag: 'following', position: offset, isStreaming };
+  const position = positionOf(stamp.number, canResume);
+  return role === 'idle' ? { tag: 'idle', position } : { tag: 'following', position, isStreaming };
 }

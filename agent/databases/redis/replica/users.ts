@@ -20,6 +20,9 @@ const FOLLOWER_RIGHTS = [
   `+select|${BOOKS_DATABASE}`,
   '+srem',
   `~${UNCONFIRMED}`,
+  '+hmget',
+  `%R~${RECORDS}`,
+  '+client|setname',
 ];
 const ATTEMPTS_MAX = 20;
 const FOLLOWER_WAIT_MS = 3_000;
