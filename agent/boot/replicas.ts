@@ -33,7 +33,8 @@ export function openReplicas(agent: AgentContext & HostServices, localPeer: Loca
     hasCopy: (volume, copy) => existsSync(join(agent.dir.path, 'volumes', `${volume}.${copy}`)),
     openDriver: (found, dyno) => openDriver(agent, found, dyno),
     openObserver: (life) => openObserver(agent, life),
-    reportTrouble: (dyno, trouble) => loop.dispatch({ tag: 'dyno', dyno, event: { tag: 'trouble', trouble } }),
+    reportTrouble: (dyno, trouble) =>
+      loop.dispatch({ tag: 'dyno', dyno, event: { tag: 'trouble', trouble } }),
     log: log.child({ component: 'replicas' }),
   });
 }
@@ -68,7 +69,10 @@ function openDriver(
   return savingKeptData(driver, folder, log);
 }
 
-function openObserver({ loop, runtime, keys, view, dir, log }: AgentContext & HostServices, life: DynoLife): ReplicaDriver | null {
+function openObserver(
+  { loop, runtime, keys, view, dir, log }: AgentContext & HostServices,
+  life: DynoLife,
+): ReplicaDriver | null {
   const { dyno, slot } = life;
   const app = view().apps.get(slot.app);
   const volume = app?.config.has(PROVIDER_VAR) === true ? serverVolume(app) : null;
@@ -78,14 +82,17 @@ function openObserver({ loop, runtime, keys, view, dir, log }: AgentContext & Ho
   // PostgreSQL's driver talks to a script that older servers lack.
   if (engine === undefined || (engine === 'postgresql' && slot.command !== SERVER_COMMAND)) return null;
   const folder = join(dir.path, 'volumes', `${volume.id}.${volume.place.copy}`);
-  const driver = DRIVERS[engine]({
-    address: () => loop.state.dynos.get(dyno)?.address ?? null,
-    get upstream(): never {
-      throw new Error('A server without roles has no primary to follow');
+  const driver = DRIVERS[engine](
+    {
+      address: () => loop.state.dynos.get(dyno)?.address ?? null,
+      get upstream(): never {
+        throw new Error('A server without roles has no primary to follow');
+      },
+      env,
+      secret: '',
+      exec: (spec) => runtime.exec(dyno, spec),
     },
-    env,
-    secret: '',
-    exec: (spec) => runtime.exec(dyno, spec),
-  }, folder);
+    folder,
+  );
   return savingKeptData(driver, folder, log);
 }

@@ -21,7 +21,7 @@ export type LoneServersParts = Pick<VotersParts, 'localPeer' | 'closing' | 'task
   readonly reportTrouble: (dyno: DynoId, trouble: ServerTrouble | null) => void;
 };
 
-const loneIn = valuesWhere(isLone);
+const loneIn = valuesWhere<DynoLife>(isLone);
 
 /** Observes the database servers that have no roles, such as those of a single host. It gives them no orders. */
 export class LoneServers {

@@ -83,7 +83,9 @@ export class RedisCopy implements AsyncDisposable {
     return eventually(async () => {
       const stamp = parseStamp(String(await send(`${this.url}/1`, 'HGET', RECORDS, 'stamp')));
       const { runId, changes, areFilesStill } = parseReplicationInfo(String(await this.send('INFO')));
-      return areFilesStill && stamp.changes === `${runId}-${changes}` && positionOf(stamp.number, false);
+      return areFilesStill && stamp.changes === `${runId}-${changes}`
+        ? positionOf(stamp.number, false)
+        : null;
     });
   }
 

@@ -78,7 +78,13 @@ export function restartCrashed(work: Work): void {
     if (!wantsRestart(life, work.now)) continue;
     work.state.dynos = ChunkedMap.from(work.state.dynos).without(life.dyno);
     work.effects.push({ tag: 'removeDyno', dyno: life.dyno });
-    const { token: _token, checkProblem: _problem, replica: _replica, trouble: _trouble, ...start } = withAttemptDue(life);
+    const {
+      token: _token,
+      checkProblem: _problem,
+      replica: _replica,
+      trouble: _trouble,
+      ...start
+    } = withAttemptDue(life);
     begin(work, { ...start, ...lastLiveStart(work.state, life.slot) });
   }
 }
