@@ -24,13 +24,13 @@ import { followerOrder, followerWish } from './as-follower.ts';
 import { primaryOrder, primaryWish } from './as-primary.ts';
 import { freshVotes, learn, votersOf, type Votes } from './ballot.ts';
 import { forced, withSuccessor } from './changes.ts';
-import { confirmedOf, learnConfirmed } from './confirmed.ts';
+import { confirmedOf } from './confirmed.ts';
 import { ownDoubt } from './doubt.ts';
 import { replicaFact } from './replica-fact.ts';
 import { hasData, leads, newServer } from './roles-state.ts';
 import type { RolesEffect, RolesEvent, RolesState, RolesWorld, Turn } from './roles-state.ts';
 import { RESEND_MS } from './timing.ts';
-import { beginTurn, peersOf, publish, send, takeVote, tellConfirmed } from './voting.ts';
+import { beginTurn, learnConfirmed, peersOf, publish, send, takeVote, tellConfirmed } from './voting.ts';
 
 export function stepRoles(
   before: RolesState,

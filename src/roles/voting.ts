@@ -11,7 +11,7 @@ import {
   type VoteMessage,
   type Votes,
 } from './ballot.ts';
-import { confirmedOf, withConfirmed, type Confirmed } from './confirmed.ts';
+import { confirmedOf, STORE_MS, withConfirmed, type Confirmed } from './confirmed.ts';
 import { GAP_MS_MAX, HEAR_MS, NEW_WITNESS_MS, RESEND_MS, RETELL_MS, TELL_MS, TICK_MS } from './timing.ts';
 
 /** What every voter knows, for a database or for a mirror. */
@@ -108,6 +108,23 @@ export function publish({ state, world, effects, span, every }: VoterTurn): numb
   const isDue = aheadMs >= (roles.primary.peer === world.self ? 0 : 2 * TICK_MS);
   if (every(`publish ${roles.version}`, RESEND_MS, isDue)) effects.push({ tag: 'publish', roles });
   return aheadMs;
+}
+
+/**
+ * Call this in each step, after learning roles and before making a wish.
+ * @param seen what the primary has just observed
+ */
+export function learnConfirmed({ state, world }: VoterTurn, heard: Heard | null, seen: number = 0): void {
+  const { roles, confirmed: stored = 0 } = state.votes;
+  if (!roles.isInSync) return;
+  const theirs = heard?.message.votes;
+  const told = theirs === undefined || isNewer(roles, theirs.roles) ? 0 : (theirs.confirmed ?? 0);
+  const position = Math.max(confirmedOf(state), told, seen);
+  if (position === stored) return;
+  const storeAt = state.confirmed?.roles === roles ? state.confirmed.storeAt : world.now;
+  const stores = world.canPersist && world.now >= storeAt;
+  state.confirmed = { roles, position, storeAt: stores ? world.now + STORE_MS : storeAt };
+  if (stores) state.votes = withConfirmed(state);
 }
 
 /** Lets the primary tell the other voters the confirmed position. */

@@ -98,7 +98,7 @@ test.each<[string, Scene, string, RegExp]>([
     'awaits a booting primary',
     { off: ['ash'], birch: { doubt: 'restarted' } },
     'no',
-    /^warning .*waits 3 minutes/,
+    /^warning .*waits a few minutes/,
   ],
   [
     'has only a copy that lost data',

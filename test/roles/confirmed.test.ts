@@ -3,8 +3,14 @@ import type { PeerId } from '../../src/ids.ts';
 import { firstRoles } from '../../src/ledger/volumes/roles.ts';
 import { freshVotes } from '../../src/roles/ballot.ts';
 import { inSync } from '../../src/roles/changes.ts';
-import { confirmedOf, learnConfirmed } from '../../src/roles/confirmed.ts';
-import { beginTurn, type VoterState, type VoterWorld } from '../../src/roles/voting.ts';
+import { confirmedOf } from '../../src/roles/confirmed.ts';
+import {
+  beginTurn,
+  learnConfirmed,
+  type VoterState,
+  type VoterTurn,
+  type VoterWorld,
+} from '../../src/roles/voting.ts';
 
 const ROLES = inSync(firstRoles({ peer: 'a' as PeerId, copy: '1' }), null);
 
@@ -15,7 +21,7 @@ test.each([
   let state: VoterState = { votes: freshVotes(ROLES), spans: new Map(), steppedAt: 0 };
   const stored = new Set();
   for (let second = 1; second <= 600; second += 1) {
-    const turn = beginTurn(state, { now: second * 1_000, canPersist: true } as VoterWorld);
+    const turn: VoterTurn = beginTurn(state, { now: second * 1_000, canPersist: true } as VoterWorld);
     learnConfirmed(turn, null, positionAt(second));
     ({ state } = turn);
     stored.add(state.votes);

@@ -8,7 +8,6 @@ import type { Engine } from '../../ledger/volumes/roles-types.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { dynosByApp } from '../../reports/dynos-by-app.ts';
 import { diskTrouble } from '../../limits/disk-need.ts';
-import { BOOT_MS } from '../../roles/timing.ts';
 import { peerRef } from '../peer-names.ts';
 import type { CopyStatus, ServerStatus } from './status-types.ts';
 import { serverSlug, takesOrders } from '../../databases/servers.ts';
@@ -122,7 +121,7 @@ function whyDown(server: Server, { primary, follower, witness }: Hosts): string 
     if (witness === null) return `${lost}, and ${other} cannot take over without a witness`;
     if (!witness.alive) return `${lost}, and neither is the witness "${witness.peer.name}"`;
     if (follower.doubt === 'restarted' && follower.state !== 'empty')
-      return `${lost}. Since ${other} has restarted and may lack writes, it waits ${BOOT_MS / 60_000} minutes for ${host} before it takes over`;
+      return `${lost}. Since ${other} has restarted and may lack writes, it waits a few minutes for ${host} before it takes over`;
     return withProblem(`${lost}, and ${other} has not taken over yet`, follower);
   }
   if (hold !== null) return `Its volume is being ${HELD[hold]}`;

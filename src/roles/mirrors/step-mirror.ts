@@ -11,8 +11,7 @@
  */
 import type { Step } from '../../step.ts';
 import { learn, type Votes } from '../ballot.ts';
-import { learnConfirmed } from '../confirmed.ts';
-import { beginTurn, publish, takeVote, tellConfirmed, type VoterEvent } from '../voting.ts';
+import { beginTurn, learnConfirmed, publish, takeVote, tellConfirmed, type VoterEvent } from '../voting.ts';
 import { holderWish } from './as-holder.ts';
 import { recordLapse, writerWish } from './as-writer.ts';
 import type { MirrorEffect, MirrorState, MirrorTurn, MirrorWorld } from './mirror-state.ts';
