@@ -15,8 +15,9 @@ export function inSync(roles: Roles, witness: PeerId | null): Roles {
 }
 
 /** Keeps the version, so it must be part of another change. */
-export function withoutFormer({ former: _, ...roles }: Roles): Roles {
-  return roles;
+export function withoutFormer(roles: Roles): Roles {
+  const { former, ...rest } = roles;
+  return former === undefined ? roles : rest;
 }
 
 /** Moves the follower to `peer`. The last complete copy stays until the new one is complete, or is used again. */
