@@ -11,6 +11,7 @@
  *    agent/builds/builder.ts). Other branches are accepted without a build.
  * 5. If the build succeeds, the hook accepts the push and git moves the ref. Otherwise the ref stays unchanged.
  */
+import { addAbortListener } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { PlatformError } from '../../src/errors.ts';
@@ -111,7 +112,7 @@ class SmartHttp implements GitServer {
       if (status !== 0 && status !== null) repos.doubt(app);
     });
     response.on('close', () => git.kill('SIGTERM'));
-    ended.addEventListener('abort', () => response.destroy(), { once: true });
+    addAbortListener(ended, () => response.destroy());
     start(response, 'application/x-git-upload-pack-result');
     await exchange(request, response, git.stdin, git.stdout);
   }

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { addAbortListener } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Duplex } from 'node:stream';
 import type { Logger } from 'pino';
@@ -56,8 +57,9 @@ export async function receivePush(
   socket.on('error', (err) => log.debug({ app: app.id, err }, 'push hook disconnected'));
   start(response, 'application/x-git-receive-pack-result');
   const upload = { request, response, git };
+  // Access may already have ended while the repository was checked.
   for (const refused of [ended, whenTooLarge(request)])
-    refused.addEventListener('abort', () => refuseUpload(upload, refused), { once: true });
+    addAbortListener(refused, () => refuseUpload(upload, refused));
   const release = answerHook(parts, { socket, verdict }, repo, asker, () => hangUp(upload));
   try {
     await exchange(request, response, git.stdin, git.stdout, async () => {
