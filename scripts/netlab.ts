@@ -7,6 +7,9 @@ import { FILES_ROUNDS, playFiles } from './netlab/files/play.ts';
 import { HOMELAB_ROUNDS, playHomelab } from './netlab/homelab/play.ts';
 import { findRounds } from './netlab/share-rounds.ts';
 import { Lab } from './netlab/lab.ts';
+import { describeFaults, parseRound } from './netlab/mixed/plan.ts';
+import { playMixed } from './netlab/mixed/play.ts';
+import { enterPrivateMounts } from './netlab/private-mounts.ts';
 import { ADDRESS_ROUNDS } from './netlab/rounds/addresses.ts';
 import { DISK_ROUNDS } from './netlab/rounds/disks.ts';
 import { FLOATING_ROUNDS } from './netlab/rounds/floating.ts';
@@ -23,12 +26,15 @@ import type { Round, Rounds } from './netlab/rounds/round.ts';
 
 /**
  * Runs real agents in network namespaces and injects one fault per round. `npm run netlab -- --rounds N --seed S` picks
- * rounds at random, and `npm run netlab -- NAME...` runs the named ones. Requires root, iproute2, nftables and
- * util-linux.
+ * rounds at random, and `npm run netlab -- NAME...` runs the named ones. Requires root, iproute2, nftables,
+ * util-linux, e2fsprogs and xfsprogs.
  *
  * Database rounds run only by name, or by the start of their names: `npm run netlab -- pg redis-two --labs 3`. They
- * also require PostgreSQL or Redis. The `files` rounds run likewise, and require Python, curl, restic and xfsprogs.
+ * also require PostgreSQL or Redis. The `files` rounds run likewise, and require Python, curl and restic.
  * The `homelab` rounds require Docker with the stack, and the programs that `netlab/homelab/programs` names.
+ *
+ * `npm run netlab -- mixed --seed S --minutes M` mixes faults of disks, power and network under writers to PostgreSQL,
+ * Redis and a volume. `npm run netlab -- mixed full:pg-primary hang:address+cable:volume-copy` plays the named rounds.
  */
 const ROUNDS: Rounds = {
   ...LINK_ROUNDS,
@@ -56,13 +62,15 @@ const { values, positionals } = parseArgs({
     seed: { type: 'string', default: `${Date.now() % 100_000}` },
     hosts: { type: 'string', default: '3' },
     labs: { type: 'string', default: '1' },
+    minutes: { type: 'string', default: '10' },
     logs: { type: 'string' },
     list: { type: 'boolean', default: false },
   },
 });
 
 const named = positionals.filter((name) => Object.hasOwn(ROUNDS, name));
-const unknown = positionals.filter(
+const isMixed = positionals[0] === 'mixed';
+const unknown = isMixed ? positionals.slice(1).filter((name) => parseRound(name) === null) : positionals.filter(
   (name) => !named.includes(name) && findRounds(DATA_ROUNDS, name).length === 0,
 );
 if (values.list) {
@@ -70,18 +78,31 @@ if (values.list) {
     process.stdout.write(`${name.padEnd(24)} ${about}\n`);
   for (const { name, hosts, round } of DATA_ROUNDS)
     process.stdout.write(`${name.padEnd(24)} ${round.about} (${hosts} hosts)\n`);
+  process.stdout.write(`\n${describeFaults()}`);
+} else if (isMixed && unknown.length > 0) {
+  process.stderr.write(`Cannot play "${unknown[0]}".\n${describeFaults()}`);
+  process.exitCode = 2;
 } else if (unknown.length > 0) {
   process.stderr.write(
-    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis, files, homelab. See --list\n`,
+    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis, files, homelab, mixed. See --list\n`,
   );
   process.exitCode = 2;
 } else if (!/^[1-9]\d*$/.test(values.labs)) {
   process.stderr.write(`Expected a positive number for --labs, got "${values.labs}"\n`);
   process.exitCode = 2;
+} else if (!(Number(values.minutes) > 0)) {
+  process.stderr.write(`Expected a positive number for --minutes, got "${values.minutes}"\n`);
+  process.exitCode = 2;
 } else if (process.getuid?.() !== 0) {
   process.stderr.write('The lab requires root to create network namespaces\n');
   process.exitCode = 2;
+} else if (isMixed) {
+  enterPrivateMounts();
+  const rounds = positionals.slice(1).flatMap((name) => parseRound(name) ?? []);
+  const options = { seed: Number(values.seed), minutes: Number(values.minutes), logs: values.logs };
+  process.exitCode = (await playMixed(rounds, options)) === 0 ? 0 : 1;
 } else {
+  enterPrivateMounts();
   const status = positionals.length === 0 || named.length > 0 ? await play() : 0;
   process.exitCode = Math.max(status, await playNamedData());
 }
@@ -104,9 +125,8 @@ async function playNamedData(): Promise<number> {
 
 async function play(): Promise<number> {
   const seed = Number(values.seed);
-  const mayHaveDisk = positionals.length === 0 || positionals.some((name) => ROUNDS[name]?.needsDisk);
   process.stdout.write(`Seed ${seed}, ${values.hosts} hosts\n`);
-  await using lab = await Lab.open({ hosts: Number(values.hosts), seed, hasDisk: mayHaveDisk });
+  await using lab = await Lab.open({ hosts: Number(values.hosts), seed });
   const names = named.length > 0 ? named : drawNames(lab, Number(values.rounds));
   let failed = 0;
   for (const name of names) if (!(await playRound(lab, name, ROUNDS[name] as Round))) failed += 1;

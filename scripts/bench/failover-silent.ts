@@ -29,7 +29,7 @@ type Cut = {
 /** Repeatedly cuts a host off without closing its connections, and measures how long clients of other hosts wait. */
 export async function benchFailoverSilent({ quick }: { readonly quick: boolean }): Promise<Finding> {
   const seed = Date.now() % 2 ** 31;
-  await using lab = await Lab.open({ hosts: HOSTS, seed, hasDisk: false });
+  await using lab = await Lab.open({ hosts: HOSTS, seed, usesRealDisk: true });
   await lab.writers.pause();
   const cuts: Cut[] = [];
   while (cuts.length < (quick ? CUTS_QUICK : CUTS)) {

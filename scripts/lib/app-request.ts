@@ -9,7 +9,7 @@ export function appRequest(
   http: string,
   app: string,
   path = '/',
-  options: { method?: string; body?: string } = {},
+  options: { method?: string; body?: string; signal?: AbortSignal } = {},
 ): Promise<AppAnswer> {
   const { hostname, port } = new URL(http);
   return new Promise((resolve) => {
@@ -21,6 +21,7 @@ export function appRequest(
         method: options.method ?? 'GET',
         headers: { host: `${app}.localhost` },
         agent: false,
+        signal: options.signal,
         timeout: ANSWER_MS,
       },
       (response) => {

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clients } from './databases/clients.ts';
+import type { Attempt } from './databases/verdict.ts';
 import type { LabHost } from './host.ts';
 import type { Lab } from './lab.ts';
 import { monotonicMs } from './laptop/plan.ts';
@@ -13,6 +14,7 @@ export class FaultLab implements AsyncDisposable {
   /** Hosts that were off or cut off, whose writers therefore had to wait. */
   readonly struck: Set<LabHost> = new Set();
   readonly #off = new Set<LabHost>();
+  readonly #full = new Set<LabHost>();
   readonly #notes: { readonly note: string; readonly endedAt: number }[] = [];
 
   constructor(lab: Lab, clients: Clients) {
@@ -24,6 +26,10 @@ export class FaultLab implements AsyncDisposable {
     return this.lab.others(...this.#off);
   }
 
+  protected get attempts(): readonly Attempt[] {
+    return this.clients.attempts;
+  }
+
   async mustStayDown(ms: number, why: string): Promise<void> {
     const since = monotonicMs();
     await this.lab.hold(ms);
@@ -33,7 +39,7 @@ export class FaultLab implements AsyncDisposable {
 
   async cutPower(...hosts: readonly LabHost[]): Promise<void> {
     for (const host of hosts) this.#markOff(host, 'loses power');
-    await Promise.all(hosts.map((host) => this.lab.cutPower(host)));
+    await this.lab.cutPower(...hosts);
   }
 
   async endAgent(host: LabHost, signal: NodeJS.Signals): Promise<void> {
@@ -56,8 +62,17 @@ export class FaultLab implements AsyncDisposable {
     await this.lab.network.lose(cutOff(this.lab, host));
   }
 
+  async fillDisk(host: LabHost): Promise<void> {
+    this.note(`The disk of ${host.name} fills up`);
+    this.struck.add(host);
+    this.#full.add(host);
+    await host.disk.fill();
+  }
+
   async heal(): Promise<void> {
     this.note('All faults end');
+    for (const { disk } of this.#full) await disk.free();
+    this.#full.clear();
     await this.lab.network.lose([]);
     for (const { index } of this.lab.hosts) await this.lab.network.limitRate(index, null);
     await Promise.all([...this.#off].map((host) => this.boot(host)));
@@ -72,7 +87,7 @@ export class FaultLab implements AsyncDisposable {
   async saveLogs(to: string): Promise<void> {
     this.lab.saveLogs(to);
     const zero = Date.now() - monotonicMs();
-    const lines = [...this.#notes, ...this.clients.attempts]
+    const lines = [...this.#notes, ...this.attempts]
       .map(({ endedAt, ...rest }) => `${new Date(zero + endedAt).toISOString()} ${JSON.stringify(rest)}\n`)
       .toSorted();
     writeFileSync(join(to, 'writers.log'), lines.join(''));

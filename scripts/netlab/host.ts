@@ -1,21 +1,21 @@
-import { execFileSync } from 'node:child_process';
-import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { AgentProcess } from '../lib/agent-process.ts';
 import { hostProcesses, killHost } from '../lib/host-processes.ts';
 import { kith, must } from '../lib/kith.ts';
 import { askApi } from '../lib/peer-api.ts';
+import { LabDisk } from './disk.ts';
 import { LabEngine } from './engine.ts';
 import { dynoOf, partOf, type HostPart } from './process-parts.ts';
 
 const PORTS = ['--host', '::', '--http', '8001', '--api', '5001', '--mesh', '6001'];
 
-/** One host of the lab: a network namespace, a data directory, and the processes of one peer. */
+/** One host of the lab: a network namespace, a disk with the data directory, and the processes of one peer. */
 export class LabHost {
   readonly index: number;
   readonly name: string;
   readonly dir: string;
   readonly network: string;
+  readonly disk: LabDisk;
   /** Null under the process runtime. */
   readonly engine: LabEngine | null;
   /** The running agent started from an old backup. */
@@ -35,6 +35,7 @@ export class LabHost {
     this.name = `host${index + 1}`;
     this.dir = join(root, this.name);
     this.network = network;
+    this.disk = new LabDisk(this.dir);
     this.engine = hasDocker ? new LabEngine(join(root, `docker${index + 1}`), network) : null;
   }
 
@@ -61,8 +62,13 @@ export class LabHost {
     return this.#agent?.ready.peer ?? '';
   }
 
-  /** Kills all of the host's processes at once, as a power cut would. */
+  get hasAgent(): boolean {
+    return this.#agent?.child.exitCode === null && this.#agent.child.signalCode === null;
+  }
+
+  /** Kills all of the host's processes at once. The page cache survives, unlike with `Lab.cutPower`. */
   powerOff(): void {
+    this.disk.thaw();
     killHost(this.dir);
     this.engine?.powerOff();
   }
@@ -96,24 +102,6 @@ export class LabHost {
 
   async kith(...args: readonly string[]): Promise<string> {
     return must(await kith(this.dir, args)).stdout.trim();
-  }
-
-  /** Copies the data directory. The host must be off. */
-  copyDisk(to: string): void {
-    rmSync(to, { recursive: true, force: true });
-    // Unlike Node's `cpSync`, `cp -a` also copies pipes and sockets.
-    execFileSync('cp', ['-a', this.dir, to]);
-  }
-
-  /** Replaces the data directory with `from`, or empties it if `from` is null. The host must be off. */
-  replaceDisk(from: string | null): void {
-    // Keep the folder itself, which may be a mount point.
-    for (const name of readdirSync(this.dir)) rmSync(join(this.dir, name), { recursive: true, force: true });
-    if (from === null) return;
-    execFileSync('cp', ['-a', `${from}/.`, this.dir]);
-    // Flush now, or the next disk fault could lose the copied files.
-    execFileSync('sync', ['--file-system', this.dir]);
-    rmSync(from, { recursive: true });
   }
 }
 

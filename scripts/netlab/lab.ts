@@ -1,4 +1,4 @@
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -6,9 +6,8 @@ import { nextRandom } from '../../src/prng.ts';
 import { Askers } from './askers.ts';
 import { allAlive, settle } from './check.ts';
 import { LabHost } from './host.ts';
-import { disposeOnInterrupt } from './interrupt.ts';
+import { disposeOnInterrupt, sweepAfterExit } from './interrupt.ts';
 import { LabNetwork } from './network.ts';
-import { SmallDisk } from './small-disk.ts';
 import { APP_SOURCE, LEDGER_APP, WEB_APP, Writers } from './writers.ts';
 
 const FIRST_SETTLE_MS = 120_000;
@@ -16,14 +15,16 @@ const FIRST_SETTLE_MS = 120_000;
 export type LabOptions = {
   readonly hosts: number;
   readonly seed: number;
-  /** Whether the last host, or each, keeps its data on a `SmallDisk`. */
-  readonly hasDisk: boolean | 'each';
+  /** Hosts use the real disk, which cannot be struck. Benchmarks need that, because an image slows every sync. */
+  readonly usesRealDisk?: true;
   /** Each host runs a separate Docker Engine. */
   readonly hasDocker?: true;
   /** Settings for all agents. */
   readonly env?: Readonly<Record<string, string>>;
   /** Only the agents run, without apps, requests or writes. */
   readonly isBare?: true;
+  /** Only the first host runs, until `joinOthers`. */
+  readonly startsAlone?: true;
 };
 
 /** A cluster of real agents, one per network namespace, under constant requests and writes. */
@@ -35,10 +36,12 @@ export class Lab implements AsyncDisposable {
   readonly askers = new Askers();
   readonly writers: Writers;
   readonly #onInterrupt = disposeOnInterrupt(this);
-  readonly disks: Map<LabHost, SmallDisk> = new Map();
+  readonly #usesRealDisk: boolean;
   #random: number;
 
-  private constructor(network: LabNetwork, { hosts, seed, env, hasDocker }: LabOptions) {
+  private constructor(network: LabNetwork, { hosts, seed, env, hasDocker, usesRealDisk }: LabOptions) {
+    sweepAfterExit(this.dir);
+    this.#usesRealDisk = usesRealDisk === true;
     this.network = network;
     this.hosts = Array.from(
       { length: hosts },
@@ -55,10 +58,10 @@ export class Lab implements AsyncDisposable {
       options,
     );
     try {
-      if (options.hasDisk)
-        for (const host of options.hasDisk === 'each' ? lab.hosts : [lab.diskHost])
-          await lab.#mountDisk(host);
-      await lab.#foundCluster();
+      if (!options.usesRealDisk) for (const { disk } of lab.hosts) await disk.format();
+      await lab.first.start();
+      if (options.startsAlone) return lab;
+      await lab.joinOthers();
       await (options.isBare ? allAlive(lab.hosts) : lab.#startApps());
       return lab;
     } catch (error) {
@@ -78,18 +81,6 @@ export class Lab implements AsyncDisposable {
     return host;
   }
 
-  /** The last host's disk. Requires the `hasDisk` option. */
-  get disk(): SmallDisk {
-    const disk = this.disks.get(this.diskHost);
-    if (disk === undefined) throw new Error('This lab was opened without a small disk');
-    return disk;
-  }
-
-  /** The host whose data is on the small disk. */
-  get diskHost(): LabHost {
-    return this.host(this.hosts.length - 1);
-  }
-
   /** A seeded random number in [0, 1). */
   draw(): number {
     const { value, state } = nextRandom(this.#random);
@@ -107,11 +98,12 @@ export class Lab implements AsyncDisposable {
     return this.hosts.filter((host) => !without.includes(host));
   }
 
-  /** Unlike `LabHost.powerOff`, this also silences the host's kernel: it answers no ARP and resets no connection. */
-  async cutPower(host: LabHost): Promise<void> {
-    await this.network.setCable(host.index, 'down');
-    host.powerOff();
-    await this.network.resetKernel(host.index);
+  /** Unlike `LabHost.powerOff`, this also ends the kernel: it loses its cache, answers no ARP and resets no connection. */
+  async cutPower(...hosts: readonly LabHost[]): Promise<void> {
+    await Promise.all(hosts.map(({ index }) => this.network.setCable(index, 'down')));
+    for (const host of hosts) host.powerOff();
+    if (!this.#usesRealDisk) await Promise.all(hosts.map(({ disk }) => disk.loseCache()));
+    await Promise.all(hosts.map(({ index }) => this.network.resetKernel(index)));
   }
 
   async restorePower(host: LabHost): Promise<void> {
@@ -131,7 +123,7 @@ export class Lab implements AsyncDisposable {
   /** Copies the agents' logs to a folder that outlives the lab. */
   saveLogs(to: string): void {
     mkdirSync(to, { recursive: true });
-    for (const { dir, name } of this.hosts) copyFileSync(`${dir}.log`, join(to, `${name}.log`));
+    for (const { dir, name } of this.hosts) if (existsSync(`${dir}.log`)) copyFileSync(`${dir}.log`, join(to, `${name}.log`));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -139,21 +131,14 @@ export class Lab implements AsyncDisposable {
     await this.askers[Symbol.asyncDispose]();
     for (const host of this.hosts) host.powerOff();
     for (const { engine } of this.hosts) await engine?.removeCgroups();
-    for (const disk of this.disks.values()) await disk[Symbol.asyncDispose]();
+    for (const { disk } of this.hosts) await disk[Symbol.asyncDispose]();
     await this.network[Symbol.asyncDispose]();
     rmSync(this.dir, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 });
     this.#onInterrupt[Symbol.dispose]();
   }
 
-  async #mountDisk(host: LabHost): Promise<void> {
-    const { dir } = host;
-    mkdirSync(dir, { recursive: true, mode: 0o700 });
-    this.disks.set(host, await SmallDisk.mount(`${dir}.img`, dir));
-  }
-
-  async #foundCluster(): Promise<void> {
+  async joinOthers(): Promise<void> {
     const { first } = this;
-    await first.start();
     const tokens: string[] = [];
     for (let count = 1; count < this.hosts.length; count += 1) tokens.push(await this.invite(first));
     await Promise.all(this.others(first).map((host, at) => host.start(['--join', tokens[at] ?? ''])));
@@ -162,7 +147,7 @@ export class Lab implements AsyncDisposable {
   async #startApps(): Promise<void> {
     const { first } = this;
     await first.kith('apps:create', LEDGER_APP, '--no-remote');
-    await this.#createApp(WEB_APP, APP_SOURCE);
+    await this.createApp(WEB_APP, APP_SOURCE);
     await first.kith('ps:scale', 'web=3', 'worker=1', '-a', WEB_APP);
     const { problems } = await settle(this.hosts, new Map(), FIRST_SETTLE_MS);
     if (problems.length > 0) throw new Error(`The cluster did not come up: ${problems.join('; ')}`);
@@ -172,11 +157,11 @@ export class Lab implements AsyncDisposable {
 
   /** Deploys an app for one round. Disposing the result destroys the app. */
   async temporaryApp(app: string, source = APP_SOURCE): Promise<AsyncDisposable> {
-    await this.#createApp(app, source);
+    await this.createApp(app, source);
     return { [Symbol.asyncDispose]: () => this.first.api('DELETE', `/apps/${app}`) };
   }
 
-  async #createApp(name: string, source: string): Promise<void> {
+  async createApp(name: string, source: string): Promise<void> {
     const { first } = this;
     await first.api('POST', '/apps', { name });
     await first.api('PUT', `/apps/${name}/buildpack-installations`, { updates: [{ buildpack: 'procfile' }] });

@@ -13,7 +13,7 @@ export async function until<T>(
 ): Promise<T> {
   const deadline = performance.now() + withinMs;
   let reason = '';
-  while (performance.now() < deadline) {
+  do {
     try {
       const found = await find();
       if (found !== false && found !== undefined) return found;
@@ -22,6 +22,6 @@ export async function until<T>(
       reason = ` (${String(error)})`;
     }
     await sleep(everyMs);
-  }
+  } while (performance.now() < deadline);
   throw new Error(`Timed out after ${withinMs / 1_000} s waiting for ${what}${reason}`);
 }

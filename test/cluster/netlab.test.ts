@@ -1,4 +1,5 @@
 // @module-tag netlab
+// @module-tag disks
 import { expect, test } from 'vitest';
 import { run } from '../../scripts/lib/kith.ts';
 

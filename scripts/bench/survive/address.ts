@@ -36,7 +36,7 @@ type Keeper = AsyncDisposable & {
 export async function benchSurviveAddress({ quick }: { readonly quick: boolean }): Promise<Finding> {
   if (spawnSync('keepalived', ['--version']).error !== undefined)
     throw new Error('This benchmark requires the package keepalived');
-  await using lab = await Lab.open({ hosts: HOSTS, seed: Date.now() % 2 ** 31, hasDisk: false });
+  await using lab = await Lab.open({ hosts: HOSTS, seed: Date.now() % 2 ** 31, usesRealDisk: true });
   await lab.writers.pause();
   await lab.askers[Symbol.asyncDispose]();
   const keepers: Readonly<Record<string, () => Promise<Keeper>>> = {

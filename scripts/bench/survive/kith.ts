@@ -5,7 +5,7 @@ import type { Contender } from './contender.ts';
 /** Three agents and an add-on, with default settings. */
 export async function openKith(engine: Engine): Promise<Contender> {
   await using failed = new AsyncDisposableStack();
-  const db = failed.use(await DatabaseLab.open(engine, 3, 0));
+  const db = failed.use(await DatabaseLab.open(engine, { hosts: 3, seed: 0, usesRealDisk: true }));
   await db.createAddon();
   failed.move();
   return {

@@ -5,7 +5,7 @@ import { atInternalHost } from '../../../src/names/internal-host.ts';
 import { must, run } from '../../lib/kith.ts';
 import { FaultLab } from '../fault-lab.ts';
 import type { LabHost } from '../host.ts';
-import { Lab } from '../lab.ts';
+import { Lab, type LabOptions } from '../lab.ts';
 import { monotonicMs } from '../laptop/plan.ts';
 import { until } from '../until.ts';
 import { Clients, type Access } from './clients.ts';
@@ -24,12 +24,13 @@ export class DatabaseLab extends FaultLab {
     this.server = new Server(engine, () => this.running);
   }
 
-  static async open(engine: Engine, hosts: number, seed: number): Promise<DatabaseLab> {
-    return new DatabaseLab(await Lab.open({ hosts, seed, hasDisk: false, isBare: true }), engine);
+  static async open(engine: Engine, options: LabOptions): Promise<DatabaseLab> {
+    return new DatabaseLab(await Lab.open({ ...options, isBare: true }), engine);
   }
 
   /** Reads the URL only here, so writers fail if it ever changes. */
   async createAddon(): Promise<void> {
+    await this.lab.first.api('POST', '/apps', { name: APP });
     const url = await this.server.create();
     for (const host of this.lab.hosts)
       this.#urls.set(host, atInternalHost(url, await listeningAddress(host, new URL(url).port)));

@@ -43,7 +43,7 @@ export const DATABASE_ROUNDS: readonly Entry[] = (['postgresql', 'redis'] as con
 export function playDatabases(entries: readonly Entry[], options: PlayOptions): Promise<number> {
   return shareRounds(entries, options, {
     kindOf: ({ engine, hosts }) => `${engine} ${hosts}`,
-    open: ({ engine, hosts }, seed) => DatabaseLab.open(engine, hosts, seed),
+    open: ({ engine, hosts }, seed) => DatabaseLab.open(engine, { hosts, seed }),
     play: playRound,
   });
 }

@@ -8,7 +8,6 @@ export const ENGINES = {
   postgresql: { topic: 'pg', plan: 'kith-postgresql:unlimited', variable: 'DATABASE_URL' },
   redis: { topic: 'redis', plan: 'kith-redis', variable: 'REDIS_URL' },
 } as const;
-const ADDON = 'lab-database';
 const LOOK_MS = 250;
 
 /** The hosts of a healthy server. Reading `witness` throws if there are only two. */
@@ -33,16 +32,19 @@ export class Server {
     return ENGINES[this.#engine].topic;
   }
 
+  get addon(): string {
+    return `lab-${this.topic}`;
+  }
+
   /** @returns the add-on's URL */
   async create(): Promise<string> {
     const { plan, variable } = ENGINES[this.#engine];
-    await this.#asked.api('POST', '/apps', { name: APP });
-    await this.#asked.kith('addons:create', plan, '--name', ADDON, '--wait', '-a', APP);
+    await this.#asked.kith('addons:create', plan, '--name', this.addon, '--wait', '-a', APP);
     return this.#asked.kith('config:get', variable, '-a', APP);
   }
 
   status(asked: LabHost = this.#asked): Promise<ServerStatus> {
-    return asked.api('GET', `/kith/addons/${ADDON}/server`);
+    return asked.api('GET', `/kith/addons/${this.addon}/server`);
   }
 
   until(
@@ -59,7 +61,7 @@ export class Server {
   }
 
   /** Waits until all running hosts agree that the follower is in sync, and has a witness if there can be one. */
-  ready(): Promise<Cast> {
+  ready(withinMs?: number): Promise<Cast> {
     const hosts = this.#running();
     const look = async (): Promise<Cast> => {
       const all = await Promise.all(hosts.map((host) => this.status(host)));
@@ -76,7 +78,7 @@ export class Server {
         },
       };
     };
-    return until('a follower in sync', look, LOOK_MS);
+    return until('a follower in sync', look, LOOK_MS, withinMs);
   }
 
   /** Waits until a follower that was turned off is gone, but not for a new one. */

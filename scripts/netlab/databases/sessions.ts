@@ -1,9 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
 import { notesSession } from '../files/notes-session.ts';
+import { appSession } from '../mixed/app-session.ts';
 
-/** `notes` is the app of the `files` rounds. */
-export type Store = Engine | 'notes';
+/** `notes` is the app of the `files` rounds. `app` is any store behind an app of the `mixed` rounds. */
+export type Store = Engine | 'notes' | 'app';
 
 /** Makes a copy over a slow link last long enough to be interrupted. An empty PostgreSQL is larger than this. */
 const BALLAST_BYTES = 4 * 1024 ** 2;
@@ -23,6 +24,7 @@ export const SESSIONS: Readonly<Record<Store, (url: string) => Promise<Session>>
   postgresql,
   redis,
   notes: async (url) => notesSession(url),
+  app: async (url) => appSession(url),
 };
 
 /** Whether the server refused a write on a connection that still works. */

@@ -26,7 +26,7 @@ const COMMAND_MS = 1_800_000;
 
 /** A lab with an app that keeps SQLite and files in a volume. */
 export class FilesLab extends FaultLab {
-  static async open(options: Pick<LabOptions, 'hosts' | 'seed' | 'hasDisk'>): Promise<FilesLab> {
+  static async open(options: Pick<LabOptions, 'hosts' | 'seed' | 'usesRealDisk'>): Promise<FilesLab> {
     const lab = await Lab.open({ ...options, isBare: true, env: { KITH_LOG_LEVEL: 'debug' } });
     return new FilesLab(lab, new Clients('notes'));
   }
@@ -72,9 +72,13 @@ export class FilesLab extends FaultLab {
   }
 
   /** Calls an action of `app/notes.py`. */
-  async ask<T>(action: string, ...args: readonly (string | number)[]): Promise<T> {
-    const [command, ...front] = inNetwork(this.sound.network, 'curl');
-    const flags = ['-sS', '--fail-with-body', '--noproxy', '*', '-H', `Host: ${APP}.localhost`];
+  ask<T>(action: string, ...args: readonly (string | number)[]): Promise<T> {
+    return this.askApp(APP, action, args);
+  }
+
+  async askApp<T>(app: string, action: string, args: readonly (string | number)[], via: LabHost = this.sound): Promise<T> {
+    const [command, ...front] = inNetwork(via.network, 'curl');
+    const flags = ['-sS', '--fail-with-body', '--noproxy', '*', '-H', `Host: ${app}.localhost`];
     const { status, stdout, stderr } = await run(command, [
       ...front,
       ...flags,
@@ -141,22 +145,6 @@ export class FilesLab extends FaultLab {
       return checked.ids;
     });
     return new Set((await Promise.all(lists)).flat());
-  }
-
-  override async cutPower(...hosts: readonly LabHost[]): Promise<void> {
-    await super.cutPower(...hosts);
-    await Promise.all(hosts.map(async (host) => this.lab.disks.get(host)?.loseCache()));
-  }
-
-  async fillDisk(host: LabHost): Promise<void> {
-    this.note(`The disk of ${host.name} fills up`);
-    this.struck.add(host);
-    await this.lab.disks.get(host)?.fill();
-  }
-
-  override async heal(): Promise<void> {
-    for (const disk of this.lab.disks.values()) disk.free();
-    await super.heal();
   }
 
   override async saveLogs(to: string): Promise<void> {

@@ -27,7 +27,7 @@ export const FILES_ROUNDS: readonly Entry[] = Object.entries({
 export function playFiles(entries: readonly Entry[], options: PlayOptions): Promise<number> {
   return shareRounds(entries, options, {
     kindOf: ({ hosts, round }) => `${hosts} ${round.isTied}`,
-    open: ({ hosts }, seed) => FilesLab.open({ hosts, seed, hasDisk: 'each' }),
+    open: ({ hosts }, seed) => FilesLab.open({ hosts, seed }),
     play: playRound,
   });
 }

@@ -39,7 +39,6 @@ export async function playHomelab(entries: readonly Entry[], { seed, logs }: Pla
     hosts: HOSTS,
     seed,
     env,
-    hasDisk: false,
     hasDocker: true,
     isBare: true,
   });

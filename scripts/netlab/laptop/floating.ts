@@ -56,7 +56,7 @@ export async function addAddress(lab: Lab, address: string): Promise<AsyncDispos
 }
 
 /** Waits until exactly one of the hosts has the address in its kernel, and all of them agree and could take over. */
-export function soleHolder(hosts: readonly LabHost[], address: string): Promise<LabHost> {
+export function soleHolder(hosts: readonly LabHost[], address: string, withinMs?: number): Promise<LabHost> {
   const look = async (): Promise<LabHost> => {
     const found = await holders(hosts, address);
     const [holder] = found;
@@ -69,7 +69,7 @@ export function soleHolder(hosts: readonly LabHost[], address: string): Promise<
     }
     return holder;
   };
-  return until(`one holder of ${address}`, look, 250);
+  return until(`one holder of ${address}`, look, 250, withinMs);
 }
 
 export async function holders(hosts: readonly LabHost[], address: string): Promise<readonly LabHost[]> {

@@ -11,25 +11,25 @@ const HOLD_MS = 15_000;
 export const DISK_ROUNDS: Rounds = {
   'disk-full': {
     about: "One host's disk fills up",
-    needsDisk: true,
     run: async (lab) => {
-      await lab.disk.fill();
+      const [host, other] = lab.pick(2) as [LabHost, LabHost];
+      await host.disk.fill();
       await lab.hold(HOLD_MS);
-      const problems = await told(lab.diskHost, lab.first, /full/i);
-      lab.disk.free();
+      const problems = await told(host, other, /full/i);
+      await host.disk.free();
       return problems;
     },
   },
   'disk-read-only': {
     about: "One host's disk becomes read-only and is later repaired",
-    needsDisk: true,
     run: async (lab) => {
-      await lab.disk.fail();
+      const [host, other] = lab.pick(2) as [LabHost, LabHost];
+      await host.disk.turnReadOnly();
       await lab.hold(HOLD_MS);
-      const problems = await told(lab.diskHost, lab.first, /read-only/i);
-      lab.diskHost.powerOff();
-      await lab.disk.repair();
-      await lab.diskHost.start();
+      const problems = await told(host, other, /read-only/i);
+      host.powerOff();
+      await host.disk.loseCache();
+      await host.start();
       return problems;
     },
   },
@@ -39,14 +39,14 @@ export const DISK_ROUNDS: Rounds = {
       const [host, other] = lab.pick(2) as [LabHost, LabHost];
       const copy = join(lab.dir, 'backup');
       host.powerOff();
-      host.copyDisk(copy);
+      await host.disk.snapshot(copy);
       await lab.network.lose(cutOff(lab, host));
       await host.start();
       await host.kith('config:set', `BACKUP=${Date.now()}`, '-a', WEB_APP);
       await lab.network.lose([]);
       await lab.hold(HOLD_MS);
       host.powerOff();
-      host.replaceDisk(copy);
+      await host.disk.revert(copy);
       await host.start();
       host.isRestored = true;
       await until('kith doctor to report the old backup', () => finds(other, 'peer_restored'));

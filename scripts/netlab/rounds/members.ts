@@ -20,7 +20,7 @@ export const MEMBER_ROUNDS: Rounds = {
       const problems =
         left.length === 0 ? [] : [`${host.name} was removed but still runs ${left.join(', ')}`];
       host.powerOff();
-      host.replaceDisk(null);
+      await host.disk.format();
       await host.start(['--join', await lab.invite(other)]);
       return problems;
     },
@@ -33,18 +33,18 @@ export const MEMBER_ROUNDS: Rounds = {
       const clone = join(lab.dir, 'clone');
       host.powerOff();
       other.powerOff();
-      other.copyDisk(clone);
+      await other.disk.snapshot(clone);
       await other.start();
       // If both started at once, the cluster could not tell which one is the copy.
       await lab.hold(HOLD_MS);
-      host.copyDisk(own);
-      host.replaceDisk(clone);
+      await host.disk.snapshot(own);
+      await host.disk.revert(clone);
       await host.start();
       await lab.hold(HOLD_MS);
       const asked = lab.others(host, other)[0] ?? other;
       const isTold = await finds(asked, 'peer_copied');
       host.powerOff();
-      host.replaceDisk(own);
+      await host.disk.revert(own);
       await host.start();
       return isTold ? [] : [`kith doctor on ${asked.name} does not report the cloned disk`];
     },

@@ -8,8 +8,6 @@ export type Round = {
   readonly run: (lab: Lab) => Promise<readonly string[]>;
   /** The network, disks and hosts stay healthy, so every request must succeed. */
   readonly failsNothing?: true;
-  /** The round needs a host with a small disk. */
-  readonly needsDisk?: true;
   /** The round cannot be undone, so it is never drawn at random. */
   readonly isFinal?: true;
 };

@@ -23,7 +23,7 @@ export async function benchSurviveFiles(options: {
     for (const { name, found } of more) process.stdout.write(`  ${name}: ${found}\n`);
     figures.push(...more);
   };
-  await using files = await FilesLab.open({ hosts: 3, seed: 0, hasDisk: false });
+  await using files = await FilesLab.open({ hosts: 3, seed: 0, usesRealDisk: true });
   try {
     await files.deploy({ ...size, isTied: false });
     const writers = files.startWriters();

@@ -33,13 +33,13 @@ export const DATA_ROUNDS: DatabaseRounds = {
     run: async (db, { primary }) => {
       const image = join(db.lab.dir, 'image');
       await db.cutPower(primary);
-      primary.copyDisk(image);
+      await primary.disk.snapshot(image);
       await db.written();
       await db.boot(primary);
       await db.server.ready();
       await db.lab.hold(4_000);
       await db.cutPower(primary);
-      primary.replaceDisk(image);
+      await primary.disk.revert(image);
       await db.boot(primary);
       await db.written();
       await db.server.ready();
@@ -53,12 +53,12 @@ export const DATA_ROUNDS: DatabaseRounds = {
     run: async (db, { primary, follower }) => {
       const image = join(db.lab.dir, 'image');
       await db.cutPower(...db.running);
-      primary.copyDisk(image);
+      await primary.disk.snapshot(image);
       await db.boot(primary);
       await db.heal();
       await db.check();
       await db.cutPower(primary, follower);
-      primary.replaceDisk(image);
+      await primary.disk.revert(image);
       await db.boot(primary);
       await db.written();
       await (await loadBulk(db, primary))[Symbol.asyncDispose]();

@@ -1,0 +1,158 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { build } from 'rolldown';
+import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
+import { kith } from '../../lib/kith.ts';
+import { allAlive } from '../check.ts';
+import { Clients, type Access } from '../databases/clients.ts';
+import { APP as ROWS_APP, Server } from '../databases/server.ts';
+import type { Ack, Attempt } from '../databases/verdict.ts';
+import { FilesLab } from '../files/files-lab.ts';
+import { APP as NOTES_APP } from '../files/notes-session.ts';
+import type { LabHost } from '../host.ts';
+import { Lab, type LabOptions } from '../lab.ts';
+import { addAddress, soleHolder } from '../laptop/floating.ts';
+import { monotonicMs } from '../laptop/plan.ts';
+import { FLOATING } from '../network.ts';
+import { until } from '../until.ts';
+import { STORES, type StoreName } from './checker.ts';
+import type { Role } from './plan.ts';
+
+export type Cast = Readonly<Record<Role, LabHost>>;
+
+const TIMEOUT_MS = 6_000;
+/** Both are below one second, which the verdict takes for a pause. */
+const PAUSE_MS = { floating: 400, direct: 850 } as const;
+const LOG_MS = 30_000;
+
+/** A home with a floating address, both databases and a volume, to which a laptop writes through apps. */
+export class MixedLab extends FilesLab {
+  readonly servers: Readonly<Record<Engine, Server>> = {
+    postgresql: new Server('postgresql', () => this.running),
+    redis: new Server('redis', () => this.running),
+  };
+  readonly stores: Readonly<Record<StoreName, Clients>> = {
+    postgresql: new Clients('app'),
+    redis: new Clients('app'),
+    volume: this.clients,
+  };
+  /** Printed below the round's line. */
+  readonly remarks: string[] = [];
+
+  static override async open(options: Pick<LabOptions, 'hosts' | 'seed'>): Promise<MixedLab> {
+    return new MixedLab(await Lab.open({ ...options, startsAlone: true }), new Clients('app'));
+  }
+
+  /** Sets up everything on the first host, and then lets the others join. */
+  async furnish(): Promise<void> {
+    const { lab } = this;
+    await addAddress(lab, FLOATING.ipv4);
+    await Promise.all([this.deploy({ files: 20, databaseBytes: 1e5, isTied: false }), this.#deployRows()]);
+    await lab.joinOthers();
+    await allAlive(lab.hosts);
+    await lab.first.api('PATCH', `/apps/${ROWS_APP}/formation/web`, { quantity: lab.hosts.length });
+    await this.replicate();
+    await this.query('CREATE TABLE IF NOT EXISTS writes (id text PRIMARY KEY)');
+    await this.query('CREATE TABLE IF NOT EXISTS counter AS SELECT 0 AS total');
+    for (const store of STORES) this.#startWriters(store);
+  }
+
+  access(store: StoreName, address: string = FLOATING.ipv4): Access {
+    const [app, prefix] = store === 'volume' ? [NOTES_APP, ''] : [ROWS_APP, `${store}/`];
+    return { network: this.lab.network.laptop, url: `http://${app}@${address}:8001/${prefix}` };
+  }
+
+  /** The writes that went through the floating address. */
+  floatingAcks(store: StoreName, since: number): readonly Ack[] {
+    return this.stores[store].acks(since).filter(({ writer }) => writer === `${store}-floating`);
+  }
+
+  /** The stores that have taken no write through the floating address for this long. */
+  stalled(ms: number): readonly StoreName[] {
+    return STORES.filter((store) => this.floatingAcks(store, monotonicMs() - ms).length === 0);
+  }
+
+  /** Throws unless all stores take writes, and would survive the loss of any host. */
+  async cast(): Promise<Cast> {
+    const { writer, holder } = await this.ready(0);
+    const address = await soleHolder(this.running, FLOATING.ipv4, 0);
+    const [pg, redis] = await Promise.all([this.servers.postgresql.ready(0), this.servers.redis.ready(0)]);
+    const [stalled] = this.stalled(TIMEOUT_MS / 2);
+    if (stalled !== undefined) throw new Error(this.whyStalled(stalled));
+    return {
+      'pg-primary': pg.primary,
+      'pg-follower': pg.follower,
+      'pg-witness': pg.witness,
+      'redis-primary': redis.primary,
+      'redis-follower': redis.follower,
+      'volume-writer': writer,
+      'volume-copy': holder,
+      address,
+      all: address,
+    };
+  }
+
+  whyStalled(store: StoreName): string {
+    const own = this.stores[store].attempts.filter(({ writer }) => writer === `${store}-floating`);
+    return `${store} takes no writes (${own.findLast((each) => 'error' in each)?.error})`;
+  }
+
+  /** Calls an action of `rows-app.ts`. */
+  askRows<T>(action: string, ...args: readonly string[]): Promise<T> {
+    return this.askApp(ROWS_APP, action, args);
+  }
+
+  /** Repeats a statement until it succeeds. */
+  query(text: string): Promise<readonly unknown[]> {
+    return until(text, () => this.askRows<readonly unknown[]>('postgresql/query', text), 1_000);
+  }
+
+  remark(text: string): void {
+    this.note(text);
+    this.remarks.push(text);
+  }
+
+  override async saveLogs(to: string): Promise<void> {
+    await super.saveLogs(to);
+    for (const { app, topic } of Object.values(this.servers)) {
+      const ran = await kith(this.sound.dir, ['logs', '-n', '1500', '-a', app], { withinMs: LOG_MS }).catch(() => null);
+      writeFileSync(join(to, `${topic}.log`), ran?.stdout ?? '');
+    }
+  }
+
+  override async [Symbol.asyncDispose](): Promise<void> {
+    for (const store of STORES) this.stores[store][Symbol.dispose]();
+    await super[Symbol.asyncDispose]();
+  }
+
+  protected override get attempts(): readonly Attempt[] {
+    return STORES.flatMap((store) => this.stores[store].attempts);
+  }
+
+  async #deployRows(): Promise<void> {
+    const source = join(this.lab.dir, 'rows');
+    await build({
+      input: join(import.meta.dirname, 'rows-app.ts'),
+      platform: 'node',
+      tsconfig: false,
+      logLevel: 'silent',
+      output: { dir: source, format: 'cjs', entryFileNames: 'web.js' },
+    });
+    writeFileSync(join(source, 'Procfile'), 'web: node web.js\n');
+    await this.lab.createApp(ROWS_APP, source);
+    for (const server of Object.values(this.servers)) await server.create();
+  }
+
+  /** The writers that use a host's own address reach both sides of a split, so they would meet a second primary. */
+  #startWriters(store: StoreName): void {
+    const { hosts, network } = this.lab;
+    const ways = [
+      { name: 'floating', address: FLOATING.ipv4, pauseMs: PAUSE_MS.floating },
+      ...hosts.map(({ name, index }) => ({ name, address: network.address(index), pauseMs: PAUSE_MS.direct })),
+    ];
+    this.stores[store].add(
+      network.laptop,
+      ways.map(({ name, address, pauseMs }) => ({ name: `${store}-${name}`, url: this.access(store, address).url, timeoutMs: TIMEOUT_MS, pauseMs })),
+    );
+  }
+}

@@ -1,0 +1,94 @@
+import { unitOf } from '../../../src/prng.ts';
+
+const COPIES = ['pg-primary', 'pg-follower', 'redis-primary', 'redis-follower', 'volume-writer', 'volume-copy'] as const;
+/** A fault strikes the host that has this role. For `all`, both primaries and the volume first move to the address. */
+const ROLES = [...COPIES, 'pg-witness', 'address', 'all'] as const;
+export type Role = (typeof ROLES)[number];
+
+type Traits = {
+  readonly about: string;
+  /** If this is the only fault, all writers must write again within this time. It allows for a busy machine. */
+  readonly recoverMs?: number;
+  /** It needs a working cluster, so it cannot follow another fault. */
+  readonly isFirst?: true;
+  readonly roles?: readonly Role[];
+};
+
+const FAILOVER = { recoverMs: 180_000 } as const;
+const DAMAGE = { isFirst: true, roles: COPIES } as const;
+const TRAITS = {
+  power: { about: 'The host loses power', ...FAILOVER },
+  house: { about: 'All hosts lose power, and this one stays off', recoverMs: 420_000 },
+  full: { about: 'Its disk fills up', ...FAILOVER },
+  'read-only': { about: 'Its disk turns read-only', ...FAILOVER },
+  fail: { about: 'Its disk fails reads and writes', ...FAILOVER },
+  hang: { about: 'Its disk hangs', ...FAILOVER },
+  rot: { about: "A bit flips in this role's data", ...DAMAGE },
+  revert: { about: 'It boots from an older snapshot of its disk', ...DAMAGE },
+  cable: { about: 'Its cable is pulled', ...FAILOVER },
+  split: { about: 'It reaches clients, but no other host' },
+  deaf: { about: 'It receives nothing from the other hosts' },
+  link: { about: 'It cannot reach the next host' },
+  loss: { about: 'It drops 20% of incoming packets' },
+  lock: { about: 'It loses power while its dyno holds a lock', ...FAILOVER, isFirst: true, roles: ['pg-witness', 'pg-follower'] },
+  refuse: { about: 'PostgreSQL takes no new connections', ...FAILOVER, isFirst: true, roles: ['pg-primary'] },
+  memory: { about: 'Redis is full', isFirst: true, roles: ['redis-primary'] },
+} as const;
+export type Kind = keyof typeof TRAITS;
+export const KINDS: Readonly<Record<Kind, Traits>> = TRAITS;
+
+export type Fault = { readonly kind: Kind; readonly role: Role };
+export type MixedRound = { readonly faults: readonly Fault[]; readonly holdSeconds: number };
+
+const DISK_KINDS: readonly Kind[] = ['full', 'read-only', 'fail', 'hang'];
+const FIRST_KINDS: readonly Kind[] = [...DISK_KINDS, 'rot', 'revert', 'revert', 'power', 'lock'];
+const SECOND_KINDS: readonly Kind[] = [...DISK_KINDS, 'power', 'house', 'house', 'cable', 'split', 'deaf', 'link', 'loss'];
+/** Before a volume fails over, after it, and after Kith has begun to replace a follower. */
+const HOLD_SECONDS = [15, 50, 80] as const;
+
+/** A round depends only on the seed and its number. One in five has a single fault. */
+export function planRound(seed: number, number: number): MixedRound {
+  const pick = <T>(what: string, list: readonly T[]): T =>
+    list[Math.floor(unitOf(`${seed} ${number} ${what}`) * list.length)] as T;
+  const lists = number % 5 === 0 ? [Object.keys(KINDS) as Kind[]] : [FIRST_KINDS, SECOND_KINDS];
+  const faults = lists.map((kinds, index): Fault => {
+    const kind = pick(`kind ${index}`, kinds);
+    return { kind, role: pick(`role ${index}`, KINDS[kind].roles ?? ROLES.filter((role) => role !== 'all')) };
+  });
+  return { faults, holdSeconds: pick('hold', HOLD_SECONDS) };
+}
+
+/**
+ * Reads a name such as `revert:pg-follower+house:pg-primary@50`. Only the first fault may destroy data: it strikes
+ * while all copies are in sync, whereas a later one could hit the only copy of a commit.
+ */
+export function parseRound(name: string): MixedRound | null {
+  const [, list, seconds] = /^([^@]+)(?:@(\d+))?$/.exec(name) ?? [];
+  const faults = list?.split('+').map(parseFault);
+  if (faults === undefined || faults.length > 2 || !faults.every((fault) => fault !== null)) return null;
+  const [brief, usual] = HOLD_SECONDS;
+  return { faults, holdSeconds: Number(seconds ?? (recoverMsOf(faults) === null ? usual : brief)) };
+}
+
+export function nameOf({ faults, holdSeconds }: MixedRound): string {
+  return `${faults.map(({ kind, role }) => `${kind}:${role}`).join('+')}@${holdSeconds}`;
+}
+
+/** Null if the cluster may stay down while these faults last. */
+export function recoverMsOf([first, second]: readonly Fault[]): number | null {
+  return first === undefined || second !== undefined ? null : (KINDS[first.kind].recoverMs ?? null);
+}
+
+export function describeFaults(): string {
+  const lines = Object.entries(KINDS).map(([kind, { about, isFirst, roles = ROLES }]) =>
+    `  ${kind.padEnd(10)} ${about}${isFirst ? ` (only as the first fault, for ${roles.join(', ')})` : ''}\n`);
+  return `mixed FAULT:ROLE[+FAULT:ROLE][@SECONDS]\nRoles: ${ROLES.join(', ')}\nFaults:\n${lines.join('')}`;
+}
+
+function parseFault(text: string, index: number): Fault | null {
+  for (const [kind, { isFirst, roles = ROLES }] of Object.entries(KINDS)) {
+    const role = roles.find((each) => text === `${kind}:${each}`);
+    if (role !== undefined && !(isFirst && index > 0)) return { kind: kind as Kind, role };
+  }
+  return null;
+}

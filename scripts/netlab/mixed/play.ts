@@ -1,0 +1,108 @@
+import { loadavg, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { seconds } from '../databases/verdict.ts';
+import { monotonicMs } from '../laptop/plan.ts';
+import { print } from '../share-rounds.ts';
+import { until } from '../until.ts';
+import { audit, destroyKept } from './audit.ts';
+import { findOutages, silences, STORES, type Diagnosis } from './checker.ts';
+import { askDoctor, healed, watchDoctor } from './doctor.ts';
+import { MixedLab } from './mixed-lab.ts';
+import { nameOf, planRound, recoverMsOf, type MixedRound } from './plan.ts';
+import { rotOf } from './rot.ts';
+import { spreadDynos, Strike } from './strike.ts';
+
+type Options = { readonly seed: number; readonly minutes: number; readonly logs: string | undefined };
+
+/** A round fills this in as it goes, so that an error loses none of it. */
+type Report = { readonly facts: string[]; readonly problems: string[] };
+
+const HOSTS = 3;
+const WRITING_MS = 3_000;
+
+/**
+ * Plays the named rounds, or else seeded ones until the time is up. A failed round leaves its logs, and the next one
+ * gets a new lab. @returns how many failed
+ */
+export async function playMixed(named: readonly MixedRound[], { seed, minutes, logs }: Options): Promise<number> {
+  const endsAt = monotonicMs() + minutes * 60_000;
+  let [played, failed] = [0, 0];
+  const hasMore = (): boolean => (named.length > 0 ? played < named.length : played === 0 || monotonicMs() < endsAt);
+  process.stdout.write(`Seed ${seed}, pid ${process.pid}\n`);
+  while (hasMore()) {
+    await using home = await MixedLab.open({ hosts: HOSTS, seed });
+    for (let isNew = true, isOk = true; isOk && (isNew || hasMore()); isNew = false) {
+      const round = named[played] ?? planRound(seed, played + 1);
+      played += 1;
+      const title = `${played} ${nameOf(round)}`;
+      home.note(`Round ${title}`);
+      const { facts, problems } = await playRound(home, round, isNew);
+      isOk = print(problems.length === 0, `${title}: ${facts.join('; ')}`, [...home.remarks.splice(0), ...problems]);
+      if (!isOk) failed += 1;
+      if (isOk && (logs === undefined || hasMore())) continue;
+      const folder = join(logs ?? join(tmpdir(), `kith-mixed-${process.pid}`), `${seed}-${played}`);
+      await askDoctor(home, home.sound);
+      await home.saveLogs(folder);
+      process.stdout.write(`         Logs: ${folder}\n`);
+    }
+  }
+  process.stdout.write(`${played - failed} passed, ${failed} failed\n`);
+  return failed;
+}
+
+async function playRound(home: MixedLab, round: MixedRound, isNewLab: boolean): Promise<Report> {
+  const since = monotonicMs();
+  const report: Report = { facts: [], problems: [] };
+  try {
+    if (isNewLab) await home.furnish();
+    else await Promise.all([destroyKept(home), spreadDynos(home)]);
+    const strike = new Strike(home, round.faults);
+    await strike.prepare();
+    report.facts.push(strike.hosts.map(({ name }) => name).join('+'));
+    await endure(home, round, strike, report);
+    for (const { kind, role } of round.faults) if (kind === 'rot') await rotOf(role).reveal?.(home);
+    const { counts, problems } = await audit(home, strike.uncopied);
+    const written = STORES.flatMap((store) => home.stores[store].acks(since)).length;
+    report.facts.push(`${written} writes, ${counts.join(', ') || 'all served'}`);
+    report.problems.push(...problems);
+  } catch (error) {
+    report.problems.push(error instanceof Error ? error.message : String(error));
+  }
+  report.facts.push(`took ${seconds(monotonicMs() - since)}`, `load ${loadavg()[0]?.toFixed(1)}`);
+  return report;
+}
+
+/** Strikes and heals, and reports the longest pause of each store at the floating address. */
+async function endure(home: MixedLab, round: MixedRound, strike: Strike, { facts, problems }: Report): Promise<void> {
+  const since = monotonicMs();
+  const diagnoses: Diagnosis[] = [];
+  using _watch = watchDoctor(home, diagnoses);
+  try {
+    await strike.begin();
+    await home.lab.hold(round.holdSeconds * 1_000);
+    const recoverMs = recoverMsOf(round.faults);
+    if (recoverMs !== null) await writesAgain(home, recoverMs).catch((error: unknown) => problems.push(String(error)));
+    const endedAt = monotonicMs();
+    await strike.end();
+    await healed(home);
+    facts.push(`held ${seconds(endedAt - since)}, healed in ${seconds(monotonicMs() - endedAt)}`);
+  } finally {
+    const pauses = STORES.map((store) => {
+      const outages = findOutages(home.floatingAcks(store, since), since, monotonicMs());
+      problems.push(...silences(store, outages, diagnoses));
+      return `${store} ${seconds(Math.max(...outages.map(({ from, to }) => to - from)))}`;
+    });
+    facts.push(`pauses ${pauses.join(', ')}`);
+  }
+}
+
+async function writesAgain(home: MixedLab, withinMs: number): Promise<void> {
+  const look = (): true => {
+    const reasons = home.stalled(WRITING_MS).map((store) => home.whyStalled(store));
+    if (reasons.length > 0) throw new Error(reasons.join('; '));
+    return true;
+  };
+  // Writes from before the fault do not count.
+  await home.lab.hold(WRITING_MS);
+  await until('an unattended failover', look, 1_000, withinMs);
+}
