@@ -70,9 +70,9 @@ const { values, positionals } = parseArgs({
 
 const named = positionals.filter((name) => Object.hasOwn(ROUNDS, name));
 const isMixed = positionals[0] === 'mixed';
-const unknown = isMixed ? positionals.slice(1).filter((name) => parseRound(name) === null) : positionals.filter(
-  (name) => !named.includes(name) && findRounds(DATA_ROUNDS, name).length === 0,
-);
+const unknown = isMixed
+  ? positionals.slice(1).filter((name) => parseRound(name) === null)
+  : positionals.filter((name) => !named.includes(name) && findRounds(DATA_ROUNDS, name).length === 0);
 if (values.list) {
   for (const [name, { about }] of Object.entries(ROUNDS))
     process.stdout.write(`${name.padEnd(24)} ${about}\n`);

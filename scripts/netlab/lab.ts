@@ -123,7 +123,8 @@ export class Lab implements AsyncDisposable {
   /** Copies the agents' logs to a folder that outlives the lab. */
   saveLogs(to: string): void {
     mkdirSync(to, { recursive: true });
-    for (const { dir, name } of this.hosts) if (existsSync(`${dir}.log`)) copyFileSync(`${dir}.log`, join(to, `${name}.log`));
+    for (const { dir, name } of this.hosts)
+      if (existsSync(`${dir}.log`)) copyFileSync(`${dir}.log`, join(to, `${name}.log`));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

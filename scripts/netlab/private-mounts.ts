@@ -1,6 +1,7 @@
 const MARK = 'KITH_NETLAB_PID';
 /** Shared mounts pass an unmount on to the dynos' sandboxes, which would otherwise keep other hosts' disks in use. */
-const SET_UP = 'mkdir -p /run/netns && mount -t tmpfs netlab /run/netns && mount --make-rshared / && exec "$@"';
+const SET_UP =
+  'mkdir -p /run/netns && mount -t tmpfs netlab /run/netns && mount --make-rshared / && exec "$@"';
 
 /**
  * Restarts this program, with the same pid, in a new mount namespace. Other programs then see neither its disks nor its

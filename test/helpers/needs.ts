@@ -38,7 +38,10 @@ export const NEEDS = {
   },
   chromium: { packages: { chromium: program('chromium'), 'fonts-inter': '/usr/share/fonts/*/inter' } },
   curl: { packages: { curl: program('curl') } },
-  disks: { packages: { e2fsprogs: program('mkfs.ext4'), xfsprogs: program('xfs_io') }, check: `${IS_ROOT} && losetup --find` },
+  disks: {
+    packages: { e2fsprogs: program('mkfs.ext4'), xfsprogs: program('xfs_io') },
+    check: `${IS_ROOT} && losetup --find`,
+  },
   django: {
     packages: { gunicorn: program('gunicorn'), 'python3-django': '/usr/lib/python3/dist-packages/django' },
   },

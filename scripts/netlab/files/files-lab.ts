@@ -76,7 +76,12 @@ export class FilesLab extends FaultLab {
     return this.askApp(APP, action, args);
   }
 
-  async askApp<T>(app: string, action: string, args: readonly (string | number)[], via: LabHost = this.sound): Promise<T> {
+  async askApp<T>(
+    app: string,
+    action: string,
+    args: readonly (string | number)[],
+    via: LabHost = this.sound,
+  ): Promise<T> {
     const [command, ...front] = inNetwork(via.network, 'curl');
     const flags = ['-sS', '--fail-with-body', '--noproxy', '*', '-H', `Host: ${app}.localhost`];
     const { status, stdout, stderr } = await run(command, [

@@ -17,9 +17,14 @@ export async function audit(home: MixedLab, uncopied: Outage | null): Promise<Au
   const problems: string[] = [];
   for (const store of STORES) {
     const verdict = await home.stores[store].check(home.access(store));
-    const kept = await searchKept(home, store, (rows) => dataViolations(store, { ...verdict, rivals: [] }, rows, uncopied).length === 0);
+    const kept = await searchKept(
+      home,
+      store,
+      (rows) => dataViolations(store, { ...verdict, rivals: [] }, rows, uncopied).length === 0,
+    );
     const found = verdict.lost.filter(({ id }) => kept.has(id)).length;
-    if (verdict.lost.length > 0) counts.push(`${store} ${found} kept and ${verdict.lost.length - found} lost`);
+    if (verdict.lost.length > 0)
+      counts.push(`${store} ${found} kept and ${verdict.lost.length - found} lost`);
     problems.push(...dataViolations(store, verdict, kept, uncopied));
   }
   const [isWhole] = await home.query('SELECT total = (SELECT count(*) FROM writes) FROM counter');
@@ -34,7 +39,11 @@ export async function destroyKept(home: MixedLab): Promise<void> {
 }
 
 /** Opens the kept copies of a store until their rows are enough. */
-async function searchKept(home: MixedLab, store: StoreName, isEnough: (rows: ReadonlySet<string>) => boolean): Promise<ReadonlySet<string>> {
+async function searchKept(
+  home: MixedLab,
+  store: StoreName,
+  isEnough: (rows: ReadonlySet<string>) => boolean,
+): Promise<ReadonlySet<string>> {
   const rows = new Set<string>();
   const opened = new Set<string>();
   const search = async (): Promise<boolean> => {
@@ -42,7 +51,10 @@ async function searchKept(home: MixedLab, store: StoreName, isEnough: (rows: Rea
       if ((copy.engine ?? 'volume') !== store || opened.has(copy.id) || isEnough(rows)) continue;
       opened.add(copy.id);
       try {
-        for (const id of await (copy.engine === null ? readFiles(copy) : readDatabase(home, copy, copy.engine))) rows.add(id);
+        for (const id of await (copy.engine === null
+          ? readFiles(copy)
+          : readDatabase(home, copy, copy.engine)))
+          rows.add(id);
       } catch (error) {
         home.remark(`Could not open ${copy.path}: ${String(error)}`);
       }
@@ -62,13 +74,21 @@ async function readFiles({ path }: KeptCopyResource): Promise<readonly string[]>
   return (await checkFolders(path)).ids;
 }
 
-async function readDatabase(home: MixedLab, { id }: KeptCopyResource, engine: Engine): Promise<readonly string[]> {
+async function readDatabase(
+  home: MixedLab,
+  { id }: KeptCopyResource,
+  engine: Engine,
+): Promise<readonly string[]> {
   const { sound, servers } = home;
   const name = `KEPT_${id.toUpperCase()}`;
   const answer = await sound.kith('kept:open', id, servers[engine].addon, '--as', name, '--json', '-a', APP);
   const { into } = JSON.parse(answer) as { into: { id: string } };
   const url = await sound.kith('config:get', `${name}_URL`, '-a', APP);
-  const ids = await until('the kept rows', () => home.askRows<readonly string[]>(`${engine}/ids`, url), 1_000);
+  const ids = await until(
+    'the kept rows',
+    () => home.askRows<readonly string[]>(`${engine}/ids`, url),
+    1_000,
+  );
   await sound.api('DELETE', `/apps/${APP}/addons/${into.id}`);
   return ids;
 }

@@ -32,27 +32,47 @@ const OUTAGE_WARNINGS = new Set([
  * @param kept the rows that were read from kept data
  * @param uncopied when the volume's writer had writes that only the lab's own fault has destroyed
  */
-export function dataViolations(store: StoreName, { lost, rivals }: Verdict, kept: ReadonlySet<string>, uncopied: Outage | null): readonly string[] {
+export function dataViolations(
+  store: StoreName,
+  { lost, rivals }: Verdict,
+  kept: ReadonlySet<string>,
+  uncopied: Outage | null,
+): readonly string[] {
   const isExcused = ({ sentAt, endedAt }: Ack): boolean =>
     store === 'volume' && uncopied !== null && endedAt > uncopied.from && sentAt < uncopied.to;
-  const destroyed = judge(lost.filter((ack) => !isExcused(ack)), kept);
-  return violations({ ...destroyed, rivals }, store === 'redis' ? REDIS_LOSS_MS : null).map((text) => `${store}: ${text}`);
+  const destroyed = judge(
+    lost.filter((ack) => !isExcused(ack)),
+    kept,
+  );
+  return violations({ ...destroyed, rivals }, store === 'redis' ? REDIS_LOSS_MS : null).map(
+    (text) => `${store}: ${text}`,
+  );
 }
 
 /** The times between acknowledged writes, including one that has not ended. */
 export function findOutages(acks: readonly Ack[], since: number, now: number): readonly Outage[] {
   const times = acks.map(({ endedAt }) => endedAt).filter((at) => at > since && at < now);
-  return [since, ...times.toSorted((a, b) => a - b)].map((from, index, all) => ({ from, to: all[index + 1] ?? now }));
+  return [since, ...times.toSorted((a, b) => a - b)].map((from, index, all) => ({
+    from,
+    to: all[index + 1] ?? now,
+  }));
 }
 
 /** Reports each host whose `doctor` kept explaining nothing within one outage. */
-export function silences(store: StoreName, outages: readonly Outage[], diagnoses: readonly Diagnosis[]): readonly string[] {
+export function silences(
+  store: StoreName,
+  outages: readonly Outage[],
+  diagnoses: readonly Diagnosis[],
+): readonly string[] {
   return outages.flatMap(({ from, to }) => {
     const during = diagnoses.filter(({ askedAt, endedAt }) => askedAt > from && endedAt < to);
     return [...Map.groupBy(during, ({ host }) => host)]
       .map(([host, own]) => ({ host, ms: longestSilenceMs(own) }))
       .filter(({ ms }) => ms > SILENCE_MS_MAX)
-      .map(({ host, ms }) => `${store}: doctor on ${host} was silent for ${seconds(ms)} of an outage of ${seconds(to - from)}`);
+      .map(
+        ({ host, ms }) =>
+          `${store}: doctor on ${host} was silent for ${seconds(ms)} of an outage of ${seconds(to - from)}`,
+      );
   });
 }
 

@@ -59,7 +59,9 @@ export async function followDoctor(home: MixedLab): Promise<void> {
 
 /** Null if the host does not answer. */
 export async function askDoctor(home: MixedLab, host: LabHost): Promise<readonly Problem[] | null> {
-  const answer = await host.api<DoctorResource>('GET', '/kith/doctor', undefined, ANSWER_MS).catch(() => null);
+  const answer = await host
+    .api<DoctorResource>('GET', '/kith/doctor', undefined, ANSWER_MS)
+    .catch(() => null);
   const lines = answer?.problems.map(({ severity, id, message }) => `${severity} ${id}: ${message}`);
   home.note(`doctor on ${host.name}: ${lines?.join(' | ') ?? 'no answer'}`);
   return answer?.problems ?? null;

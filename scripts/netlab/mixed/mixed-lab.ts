@@ -115,7 +115,9 @@ export class MixedLab extends FilesLab {
   override async saveLogs(to: string): Promise<void> {
     await super.saveLogs(to);
     for (const { app, topic } of Object.values(this.servers)) {
-      const ran = await kith(this.sound.dir, ['logs', '-n', '1500', '-a', app], { withinMs: LOG_MS }).catch(() => null);
+      const ran = await kith(this.sound.dir, ['logs', '-n', '1500', '-a', app], { withinMs: LOG_MS }).catch(
+        () => null,
+      );
       writeFileSync(join(to, `${topic}.log`), ran?.stdout ?? '');
     }
   }
@@ -148,11 +150,20 @@ export class MixedLab extends FilesLab {
     const { hosts, network } = this.lab;
     const ways = [
       { name: 'floating', address: FLOATING.ipv4, pauseMs: PAUSE_MS.floating },
-      ...hosts.map(({ name, index }) => ({ name, address: network.address(index), pauseMs: PAUSE_MS.direct })),
+      ...hosts.map(({ name, index }) => ({
+        name,
+        address: network.address(index),
+        pauseMs: PAUSE_MS.direct,
+      })),
     ];
     this.stores[store].add(
       network.laptop,
-      ways.map(({ name, address, pauseMs }) => ({ name: `${store}-${name}`, url: this.access(store, address).url, timeoutMs: TIMEOUT_MS, pauseMs })),
+      ways.map(({ name, address, pauseMs }) => ({
+        name: `${store}-${name}`,
+        url: this.access(store, address).url,
+        timeoutMs: TIMEOUT_MS,
+        pauseMs,
+      })),
     );
   }
 }

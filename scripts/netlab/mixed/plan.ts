@@ -1,6 +1,13 @@
 import { unitOf } from '../../../src/prng.ts';
 
-const COPIES = ['pg-primary', 'pg-follower', 'redis-primary', 'redis-follower', 'volume-writer', 'volume-copy'] as const;
+const COPIES = [
+  'pg-primary',
+  'pg-follower',
+  'redis-primary',
+  'redis-follower',
+  'volume-writer',
+  'volume-copy',
+] as const;
 /** A fault strikes the host that has this role. For `all`, both primaries and the volume first move to the address. */
 const ROLES = [...COPIES, 'pg-witness', 'address', 'all'] as const;
 export type Role = (typeof ROLES)[number];
@@ -30,7 +37,12 @@ const TRAITS = {
   deaf: { about: 'It receives nothing from the other hosts' },
   link: { about: 'It cannot reach the next host' },
   loss: { about: 'It drops 20% of incoming packets' },
-  lock: { about: 'It loses power while its dyno holds a lock', ...FAILOVER, isFirst: true, roles: ['pg-witness', 'pg-follower'] },
+  lock: {
+    about: 'It loses power while its dyno holds a lock',
+    ...FAILOVER,
+    isFirst: true,
+    roles: ['pg-witness', 'pg-follower'],
+  },
   refuse: { about: 'PostgreSQL takes no new connections', ...FAILOVER, isFirst: true, roles: ['pg-primary'] },
   memory: { about: 'Redis is full', isFirst: true, roles: ['redis-primary'] },
 } as const;
@@ -42,7 +54,17 @@ export type MixedRound = { readonly faults: readonly Fault[]; readonly holdSecon
 
 const DISK_KINDS: readonly Kind[] = ['full', 'read-only', 'fail', 'hang'];
 const FIRST_KINDS: readonly Kind[] = [...DISK_KINDS, 'rot', 'revert', 'revert', 'power', 'lock'];
-const SECOND_KINDS: readonly Kind[] = [...DISK_KINDS, 'power', 'house', 'house', 'cable', 'split', 'deaf', 'link', 'loss'];
+const SECOND_KINDS: readonly Kind[] = [
+  ...DISK_KINDS,
+  'power',
+  'house',
+  'house',
+  'cable',
+  'split',
+  'deaf',
+  'link',
+  'loss',
+];
 /** Before a volume fails over, after it, and after Kith has begun to replace a follower. */
 const HOLD_SECONDS = [15, 50, 80] as const;
 
@@ -80,8 +102,10 @@ export function recoverMsOf([first, second]: readonly Fault[]): number | null {
 }
 
 export function describeFaults(): string {
-  const lines = Object.entries(KINDS).map(([kind, { about, isFirst, roles = ROLES }]) =>
-    `  ${kind.padEnd(10)} ${about}${isFirst ? ` (only as the first fault, for ${roles.join(', ')})` : ''}\n`);
+  const lines = Object.entries(KINDS).map(
+    ([kind, { about, isFirst, roles = ROLES }]) =>
+      `  ${kind.padEnd(10)} ${about}${isFirst ? ` (only as the first fault, for ${roles.join(', ')})` : ''}\n`,
+  );
   return `mixed FAULT:ROLE[+FAULT:ROLE][@SECONDS]\nRoles: ${ROLES.join(', ')}\nFaults:\n${lines.join('')}`;
 }
 

@@ -24,10 +24,14 @@ const WRITING_MS = 3_000;
  * Plays the named rounds, or else seeded ones until the time is up. A failed round leaves its logs, and the next one
  * gets a new lab. @returns how many failed
  */
-export async function playMixed(named: readonly MixedRound[], { seed, minutes, logs }: Options): Promise<number> {
+export async function playMixed(
+  named: readonly MixedRound[],
+  { seed, minutes, logs }: Options,
+): Promise<number> {
   const endsAt = monotonicMs() + minutes * 60_000;
   let [played, failed] = [0, 0];
-  const hasMore = (): boolean => (named.length > 0 ? played < named.length : played === 0 || monotonicMs() < endsAt);
+  const hasMore = (): boolean =>
+    named.length > 0 ? played < named.length : played === 0 || monotonicMs() < endsAt;
   process.stdout.write(`Seed ${seed}, pid ${process.pid}\n`);
   while (hasMore()) {
     await using home = await MixedLab.open({ hosts: HOSTS, seed });
@@ -37,7 +41,10 @@ export async function playMixed(named: readonly MixedRound[], { seed, minutes, l
       const title = `${played} ${nameOf(round)}`;
       home.note(`Round ${title}`);
       const { facts, problems } = await playRound(home, round, isNew);
-      isOk = print(problems.length === 0, `${title}: ${facts.join('; ')}`, [...home.remarks.splice(0), ...problems]);
+      isOk = print(problems.length === 0, `${title}: ${facts.join('; ')}`, [
+        ...home.remarks.splice(0),
+        ...problems,
+      ]);
       if (!isOk) failed += 1;
       if (isOk && (logs === undefined || hasMore())) continue;
       const folder = join(logs ?? join(tmpdir(), `kith-mixed-${process.pid}`), `${seed}-${played}`);
@@ -73,15 +80,22 @@ async function playRound(home: MixedLab, round: MixedRound, isNewLab: boolean): 
 }
 
 /** Strikes and heals, and reports the longest pause of each store at the floating address. */
-async function endure(home: MixedLab, round: MixedRound, strike: Strike, { facts, problems }: Report): Promise<void> {
+async function endure(
+  home: MixedLab,
+  round: MixedRound,
+  strike: Strike,
+  { facts, problems }: Report,
+): Promise<void> {
   const since = monotonicMs();
   const diagnoses: Diagnosis[] = [];
-  using _watch = watchDoctor(home, diagnoses);
+  using watching = new DisposableStack();
+  watching.use(watchDoctor(home, diagnoses));
   try {
     await strike.begin();
     await home.lab.hold(round.holdSeconds * 1_000);
     const recoverMs = recoverMsOf(round.faults);
-    if (recoverMs !== null) await writesAgain(home, recoverMs).catch((error: unknown) => problems.push(String(error)));
+    if (recoverMs !== null)
+      await writesAgain(home, recoverMs).catch((error: unknown) => problems.push(String(error)));
     const endedAt = monotonicMs();
     await strike.end();
     await healed(home);

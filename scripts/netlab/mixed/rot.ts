@@ -19,7 +19,9 @@ const INVOICES = 500;
 const POSTGRESQL: Rot = {
   async prepare(home) {
     await home.query('DROP TABLE IF EXISTS invoices');
-    await home.query(`CREATE TABLE IF NOT EXISTS invoices AS SELECT repeat('x', 200) AS body FROM generate_series(1, ${INVOICES})`);
+    await home.query(
+      `CREATE TABLE IF NOT EXISTS invoices AS SELECT repeat('x', 200) AS body FROM generate_series(1, ${INVOICES})`,
+    );
     await home.query('VACUUM FREEZE ANALYZE invoices');
     // Each switch restarts one server. The table is then on both disks, and in neither server's memory.
     await switchPrimary(home);

@@ -25,7 +25,11 @@ const ACTIONS: Readonly<Record<string, (...args: string[]) => Promise<unknown>>>
   '/postgresql/note': (id) =>
     withPostgres(async (client) => {
       await client.query(LOCK);
-      const [server] = await column(client, 'INSERT INTO writes VALUES ($1) RETURNING pg_postmaster_start_time()::text', id);
+      const [server] = await column(
+        client,
+        'INSERT INTO writes VALUES ($1) RETURNING pg_postmaster_start_time()::text',
+        id,
+      );
       await sleep(THINK_MS);
       await client.query('COMMIT');
       return server;
@@ -39,7 +43,8 @@ const ACTIONS: Readonly<Record<string, (...args: string[]) => Promise<unknown>>>
       const [, info] = await client.multi().rPush('writes', id).info('replication').execTyped();
       return /master_replid:(\w{8})/.exec(info)?.[1];
     }),
-  '/redis/ids': (url = REDIS_URL) => pool(() => redis(url), 0)((client) => client.lRange('writes', 0, -1), READ_MS),
+  '/redis/ids': (url = REDIS_URL) =>
+    pool(() => redis(url), 0)((client) => client.lRange('writes', 0, -1), READ_MS),
   '/redis/command': (...words) => withRedis((client) => client.sendCommand(words), READ_MS),
 };
 
@@ -58,7 +63,12 @@ async function act(request: IncomingMessage): Promise<unknown> {
 
 /** Takes the lock for good, but only if this dyno's host has the address. */
 async function holdLock(address: string): Promise<boolean> {
-  if (!Object.values(networkInterfaces()).flat().some((each) => each?.address === address)) return false;
+  if (
+    !Object.values(networkInterfaces())
+      .flat()
+      .some((each) => each?.address === address)
+  )
+    return false;
   const { client } = postgres(DATABASE_URL);
   await client.connect();
   await client.query(LOCK);
@@ -70,7 +80,10 @@ async function column(client: Client, text: string, ...values: string[]): Promis
 }
 
 /** A timeout drops the connection. A cancel request would make PostgreSQL acknowledge a waiting commit. */
-function pool<T extends { connect(): Promise<unknown> }>(create: () => Link<T>, reuseMs: number = REUSE_MS): Pool<T> {
+function pool<T extends { connect(): Promise<unknown> }>(
+  create: () => Link<T>,
+  reuseMs: number = REUSE_MS,
+): Pool<T> {
   const idle: (Link<T> & { readonly endsAt: number })[] = [];
   return async (work, timeoutMs = WRITE_MS) => {
     const reused = idle.shift();

@@ -52,7 +52,11 @@ export class Strike {
     for (const { role } of this.#faults)
       this.hosts.push(this.hosts.includes(cast[role]) ? this.#next(cast[role]) : cast[role]);
     if (this.#faults[0]?.kind === 'revert') cast = await this.#takeSnapshot(this.hosts[0] as LabHost);
-    home.note(Object.entries(cast).map(([role, { name }]) => `${role}=${name}`).join(' '));
+    home.note(
+      Object.entries(cast)
+        .map(([role, { name }]) => `${role}=${name}`)
+        .join(' '),
+    );
   }
 
   async begin(): Promise<void> {
@@ -174,7 +178,9 @@ export async function spreadDynos({ lab, sound }: MixedLab): Promise<void> {
 
 async function holdLock(home: MixedLab, host: LabHost): Promise<void> {
   const address = home.lab.network.address(host.index);
-  await until(`a dyno on ${host.name} to take the lock`, () => home.askApp<boolean>(APP, 'postgresql/hold', [address], host));
+  await until(`a dyno on ${host.name} to take the lock`, () =>
+    home.askApp<boolean>(APP, 'postgresql/hold', [address], host),
+  );
 }
 
 /** Open connections keep working, because other processes serve them. */
@@ -191,5 +197,8 @@ async function fillRedis(home: MixedLab): Promise<AsyncDisposable> {
     const answer = await send('SETRANGE', key, `${BALLAST.bytes}`, 'x').catch(String);
     if (typeof answer === 'string' && answer.includes('OOM')) break;
   }
-  return { [Symbol.asyncDispose]: async () => void (await until('Redis to delete keys', () => send('DEL', ...BALLAST.keys), 1_000)) };
+  return {
+    [Symbol.asyncDispose]: async () =>
+      void (await until('Redis to delete keys', () => send('DEL', ...BALLAST.keys), 1_000)),
+  };
 }

@@ -203,22 +203,22 @@ export const FLOATING_FAULT_ROUNDS: Rounds = {
     return isServed(scene);
   }),
   'float-disk-full': floating("The holder's disk fills up, and its helper is killed", async (scene) => {
-      const { lab, laptop, address } = scene;
-      const full = lab.host(lab.hosts.length - 1);
-const others = lab.others(full);
-      for (const host of others) await host.kith('peers:drain');
-      await until('a handover', async () => (await soleHolder(lab.hosts, address)) === full);
-      for (const host of others) await host.kith('peers:drain', '--off');
-      await using round = new AsyncDisposableStack();
-      await full.disk.fill();
-      round.defer(() => full.disk.free());
-      await lab.hold(NOTICED_MS);
-      const problems = await isServed(scene);
-      full.signal('SIGKILL', 'network-helper');
-      report('served again', await laptop.served());
-      await lab.hold(NOTICED_MS);
-      return [...problems, ...(await isServed(scene))];
-    }),
+    const { lab, laptop, address } = scene;
+    const full = lab.host(lab.hosts.length - 1);
+    const others = lab.others(full);
+    for (const host of others) await host.kith('peers:drain');
+    await until('a handover', async () => (await soleHolder(lab.hosts, address)) === full);
+    for (const host of others) await host.kith('peers:drain', '--off');
+    await using round = new AsyncDisposableStack();
+    await full.disk.fill();
+    round.defer(() => full.disk.free());
+    await lab.hold(NOTICED_MS);
+    const problems = await isServed(scene);
+    full.signal('SIGKILL', 'network-helper');
+    report('served again', await laptop.served());
+    await lab.hold(NOTICED_MS);
+    return [...problems, ...(await isServed(scene))];
+  }),
 };
 
 /** Watches the laptop's new requests for a while. */

@@ -46,8 +46,8 @@ export const PROCESS_ROUNDS: Rounds = {
     about: 'One host loses power and reboots',
     run: async (lab) => {
       const [host] = lab.pick(1) as [LabHost];
-host.powerOff();
-await host.disk.loseCache();
+      host.powerOff();
+      await host.disk.loseCache();
       await lab.hold(HOLD_MS);
       await host.start();
       return [];
@@ -57,7 +57,7 @@ await host.disk.loseCache();
     about: 'All hosts lose power at once and boot in random order, without waiting for each other',
     run: async (lab) => {
       for (const host of lab.hosts) host.powerOff();
-await Promise.all(lab.hosts.map(({ disk }) => disk.loseCache()));
+      await Promise.all(lab.hosts.map(({ disk }) => disk.loseCache()));
       const started: Promise<void>[] = [];
       for (const host of lab.pick(lab.hosts.length)) {
         started.push(host.start());

@@ -29,7 +29,7 @@ export const PUSH_ROUNDS: Rounds = {
         const pushed = push(repo, host);
         await lab.hold(lab.draw() * PUSH_MS);
         host.powerOff();
-await host.disk.loseCache();
+        await host.disk.loseCache();
         await pushed;
         await host.start();
         const { status, stderr } = await push(repo, host);

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { KINDS, nameOf, parseRound, planRound, type MixedRound } from '../../scripts/netlab/mixed/plan.ts';
+
+function rounds(seed: number): readonly MixedRound[] {
+  return Array.from({ length: 1_000 }, (_, index) => planRound(seed, index + 1));
+}
+
+test('the seed decides the rounds', () => {
+  expect(rounds(1)).toEqual(rounds(1));
+  expect(rounds(1)).not.toEqual(rounds(2));
+});
+
+test('a plan uses every fault, mostly two at once', () => {
+  const kinds = rounds(1).flatMap(({ faults }) => faults.map(({ kind }) => kind));
+  expect(new Set(kinds)).toEqual(new Set(Object.keys(KINDS)));
+  expect(kinds).toHaveLength(1_800);
+});
+
+test('a round destroys data only with its first fault, while the copies are in sync', () => {
+  const later = rounds(1).map(({ faults }) => faults[1]?.kind);
+  expect(later).not.toContain('rot');
+  expect(later).not.toContain('revert');
+});
+
+test("a round's name replays it", () => {
+  for (const round of rounds(1)) expect(parseRound(nameOf(round))).toEqual(round);
+});
+
+test.each([
+  '',
+  'full',
+  'full:cellar',
+  'full:all@soon',
+  'rot:address',
+  'cable:pg-follower+revert:pg-primary',
+  'full:all+full:all+full:all',
+])('rejects the round "%s"', (name) => {
+  expect(parseRound(name)).toBeNull();
+});
