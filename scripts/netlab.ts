@@ -35,6 +35,7 @@ import type { Round, Rounds } from './netlab/rounds/round.ts';
  *
  * `npm run netlab -- mixed --seed S --minutes M` mixes faults of disks, power and network under writers to PostgreSQL,
  * Redis and a volume. `npm run netlab -- mixed full:pg-primary hang:address+cable:volume-copy` plays the named rounds.
+ * With `--docker`, their dynos run in containers, which requires Docker with the stack.
  */
 const ROUNDS: Rounds = {
   ...LINK_ROUNDS,
@@ -64,6 +65,7 @@ const { values, positionals } = parseArgs({
     labs: { type: 'string', default: '1' },
     minutes: { type: 'string', default: '10' },
     logs: { type: 'string' },
+    docker: { type: 'boolean', default: false },
     list: { type: 'boolean', default: false },
   },
 });
@@ -99,7 +101,12 @@ if (values.list) {
 } else if (isMixed) {
   enterPrivateMounts();
   const rounds = positionals.slice(1).flatMap((name) => parseRound(name) ?? []);
-  const options = { seed: Number(values.seed), minutes: Number(values.minutes), logs: values.logs };
+  const options = {
+    seed: Number(values.seed),
+    minutes: Number(values.minutes),
+    logs: values.logs,
+    hasDocker: values.docker,
+  };
   process.exitCode = (await playMixed(rounds, options)) === 0 ? 0 : 1;
 } else {
   enterPrivateMounts();

@@ -3,7 +3,7 @@ import { globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { DEFAULT_STACK } from '../../src/stacks.ts';
 import { inNetwork, KITH } from '../lib/agent-process.ts';
-import { killHost } from '../lib/host-processes.ts';
+import { hostProcesses, killHost } from '../lib/host-processes.ts';
 import { must, run } from '../lib/kith.ts';
 import { until } from './until.ts';
 
@@ -33,6 +33,10 @@ export class LabEngine {
     this.#dir = dir;
     this.#network = network;
     this.#cgroup = `${basename(dirname(dir))}-${basename(dir)}`;
+  }
+
+  get processes(): readonly number[] {
+    return hostProcesses(this.#dir);
   }
 
   /** Does nothing if the Engine runs. The stack comes from the real host's Engine. */

@@ -66,6 +66,11 @@ export class LabHost {
     return this.#agent?.child.exitCode === null && this.#agent.child.signalCode === null;
   }
 
+  /** The pids of the agent, its helpers and its dynos. */
+  get processes(): readonly number[] {
+    return [...hostProcesses(this.dir), ...(this.engine?.processes ?? [])];
+  }
+
   /** Kills all of the host's processes at once. The page cache survives, unlike with `Lab.cutPower`. */
   powerOff(): void {
     this.disk.thaw();
@@ -93,7 +98,7 @@ export class LabHost {
 
   /** Names the app's dynos on this host, according to the process table rather than the peer. */
   dynos(app: string): readonly string[] {
-    return hostProcesses(this.dir).flatMap((pid) => dynoOf(pid, app) ?? []);
+    return this.processes.flatMap((pid) => dynoOf(pid, app) ?? []);
   }
 
   async api<T>(method: string, path: string, body?: unknown, withinMs?: number): Promise<T> {

@@ -162,10 +162,10 @@ export class Lab implements AsyncDisposable {
     return { [Symbol.asyncDispose]: () => this.first.api('DELETE', `/apps/${app}`) };
   }
 
-  async createApp(name: string, source: string): Promise<void> {
+  async createApp(name: string, source: string, buildpack: string = 'procfile'): Promise<void> {
     const { first } = this;
     await first.api('POST', '/apps', { name });
-    await first.api('PUT', `/apps/${name}/buildpack-installations`, { updates: [{ buildpack: 'procfile' }] });
+    await first.api('PUT', `/apps/${name}/buildpack-installations`, { updates: [{ buildpack }] });
     await first.kith('builds:create', '--source', source, '-a', name);
   }
 }

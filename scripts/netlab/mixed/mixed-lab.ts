@@ -39,7 +39,7 @@ export class MixedLab extends FilesLab {
   /** Printed below the round's line. */
   readonly remarks: string[] = [];
 
-  static override async open(options: Pick<LabOptions, 'hosts' | 'seed'>): Promise<MixedLab> {
+  static override async open(options: Pick<LabOptions, 'hosts' | 'seed' | 'hasDocker'>): Promise<MixedLab> {
     return new MixedLab(await Lab.open({ ...options, startsAlone: true }), new Clients('app'));
   }
 
@@ -141,7 +141,9 @@ export class MixedLab extends FilesLab {
       output: { dir: source, format: 'cjs', entryFileNames: 'web.js' },
     });
     writeFileSync(join(source, 'Procfile'), 'web: node web.js\n');
-    await this.lab.createApp(ROWS_APP, source);
+    writeFileSync(join(source, 'package.json'), '{}');
+    // A container has no Node unless the slug brings it.
+    await this.lab.createApp(ROWS_APP, source, this.lab.first.engine === null ? 'procfile' : 'nodejs');
     for (const server of Object.values(this.servers)) await server.create();
   }
 

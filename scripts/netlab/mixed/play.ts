@@ -12,7 +12,12 @@ import { nameOf, planRound, recoverMsOf, type MixedRound } from './plan.ts';
 import { rotOf } from './rot.ts';
 import { spreadDynos, Strike } from './strike.ts';
 
-type Options = { readonly seed: number; readonly minutes: number; readonly logs: string | undefined };
+type Options = {
+  readonly seed: number;
+  readonly minutes: number;
+  readonly logs: string | undefined;
+  readonly hasDocker: boolean;
+};
 
 /** A round fills this in as it goes, so that an error loses none of it. */
 type Report = { readonly facts: string[]; readonly problems: string[] };
@@ -26,7 +31,7 @@ const WRITING_MS = 3_000;
  */
 export async function playMixed(
   named: readonly MixedRound[],
-  { seed, minutes, logs }: Options,
+  { seed, minutes, logs, hasDocker }: Options,
 ): Promise<number> {
   const endsAt = monotonicMs() + minutes * 60_000;
   let [played, failed] = [0, 0];
@@ -34,7 +39,7 @@ export async function playMixed(
     named.length > 0 ? played < named.length : played === 0 || monotonicMs() < endsAt;
   process.stdout.write(`Seed ${seed}, pid ${process.pid}\n`);
   while (hasMore()) {
-    await using home = await MixedLab.open({ hosts: HOSTS, seed });
+    await using home = await MixedLab.open({ hosts: HOSTS, seed, ...(hasDocker && { hasDocker }) });
     for (let isNew = true, isOk = true; isOk && (isNew || hasMore()); isNew = false) {
       const round = named[played] ?? planRound(seed, played + 1);
       played += 1;

@@ -1,6 +1,5 @@
 /* The app that writes to both databases: `POST /ACTION` with a JSON list of arguments. The lab deploys it as a bundle. */
 import { createServer, type IncomingMessage } from 'node:http';
-import { networkInterfaces } from 'node:os';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient } from '@redis/client';
@@ -16,7 +15,7 @@ const REUSE_MS = 5_000;
 /** The lock is held while the server waits for the dyno, so a lost host can take it along. */
 const THINK_MS = 30;
 const LOCK = "BEGIN; SET LOCAL lock_timeout = '4s'; UPDATE counter SET total = total + 1";
-const { DATABASE_URL = '', REDIS_URL = '', PORT } = process.env;
+const { DATABASE_URL = '', REDIS_URL = '', DYNO = '', PORT } = process.env;
 
 const withPostgres = pool(() => postgres(DATABASE_URL));
 const withRedis = pool(() => redis(REDIS_URL));
@@ -61,14 +60,9 @@ async function act(request: IncomingMessage): Promise<unknown> {
   return action(...((await json(request)) as string[]));
 }
 
-/** Takes the lock for good, but only if this dyno's host has the address. */
-async function holdLock(address: string): Promise<boolean> {
-  if (
-    !Object.values(networkInterfaces())
-      .flat()
-      .some((each) => each?.address === address)
-  )
-    return false;
+/** Takes the lock for good, but only if this is one of the named dynos. */
+async function holdLock(...dynos: string[]): Promise<boolean> {
+  if (!dynos.includes(DYNO)) return false;
   const { client } = postgres(DATABASE_URL);
   await client.connect();
   await client.query(LOCK);

@@ -1,5 +1,4 @@
 import { basename, join } from 'node:path';
-import { hostProcesses } from '../../lib/host-processes.ts';
 import { APP } from '../databases/server.ts';
 import { APP as NOTES_APP } from '../files/notes-session.ts';
 import { signalIfRunning, type LabHost } from '../host.ts';
@@ -177,15 +176,14 @@ export async function spreadDynos({ lab, sound }: MixedLab): Promise<void> {
 }
 
 async function holdLock(home: MixedLab, host: LabHost): Promise<void> {
-  const address = home.lab.network.address(host.index);
   await until(`a dyno on ${host.name} to take the lock`, () =>
-    home.askApp<boolean>(APP, 'postgresql/hold', [address], host),
+    home.askApp<boolean>(APP, 'postgresql/hold', host.dynos(APP), host),
   );
 }
 
 /** Open connections keep working, because other processes serve them. */
-function stopPostmaster({ dir, name }: LabHost): Disposable {
-  const pid = hostProcesses(dir).find((each) => basename(readWords(each, 'cmdline')[0] ?? '') === 'postgres');
+function stopPostmaster({ processes, name }: LabHost): Disposable {
+  const pid = processes.find((each) => basename(readWords(each, 'cmdline')[0] ?? '') === 'postgres');
   if (pid === undefined) throw new Error(`Found no PostgreSQL server on ${name}`);
   process.kill(pid, 'SIGSTOP');
   return { [Symbol.dispose]: () => signalIfRunning(pid, 'SIGCONT') };

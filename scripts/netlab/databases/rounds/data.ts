@@ -1,12 +1,9 @@
-import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LabHost } from '../../host.ts';
 import { startBeside } from '../../servers.ts';
-import { until } from '../../until.ts';
 import type { DatabaseLab } from '../database-lab.ts';
-import type { DatabaseRounds } from './round.ts';
-import { mustKeep } from './two-hosts.ts';
+import { FAILOVER_MS, type DatabaseRounds } from './round.ts';
 
 /** About 1 MB. */
 const BULK = `CREATE TABLE IF NOT EXISTS bulk (filler text);
@@ -47,7 +44,7 @@ export const DATA_ROUNDS: DatabaseRounds = {
     },
   },
   'old-disk-first': {
-    about: 'The primary returns with an old image of its disk and writes, before its follower boots',
+    about: 'The primary returns with an old image of its disk, and must wait for its follower',
     only: 'postgresql',
     isFinal: true,
     run: async (db, { primary, follower }) => {
@@ -57,22 +54,11 @@ export const DATA_ROUNDS: DatabaseRounds = {
       await db.boot(primary);
       await db.heal();
       await db.check();
+      await db.lab.hold(4_000);
       await db.cutPower(primary, follower);
       await primary.disk.revert(image);
       await db.boot(primary);
-      await db.written();
-      await (await loadBulk(db, primary))[Symbol.asyncDispose]();
-      await db.boot(follower);
-      const { lost } = await db.check();
-      assert(lost.length > 0, 'The old image lacked no rows');
-      await until('doctor to name the kept data', async () =>
-        JSON.stringify(await primary.api('GET', '/kith/doctor')).includes('.kept'),
-      );
-      await mustKeep(
-        follower,
-        lost.map(({ id }) => id),
-      );
-      return `The kept copy has the ${lost.length} rows that the image lacked`;
+      await db.mustStayDown(FAILOVER_MS, 'the witness knows of later commits');
     },
   },
 };

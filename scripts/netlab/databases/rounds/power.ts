@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { BOOT_MS } from '../../../../src/roles/timing.ts';
 import type { Cast } from '../server.ts';
 import { FAILOVER_MS, type DatabaseRound, type DatabaseRounds } from './round.ts';
 
@@ -82,6 +83,8 @@ function allOff(first: keyof Cast, second: keyof Cast): DatabaseRound {
       await db.boot(cast[first]);
       await db.mustStayDown(6_000, 'only one of three voters runs');
       await db.boot(cast[second]);
+      if (![first, second].includes('primary'))
+        await db.mustStayDown(BOOT_MS - 30_000, 'the primary may still be booting');
       await db.written();
     },
   };

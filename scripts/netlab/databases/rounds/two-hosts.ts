@@ -79,7 +79,7 @@ export const TWO_HOST_ROUNDS: DatabaseRounds = {
 };
 
 /** The ids are plain text in the files of both engines. */
-export async function mustKeep(host: LabHost, ids: readonly string[]): Promise<void> {
+async function mustKeep(host: LabHost, ids: readonly string[]): Promise<void> {
   const folder = join(host.dir, 'volumes', '.kept');
   const { stdout } = await run('grep', ['-rahoF', '-f', '-', folder], { input: ids.join('\n') });
   const missing = new Set(ids).difference(new Set(stdout.split('\n')));
