@@ -7,6 +7,7 @@ import { quantityOf } from '../ledger/apps/placement-rules.ts';
 import type { Seat } from '../ledger/volumes/roles-types.ts';
 import { firstRoles } from '../ledger/volumes/roles.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
+import { volumeRoomMiB } from '../limits/disk-need.ts';
 import { verdictOf } from '../membership/membership.ts';
 import { isClaim, runsAsWanted } from '../placement/cluster-snapshot.ts';
 import { knownSlots } from '../placement/wanted.ts';
@@ -70,7 +71,7 @@ export function hasSwitchAhead(state: PeerState): boolean {
 function diskOf(state: PeerState, peer: PeerId): ReturnType<RolesWorld['diskOf']> {
   const disk = (peer === state.self ? state.own : state.facts.get(peer))?.disk;
   if (disk?.trouble !== undefined) return 'bad';
-  return (disk?.freeMiB ?? Infinity) < TIGHT_MIB ? 'tight' : 'sound';
+  return disk !== undefined && volumeRoomMiB(disk) < TIGHT_MIB ? 'tight' : 'sound';
 }
 
 function isDraining(state: PeerState, peer: PeerId): boolean {

@@ -12,23 +12,29 @@ const FRESH_MS = 20_000;
 export function followerWish({ state, world, span }: Turn, seat: Seat): Roles | null {
   const { server, votes, isConfirmed } = state;
   const { primary, witness } = votes.roles;
-  if (witness === null || world.isStopped || !hasData(server) || !isRunning(world.dynoOf(seat))) return null;
-  const disk = world.diskOf(world.self);
-  if (disk === 'bad') return null;
+  if (witness === null || world.isStopped) return null;
   const verdict = world.verdictOf(primary.peer);
   const isStreaming = server.seen.tag === 'following' && server.seen.isStreaming;
   // Server and router go on while their agent restarts.
   const isThere = verdict === 'alive' || (verdict === 'restarting' && isStreaming);
   // A follower that hears nobody is probably the one that is cut off.
-  const lostMs = span('primary lost', !isThere && world.verdictOf(witness) === 'alive');
+  const hearsWitness = world.verdictOf(witness) === 'alive';
   const theirs = world.dynoOf(primary)?.replica;
   const serves = theirs?.state === 'leading' || theirs?.fault === 'too_many_clients';
+  const hasBadDisk = world.diskOf(primary.peer) === 'bad';
+  const failedMs = Math.max(
+    span('primary away', !isThere, hearsWitness),
+    span('primary unable', (isThere || verdict === 'suspect') && (!serves || hasBadDisk), isThere),
+  );
+  const disk = world.diskOf(world.self);
+  if (disk === 'bad' || !hasData(server) || !isRunning(world.dynoOf(seat))) return null;
+  const lostMs = span('primary lost', !isThere && hearsWitness);
   const stuckMs = span('primary stuck', isThere && !serves);
   // Such a primary may be unable to store the vote that hands over.
-  const badMs = span('bad disk', isThere && disk === 'sound' && world.diskOf(primary.peer) === 'bad');
+  const badMs = span('bad disk', isThere && disk === 'sound' && hasBadDisk);
   const isRisky = span('primary unheard', !isThere) >= FRESH_MS || server.fault === 'damaged';
   const isDue = lostMs >= (isConfirmed ? CLAIM_MS : HEAR_MS) || stuckMs >= STUCK_MS || badMs >= BAD_DISK_MS;
-  const next = isDue ? failedOver(votes.roles, ownDoubt(state), Math.max(lostMs, stuckMs, badMs)) : null;
+  const next = isDue ? failedOver(votes.roles, ownDoubt(state), failedMs) : null;
   return next !== null && isRisky ? sparing(next, next.follower) : next;
 }
 

@@ -54,8 +54,11 @@ export type VoterTurn<State = VoterState, World = VoterWorld, Effect = { readonl
   readonly state: { -readonly [Key in keyof State]: State[Key] };
   readonly world: World;
   readonly effects: (Effect | VoterEffect)[];
-  /** For how many ms the condition has held, or -1. A step that does not ask starts the count again. */
-  readonly span: (name: string, holds: boolean) => number;
+  /**
+   * For how many ms the condition has held, or -1. A step that does not ask starts the count again.
+   * @param counts false only pauses the count. A wait of minutes would never end if each late ping started it again
+   */
+  readonly span: (name: string, holds: boolean, counts?: boolean) => number;
   /** True when the condition begins to hold, and then at this interval. */
   readonly every: (name: string, ms: number, holds: boolean) => boolean;
 };
@@ -66,9 +69,10 @@ export function beginTurn<State extends VoterState, World extends VoterWorld, Ef
 ): VoterTurn<State, World, Effect> {
   const gapMs = Math.min(world.now - before.steppedAt, GAP_MS_MAX);
   const spans = new Map<string, number>();
-  const span: VoterTurn['span'] = (name, holds) => {
+  const span: VoterTurn['span'] = (name, holds, counts = true) => {
     if (!holds) return -1;
-    const ms = (before.spans.get(name) ?? -gapMs) + gapMs;
+    const addedMs = counts ? gapMs : 0;
+    const ms = (before.spans.get(name) ?? -addedMs) + addedMs;
     spans.set(name, ms);
     return ms;
   };

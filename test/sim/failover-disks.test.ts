@@ -58,6 +58,18 @@ test('a restarted follower waits for a primary that boots two minutes later', ()
   expect(stage.roles.epoch).toBe(1);
 });
 
+test('a witness that falls silent now and then does not prolong the wait for a dead primary for ever', () => {
+  const stage = new FailoverStage(3);
+  const { follower, witness } = stage.cast();
+  for (const peer of stage.peers) peer.crash('power-off');
+  for (const peer of [follower, witness]) peer.start();
+  for (let minute = 0; minute < 4; minute += 1) {
+    stage.run(60_000);
+    witness.stall(3_000);
+  }
+  expect(stage.roles.primary.peer).toBe(follower.peer);
+});
+
 test('the simulator finds a rewind that keeps nothing', () => {
   const { stage, sound } = afterPowerCut('follower', 10_000);
   Object.assign(stage.servers, { flaw: 'keeps nothing', isLossExpected: true });
