@@ -135,11 +135,13 @@ function wishInSync(turn: Turn, own: SeatDyno | null): Roles | null {
 
 /** The copy with more data leads. A primary can be behind after its disk lost writes or was restored. */
 function wishAfterRestart(turn: Turn): Roles | null {
-  const { state, world, span } = turn;
+  const { state, span } = turn;
   const { roles } = state.votes;
   const { seen } = state.server;
   const follower = readyFollower(turn);
-  const theirs = follower?.replica?.position;
+  // A follower on a full disk cannot lead, but still tells how much it has.
+  const live = liveFollower(turn);
+  const theirs = isRunning(live) && live?.replica?.epoch === roles.epoch ? live.replica.position : undefined;
   const isCompared = theirs !== undefined && 'position' in seen;
   if (follower !== null && doubtAbout(follower, confirmedOf(state)) !== 'behind') {
     if (isCompared && theirs > seen.position) return swapped(roles, 'failover');
@@ -150,9 +152,21 @@ function wishAfterRestart(turn: Turn): Roles | null {
     }
   }
   if (ownDoubt(state) === 'behind') return null;
-  if (isCompared && theirs <= seen.position) return outOfSync(roles);
-  const isComing = roles.follower !== null && world.verdictOf(roles.follower.peer) === 'alive';
-  return span('comparing', true) >= (isComing ? timing.COMPARE_MS : timing.HEAR_MS) ? outOfSync(roles) : null;
+  return (isCompared && theirs <= seen.position) || hasWaitedToCompare(turn) ? outOfSync(roles) : null;
+}
+
+/** Only the follower can show that a restarted primary is whole, so its host gets time to boot. */
+function hasWaitedToCompare(turn: Turn): boolean {
+  const { state, world, span } = turn;
+  const { follower, witness } = state.votes.roles;
+  const verdict = follower === null ? 'removed' : world.verdictOf(follower.peer);
+  const isNeedless =
+    state.server.isWhole || verdict === 'removed' || liveFollower(turn)?.replica?.state === 'empty';
+  // While this host hears nobody, the network or the power may still be off for both others.
+  const isHeard = verdict === 'alive' || witness === null || world.verdictOf(witness) === 'alive';
+  const bootingMs = span('follower boots', isHeard);
+  const briefMs = verdict === 'alive' ? timing.COMPARE_MS : timing.HEAR_MS;
+  return span('comparing', isNeedless) >= briefMs || bootingMs >= timing.BOOT_MS;
 }
 
 function wishWhileLeading(turn: Turn, own: SeatDyno | null): Roles | null {

@@ -22,7 +22,7 @@ export const DOWN_MS = 3_000;
 export const STUCK_MS = 15_000;
 /** After its start, an agent needs up to this long to hear from the others. */
 export const HEAR_MS = 6_000;
-/** How long a restarted primary waits for the position of a follower that is starting too. */
+/** How long a stopped primary waits for the position of a live follower that is unlikely to have more. */
 export const COMPARE_MS = 20_000;
 export const FLUSH_MS = 20_000;
 export const YIELD_MS = 8_000;
@@ -37,7 +37,7 @@ export const LAG_NEWS_MS = 5_000;
 /** How often the voters hear of a new confirmed position, and of an unchanged one. */
 export const TELL_MS = 2_000;
 export const RETELL_MS = 60_000;
-/** How long a copy that has restarted waits for the primary's host, which may be checking its disk after a power cut. */
+/** How long a copy that has restarted waits for the other's host, which may be checking its disk after a power cut. */
 export const BOOT_MS = 180_000;
 /** How long a follower lets a primary with a bad disk try to hand over, which loses nothing in Redis either. */
 export const BAD_DISK_MS = 6_000;

@@ -106,6 +106,12 @@ test.each<[string, Scene, string, RegExp]>([
     'no',
     /^error .*has lost writes.*Start the missing host/,
   ],
+  [
+    'awaits a booting follower',
+    { off: ['birch'], ash: { ...WAITING, state: 'idle', doubt: 'restarted' } },
+    'no',
+    /^warning .*waits a few minutes.*redis:switch/,
+  ],
   ['is switching', { ash: WAITING }, 'no', /^warning .*not ready/],
   ['is scaled to zero', { roles: null, quantity: 0 }, 'no', /^warning .*"shop".*ps:scale/],
   ['lost its only host', { roles: null, off: ['ash'] }, 'no', /^error .*"shop".*volumes:recover/],

@@ -48,14 +48,23 @@ describe.each(['primary', 'follower'] as const)('a %s whose disk went back', (ro
     stage.untilSafe();
     expect(stage.servers.kept.flat()).toContain(last);
   });
+
+  test('by too little to notice loses nothing if the other host boots two minutes later', () => {
+    const { stage, sound } = afterPowerCut(role, 10_000);
+    stage.run(120_000);
+    sound.start();
+    stage.untilSafe();
+    expect([stage.roles.primary.peer, stage.roles.epoch]).toEqual([sound.peer, role === 'primary' ? 2 : 1]);
+  });
 });
 
-test('a restarted follower waits for a primary that boots two minutes later', () => {
-  const { stage, sound } = afterPowerCut('follower', 10_000);
-  stage.run(120_000);
-  sound.start();
-  stage.untilSafe();
-  expect(stage.roles.epoch).toBe(1);
+test('a primary that has not restarted does not wait for its follower to boot', () => {
+  const stage = new FailoverStage(3);
+  const { follower, witness } = stage.cast();
+  for (const peer of [follower, witness]) peer.crash('power-off');
+  stage.run(30_000);
+  witness.start();
+  expect(() => stage.until('writes work', () => stage.isServing, 20_000)).not.toThrow();
 });
 
 test('a witness that falls silent now and then does not prolong the wait for a dead primary for ever', () => {

@@ -87,7 +87,7 @@ describe('three hosts', () => {
     stage.run(60_000);
     expect(stage.servers.leaders()).toHaveLength(0);
     cast[second].start();
-    if (first !== 'primary' && second !== 'primary') {
+    if (first === 'witness' || second === 'witness') {
       stage.run(170_000);
       expect(stage.servers.leaders()).toHaveLength(0);
     }

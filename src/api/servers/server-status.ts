@@ -136,6 +136,11 @@ function whyDown(server: Server, { primary, follower, witness }: Hosts): string 
     const voters = `"${follower.peer.name}"${witness === null ? '' : ` or "${witness.peer.name}"`}`;
     return `The primary on ${host} waits for ${voters} to confirm that the follower has not taken over`;
   }
+  if (primary.doubt === 'restarted' && primary.state === 'idle' && follower !== null)
+    return withProblem(
+      `The primary on ${host} has restarted and may lack writes, so it waits a few minutes at most to compare its data with the follower on "${follower.peer.name}"`,
+      primary,
+    );
   return withProblem(`It is not ready on ${host}`, primary);
 }
 
