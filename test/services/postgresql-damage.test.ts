@@ -8,6 +8,7 @@ import { backupScript } from '../../agent/databases/online-backup.ts';
 import { PageHeaders } from '../../src/databases/postgres-page-headers.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { Pair, type Copy } from './postgresql-pair.ts';
+import { owner } from './service-process.ts';
 
 let pair: Pair;
 
@@ -99,6 +100,28 @@ test('reports a suspended postmaster, and still steps down', async () => {
   await eventually(async () => 'cannotWrite' in (await pair.primary.step(pair.lead())), { withinMs: 60_000 });
   await pair.switchOver();
   await pair.sync();
+});
+
+test("opens a killed standby's data in a scratch server, across a change of timeline", async () => {
+  await pair.primary.sql(`INSERT INTO words VALUES ('latest')`);
+  await pair.follower.kill();
+  const { home: HOME, volume } = pair.follower.service;
+  const feed = 'tar -cC postgresql . | bash -c "$0" | sed -n "/^PGDMP/,\\$p" | pg_restore --file=-';
+  const sql = execFileSync('bash', ['-c', feed, await backupScript('rollback')], {
+    cwd: volume,
+    env: {
+      PATH: '/usr/bin:/bin',
+      HOME,
+      SOURCE: 'kept',
+      DATABASE: 'postgres',
+      NEEDED_MIB: '1',
+      RESERVE_MIB: '1',
+    },
+    ...owner,
+  });
+  expect(String(sql)).toContain('latest');
+  await pair.follower.start();
+  await pair.sync(false);
 });
 
 test('reports a database that lacks a file', async () => {
