@@ -10,7 +10,7 @@ import { redisReplica } from '../../agent/databases/redis/replica/driver.ts';
 import { RECORDS } from '../../agent/databases/redis/replica/server-state.ts';
 import { parseReplicationInfo } from '../../src/databases/redis/replication-info.ts';
 import { parseStamp, positionOf } from '../../src/databases/redis/stamps.ts';
-import type { ReplicaDriver } from '../../src/interfaces/replicas.ts';
+import type { ReplicaDriver, ReplicaDyno } from '../../src/interfaces/replicas.ts';
 import type { ExecSession, ExecSpec } from '../../src/interfaces/runtime.ts';
 import type { Observation, Order } from '../../src/roles/replica-types.ts';
 import { send } from '../addons/redis-process.ts';
@@ -107,14 +107,18 @@ export class RedisCopy implements AsyncDisposable {
     await this.service.stop(signal);
   }
 
-  startAgent(): void {
-    this.#driver = redisReplica({
+  get dyno(): ReplicaDyno {
+    return {
       address: () => ({ host: HOST, port: this.service.port }),
       upstream: { host: HOST, port: (this.#relay.address() as AddressInfo).port },
       env: { ADMIN_PASSWORD: this.service.password },
       secret: 'c0ffee',
       exec: async (spec) => this.#exec(spec),
-    });
+    };
+  }
+
+  startAgent(): void {
+    this.#driver = redisReplica(this.dyno);
     this.#loop = this.#drive(this.#driver);
   }
 
