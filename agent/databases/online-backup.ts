@@ -98,10 +98,14 @@ export async function* runBackup(
     }
   } catch (cause) {
     if (!(cause instanceof PlatformError) || !cause.message.includes(DAMAGED_TAG)) throw cause;
-    throw new PlatformError('conflict', 'Cannot back up the server: some of its pages fail their checksums', {
-      hint: 'Earlier backups are kept. See `kith doctor`',
-      cause,
-    });
+    throw new PlatformError(
+      'conflict',
+      'Cannot back up the server: some of its pages fail their checksums or are missing',
+      {
+        hint: 'Earlier backups are kept. See `kith doctor`',
+        cause,
+      },
+    );
   }
 }
 

@@ -29,7 +29,7 @@ export const MARK_BAD_PAGES = `COPY (SELECT WHERE false) TO PROGRAM 'touch kith-
 
 export const DAMAGED: Fault = {
   fault: 'damaged',
-  problem: "Some pages of this copy fail their checksums. The server's log names them",
+  problem: "Some pages of this copy fail their checksums or are missing. The server's log names them",
 };
 export const UNANSWERED: Fault = { fault: 'refuses', problem: 'The server does not answer new connections' };
 const CROWDED: Fault = { fault: 'too_many_clients', problem: "All of the server's connections are in use" };

@@ -1,5 +1,5 @@
 // @module-tag postgresql
-// Each test leaves the pair in sync for the next.
+// Each test but the last leaves the pair in sync for the next.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -42,6 +42,14 @@ async function flipBit(copy: Copy): Promise<void> {
   const bytes = readFileSync(path);
   bytes.writeUInt8(bytes.readUInt8(6_000) ^ 1, 6_000);
   writeFileSync(path, bytes);
+}
+
+async function backUp({ service }: Copy) {
+  const { home: HOME, port, password: ADMIN_PASSWORD } = service;
+  return spawnSync('bash', ['-c', await backupScript('postgresql'), 'postgresql', 'volume'], {
+    env: { PATH: process.env['PATH'], HOME, ADMIN_PASSWORD, PGHOST: '127.0.0.1', PGPORT: String(port) },
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
 }
 
 async function confirmed(): Promise<number> {
@@ -153,12 +161,10 @@ test('finds an overwritten page in a base backup', async () => {
 test('fails the backup of a bad page, remembers it, and replaces the copy once there is room', async () => {
   const damaged = pair.primary;
   await flipBit(damaged);
-  const { home: HOME, port, password: ADMIN_PASSWORD } = damaged.service;
-  const backup = spawnSync('bash', ['-c', await backupScript('postgresql'), 'postgresql', 'volume'], {
-    env: { PATH: process.env['PATH'], HOME, ADMIN_PASSWORD, PGHOST: '127.0.0.1', PGPORT: String(port) },
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
+  const backup = await backUp(damaged);
   expect([backup.status, String(backup.stderr)]).toEqual([1, expect.stringContaining('kith:damaged')]);
+  // A new driver probes at once.
+  await damaged.dropDriver();
   await damaged.until(pair.lead(), { fault: 'damaged' });
   damaged.replace('df', 'echo 330; exit');
   await damaged.start();
@@ -179,8 +185,56 @@ test('finds a bad page of the follower in the background, and copies it afresh',
   await pair.follower.kill();
   inVolume(pair.follower, 'echo 0 >postgresql/kith-pages-checked');
   await pair.follower.start();
-  await pair.sync(false);
+  await pair.follower.until(pair.follow(false), { tag: 'following' });
   await untilSaid(pair.follower, 'has damaged pages');
   await pair.sync();
   expect(await pair.follower.sql('SELECT count(*)::int FROM cold')).toBe(500);
+});
+
+/** Makes a table that is on both disks, and returns its file. */
+async function newTable(name: string): Promise<string> {
+  await pair.primary.sql(`CREATE TABLE ${name} AS SELECT generate_series(1, 500)`);
+  await pair.primary.sql(`VACUUM FREEZE ANALYZE ${name}`);
+  await pair.primary.sql('CHECKPOINT');
+  await add();
+  await pair.primary.until(pair.lead(), { link: { lagBytes: 0, backlogBytes: 0 } });
+  await pair.follower.sql('CHECKPOINT');
+  return `postgresql/${String(await pair.primary.sql(`SELECT pg_relation_filepath('${name}')`))}`;
+}
+
+async function failOver(): Promise<void> {
+  pair.split();
+  await pair.primary.sql(`SET synchronous_commit = local; INSERT INTO words VALUES ('late')`);
+  await pair.primary.start();
+  await pair.promote();
+}
+
+test('keeps a replaced copy if a page is blank on the primary', async () => {
+  const before = kept(pair.follower);
+  inVolume(pair.primary, `dd if=/dev/zero of=${await newTable('blank')} count=1 conv=notrunc status=none`);
+  await pair.follower.idlePosition();
+  inVolume(pair.follower, 'touch postgresql/kith-pages-bad');
+  await pair.sync();
+  expect(kept(pair.follower)).toBe(before + 1);
+  await pair.primary.sql('DROP TABLE blank');
+});
+
+test('does not rewind a copy to a truncated file', async () => {
+  const before = kept(pair.primary);
+  inVolume(pair.follower, `truncate --size=8192 ${await newTable('short')}`);
+  await failOver();
+  await pair.sync();
+  expect(kept(pair.follower)).toBe(before + 1);
+});
+
+test('keeps a copy with a file that the primary lacks, and backs up once that table is dropped', async () => {
+  const before = kept(pair.primary);
+  inVolume(pair.follower, `rm ${await newTable('lost')}`);
+  await failOver();
+  pair.route();
+  await pair.follower.until(pair.follow(), { problem: expect.stringContaining('is missing') });
+  expect(kept(pair.follower)).toBe(before + 1);
+  expect(String((await backUp(pair.primary)).stderr)).toContain('kith:damaged');
+  await pair.primary.sql('DROP TABLE lost');
+  expect((await backUp(pair.primary)).status).toBe(0);
 });
