@@ -170,6 +170,10 @@ export class AgentBackups implements Backups {
     return this.#restores.begin(restore);
   }
 
+  restoreStep(): string | null {
+    return this.#restores.step();
+  }
+
   finishRestore(source: string): Promise<readonly string[] | null> {
     return this.#restores.finish(source);
   }

@@ -14,6 +14,7 @@ import { storedBackups, databaseBackups, keeperOfBackup } from '../../src/ledger
 import { resetIfSupported } from '../../src/databases/postgres-reset-support.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
+import type { FoundSpan } from '../../src/interfaces/history.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
 import { findAddonById } from '../../src/ledger/addons/attachments.ts';
 import { shortBackupId } from '../../src/ledger/backups/describe-backup.ts';
@@ -38,6 +39,9 @@ import { usedDump } from './recover-databases.ts';
 import { spool } from './temporary-blob.ts';
 
 const SERVER_UP_MS = 5 * 60_000;
+/** After a power cut, a target that boots slowly must not cost the newest rows. */
+const HISTORY_UP_MS = 5 * 60_000;
+const HISTORY_AGAIN_MS = 5_000;
 /** The internal port may lead to the server a moment after the ledger allows it. */
 const CONNECT_ATTEMPTS = 10;
 const CONNECT_AGAIN_MS = 1_000;
@@ -138,11 +142,7 @@ async function open(
 }
 
 async function loadHistory(parts: BackupParts, server: AppId, addon: Addon, at: number): Promise<void> {
-  const { spans, faults } = await parts.histories().survey(server, 0);
-  const found = spans
-    .filter(({ from, to }) => from - SKEW_MS_MIN <= at && at <= to + SKEW_MS_MIN)
-    .sort((a, b) => b.to - a.to)[0];
-  if (found === undefined) throw new Error(faults[0] ?? `The rollback history no longer has ${isoTime(at)}`);
+  const found = await findSpan(parts, server, at);
   const closed = parts.addons.withOtherPassword(addon);
   await revive(parts, closed);
   const rollback = {
@@ -153,6 +153,20 @@ async function loadHistory(parts: BackupParts, server: AppId, addon: Addon, at: 
     at: Math.min(Math.max(at, found.from), found.to),
   };
   await parts.histories().rollBack(rollback, parts.closing);
+}
+
+async function findSpan(parts: BackupParts, server: AppId, at: number): Promise<FoundSpan> {
+  const deadline = performance.now() + HISTORY_UP_MS;
+  for (;;) {
+    const { spans, faults } = await parts.histories().survey(server, 0);
+    const found = spans
+      .filter(({ from, to }) => from - SKEW_MS_MIN <= at && at <= to + SKEW_MS_MIN)
+      .sort((a, b) => b.to - a.to)[0];
+    if (found !== undefined) return found;
+    if (faults.length === 0 || performance.now() > deadline || parts.closing.aborted)
+      throw new Error(faults[0] ?? `The rollback history no longer has ${isoTime(at)}`);
+    await pause(HISTORY_AGAIN_MS, parts.closing);
+  }
 }
 
 async function load(parts: BackupParts, addon: Addon, { id }: UsedBackup): Promise<void> {

@@ -17,6 +17,9 @@ import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { COPY_MS } from '../lib/data/volumes.ts';
 import { copyInsteadOfFile, wrongCopy } from '../lib/data/copies.ts';
+import type { UpdateProgress } from '../lib/print/screen.ts';
+
+const STEP_MS = 1_000;
 
 /** `id` tells a repeat from the restore of something else. */
 type Source = { readonly id: string } & (
@@ -73,23 +76,45 @@ export default defineCommand({
             },
             upload: { source: () => createReadStream(source.path), bytes: source.bytes },
           });
-    const recovery = await screen.progress('Restoring the cluster', async (): Promise<RecoveryResource> => {
-      const earlier = await finish();
-      if (earlier !== null)
-        return {
-          notes: [
-            'An earlier command began this restore, and it is complete. It reported:',
-            ...earlier.notes,
-          ],
-        };
-      const begun = await begin();
-      await restartedAsMember(api, world, left);
-      return (await finish()) ?? begun;
-    });
+    const recovery = await screen.progress(
+      'Restoring the cluster',
+      async (update): Promise<RecoveryResource> => {
+        using _ = isOld ? null : showSteps(api, update);
+        const earlier = await finish();
+        if (earlier !== null)
+          return {
+            notes: [
+              'An earlier command began this restore, and it is complete. It reported:',
+              ...earlier.notes,
+            ],
+          };
+        const begun = await begin();
+        await restartedAsMember(api, world, left);
+        return (await finish()) ?? begun;
+      },
+    );
     if (screen.isJson) return screen.json(recovery);
     for (const note of recovery.notes) screen.line(note);
   },
 });
+
+function showSteps(api: Context['api'], update: UpdateProgress): Disposable {
+  let isOver = false;
+  const look = async (): Promise<void> => {
+    // The agent restarts midway. The restore's own requests report any lasting failure.
+    const found = await api.get('/kith/cluster/restore').catch(() => null);
+    if (isOver) return;
+    if (found?.step != null) update(found.step, { isLogged: true });
+    timer.refresh();
+  };
+  const timer = setTimeout(() => void look(), STEP_MS).unref();
+  return {
+    [Symbol.dispose](): void {
+      isOver = true;
+      clearTimeout(timer);
+    },
+  };
+}
 
 async function findSource({ api, world }: Pick<Context, 'api' | 'world'>, word: string): Promise<Source> {
   if (/^https?:\/\//.test(word)) {

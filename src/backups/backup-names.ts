@@ -26,6 +26,13 @@ export function repositoryLabel(name: string): string | null {
   return /^kith-([\w-]{1,120})-[0-9a-f]{6}\.restic$/.exec(name)?.[1] ?? null;
 }
 
+/** The stores of rollback history that have a catalogue among these files. */
+export function historyStoreIds(names: Iterable<string>): readonly string[] {
+  return [...names].flatMap(
+    (name) => /^kith-history-([0-9a-f]{16})-catalogue\.json\.zst\.age$/.exec(name)?.[1] ?? [],
+  );
+}
+
 /** Newest first. */
 export function newestOfEachCluster(names: readonly string[]): readonly string[] {
   const all = names.flatMap((name) => {

@@ -1,5 +1,5 @@
 import { dequal } from 'dequal';
-import type { PeerId } from '../ids.ts';
+import type { AppId, PeerId } from '../ids.ts';
 import type {
   BackupFile,
   BackupSchedule,
@@ -14,12 +14,16 @@ import type { View } from '../ledger/view.ts';
 
 export type FoundBackup = { readonly subject: BackupSubject; readonly at: number; readonly file: BackupFile };
 
+/** A store of rollback history that the ledger of the backup lacks. */
+export type LaterStore = { readonly server: AppId; readonly store: HistoryStore };
+
 /** What a restore found in a target. */
 export type TargetContents = {
   /** As the new host reaches it. */
   readonly target: BackupTarget;
   readonly names: ReadonlySet<string>;
   readonly backups: readonly FoundBackup[];
+  readonly laterStores?: readonly LaterStore[];
 };
 
 /**
@@ -93,7 +97,8 @@ export function* inheritHistories(view: View, found: TargetContents | null): Gen
       const place = placeOf(store) ?? (store.target.type === 's3' ? store.target : null);
       return place === null ? [] : [{ ...store, target: place }];
     });
-    yield { type: 'history.report', app, report: { stores: kept, problem: null } };
+    const later = found?.laterStores?.flatMap(({ server, store }) => (server === app ? store : [])) ?? [];
+    yield { type: 'history.report', app, report: { stores: [...later, ...kept], problem: null } };
     if (target === null || target.type === 's3') continue;
     yield {
       type: 'history.set',

@@ -1,6 +1,7 @@
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { HistoryStore, HistoryWish } from '../ledger/history/history-types.ts';
-import type { Catalogue, Ending, Span, WalHead } from './span-types.ts';
+import { mergePeriods } from './periods.ts';
+import type { Catalogue, Ending, Period, Span, WalHead } from './span-types.ts';
 import { driftMs, SKEW_MS_MIN } from '../clock-skew.ts';
 
 export type Limits = { readonly days: number; readonly budgetBytes: number };
@@ -47,6 +48,15 @@ export function needsBase(span: Span, head: WalHead, { days, budgetBytes }: Limi
     span.end - span.start > Math.max(2 * span.baseBytes, WAL_BYTES_MAX) ||
     span.storedWalBytes > Math.max(span.storedBaseBytes, budgetBytes / 4)
   );
+}
+
+/**
+ * The present, if only the time that later spans cover had passed since the oldest one. A clock that is wrong from the
+ * start, or weeks without power, then expire nothing.
+ */
+export function recordedTime([oldest, ...later]: readonly Period[]): number {
+  const since = oldest?.to ?? 0;
+  return mergePeriods(later, since).reduce((time, { from, to }) => time + to - from, since);
 }
 
 /** Moves old spans to the trash. One that still receives WAL always stays. */

@@ -89,6 +89,8 @@ export interface Backups {
   backUpCluster(passphrase: string, isPartial: boolean): AsyncIterable<Uint8Array>;
   /** Replaces this peer's empty cluster with the one in a backup, and restarts the agent. */
   restoreCluster(restore: ClusterRestore): Promise<readonly string[]>;
+  /** What the restore of a cluster is doing. Null if none is running. */
+  restoreStep(): string | null;
   /** Waits until all data is loaded. Null unless this host has restored its cluster from that source. */
   finishRestore(source: string): Promise<readonly string[] | null>;
 }

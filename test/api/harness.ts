@@ -222,5 +222,6 @@ const NO_BACKUPS: Backups = {
   recover: noBackups,
   backUpCluster: noBackups,
   restoreCluster: noBackups,
+  restoreStep: () => null,
   finishRestore: noBackups,
 };

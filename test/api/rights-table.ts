@@ -234,6 +234,7 @@ admin          global          POST   /kith/backups/:backup/restore
 admin          global          GET    /kith/cluster/backup
 admin          global          PUT    /kith/cluster/backup
 admin          global          POST   /kith/cluster/restore
+admin          global          GET    /kith/cluster/restore
 admin          global          POST   /kith/cluster/restore/finish
 user           read            GET    /kith/copies
 user           read-protected  GET    /kith/copies/:backup/file

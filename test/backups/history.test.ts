@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { chooseKeeper } from '../../src/history/choose-keeper.ts';
 import { mergePeriods, outOfReach } from '../../src/history/periods.ts';
-import { needsBase, pruned, shortcoming } from '../../src/history/retention.ts';
+import { needsBase, pruned, recordedTime, shortcoming } from '../../src/history/retention.ts';
 import { mustFitLoad, scratchHosts } from '../../src/history/rollback-room.ts';
 import type { Catalogue, Span, WalHead } from '../../src/history/span-types.ts';
 import { skewOf } from '../../src/clock-skew.ts';
@@ -65,6 +65,14 @@ test('a steady difference between clocks needs no base backup, but a changed one
 test('drops expired spans, but never the one in use', () => {
   expect(pruned(catalogue(1, 4, 10), LIMITS, 10 * DAY).spans).toEqual(catalogue(4, 10).spans);
   expect(pruned(catalogue(1), { days: 1, budgetBytes: 1 }, 10 * DAY).spans).toHaveLength(1);
+});
+
+test('only time that the history covers expires a span', () => {
+  const left = (days: number): number => {
+    const spans = [SPAN, { ...SPAN, from: 400 * DAY, to: (400 + days) * DAY }];
+    return pruned({ ...catalogue(), spans }, LIMITS, recordedTime(spans)).spans.length;
+  };
+  expect([left(0), left(6), left(8)]).toEqual([2, 2, 1]);
 });
 
 test('reports a budget that shortens the history', () => {

@@ -48,6 +48,7 @@ export const backupRoutes = [
   route(backupEndpoints.backUpCluster, backUpCluster),
   route(backupEndpoints.restoreCluster, restoreCluster),
   route(backupEndpoints.restoreTarget, restoreTarget),
+  route(backupEndpoints.restoreStep, ({ api }) => ok({ step: api.backups.restoreStep() })),
   route(backupEndpoints.finishRestore, finishRestore),
 ];
 

@@ -1,10 +1,12 @@
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
+import { type BackOff, backOffMs } from '../../../src/back-off.ts';
+import { loadingStep } from '../../../src/backups/loading-step.ts';
 import { allVolumes } from '../../../src/backups/obstacles.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { ClusterRestore } from '../../../src/interfaces/backups.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
-import { Semaphore } from '../../lib/waiting/semaphore.ts';
+import { pause } from '../../lib/waiting/pause.ts';
 import type { BackupParts } from '../parts.ts';
 import { untilReady } from '../recover-volume.ts';
 import type { Recoveries } from '../recoveries.ts';
@@ -14,11 +16,16 @@ import { readRestoreRecord, writeRestoreRecord } from './restore-record.ts';
 
 type Notes = Promise<readonly string[]>;
 
+/** After a power cut, the target may boot later than this host. */
+const RETRY: BackOff = { firstMs: 30_000, maxMs: 600_000 };
+const ATTEMPTS_MAX = 6;
+
 /** A restore outlives its client and the agent, so a repeated request waits for the same result. */
 export class ClusterRestores {
   readonly #parts: BackupParts;
   readonly #recoveries: Recoveries;
-  readonly #finishing = new Semaphore(1);
+  #step: string | null = null;
+  #loading: Notes | null = null;
   #running: { readonly source: string | null; readonly notes: Notes } | null = null;
 
   constructor(parts: BackupParts, recoveries: Recoveries) {
@@ -36,37 +43,64 @@ export class ClusterRestores {
       if (file !== null) await finished(Readable.from(file).resume());
       return notes;
     }
-    const notes = restoreCluster(this.#parts, asked).catch((error: unknown) => {
-      this.#running = null;
-      throw error;
-    });
+    const notes = restoreCluster(this.#parts, asked, (step) => (this.#step = step)).catch(
+      (error: unknown) => {
+        this.#running = null;
+        throw error;
+      },
+    );
     this.#running = { source, notes };
     return notes;
+  }
+
+  step(): string | null {
+    const { localPeer } = this.#parts;
+    if (this.#loading !== null) return loadingStep(localPeer.view(), localPeer.peers());
+    return this.#running === null ? null : this.#step;
   }
 
   /** Call at the agent's start. */
   async resume(): Promise<void> {
     const record = await readRestoreRecord(this.#parts);
-    if (record !== null) await Promise.all([watchOriginal(this.#parts, record), this.finish(record.source)]);
+    if (record !== null)
+      await Promise.all([watchOriginal(this.#parts, record), this.#finishUnattended(record.source)]);
   }
 
   /** Null unless this host has restored its cluster from that source. */
-  finish(source: string | null): Promise<readonly string[] | null> {
-    const parts = this.#parts;
-    return this.#finishing.run(parts.closing, async () => {
-      const record = await readRestoreRecord(parts);
-      if (record === null || record.source !== source) return null;
-      if (record.isFinished) return record.notes;
-      const loaded: string[] = [];
-      for (const owned of allVolumes(parts.localPeer.view())) {
-        const ref = { app: owned.app.id, volume: owned.volume.id };
-        if (writerOf(owned.volume) !== parts.localPeer.self) continue;
-        if (owned.volume.recovery === undefined) await untilReady(parts, owned);
-        else loaded.push(...(await this.#recoveries.recoverHere({ ...ref, backup: null })));
+  async finish(source: string | null): Promise<readonly string[] | null> {
+    const record = await readRestoreRecord(this.#parts);
+    if (record === null || record.source !== source) return null;
+    this.#loading ??= this.#load().finally(() => (this.#loading = null));
+    return this.#loading;
+  }
+
+  async #finishUnattended(source: string | null): Promise<void> {
+    const { closing, log } = this.#parts;
+    for (let attempt = 1; attempt <= ATTEMPTS_MAX && !closing.aborted; attempt += 1) {
+      try {
+        await this.finish(source);
+        return;
+      } catch (err) {
+        log.warn({ attempt, err }, 'failed to finish the restore');
+        await pause(backOffMs(RETRY, attempt, Math.random()), closing);
       }
-      const notes = [...new Set(record.notes.toSpliced(2, 0, ...loaded))];
-      await writeRestoreRecord(parts, { ...record, notes, isFinished: true });
-      return notes;
-    });
+    }
+  }
+
+  async #load(): Notes {
+    const parts = this.#parts;
+    // Another attempt may have ended since the caller read the record.
+    const record = await readRestoreRecord(parts);
+    if (record?.isFinished !== false) return record?.notes ?? [];
+    const loaded: string[] = [];
+    for (const owned of allVolumes(parts.localPeer.view())) {
+      const ref = { app: owned.app.id, volume: owned.volume.id };
+      if (writerOf(owned.volume) !== parts.localPeer.self) continue;
+      if (owned.volume.recovery === undefined) await untilReady(parts, owned);
+      else loaded.push(...(await this.#recoveries.recoverHere({ ...ref, backup: null })));
+    }
+    const notes = [...new Set(record.notes.toSpliced(2, 0, ...loaded))];
+    await writeRestoreRecord(parts, { ...record, notes, isFinished: true });
+    return notes;
   }
 }

@@ -7,6 +7,7 @@
  * 4. After the agent's restart, load the databases like those of any recovered server (cluster-restores.ts).
  */
 import { randomBytes } from 'node:crypto';
+import { utimes } from 'node:fs/promises';
 import { liveApps } from '../../../src/api/app.ts';
 import { newestOfEachCluster, parseArchiveName } from '../../../src/backups/backup-names.ts';
 import type { FoundBackup, TargetContents } from '../../../src/backups/inherit-target.ts';
@@ -18,7 +19,11 @@ import { BACKUP_SECRETS, type ClusterRestore } from '../../../src/interfaces/bac
 import { activeBackupSchedules } from '../../../src/ledger/backups/backup-duties.ts';
 import { digest } from '../../../src/ledger/codec.ts';
 import { latestSlugs } from '../../../src/ledger/reach.ts';
-import { standingAfterRestore, standingNotes } from '../../../src/ledger/safeguards/standing.ts';
+import {
+  ORIGINAL_UNKNOWN,
+  standingAfterRestore,
+  standingNotes,
+} from '../../../src/ledger/safeguards/standing.ts';
 import { createSigner } from '../../../src/ledger/signing.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { failsOver } from '../../../src/ledger/volumes/holders.ts';
@@ -28,8 +33,9 @@ import { WrongPassphrase, unsealStream } from '../age.ts';
 import type { BackupParts, Chunks } from '../parts.ts';
 import { mustHaveRestic } from '../restic/restic.ts';
 import { signOfOriginal } from './original-cluster.ts';
-import { restoreData } from './restore-data.ts';
+import { type OnStep, restoreData, withSize } from './restore-data.ts';
 import { writeRestoreRecord } from './restore-record.ts';
+import { searchHistory } from './search-history.ts';
 import {
   type Listing,
   foundArchive,
@@ -40,19 +46,35 @@ import {
 } from './search-target.ts';
 import { type UnpackedCluster, unpackCluster } from './unpack-cluster.ts';
 
+const RENEW_MS = 3_600_000;
+
 /** Performs steps 1 to 3. */
-export async function restoreCluster(agent: BackupParts, asked: ClusterRestore): Promise<readonly string[]> {
+export async function restoreCluster(
+  agent: BackupParts,
+  asked: ClusterRestore,
+  onStep: OnStep,
+): Promise<readonly string[]> {
   mustBeEmpty(agent);
+  onStep('opening the backup');
+  await renewBlobs(agent);
+  using _ = setInterval(() => void renewBlobs(agent), RENEW_MS);
   await using undo = new AsyncDisposableStack();
   const staged = undo.adopt(await agent.stageLedger(), (ledger) => ledger.discard());
   const { file, name, listing: given } = await openArchive(agent, asked);
-  const unpacked = await unpackCluster(agent, unsealStream(file, asked.passphrase), staged, undo);
+  const unpacked = await unpackCluster(
+    agent,
+    unsealStream(counted(file, onStep), asked.passphrase),
+    staged,
+    undo,
+  );
   const saved = await staged.load();
   const before = saved.fold.view;
   // They open the passphrases of other backups, and the history.
   agent.keys.add(unpacked.keys);
   const parts = { ...agent, restoring: before };
   const notes = asked.file === null ? [`Used ${name}`] : [];
+  onStep('searching the target');
+  const wantsNewest = asked.file === null && asked.name === null;
   const listing = await withRepository(parts, before, given, unpacked.snapshots?.repository);
   const own = name ?? `kith-cluster-${randomBytes(3).toString('hex')}`;
   const found =
@@ -61,7 +83,7 @@ export async function restoreCluster(agent: BackupParts, asked: ClusterRestore):
       parts,
       before,
       listing,
-      { ...unpacked, name: own, passphrase: asked.passphrase },
+      { ...unpacked, name: own, passphrase: asked.passphrase, needsAll: wantsNewest && !asked.isPartial },
       notes,
     ));
   const succession = {
@@ -75,16 +97,16 @@ export async function restoreCluster(agent: BackupParts, asked: ClusterRestore):
     networks: listing?.target.type === 's3' ? parts.localPeer.view().allowedNetworks : [],
   };
   const { view } = restoredLedger(saved, { ...succession, copies: new Map() });
-  const wantsNewest = asked.file === null && asked.name === null;
   const data =
     listing === null
       ? { copies: unpacked.copies }
       : await restoreData(
           parts,
-          { view, listing, own, inline: unpacked.copies, wantsNewest, isPartial: asked.isPartial },
+          { view, listing, own, inline: unpacked.copies, wantsNewest, isPartial: asked.isPartial, onStep },
           undo,
           notes,
         );
+  onStep('switching to the restored cluster');
   const sign = asked.isRehearsal === null ? await signOfOriginal(parts, before, unpacked.hosts) : null;
   const standing = standingAfterRestore(asked.isRehearsal, sign !== null, unpacked.hosts.length);
   const restored = restoredLedger(saved, {
@@ -94,6 +116,7 @@ export async function restoreCluster(agent: BackupParts, asked: ClusterRestore):
     ...(name === null && { uploaded: own }),
   });
   const all = [...notesOn(parts, restored).toSpliced(1, 0, ...notes), ...standingNotes(standing, sign)];
+  if (asked.isRehearsal === null && standing === 'real') all.push(ORIGINAL_UNKNOWN);
   await staged.close();
   // An app may have been created meanwhile.
   mustBeEmpty(parts);
@@ -112,6 +135,26 @@ export async function restoreCluster(agent: BackupParts, asked: ClusterRestore):
   );
   undo.move();
   return all;
+}
+
+/** No ledger names the restored slugs yet. Garbage collection would take them while large volumes arrive for days. */
+async function renewBlobs({ blobs, log }: BackupParts): Promise<void> {
+  for (const id of blobs.list()) {
+    try {
+      await utimes(blobs.path(id), new Date(), new Date());
+    } catch (err) {
+      log.warn({ blob: id, err }, 'failed to renew a restored blob');
+    }
+  }
+}
+
+async function* counted(archive: Chunks, onStep: OnStep): Chunks {
+  let bytes = 0;
+  for await (const chunk of archive) {
+    bytes += chunk.length;
+    onStep(withSize('unpacking the backup', bytes));
+    yield chunk;
+  }
 }
 
 type Archive = { readonly file: Chunks; readonly name: string | null; readonly listing: Listing | null };
@@ -180,7 +223,8 @@ async function contentsOf(
     passphrase,
     snapshots,
     at,
-  }: UnpackedCluster & { readonly name: string; readonly passphrase: string },
+    needsAll,
+  }: UnpackedCluster & { readonly name: string; readonly needsAll: boolean; readonly passphrase: string },
   notes: string[],
 ): Promise<TargetContents> {
   const sealed = parts.localPeer.seal('cluster', BACKUP_SECRETS.passphrase, passphrase);
@@ -189,8 +233,9 @@ async function contentsOf(
     at: at ?? parseArchiveName(name)?.at ?? Math.max(0, ...view.backups.runs.map((run) => run.at)),
     file: { ...foundArchive(listing, name, sealed), ...(snapshots && { snapshots }) },
   };
-  const backups = [own, ...(await searchTarget(parts, view, listing, sealed, notes))];
-  return { target: listing.target, names: new Set(listing.sizes.keys()), backups };
+  const backups = [own, ...(await searchTarget(parts, view, listing, { given: sealed, needsAll }, notes))];
+  const laterStores = await searchHistory(parts, view, listing);
+  return { target: listing.target, names: new Set(listing.sizes.keys()), backups, laterStores };
 }
 
 function mustBeEmpty({ localPeer }: BackupParts): void {

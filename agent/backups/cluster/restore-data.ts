@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
+import { historyStoreIds } from '../../../src/backups/backup-names.ts';
 import { type VolumeRestore, planRestore, sourceKey } from '../../../src/backups/plan-restore.ts';
 import type { Succession } from '../../../src/backups/restored-ledger.ts';
-import { PlatformError } from '../../../src/errors.ts';
 import type { Period } from '../../../src/history/span-types.ts';
 import type { VolumeId } from '../../../src/ids.ts';
 import type { FillFolder } from '../../../src/interfaces/volumes.ts';
@@ -17,9 +17,12 @@ import { StoreFiles } from '../history/store-files.ts';
 import { readCatalogue } from '../history/store-keeper.ts';
 import { type BackupParts, POSTGRESQL_SERVICE, failureText, serversIn } from '../parts.ts';
 import { addDeletedFiles } from './deleted-files.ts';
-import type { Listing } from './search-target.ts';
+import { type Listing, unreadable } from './search-target.ts';
 import { takeBlob } from './unpack-cluster.ts';
 import { blobsInSnapshot } from './whole-archive.ts';
+
+/** Receives what the restore is doing, for the user. */
+export type OnStep = (step: string) => void;
 
 export type DataRestore = {
   /** The restored cluster, with the backups that were found. */
@@ -30,6 +33,7 @@ export type DataRestore = {
   readonly inline: ReadonlyMap<VolumeId, string>;
   readonly wantsNewest: boolean;
   readonly isPartial: boolean;
+  readonly onStep: OnStep;
 };
 
 /** Stages the blobs and volumes from a target. Complete volumes outlast a failure, so that a repeat skips them. */
@@ -39,13 +43,14 @@ export async function restoreData(
   undo: AsyncDisposableStack,
   notes: string[],
 ): Promise<Pick<Succession, 'copies' | 'recoveries'>> {
-  const { view, listing, inline, wantsNewest, isPartial } = asked;
+  const { view, listing, inline, wantsNewest, isPartial, onStep } = asked;
   const backups = storedBackups(view).filter(({ schedule }) => isSamePlace(schedule.target, listing.target));
   const own = backups.find(({ file }) => file.name === asked.own);
   if (own === undefined) throw new Error('The restored ledger lacks its own backup');
   try {
+    const onBytes = (bytes: number): void => onStep(withSize('fetching slugs and images', bytes));
     for (const snapshot of snapshotsOf(own, null))
-      for await (const blob of blobsInSnapshot(parts, snapshot)) await takeBlob(parts, blob, undo);
+      for await (const blob of blobsInSnapshot(parts, snapshot, onBytes)) await takeBlob(parts, blob, undo);
   } catch (cause) {
     if (!isPartial) throw unreadable('the slugs', cause);
     notes.push(`Cannot read the slugs: ${failureText(cause)}`);
@@ -68,7 +73,10 @@ export async function restoreData(
     let reading = files;
     const key = [parts.localPeer.self, volume.id, ...[files, ...earlier].map((each) => each?.file.sha256)];
     try {
-      const fill: FillFolder = async (dir, onBytes) => {
+      const fill: FillFolder = async (dir) => {
+        const step = `fetching "${volume.name}" of "${app.name}"`;
+        const onBytes = (bytes: number): void => onStep(withSize(step, bytes));
+        onStep(step);
         if (files !== null) await filesOf(parts, scheduledCopy(files), volume.id)(dir, onBytes);
         for (reading of earlier) await addDeletedFiles(parts, reading, volume.id, dir);
       };
@@ -112,10 +120,11 @@ async function historyIn(
   const stores =
     server !== null && keepsHistory(view, server) ? (view.histories.get(server)?.stores ?? []) : [];
   const here = stores.filter(({ target }) => isSamePlace(target, listing.target));
-  if (here.length === 0 && listing.sizes.keys().some((name) => name.startsWith('kith-history-')))
-    notes.push(
-      'Skipped the rollback history in the target, because this backup of the cluster lacks its key',
-    );
+  for (const id of historyStoreIds(listing.sizes.keys()))
+    if (!here.some((store) => store.id === id))
+      notes.push(
+        `Skipped the rollback history kith-history-${id}, because this backup of the cluster lacks its key`,
+      );
   const periods: Period[] = [];
   for (const store of here) {
     try {
@@ -129,9 +138,6 @@ async function historyIn(
   return periods;
 }
 
-function unreadable(what: string, cause: unknown): PlatformError {
-  return new PlatformError('unavailable', `Cannot restore ${what}: ${failureText(cause)}`, {
-    hint: 'Repeat the command to continue. Add --partial to use older backups of what cannot be read',
-    cause,
-  });
+export function withSize(step: string, bytes: number): string {
+  return `${step}, ${Math.ceil(bytes / 1024 ** 2)} MB`;
 }

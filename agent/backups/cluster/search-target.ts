@@ -16,11 +16,13 @@ import type { BackupFile, BackupTarget } from '../../../src/ledger/backups/backu
 import type { Sealed } from '../../../src/ledger/values.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { blobIdShape } from '../../lib/peer-service/shapes.ts';
+import { resticVersion } from '../../lib/processes/restic-version.ts';
 import { WrongPassphrase, unsealStream } from '../age.ts';
 import { storageOf } from '../backup-files.ts';
 import { bucketOf } from '../bucket-of.ts';
 import { type BackupParts, type Chunks, failureText, openPassphrase } from '../parts.ts';
 import { BucketFiles } from '../restic/bucket-files.ts';
+import { openFiles } from '../restic/open-files.ts';
 import type { Repository } from '../restic/repository-files.ts';
 import { withRestic } from '../restic/restic.ts';
 
@@ -66,13 +68,14 @@ export async function listTarget(parts: BackupParts, target: BackupTarget): Prom
 /**
  * Finds the backups of volumes and databases by their names, because the ledger lacks those that came after it.
  * @param given the user's passphrase. Those of the ledger's schedules are tried too
+ * @param needsAll fails on a repository that only lacks restic or a connection, because a restore cannot be repeated
  * @param notes receives a sentence about each thing that cannot be used
  */
 export async function searchTarget(
   parts: BackupParts,
   view: View,
   listing: Listing,
-  given: Sealed,
+  { given, needsAll }: { readonly given: Sealed; readonly needsAll: boolean },
   notes: string[],
 ): Promise<readonly FoundBackup[]> {
   const subjects = subjectsByLabel(view);
@@ -109,12 +112,19 @@ export async function searchTarget(
         failure = null;
         break;
       } catch (error) {
+        if (needsAll && (await isCurable(parts, listing, name))) throw unreadable(name, error);
         failure = error;
       }
     }
     if (failure !== null) notes.push(`Cannot open ${name}: ${failureText(failure)}`);
   }
   return found;
+}
+
+async function isCurable(parts: BackupParts, { target }: Listing, name: string): Promise<boolean> {
+  if (repositoryLabel(name) === null) return false;
+  const files = openFiles(parts, { target, name, passphrase: null }, parts.closing);
+  return (await resticVersion()) === null || (await files.list('keys').catch(() => null)) === null;
 }
 
 export function foundArchive({ sizes }: Listing, name: string, passphrase: Sealed): BackupFile {
@@ -180,4 +190,11 @@ async function snapshots(parts: BackupParts, repository: Repository): Promise<re
       Number(tags?.find((tag) => tag.startsWith(INSTANT_TAG))?.slice(INSTANT_TAG.length)) || Date.parse(time),
     file: { name, sha256: id, bytes: 0, passphrase, restic: { folder: basename(path), sentBytes: 0 } },
   }));
+}
+
+export function unreadable(what: string, cause: unknown): PlatformError {
+  return new PlatformError('unavailable', `Cannot restore ${what}: ${failureText(cause)}`, {
+    hint: 'Repeat the command to continue. Add --partial to use older backups of what cannot be read',
+    cause,
+  });
 }

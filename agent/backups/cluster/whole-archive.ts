@@ -23,9 +23,10 @@ export async function* wholeArchive(parts: BackupParts, backup: StoredBackup): C
 export async function* blobsInSnapshot(
   parts: BackupParts,
   snapshot: StoredBackup,
+  onBytes?: (bytes: number) => void,
 ): AsyncGenerator<BackupEntry> {
   await using folder = await parts.volumes.restores.scratch();
-  await restoreSnapshot(parts, snapshot, { into: folder.path, path: null });
+  await restoreSnapshot(parts, snapshot, { into: folder.path, path: null, onBytes });
   for (const id of await readdir(folder.path)) {
     const path = join(folder.path, id);
     yield { name: `blobs/${id}`, size: (await stat(path)).size, chunks: createReadStream(path) };

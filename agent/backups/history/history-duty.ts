@@ -16,7 +16,7 @@ import {
 } from '../../../src/ledger/history/history-types.ts';
 import { dynosByApp } from '../../../src/reports/dynos-by-app.ts';
 import { AS_AGENT, failureText } from '../parts.ts';
-import { HISTORY_KEY, type HistoryParts, openPrimary } from './history-parts.ts';
+import { type HistoryParts, openPrimary, storeKey } from './history-parts.ts';
 import type { Stores } from './stores.ts';
 
 const ROUND_MS = 60_000;
@@ -132,13 +132,10 @@ export class HistoryDuty {
     this.#wellPlacedAt = performance.now();
     const target: BackupTarget = history.target ?? { type: 'peer', peer: keeper };
     const known = history.stores.find((store) => store.keeper === keeper && isAsWished(store));
-    const { id, key } = known ?? {
-      id: randomBytes(8).toString('hex'),
-      key:
-        target.type === 'peer'
-          ? null
-          : localPeer.seal('cluster', HISTORY_KEY, randomBytes(32).toString('hex')),
-    };
+    const id = known?.id ?? randomBytes(8).toString('hex');
+    const key =
+      known?.key ??
+      (target.type === 'peer' ? null : storeKey(this.#parts, localPeer.view(), this.#server, id));
     if (known !== present) this.#failures = 0;
     await this.#report({
       stores: [{ id, keeper, target, key }, ...history.stores.filter((store) => store !== known)],
@@ -159,8 +156,8 @@ export class HistoryDuty {
     const { target } = store;
     if (verb === 'delete' || (target.type !== 's3' && this.#isOrphan({ keeper: target.peer }))) return true;
     // This cluster may be a restored copy of one that still uses the files, so they are only read.
-    const { spans, now } = await this.#stores.ask('list', name);
-    return spans.every(({ to }) => to < now - this.#history().days * 24 * 3_600_000);
+    const { spans } = await this.#stores.ask('list', name);
+    return spans.every(({ to }) => to < this.#stores.expiryTime() - this.#history().days * 24 * 3_600_000);
   }
 
   #isOrphan({ keeper }: Pick<HistoryStore, 'keeper'>): boolean {

@@ -3,7 +3,7 @@ import { json } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
 import { backOffMs, type BackOff } from '../../../src/back-off.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { type Limits, needsBase, pruned, shortcoming } from '../../../src/history/retention.ts';
+import { type Limits, needsBase, pruned, recordedTime, shortcoming } from '../../../src/history/retention.ts';
 import type { Catalogue, Span } from '../../../src/history/span-types.ts';
 import { SEGMENT_BYTES } from '../../../src/history/wal.ts';
 import type { AppId } from '../../../src/ids.ts';
@@ -39,6 +39,7 @@ export class StoreKeeper {
   readonly #parts: HistoryParts;
   readonly #server: AppId;
   readonly #files: () => StoreFiles;
+  readonly #expiryTime: () => number;
   /** Tasks take turns. A base backup takes long, so WAL for a rollback is copied beside it, between changes. */
   readonly #tasks = new Semaphore(1);
   readonly #changes = new Semaphore(1);
@@ -46,7 +47,8 @@ export class StoreKeeper {
   #savedAt = -Infinity;
   #failure: { readonly error: unknown; readonly count: number; readonly until: number } | null = null;
 
-  constructor(parts: HistoryParts, server: AppId, files: () => StoreFiles) {
+  constructor(parts: HistoryParts, server: AppId, files: () => StoreFiles, expiryTime: () => number) {
+    this.#expiryTime = expiryTime;
     this.#parts = parts;
     this.#server = server;
     this.#files = files;
@@ -87,7 +89,7 @@ export class StoreKeeper {
       const isOpen = (await this.catalogue()).spans.at(-1)?.ending === null;
       if (isOpen && limits !== null) await this.catchUp().catch(() => undefined);
       await this.#changeLast((span) => ({ ...span, ending: span.ending ?? 'moved' }));
-      const { spans, nextSerial } = await this.#prune(limits ?? { days: -Infinity, budgetBytes: 0 });
+      const { spans, nextSerial } = await this.#prune(limits ?? { days: -Infinity, budgetBytes: 0 }, true);
       if (spans.length > 0) return false;
       const files = this.#files();
       await removeUnfinished(files, nextSerial);
@@ -126,8 +128,10 @@ export class StoreKeeper {
     return this.#changeLast((span) => extendSpan(this.#files(), source, span));
   }
 
-  async #prune(limits: Limits): Promise<Catalogue> {
-    const { trash } = await this.#change((old) => pruned(old, limits, Date.now()));
+  async #prune(limits: Limits, isRetired: boolean = false): Promise<Catalogue> {
+    const { trash } = await this.#change((old) =>
+      pruned(old, limits, Math.min(this.#expiryTime(), isRetired ? Infinity : recordedTime(old.spans))),
+    );
     for (const span of trash) await removeSpan(this.#files(), span);
     return this.#change((old) => ({ ...old, trash: [] }));
   }

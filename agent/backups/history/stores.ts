@@ -1,11 +1,13 @@
 import { Readable } from 'node:stream';
 import { z } from 'zod';
+import { cautiousTime } from '../../../src/blobs/cautious-clock.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { limitsOf } from '../../../src/history/retention.ts';
 import type { Span } from '../../../src/history/span-types.ts';
 import type { AppId, PeerId } from '../../../src/ids.ts';
 import { keepsHistory } from '../../../src/ledger/history/history-duties.ts';
 import type { History, HistoryStore } from '../../../src/ledger/history/history-types.ts';
+import type { Now } from '../../../src/step.ts';
 import { askPeer, openStream } from '../../lib/peer-service/ask.ts';
 import { serveStream, type StreamReply } from '../../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../../lib/peer-service/service.ts';
@@ -53,6 +55,7 @@ const ARRIVAL_MS = 5_000;
 export class Stores {
   readonly #parts: HistoryParts;
   readonly #keepers = new Map<string, StoreKeeper>();
+  #readings: readonly Now[] = [{ wall: Date.now(), mono: performance.now() }];
 
   constructor(parts: HistoryParts) {
     this.#parts = parts;
@@ -60,6 +63,13 @@ export class Stores {
 
   serve(): void {
     serveStream(this.#parts.mesh, historyService, (request) => this.#answer(request));
+  }
+
+  /** The wall time, without a recent jump forward. */
+  expiryTime(): number {
+    const { wall, readings } = cautiousTime(this.#readings, { wall: Date.now(), mono: performance.now() });
+    this.#readings = readings;
+    return wall;
   }
 
   async ask<Verb extends keyof Replies>(verb: Verb, name: StoreName): Promise<Replies[Verb]> {
@@ -127,7 +137,9 @@ export class Stores {
     if (!(await localPeer.when(hasArrived, { withinMs: ARRIVAL_MS, signal: closing }))) throw changed();
     const { history, store } = this.#must(request);
     const files = (): StoreFiles => new StoreFiles(this.#parts, this.#must(request).store);
-    const keeper = this.#keepers.get(store.id) ?? new StoreKeeper(this.#parts, request.server, files);
+    const keeper =
+      this.#keepers.get(store.id) ??
+      new StoreKeeper(this.#parts, request.server, files, () => this.expiryTime());
     this.#keepers.set(store.id, keeper);
     const limits = limitsOf(history, store, localPeer.peers());
     if (request.do === 'round') return { reply: await keeper.round(limits) };

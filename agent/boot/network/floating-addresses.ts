@@ -1,6 +1,7 @@
 import type { AddressHolder } from '../../../src/interfaces/address-holder.ts';
 import type { RouterHandle } from '../../../src/interfaces/router.ts';
 import type { FloatingAddresses } from '../../../src/ledger/addresses/address-types.ts';
+import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
 import { isHandingOver, standbyPlaces } from '../../../src/peer/floating-part.ts';
 import { AddressKeeper } from '../../floating/address-keeper.ts';
 import { AddressChecker } from '../../floating/check-address.ts';
@@ -37,11 +38,14 @@ export function openFloating(
   loop.perform('holdAddresses', ({ addresses, formerHolders }) => keeper.hold(addresses, formerHolders));
   loop.perform('address', ({ action, address }) => keeper.act(action, address));
   let seen: FloatingAddresses | null = null;
+  let isHeldBack = false;
   loop.changes.listen(() => {
-    if (view().addresses === seen) return;
+    if (view().addresses === seen && isRehearsal(view()) === isHeldBack) return;
+    isHeldBack = isRehearsal(view());
     seen = view().addresses;
     own.setFloating([...seen.keys()]);
-    keeper.follow([...seen.keys()]);
+    // A rehearsal drops the results of surveys, so its end must start new ones.
+    keeper.follow(isHeldBack ? [] : [...seen.keys()]);
   });
   own.onChange(() => keeper.surveyAgain('all'));
   void loop.started.then(() => mesh.onConnected(() => keeper.surveyAgain('blocked')));

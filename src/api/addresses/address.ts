@@ -6,6 +6,7 @@ import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { FloatingAddress } from '../../ledger/addresses/address-types.ts';
 import { FORMAT_WITH_WAYS_IN } from '../../ledger/format.ts';
+import { isRehearsal } from '../../ledger/safeguards/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import { peerRef, type PeerRef } from '../peer-names.ts';
 
@@ -41,7 +42,7 @@ export function addressResource(
       )
     : holder;
   const unable = statuses.flatMap((status) => {
-    const found = status.peer === shown ? null : whyUnable(status, address);
+    const found = status.peer === shown ? null : whyUnable(view, status, address);
     return found === null ? [] : [{ peer: peerRef(view, status.peer), ...found }];
   });
   const app = floating.app === null ? undefined : view.apps.get(floating.app);
@@ -80,6 +81,7 @@ function liveFacts(statuses: readonly PeerStatus[]): readonly PeerFacts[] {
 }
 
 function whyUnable(
+  view: View,
   { verdict, facts }: PeerStatus,
   address: string,
 ): { obstacle: string; reason: string } | null {
@@ -88,6 +90,7 @@ function whyUnable(
     return { obstacle: 'away', reason: `is ${verdict}` };
   if (facts !== null && (facts.format ?? 1) < FORMAT_WITH_WAYS_IN)
     return { obstacle: 'old-agent', reason: 'runs an older agent' };
+  if (isRehearsal(view)) return { obstacle: 'unchecked', reason: 'belongs to a rehearsal' };
   if (fact === undefined) return { obstacle: 'unchecked', reason: 'has not checked its network yet' };
   return fact.obstacle === undefined
     ? null

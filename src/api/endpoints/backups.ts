@@ -175,6 +175,11 @@ export const backupEndpoints = {
     status: 200,
     result: json<RecoveryResource>(),
   }),
+  restoreStep: get('/kith/cluster/restore', {
+    title: 'Show what the restore of a cluster is doing',
+    needs: 'admin',
+    result: json<{ readonly step: string | null }>(),
+  }),
   finishRestore: post('/kith/cluster/restore/finish', {
     title: 'Wait until a restored cluster has all its data',
     needs: 'admin',

@@ -21,6 +21,9 @@ const HELD_BACK =
   'floating addresses, local names, certificate orders and DNS hooks, jobs, notifications, log drains, git hosts, outside add-on providers, and writes to backup targets';
 const MAY_YIELD = 'It becomes a rehearsal if the original hosts return within a week of the restore';
 
+export const ORIGINAL_UNKNOWN =
+  'This backup is too old to say where the original hosts are. If they still run, run `kith cluster:set rehearsal=on` here now';
+
 /** Add-ons and backups refuse only the work that would leave the cluster. */
 export const RUNS_IN_REHEARSAL: Readonly<Record<DutyKind, boolean>> = {
   addon: true,

@@ -1,0 +1,20 @@
+import { runningDynos } from '../api/dynos/dyno.ts';
+import type { PeerStatus } from '../interfaces/local-peer.ts';
+import { findAddonById } from '../ledger/addons/attachments.ts';
+import type { View } from '../ledger/view.ts';
+import { FROM_HISTORY } from '../ledger/volumes/recovery-types.ts';
+import { allVolumes } from './obstacles.ts';
+
+/** What a restored cluster is doing while it has its ledger, but not yet all its data. */
+export function loadingStep(view: View, peers: readonly PeerStatus[]): string {
+  for (const { app, volume } of allVolumes(view)) {
+    if (volume.recovery === undefined) continue;
+    const states = runningDynos(app, peers).map(({ state }) => state);
+    if (!states.includes('up')) return `waiting for the server "${app.name}" (${states[0] ?? 'not started'})`;
+    const next = volume.recovery.databases.find(({ stage, dump }) => stage === 'waiting' && dump !== null);
+    if (next?.dump == null) return 'opening the databases';
+    const from = next.dump.id === FROM_HISTORY ? 'the rollback history' : `backup ${next.dump.id}`;
+    return `loading "${findAddonById(view, next.addon)?.name}" from ${from}`;
+  }
+  return 'opening the volumes';
+}
