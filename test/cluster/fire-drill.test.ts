@@ -15,8 +15,24 @@ const LATER = ['--at', `0 ${(new Date().getUTCHours() + 12) % 24} * * *`, '--tim
 
 const cluster = useCluster(1);
 const ash = cluster.peer('ash');
+const [spare, fresh] = [cluster.stranger('spare'), cluster.stranger('fresh')];
 const nas = join(cluster.dir, 'nas');
 const made = { volume: '', cluster: '' };
+
+async function addDatabase(): Promise<void> {
+  await ash.kith(['providers:run', 'kith-postgresql', '--no-follower']);
+  await ash.kith(['addons:create', 'kith-postgresql', '--wait', '-a', 'pics']);
+}
+
+async function deployWithVolume(): Promise<void> {
+  const source = join(cluster.dir, 'pics');
+  mkdirSync(source);
+  writeFileSync(join(source, 'Procfile'), 'worker: true\n');
+  await ash.kith(['buildpacks:set', 'procfile', '-a', 'pics']);
+  await ash.kith(['builds:create', '--source', source, '-a', 'pics']);
+  made.volume = (await ash.json<{ id: string }>(['volumes:create', 'data', '-a', 'pics'])).id;
+  await expect.poll(() => folderOn(ash), PATIENT).not.toBe('');
+}
 
 async function backUp(...words: readonly string[]): Promise<string> {
   const { id } = await ash.json<BackupScheduleResource>(
@@ -54,23 +70,15 @@ test(
   SLOW,
   async () => {
     mkdirSync(nas);
-    await ash.kith(['providers:run', 'kith-postgresql', '--no-follower']);
     await ash.kith(['apps:create', 'pics', '--no-remote']);
-    await ash.kith(['addons:create', 'kith-postgresql', '--wait', '-a', 'pics']);
-    const source = join(cluster.dir, 'pics');
-    mkdirSync(source);
-    writeFileSync(join(source, 'Procfile'), 'worker: true\n');
-    await ash.kith(['buildpacks:set', 'procfile', '-a', 'pics']);
-    await ash.kith(['builds:create', '--source', source, '-a', 'pics']);
-    made.volume = (await ash.json<{ id: string }>(['volumes:create', 'data', '-a', 'pics'])).id;
-    await expect.poll(() => folderOn(ash), PATIENT).not.toBe('');
+    await Promise.all([addDatabase(), deployWithVolume(), spare.start(), fresh.start()]);
     await addPhoto('cat.jpg');
     writeFileSync(join(folderOn(ash), 'index.db-wal'), 'outdated soon');
     made.cluster = await backUp('cluster');
     expect(statSync(globSync(join(nas, 'kith-cluster-*.age')).join()).size).toBeLessThan(100_000);
 
-    const [spare, file] = [cluster.stranger('spare'), join(cluster.dir, 'whole.tar.age')];
-    await Promise.all([ash.kith(['backups:download', made.cluster, '-o', file]), spare.start()]);
+    const file = join(cluster.dir, 'whole.tar.age');
+    await ash.kith(['backups:download', made.cluster, '-o', file]);
     await spare.kith(['cluster:restore', file], SEALED);
     expect(readdirSync(folderOn(spare))).toContain('cat.jpg');
     expect(JSON.stringify(await spare.call('/kith/doctor'))).toContain('cluster:set rehearsal=off');
@@ -87,8 +95,6 @@ test('a target restores rows with all their files, and yields to a returning ori
   for (const name of ['cat.jpg', 'index.db-wal']) rmSync(join(folderOn(ash), name));
   await addPhoto('elk.jpg');
   await backUp('volume', 'data', '-a', 'pics');
-  const fresh = cluster.stranger('fresh');
-  await fresh.start();
   ash.kill();
 
   const data = globSync(join(nas, 'kith-volume-*.restic', 'index')).join();
@@ -98,7 +104,10 @@ test('a target restores rows with all their files, and yields to a returning ori
   renameSync(`${data}.away`, data);
 
   const before = changeTimes();
-  const { notes } = await fresh.json<RecoveryResource>(['cluster:restore', nas], SEALED);
+  const [{ notes }] = await Promise.all([
+    fresh.json<RecoveryResource>(['cluster:restore', nas], SEALED),
+    expect.poll(() => fresh.call('/kith/cluster/restore'), PATIENT).toEqual({ step: expect.any(String) }),
+  ]);
   expect(notes.join('\n')).toContain('Restored the database');
   expect((await sql(fresh, 'TABLE photos')).match(/\w+\.jpg/g)).toEqual(['cat.jpg', 'dog.jpg']);
   expect(readdirSync(folderOn(fresh)).sort()).toEqual(['cat.jpg', 'dog.jpg', 'elk.jpg']);

@@ -1,7 +1,6 @@
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { type BackOff, backOffMs } from '../../../src/back-off.ts';
-import { loadingStep } from '../../../src/backups/loading-step.ts';
 import { allVolumes } from '../../../src/backups/obstacles.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { ClusterRestore } from '../../../src/interfaces/backups.ts';
@@ -10,6 +9,7 @@ import { pause } from '../../lib/waiting/pause.ts';
 import type { BackupParts } from '../parts.ts';
 import { untilReady } from '../recover-volume.ts';
 import type { Recoveries } from '../recoveries.ts';
+import { loadingStep } from './loading-step.ts';
 import { watchOriginal } from './original-cluster.ts';
 import { restoreCluster } from './restore-cluster.ts';
 import { readRestoreRecord, writeRestoreRecord } from './restore-record.ts';

@@ -1,9 +1,9 @@
-import { runningDynos } from '../api/dynos/dyno.ts';
-import type { PeerStatus } from '../interfaces/local-peer.ts';
-import { findAddonById } from '../ledger/addons/attachments.ts';
-import type { View } from '../ledger/view.ts';
-import { FROM_HISTORY } from '../ledger/volumes/recovery-types.ts';
-import { allVolumes } from './obstacles.ts';
+import { runningDynos } from '../../../src/api/dynos/dyno.ts';
+import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
+import { findAddonById } from '../../../src/ledger/addons/attachments.ts';
+import type { View } from '../../../src/ledger/view.ts';
+import { FROM_HISTORY } from '../../../src/ledger/volumes/recovery-types.ts';
+import { allVolumes } from '../../../src/backups/obstacles.ts';
 
 /** What a restored cluster is doing while it has its ledger, but not yet all its data. */
 export function loadingStep(view: View, peers: readonly PeerStatus[]): string {
