@@ -24,7 +24,7 @@ export function followerWish({ state, world, span }: Turn, seat: Seat): Roles | 
   const hasBadDisk = world.diskOf(primary.peer) === 'bad';
   const failedMs = Math.max(
     span('primary away', !isThere, hearsWitness),
-    span('primary unable', (isThere || verdict === 'suspect') && (!serves || hasBadDisk), isThere),
+    span('primary unable', (isThere || verdict === 'unreachable') && (!serves || hasBadDisk), isThere),
   );
   const disk = world.diskOf(world.self);
   if (disk === 'bad' || !hasData(server) || !isRunning(world.dynoOf(seat))) return null;

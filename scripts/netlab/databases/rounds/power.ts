@@ -83,8 +83,8 @@ function allOff(first: keyof Cast, second: keyof Cast): DatabaseRound {
       await db.boot(cast[first]);
       await db.mustStayDown(6_000, 'only one of three voters runs');
       await db.boot(cast[second]);
-      if (![first, second].includes('primary'))
-        await db.mustStayDown(BOOT_MS - 30_000, 'the primary may still be booting');
+      if ([first, second].includes('witness'))
+        await db.mustStayDown(BOOT_MS - 30_000, 'the other copy may still be booting');
       await db.written();
     },
   };
