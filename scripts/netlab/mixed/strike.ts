@@ -165,14 +165,14 @@ async function gather(home: MixedLab): Promise<void> {
   await until('one host to have all roles', isGathered, 1_000, GATHER_MS);
 }
 
-/** Dynos stay where a failover has put them, and new ones go to the hosts that have none. */
+/** Dynos stay where a failover has put them. New ones go to a host without any, unless it avoids them or is slow. */
 export async function spreadDynos({ lab, sound }: MixedLab): Promise<void> {
-  const isSpread = (): boolean => lab.hosts.every((host) => host.dynos(APP).length > 0);
-  if (isSpread()) return;
-  await sound.api('PATCH', `/apps/${APP}/formation/web`, { quantity: 1 });
-  await until('one dyno', () => lab.hosts.flatMap((host) => host.dynos(APP)).length === 1, 1_000);
-  await sound.api('PATCH', `/apps/${APP}/formation/web`, { quantity: lab.hosts.length });
-  await until('a dyno on each host', isSpread, 1_000);
+  const counts = (): readonly number[] => lab.hosts.map((host) => host.dynos(APP).length);
+  for (let quantity = 1; counts().includes(0); quantity += 1) {
+    if (quantity > 3 * lab.hosts.length) throw new Error(`A host gets no dyno: ${counts().join(', ')}`);
+    await sound.api('PATCH', `/apps/${APP}/formation/web`, { quantity });
+    await until(`${quantity} dynos`, () => counts().reduce((a, b) => a + b) === quantity, 500);
+  }
 }
 
 async function holdLock(home: MixedLab, host: LabHost): Promise<void> {
