@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, open, readdir, rename, rm, stat } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, open, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { VolumeId } from '../../src/ids.ts';
 import type { HeldCopy } from '../../src/volumes/plan-volumes.ts';
 import type { ScratchFolder } from '../../src/interfaces/volumes.ts';
+import { FolderAges } from './folder-ages.ts';
 import { folderBytes } from './folder-size.ts';
 import { finishSwaps } from './swap-entries.ts';
 
@@ -11,7 +12,6 @@ import { finishSwaps } from './swap-entries.ts';
 const TRASH_KEPT_MS = 7 * 24 * 3_600_000;
 /** How long to keep a received copy whose sender never completed the move. */
 const ARRIVED_KEPT_MS = 24 * 3_600_000;
-const CLOCK_JUMP_MS = 3_600_000;
 const MEASURE_MS = 60_000;
 const FOLLOWER = '.follower';
 const NAME = /^([0-9a-f-]{36})\.([0-9a-f]{16})$/;
@@ -24,11 +24,11 @@ const NAME = /^([0-9a-f-]{36})\.([0-9a-f]{16})$/;
 export class VolumeFolders {
   readonly #dir: string;
   readonly #held = new Map<string, HeldCopy>();
-  /** When this run put each name into the trash, by the monotonic clock. */
-  readonly #thrown = new Map<string, number>();
+  readonly #ages: FolderAges;
 
   private constructor(dir: string) {
     this.#dir = dir;
+    this.#ages = new FolderAges(join(dir, '.ages.json'));
   }
 
   /** Call before any dyno starts, because it completes interrupted restores of single paths. */
@@ -145,6 +145,7 @@ export class VolumeFolders {
 
   /**
    * Moves expired `arrived` copies to the trash and deletes expired trash.
+   * @param now monotonic ms
    * @param atRisk volumes whose trash may be all that is left of them
    */
   async sweep(
@@ -152,28 +153,21 @@ export class VolumeFolders {
     atRisk: readonly VolumeId[] = [],
     isAwaited: (copy: string) => boolean = () => false,
   ): Promise<void> {
-    for (const { volume, copy, state } of this.held()) {
-      if (state !== 'arrived' || isAwaited(copy)) continue;
-      const { ctimeMs } = await stat(this.#at('.arrived', volume, copy));
-      if (now - ctimeMs >= ARRIVED_KEPT_MS) await this.discard(volume, copy);
-    }
     const trash = join(this.#dir, '.trash');
-    for (const name of await readdir(trash)) {
-      const thrownAt = Number(name.slice(0, name.indexOf('-')));
-      const sinceMs = performance.now() - (this.#thrown.get(name) ?? -Infinity);
-      const trueAt = Math.round(Date.now() - sinceMs);
-      // A host without a clock battery may return after weeks, and discard its folder before it learns the date.
-      if (trueAt - thrownAt > CLOCK_JUMP_MS)
-        await rename(join(trash, name), join(trash, name.replace(/^\d+/, String(trueAt))));
-      else if (now - thrownAt >= TRASH_KEPT_MS && !atRisk.some((id) => name.includes(id)))
+    const thrown = await readdir(trash);
+    const ages = await this.#ages.advance([...thrown, ...(await readdir(join(this.#dir, '.arrived')))], now);
+    for (const [name, { volume, copy, state }] of this.#held) {
+      if (state === 'arrived' && !isAwaited(copy) && (ages.get(name) ?? 0) >= ARRIVED_KEPT_MS)
+        await this.discard(volume, copy);
+    }
+    for (const name of thrown) {
+      if ((ages.get(name) ?? 0) >= TRASH_KEPT_MS && !atRisk.some((id) => name.includes(id)))
         await rm(join(trash, name), { recursive: true, force: true });
     }
   }
 
   #inTrash(what: string): string {
-    const name = `${Date.now()}-${what}`;
-    this.#thrown.set(name, performance.now());
-    return join(this.#dir, '.trash', name);
+    return join(this.#dir, '.trash', `${Date.now()}-${what}`);
   }
 
   #at(stage: '.partial' | '.arrived', volume: VolumeId, copy: string): string {

@@ -100,13 +100,14 @@ test('discarded copies stay in the trash for a week', async () => {
   await folders.discard(VOLUME, C1);
   expect(existsSync(folders.path(VOLUME, C1))).toBe(false);
   const day = 24 * 3_600_000;
-  await folders.sweep(Date.now() + 6 * day);
+  for (const now of [0, 6 * day]) await folders.sweep(now);
   expect(readdirSync(join(root, '.trash'))).toHaveLength(1);
-  await folders.sweep(Date.now() + 8 * day);
+  const restarted = await VolumeFolders.open(root);
+  for (const now of [0, day]) await restarted.sweep(now);
   expect(readdirSync(join(root, '.trash'))).toEqual([]);
 });
 
-test('the week in the trash is not shortened when the clock is set after a boot', async () => {
+test('the week in the trash is not shortened by a wrong clock', async () => {
   await using dir = await tempDir('kith-volumes-');
   const folders = await VolumeFolders.open(dir.path);
   await folders.take(VOLUME, C1, true);
@@ -115,7 +116,8 @@ test('the week in the trash is not shortened when the clock is set after a boot'
     await folders.discard(VOLUME, C1);
     mkdirSync(folders.replacedPath(VOLUME));
   }
-  await folders.sweep(Date.now());
+  await folders.sweep(0);
+  using _ = vi.spyOn(Date, 'now').mockReturnValue(Date.UTC(2090, 0));
   await (await VolumeFolders.open(dir.path)).sweep(Date.now());
   expect(readdirSync(join(dir.path, '.trash'))).toHaveLength(2);
 });
@@ -128,7 +130,7 @@ test("the trash keeps one follower's copy of a volume, and a sweep leaves an ove
   for (const copy of [C1, C2]) await folders.discardFollower(VOLUME, copy);
   await folders.setAside(VOLUME, overruled);
   expect(readdirSync(join(dir.path, '.trash'))).toEqual([expect.stringContaining(C2)]);
-  await folders.sweep(Number.MAX_SAFE_INTEGER);
+  for (const now of [0, Number.MAX_SAFE_INTEGER]) await folders.sweep(now);
   expect(readdirSync(join(dir.path, '.trash'))).toEqual([]);
   expect(readdirSync(join(dir.path, '.kept'))).toEqual([expect.stringContaining(overruled)]);
 });
@@ -149,7 +151,7 @@ test('the trash of a volume at risk does not expire', async () => {
   const folders = await VolumeFolders.open(dir.path);
   await folders.take(VOLUME, C1, true);
   await folders.discard(VOLUME, C1);
-  await folders.sweep(Date.now() + 8 * 24 * 3_600_000, [VOLUME]);
+  for (const now of [0, 8 * 24 * 3_600_000]) await folders.sweep(now, [VOLUME]);
   expect(readdirSync(join(dir.path, '.trash'))).toHaveLength(1);
 });
 
