@@ -43,9 +43,10 @@ export function applyBatch(dir: string, index: FileIndex, path: string, token: s
   const batch = openSync(path, 'r');
   using _ = closing(batch);
   const isHalfDone = index.fact('token') === token;
+  if (!isHalfDone) keepUnclear(dir, index, path, token);
   const changes = isHalfDone
     ? Array.from(readChanges(batch), ([change]) => change)
-    : takeApart(dir, index, batch, token);
+    : takeApart(dir, index, batch);
   if (!isHalfDone) {
     for (const change of changes) index.apply(change);
     index.setFact('token', token);
@@ -55,7 +56,7 @@ export function applyBatch(dir: string, index: FileIndex, path: string, token: s
   index.commit();
 }
 
-function takeApart(dir: string, index: FileIndex, batch: number, token: string): Change[] {
+function takeApart(dir: string, index: FileIndex, batch: number): Change[] {
   using tree = new MirrorTree(dir, index);
   const changes: Change[] = [];
   let file: { readonly id: number; readonly fd: number } | undefined;
@@ -63,7 +64,6 @@ function takeApart(dir: string, index: FileIndex, batch: number, token: string):
     for (const [change, data] of readChanges(batch)) {
       changes.push(change);
       const { tag, id } = change;
-      if (change.isUnclear === true) keepUnclear({ dir, index, tree, token }, change);
       if (tag === 'create') unless(['EEXIST'], () => create(tree.staged(id), change.kind, change.target));
       if (tag === 'link' || tag === 'unlink') stage(tree, index, id);
       if (tag === 'unlink' && index.child(change.parent, change.name) === id)

@@ -56,8 +56,12 @@ export class MirrorTree implements Disposable {
   }
 
   sync(): void {
-    if (this.#hasSpecialFiles || this.#unsynced.size > SYNCED_SINGLY_MAX) systemCall('syncfs', this.#stage);
+    if (this.#hasSpecialFiles || this.#unsynced.size > SYNCED_SINGLY_MAX) this.syncFileSystem();
     else for (const fd of [...this.#unsynced.values(), this.#stage]) fsyncSync(fd);
+  }
+
+  syncFileSystem(): void {
+    systemCall('syncfs', this.#stage);
   }
 
   [Symbol.dispose](): void {

@@ -1,4 +1,5 @@
 import {
+  chownSync,
   constants,
   copyFileSync,
   existsSync,
@@ -6,17 +7,20 @@ import {
   lstatSync,
   mkdirSync,
   openSync,
+  readSync,
   renameSync,
   rmSync,
   statfsSync,
+  type Stats,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { UNPACK_RESERVE_MIB } from '../../lib/files/keep-room.ts';
-import { systemCall, unless } from '../../lib/volume-files/system-calls.ts';
-import type { Change, Link } from '../files/changes.ts';
+import { unless } from '../../lib/volume-files/system-calls.ts';
+import { type Change, CHUNK_BYTES, type Link, readChanges } from '../files/changes.ts';
+import { BLOCK_BYTES } from '../files/compare-chunks.ts';
 import type { FileIndex } from '../files/file-index.ts';
 import { closing } from '../files/inodes.ts';
-import type { MirrorTree } from '../files/mirror-tree.ts';
+import { MirrorTree } from '../files/mirror-tree.ts';
 
 /** A batch that cannot be applied would cost the whole mirror. */
 const OBSTACLES = [
@@ -31,46 +35,73 @@ const OBSTACLES = [
   'DAMAGED',
 ];
 
-/** Saves what an unclear change is about to overwrite or delete, in `volumes/.unclear/VOLUME/TOKEN`. It can be repeated. */
-export function keepUnclear(
-  {
-    dir,
-    index,
-    tree,
-    token,
-  }: { readonly dir: string; readonly index: FileIndex; readonly tree: MirrorTree; readonly token: string },
-  change: Change,
-): void {
-  const keep = (link: Link): void => {
-    for (const child of index.children(link.id)) keep(child);
+/** One version of each file is enough, however often the guess is wrong. */
+const FLIPPED = 'flipped';
+/** A SQLite database is whole only with these. */
+const LOGS = ['-wal', '-journal'];
+
+/**
+ * Saves what the unclear changes of a batch are about to overwrite or delete, in `volumes/.unclear/VOLUME/TOKEN`. It can
+ * be repeated.
+ */
+export function keepUnclear(dir: string, index: FileIndex, path: string, token: string): void {
+  const batch = openSync(path, 'r');
+  using _ = closing(batch);
+  using tree = new MirrorTree(dir, index);
+  let needsSync = false;
+  /** Returns whether it has saved this file now. */
+  const keep = (link: Link, folder: string, isDeleted: boolean): boolean => {
+    needsSync = true;
+    for (const child of index.children(link.id)) keep(child, folder, isDeleted);
     const name = Buffer.from(link.name, 'latin1').toString();
-    const to = join(dir, '../../../.unclear', basename(dir), token, index.pathTo(link.parent), name);
-    unless(OBSTACLES, () => {
+    const to = join(dir, '../../../.unclear', basename(dir), folder, index.pathTo(link.parent), name);
+    const save = (): boolean => {
       const stat = lstatSync(tree.path(link), { throwIfNoEntry: false });
-      if (stat?.isFile() !== true || existsSync(to)) return;
+      if (stat?.isFile() !== true || existsSync(to)) return false;
       mkdirSync(dirname(to), { recursive: true, mode: 0o700 });
-      if (change.tag === 'unlink') linkSync(tree.path(link), to);
-      else copy(tree.path(link), to, stat.size, dir);
-    });
+      if (isDeleted) linkSync(tree.path(link), to);
+      else copy(tree.path(link), to, stat, dir, tree);
+      return existsSync(to);
+    };
+    return unless(OBSTACLES, save) === true;
   };
-  const link = change.tag === 'unlink' ? change : index.linkTo(change.id);
-  if (link === undefined) return;
-  keep(link);
-  sync(dir);
+  for (const [change, data] of readChanges(batch)) {
+    if (change.isUnclear !== true && !('uncached' in change)) continue;
+    const link = change.tag === 'unlink' ? change : index.linkTo(change.id);
+    if (link === undefined) continue;
+    if (!(change.isUnclear ?? unless(OBSTACLES, () => hasFlippedByte(tree.path(link), change, data))))
+      continue;
+    const folder = change.isUnclear ? token : FLIPPED;
+    if (!keep(link, folder, change.tag === 'unlink')) continue;
+    for (const name of LOGS.map((suffix) => link.name + suffix)) {
+      const id = index.child(link.parent, name);
+      if (id !== undefined) keep({ ...link, id, name }, folder, false);
+    }
+  }
+  if (needsSync) tree.syncFileSystem();
 }
 
-function copy(from: Buffer, to: string, bytes: number, dir: string): void {
+/** A block that the writer read from its disk, and that differs in just one byte, was hardly written by the app. */
+function hasFlippedByte(path: Buffer, change: Change, data: Buffer): boolean {
+  if (change.tag !== 'chunk' || lstatSync(path, { throwIfNoEntry: false })?.isFile() !== true) return false;
+  const fd = openSync(path, 'r');
+  using _ = closing(fd);
+  const old = Buffer.alloc(BLOCK_BYTES);
+  return (change.uncached ?? []).some((at) => {
+    if (readSync(fd, old, 0, BLOCK_BYTES, change.chunk * CHUNK_BYTES + at) < BLOCK_BYTES) return false;
+    const used = change.runs.reduce((sum, [start, end]) => sum + Math.max(0, Math.min(end, at) - start), 0);
+    const first = old.findIndex((byte, n) => byte !== data[used + n]);
+    return first >= 0 && old.compare(data, used + first + 1, used + BLOCK_BYTES, first + 1) === 0;
+  });
+}
+
+function copy(from: Buffer, to: string, { size, uid, gid }: Stats, dir: string, tree: MirrorTree): void {
   const partial = join(dir, 'unclear');
   rmSync(partial, { force: true });
   const { bavail, bsize } = statfsSync(dir);
-  if (bavail * bsize < bytes + UNPACK_RESERVE_MIB * 1024 ** 2) return;
+  if (bavail * bsize < size + UNPACK_RESERVE_MIB * 1024 ** 2) return;
   copyFileSync(from, partial, constants.COPYFILE_FICLONE);
-  sync(dir);
+  unless(['EPERM', 'EINVAL'], () => chownSync(partial, uid, gid));
+  tree.syncFileSystem();
   renameSync(partial, to);
-}
-
-function sync(dir: string): void {
-  const fd = openSync(dir, 'r');
-  using _ = closing(fd);
-  systemCall('syncfs', fd);
 }
