@@ -20,7 +20,7 @@ import { webPortProblems } from './network/web-ports.ts';
 import { missingRestic } from '../backups/restic/missing-restic.ts';
 import { keptCopies, laterWrites } from '../peer/kept-copies.ts';
 import type { Problem } from '../../src/examination.ts';
-import { unclearFiles } from '../mirrors/unclear-files.ts';
+import { damagedTakeovers, unclearFiles } from '../mirrors/unclear-files.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { slugsInUse } from '../../src/peer/dynos/slugs-in-use.ts';
 import { damagedBlobs, mendBlobs, scrubBlobs } from '../blobs/blob-scrub.ts';
@@ -87,6 +87,7 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
         'the ports': routine,
         'old copies of databases': () => keptCopies(dir.path, name, fold.view),
         'unclear changes': () => unclearFiles(`${dir.path}/volumes`, name, fold.view),
+        'damaged copies': () => damagedTakeovers(`${dir.path}/volumes`, name, fold.view),
         'the trash': () => laterWrites(dir.path, name, fold.view),
         restic: () => missingRestic(fold.view, self, name),
       })),

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
+import type { PeerId } from '../../src/ids.ts';
 import type { Freezer } from '../../src/interfaces/freezer.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import type { MirrorEngine } from '../../src/interfaces/mirrors.ts';
+import type { MirrorEngine, MirrorPart } from '../../src/interfaces/mirrors.ts';
 import { admitsFeed } from '../../src/mirrors/held-mirrors.ts';
 import { openMirrorEngine } from '../mirror-engine/mirror-engine.ts';
 import { LostFolders } from '../mirrors/lost-folders.ts';
@@ -30,11 +31,13 @@ type Earlier = AgentContext &
 export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): Promise<MirrorServices> {
   const { dir, loop, view, folders, dynos } = agent;
   const log = agent.log.child({ component: 'mirrors' });
+  const admits = (from: PeerId, part: Omit<MirrorPart, 'copy'>): boolean =>
+    admitsFeed(view(), from, part, folders.held());
   const engine = await openMirrorEngine({
     ...agent,
     dir: join(dir.path, 'volumes'),
     name: agent.config.name,
-    admits: (from, part) => admitsFeed(view(), from, part, folders.held()),
+    admits,
     onChange: () => loop.changes.announce(),
     log,
   });
@@ -50,8 +53,9 @@ export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): 
     engine: parts.use(engine),
     async setAside(volume) {
       const copy = engine.held().find((each) => each.volume === volume)?.copy;
-      if (copy !== undefined) await engine.take(volume, await folders.keptPath(volume, copy));
+      if (copy !== undefined) await engine.setAside(volume, await folders.keptPath(volume, copy));
     },
+    admits,
     countsDir: join(dir.path, 'volumes', '.mirrors', 'counts'),
     state: () => loop.state,
     abstainsForMs: () => abstainsForMs(loop.state, now()),

@@ -10,6 +10,8 @@ export type HeldRecord = {
   readonly through: number;
   /** `at` is by this host's wall clock. */
   readonly instant: null | { readonly source: string; readonly at: number };
+  /** The index lists damage. */
+  readonly isDamaged?: boolean;
 };
 type Records = Map<VolumeId, HeldRecord>;
 

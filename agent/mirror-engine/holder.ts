@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { rename, stat } from 'node:fs/promises';
+import { appendFile, rename, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { syncFileSystem, syncFolder } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
@@ -60,6 +60,7 @@ export class Holder implements AsyncDisposable {
       await mirror.batches.abandon();
       await mirror.batches.discardAfter(mirror.record.through);
       await mirror.apply('use');
+      await this.#listDamage(mirror);
       await mirror.closeFiles();
       mirror.mustHaveInstant();
       await moveFolder(join(mirror.dir, 'files'), folder);
@@ -71,6 +72,22 @@ export class Holder implements AsyncDisposable {
       } finally {
         this.#mirrors.delete(volume);
       }
+    });
+  }
+
+  setAside(volume: VolumeId, folder: string): Promise<void> {
+    return this.#alone(volume, async () => {
+      await this.#dropIfDeleted(volume);
+      const mirror = this.#mirrors.get(volume);
+      if (mirror === undefined) return;
+      await mirror.endUse();
+      await mirror.apply().catch((error: unknown) => {
+        if (mirror.record.instant !== null) throw error;
+      });
+      await mirror.closeFiles();
+      await moveFolder(join(mirror.dir, 'files'), folder);
+      for (const dir of [dirname(folder), dirname(dirname(folder))]) await syncFolder(dir);
+      await this.#drop(volume);
     });
   }
 
@@ -153,8 +170,19 @@ export class Holder implements AsyncDisposable {
     await this.#parts.bin.add(dir);
     await makeFolder(join(dir, 'batches'));
     for (const above of [this.#dir, join(this.#dir, '../..')]) await syncFolder(above);
-    await this.#parts.records.update([[volume, { copy, through: 0, instant: null }]]);
+    await this.#parts.records.update([[volume, { copy, through: 0, instant: null, isDamaged: false }]]);
     return new Mirror(volume, dir, this.#parts);
+  }
+
+  /** Tells the user which files to fetch from elsewhere. After a takeover, a missing one would pass for deleted. */
+  async #listDamage(mirror: Mirror): Promise<void> {
+    if (mirror.record.isDamaged !== true) return;
+    const paths = await mirror.files.call('damagedPaths');
+    if (paths.length === 0) return;
+    const dir = join(this.#dir, '../../.damaged');
+    await makeFolder(dir);
+    await appendFile(join(dir, mirror.volume), `${paths.join('\n')}\n`, { flush: true });
+    for (const each of [dir, dirname(dir)]) await syncFolder(each);
   }
 
   async #moveIndex(from: string, to: string): Promise<void> {

@@ -76,6 +76,7 @@ export async function openMirrorEngine(
   return {
     held: () => holder.held(),
     take: (volume, folder) => holder.take(volume, folder, takenIndex(volume)).catch(explain),
+    setAside: (volume, folder) => holder.setAside(volume, folder).catch(explain),
     drop: (volume) => holder.drop(volume),
     holdStill: (volume, work, backup) => holder.holdStill(volume, work, backup),
     verifierOf: (copy) => [...feeds].map((feed) => feed.verifierOf(copy)).findLast(Boolean),

@@ -50,7 +50,6 @@ export class Mirror {
   readonly #parts: MirrorParts;
   readonly #readers = new Set<AbortController>();
   #files: Remote<MirrorFiles> | null = null;
-  #isDamaged = false;
   #applied: Promise<unknown> = Promise.resolve();
 
   constructor(volume: VolumeId, dir: string, parts: MirrorParts) {
@@ -75,12 +74,12 @@ export class Mirror {
   }
 
   describe(): HeldMirror {
-    const { copy, instant } = this.record;
+    const { copy, instant, isDamaged } = this.record;
     const held = {
       volume: this.volume,
       copy,
       isFed: this.feeder !== null,
-      ...(this.#isDamaged && { isDamaged: true }),
+      ...(isDamaged === true && { isDamaged }),
     };
     if (instant === null) return { ...held, instant };
     const { measured } = this;
@@ -127,7 +126,7 @@ export class Mirror {
     this.#inOrder(async () => {
       await this.#applyDue(0);
       const reply = await this.files.call('verify', request);
-      this.#isDamaged = await this.files.call('hasDamage');
+      await this.#recordDamage();
       return reply as never;
     });
 
@@ -179,6 +178,12 @@ export class Mirror {
     return this.#inOrder(async () => this.#files?.close());
   }
 
+  async #recordDamage(): Promise<void> {
+    const isDamaged = await this.files.call('hasDamage');
+    if (isDamaged !== (this.record.isDamaged ?? false))
+      await this.#parts.records.update([[this.volume, { isDamaged }]]);
+  }
+
   #inOrder<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#applied.then(work);
     this.#applied = result.catch(() => undefined);
@@ -201,6 +206,7 @@ export class Mirror {
         this.#parts.closing.throwIfAborted();
         await this.files.call('apply', this.batches.path(batch), batch.token);
         await this.batches.remove(batch);
+        if (this.record.isDamaged === true) await this.#recordDamage();
       }
       if (this.record.instant !== null && probed > 0) await this.files.call('probe', probed);
     } catch (error) {

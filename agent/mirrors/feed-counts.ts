@@ -2,7 +2,7 @@ import { PlatformError } from '../../src/errors.ts';
 import type { PeerId, VolumeId } from '../../src/ids.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { askPeer, type AskingMesh } from '../lib/peer-service/ask.ts';
-import { mirrorService } from './mirror-service.ts';
+import { mirrorService, UNEXPECTED } from './mirror-service.ts';
 import type { FeedCount } from './rollback-guard.ts';
 
 const TELL_MS = 12_000;
@@ -13,8 +13,9 @@ export async function tellCounts(
   counts: readonly FeedCount[],
   signal: AbortSignal,
 ): Promise<void> {
+  let reply: unknown;
   try {
-    await askPeer(
+    reply = await askPeer(
       mesh,
       to,
       mirrorService,
@@ -27,6 +28,8 @@ export async function tellCounts(
       cause,
     });
   }
+  if (reply === UNEXPECTED)
+    throw new PlatformError('unavailable', 'The receiving host does not expect this copy of the volume');
 }
 
 /** The message has the next steps, because a mirror's problem is reported without its hint. */

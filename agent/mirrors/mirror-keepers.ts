@@ -2,12 +2,13 @@ import { randomBytes } from 'node:crypto';
 import type { VolumeId } from '../../src/ids.ts';
 import type { MirrorEngine } from '../../src/interfaces/mirrors.ts';
 import type { Store } from '../../src/interfaces/store.ts';
-import { holdersOf } from '../../src/ledger/volumes/holders.ts';
+import { holdersOf, mirrorOf } from '../../src/ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
 import { takeOver } from '../../src/mirrors/held-mirrors.ts';
 import { mirroredIn } from '../../src/mirrors/plan-feeds.ts';
 import { mirrorWorldOf } from '../../src/peer/mirror-world.ts';
 import type { PeerState } from '../../src/peer/state.ts';
+import { confirmedOf } from '../../src/roles/confirmed.ts';
 import { restoreMirror } from '../../src/roles/mirrors/mirror-state.ts';
 import type { MirrorEffect, MirrorState, MirrorWorld } from '../../src/roles/mirrors/mirror-state.ts';
 import { stepMirror } from '../../src/roles/mirrors/step-mirror.ts';
@@ -59,6 +60,14 @@ export class MirrorKeepers {
     if (current === undefined || current !== (base ?? current)) return undefined;
     const key = `votes/${volume}/${current}/mirror`;
     return this.#voters.of(key, () => this.#create(key, volume, current));
+  }
+
+  /** Whether this peer's mirror is below the position that the voters have confirmed. */
+  hasLostRounds(id: VolumeId): boolean {
+    const volume = this.#find(id)?.volume;
+    if (volume === undefined || mirrorOf(volume)?.peer !== this.#parts.localPeer.self) return false;
+    const state = this.of(id)?.state;
+    return state != null && this.#guard.heldPosition(id, volume.place.peer) < confirmedOf(state);
   }
 
   #find(id: VolumeId): OwnedVolume | undefined {

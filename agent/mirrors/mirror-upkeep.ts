@@ -28,6 +28,7 @@ export type MirrorUpkeepParts = FeedsParts & {
 export class MirrorUpkeep {
   readonly #parts: MirrorUpkeepParts;
   readonly #feeds: Feeds;
+  readonly #hasLostRounds: (volume: VolumeId) => boolean;
   /** When each mirror may go, by name. One that the roles have named and dropped need not wait. */
   #dropAt = new Map<string, number>();
   /** When to prepare each slug again. */
@@ -36,7 +37,8 @@ export class MirrorUpkeep {
   #reported: Facts = {};
   #sources: ReadonlySet<string> | null = null;
 
-  constructor(parts: MirrorUpkeepParts, feeds: Feeds) {
+  constructor(parts: MirrorUpkeepParts, feeds: Feeds, hasLostRounds: (volume: VolumeId) => boolean) {
+    this.#hasLostRounds = hasLostRounds;
     this.#parts = parts;
     this.#feeds = feeds;
   }
@@ -54,7 +56,7 @@ export class MirrorUpkeep {
     for (const held of engine.held())
       facts[held.volume] = {
         ...heldFact(localPeer.view(), held, Date.now()),
-        ...(held.isDamaged === true && { isDamaged: true }),
+        ...(this.#hasLostRounds(held.volume) && { hasLostRounds: true }),
       };
     for (const { volume } of mirroredIn(localPeer.view().apps)) {
       const copy = mirrorOf(volume)?.copy;

@@ -4,9 +4,11 @@
  * all end in a `volume.move` to the mirror's name, after which the holder takes it like any received copy.
  */
 import { peerRef } from '../../src/api/peer-names.ts';
+import { backOffMs } from '../../src/back-off.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { OpId, PeerId, VolumeId } from '../../src/ids.ts';
 import type {
+  HeldMirror,
   MirrorMoves,
   MirrorPart,
   Mirrors,
@@ -16,8 +18,11 @@ import type {
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import { failsOver, mirrorOf, writerOf } from '../../src/ledger/volumes/holders.ts';
 import { tiedVolumes, type OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
+import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import { needOf, takeOver, volumesById } from '../../src/mirrors/held-mirrors.ts';
+import { areCountsFrozen, inheritsLineage, type Lineage } from '../../src/mirrors/lineage.ts';
 import { mirrorStatus } from '../../src/mirrors/mirror-status.ts';
+import { servesMeanwhile } from '../../src/peer/mirror-world.ts';
 import { isMadeFrom } from '../../src/peer/work.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
@@ -27,7 +32,7 @@ import { RollbackGuard, type FeedCount } from './rollback-guard.ts';
 import { Feeds } from './feeds.ts';
 import type { LostFolders } from './lost-folders.ts';
 import { MirrorKeepers, type MirrorKeepersParts } from './mirror-keepers.ts';
-import { mirrorService, type MirrorRequest } from './mirror-service.ts';
+import { lineageShape, mirrorService, UNEXPECTED, type MirrorRequest } from './mirror-service.ts';
 import { MirrorUpkeep, type MirrorUpkeepParts } from './mirror-upkeep.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { FORMAT_WITH_VERIFIED_COPIES } from '../../src/ledger/format.ts';
@@ -37,12 +42,16 @@ const COLLECT_MS = 60_000;
 /** A round, a slug or the stored rounds of a mirror can be large. */
 const WORK_MS = 3_600_000;
 const VOTE_MS = 15_000;
+/** A move waits for one or two minutes of failed downloads. */
+const PREPARE_ATTEMPTS = 9;
+const PREPARE_AGAIN = { firstMs: 1_000, maxMs: 30_000 };
 /** The author of commands that the agent issues itself. */
 const SELF = { user: 'kith', request: null } as const;
 
 type Parts = MirrorKeepersParts &
   MirrorUpkeepParts & {
     readonly setAside: (volume: VolumeId) => Promise<void>;
+    readonly admits: (from: PeerId, part: Omit<MirrorPart, 'copy'>) => boolean;
     readonly countsDir: string;
     readonly lostFolders: LostFolders;
     readonly abstainsForMs: () => number;
@@ -61,6 +70,15 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     this.#guard = new RollbackGuard({
       ...parts,
       dir: parts.countsDir,
+      self: parts.localPeer.self,
+      inherits: (id) => {
+        const volume = this.#find(id);
+        return volume !== null && inheritsLineage(volume);
+      },
+      isFrozen: ({ volume: id, source }) => {
+        const volume = this.#find(id);
+        return volume === null || areCountsFrozen(volume, source);
+      },
       tell: (to, counts, signal) => tellCounts(parts.mesh, to, counts, signal),
     });
     this.#feeds = new Feeds({ ...parts, engine: this.#guard });
@@ -68,6 +86,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     this.#upkeep = new MirrorUpkeep(
       { ...parts, engine: { ...parts.engine, drop: (id) => this.#giveUp(id) } },
       this.#feeds,
+      (id) => this.#keepers.hasLostRounds(id),
     );
   }
 
@@ -139,21 +158,22 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
   }
 
   async prepare({ app, volume }: VolumeRef, to: PeerId): Promise<void> {
-    const { localPeer, closing, log } = this.#parts;
-    await this.#ask(to, { do: 'prepare', app, volume }, closing).catch((err: unknown) => {
-      log.info({ volume, peer: to, err }, 'failed to prefetch slugs for a move');
-      const owned = this.#must({ app, volume });
-      const slots = new Set(this.#upkeep.slotsOf(owned).map(({ slot }) => slot));
-      const dynos = localPeer.peers().find(({ peer }) => peer === localPeer.self)?.facts?.dynos ?? [];
-      // An app that is down loses nothing by the move.
-      if (!dynos.some(({ slot, phase }) => phase === 'up' && slots.has(slot))) return;
-      const reason = err instanceof Error ? err.message : String(err);
-      throw new PlatformError(
-        'unavailable',
-        `Cannot move volume "${owned.volume.name}": the app's release is not on "${peerRef(localPeer.view(), to).name}" yet. ${reason}`,
-        { hint: 'The app keeps running. Try again, or scale it to 0 to move the volume anyway', cause: err },
-      );
-    });
+    const { closing, log } = this.#parts;
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        await this.#ask(to, { do: 'prepare', app, volume }, closing);
+        break;
+      } catch (err) {
+        log.info({ volume, peer: to, err }, 'failed to prefetch slugs for a move');
+      }
+      if (
+        attempt === PREPARE_ATTEMPTS ||
+        closing.aborted ||
+        !servesMeanwhile(this.#parts.state(), this.#must({ app, volume }))
+      )
+        break;
+      await pause(backOffMs(PREPARE_AGAIN, attempt, Math.random()), closing);
+    }
     await this.#untilVoting({ app, volume });
   }
 
@@ -173,14 +193,17 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     });
   }
 
-  async #answer(request: MirrorRequest, from: PeerId): Promise<number | void> {
+  async #answer(request: MirrorRequest, from: PeerId): Promise<unknown> {
     if (request.do === 'vote')
       return this.#keepers
         .of(request.volume, request.base)
         ?.dispatch({ tag: 'message', from, message: request.message });
     if (request.do === 'count') {
+      // The lineage of a former writer is no reason to set a mirror aside.
+      if (request.counts.some((each) => each.lineage !== undefined && !this.#parts.admits(from, each)))
+        return UNEXPECTED;
       const volume = await this.#guard.findRollback(from, request.counts);
-      if (volume === null) return;
+      if (volume === null) return undefined;
       throw rollbackError(this.#parts.localPeer.view(), from, volume);
     }
     if (request.do === 'reached') return this.#mustHaveReached(request, from);
@@ -189,41 +212,52 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     if (request.do === 'verify') return (await this.#mustVerifier(request)).start();
     if (request.do === 'refresh') return this.#refreshHere(request);
     await Promise.all(this.#upkeep.slotsOf(this.#must(request)).map((slot) => this.#parts.prepare(slot)));
-    await this.#untilVoting(request);
+    return this.#untilVoting(request);
   }
 
-  /** Deletes a replaced mirror, unless the writer's disk went back while this host was away. */
+  /** Deletes a replaced mirror, or keeps it if it has writes that the volume lacks. */
   async #giveUp(id: VolumeId): Promise<void> {
-    const { localPeer, engine, setAside, state, closing, log } = this.#parts;
-    const volume = volumesById(localPeer.view().apps).get(id);
-    const source = engine.held().find((each) => each.volume === id)?.instant?.source;
-    if (volume?.mirror?.isOn !== true || source === undefined) return engine.drop(id);
-    if (this.#guard.isBehind(source)) return setAside(id);
-    const writer = writerOf(volume);
-    if (
-      source !== volume.place.copy ||
-      (state().facts.get(writer)?.format ?? 1) < FORMAT_WITH_VERIFIED_COPIES
-    )
-      return engine.drop(id);
+    const { localPeer, engine, setAside, log } = this.#parts;
+    const find = (): HeldMirror | undefined => engine.held().find((each) => each.volume === id);
+    const volume = this.#find(id);
+    if (volume?.mirror?.isOn !== true) return engine.drop(id);
+    let isAhead: boolean;
     try {
-      const count = await this.#guard.readHeld(id, writer);
-      const signal = AbortSignal.any([closing, AbortSignal.timeout(VOTE_MS)]);
-      await this.#ask(writer, { do: 'reached', volume: id, source, count }, signal);
+      isAhead = await this.#isAheadOf(volume, find()?.instant?.source);
     } catch (err) {
-      if (err instanceof PlatformError && err.code === 'conflict') return setAside(id);
-      return log.debug({ volume: id, err }, 'failed to compare a replaced mirror');
+      isAhead = err instanceof PlatformError && err.code === 'conflict';
+      if (!isAhead) return log.debug({ volume: id, err }, 'failed to compare a replaced mirror');
     }
-    const held = engine.held().find((each) => each.volume === id);
+    const held = find();
     if (held !== undefined && needOf(localPeer.view(), localPeer.peers(), localPeer.self, held) !== 'needed')
-      await engine.drop(id);
+      await (isAhead ? setAside(id) : engine.drop(id));
   }
 
-  async #mustHaveReached({ volume, source, count }: FeedCount, to: PeerId): Promise<void> {
+  /** @param source of the instant of this peer's mirror */
+  async #isAheadOf({ id, place }: Volume, source: string | undefined): Promise<boolean> {
+    const { localPeer, state, closing } = this.#parts;
+    // A volume that came here without using the mirror came from a backup.
+    if (place.peer === localPeer.self || this.#guard.isBehind(source ?? '')) return true;
+    if ((state().facts.get(place.peer)?.format ?? Infinity) < FORMAT_WITH_VERIFIED_COPIES) return false;
+    const count = source === place.copy ? await this.#guard.readHeld(id, place.peer) : 0;
+    const signal = AbortSignal.any([closing, AbortSignal.timeout(VOTE_MS)]);
+    const reply = await this.#ask(
+      place.peer,
+      { do: 'reached', volume: id, source: place.copy, count },
+      signal,
+    );
+    const lineage = lineageShape.safeParse(reply).data;
+    return lineage !== undefined && this.#guard.lineages.isAhead(id, lineage);
+  }
+
+  async #mustHaveReached({ volume, source, count }: FeedCount, to: PeerId): Promise<Lineage> {
     const { localPeer } = this.#parts;
-    if (volumesById(localPeer.view().apps).get(volume)?.place.copy !== source)
+    const found = this.#find(volume);
+    if (found?.place.copy !== source || !found.ready)
       throw new PlatformError('unavailable', 'The volume has moved');
-    if (!(await this.#guard.hasReached({ volume, source, to }, count)))
-      throw rollbackError(localPeer.view(), localPeer.self, volume);
+    const lineage = await this.#guard.lineages.show({ volume, source, to });
+    if (await this.#guard.hasReached({ volume, source, to }, count)) return lineage;
+    throw rollbackError(localPeer.view(), localPeer.self, volume);
   }
 
   /** Otherwise the dynos would be down while the new writer waits for its lease. */
@@ -259,6 +293,10 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     if (!command.parts.some(({ volume }) => volume === ref.volume))
       throw this.#failure(ref, 'its live copy is not complete');
     await localPeer.command(command, SELF);
+  }
+
+  #find(id: VolumeId): Volume | null {
+    return volumesById(this.#parts.localPeer.view().apps).get(id) ?? null;
   }
 
   #must(ref: VolumeRef): OwnedVolume {

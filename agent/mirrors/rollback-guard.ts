@@ -4,15 +4,18 @@
  * The writer keeps a count on the volumes' disk, and raises it after each round with changes. The holder stores it once
  * it is durable there. The writer also shows it before each round, so a lower count than the holder's proves a rollback.
  * A writer that has lost its folder shows 0. The count is the position that voters confirm (src/roles/confirmed.ts).
+ * Once the files have moved, their lineage carries the counts (src/mirrors/lineage.ts).
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Logger } from 'pino';
+import { dequal } from 'dequal';
 import type { PeerId, VolumeId } from '../../src/ids.ts';
 import type { MirrorEngine, MirrorFeed, MirrorPart } from '../../src/interfaces/mirrors.ts';
+import type { Lineage } from '../../src/mirrors/lineage.ts';
 import { hasCode } from '../lib/volume-files/system-calls.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
-import type { FedFolder, LostFolders } from './lost-folders.ts';
+import { Lineages, type LineagesParts } from './lineages.ts';
+import type { FedFolder } from './lost-folders.ts';
 import { readSmall, writeSmall } from './small-files.ts';
 
 export type FeedCount = {
@@ -21,21 +24,24 @@ export type FeedCount = {
   readonly count: number;
   /** A holder whose own disk went back has not caught up with this count yet. */
   readonly isBeforeRound?: boolean;
+  /** From before the round. Older agents send none. */
+  readonly lineage?: Lineage;
 };
 
-type Parts = {
-  readonly dir: string;
+type Shown = FedFolder & { readonly lineage: Lineage };
+
+type Parts = LineagesParts & {
   readonly engine: Pick<MirrorEngine, 'feed' | 'held'>;
-  readonly lostFolders: LostFolders;
+  /** See `areCountsFrozen`. */
+  readonly isFrozen: (folder: FedFolder) => boolean;
   /** Rejects unless the holder's `findRollback` finds none. */
   readonly tell: (to: PeerId, counts: readonly FeedCount[], signal: AbortSignal) => Promise<void>;
   /** Moves a mirror to the kept folders. */
   readonly setAside: (volume: VolumeId) => Promise<void>;
-  readonly closing: AbortSignal;
-  readonly log: Logger;
 };
 
 export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
+  readonly lineages: Lineages;
   readonly #parts: Parts;
   readonly #counts = new Map<string, number>();
   /** By the mirror's name. */
@@ -46,21 +52,27 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.lineages = new Lineages(parts, (name) => this.#update(name, (known) => known));
   }
 
   feed(to: PeerId, parts: readonly (MirrorPart & { readonly folder: string })[]): MirrorFeed {
     const feed = this.#parts.engine.feed(to, parts);
     const folders = parts.map(({ volume, source }) => ({ volume, source, to }));
     let [hasChanged, isConfirmed, hasAsked] = [false, false, false];
+    let told: readonly Lineage[] = [];
     return {
       round: async (options) => {
         if (!hasAsked) await this.#askEarlierHolders(folders, options.signal);
         hasAsked = true;
         const wasConfirmed = isConfirmed;
         isConfirmed = false;
+        const shown = await Array.fromAsync(folders, async (folder) => ({
+          ...folder,
+          lineage: await this.lineages.show(folder),
+        }));
         // Only an accepted count may rise. Otherwise a restored writer could catch up.
-        if ((await this.#tell(to, folders, 0, options.signal)).includes(0))
-          await this.#tell(to, folders, 1, options.signal);
+        if ((await this.#tell(to, shown, 0, options.signal)).includes(0))
+          await this.#tell(to, shown, 1, options.signal);
         const result = await feed.round({
           ...options,
           onProgress(bytes) {
@@ -68,12 +80,15 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
             options.onProgress?.(bytes);
           },
         });
-        if ((hasChanged || !wasConfirmed) && options.isStopped !== true) {
-          const counts = await this.#tell(to, folders, Number(hasChanged), options.signal, false);
+        const others = shown.map(({ lineage }) => lineage.filter((each) => each.to !== to));
+        const isDue =
+          (hasChanged || !wasConfirmed || !dequal(others, told)) && !folders.some(this.#parts.isFrozen);
+        if (isDue || options.isStopped === true) {
+          const counts = await this.#tell(to, shown, Number(hasChanged), options.signal, false);
           for (const [at, { copy }] of parts.entries()) this.#confirmed.set(copy, counts[at] ?? 0);
-          hasChanged = false;
+          [hasChanged, told] = [false, others];
         }
-        isConfirmed = true;
+        isConfirmed = wasConfirmed || isDue;
         // The round may have sent a folder's first files.
         await Promise.allSettled(folders.map((folder) => this.#parts.lostFolders.isLost(folder)));
         return result;
@@ -84,18 +99,20 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
 
   /** On the holder: notes the counts, and returns a volume whose mirror is newer than the writer's files. */
   async findRollback(from: PeerId, counts: readonly FeedCount[]): Promise<VolumeId | null> {
-    for (const { volume, source, count, isBeforeRound = false } of counts) {
+    for (const { volume, source, count, lineage, isBeforeRound = false } of counts) {
       const held = this.#parts.engine.held().find((each) => each.volume === volume)?.instant?.source;
       const isAtRisk = held === source;
-      // The older files have moved to another host, which is about to send them.
-      if (!isAtRisk && held !== undefined && this.isBehind(held)) await this.#parts.setAside(volume);
+      if (!isAtRisk) await this.#keepIfAhead(volume, lineage);
       const seen = await this.#update(`${volume}.from.${from}`, (known) =>
         isAtRisk ? Math.max(known, isBeforeRound ? 0 : count) : count,
       );
+      if (isAtRisk && seen > count) {
+        this.#behind.add(source);
+        return volume;
+      }
       this.#behind.delete(source);
-      if (!isAtRisk || seen <= count) continue;
-      this.#behind.add(source);
-      return volume;
+      if (isBeforeRound) continue;
+      await (lineage ? this.lineages.receive(volume, source, from, lineage) : this.lineages.forget(volume));
     }
     return null;
   }
@@ -123,10 +140,21 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
     return (await this.#update(`${folder.volume}.to.${folder.to}`, (known) => known)) >= count;
   }
 
+  /** Before a round from other files than those of the mirror's instant. */
+  async #keepIfAhead(volume: VolumeId, lineage: Lineage | undefined): Promise<void> {
+    const held = this.#parts.engine.held().find((each) => each.volume === volume);
+    if (held !== undefined) {
+      const isAhead = lineage !== undefined && (await this.lineages.isAhead(volume, lineage));
+      if (!isAhead && !this.isBehind(held.instant?.source ?? '')) return;
+      await this.#parts.setAside(volume);
+    }
+    await this.lineages.forget(volume);
+  }
+
   /** A lost folder could otherwise replace its mirror by way of a third host. A dead holder must not block a new one. */
   async #askEarlierHolders(folders: readonly FedFolder[], signal: AbortSignal): Promise<void> {
     for (const earlier of folders.flatMap((folder) => this.#parts.lostFolders.lostTowardsOthers(folder))) {
-      await this.#tell(earlier.to, [earlier], 0, signal).catch((error: unknown) => {
+      await this.#tell(earlier.to, [{ ...earlier, lineage: [] }], 0, signal).catch((error: unknown) => {
         if (hasCode(error, ['conflict'])) throw error;
       });
     }
@@ -135,7 +163,7 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
   /** Raises the counts by `step`, and returns them once the holder has accepted them. */
   async #tell(
     to: PeerId,
-    folders: readonly FedFolder[],
+    folders: readonly Shown[],
     step: number,
     signal: AbortSignal,
     isBeforeRound: boolean = true,
@@ -144,14 +172,17 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
     const lost: FedFolder[] = [];
     const counts: FeedCount[] = [];
     for (const folder of folders) {
-      const { volume, source } = folder;
+      const { volume, source, lineage } = folder;
       const isLost = await lostFolders.isLost(folder);
       if (isLost) lost.push(folder);
       const count = isLost ? 0 : await this.#update(`${volume}.to.${to}`, (known) => known + step);
-      counts.push({ volume, source, count, isBeforeRound });
+      counts.push({ volume, source, count, isBeforeRound, lineage });
     }
     await tell(to, counts, signal);
-    for (const folder of lost) await lostFolders.accept(folder);
+    for (const folder of lost) {
+      await this.lineages.forgetPast(folder.volume);
+      await lostFolders.accept(folder);
+    }
     return counts.map(({ count }) => count);
   }
 

@@ -73,6 +73,8 @@ export interface MirrorEngine extends AsyncDisposable {
   held(): readonly HeldMirror[];
   /** Ends any feed, finishes applying the last complete round, and durably renames the files to `folder`. */
   take(volume: VolumeId, folder: string): Promise<void>;
+  /** Like `take`, for files that no dyno will use. They may be incomplete. */
+  setAside(volume: VolumeId, folder: string): Promise<void>;
   /** Makes a former writer's folder this peer's mirror, so that the first round sends little. It has the instant of `source`, now. */
   adopt(part: MirrorPart, folder: string): Promise<void>;
   drop(volume: VolumeId): Promise<void>;

@@ -11,7 +11,6 @@ import { mirrorStatus } from './mirror-status.ts';
 import { fromValues } from '../collections/from-values.ts';
 import { remembered } from '../collections/remembered.ts';
 import type { App } from '../ledger/apps/app-types.ts';
-import { isKnownWhole } from './plan-verification.ts';
 
 const entriesIn = fromValues((app: App): (readonly [VolumeId, Volume | null])[] => [
   ...app.volumes.values().map((volume) => [volume.id, app.destroyed ? null : volume] as const),
@@ -28,7 +27,7 @@ export const volumesById = remembered((apps: View['apps']) => new Map(entriesIn(
 export function admitsFeed(
   view: View,
   from: PeerId,
-  { volume: id, source }: MirrorPart,
+  { volume: id, source }: Omit<MirrorPart, 'copy'>,
   folders: readonly { readonly copy: string }[],
 ): boolean {
   const volume = volumesById(view.apps).get(id);
@@ -60,18 +59,23 @@ export function needOf(
   // The successor may have begun with older files than these.
   const isReplaced =
     successor !== null &&
-    isKnownWhole(successor.verification) &&
+    successor.isKnownWhole &&
     successor.peer === mirrorOf(volume)?.peer &&
     (successor.ageSeconds ?? Infinity) * 1_000 <= (held.instant?.ageMs ?? 0);
   return volume.mirror?.isOn === true && held.instant !== null && !isReplaced ? 'needed' : 'spare';
 }
 
 /** @param now wall ms */
-export function heldFact(view: View, { volume, copy, instant }: HeldMirror, now: number): MirrorFact {
-  if (instant === null) return { copy };
+export function heldFact(
+  view: View,
+  { volume, copy, instant, isDamaged }: HeldMirror,
+  now: number,
+): MirrorFact {
+  const fact = { copy, ...(isDamaged === true && { isDamaged }) };
+  if (instant === null) return fact;
   const seconds = ageMsOf(volumesById(view.apps).get(volume), instant, now) / 1_000;
   const step = seconds <= 120 ? 5 : 60;
-  return { copy, ageSeconds: Math.max(1, Math.ceil(seconds / step)) * step };
+  return { ...fact, ageSeconds: Math.max(1, Math.ceil(seconds / step)) * step };
 }
 
 /** Moves a volume, and those tied to it, to their complete mirrors on this peer. */

@@ -1,5 +1,6 @@
 import type { PeerId } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
+import { FORMAT_WITH_VERIFIED_COPIES } from '../ledger/format.ts';
 import { mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
 import type { MirrorFact, VerificationFact } from '../reports/mirror.ts';
@@ -17,7 +18,10 @@ export type MirrorStatus = {
   readonly sentBytes: number | null;
   readonly problem: string | null;
   readonly isDamaged: boolean;
+  readonly hasLostRounds: boolean;
   readonly verification: VerificationFact | null;
+  /** Until then, an earlier copy may have the only whole version of a file. True if an agent is too old to verify. */
+  readonly isKnownWhole: boolean;
 };
 
 /** Null if the volume has no mirror. If the writer was lost while it built a new one, this is the previous one. */
@@ -35,14 +39,25 @@ export function mirrorStatus(peers: readonly PeerStatus[], volume: Volume): Mirr
   const isRecorded = live.has(writerOf(volume)) || (recorded !== undefined && ageAt(recorded) < Infinity);
   const peer = isRecorded ? recorded : (youngest ?? recorded);
   if (peer === undefined) return null;
-  const { sentBytes = null, problem = null } = factAt(writerOf(volume)) ?? {};
+  const { sentBytes = null, problem = null, verification = null } = factAt(writerOf(volume)) ?? {};
+  const isTooOld = peers.some(
+    ({ peer: each, facts }) =>
+      [peer, writerOf(volume)].includes(each) &&
+      facts != null &&
+      (facts.format ?? 1) < FORMAT_WITH_VERIFIED_COPIES,
+  );
   return {
     peer,
     isReachable: live.has(peer),
     ageSeconds: factAt(peer)?.ageSeconds ?? null,
     isCurrent: ageAt(peer) * 1_000 <= CURRENT_MS,
     isDamaged: factAt(peer)?.isDamaged === true,
-    verification: factAt(writerOf(volume))?.verification ?? null,
+    hasLostRounds: factAt(peer)?.hasLostRounds === true,
+    verification,
+    isKnownWhole:
+      verification === null
+        ? isTooOld
+        : verification.verifiedAt !== null && verification.damaged.length === 0,
     sentBytes,
     problem,
   };

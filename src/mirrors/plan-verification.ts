@@ -1,4 +1,4 @@
-import { PATH_LENGTH_MAX, type VerificationFact } from '../reports/mirror.ts';
+import { PATH_LENGTH_MAX } from '../reports/mirror.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const BYTES_PER_DAY = 10 * 1024 ** 3;
@@ -27,11 +27,6 @@ export function planHandover(
     { scope: 'names', withinMs: isHurried ? 10_000 : Infinity },
     { scope: 'all', withinMs: 3_000 },
   ];
-}
-
-/** Until then, an earlier mirror may have the only whole version of a file. Older agents never tell. */
-export function isKnownWhole(fact: VerificationFact | null): boolean {
-  return fact === null || (fact.verifiedAt !== null && fact.damaged.length === 0);
 }
 
 export function shortPath(path: string): string {

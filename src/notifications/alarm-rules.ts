@@ -81,6 +81,7 @@ export const ALARM_RULES: Readonly<Record<string, AlarmRule>> = {
   published_port_taken: HOST,
   runtime_down: HOST,
   volume_change_unclear: HOST,
+  volume_took_over_damaged: HOST,
   web_port_closed: HOST,
 
   app_name_taken_twice: CLUSTER,

@@ -57,6 +57,10 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
       areWritersLeased(state, id),
     heldAgeMs: () => heldAgeMs(tiedVolumes(view, owned), shell.held()),
     isWriterBehind: () => tiedVolumes(view, owned).some(({ volume }) => shell.isBehind(volume.place.copy)),
+    isHeldDamaged: () =>
+      tiedVolumes(view, owned).some(({ volume }) =>
+        shell.held().some((held) => held.volume === volume.id && held.isDamaged === true),
+      ),
     hasWriterStopped: () =>
       !tiedUsers(view, owned).some(({ app, type }) =>
         factsOf(place.peer)?.dynos.some((dyno) => dyno.app === app.id && dyno.type === type),
@@ -95,6 +99,14 @@ export function hasMoveAhead(state: PeerState): boolean {
   return isLeaving || drainMoves(state).length > 0;
 }
 
+/** Whether the app keeps serving here while a move waits for its target. A draining host may be about to shut down. */
+export function servesMeanwhile({ draining, own, fold }: PeerState, owned: OwnedVolume): boolean {
+  if (draining || own.disk?.trouble !== undefined) return false;
+  return tiedUsers(fold.view, owned).some(({ app, type }) =>
+    own.dynos.some((dyno) => dyno.app === app.id && dyno.type === type && dyno.phase === 'up'),
+  );
+}
+
 function previousHolder(state: PeerState, { volume }: OwnedVolume): PeerId | null {
   const holder = livePeersIn(state).find(
     (peer) => state.facts.get(peer)?.mirrors?.[volume.id]?.ageSeconds !== undefined,
@@ -129,9 +141,9 @@ function claimOf(
   if (!failsOver(owned.volume) || whyNoFailover(view, owned) !== null) return 'barred';
   // A planned stop must lose nothing, even if the writer left before its last vote was through.
   if (membership.members.get(writerOf(owned.volume))?.status === 'left') return 'barred';
-  const open = tiedVolumes(view, owned)
-    .map(({ volume }) => volume.mirror?.roles)
-    .filter((roles) => roles?.primary.peer !== self);
+  const tied = tiedVolumes(view, owned);
+  const open = tied.map(({ volume }) => volume.mirror?.roles).filter((roles) => roles?.primary.peer !== self);
   if (open.length === 0) return 'won';
-  return open.every((roles) => roles?.isInSync === true && roles.follower?.peer === self) ? 'open' : 'barred';
+  if (!open.every((roles) => roles?.isInSync === true && roles.follower?.peer === self)) return 'barred';
+  return open.length < tied.length && open.includes(owned.volume.mirror?.roles) ? 'begun' : 'open';
 }

@@ -12,6 +12,8 @@ export type MirrorFact = {
   readonly verification?: VerificationFact;
   /** From the holder: some files are known to be damaged. */
   readonly isDamaged?: boolean;
+  /** From the holder: its disk went back below the confirmed position. */
+  readonly hasLostRounds?: boolean;
 };
 
 export const FILES_LISTED_MAX = 5;

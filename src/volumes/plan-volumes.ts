@@ -6,6 +6,7 @@ import { valuesWhere } from '../collections/from-values.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import { holdersOf, mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
 import { seedOf } from '../mirrors/held-mirrors.ts';
+import { mirrorStatus } from '../mirrors/mirror-status.ts';
 
 /**
  * A copy of a volume on this peer's disk. A `live` copy can be mounted; an `arrived` copy was received and may become
@@ -85,12 +86,13 @@ export function planVolumes(
   return steps;
 }
 
-/** The volumes whose writer is away, has a failing disk, or has found damage. */
+/** The volumes whose writer is away, has a failing disk, or has found damage, and those whose mirror is not verified. */
 export function volumesAtRisk(view: View, peers: readonly PeerStatus[]): readonly VolumeId[] {
   const isSound = (app: AppId, volume: Volume): boolean => {
     const { verdict, facts } = peers.find(({ peer }) => peer === writerOf(volume)) ?? {};
     // A full disk has lost nothing, and may need the space.
     if (verdict !== 'alive' || (facts?.disk?.trouble ?? 'full') !== 'full') return false;
+    if (mirrorStatus(peers, volume)?.isKnownWhole === false) return false;
     return !facts?.dynos.some((dyno) => dyno.app === app && dyno.replica?.fault === 'damaged');
   };
   return appsWithVolumes(view.apps).flatMap(({ id, volumes, destroyed }) =>

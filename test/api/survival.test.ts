@@ -26,6 +26,7 @@ type Scene = {
   readonly age?: number | null;
   readonly problem?: string;
   readonly verification?: object;
+  readonly held?: object;
   readonly backupOn?: string;
   readonly format?: number;
   readonly volume?: object;
@@ -64,7 +65,7 @@ function build(scene: Scene): { view: View; peers: PeerStatus[]; app: App; volum
       dynos: [{ app: app.id, type: 'web', phase: 'up' }],
       mirrors: { v: { verification: scene.verification, problem } },
     },
-    { mirrors: { v: { ageSeconds: age ?? undefined } } },
+    { mirrors: { v: { ageSeconds: age ?? undefined, ...scene.held } } },
     { format },
   ];
   const peers = names.map((peer, at) => ({
@@ -210,4 +211,13 @@ test.each([
   expect(needOf(view, peers, peers[2]!.peer, { volume: volume.id, copy: 'c', isFed: false, instant })).toBe(
     need,
   );
+});
+
+test.each([
+  [{ isDamaged: true }, /has damaged files Unless .* four minutes/],
+  [{ hasLostRounds: true }, /does not take over by itself Start/],
+])('doctor says what is wrong with the live copy of a dead host: %o', (held, text) => {
+  const { view, peers } = build({ ...AUTO, off: ['ash'], held });
+  const [problem] = copyProblems(view, peers, [], [], NOW);
+  expect(`${problem?.message} ${problem?.hint}`).toMatch(text);
 });

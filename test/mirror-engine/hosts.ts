@@ -12,14 +12,17 @@ import type { PeerId, VolumeId } from '../../src/ids.ts';
 import type { Freezer } from '../../src/interfaces/freezer.ts';
 import type { MirrorEngine } from '../../src/interfaces/mirrors.ts';
 
+export type Host = 'a' | 'b' | 'c';
+
 export const VOLUME = 'data' as VolumeId;
 export const signal = new AbortController().signal;
 
-/** Two engines, "a" and "b", with a link that a test can watch and cut. */
+/** Two or three engines, with links that a test can watch and cut. */
 export class Hosts {
   readonly dir: string;
   a!: MirrorEngine;
   b!: MirrorEngine;
+  c!: MirrorEngine;
   isAdmitted = true;
   freezes = 0;
   pids: number[] = [];
@@ -34,7 +37,7 @@ export class Hosts {
     this.dir = dir;
   }
 
-  folder(host: 'a' | 'b', volume = VOLUME) {
+  folder(host: Host, volume = VOLUME) {
     const path = join(this.dir, host, volume);
     mkdirSync(path, { recursive: true });
     return path;
@@ -50,11 +53,11 @@ export class Hosts {
     return this[from].feed((from === 'a' ? 'b' : 'a') as PeerId, parts);
   }
 
-  mirrored(host: 'a' | 'b' = 'b', volume = VOLUME) {
+  mirrored(host: Host = 'b', volume = VOLUME) {
     return this[host].holdStill(volume, async (folder) => treeOf(folder));
   }
 
-  async restart(...hosts: ('a' | 'b')[]) {
+  async restart(...hosts: Host[]) {
     const freezer: Freezer = {
       mapped: async () => this.mapped,
       opened: async () => new Set(await readOpened(this.pids)),
@@ -89,7 +92,7 @@ export class Hosts {
   }
 
   async close() {
-    for (const engine of [this.a, this.b]) await engine[Symbol.asyncDispose]();
+    for (const engine of [this.a, this.b, this.c]) await engine?.[Symbol.asyncDispose]();
     removeTree(this.dir);
   }
 

@@ -8,7 +8,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { systemCall } from '../../agent/lib/volume-files/system-calls.ts';
-import { unclearFiles } from '../../agent/mirrors/unclear-files.ts';
+import { damagedTakeovers, unclearFiles } from '../../agent/mirrors/unclear-files.ts';
 import { Hosts, signal, treeOf, VOLUME } from './hosts.ts';
 
 const COPY = 'b/.mirrors/held/data/files';
@@ -185,6 +185,27 @@ test('a backup verifies the files that it reads, and no others', async () => {
   await backUp(2, 3);
   rot(`${COPY}/y/deep/cat`, 5);
   await expect(backUp(null, 4)).rejects.toThrow('y/deep/cat');
+  await hosts.restart('b');
+  expect(hosts.b.held()).toMatchObject([{ isDamaged: true }]);
+  await hosts.b.take(VOLUME, hosts.folder('b'));
+  expect(sh('cat b/.damaged/data')).toBe('y/deep/cat\n');
+  expect(await damagedTakeovers(join(hosts.dir, 'b'), 'b', { apps: new Map() })).toHaveLength(1);
+});
+
+test('the copy saves a file in use whose disk has flipped a bit, but not if the app flips one', async () => {
+  const { hosts, rot, sh, round } = await start('yes | head -c 262144 > db; echo log > db-wal');
+  const write = (at: number) => sh(`printf x | dd of=a/data/db bs=1 seek=${at} conv=notrunc,fsync`);
+  write(0);
+  await round();
+  expect(sh('ls -A b')).not.toContain('.unclear');
+  sh('cp a/data/db before');
+  rot('a/data/db', 200_000);
+  for (const at of [2, 140_000]) write(at);
+  await round();
+  expect(sh('cmp before b/.unclear/data/*/db; cat b/.unclear/data/*/db-wal')).toBe('log\n');
+  const apps = new Map([['id', { name: 'notes', volumes: new Map([[VOLUME, { name: 'data' }]]) }]]) as never;
+  const [problem] = await unclearFiles(join(hosts.dir, 'b'), 'b', { apps });
+  expect(problem?.hint).toMatch(/kith volumes:restore -a notes data saved.tar --path='?db'?`/);
 });
 
 test('a background walk takes small steps, skips holes, continues after a restart, and then rests', async () => {

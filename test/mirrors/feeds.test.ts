@@ -25,13 +25,16 @@ async function guardedHosts() {
   const guard = (host: 'a' | 'b', lostFolders: LostFolders): RollbackGuard =>
     new RollbackGuard({
       dir: join(hosts.dir, host, 'counts'),
+      self: host as PeerId,
+      inherits: () => true,
+      isFrozen: () => false,
       engine: hosts[host],
       async tell(to, counts) {
         if (to !== 'b') return;
         if ((await guard('b', lostFolders).findRollback('a' as PeerId, counts)) !== null)
           throw new PlatformError('conflict', 'rolled back');
       },
-      setAside: (volume) => hosts[host].take(volume, join(hosts.dir, 'kept')),
+      setAside: (volume) => hosts[host].setAside(volume, join(hosts.dir, 'kept')),
       closing: signal,
       lostFolders,
       log,

@@ -89,11 +89,14 @@ export class MirrorStage extends Stage {
 export function playMirrors(seed: number): number {
   const stage = new MirrorStage([3, 3, 4, 5][seed % 4] ?? 3, seed, KINDS);
   const { mirrors, files } = stage;
+  // The other seeds keep the bound on lost writes. The cluster's size also depends on the seed.
+  const hasBadDisks = seed % 3 !== 0;
   const { random, faults } = stage.sim;
   for (const voters of mirrors.voters) voters.loss = random.pick([0, 0.1, 0.5]) ?? 0;
   faults.run(random.between(8_000, 60_000));
   for (let blow = 0; blow < BLOWS; blow += 1) {
     strike(stage);
+    if (hasBadDisks) spoil(stage);
     // Races are likeliest during a move, and when the holder claims.
     stage.run(random.pick([random.between(0, 2_000), random.between(22_000, 28_000), 70_000]) ?? 0);
     if (random.chance(0.6)) strike(stage);
@@ -108,16 +111,43 @@ export function playMirrors(seed: number): number {
   faults.end();
   for (const peer of stage.peers) peer.start();
   for (const voters of mirrors.voters) voters.loss = 0;
+  const accept = (): void => {
+    files.acceptOlderFiles();
+    stage.sim.clock.after(60_000, accept);
+  };
+  accept();
   // Outlasts the longest back-off of a crashed dyno.
   stage.untilSafe(1_800_000);
   stage.run(20_000);
+  files.emptyTrash();
   if (
+    !files.hasGoneBack &&
     !files.losses.every(({ content }) =>
       files.trash.some((folder) => folder.isKept && folder.content === content),
     )
   )
     throw new Error('Writes that a takeover left behind are not kept');
   return files.losses.length;
+}
+
+/** A disk rots, loses its cache or goes back to an image. Often the volume or its mirror then moves without the holder. */
+function spoil(stage: MirrorStage): void {
+  const { random } = stage.sim;
+  const { writer, holder, witness } = stage.cast();
+  const host = random.pick([writer, writer, holder]) ?? writer;
+  const isUnseen = random.chance(0.5);
+  if (isUnseen) (host === writer ? holder : writer).crash('power-off');
+  if (random.chance(0.4)) stage.files.rot(host);
+  else {
+    host.crash('power-off');
+    stage.files.goBack(host, random.pick([5_000, 90_000]) ?? 0);
+    for (const voters of stage.mirrors.voters) voters.noteLostRounds(witness);
+    host.start();
+  }
+  if (!isUnseen) return;
+  stage.run(random.between(5_000, 40_000));
+  if (random.chance(0.6)) stage.mirrors.move(writer, witness.peer);
+  else if (writer.isRunning() && writer.trouble === null) stage.wish(writer, { peer: witness.peer });
 }
 
 function strike(stage: MirrorStage): void {

@@ -61,7 +61,7 @@ describe('three hosts', () => {
     stage.run(10_000);
     expect(needs()).toEqual(['needed', 'needed']);
     stage.files.full.clear();
-    stage.run(10_000);
+    stage.run(14_000);
     expect(needs()).toEqual(['spare', 'spare']);
   });
 
@@ -236,6 +236,38 @@ describe('bad disks', () => {
     stage.files.goBack(writer, 10_000);
     for (const peer of stage.peers) peer.start();
     stage.until('the holder serves', () => stage.serves(holder), 45_000);
+  });
+
+  test('a damaged mirror gives the writer time to return, whose whole files are then kept', () => {
+    const stage = new MirrorStage(3);
+    const { writer, holder } = stage.cast();
+    stage.files.rot(holder);
+    stage.until(
+      'the damage is found',
+      () => stage.files.held(holder).some(({ isDamaged }) => isDamaged),
+      20_000,
+    );
+    writer.crash('power-off');
+    stage.run(170_000);
+    expect(stage.up(stage.id)).toEqual([]);
+    stage.until('the holder serves', () => stage.serves(holder), 50_000);
+    writer.start();
+    stage.untilSafe();
+    stage.files.emptyTrash();
+    expect(stage.files.trash.map(({ rotten }) => rotten.size)).toEqual([0, 0]);
+  });
+
+  test('a former mirror with the only whole file outlives a restart of the writer', () => {
+    const stage = new MirrorStage(3);
+    const { writer, holder, witness } = stage.cast();
+    stage.files.rot(writer);
+    stage.wish(writer, { peer: witness.peer, failover: 'manual' });
+    stage.run(40_000);
+    stage.files.full.add(witness);
+    writer.crash('agent-down');
+    writer.start();
+    stage.run(20_000);
+    expect(stage.files.held(holder)).toHaveLength(2);
   });
 
   test('a former mirror is used again if it returns before its successor is complete', () => {

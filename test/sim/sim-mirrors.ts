@@ -16,6 +16,7 @@ import type { Sim } from './sim.ts';
 
 const LOOK_MS = 250;
 const LOOKS_PER_ROUND = 12;
+const LOOKS_PER_WALK = 3 * LOOKS_PER_ROUND;
 const MOVE_MS = 60_000;
 
 class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffect> {
@@ -39,8 +40,26 @@ class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffe
   promote(peer: SimPeer, cause: 'failover' | 'forced'): void {
     const here = { self: peer.peer, held: this.#files.held(peer), now: peer.now().wall };
     const command = takeOver(peer.state.fold.view, this.at(peer) as OwnedVolume, here, cause);
+    if (
+      cause === 'failover' &&
+      [...this.#files.mirrors].some(({ host, isBelow }) => host === peer && isBelow)
+    )
+      throw new Error(`${peer.name} takes over below the confirmed position`);
     this.#files.promoted.add(`${command.parts[0]?.copy}`);
     this.ask(peer, command);
+  }
+
+  /** Marks the mirror if it is below the position that its witness has stored. */
+  noteLostRounds(witness: SimPeer): void {
+    const { roles, confirmed = 0 } = this.stateAt(witness)?.votes ?? {};
+    for (const mirror of this.#files.mirrors) {
+      if (
+        roles?.witness === witness.peer &&
+        mirror.copy === roles.follower?.copy &&
+        mirror.content < confirmed
+      )
+        mirror.isBelow = true;
+    }
   }
 
   protected baseAt(peer: SimPeer): string | undefined {
@@ -117,11 +136,18 @@ export class SimMirrors {
   #look(peer: SimPeer, count: number): void {
     const { files } = this;
     if (count % LOOKS_PER_ROUND === 0) {
-      for (const plan of planFeeds(peer.state.fold.view, peer.peer)) files.round(peer, plan);
+      const plans = planFeeds(peer.state.fold.view, peer.peer);
+      for (const plan of plans)
+        if (files.round(peer, plan) && count % LOOKS_PER_WALK === 0) files.verify(peer, plan);
+      if (peer.trouble === null) files.dropSpare(peer);
       for (const { to } of drainMoves(peer.state)) this.move(peer, to);
       const facts = Object.fromEntries(
         files.held(peer).map((held) => [held.volume, heldFact(peer.state.fold.view, held, peer.now().wall)]),
       );
+      for (const { volume, copy } of plans.flatMap(({ parts }) => parts)) {
+        const verification = files.verification(peer, copy);
+        if (verification !== undefined) facts[volume] = { copy, verification };
+      }
       if (!dequal(facts, peer.state.mirrors ?? {})) peer.dispatch({ tag: 'mirrors', facts });
     }
     for (const voters of this.voters)
@@ -158,7 +184,7 @@ export class SimMirrors {
         hold: volume.heldBy as OpId,
       };
     });
-    if (this.files.round(peer, { to: move.to, parts }))
+    if (this.files.round(peer, { to: move.to, parts }, true))
       this.voters[0].ask(peer, { type: 'volume.handOver', to: move.to, parts });
     this.#moves.delete(peer);
   }

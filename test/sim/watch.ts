@@ -80,7 +80,8 @@ export class Watch {
         const isBack =
           incarnation < said.incarnation || (incarnation === said.incarnation && counter < said.counter);
         if (isBack) throw new Error(`${peer.name}: its facts went back to ${incarnation}/${counter}`);
-        this.#said.set(peer, { ...said, incarnation, counter });
+        // A peer must report a disk that cannot store its incarnation. Its next run then counts as restored.
+        if (peer.trouble === null) this.#said.set(peer, { ...said, incarnation, counter });
         break;
       }
       default:

@@ -10,6 +10,7 @@ import { Suspects } from './suspects.ts';
 import { Inspector } from '../verification/inspector.ts';
 import type { Replies, Request } from '../verification/requests.ts';
 import { HolderSide } from '../verification/holder-side.ts';
+import { LIST_START, type Spot } from '../verification/spots.ts';
 
 const CHECK_MS = 300;
 const PAGE_CHARACTERS = 256 * 1024;
@@ -104,6 +105,16 @@ export class MirrorFiles {
 
   hasDamage(): boolean {
     return this.#index.damageCount() > 0;
+  }
+
+  damagedPaths(): string[] {
+    const paths = new Set<string>();
+    for (let last: Spot | undefined = LIST_START; last !== undefined;) {
+      const page = this.#index.damageAfter(last);
+      for (const { path } of page) paths.add(path);
+      last = page.at(-1);
+    }
+    return [...paths];
   }
 
   close(): void {

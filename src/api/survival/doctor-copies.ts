@@ -4,6 +4,7 @@ import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { View } from '../../ledger/view.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
+import { mirrorStatus, type MirrorStatus } from '../../mirrors/mirror-status.ts';
 import { formatDuration } from '../../text/duration.ts';
 import { peerRef } from '../peer-names.ts';
 import type { WatchedServer } from '../servers/watched-servers.ts';
@@ -35,7 +36,8 @@ export function copyProblems(
     const { volume } = owned;
     const copy = liveCopyOf(view, peers, owned);
     const past = takeoverProblems(view, peers, owned);
-    if (!isAlive(peers, writerOf(volume))) return [...past, ...strandedProblems(view, owned, copy)];
+    if (!isAlive(peers, writerOf(volume)))
+      return [...past, ...strandedProblems(view, owned, copy, mirrorStatus(peers, volume))];
     // On a single host, the wish for a live copy only waits.
     if (copy !== null && hostCount(view) > 1) return [...past, liveCopyProblem(owned, copy) ?? []].flat();
     const data = uncopied.get(volume.id);
@@ -131,15 +133,23 @@ function strandedProblems(
   view: View,
   { app, volume }: OwnedVolume,
   copy: LiveCopyResource | null,
+  status: MirrorStatus | null,
 ): readonly Problem[] {
   if (copy?.age_seconds == null) return [];
   const host = peerRef(view, writerOf(volume)).name;
+  const flaws = [
+    status?.isDamaged === true ? '. The copy has damaged files' : '',
+    status?.hasLostRounds === true
+      ? ". The copy's disk has lost writes, so it does not take over by itself"
+      : '',
+  ].join('');
+  const wait = status?.isDamaged === true ? 'four minutes' : 'a minute';
   return [
     {
       id: 'live_copy_available',
       severity: 'warning',
-      message: `The volume "${volume.name}" of "${app.name}" is on "${host}", which is not reachable. Its live copy on "${copy.peer?.name}" is ${formatDuration(copy.age_seconds * 1_000)} old`,
-      hint: `${copy.fails_over ? 'Unless the copy takes over within a minute, start' : 'Start'} "${host}", which loses nothing. To go on with the copy, run \`kith volumes:recover ${volume.name} -a ${app.name}\``,
+      message: `The volume "${volume.name}" of "${app.name}" is on "${host}", which is not reachable. Its live copy on "${copy.peer?.name}" is ${formatDuration(copy.age_seconds * 1_000)} old${flaws}`,
+      hint: `${copy.fails_over ? `Unless the copy takes over within ${wait}, start` : 'Start'} "${host}", which loses nothing. To go on with the copy, run \`kith volumes:recover ${volume.name} -a ${app.name}\``,
       remedy: { type: 'recover_volume', app: app.name, volume: volume.name },
     },
   ];

@@ -80,6 +80,7 @@ function whyStays(
   if (hosts < FAILOVER_HOSTS_MIN) return 'the cluster has fewer than three hosts';
   const lasting = whyNoFailover(view, owned) ?? (status && whyNotRunOn(view, peers, owned, status.peer));
   if (lasting !== null) return lasting;
+  if (status?.hasLostRounds === true) return 'the disk of its copy has lost writes';
   if (status?.isCurrent !== true) return 'it has no current copy';
   const trouble = diskTrouble(peers.find(({ peer }) => peer === status.peer)?.facts?.disk);
   if (trouble !== null) return `the disk of its copy ${trouble}`;

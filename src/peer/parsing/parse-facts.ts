@@ -87,6 +87,7 @@ const verification = z.object({
 });
 const mirror = z.object({
   verification: verification.exactOptional(),
+  hasLostRounds: z.boolean().exactOptional(),
   isDamaged: z.boolean().exactOptional(),
   copy: z.string().max(64),
   ageSeconds: z.number().min(0).exactOptional(),

@@ -39,11 +39,14 @@ function isWriterLost(turn: MirrorTurn): boolean {
   const { world, span } = turn;
   const verdict = world.verdictOf(world.place.peer);
   const awayMs = span('writer away', verdict !== 'alive');
-  const lostMs = span('writer lost', awayMs >= 0 && world.hasMajority());
+  const seenMs = span('writer lost', awayMs >= 0 && world.hasMajority());
+  // Tied volumes count separately. The first would hand back for good if the others were a few seconds late.
+  const lostMs = seenMs >= 0 && world.claim() === 'begun' ? Infinity : seenMs;
   if (lostMs < (verdict === 'restarting' ? RESTART_MS : CLAIM_MS)) return false;
   const ageMs = world.heldAgeMs();
-  if (ageMs !== null && ageMs <= TAKEOVER_AGE_MS_MAX) return true;
-  // After a power cut, the writer gets time to boot. Only the roles can then show that the mirror was current.
+  if (ageMs !== null && ageMs <= TAKEOVER_AGE_MS_MAX && !world.isHeldDamaged()) return true;
+  // After a power cut, or if the mirror is damaged, the writer gets time to boot.
+  // Only the roles can then show that the mirror was current.
   return lostMs >= BOOT_MS && (ageMs ?? 0) - awayMs <= TAKEOVER_AGE_MS_MAX && wasCurrent(turn);
 }
 

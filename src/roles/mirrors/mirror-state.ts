@@ -28,6 +28,8 @@ export type MirrorWorld = VoterWorld & {
   readonly heldPosition: () => number;
   /** The writer has shown this holder a lower count for one of the tied volumes. */
   readonly isWriterBehind: () => boolean;
+  /** This holder knows of damage in one of its mirrors of the tied volumes. */
+  readonly isHeldDamaged: () => boolean;
   readonly hasWriterStopped: () => boolean;
   /** Whether the peer last reported a complete mirror. */
   readonly isComplete: (peer: PeerId) => boolean;
@@ -35,8 +37,8 @@ export type MirrorWorld = VoterWorld & {
   readonly troubleOf: (peer: PeerId) => string | undefined;
   /** Whether this peer's disk is far from full. */
   readonly hasRoom: () => boolean;
-  /** How far this holder is with all tied volumes. */
-  readonly claim: () => 'barred' | 'open' | 'won';
+  /** How far this holder is with all tied volumes. `begun`: it has won another of them, but not this one. */
+  readonly claim: () => 'barred' | 'open' | 'begun' | 'won';
   /** Without a majority, no dyno gets a lease here, and the writer may still have one. */
   readonly hasMajority: () => boolean;
 };
