@@ -10,7 +10,8 @@ import { isExpired, tokenHash } from '../../src/api/people/token.ts';
  */
 export function authenticate(header: string | undefined, tokens: Iterable<Token>, now: number): Token | null {
   const text = tokenOf(header);
-  if (text === null) return null;
+  // Older agents registered the content of an emptied or zeroed token file.
+  if (text === null || text.replaceAll('\0', '') === '') return null;
   const hash = Buffer.from(tokenHash(text), 'hex');
   let found: Token | null = null;
   // Compare against every token in constant time, so that timing does not reveal where a hash differs.

@@ -34,8 +34,9 @@ export async function foundCluster(localPeer: LocalPeer, keys: DataKeys, name: s
  * needs no token.
  */
 export async function ensureToken(localPeer: LocalPeer, path: string, name: string): Promise<void> {
-  let token = readSecretFile(path)?.trim() ?? null;
-  if (token === null || findToken(localPeer.view(), hashOf(token))?.revoked === true) {
+  let token = readSecretFile(path)?.trim() ?? '';
+  // An emptied or zeroed file must not become an admin's password.
+  if (!/^[ -~]+$/.test(token) || findToken(localPeer.view(), hashOf(token))?.revoked === true) {
     token = `kith-${randomBytes(32).toString('base64url')}`;
     replaceFileSync(path, `${token}\n`);
   }

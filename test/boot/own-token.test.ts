@@ -1,11 +1,11 @@
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ensureToken } from '../../agent/boot/found.ts';
 import { LedgerPeer } from '../api/ledger-peer.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
-test("replaces the agent's revoked token at the next start", async () => {
+test("replaces the agent's revoked, emptied or zeroed token at the next start", async () => {
   await using dir = await tempDir();
   const path = join(dir.path, 'token');
   const localPeer = new LedgerPeer();
@@ -19,4 +19,8 @@ test("replaces the agent's revoked token at the next start", async () => {
   localPeer.write({ type: 'token.revoke', token: token ?? '' }, { user: 'ann@example.com', request: null });
   expect(await start()).not.toBe(first);
   expect([...localPeer.view().tokens.values()].map(({ revoked }) => revoked)).toEqual([true, false]);
+  for (const damaged of ['', '\0'.repeat(49)]) {
+    await writeFile(path, damaged);
+    expect(await start()).toMatch(/^kith-/);
+  }
 });
