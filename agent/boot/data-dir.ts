@@ -4,12 +4,16 @@ import { access, constants, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { replaceFileSync } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
+import type { Ledger } from '../../src/ledger/ledger.ts';
+import { createSigner } from '../../src/ledger/signing.ts';
 import { readSecretFile } from '../lib/files/secret-file.ts';
+import { keepSpare, readSpare, sparePath } from '../lib/files/spare-file.ts';
 
 /** Paths in a peer's data directory. */
 export type DataDir = {
   readonly path: string;
   readonly store: string;
+  readonly spareRecords: string;
   readonly snapshots: string;
   /** Names the received ops that are being folded. */
   readonly arriving: string;
@@ -24,6 +28,7 @@ export type DataDir = {
 /** The longest socket path in the data directory. A Unix socket address holds at most 107 bytes. */
 const LONGEST_SOCKET = join('keeper', 'keeper.sock');
 const SOCKET_BYTES_MAX = 107;
+const SEED_BYTES = 32;
 
 /** Creates the data directory if needed, readable only by its owner. */
 export async function openDataDir(path: string): Promise<DataDir> {
@@ -50,6 +55,7 @@ export async function openDataDir(path: string): Promise<DataDir> {
   return {
     path,
     store: at('store'),
+    spareRecords: sparePath(path, 'records'),
     arriving: at('arriving'),
     snapshots: at('snapshots'),
     blobs: at('blobs'),
@@ -80,20 +86,31 @@ export function writeSeed(dir: string, seed: Uint8Array): void {
 
 /** Loads the peer's Ed25519 seed, or creates it on first start. The router process reads the same file. */
 export function loadSeed(dir: string): Uint8Array {
-  const path = join(dir, 'key');
-  const text = readSecretFile(path);
-  if (text === null) {
-    const seed = randomBytes(32);
-    writeSeed(dir, seed);
-    return seed;
-  }
-  const seed = Buffer.from(text.trim(), 'hex');
-  if (seed.length === 32) return seed;
-  throw new PlatformError(
-    'internal',
-    `The peer's key "${path}" is damaged: expected 32 bytes, found ${seed.length}`,
-    {
-      hint: 'Restore it from a backup. Otherwise this host must join again with a new key',
-    },
-  );
+  const text = readSecretFile(join(dir, 'key'));
+  const seed = Buffer.from(text?.trim() ?? '', 'hex');
+  const spare = Buffer.from(readSpare(sparePath(dir, 'key')) ?? '', 'hex');
+  // Damage leaves most bytes alone, or is not hexadecimal. A new identity has little in common with the old one.
+  const isRelated = spare.filter((byte, at) => byte === seed[at]).length > SEED_BYTES / 2;
+  if (seed.length === SEED_BYTES && (seed.equals(spare) || !isRelated)) return seed;
+  if (spare.length === 0 && text !== null)
+    throw damagedKey(dir, `expected ${SEED_BYTES} bytes, found ${seed.length}`);
+  const next = spare.length === 0 ? randomBytes(SEED_BYTES) : spare;
+  writeSeed(dir, next);
+  return next;
+}
+
+/** Under a wrong identity, a peer would discard all its volumes. The right one gets a spare copy. */
+export function confirmSeed(dir: string, seed: Uint8Array, { logs, stranded, fold }: Ledger): void {
+  const { peer } = createSigner(seed);
+  const isAuthor =
+    logs.keys().some((log) => log.startsWith(`${peer}/`)) || stranded.some(({ op }) => op.author === peer);
+  if (logs.size > 0 && !isAuthor && !fold.view.members.has(peer))
+    throw damagedKey(dir, 'it belongs to no host of this cluster');
+  keepSpare(sparePath(dir, 'key'), Buffer.from(seed).toString('hex'));
+}
+
+function damagedKey(dir: string, found: string): PlatformError {
+  return new PlatformError('internal', `The peer's key "${join(dir, 'key')}" is damaged: ${found}`, {
+    hint: 'Restore it from a backup. Otherwise this host must join again with a new data directory. Keep the old one for its volumes',
+  });
 }

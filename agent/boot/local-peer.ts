@@ -23,6 +23,7 @@ import type { Problem } from '../../src/examination.ts';
 import { damagedTakeovers, unclearFiles } from '../mirrors/unclear-files.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { slugsInUse } from '../../src/peer/dynos/slugs-in-use.ts';
+import { storeProblems } from '../store/damage-notes.ts';
 import { damagedBlobs, mendBlobs, scrubBlobs } from '../blobs/blob-scrub.ts';
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
@@ -65,6 +66,7 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
       ...(await webPortProblems(config, loop.state, router)),
       ...(await examinePorts(portHost)),
       ...agent.localNames.problems(),
+      ...(await storeProblems(agent.dir.store, name)),
       ...damagedBlobs(agent.blobs, name),
       ...slowStarts(fold.view, own, Date.now()),
       ...agent.setbacks.problems(fold.view, name, duties),

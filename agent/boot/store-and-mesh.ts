@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import type { Logger } from 'pino';
 import type { ClusterId } from '../../src/ids.ts';
@@ -9,10 +10,13 @@ import type { AgentConfig } from '../config/config.ts';
 import type { DataKeys } from '../keys/data-keys.ts';
 import { openMesh, type MeshOptions } from '../mesh/mesh.ts';
 import { parseInvite } from '../peer/invite-token.ts';
+import { lossNote, noteRefilled } from '../store/damage-notes.ts';
+import { forgetSpareRecords, withSpareRecords } from '../store/spare-records.ts';
 import { openStore } from '../store/store.ts';
-import type { DataDir } from './data-dir.ts';
+import { confirmSeed, type DataDir } from './data-dir.ts';
 import { finishJoin } from './joining/finish-join.ts';
 import { applyGrant, askToJoin, freshRecords, takeSavedGrant } from './joining/join.ts';
+import { refillStore } from './joining/refill-store.ts';
 import { removeStagedLedgers } from './joining/staged-ledger.ts';
 import type { OwnAddresses } from './network/own-addresses.ts';
 import { randomId, readPast, type Past } from './past.ts';
@@ -22,6 +26,7 @@ import type { OnProgress } from '../snapshots/stored-ops.ts';
 import { extendTrial } from '../upgrades/launch.ts';
 import type { Ledger } from '../../src/ledger/ledger.ts';
 import { answeringProbes } from './answer-probes.ts';
+import { withRebuildStatus } from './rebuild-status.ts';
 import { ArrivalWatch } from './arrival-watch.ts';
 import { watchForPoison } from './poison.ts';
 
@@ -55,7 +60,9 @@ export async function openStoreAndMesh(
 ): Promise<StoreAndMesh & { readonly ledger: Ledger }> {
   const { config, own, dir, seed, keys, log } = options;
   const saved = await takeSavedGrant(dir);
-  const store = parts.use(await openStore(dir.store, log.child({ component: 'store' })));
+  if (saved !== null) await forgetSpareRecords(dir);
+  const level = parts.use(await openStore(dir.store, log));
+  const store = parts.use(await withSpareRecords(level, dir, log));
   await removeStagedLedgers(dir);
   if (saved !== null) {
     // The cluster's ledger may have branches below the heights of this peer's snapshot.
@@ -77,15 +84,20 @@ export async function openStoreAndMesh(
         onProgress(progress);
       }),
     );
-  const ledger = await finishJoin({ ...options, store, mdnsOf }, load);
+  let ledger = await finishJoin({ ...options, store, mdnsOf }, load);
+  if (existsSync(lossNote(dir.store)) && !(isEmpty(ledger) && config.join !== null)) {
+    await refillStore({ ...options, store, mdnsOf }, ledger.fold.view);
+    ledger = await withRebuildStatus(dir.socket, log, load);
+  }
+  confirmSeed(dir.path, seed, ledger);
   const past = await readPast(store);
   // The host may still hold one from before the restart.
   own.setFloating([...ledger.fold.view.addresses.keys()]);
-  const isFresh = ledger.logs.size === 0 && ledger.stranded.length === 0;
-  // A founder picks the cluster id before it writes any op, so an interrupted first start can be repeated. A joining
+  const isFresh = isEmpty(ledger);
+  // A founder picks the cluster id before it writes any op, and never reuses that of a lost ledger. A joining
   // peer takes the id from its invite, because mDNS discovery depends on it.
   const invited = isFresh && config.join !== null ? parseInvite(config.join).cluster : null;
-  const cluster = past.cluster ?? ((invited ?? randomId(26)) as ClusterId);
+  const cluster = (isFresh ? null : past.cluster) ?? ((invited ?? randomId(26)) as ClusterId);
   const picked = await pickPort(config.host, config.mesh, past.ports.mesh);
   // IPv4 and IPv6 must use the same port.
   let port = picked === 0 && isEverywhere(config.host) ? await freePort(config.host) : picked;
@@ -104,14 +116,19 @@ export async function openStoreAndMesh(
     const grant = await askToJoin(mesh, config.join, config.name);
     await applyGrant(grant, store, keys);
     await store.putRecord('ports', { ...past.ports, mesh: port });
+    await noteRefilled(dir.store);
     // From here on, this is the start of a member.
     await mesh[Symbol.asyncDispose]();
     await snapshots[Symbol.asyncDispose]();
     await store[Symbol.asyncDispose]();
     return openStoreAndMesh(parts, { ...options, config: { ...config, join: null } });
   }
-  if (past.cluster === null) await store.append([], { cluster });
+  if (past.cluster !== cluster) await store.append([], { cluster });
   return { store, mesh, meshPort: port, past, snapshots, arrivals, ledger, cluster, isFounder: isFresh };
+}
+
+function isEmpty({ logs, stranded }: Ledger): boolean {
+  return logs.size === 0 && stranded.length === 0;
 }
 
 /** libp2p needs a separate listener for each address family. */

@@ -13,6 +13,7 @@ import { replaceFileSync } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { SealOwner } from '../../src/interfaces/local-peer.ts';
 import { readSecretFile } from '../lib/files/secret-file.ts';
+import { keepSpare, readSpare, sparePath } from '../lib/files/spare-file.ts';
 
 const KEY_ID_BYTES = 8;
 const NONCE_BYTES = 12;
@@ -24,11 +25,17 @@ export const keysShape = z.record(z.string().regex(/^[0-9a-f]{16}$/), z.base64()
 /** This peer's copy of the cluster's data keys, stored in DIR/keys.json with mode 0600. */
 export class DataKeys {
   readonly #path: string;
+  readonly #sparePath: string;
   readonly #keys: Map<string, Buffer>;
 
   constructor(dir: string) {
     this.#path = join(dir, 'keys.json');
-    this.#keys = new Map(readKeys(this.#path).map(([id, key]) => [id, Buffer.from(key, 'base64')]));
+    this.#sparePath = sparePath(dir, 'keys.json');
+    const spare = keysShape.parse(JSON.parse(readSpare(this.#sparePath) ?? '{}'));
+    // A key never changes, so the spare is right. Older agents add keys only to the first file.
+    const keys = { ...readKeys(this.#path, Object.keys(spare).length > 0), ...spare };
+    this.#keys = new Map(Object.entries(keys).map(([id, key]) => [id, Buffer.from(key, 'base64')]));
+    if (this.#keys.size > 0) this.#save();
   }
 
   /** Creates and stores a key. A `key.rotate` op with its id makes it the cluster's current key. */
@@ -54,7 +61,7 @@ export class DataKeys {
       const bytes = Buffer.from(key, 'base64');
       if (/^[0-9a-f]{16}$/.test(id) && bytes.length === 32 && !this.#keys.has(id)) this.#keys.set(id, bytes);
     }
-    if (this.#keys.size > before) replaceFileSync(this.#path, JSON.stringify(this.export()));
+    if (this.#keys.size > before) this.#save();
   }
 
   seal(keyId: string, owner: SealOwner, name: string, value: string): Uint8Array {
@@ -89,6 +96,12 @@ export class DataKeys {
     }
   }
 
+  #save(): void {
+    const text = JSON.stringify(this.export());
+    if (readSecretFile(this.#path) !== text) replaceFileSync(this.#path, text);
+    keepSpare(this.#sparePath, text);
+  }
+
   #must(id: string): Buffer {
     const key = this.#keys.get(id);
     if (key === undefined) throw missing(id);
@@ -96,13 +109,14 @@ export class DataKeys {
   }
 }
 
-/** Throws if the file is damaged. Treating it as empty would overwrite it and lose its keys permanently. */
-function readKeys(path: string): [string, string][] {
+/** Throws if the only copy is damaged. Treating it as empty would overwrite it and lose its keys permanently. */
+function readKeys(path: string, hasSpare: boolean): Record<string, string> {
   const text = readSecretFile(path);
-  if (text === null) return [];
+  if (text === null) return {};
   try {
-    return Object.entries(keysShape.parse(JSON.parse(text)));
+    return keysShape.parse(JSON.parse(text));
   } catch (cause) {
+    if (hasSpare) return {};
     throw new PlatformError('internal', `The data keys "${path}" are damaged: the file cannot be parsed`, {
       hint: 'Restore the file from a backup. If other peers have the keys, remove the file and the agent will fetch them again',
       cause,

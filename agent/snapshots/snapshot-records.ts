@@ -2,6 +2,7 @@ import { mkdir, statfs } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { Level } from 'level';
 import { mustRead, SnapshotDamage, type Records } from '../../src/ledger/snapshots/records.ts';
+import { checkLevel, noteClosed } from '../lib/level/check-level.ts';
 import { inSlices } from './in-slices.ts';
 
 const MIB = 1024 * 1024;
@@ -39,6 +40,8 @@ export class SnapshotRecords implements Records, AsyncDisposable {
 
   /** Opens existing records. Throws if they are damaged. */
   async open(): Promise<void> {
+    const [damaged] = await checkLevel(this.#dir);
+    if (damaged !== undefined) throw new SnapshotDamage(`The snapshot's file "${damaged.name}" is damaged`);
     await this.#openDatabase();
     this.#commits = Number(mustRead(this, 'commits'));
     for (let number = Math.max(1, this.#commits - COMMITS_CHECKED); number <= this.#commits; number += 1)
@@ -97,6 +100,7 @@ export class SnapshotRecords implements Records, AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#database?.close();
+    await noteClosed(this.#dir);
   }
 
   #read(key: string): string | undefined {

@@ -1,13 +1,16 @@
+import { hash } from 'node:crypto';
 import * as cbor from '@ipld/dag-cbor';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../src/errors.ts';
 import type { Epoch, PeerId } from '../../src/ids.ts';
 import type { StoredOp } from '../../src/ledger/op.ts';
 import type { Store } from '../../src/interfaces/store.ts';
+import { noteClosed } from '../lib/level/check-level.ts';
 import { ALL_OPS, openValue, opKey, opRange, recordKey, sealValue } from './codec.ts';
+import { noteLoss } from './damage-notes.ts';
 import { GapWatch } from './gap-watch.ts';
 import { LastKeys } from './last-keys.ts';
-import { type Database, describe, isCorruption, openLevel, repairLevel } from './level.ts';
+import { type Database, describe, isCorruption, openLevel, reopenLevel } from './level.ts';
 
 /** A batch is one write and one fsync: large enough to amortize the fsync, small enough not to stall the disk. */
 const BATCH_BYTES_MAX = 8 * 1024 * 1024;
@@ -45,6 +48,8 @@ class LevelStore implements Store {
   /** The loop that empties the queue, or null when idle. */
   #writer: Promise<void> | null = null;
   #hasFailed = false;
+  /** What LevelDB has reported since it was opened. */
+  #corruption: string | undefined;
   #closing: Promise<void> | null = null;
 
   constructor(dir: string, database: Database, log: Logger) {
@@ -73,20 +78,23 @@ class LevelStore implements Store {
   async *range(author: PeerId, epoch: Epoch, from: number, to: number): AsyncIterable<Uint8Array> {
     if (to < from) return;
     // A caller that names the end believes that the store has all ops up to it.
-    const gaps = to === Infinity ? null : new GapWatch(from, (place) => this.#noteLoss(place));
+    const gaps = to === Infinity ? null : new GapWatch(from, (place) => this.#noteGap(place));
     try {
       for await (const [key, value] of this.#database.iterator({
         ...opRange(author, epoch, from, to),
         ...READ_AHEAD,
       })) {
         gaps?.see(key);
-        const bytes = this.#openOp(key, value);
-        if (bytes === null) this.#log.error({ key }, 'stored value is corrupt');
+        const bytes = openValue(key, value);
+        if (bytes === null) await this.#noteDamage(key, value);
         else yield bytes;
       }
       gaps?.expectUpTo(`${author}/${epoch}`, to);
     } catch (error) {
-      if (isCorruption(error)) this.#distrustSnapshot();
+      if (isCorruption(error)) {
+        this.#corruption = String(error);
+        this.#distrustSnapshot();
+      }
       throw describe(error, this.#dir);
     }
   }
@@ -107,7 +115,7 @@ class LevelStore implements Store {
   async *all(onCorrupt: (key: string, reason: string) => void): AsyncIterable<Uint8Array> {
     let after: string = ALL_OPS.gte;
     let isRepaired = false;
-    const gaps = new GapWatch(0, (place) => this.#noteLoss(place));
+    const gaps = new GapWatch(0, (place) => this.#noteGap(place));
     for (;;) {
       try {
         for await (const [key, value] of this.#database.iterator({
@@ -117,9 +125,9 @@ class LevelStore implements Store {
         })) {
           after = key;
           gaps.see(key);
-          const bytes = this.#openOp(key, value);
-          if (bytes === null) onCorrupt(key, 'checksum does not match');
-          else yield bytes;
+          const bytes = openValue(key, value);
+          if (bytes !== null) yield bytes;
+          else await this.#noteDamage(key, value).then(() => onCorrupt(key, 'checksum does not match'));
         }
         return;
       } catch (error) {
@@ -152,17 +160,26 @@ class LevelStore implements Store {
     this.#closing ??= (async () => {
       await this.#writer;
       await this.#database.close();
+      if (this.#damaged.size === 0 && this.#corruption === undefined) await noteClosed(this.#dir);
     })();
     return this.#closing;
   }
 
-  #openOp(key: string, value: Uint8Array): Uint8Array | null {
-    const bytes = openValue(key, value);
-    if (bytes === null) this.#noteLoss(key);
-    return bytes;
+  /** A compaction gives damage a new block checksum. A damaged key is never overwritten, so it counts as a loss only once. */
+  async #noteDamage(key: string, value: Uint8Array): Promise<void> {
+    if (this.#damaged.has(key)) return;
+    this.#noteGap(key);
+    const record = `damaged/${hash('sha256', value)}`;
+    try {
+      if ((await this.getRecord(record)) === key) return;
+      await noteLoss(this.#dir, 'an op does not match its checksum');
+      await this.putRecord(record, key);
+    } catch (err) {
+      this.#log.error({ err }, 'failed to write to store');
+    }
   }
 
-  #noteLoss(place: string): void {
+  #noteGap(place: string): void {
     if (this.#damaged.has(place)) return;
     this.#damaged.add(place);
     this.#log.warn({ place }, 'the store lacks an op; other peers resend it after a start of this agent');
@@ -217,6 +234,7 @@ class LevelStore implements Store {
         for (const write of group) write.resolve();
       } catch (cause) {
         this.#hasFailed = true;
+        if (isCorruption(cause)) this.#corruption = String(cause);
         const error = describe(cause, this.#dir);
         for (const write of group) write.reject(error);
       }
@@ -238,12 +256,7 @@ class LevelStore implements Store {
 
   async #commit(entries: readonly Entry[]): Promise<void> {
     // A failed write may leave a partial record in LevelDB's log. Only reopening the database recovers from that.
-    if (this.#hasFailed) {
-      await this.#database.close();
-      this.#database = await openLevel(this.#dir, this.#log);
-      this.#lastKeys.forget();
-      this.#hasFailed = false;
-    }
+    if (this.#hasFailed || this.#corruption !== undefined) await this.#reopen();
     const known = await this.#knownOps(entries);
     const latest = new Map<string, Uint8Array>();
     for (const { key, bytes, isOp } of entries)
@@ -273,9 +286,19 @@ class LevelStore implements Store {
   }
 
   async #repair(reason: string): Promise<void> {
-    await this.#writer;
+    this.#corruption = reason;
+    // The write reopens the database.
+    await this.putRecord('snapshot', null);
+  }
+
+  async #reopen(): Promise<void> {
+    const [dir, log, corruption] = [this.#dir, this.#log, this.#corruption];
     await this.#database.close();
-    await repairLevel(this.#dir, reason, this.#log);
-    this.#database = await openLevel(this.#dir, this.#log);
+    this.#database = await (corruption === undefined
+      ? reopenLevel(dir, log)
+      : openLevel(dir, log, corruption));
+    this.#lastKeys.forget();
+    this.#hasFailed = false;
+    this.#corruption = undefined;
   }
 }

@@ -60,6 +60,7 @@ export const ALARM_RULES: Readonly<Record<string, AlarmRule>> = {
   health_check_failing: { event: 'app.degraded', holdMs: 5 * DOWN_MS },
   release_not_fetched: { event: 'app.degraded', holdMs: EXPECTED_MS },
 
+  store_damaged: HOST,
   blob_damaged: { ...HOST, holdMs: 2 * EXPECTED_MS },
   clock_wrong: { ...HOST, holdMs: EXPECTED_MS },
   database_copy_kept: HOST,

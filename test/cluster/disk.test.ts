@@ -9,7 +9,7 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
 import { eventually } from '../helpers/eventually.ts';
@@ -119,7 +119,7 @@ test(
   },
 );
 
-/** Ways in which a torn write can damage the store's newest file. */
+/** Ways in which a disk can damage the store's newest file. */
 const DAMAGES: Readonly<Record<string, (path: string) => void>> = {
   'cut in half': (path) => truncateSync(path, Math.floor(statSync(path).size / 2)),
   'cut within its last bytes': (path) => truncateSync(path, Math.max(0, statSync(path).size - 5)),
@@ -129,6 +129,7 @@ const DAMAGES: Readonly<Record<string, (path: string) => void>> = {
     bytes.fill(0xa5, middle, middle + 64);
     writeFileSync(path, bytes);
   },
+  'gone with its folder': (path) => rmSync(dirname(path), { recursive: true }),
 };
 
 test('a peer starts with a damaged store and repairs it from the other peers', LONG, async () => {

@@ -95,11 +95,24 @@ test('secrets appear only in the key files, not in logs, other files or command 
   expect(found('wrong-token-of-somebody')).toEqual([]);
   expect(found(invite)).toEqual([]);
   expect(found(ash.token)).toEqual(['ash/token']);
-  expect(found(dataKey ?? '')).toEqual(['ash/keys.json', 'birch/keys.json']);
-  expect(found(seed)).toEqual(['ash/key']);
+  expect(found(dataKey ?? '')).toEqual([
+    'ash/keys.json',
+    'ash/spare/keys.json',
+    'birch/keys.json',
+    'birch/spare/keys.json',
+  ]);
+  expect(found(seed)).toEqual(['ash/key', 'ash/spare/key']);
   expect(found('PRIVATE KEY')).toEqual([]);
   expect(found(key.split('\n')[1] ?? '')).toEqual([]);
-  for (const file of ['token', 'key', 'keys.json', 'kith.sock', 'keeper/keeper.sock', 'router/router.sock'])
+  for (const file of [
+    'token',
+    'key',
+    'spare',
+    'keys.json',
+    'kith.sock',
+    'keeper/keeper.sock',
+    'router/router.sock',
+  ])
     expect(statSync(join(ash.dir, file)).mode & 0o077, file).toBe(0);
 });
 
@@ -156,7 +169,7 @@ test('a failed source download does not reveal the credentials in its URL', LONG
 test('recovers lost data keys from other peers', LONG, async () => {
   birch.agent.signalAgent('SIGKILL');
   await birch.agent.exited();
-  execFileSync('rm', [join(birch.dir, 'keys.json')]);
+  execFileSync('rm', [join(birch.dir, 'keys.json'), join(birch.dir, 'spare', 'keys.json')]);
   await birch.start();
   const value = async (): Promise<boolean> =>
     (await birch.kith(['config:get', 'SECRET', '-a', 'vault'])).trim() === VALUE;

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import pino from 'pino';
 import { expect, test } from 'vitest';
+import { storeProblems } from '../../agent/store/damage-notes.ts';
 import { openStore } from '../../agent/store/store.ts';
 import type { Epoch, PeerId } from '../../src/ids.ts';
 import type { Store } from '../../src/interfaces/store.ts';
@@ -145,11 +146,10 @@ test('damaged bytes are reported and skipped, and can be written again', async (
   await writeFile(path, bytes);
 
   await using store = await openStore(dir.path, log);
-  const reported: string[] = [];
-  const left = await texts(store.all((key, reason) => reported.push(`${key}: ${reason}`)));
-  expect(reported.length).toBeGreaterThan(0);
+  const left = await everything(store);
+  expect(await storeProblems(dir.path, 'ash')).toMatchObject([{ id: 'store_damaged' }]);
   expect(left.length).toBeLessThan(4000);
-  expect(left.length).toBeGreaterThan(1500);
+  expect(left.length).toBeGreaterThan(3950);
   await store.append([storedOp(1), storedOp(2)]);
   expect(await texts(store.range(author, epoch, 1, 2))).toHaveLength(2);
 });

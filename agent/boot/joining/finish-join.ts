@@ -14,7 +14,7 @@ import { withRebuildStatus } from '../rebuild-status.ts';
 import { renewLeases } from '../renew-leases.ts';
 import { watchRemoval } from './watch-removal.ts';
 
-type Parts = {
+export type JoinParts = {
   readonly store: Store;
   readonly dir: DataDir;
   readonly seed: Uint8Array;
@@ -25,7 +25,7 @@ type Parts = {
 
 /** Returns the result of `load`, after copying the rest of the ledger if a join is unfinished. */
 export async function finishJoin<Loaded>(
-  parts: Parts,
+  parts: JoinParts,
   load: (onProgress: OnProgress) => Promise<Loaded>,
 ): Promise<Loaded> {
   const { store, dir, seed, stopping, log } = parts;

@@ -2,9 +2,7 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { access } from 'node:fs/promises';
 import type { SlugFile } from '../../../src/interfaces/slug-files.ts';
-
-/** Other errors, such as too many open files, say nothing about the file. */
-const UNREADABLE = ['ENOENT', 'EIO', 'EBADMSG', 'EUCLEAN'];
+import { isUnreadable } from './unreadable.ts';
 
 /** @param pace awaited after each chunk, to limit the rate */
 export async function matchesId(
@@ -18,7 +16,7 @@ export async function matchesId(
       await pace?.(chunk.length);
     }
   } catch (error) {
-    if (UNREADABLE.includes((error as NodeJS.ErrnoException).code ?? '')) return false;
+    if (isUnreadable(error)) return false;
     throw error;
   }
   return sum.digest('hex') === id;

@@ -1,0 +1,59 @@
+/*
+ * A store that has lost ops shows an old cluster. Acting on it would start old releases, and discard the volumes and blobs
+ * that came later. So the peer first copies the ledger, as a joining peer does.
+ */
+import { readFile } from 'node:fs/promises';
+import { PlatformError } from '../../../src/errors.ts';
+import type { ClusterId, PeerId } from '../../../src/ids.ts';
+import type { View } from '../../../src/ledger/view.ts';
+import { readAddressRecords } from '../../../src/peer/address-book.ts';
+import { REBUILDING } from '../../../src/api/hosts/rebuilding.ts';
+import { openMesh } from '../../mesh/mesh.ts';
+import { lossNote, noteRefilled } from '../../store/damage-notes.ts';
+import { copyLedger, type CopyProgress } from '../../sync/copy-ledger.ts';
+import { randomId } from '../past.ts';
+import { refuseRequests } from '../refuse-requests.ts';
+import type { JoinParts } from './finish-join.ts';
+
+/**
+ * Waits until a member has sent its ops. Throws if there is no other member.
+ * @param view what is left of the ledger
+ */
+export async function refillStore(
+  { store, dir, seed, mdnsOf, stopping, log }: JoinParts,
+  view: View,
+): Promise<void> {
+  const note = lossNote(dir.store);
+  const damage = `The store "${dir.store}" has lost changes: ${(await readFile(note, 'utf8')).trim()}`;
+  const goOn = `save a copy of "${dir.path}", delete "${note}" and restart the agent. Apps and volumes may then go back to an earlier state`;
+  // The lost ops may include our own, whose numbers must not be used again.
+  await store.append([], { epoch: randomId(16), snapshot: null, copied: null });
+  const cluster = ((await store.getRecord('cluster')) ?? view.cluster) as ClusterId | null;
+  await using mesh = await openMesh({ seed, listen: [], log, mdns: cluster && mdnsOf(cluster) });
+  const members = [...readAddressRecords(await store.getRecord('addresses'), null)]
+    .filter(([peer]) => peer !== mesh.self && view.members.get(peer)?.state !== 'removed')
+    .map(([peer, known]) => ({ peer, addrs: known.map(({ addr }) => addr) }));
+  if (cluster === null || members.length === 0)
+    throw new PlatformError('internal', `${damage}. No other host is known to have them`, {
+      hint: `Start an agent with a new data directory, and run \`kith cluster:restore\`. Without a backup, ${goOn}`,
+    });
+
+  const hint = `Start another host of the cluster. If none is left, ${goOn}`;
+  log.error({ damage, hint }, 'waiting for a copy of the ledger');
+  let progress = 'connecting';
+  const onProgress = ({ ops, obstacle }: CopyProgress): void =>
+    void (progress = obstacle ?? `copied ${ops.toLocaleString('en')} ops`);
+  await using _ = await refuseRequests(dir.socket, () => ({
+    id: REBUILDING.id,
+    message: `${REBUILDING.prefix}${progress}. ${damage}`,
+    hint,
+  }));
+  mesh.setMembers(members);
+  const copy = (inviter: PeerId): Promise<void> =>
+    copyLedger({ cluster, members, inviter, heights: {} }, { mesh, store, signal: stopping, onProgress });
+  // The first member that answers may be behind, so the others add what they have.
+  await copy(mesh.self);
+  for (const peer of mesh.connected()) await copy(peer);
+  await store.putRecord('copied', null);
+  await noteRefilled(dir.store);
+}

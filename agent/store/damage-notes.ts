@@ -1,0 +1,56 @@
+/* Files beside LevelDB's that say what happened to the store. They outlast a crash during its repair. */
+import { access, mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { moveDurably, replaceFile } from '../../outside/replace.ts';
+import type { Problem } from '../../src/examination.ts';
+
+/** While this file exists, the ledger may lack ops that this host has acted on. */
+export function lossNote(dir: string): string {
+  return join(dir, 'INCOMPLETE');
+}
+
+/** Holds damaged files as they were found. LevelDB's repair uses it too. */
+function lostFolder(dir: string): string {
+  return join(dir, 'lost');
+}
+
+export async function noteLoss(dir: string, reason: string): Promise<void> {
+  await replaceFile(lossNote(dir), `${reason}\n`);
+}
+
+export async function noteRefilled(dir: string): Promise<void> {
+  if (await exists(lossNote(dir))) await moveDurably(lossNote(dir), await inLost(dir, 'INCOMPLETE'));
+}
+
+export async function inLost(dir: string, name: string): Promise<string> {
+  await mkdir(lostFolder(dir), { recursive: true });
+  return join(lostFolder(dir), name);
+}
+
+export async function storeProblems(dir: string, host: string): Promise<readonly Problem[]> {
+  if (await exists(lossNote(dir)))
+    return [
+      {
+        id: 'store_damaged',
+        severity: 'warning',
+        message: `The ledger on the disk of "${host}" has lost changes`,
+        hint: "Check that host's disk. Restart its agent while another host is up, and it copies them back",
+      },
+    ];
+  if (!(await exists(lostFolder(dir)))) return [];
+  return [
+    {
+      id: 'store_repaired',
+      severity: 'info',
+      message: `The store of "${host}" was damaged, and has been repaired`,
+      hint: `Check that host's disk. Then delete "${lostFolder(dir)}"`,
+    },
+  ];
+}
+
+function exists(path: string): Promise<boolean> {
+  return access(path).then(
+    () => true,
+    () => false,
+  );
+}
