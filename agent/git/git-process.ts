@@ -18,6 +18,9 @@ const MEMORY_LIMITS = [
   'pack.threads=1',
 ].flatMap((setting) => ['-c', setting]);
 
+/** Git does not sync refs by default, even when `gc` moves them all into one file. This adds to its defaults. */
+const SYNC_REFS = ['-c', 'core.fsync=reference'];
+
 /**
  * Starts git on a repository, isolated from the agent's environment and from system and user configuration.
  * @param quarantine gives access to the objects of a push that is not yet accepted
@@ -27,7 +30,7 @@ export function spawnGit(
   args: readonly string[],
   { quarantine, env = {}, stdio = 'pipe', isGroup = false }: GitOptions = {},
 ): ChildProcess {
-  return spawn('git', ['--git-dir', repo, ...MEMORY_LIMITS, ...args], {
+  return spawn('git', ['--git-dir', repo, ...MEMORY_LIMITS, ...SYNC_REFS, ...args], {
     cwd: '/',
     detached: isGroup,
     stdio,

@@ -10,7 +10,8 @@ import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createInflate } from 'node:zlib';
 import { moveDurably } from '../../outside/replace.ts';
-import { mustGit, tryGit } from './git-process.ts';
+import { killWhenStuck } from '../lib/processes/kill-when-stuck.ts';
+import { exitStatus, mustGit, spawnGit, tryGit } from './git-process.ts';
 
 /** A repository up to this size is read at every use, which takes some milliseconds. */
 const SMALL_BYTES = 8 * 1024 ** 2;
@@ -75,7 +76,7 @@ async function isWhole({ name, path, size }: ObjectFile): Promise<boolean> {
 async function dropBrokenRefs(repo: string): Promise<void> {
   const list = ['for-each-ref', '--format=%(refname)'];
   const packed = join(repo, 'packed-refs');
-  if ((await tryGit(repo, list)) === null && existsSync(packed)) await setAside(repo, packed);
+  if (!(await succeeds(repo, list)) && existsSync(packed)) await setAside(repo, packed);
   for (const ref of (await mustGit(repo, list)).split('\n')) {
     if (ref === '' || (await isConnected(repo, ref))) continue;
     const line = `${await tryGit(repo, ['rev-parse', ref])} ${ref}\n`;
@@ -84,8 +85,17 @@ async function dropBrokenRefs(repo: string): Promise<void> {
   }
 }
 
-async function isConnected(repo: string, start: string): Promise<boolean> {
-  return (await tryGit(repo, ['rev-list', '--objects', '--quiet', start])) !== null;
+function isConnected(repo: string, start: string): Promise<boolean> {
+  return succeeds(repo, ['rev-list', '--objects', '--quiet', start]);
+}
+
+/** Throws if git is killed, for example for lack of memory. That says nothing about the repository. */
+async function succeeds(repo: string, args: readonly string[]): Promise<boolean> {
+  const git = spawnGit(repo, args, { stdio: 'ignore' });
+  killWhenStuck(git);
+  const status = await exitStatus(git);
+  if (status === null) throw new Error(`git was killed while it checked "${repo}"`);
+  return status === 0;
 }
 
 async function setAside(repo: string, path: string): Promise<void> {

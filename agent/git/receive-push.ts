@@ -91,7 +91,6 @@ function settings(hooks: string): readonly string[] {
     'receive.maxInputSize': String(PUSH_BYTES_MAX),
     // Git syncs packs to disk but not loose objects, which a power cut could leave empty.
     'receive.unpackLimit': '1',
-    'core.fsync': 'reference',
     'receive.denyDeleteCurrent': 'refuse',
     // CI systems push from clones without history.
     'receive.shallowUpdate': 'true',
