@@ -19,7 +19,6 @@ import type { Snapshots } from '../../src/ledger/backups/backup-types.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { inBatches, writePacks } from '../lib/archives/op-packs.ts';
-import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
 import {
   type BackupParts,
   type Chunks,
@@ -125,10 +124,11 @@ async function* entries(
 
 /** Brings an intact copy of a blob to this host. False if no reachable host has one. */
 export async function fetchBlob(parts: BackupParts, id: BlobId): Promise<boolean> {
-  await removeIfDamaged(parts.blobs, id);
+  if (await parts.blobs.verify(id)) return true;
   if (isAway(parts, id)) return false;
   await parts.blobs.fetch(id, parts.holders(id), backupDeadline(parts));
-  return true;
+  // A damaged copy stays if no host has a better one.
+  return parts.blobs.verify(id);
 }
 
 function isAway({ localPeer, blobs, holders }: BackupParts, id: BlobId): boolean {

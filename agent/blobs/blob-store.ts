@@ -80,16 +80,16 @@ export class BlobStore implements Blobs, AsyncDisposable {
     return this.#damaged;
   }
 
-  /** Reads a blob, and records whether it is damaged. */
-  async verify(id: BlobId, pace?: (bytes: number) => Promise<void>): Promise<void> {
+  async verify(id: BlobId, pace?: (bytes: number) => Promise<void>): Promise<boolean> {
     const file = { id, path: this.#files.path(id) };
-    if (!this.has(id) || this.#damaged.has(id) || (await matchesId(file, pace))) return;
+    if (!this.has(id) || this.#damaged.has(id)) return false;
     // A good copy may have arrived during the slow read.
-    if ((await matchesId(file)) || !this.has(id)) return;
+    if ((await matchesId(file, pace)) || (await matchesId(file)) || !this.has(id)) return this.has(id);
     this.#log.warn({ blob: id }, 'blob is damaged');
     this.#damaged.add(id);
     this.#changed();
     await this.#files.markDamaged(id);
+    return false;
   }
 
   path(id: BlobId): string {

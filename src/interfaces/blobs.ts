@@ -14,6 +14,8 @@ export interface Blobs {
    * progress, so callers need no time limit.
    */
   fetch(id: BlobId, from: readonly PeerId[], signal?: AbortSignal): Promise<void>;
+  /** Reads a blob, and returns whether it is here and whole. The next `fetch` tries to replace a damaged one. */
+  verify(id: BlobId): Promise<boolean>;
   /** Copies a blob to up to `copies` of these peers. Resolves with the peers that stored it durably. */
   replicate(
     id: BlobId,

@@ -21,6 +21,10 @@ export class FileBlobs implements Blobs {
     return this.#ids.has(id);
   }
 
+  verify(id: BlobId): Promise<boolean> {
+    return Promise.resolve(this.has(id));
+  }
+
   list(): readonly BlobId[] {
     return [...this.#ids];
   }

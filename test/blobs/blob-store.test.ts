@@ -317,7 +317,7 @@ test('keeps and reports a damaged blob until a good copy replaces it', async () 
   const id = idOf(Buffer.from('backup'));
   for (const store of peers.stores) await store.write(Readable.from(['backup']));
   await rot(peers.stores[0]!.path(id));
-  await peers.stores[0]!.verify(id);
+  expect(await Promise.all(peers.stores.map((store) => store.verify(id)))).toEqual([false, true]);
   await using blobs = await openBlobs({
     dir: join(peers.dir, 'a'),
     mesh: mesh.peer('restarted'),
