@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import * as cbor from '@ipld/dag-cbor';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../src/errors.ts';
@@ -7,7 +8,7 @@ import type { StoredOp } from '../../src/ledger/op.ts';
 import type { Store } from '../../src/interfaces/store.ts';
 import { noteClosed } from '../lib/level/check-level.ts';
 import { ALL_OPS, openValue, opKey, opRange, recordKey, sealValue } from './codec.ts';
-import { noteLoss } from './damage-notes.ts';
+import { lossNote, noteLoss } from './damage-notes.ts';
 import { GapWatch } from './gap-watch.ts';
 import { LastKeys } from './last-keys.ts';
 import { type Database, describe, isCorruption, openLevel, reopenLevel } from './level.ts';
@@ -113,6 +114,7 @@ class LevelStore implements Store {
   }
 
   async *all(onCorrupt: (key: string, reason: string) => void): AsyncIterable<Uint8Array> {
+    if (existsSync(lossNote(this.#dir))) onCorrupt(ALL_OPS.gte, 'ops are lost');
     let after: string = ALL_OPS.gte;
     let isRepaired = false;
     const gaps = new GapWatch(0, (place) => this.#noteGap(place));

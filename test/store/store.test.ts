@@ -146,7 +146,9 @@ test('damaged bytes are reported and skipped, and can be written again', async (
   await writeFile(path, bytes);
 
   await using store = await openStore(dir.path, log);
-  const left = await everything(store);
+  const reported: string[] = [];
+  const left = await texts(store.all((key, reason) => reported.push(`${key}: ${reason}`)));
+  expect(reported.length).toBeGreaterThan(0);
   expect(await storeProblems(dir.path, 'ash')).toMatchObject([{ id: 'store_damaged' }]);
   expect(left.length).toBeLessThan(4000);
   expect(left.length).toBeGreaterThan(3950);
