@@ -29,10 +29,15 @@ test('each deletion names code and a test that exist', () => {
 
 test('docs/deletions.md lists each file that deletes data', () => {
   const found = filesWith(
-    /\b(?:rm|unlink)(?:Sync)?\(|\brm -|bin\.add\(|blobs\.remove\(|query\(`DROP DATABASE|'FLUSH(?:DB|ALL)'/,
-    ['agent/{addons,backups,blobs,databases,git,mirror-engine,mirrors,replicas,volumes}/**', 'services/**'],
-    // These delete only their own drafts, markers and indexes.
+    /\b(?:rm|unlink)(?:Sync)?\(|\brm -|bin\.add\(|(?:blobs|files)\.(?:remove|destroy)\(|'DELETE', name|query\(`DROP DATABASE|'FLUSH(?:DB|ALL)'/,
     [
+      'agent/{addons,backups,blobs,boot/joining,databases,git,logs,mirror-engine,mirrors,replicas,volumes}/**',
+      'services/**',
+    ],
+    // These delete only their own drafts, markers and indexes, or act for restic.
+    [
+      'agent/backups/{history/store-keeper,restic/{make-snapshot,rest-server,restic}}.ts',
+      'agent/{blobs/blob-store,logs/spool}.ts',
       'agent/backups/{copies/{read,unpack}-copy,restic/{restore-snapshot,workspace},temporary-blob}.ts',
       'agent/{databases/server-dyno,git/remote-repositories,volumes/{swap-record,volume-copying}}.ts',
       'agent/mirror-engine/{batches,mirror,mirror-engine,files/{index-database,source-files,spool}}.ts',

@@ -16,6 +16,7 @@ import {
 import type { Roles } from '../../src/ledger/volumes/roles-types.ts';
 import { firstRoles } from '../../src/ledger/volumes/roles.ts';
 import { forced, withFollower } from '../../src/roles/changes.ts';
+import { planVolumes } from '../../src/volumes/plan-volumes.ts';
 
 const APP = appId(1);
 const id = (n: number): VolumeId => `00000000-0000-4000-8000-00000000000${n}` as VolumeId;
@@ -129,6 +130,14 @@ test('a mounted volume cannot be destroyed, and a destroyed volume is remembered
   a.run(destroy);
   expect(a.app().volumes.size).toBe(0);
   expect([...a.app().destroyedVolumes]).toEqual([id(1)]);
+});
+
+test('discards a folder only if the ledger knows its volume and no longer names it', () => {
+  const [a] = withVolume();
+  const held = [1, 2].map((n) => ({ volume: id(n), copy: COPY, state: 'live' as const }));
+  expect(planVolumes(a.view, a.id, held, new Set())).toEqual([]);
+  a.run({ type: 'volume.destroy', app: APP, volume: id(1) });
+  expect(planVolumes(a.view, a.id, held, new Set())).toMatchObject([{ tag: 'discard', volume: id(1) }]);
 });
 
 test('a late duplicate of volume.create does not undo a move', () => {
