@@ -177,6 +177,7 @@ function wishWhileLeading(turn: Turn, own: SeatDyno | null): Roles | null {
   const follower = liveFollower(turn);
   // This comes first, since the fault may also have ended the stream. A flush would fail or hang.
   if (mustEscape(turn) && follower?.replica?.doubt === undefined) {
+    if (span('must escape', true) < timing.ESCAPE_MS) return null;
     state.failedAt = turn.world.now;
     enter(turn, 'yielding');
     return null;

@@ -39,6 +39,8 @@ export const TELL_MS = 2_000;
 export const RETELL_MS = 60_000;
 /** How long a copy that has restarted waits for the other's host, which may be checking its disk after a power cut. */
 export const BOOT_MS = 180_000;
+/** Both disks may have filled together. The follower's host needs this long to look at its disk and tell. */
+export const ESCAPE_MS = 3_500;
 /** How long a follower lets a primary with a bad disk try to hand over, which loses nothing in Redis either. */
 export const BAD_DISK_MS = 6_000;
 /** A server that handed over because of a fault is not given the role back for the same reason within this time. */

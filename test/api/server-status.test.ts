@@ -91,6 +91,8 @@ test.each<[string, Scene, string, RegExp]>([
   ['never had a follower', { roles: null }, 'no', /^info .*kith redis:follow/],
   ['just lost its follower', { off: ['birch'] }, 'no', /^warning .*"birch" is not reachable/],
   ['has a failing follower', { roles: BEHIND, birch: { problem: 'No room' } }, 'no', /^warning .*No room/],
+  ['has a deaf follower', { birch: { fault: 'refuses', problem: 'Deaf' } }, 'no', /^warning .*Deaf/],
+  ['is down on a full disk', { ash: { ...WAITING, fault: 'disk', problem: 'Full' } }, 'no', /Free space/],
   ['has a bad page', { ash: DAMAGED }, 'automatic', /^error .*A bad page.*"birch".*redis:switch[^,]*,[^,]*$/],
   ['has two bad copies', { ash: DAMAGED, birch: DAMAGED }, 'automatic', /^error .*restore a backup/],
   ['is full', { ash: FULL }, 'automatic', /^error .*Apps cannot write.*No memory.*ps:type/],

@@ -148,6 +148,17 @@ describe('a primary that cannot write', () => {
     expect(stage.roles.epoch).toBe(1);
   });
 
+  test("stays if the follower's host notices its full disk a little later", () => {
+    const stage = new FailoverStage(3);
+    const { primary, follower } = stage.cast();
+    stage.setDisk(primary, 'full');
+    stage.keepers.full = null;
+    stage.run(3_000);
+    stage.setDisk(follower, 'full');
+    stage.run(30_000);
+    expect(stage.roles.epoch).toBe(1);
+  });
+
   test('hands over only once if the fault follows the role', () => {
     const stage = new FailoverStage(3);
     for (const peer of stage.peers) stage.servers.refusing.add(peer);

@@ -43,14 +43,14 @@ export function outageTitle({ engine, users }: WatchedServer): string {
 export function outageHint(server: WatchedServer): string {
   const { app, engine, volume, status } = server;
   if (isScaledToZero(server)) return `Start it with \`kith ps:scale server=1 -a ${app.name}\``;
-  const logs = `If this lasts, see \`kith logs -a ${app.name}\``;
+  const remedy = faultHint(server) ?? `If this lasts, see \`kith logs -a ${app.name}\``;
   const plan = planSwitch(status, null);
-  if (status.rejects_writes === true) return faultHint(server) ?? logs;
+  if (status.rejects_writes === true) return remedy;
   if (plan.tag === 'force') {
-    const first = mayReturnUnaided(status) ? logs : 'Start the missing host, which loses nothing';
+    const first = mayReturnUnaided(status) ? remedy : 'Start the missing host, which loses nothing';
     return `${first}. To go on with the copy on "${plan.to.name}", run \`kith ${ENGINE_NAMES[engine].topic}:switch\`, which first says what may be lost`;
   }
-  if (status.primary.state !== 'unreachable') return logs;
+  if (status.primary.state !== 'unreachable') return remedy;
   return `Start "${status.primary.peer.name}". If it is gone for good, run \`kith volumes:recover ${volume.name} -a ${app.name}\``;
 }
 
