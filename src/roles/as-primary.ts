@@ -117,6 +117,10 @@ function wishInSync(turn: Turn, own: SeatDyno | null): Roles | null {
     if (server.seen.tag === 'idle') return swapped(roles, 'switch');
     return span('yielding', true) >= timing.YIELD_MS ? swapped(roles, 'failover') : null;
   }
+  // While this host hears nobody, the network or the power may still be off for both others.
+  const isHeard =
+    liveFollower(turn) !== null || roles.witness === null || world.verdictOf(roles.witness) === 'alive';
+  const waitedMs = span('follower boots', !leads(server), isHeard);
   if (!hasData(server) || !isRunning(own)) {
     // The clients that keep the agent out would fill the follower too.
     if (server.fault === 'too_many_clients' && isRunning(own)) return null;
@@ -130,11 +134,11 @@ function wishInSync(turn: Turn, own: SeatDyno | null): Roles | null {
     const failedMs = server.seen.tag === 'empty' ? Infinity : downMs;
     return failedOver(roles, doubtAbout(follower, confirmedOf(state)), failedMs);
   }
-  return leads(server) ? wishWhileLeading(turn, own) : wishAfterRestart(turn);
+  return leads(server) ? wishWhileLeading(turn, own) : wishAfterRestart(turn, waitedMs);
 }
 
 /** The copy with more data leads. A primary can be behind after its disk lost writes or was restored. */
-function wishAfterRestart(turn: Turn): Roles | null {
+function wishAfterRestart(turn: Turn, waitedMs: number): Roles | null {
   const { state, span } = turn;
   const { roles } = state.votes;
   const { seen } = state.server;
@@ -152,21 +156,20 @@ function wishAfterRestart(turn: Turn): Roles | null {
     }
   }
   if (ownDoubt(state) === 'behind') return null;
-  return (isCompared && theirs <= seen.position) || hasWaitedToCompare(turn) ? outOfSync(roles) : null;
+  return (isCompared && theirs <= seen.position) || hasWaitedToCompare(turn, waitedMs)
+    ? outOfSync(roles)
+    : null;
 }
 
 /** Only the follower can show that a restarted primary is whole, so its host gets time to boot. */
-function hasWaitedToCompare(turn: Turn): boolean {
+function hasWaitedToCompare(turn: Turn, waitedMs: number): boolean {
   const { state, world, span } = turn;
-  const { follower, witness } = state.votes.roles;
+  const { follower } = state.votes.roles;
   const verdict = follower === null ? 'removed' : world.verdictOf(follower.peer);
   const isNeedless =
     state.server.isWhole || verdict === 'removed' || liveFollower(turn)?.replica?.state === 'empty';
-  // While this host hears nobody, the network or the power may still be off for both others.
-  const isHeard = verdict === 'alive' || witness === null || world.verdictOf(witness) === 'alive';
-  const bootingMs = span('follower boots', isHeard);
   const briefMs = verdict === 'alive' ? timing.COMPARE_MS : timing.HEAR_MS;
-  return span('comparing', isNeedless) >= briefMs || bootingMs >= timing.BOOT_MS;
+  return span('comparing', isNeedless) >= briefMs || waitedMs >= timing.BOOT_MS;
 }
 
 function wishWhileLeading(turn: Turn, own: SeatDyno | null): Roles | null {

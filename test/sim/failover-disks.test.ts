@@ -58,6 +58,18 @@ describe.each(['primary', 'follower'] as const)('a %s whose disk went back', (ro
   });
 });
 
+test("a restarted primary's wait ends although its link to the witness keeps breaking", () => {
+  const { stage } = afterPowerCut('primary', 0);
+  stage.servers.isLossExpected = true;
+  for (let round = 0; round < 3; round += 1) {
+    stage.split([stage.cast().witness]);
+    stage.run(10_000);
+    stage.heal();
+    stage.run(80_000);
+  }
+  expect(stage.isServing).toBe(true);
+});
+
 test('a primary that has not restarted does not wait for its follower to boot', () => {
   const stage = new FailoverStage(3);
   const { follower, witness } = stage.cast();

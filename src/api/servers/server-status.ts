@@ -151,7 +151,8 @@ function survival({ follower, witness }: Hosts, obstacle: string | null): Surviv
   if (follower.state === 'unreachable') return unprotected(`${subject} is not reachable`);
   if (!follower.in_sync || follower.state !== 'streaming' || follower.doubt !== undefined)
     return unprotected(withProblem(`${subject} is not in sync`, follower));
-  if (follower.fault === 'disk' || follower.fault === 'refuses') return unprotected(withProblem(`${subject} cannot write`, follower));
+  if (follower.fault === 'disk' || follower.fault === 'refuses')
+    return unprotected(withProblem(`${subject} cannot write`, follower));
   if (witness === null) return { survives: 'manual', reason: 'There is no third host to act as witness' };
   if (!witness.alive)
     return { survives: 'manual', reason: `The witness "${witness.peer.name}" is not reachable` };
