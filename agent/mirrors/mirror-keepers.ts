@@ -119,6 +119,10 @@ export class MirrorKeepers {
       return this.#voters.send(effect.to, mirrorService, { do: 'vote', ...about, message: effect.message });
     if (effect.tag === 'publish')
       return this.#voters.write({ type: 'volume.mirror-roles', ...about, roles: effect.roles });
+    if (effect.tag === 'keep')
+      return this.#parts.tasks.run('keep a newer mirror', () =>
+        this.#guard.keepNewer(about.volume, owned.volume.place.copy),
+      );
     const here = { self: localPeer.self, held: engine.held(), now: Date.now() };
     this.#voters.write(takeOver(localPeer.view(), owned, here, 'failover'));
   }

@@ -46,8 +46,8 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
   readonly #counts = new Map<string, number>();
   /** By the mirror's name. */
   readonly #confirmed = new Map<string, number>();
-  /** Sources that are older than their mirror here. */
-  readonly #behind = new Set<string>();
+  /** Sources that are older than their mirror here, with the count that each has shown. */
+  readonly #behind = new Map<string, number>();
   readonly #turn = new Semaphore(1);
 
   constructor(parts: Parts) {
@@ -107,7 +107,7 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
         isAtRisk ? Math.max(known, isBeforeRound ? 0 : count) : count,
       );
       if (isAtRisk && seen > count) {
-        this.#behind.add(source);
+        this.#behind.set(source, count);
         return volume;
       }
       this.#behind.delete(source);
@@ -119,6 +119,13 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
 
   isBehind(source: string): boolean {
     return this.#behind.has(source);
+  }
+
+  /** Lets a writer with older files copy again. One that has lost all its files waits for a user. */
+  async keepNewer(volume: VolumeId, source: string): Promise<void> {
+    if ((this.#behind.get(source) ?? 0) === 0) return;
+    this.#behind.delete(source);
+    await this.#parts.setAside(volume);
   }
 
   fedPosition(copy: string): number | null {

@@ -53,8 +53,8 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
     previous: () => previousHolder(state, owned),
     tiedHolder: () => tiedHolder(state, owned),
     mayFailOverTo: (peer) =>
-      (whyNoFailover(view, owned) ?? whyNotRunOn(view, peerStatusesIn(state), owned, peer)) === null &&
-      areWritersLeased(state, id),
+      (whyNoFailover(view, owned) ?? whyNotRunOn(view, peerStatusesIn(state), owned, peer)) === null,
+    areWritersLeased: () => areWritersLeased(state, id),
     heldAgeMs: () => heldAgeMs(tiedVolumes(view, owned), shell.held()),
     isWriterBehind: () => tiedVolumes(view, owned).some(({ volume }) => shell.isBehind(volume.place.copy)),
     isHeldDamaged: () =>

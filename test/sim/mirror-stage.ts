@@ -111,11 +111,6 @@ export function playMirrors(seed: number): number {
   faults.end();
   for (const peer of stage.peers) peer.start();
   for (const voters of mirrors.voters) voters.loss = 0;
-  const accept = (): void => {
-    files.acceptOlderFiles();
-    stage.sim.clock.after(60_000, accept);
-  };
-  accept();
   // Outlasts the longest back-off of a crashed dyno.
   stage.untilSafe(1_800_000);
   stage.run(20_000);

@@ -228,15 +228,29 @@ describe('bad disks', () => {
     expect(stage.up(stage.id)).toEqual([]);
   });
 
-  test('the mirror takes over from a writer whose disk went back', () => {
-    const stage = new MirrorStage(3);
-    const { writer, holder } = stage.cast();
-    stage.run(30_000);
-    for (const peer of stage.peers) peer.crash('power-off');
-    stage.files.goBack(writer, 10_000);
-    for (const peer of stage.peers) peer.start();
-    stage.until('the holder serves', () => stage.serves(holder), 45_000);
-  });
+  test.each([
+    [0, 'holder'],
+    [100_000, 'holder'],
+    [200_000, 'writer'],
+  ] as const)(
+    "if the writer's disk went back and the holder boots %i ms later, the %s serves",
+    (lateMs, role) => {
+      const stage = new MirrorStage(3);
+      const cast = stage.cast();
+      stage.run(30_000);
+      for (const peer of stage.peers) peer.crash('power-off');
+      stage.files.goBack(cast.writer, 10_000);
+      for (const peer of [cast.writer, cast.witness]) peer.start();
+      stage.run(lateMs);
+      cast.holder.start();
+      stage.until('it serves', () => stage.serves(cast[role]), 45_000);
+      stage.untilSafe();
+      expect([stage.serves(cast[role]), stage.files.trash.map(({ isKept }) => isKept)]).toEqual([
+        true,
+        [true, true],
+      ]);
+    },
+  );
 
   test('a damaged mirror gives the writer time to return, whose whole files are then kept', () => {
     const stage = new MirrorStage(3);

@@ -159,12 +159,9 @@ export class SimMirrorFiles {
     }
   }
 
-  /** A user goes on with the older files of a writer that its mirror refuses. */
-  acceptOlderFiles(): void {
-    for (const mirror of this.mirrors) {
-      if (this.#behind.delete(`${mirror.host.name} ${mirror.host.run} ${mirror.source}`))
-        this.#setAside(mirror);
-    }
+  keepNewer(host: SimPeer, volume: VolumeId): void {
+    const mirror = this.#mirror(host, volume);
+    if (mirror && this.#behind.delete(`${host.name} ${host.run} ${mirror.source}`)) this.#setAside(mirror);
   }
 
   /** Returns whether the writer got the confirmation. */

@@ -85,6 +85,7 @@ class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffe
     };
     if (effect.tag === 'send') this.send(peer, effect);
     else if (effect.tag === 'take') this.promote(peer, 'failover');
+    else if (effect.tag === 'keep') this.#files.keepNewer(peer, this.#volume);
     else this.ask(peer, { type: 'volume.mirror-roles', ...about, roles: effect.roles });
   }
 }

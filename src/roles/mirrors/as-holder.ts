@@ -18,12 +18,15 @@ const HAND_BACK_MS = 5_000;
 const TROUBLE_MS = 4_000;
 /** How long a winner waits for the last writes on a bad disk. */
 const LAST_ROUND_MS = 15_000;
+/** How long a newer mirror that may not take over holds up the copying. */
+const KEEP_MS = 20_000;
 
 /** The roles that a peer other than the writer wants next. */
 export function holderWish(turn: MirrorTurn): Roles | null {
   const { state, world, effects, span, every } = turn;
   const { roles } = state.votes;
   if (seatAt(roles, world.self) === undefined) return null;
+  if (every('keep', RESEND_MS, span('stranded', isStranded(turn)) >= KEEP_MS)) effects.push({ tag: 'keep' });
   const [isLost, isUnable] = [isWriterLost(turn), isWriterUnable(turn)];
   const isAble = world.troubleOf(world.self) === undefined && world.heldPosition() >= confirmedOf(state);
   const claim = (isLost || isUnable) && isAble ? world.claim() : 'barred';
@@ -35,13 +38,25 @@ export function holderWish(turn: MirrorTurn): Roles | null {
     : null;
 }
 
+/** The app has run on older files for too long to go back. With `auto`, the volume gets a new mirror unattended. */
+function isStranded({ state, world }: MirrorTurn): boolean {
+  const { isInSync, primary } = state.votes.roles;
+  if (isInSync || primary.peer === world.self || world.wish.failover !== 'auto') return false;
+  return (
+    world.verdictOf(primary.peer) === 'alive' &&
+    world.troubleOf(primary.peer) === undefined &&
+    world.isWriterBehind()
+  );
+}
+
 function isWriterLost(turn: MirrorTurn): boolean {
   const { world, span } = turn;
   const verdict = world.verdictOf(world.place.peer);
   const awayMs = span('writer away', verdict !== 'alive');
-  const seenMs = span('writer lost', awayMs >= 0 && world.hasMajority());
+  const seenMs = span('writer lost', awayMs >= 0, awayMs >= 0 && world.hasMajority());
+  if (seenMs < 0 || !world.hasMajority()) return false;
   // Tied volumes count separately. The first would hand back for good if the others were a few seconds late.
-  const lostMs = seenMs >= 0 && world.claim() === 'begun' ? Infinity : seenMs;
+  const lostMs = world.claim() === 'begun' ? Infinity : seenMs;
   if (lostMs < (verdict === 'restarting' ? RESTART_MS : CLAIM_MS)) return false;
   const ageMs = world.heldAgeMs();
   if (ageMs !== null && ageMs <= TAKEOVER_AGE_MS_MAX && !world.isHeldDamaged()) return true;
@@ -59,7 +74,7 @@ function isWriterUnable(turn: MirrorTurn): boolean {
     TROUBLE_MS
   )
     return false;
-  if (world.isWriterBehind()) return world.heldAgeMs() !== Infinity && wasCurrent(turn);
+  if (world.isWriterBehind()) return world.heldAgeMs() !== Infinity;
   return (world.heldAgeMs() ?? Infinity) <= TAKEOVER_AGE_MS_MAX && (trouble !== 'full' || world.hasRoom());
 }
 

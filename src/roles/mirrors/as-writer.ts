@@ -5,7 +5,7 @@ import { CURRENT_MS } from '../../mirrors/mirror-status.ts';
 import { freshVotes } from '../ballot.ts';
 import { forced, inSync, outOfSync, withFollower } from '../changes.ts';
 import { confirmedOf } from '../confirmed.ts';
-import { RESEND_MS } from '../timing.ts';
+import { BOOT_MS, RESEND_MS } from '../timing.ts';
 import { chooseWitness } from '../voting.ts';
 import type { MirrorTurn } from './mirror-state.ts';
 
@@ -33,7 +33,12 @@ export function writerWish(turn: MirrorTurn): Roles | null {
   if (peer !== (roles.follower?.peer ?? null))
     return withFollower(roles, peer && { peer, copy: world.newCopy() });
   if (roles.follower === null) return null;
-  const witness = isFit(turn, roles.follower) ? chooseWitness(turn) : null;
+  const [fits, awaits] = [isFit(turn, roles.follower), awaitsComparison(turn, roles.follower)];
+  if (!fits && awaits) {
+    publishLapse(turn);
+    return null;
+  }
+  const witness = fits ? chooseWitness(turn) : null;
   if (witness === roles.witness) return null;
   return witness === null ? outOfSync(roles) : inSync(roles, witness);
 }
@@ -42,11 +47,24 @@ export function writerWish(turn: MirrorTurn): Roles | null {
  * A writer that cannot leave sync may still get leases from other peers. It says so in the ledger, which reaches the
  * holder through any majority.
  */
-export function recordLapse({ state, world, effects, span, every }: MirrorTurn, wish: Roles | null): void {
+export function recordLapse(turn: MirrorTurn, wish: Roles | null): void {
+  const { isInSync } = turn.state.votes.roles;
+  if (turn.span('cannot leave sync', isInSync && wish?.isInSync === false) >= LAPSE_MS) publishLapse(turn);
+}
+
+function publishLapse({ state, world, effects, every }: MirrorTurn): void {
   const { roles } = state.votes;
-  const isStuck = span('cannot leave sync', roles.isInSync && wish?.isInSync === false) >= LAPSE_MS;
-  if (every('lapse', RESEND_MS, isStuck && !hasLapsed(world.published)))
+  if (every('lapse', RESEND_MS, !hasLapsed(world.published)))
     effects.push({ tag: 'publish', roles: { ...roles, lapsedVersion: roles.version } });
+}
+
+/**
+ * A restarted writer may have an older disk, which only the holder can tell. It stays in sync while that host boots, so
+ * that a newer mirror can take over. A lapse keeps an older one from doing so.
+ */
+function awaitsComparison({ state, world, span }: MirrorTurn, follower: Seat): boolean {
+  const unfedMs = span('unfed', state.votes.roles.isInSync && world.fedAgeMs(follower.copy) === null);
+  return unfedMs >= 0 && unfedMs < BOOT_MS && world.wish.failover === 'auto' && world.areWritersLeased();
 }
 
 /** Takes the roles back without a vote, once a user has removed the holder or turned automatic failover off. */
@@ -87,7 +105,7 @@ function chooseHolder({ state, world, span }: MirrorTurn): PeerId | null {
 function isFit({ state, world, span }: MirrorTurn, follower: Seat): boolean {
   if (world.wish.failover !== 'auto') return false;
   const ageMs = world.fedAgeMs(follower.copy);
-  const isAble = world.mayFailOverTo(follower.peer);
+  const isAble = world.mayFailOverTo(follower.peer) && world.areWritersLeased();
   if (state.votes.roles.isInSync) {
     if (hasLapsed(world.published) && !isNewer(state.votes.roles, world.published)) return false;
     // A mirror that was made anew may count from a lower position. New roles forget the old one.

@@ -16,8 +16,10 @@ export type MirrorWorld = VoterWorld & {
   readonly previous: () => PeerId | null;
   /** The first of some tied volumes chooses the holder for all. Undefined for that one. */
   readonly tiedHolder: () => PeerId | null | undefined;
-  /** Whether the settings allow a failover to this peer, and this writer's dynos hold leases. */
+  /** Whether the settings allow a failover to this peer. */
   readonly mayFailOverTo: (peer: PeerId) => boolean;
+  /** Whether all of this writer's dynos hold leases. */
+  readonly areWritersLeased: () => boolean;
   /** The age of the last round that the holder confirmed to this writer. Null if there was none since the agent's start. */
   readonly fedAgeMs: (copy: string) => number | null;
   /** The highest age among this holder's mirrors of the tied volumes. Infinity if one is incomplete, null after a restart. */
@@ -50,8 +52,11 @@ export type MirrorState = VoterState & {
   readonly lapses: number;
 };
 
-/** `take`: move the tied volumes to their mirrors on this peer. */
-export type MirrorEffect = VoterEffect | { readonly tag: 'take' };
+/**
+ * `take`: move the tied volumes to their mirrors on this peer.
+ * `keep`: turn this mirror into kept data, if its writer has an older state of the files.
+ */
+export type MirrorEffect = VoterEffect | { readonly tag: 'take' } | { readonly tag: 'keep' };
 
 export type MirrorTurn = VoterTurn<MirrorState, MirrorWorld, MirrorEffect>;
 
