@@ -68,6 +68,8 @@ type Rows = {
 
 /** A dump has the rows of a moment after its run began. */
 const DUMP_START_MS = 1_000;
+/** A snapshot from before format 12 tells only when restic started, which is after the instant of its files. */
+const RESTIC_START_MS = 10_000;
 
 export function planRestore(sources: RestoreSources): RestorePlan {
   const { view, servers, wantsNewest } = sources;
@@ -212,7 +214,13 @@ function earlierBackups(
 
 /** The time of the oldest of these volumes. */
 function filesAt(chosen: Chosen, named: readonly AppVolume[]): number {
-  return Math.min(...named.map(({ volume }) => chosen.get(volume.id)?.at ?? Infinity));
+  return Math.min(...named.map(({ volume }) => instantOf(chosen.get(volume.id))));
+}
+
+function instantOf(source: Source | undefined): number {
+  if (source === undefined) return Infinity;
+  const { restic } = source.backup.file;
+  return restic !== undefined && restic.treeAt === undefined ? source.at - RESTIC_START_MS : source.at;
 }
 
 function newerNote(name: string, { id, at }: UsedBackup, isAhead: boolean, app: string): string {

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { newestOfEachCluster } from '../../src/backups/backup-names.ts';
-import { planRestore } from '../../src/backups/plan-restore.ts';
+import { type VolumeRestore, planRestore } from '../../src/backups/plan-restore.ts';
 import { restoredLedger } from '../../src/backups/restored-ledger.ts';
 import type { FoundBackup } from '../../src/backups/inherit-target.ts';
 import type { BlobId, VolumeId } from '../../src/ids.ts';
@@ -39,7 +39,7 @@ function backup(volume: string | null, at: number): FoundBackup {
   return { subject: volume === null ? { type: 'cluster' } : { type: 'volume', app, name: volume }, at, file };
 }
 
-test('restores the newest files, and the newest rows that two readings of the files enclose', () => {
+function restore(all: readonly FoundBackup[]): readonly VolumeRestore[] {
   const [peer, heir] = [gallery(), testSigner(7)];
   const saved = withStoredOps(emptyLedger(), peer.ops, NOON);
   const common = {
@@ -51,6 +51,35 @@ test('restores the newest files, and the newest rows that two readings of the fi
     copies: new Map(),
     wall: NOON,
   };
+  const target = { type: 'directory', peer: heir.peer, path: '/mnt' } as const;
+  const { view } = restoredLedger(saved, { ...common, found: { target, names: new Set(), backups: all } });
+  const backups = storedBackups(view);
+  const own = backups.at(-1);
+  if (own === undefined) throw new Error('No backups');
+  const inline = new Map(Object.values(VOLUMES).map((id) => [id, COPY]));
+  return planRestore({
+    view,
+    backups,
+    own,
+    inline,
+    servers: new Map(),
+    history: [],
+    wantsNewest: true,
+    unusable: new Set(),
+  }).volumes;
+}
+
+test('takes no rows from just before a snapshot whose instant is unknown', () => {
+  const rowsAt = (instant: { treeAt?: number }): number | undefined => {
+    const plain = backup('files', 60_000);
+    const files = { ...plain, file: { ...plain.file, restic: { folder: 'a', sentBytes: 0, ...instant } } };
+    return restore([backup(null, 1), backup('rows', 30_000), backup('rows', 59_000), files])[1]?.files?.run
+      .at;
+  };
+  expect([rowsAt({}), rowsAt({ treeAt: 60_000 })]).toEqual([30_000, 59_000]);
+});
+
+test('restores the newest files, and the newest rows that two readings of the files enclose', () => {
   const times = fc.uniqueArray(fc.integer({ min: 2, max: 20 }), { maxLength: 4 });
   const law = fc.property(times, times, (fileTimes, rowTimes) => {
     const all = [
@@ -58,22 +87,7 @@ test('restores the newest files, and the newest rows that two readings of the fi
       ...fileTimes.map((at) => backup('files', at)),
       ...rowTimes.map((at) => backup('rows', at)),
     ];
-    const target = { type: 'directory', peer: heir.peer, path: '/mnt' } as const;
-    const { view } = restoredLedger(saved, { ...common, found: { target, names: new Set(), backups: all } });
-    const backups = storedBackups(view);
-    const own = backups.at(-1);
-    if (own === undefined) throw new Error('No backups');
-    const inline = new Map(Object.values(VOLUMES).map((id) => [id, COPY]));
-    const [files, rows] = planRestore({
-      view,
-      backups,
-      own,
-      inline,
-      servers: new Map(),
-      history: [],
-      wantsNewest: true,
-      unusable: new Set(),
-    }).volumes;
+    const [files, rows] = restore(all);
     const filesAt = Math.max(1, ...fileTimes);
     const rowsAt = Math.max(1, ...rowTimes.filter((at) => at <= filesAt));
     expect([files?.files?.run.at, rows?.files?.run.at, rows?.earlier]).toEqual([filesAt, rowsAt, []]);

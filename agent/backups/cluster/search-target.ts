@@ -185,11 +185,11 @@ async function snapshots(parts: BackupParts, repository: Repository): Promise<re
   await withRestic(parts, repository, parts.closing, (restic) =>
     restic.run(['snapshots', '--json'], { onLine }),
   );
-  return (snapshotList.parse(JSON.parse(json)) ?? []).map(({ id, time, paths: [path = ''], tags }) => ({
-    at:
-      Number(tags?.find((tag) => tag.startsWith(INSTANT_TAG))?.slice(INSTANT_TAG.length)) || Date.parse(time),
-    file: { name, sha256: id, bytes: 0, passphrase, restic: { folder: basename(path), sentBytes: 0 } },
-  }));
+  return (snapshotList.parse(JSON.parse(json)) ?? []).map(({ id, time, paths: [path = ''], tags }) => {
+    const treeAt = Number(tags?.find((tag) => tag.startsWith(INSTANT_TAG))?.slice(INSTANT_TAG.length));
+    const restic = { folder: basename(path), sentBytes: 0, ...(treeAt > 0 && { treeAt }) };
+    return { at: treeAt || Date.parse(time), file: { name, sha256: id, bytes: 0, passphrase, restic } };
+  });
 }
 
 export function unreadable(what: string, cause: unknown): PlatformError {
