@@ -18,6 +18,7 @@ import type { UnprovenDynos } from '../health/unproven-dynos.ts';
 import { performDynoEffects } from './dyno-effects.ts';
 import { AgentStillTrees } from '../still-trees/still-trees.ts';
 import { VolumeFolders } from '../volumes/volume-folders.ts';
+import { mustNotBePartial } from '../store/damage-notes.ts';
 import { AgentVolumes } from '../volumes/volumes.ts';
 import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
@@ -76,7 +77,11 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
   const { freezer } = agent.runtime;
   const mirroring = await openMirrors(parts, { ...agent, localPeer, folders, freezer, dynos });
   const volumes = new AgentVolumes({
-    stored: () => agent.loop.drained.then(() => agent.closing.throwIfAborted()),
+    async stored() {
+      await mustNotBePartial(agent.dir.store);
+      await agent.loop.drained;
+      agent.closing.throwIfAborted();
+    },
     ...agent,
     ...mirroring,
     replicas,

@@ -25,6 +25,7 @@ import { Snapshots } from '../snapshots/snapshots.ts';
 import type { OnProgress } from '../snapshots/stored-ops.ts';
 import { extendTrial } from '../upgrades/launch.ts';
 import type { Ledger } from '../../src/ledger/ledger.ts';
+import type { View } from '../../src/ledger/view.ts';
 import { answeringProbes } from './answer-probes.ts';
 import { withRebuildStatus } from './rebuild-status.ts';
 import { ArrivalWatch } from './arrival-watch.ts';
@@ -85,8 +86,17 @@ export async function openStoreAndMesh(
       }),
     );
   let ledger = await finishJoin({ ...options, store, mdnsOf }, load);
-  if (existsSync(lossNote(dir.store)) && !(isEmpty(ledger) && config.join !== null)) {
-    await refillStore({ ...options, store, mdnsOf }, ledger.fold.view);
+  // An invite to the same cluster may be left over from the first start.
+  const joinsAnother =
+    isEmpty(ledger) &&
+    config.join !== null &&
+    parseInvite(config.join).cluster !== (await store.getRecord('cluster'));
+  if (existsSync(lossNote(dir.store)) && !joinsAnother) {
+    const ports: Past['ports'] = (await store.getRecord('ports')) ?? {};
+    const known = await pickPort(config.host, config.mesh, ports.mesh);
+    const listen = meshHosts(config.host).map((host) => multiaddrOfPlace({ host, port: known }));
+    const loadView = async (): Promise<View> => (await snapshots.load(() => extendTrial())).fold.view;
+    await refillStore({ ...options, store, mdnsOf }, loadView, listen);
     ledger = await withRebuildStatus(dir.socket, log, load);
   }
   confirmSeed(dir.path, seed, ledger);

@@ -22,6 +22,19 @@ export async function noteRefilled(dir: string): Promise<void> {
   if (await exists(lossNote(dir))) await moveDurably(lossNote(dir), await inLost(dir, 'INCOMPLETE'));
 }
 
+/** A member that was away during the refill may have the op that names a volume's present folder. */
+export async function notePartial(dir: string): Promise<void> {
+  await replaceFile(join(dir, 'PARTIAL'), '');
+}
+
+export async function mustNotBePartial(dir: string): Promise<void> {
+  const note = join(dir, 'PARTIAL');
+  if (await exists(note))
+    throw new Error(
+      `The folder stays, because a host was away when this host's ledger was repaired. Once all hosts are back or removed, delete "${note}"`,
+    );
+}
+
 export async function inLost(dir: string, name: string): Promise<string> {
   await mkdir(lostFolder(dir), { recursive: true });
   return join(lostFolder(dir), name);

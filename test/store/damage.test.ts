@@ -117,7 +117,9 @@ test('a lone host that lost its last op about a volume stops with a next step', 
   await cp(`${dir.store}.old`, dir.store, { recursive: true });
   await using store = await open(dir);
   const parts = { store, dir, log, seed: loadSeed(dir.path), stopping: new AbortController().signal };
-  await expect(refillStore({ ...parts, mdnsOf: () => null }, emptyLedger().fold.view)).rejects.toMatchObject({
+  await expect(
+    refillStore({ ...parts, mdnsOf: () => null }, () => Promise.resolve(emptyLedger().fold.view)),
+  ).rejects.toMatchObject({
     message: expect.stringContaining('its latest writes are missing'),
     hint: expect.stringContaining('cluster:restore'),
   });

@@ -3,33 +3,39 @@
  * that came later. So the peer first copies the ledger, as a joining peer does.
  */
 import { readFile } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { PlatformError } from '../../../src/errors.ts';
 import type { ClusterId, PeerId } from '../../../src/ids.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { readAddressRecords } from '../../../src/peer/address-book.ts';
 import { REBUILDING } from '../../../src/api/hosts/rebuilding.ts';
 import { openMesh } from '../../mesh/mesh.ts';
-import { lossNote, noteRefilled } from '../../store/damage-notes.ts';
+import { lossNote, notePartial, noteRefilled } from '../../store/damage-notes.ts';
 import { copyLedger, type CopyProgress } from '../../sync/copy-ledger.ts';
 import { randomId } from '../past.ts';
 import { refuseRequests } from '../refuse-requests.ts';
 import type { JoinParts } from './finish-join.ts';
 
+/** How long to wait for the other members, once one has answered. */
+const OTHERS_SECONDS = 30;
+
 /**
  * Waits until a member has sent its ops. Throws if there is no other member.
- * @param view what is left of the ledger
+ * @param listen for members that have no open port
  */
 export async function refillStore(
   { store, dir, seed, mdnsOf, stopping, log }: JoinParts,
-  view: View,
+  loadView: () => Promise<View>,
+  listen: readonly string[] = [],
 ): Promise<void> {
+  const view = await loadView();
   const note = lossNote(dir.store);
   const damage = `The store "${dir.store}" has lost changes: ${(await readFile(note, 'utf8')).trim()}`;
   const goOn = `save a copy of "${dir.path}", delete "${note}" and restart the agent. Apps and volumes may then go back to an earlier state`;
   // The lost ops may include our own, whose numbers must not be used again.
   await store.append([], { epoch: randomId(16), snapshot: null, copied: null });
   const cluster = ((await store.getRecord('cluster')) ?? view.cluster) as ClusterId | null;
-  await using mesh = await openMesh({ seed, listen: [], log, mdns: cluster && mdnsOf(cluster) });
+  await using mesh = await openMesh({ seed, listen, log, mdns: cluster && mdnsOf(cluster) });
   const members = [...readAddressRecords(await store.getRecord('addresses'), null)]
     .filter(([peer]) => peer !== mesh.self && view.members.get(peer)?.state !== 'removed')
     .map(([peer, known]) => ({ peer, addrs: known.map(({ addr }) => addr) }));
@@ -53,7 +59,15 @@ export async function refillStore(
     copyLedger({ cluster, members, inviter, heights: {} }, { mesh, store, signal: stopping, onProgress });
   // The first member that answers may be behind, so the others add what they have.
   await copy(mesh.self);
+  const others = [...(await loadView()).members].filter(
+    ([peer, { state }]) => peer !== mesh.self && state === 'member',
+  );
+  const areAllHere = (): boolean => others.every(([peer]) => mesh.connected().includes(peer));
+  for (let second = 0; second < OTHERS_SECONDS && !areAllHere(); second += 1)
+    await sleep(1_000, undefined, { signal: stopping });
+  const wereAllHere = areAllHere();
   for (const peer of mesh.connected()) await copy(peer);
-  await store.putRecord('copied', null);
+  if (!wereAllHere || !areAllHere()) await notePartial(dir.store);
+  await store.append([], { copied: null, snapshot: null });
   await noteRefilled(dir.store);
 }
