@@ -2,12 +2,17 @@ import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
 import { replaceFile } from '../../outside/replace.ts';
 
+/** A write wakes a sleeping disk. The first intervals are shorter, for hosts that are switched off every night. */
+const SAVE_EVERY_MS_MAX = 24 * 3_600_000;
+
 const stored = z.array(z.tuple([z.string(), z.number()]));
 
 /** Counts for how long agents have run since each folder appeared. A wrong date or a lost file can only make it younger. */
 export class FolderAges {
   readonly #path: string;
   #last: { readonly at: number; readonly ages: ReadonlyMap<string, number> } | null = null;
+  #ranMs = 0;
+  #saveAtMs = 0;
 
   constructor(path: string) {
     this.#path = path;
@@ -19,9 +24,13 @@ export class FolderAges {
     const passedMs = Math.round(now - last.at);
     const ages = new Map(names.map((name) => [name, (last.ages.get(name) ?? -passedMs) + passedMs]));
     this.#last = { at: now, ages };
+    this.#ranMs += passedMs;
+    const hasChanged = new Set(names).symmetricDifference(last.ages).size > 0;
+    const isDue = passedMs > 0 && ages.size > 0 && this.#ranMs >= this.#saveAtMs;
+    if (!hasChanged && !isDue) return ages;
+    this.#saveAtMs = this.#ranMs + Math.min(this.#ranMs, SAVE_EVERY_MS_MAX);
     // A full disk must still empty its trash.
-    if (ages.size + last.ages.size > 0)
-      await replaceFile(this.#path, JSON.stringify([...ages])).catch(() => undefined);
+    await replaceFile(this.#path, JSON.stringify([...ages])).catch(() => undefined);
     return ages;
   }
 
