@@ -149,14 +149,15 @@ test('a repair never overwrites a write, even one that hides its time; the copy 
 });
 
 test('the copy saves files that the file system has lost or cut short, but not deleted ones', async () => {
-  const { hosts, sh, debugfs, restart, isWhole } = await start('echo old > deleted');
+  const { hosts, sh, debugfs, restart, isWhole } = await start('echo old > deleted; touch z/deep/cat-wal');
   sh('rm a/data/deleted');
   await debugfs('unlink a/data/z/deep/letter', `sif a/data/${CAT} size 4096`);
   await restart();
-  expect(sh('cd b/.unclear/data/*; find * -type f | sort')).toBe(`${CAT}\nz/deep/letter\n`);
+  expect(sh('cd b/.unclear/data/*; find * -type f | sort')).toBe(`${CAT}\n${CAT}-wal\nz/deep/letter\n`);
   expect(isWhole(sh(`ls b/.unclear/data/*/${CAT}`).trim())).toBe(true);
-  expect(await unclearFiles(join(hosts.dir, 'b'), 'b', { apps: new Map() })).toMatchObject([
-    { id: 'volume_change_unclear' },
+  const apps = new Map([['id', { name: 'notes', volumes: new Map([[VOLUME, { name: 'data' }]]) }]]) as never;
+  expect(await unclearFiles(join(hosts.dir, 'b'), 'b', { apps })).toMatchObject([
+    { id: 'volume_change_unclear', hint: expect.stringContaining("-a notes data saved.tar --path='z/deep/") },
   ]);
 });
 
@@ -190,22 +191,6 @@ test('a backup verifies the files that it reads, and no others', async () => {
   await hosts.b.take(VOLUME, hosts.folder('b'));
   expect(sh('cat b/.damaged/data')).toBe('y/deep/cat\n');
   expect(await damagedTakeovers(join(hosts.dir, 'b'), 'b', { apps: new Map() })).toHaveLength(1);
-});
-
-test('the copy saves a file in use whose disk has flipped a bit, but not if the app flips one', async () => {
-  const { hosts, rot, sh, round } = await start('yes | head -c 262144 > db; echo log > db-wal');
-  const write = (at: number) => sh(`printf x | dd of=a/data/db bs=1 seek=${at} conv=notrunc,fsync`);
-  write(0);
-  await round();
-  expect(sh('ls -A b')).not.toContain('.unclear');
-  sh('cp a/data/db before');
-  rot('a/data/db', 200_000);
-  for (const at of [2, 140_000]) write(at);
-  await round();
-  expect(sh('cmp before b/.unclear/data/*/db; cat b/.unclear/data/*/db-wal')).toBe('log\n');
-  const apps = new Map([['id', { name: 'notes', volumes: new Map([[VOLUME, { name: 'data' }]]) }]]) as never;
-  const [problem] = await unclearFiles(join(hosts.dir, 'b'), 'b', { apps });
-  expect(problem?.hint).toMatch(/kith volumes:restore -a notes data saved.tar --path='?db'?`/);
 });
 
 test('a background walk takes small steps, skips holes, continues after a restart, and then rests', async () => {

@@ -29,8 +29,6 @@ type Step =
       readonly sums: string;
       /** Start and end, within the chunk, of each piece of the data that follows. */
       readonly runs: readonly (readonly [number, number])[];
-      /** The start, within the chunk, of changed blocks that were not in the page cache. */
-      readonly uncached?: readonly number[];
     }
   | { readonly tag: 'hole'; readonly id: number; readonly from: number; readonly to: number }
   | ({ readonly tag: 'link' | 'unlink' } & Link)

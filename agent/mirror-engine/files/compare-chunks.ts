@@ -29,7 +29,6 @@ export function* compareChunks(
   fd: number,
   size: number,
   isRotten?: RotTest,
-  isCached?: (offset: number) => boolean,
 ): Generator<void, boolean> {
   const count = Math.ceil(size / CHUNK_BYTES);
   for (let chunk = 0; chunk < count;) {
@@ -60,9 +59,8 @@ export function* compareChunks(
         const isHashed = size > BLOCK_BYTES && (old !== undefined || size % PAGE_BYTES_MIN === 0);
         const { hashes, runs } = compareBlocks(data, old, isHashed);
         const sums = Buffer.concat([tag, ...hashes]).toString('base64');
-        const uncached = old && isCached ? runs.flatMap(blocksOf).filter((at) => !isCached(offset + at)) : [];
         emit(
-          { tag: 'chunk', id, chunk, sums, runs, ...(uncached.length > 0 && { uncached }) },
+          { tag: 'chunk', id, chunk, sums, runs },
           runs.map(([start, end]) => data.subarray(start, end)),
         );
       }
@@ -108,11 +106,6 @@ export function pieceTogether(own: Buffer | null, theirs: Buffer, sums: Uint8Arr
     blocks.push((isRight ? own : theirs).subarray(start, start + BLOCK_BYTES));
   }
   return Buffer.concat(blocks);
-}
-
-/** The starts of a run's whole blocks. */
-function blocksOf([start, end]: readonly [number, number]): number[] {
-  return Array.from({ length: Math.floor((end - start) / BLOCK_BYTES) }, (_, at) => start + at * BLOCK_BYTES);
 }
 
 function hashOf(block: Buffer): Buffer {

@@ -15,7 +15,6 @@ import { BLOCK_BYTES, compareChunks, type Comparison } from './compare-chunks.ts
 import type { Node } from './file-index.ts';
 import { attributesOf, closing, contentStampOf, stampOf, statOf } from './inodes.ts';
 import { type Suspects, WHY } from './suspects.ts';
-import { cachedPages } from '../verification/cached-pages.ts';
 import type { FormerIndex } from '../verification/former-index.ts';
 
 export type Pass = Comparison & {
@@ -146,10 +145,7 @@ function* compareContents(
   };
   if (size !== node.size) emit({ tag: 'size', id, size });
   const isRotten = pass.timesMappings && !(why & WHY.written) ? pass.former?.rotTestOf(fd) : undefined;
-  const isInUse = why & (WHY.written | WHY.mapped) && node.size > 0 && isFlushed(pass, stat);
-  const isCached = isInUse ? cachedPages(fd, size) : undefined;
-  if (yield* compareChunks({ index: pass.index, key: pass.key, emit }, id, fd, size, isRotten, isCached))
-    return stamp;
+  if (yield* compareChunks({ index: pass.index, key: pass.key, emit }, id, fd, size, isRotten)) return stamp;
   pass.suspects.addNode(id, WHY.written);
   pass.isSettled = false;
   return null;

@@ -7,7 +7,6 @@ import {
   lstatSync,
   mkdirSync,
   openSync,
-  readSync,
   renameSync,
   rmSync,
   statfsSync,
@@ -16,8 +15,7 @@ import {
 import { basename, dirname, join } from 'node:path';
 import { UNPACK_RESERVE_MIB } from '../../lib/files/keep-room.ts';
 import { unless } from '../../lib/volume-files/system-calls.ts';
-import { type Change, CHUNK_BYTES, type Link, readChanges } from '../files/changes.ts';
-import { BLOCK_BYTES } from '../files/compare-chunks.ts';
+import { type Link, readChanges } from '../files/changes.ts';
 import type { FileIndex } from '../files/file-index.ts';
 import { closing } from '../files/inodes.ts';
 import { MirrorTree } from '../files/mirror-tree.ts';
@@ -35,8 +33,6 @@ const OBSTACLES = [
   'DAMAGED',
 ];
 
-/** One version of each file is enough, however often the guess is wrong. */
-const FLIPPED = 'flipped';
 /** A SQLite database is whole only with these. */
 const LOGS = ['-wal', '-journal'];
 
@@ -50,11 +46,11 @@ export function keepUnclear(dir: string, index: FileIndex, path: string, token: 
   using tree = new MirrorTree(dir, index);
   let needsSync = false;
   /** Returns whether it has saved this file now. */
-  const keep = (link: Link, folder: string, isDeleted: boolean): boolean => {
+  const keep = (link: Link, isDeleted: boolean): boolean => {
     needsSync = true;
-    for (const child of index.children(link.id)) keep(child, folder, isDeleted);
+    for (const child of index.children(link.id)) keep(child, isDeleted);
     const name = Buffer.from(link.name, 'latin1').toString();
-    const to = join(dir, '../../../.unclear', basename(dir), folder, index.pathTo(link.parent), name);
+    const to = join(dir, '../../../.unclear', basename(dir), token, index.pathTo(link.parent), name);
     const save = (): boolean => {
       const stat = lstatSync(tree.path(link), { throwIfNoEntry: false });
       if (stat?.isFile() !== true || existsSync(to)) return false;
@@ -65,34 +61,17 @@ export function keepUnclear(dir: string, index: FileIndex, path: string, token: 
     };
     return unless(OBSTACLES, save) === true;
   };
-  for (const [change, data] of readChanges(batch)) {
-    if (change.isUnclear !== true && !('uncached' in change)) continue;
+  for (const [change] of readChanges(batch)) {
+    if (change.isUnclear !== true) continue;
     const link = change.tag === 'unlink' ? change : index.linkTo(change.id);
     if (link === undefined) continue;
-    if (!(change.isUnclear ?? unless(OBSTACLES, () => hasFlippedByte(tree.path(link), change, data))))
-      continue;
-    const folder = change.isUnclear ? token : FLIPPED;
-    if (!keep(link, folder, change.tag === 'unlink')) continue;
+    if (!keep(link, change.tag === 'unlink')) continue;
     for (const name of LOGS.map((suffix) => link.name + suffix)) {
       const id = index.child(link.parent, name);
-      if (id !== undefined) keep({ ...link, id, name }, folder, false);
+      if (id !== undefined) keep({ ...link, id, name }, false);
     }
   }
   if (needsSync) tree.syncFileSystem();
-}
-
-/** A block that the writer read from its disk, and that differs in just one byte, was hardly written by the app. */
-function hasFlippedByte(path: Buffer, change: Change, data: Buffer): boolean {
-  if (change.tag !== 'chunk' || lstatSync(path, { throwIfNoEntry: false })?.isFile() !== true) return false;
-  const fd = openSync(path, 'r');
-  using _ = closing(fd);
-  const old = Buffer.alloc(BLOCK_BYTES);
-  return (change.uncached ?? []).some((at) => {
-    if (readSync(fd, old, 0, BLOCK_BYTES, change.chunk * CHUNK_BYTES + at) < BLOCK_BYTES) return false;
-    const used = change.runs.reduce((sum, [start, end]) => sum + Math.max(0, Math.min(end, at) - start), 0);
-    const first = old.findIndex((byte, n) => byte !== data[used + n]);
-    return first >= 0 && old.compare(data, used + first + 1, used + BLOCK_BYTES, first + 1) === 0;
-  });
 }
 
 function copy(from: Buffer, to: string, { size, uid, gid }: Stats, dir: string, tree: MirrorTree): void {
