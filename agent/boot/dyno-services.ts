@@ -18,7 +18,7 @@ import type { UnprovenDynos } from '../health/unproven-dynos.ts';
 import { performDynoEffects } from './dyno-effects.ts';
 import { AgentStillTrees } from '../still-trees/still-trees.ts';
 import { VolumeFolders } from '../volumes/volume-folders.ts';
-import { mustNotBePartial } from '../store/damage-notes.ts';
+import { mustBeComplete } from '../store/damage-notes.ts';
 import { AgentVolumes } from '../volumes/volumes.ts';
 import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
@@ -78,7 +78,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
   const mirroring = await openMirrors(parts, { ...agent, localPeer, folders, freezer, dynos });
   const volumes = new AgentVolumes({
     async stored() {
-      await mustNotBePartial(agent.dir.store);
+      await mustBeComplete(agent.dir.store);
       await agent.loop.drained;
       agent.closing.throwIfAborted();
     },

@@ -23,7 +23,7 @@ import type { Problem } from '../../src/examination.ts';
 import { damagedTakeovers, unclearFiles } from '../mirrors/unclear-files.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { slugsInUse } from '../../src/peer/dynos/slugs-in-use.ts';
-import { storeProblems } from '../store/damage-notes.ts';
+import { mustBeComplete, storeProblems } from '../store/damage-notes.ts';
 import { damagedBlobs, mendBlobs, scrubBlobs } from '../blobs/blob-scrub.ts';
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
@@ -53,6 +53,7 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
   const collector = new Collector({
     ...agent,
     budgetBytes: config.diskBudgetMiB * 1024 ** 2,
+    mustBeComplete: () => mustBeComplete(dir.store),
     log: log.child({ component: 'collector' }),
   });
   const isNeeded = (blob: BlobId): boolean =>

@@ -25,6 +25,8 @@ export type CollectorParts = {
   /** Live peers that report holding a blob. */
   readonly holders: (blob: BlobId) => readonly PeerId[];
   readonly budgetBytes: number;
+  /** Rejects if the ledger may lack the ops that name some blobs. */
+  readonly mustBeComplete: () => Promise<void>;
   readonly setbacks: Setbacks;
   readonly log: Logger;
 };
@@ -71,6 +73,7 @@ export class Collector {
 
   async #collect(): Promise<Collected> {
     const { loop, blobs, runtime, holders, budgetBytes, log } = this.#parts;
+    await this.#parts.mustBeComplete();
     const inUse = slugsInUse(loop.state);
     const held = await heldBlobs(blobs);
     const { wall: now, readings } = cautiousTime(this.#readings, {

@@ -27,11 +27,14 @@ export async function notePartial(dir: string): Promise<void> {
   await replaceFile(join(dir, 'PARTIAL'), '');
 }
 
-export async function mustNotBePartial(dir: string): Promise<void> {
+/** Call before deleting data that the ledger does not name. */
+export async function mustBeComplete(dir: string): Promise<void> {
   const note = join(dir, 'PARTIAL');
+  if (await exists(lossNote(dir)))
+    throw new Error("Nothing is deleted while this host's ledger lacks changes. See `kith doctor`");
   if (await exists(note))
     throw new Error(
-      `The folder stays, because a host was away when this host's ledger was repaired. Once all hosts are back or removed, delete "${note}"`,
+      `Nothing is deleted, because a host was away when this host's ledger was repaired. Once all hosts are back or removed, delete "${note}"`,
     );
 }
 
@@ -47,7 +50,7 @@ export async function storeProblems(dir: string, host: string): Promise<readonly
         id: 'store_damaged',
         severity: 'warning',
         message: `The ledger on the disk of "${host}" has lost changes`,
-        hint: "Check that host's disk. Restart its agent while another host is up, and it copies them back",
+        hint: `Check that host's disk. Restart its agent while another host is up, and it copies them back. Without another host, restore a backup of the cluster, or accept the loss by deleting "${lossNote(dir)}"`,
       },
     ];
   if (!(await exists(lostFolder(dir)))) return [];

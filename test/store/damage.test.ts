@@ -7,11 +7,12 @@ import { refillStore } from '../../agent/boot/joining/refill-store.ts';
 import { DataKeys } from '../../agent/keys/data-keys.ts';
 import { mendLog } from '../../agent/lib/level/log-file.ts';
 import { mendTable } from '../../agent/lib/level/table-file.ts';
-import { storeProblems } from '../../agent/store/damage-notes.ts';
+import { mustBeComplete, storeProblems } from '../../agent/store/damage-notes.ts';
 import { withSpareRecords } from '../../agent/store/spare-records.ts';
 import { openStore } from '../../agent/store/store.ts';
 import type { Store } from '../../src/interfaces/store.ts';
 import { emptyLedger, withStoredOps } from '../../src/ledger/ledger.ts';
+import { createSigner } from '../../src/ledger/signing.ts';
 import { rot } from '../helpers/rot.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { clusterWithApp } from '../ledger/builders.ts';
@@ -106,7 +107,9 @@ test('a write and a compaction that a power cut interrupted are not damage', asy
   expect(await contentOf(dir)).toEqual({ ops: OPS, vote: 2, problem: undefined });
 });
 
-test('a lone host that lost its last op about a volume stops with a next step', async ({ dir }) => {
+test('a lone host that lost its last op about a volume deletes nothing, and starts if it has a ledger', async ({
+  dir,
+}) => {
   {
     await using store = await open(dir);
     await cp(dir.store, `${dir.store}.old`, { recursive: true });
@@ -123,6 +126,10 @@ test('a lone host that lost its last op about a volume stops with a next step', 
     message: expect.stringContaining('its latest writes are missing'),
     hint: expect.stringContaining('cluster:restore'),
   });
+  const { view } = withStoredOps(emptyLedger(), clusterWithApp(1)[0]?.ops ?? [], Date.now()).fold;
+  const members = new Map(view.members.values().map((member) => [createSigner(parts.seed).peer, member]));
+  await refillStore({ ...parts, mdnsOf: () => null }, () => Promise.resolve({ ...view, members }));
+  await expect(mustBeComplete(dir.store)).rejects.toThrow('Nothing is deleted');
 });
 
 test('spare records do not undo the votes of an older agent', async ({ dir }) => {

@@ -20,7 +20,7 @@ import type { JoinParts } from './finish-join.ts';
 const OTHERS_SECONDS = 30;
 
 /**
- * Waits until a member has sent its ops. Throws if there is no other member.
+ * Waits until a member has sent its ops. A lone host goes on with the rest of its ledger, and throws if none is left.
  * @param listen for members that have no open port
  */
 export async function refillStore(
@@ -39,6 +39,9 @@ export async function refillStore(
   const members = [...readAddressRecords(await store.getRecord('addresses'), null)]
     .filter(([peer]) => peer !== mesh.self && view.members.get(peer)?.state !== 'removed')
     .map(([peer, known]) => ({ peer, addrs: known.map(({ addr }) => addr) }));
+  // The note stays, so that nothing is deleted until an admin has decided.
+  if (members.length === 0 && view.members.has(mesh.self))
+    return log.error({ damage }, 'starting with an incomplete ledger');
   if (cluster === null || members.length === 0)
     throw new PlatformError('internal', `${damage}. No other host is known to have them`, {
       hint: `Start an agent with a new data directory, and run \`kith cluster:restore\`. Without a backup, ${goOn}`,
