@@ -269,6 +269,15 @@ test.concurrent.for([
   expect([await a.send('KEYS', '*'), a.kept]).toEqual([['ant'], [expect.stringContaining(original)]]);
 });
 
+test.concurrent('keeps transactions across a restart, and still requires a login', async () => {
+  await using a = await RedisCopy.start('no');
+  await a.send('EVAL', "redis.call('SET', 'ant', 1) redis.call('SET', 'bee', 2)", '0');
+  await a.stop('SIGTERM');
+  await a.boot('no');
+  expect(await a.send('MGET', 'ant', 'bee')).toEqual(['1', '2']);
+  await expect(send(`redis://127.0.0.1:${a.service.port}`, 'GET', 'ant')).rejects.toThrow('NOAUTH');
+});
+
 test.concurrent('starts without an alarm after a power cut has torn its last write', async () => {
   await using a = await RedisCopy.start('no');
   const tails = ['\0'.repeat(100), '*3\r\n$3\r\nSE', '*1\r\n$5\r\nMULTI\r\n*2\r\n$3\r\nDEL\r\n$3\r\nant\r\n'];
