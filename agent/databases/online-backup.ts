@@ -102,7 +102,7 @@ export async function* runBackup(
       'conflict',
       'Cannot back up the server: some of its pages fail their checksums or are missing',
       {
-        hint: 'Earlier backups are kept. See `kith doctor`',
+        hint: 'Earlier backups are kept. See `kith doctor`. To save the damaged files anyway, stop the server first',
         cause,
       },
     );

@@ -64,6 +64,7 @@ export const ALARM_RULES: Readonly<Record<string, AlarmRule>> = {
   blob_damaged: { ...HOST, holdMs: 2 * EXPECTED_MS },
   clock_wrong: { ...HOST, holdMs: EXPECTED_MS },
   database_copy_kept: HOST,
+  database_scripts_unsafe: CLUSTER,
   volume_copy_kept: HOST,
   docker_rules_missing: HOST,
   docker_unfit: HOST,

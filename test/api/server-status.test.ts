@@ -133,6 +133,15 @@ test.each<[string, Scene, string, RegExp]>([
   );
 });
 
+test('doctor names a Redis server whose scripts lose transactions', () => {
+  const { view, peers, server } = build({});
+  const releases = new Map([['one', { slug: { commit: '4396964152295d30825233b4d9216a0939af8744' } }]]);
+  const app = { ...server.app, current: 'one', releases } as never;
+  expect(serverProblems(view, peers, [{ ...server, app }])).toMatchObject([
+    { id: 'database_scripts_unsafe' },
+  ]);
+});
+
 test.each<[Scene, string | null, RegExp]>([
   [{}, null, /switch.*birch/],
   [{}, 'pi', /switch.*pi/],

@@ -209,6 +209,15 @@ async function failOver(): Promise<void> {
   await pair.promote();
 }
 
+test('finds an overwritten page in a data directory, but accepts a blank or partial one', () => {
+  const script = `bash ${pair.primary.service.home}/page-headers sample 2>&1 || true`;
+  const check = (change: string) => String(inVolume(pair.primary, `${change}; ${script}`));
+  inVolume(pair.primary, 'mkdir -p sample/base/1 && cp postgresql/base/1/125? sample/base/1');
+  expect(check('truncate --size=+12288 sample/base/1/*')).toBe('');
+  const garbage = 'yes | dd of=sample/base/1/1259 seek=16 count=1 conv=notrunc status=none';
+  expect(check(garbage)).toContain('invalid page in base/1/1259');
+});
+
 test('keeps a replaced copy if a page is blank on the primary', async () => {
   const before = kept(pair.follower);
   inVolume(pair.primary, `dd if=/dev/zero of=${await newTable('blank')} count=1 conv=notrunc status=none`);

@@ -8,9 +8,11 @@ import { mayReturnUnaided, planSwitch } from './plan-switch.ts';
 import { isScaledToZero } from './server-status.ts';
 import type { WatchedServer } from './watched-servers.ts';
 import type { Remedy } from '../../reports/remedy.ts';
-import { SERVER_TYPE } from '../../databases/servers.ts';
+import { SERVER_TYPE, serverSlug } from '../../databases/servers.ts';
 
 const NAMES_MAX = 10;
+/** The versions of `services/redis` (see `outside/server-scripts.ts`) that give Redis no right to replay transactions. */
+const LOSSY_SCRIPTS = /^(fe540eba|4819c98b|43969641|b29514df|04f7255f|fab18f09|d65437d8)/;
 
 /** Reports database servers that are down, or would not survive the loss of a host. */
 export function serverProblems(
@@ -22,6 +24,7 @@ export function serverProblems(
   const ignored = 'database followers, and may send apps to the wrong copy';
   return [
     ...servers.flatMap(damageProblems),
+    ...servers.flatMap(scriptProblems),
     ...servers.flatMap((server) => {
       if (!server.status.accepts_writes) return outageProblems(server, peers);
       return hasOtherHosts ? protectionProblems(server) : [];
@@ -81,6 +84,20 @@ export function damageProblems({ app, engine, status }: WatchedServer): readonly
       message: `The ${title} server has damaged data on "${primary.peer.name}". ${primary.problem}`,
       hint: `${next}. Check the disk of "${primary.peer.name}" too`,
       remedy: hasOther && follower.in_sync ? { type: 'promote_follower', provider } : undefined,
+    },
+  ];
+}
+
+/** An update restarts the server, so an admin chooses the time. */
+function scriptProblems({ app, engine }: WatchedServer): readonly Problem[] {
+  if (!LOSSY_SCRIPTS.test(serverSlug(app)?.commit ?? '')) return [];
+  const { provider } = ENGINE_NAMES[engine];
+  return [
+    {
+      id: 'database_scripts_unsafe',
+      severity: 'warning',
+      message: `The Redis server "${app.name}" has older scripts, with which a restart can lose the writes of transactions and Lua scripts`,
+      hint: `Update it with \`kith providers:run ${provider}${app.name === provider ? '' : ` --app ${app.name}`}\`, which restarts it and keeps those writes`,
     },
   ];
 }
