@@ -72,7 +72,10 @@ export class Notifier implements AsyncDisposable {
     const { channels } = view;
     const statuses = localPeer.peers();
     if (channels.size === 0 || this.#state.senderSince === null) this.#doctor.forget();
-    else this.#tasks.run('run the doctor', () => this.#doctor.refreshIfDue());
+    else
+      this.#tasks.run('run the doctor', () =>
+        this.#doctor.refreshIfDue(() => watchedServers(view, statuses, this.#addons)),
+      );
     const watched =
       channels.size === 0
         ? []

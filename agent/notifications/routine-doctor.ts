@@ -1,4 +1,6 @@
 import { doctorResource } from '../../src/api/doctor/doctor.ts';
+import { scriptProblems } from '../../src/api/servers/doctor-servers.ts';
+import type { WatchedServer } from '../../src/api/servers/watched-servers.ts';
 import type { Examination } from '../../src/examination.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
@@ -27,7 +29,7 @@ export class RoutineDoctor {
     this.#examined.clear();
   }
 
-  async refreshIfDue(): Promise<void> {
+  async refreshIfDue(servers: () => readonly WatchedServer[]): Promise<void> {
     if (performance.now() < this.#dueAt) return;
     const localPeer = this.#localPeer;
     this.#dueAt = performance.now() + Math.max(EVERY_MS, PER_HOST_MS * localPeer.peers().length);
@@ -47,7 +49,7 @@ export class RoutineDoctor {
       examinations,
       localPeer.self,
       Date.now(),
-      damageProblems(localPeer.view(), statuses, Date.now()),
+      [...damageProblems(localPeer.view(), statuses, Date.now()), ...servers().flatMap(scriptProblems)],
     );
     this.diagnosis = { problems, silent };
   }

@@ -89,7 +89,7 @@ export function damageProblems({ app, engine, status }: WatchedServer): readonly
 }
 
 /** An update restarts the server, so an admin chooses the time. */
-function scriptProblems({ app, engine }: WatchedServer): readonly Problem[] {
+export function scriptProblems({ app, engine }: WatchedServer): readonly Problem[] {
   if (!LOSSY_SCRIPTS.test(serverSlug(app)?.commit ?? '')) return [];
   const { provider } = ENGINE_NAMES[engine];
   return [
