@@ -161,6 +161,17 @@ test('the copy saves files that the file system has lost or cut short, but not d
   ]);
 });
 
+test('the copy saves the files of a volume that lost most of them while its host was off', async () => {
+  const { sh, stop, restart, round, isWhole } = await start();
+  await stop();
+  sh('find a/data -type f ! -name letter -delete');
+  await restart();
+  sh('rm a/data/z/deep/letter');
+  await round();
+  expect(sh('find b/.unclear -type f | wc -l')).toBe('31\n');
+  expect(isWhole(sh(`ls b/.unclear/data/*/${CAT}`).trim())).toBe(true);
+});
+
 test("mends a promoted copy from the former writer's files", async () => {
   const { hosts, folder, good, rot, restart, verify } = await start();
   rot(`${COPY}/${CAT}`, 5);

@@ -88,6 +88,13 @@ export class FileIndex extends IndexDatabase {
     return this.#ids("SELECT id FROM nodes WHERE kind = 'folder'");
   }
 
+  /** Files that have been seen in this folder, spread over all ages by Knuth's multiplicative hash. */
+  sampleFiles(count: number): number[] {
+    return this.#ids(
+      `SELECT id FROM nodes WHERE kind = 'file' AND inode IS NOT NULL ORDER BY id * 40503 % 65536 LIMIT ${count}`,
+    );
+  }
+
   /** Nodes without a name. */
   orphans(): number[] {
     return this.#ids('SELECT id FROM orphans');

@@ -10,6 +10,9 @@ import { OpenFolders } from './open-folders.ts';
 import { type Suspects, WHY } from './suspects.ts';
 import type { FormerIndex } from '../verification/former-index.ts';
 
+/** Among fewer files, journals and lock files could be the majority. */
+const SAMPLE = { min: 20, max: 64 } as const;
+
 /**
  * Compares the suspects with the index, and emits the changes that make the index equal to the folder. The generators
  * yield wherever a batch may end: the index is then a valid tree, plus nodes without a name.
@@ -21,6 +24,8 @@ export class Scanner {
   readonly #emit: Emit;
   readonly #device: bigint;
   #lastId: number;
+  /** Most files vanished while nothing watched them. Null before the first pass, and false once one has settled. */
+  #isGutted: boolean | null = null;
 
   constructor(folder: string, index: FileIndex, suspects: Suspects, emit: Emit) {
     this.#folder = folder;
@@ -67,6 +72,7 @@ export class Scanner {
       top: (id) => (id === ROOT ? openRoot(this.#folder) : null),
       child: (parent, link) => this.#open(parent, link),
     });
+    this.#isGutted ??= this.#lacksMostFiles(folders);
     const orphans = isStill ? [] : index.orphans();
     const nodes = [...suspects.nodes.keys()];
     const waiting = new Set([...suspects.listings.keys(), ...suspects.names.keys()]);
@@ -88,6 +94,7 @@ export class Scanner {
       yield;
     }
     if (!pass.isSettled || waiting.values().some((id) => index.isWithin(id, ROOT))) return false;
+    this.#isGutted = false;
     yield* this.forget(orphans);
     return true;
   }
@@ -103,6 +110,16 @@ export class Scanner {
       this.#suspects.forget(id);
       yield this.#emit({ tag: 'forget', id });
     }
+  }
+
+  #lacksMostFiles(folders: OpenFolders): boolean {
+    const links = this.#index.sampleFiles(SAMPLE.max).flatMap((id) => this.#index.linkTo(id) ?? []);
+    const missing = links.filter((link) => {
+      const handle = this.#open(folders.get(link.parent), link);
+      if (handle !== null) closeSync(handle);
+      return handle === null;
+    });
+    return links.length >= SAMPLE.min && missing.length > links.length / 2;
   }
 
   *#compareFolder(pass: Pass, id: number, handle: number, waiting: Set<number>): Generator<void> {
@@ -142,8 +159,8 @@ export class Scanner {
     if (old !== undefined && old !== node?.id) {
       const isUnclear =
         handle === null &&
-        this.#index.node(parent)?.stamp === stampOf(statOf(folder)) &&
-        pass.suspects.isQuiet(parent);
+        (this.#isGutted === true ||
+          (this.#index.node(parent)?.stamp === stampOf(statOf(folder)) && pass.suspects.isQuiet(parent)));
       this.#emit({ tag: 'unlink', id: old, parent, name, ...(isUnclear && { isUnclear }) });
     }
     if (handle === null || node === null) return;
