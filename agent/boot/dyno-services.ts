@@ -150,7 +150,11 @@ function createDynoManager(
     mountOf: volumeMounts(view, (volume, copy) => folders.path(volume, copy)),
     onUnmounted: () => loop.changes.announce(),
     appName: (app) => view().apps.get(app)?.name,
-    makeCopy: (volume, copy) => folders.take(volume, copy, true),
+    async makeCopy(app, volume, copy) {
+      await folders.take(volume, copy, true);
+      if (view().apps.get(app)?.volumes.get(volume)?.roles?.follower?.copy === copy)
+        await folders.replaceVanished(volume, copy);
+    },
     container: (slot) => withLocalLender(loop.state, slotContainer(slot, view(), keys)),
     leaseFiles: new LeaseFiles(agent.dir.leases, findMemoryDir(agent.runtime.kind === 'docker')),
     report: (dyno, event) => loop.dispatch({ tag: 'dyno', dyno, event }),

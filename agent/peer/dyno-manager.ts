@@ -57,8 +57,8 @@ export type DynoManagerParts = {
   /** Live peers that hold a blob. */
   readonly holders: (blob: BlobId) => readonly PeerId[];
   readonly mountOf: MountOf;
-  /** Creates the empty folder of a new follower. */
-  readonly makeCopy: (volume: VolumeId, copy: string) => Promise<void>;
+  /** Creates the empty folder of a follower that is new or has lost its own. */
+  readonly makeCopy: (app: AppId, volume: VolumeId, copy: string) => Promise<void>;
   /** Called when a dyno has released its volumes. */
   readonly onUnmounted: () => void;
   readonly when: When;
@@ -185,8 +185,8 @@ export class DynoManager {
       const doubt = this.#doubtOf(life, queue === this.#wakes);
       await queue.prepare(this.#preparation(slugOf(life.slot), doubt), signal);
       signal.throwIfAborted();
-      const { isSeat, volumes } = life.slot;
-      for (const { volume, copy } of isSeat ? volumes : []) await this.#parts.makeCopy(volume, copy);
+      const { app, isSeat, volumes } = life.slot;
+      for (const { volume, copy } of isSeat ? volumes : []) await this.#parts.makeCopy(app, volume, copy);
       // These may wait long for a lease or an order, and must not hold up other dynos.
       if (!needsLease(life.slot) && isSeat !== true) await queue.boot(life.dyno, signal);
       report(life.dyno, { tag: 'slug', ok: true });

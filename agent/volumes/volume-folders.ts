@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, open, readdir, rename, rm } from 'node:fs/promises';
+import { chmod, lstat, mkdir, mkdtemp, open, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { VolumeId } from '../../src/ids.ts';
 import type { HeldCopy } from '../../src/volumes/plan-volumes.ts';
 import type { ScratchFolder } from '../../src/interfaces/volumes.ts';
+import { unlessMissing } from '../lib/volume-files/disk.ts';
 import { FolderAges } from './folder-ages.ts';
 import { folderBytes } from './folder-size.ts';
 import { finishSwaps } from './swap-entries.ts';
@@ -68,6 +69,16 @@ export class VolumeFolders {
     else await rename(this.#at('.arrived', volume, copy), path);
     await this.#settle(path);
     this.#note(nameOf(volume, copy), 'live');
+  }
+
+  /** Gives a follower an empty folder if its own has vanished, unless its disk may only be unmounted. */
+  async replaceVanished(volume: VolumeId, copy: string): Promise<void> {
+    const path = this.path(volume, copy);
+    const isMounted = (await unlessMissing(lstat(join(this.#dir, '.arrived')))) !== null;
+    // A link may lead to another disk.
+    if (!isMounted || (await unlessMissing(lstat(path))) !== null) return;
+    await mkdir(path, { mode: 0o755 });
+    await this.#settle(path);
   }
 
   /** Lets `move` rename a mirror to the path of a live copy, or the reverse. It may fail after the rename. */

@@ -22,7 +22,7 @@ test('reports the faults of a server without roles, until it gets a role', async
     closing: closing.signal,
     tasks: { run: (_: string, watch: () => Promise<void>) => watches.push(watch()) },
     log: pino({ enabled: false }),
-    openObserver: () => redisReplica(redis.dyno),
+    openObserver: () => redisReplica(redis.dyno, redis.service.volume),
     reportTrouble: (_: string, trouble: ServerTrouble | null) => Object.assign(life, { trouble }),
   } as unknown as LoneServersParts);
   const until = (fault?: string) => eventually(() => life.trouble?.fault === fault);

@@ -118,7 +118,7 @@ export class RedisCopy implements AsyncDisposable {
   }
 
   startAgent(): void {
-    this.#driver = redisReplica(this.dyno);
+    this.#driver = redisReplica(this.dyno, this.service.volume);
     this.#loop = this.#drive(this.#driver);
   }
 

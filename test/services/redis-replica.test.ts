@@ -13,6 +13,7 @@ import { eventually } from '../helpers/eventually.ts';
 import { RedisCopy } from './redis-copy.ts';
 
 const { signal } = new AbortController();
+const SLOW = { withinMs: 60_000 };
 const IDLE = { tag: 'idle' } as const;
 const EMPTY = { tag: 'empty' };
 const LEADING = { tag: 'leading' };
@@ -125,6 +126,57 @@ test.concurrent('keeps users that were created, rotated or deleted just before a
   await b.obey(lead(null), LEADING);
   for (const { REDIS_URL } of [created.config, config]) await onB(REDIS_URL);
   for (const old of [rotated, deleted]) await expect(onB(old.config.REDIS_URL)).rejects.toThrow(/WRONGPASS/);
+});
+
+test.concurrent('restores users from the data if their file is damaged, but not if it is newer', async (context) => {
+  const [a, b] = await twoCopies(context);
+  const addon = { uuid: randomUUID() as AddonId };
+  const { config } = await providerOn(a).provision(addon, signal);
+  await sync(a, 'e1');
+  await b.stop('SIGKILL');
+  const file = join(a.service.volume, 'redis', 'users.acl');
+  const sound = readFileSync(file, 'utf8');
+  const restartWith = async (users: string) => {
+    await a.stop('SIGTERM');
+    writeFileSync(file, users);
+    if (users === 'garbage') await a.service.failure();
+    await a.boot('yes');
+    await a.obey(lead('e1'), LEADING);
+    await send(config.REDIS_URL, 'PING');
+  };
+  for (const users of ['', sound.replaceAll(/( on .*#)\w{8}/g, '$1abcdabcd'), 'garbage'])
+    await restartWith(users);
+  await a.stopAgent();
+  await send(`${a.url}/1`, 'HSET', 'kith:replication', 'users', 'user deleted on nopass');
+  await restartWith(sound);
+  expect(await a.send('ACL', 'USERS')).not.toContain('deleted');
+});
+
+test.concurrent('writes deleted files again from its memory', async () => {
+  await using a = await RedisCopy.start('no');
+  await a.send('SET', 'ant', '1');
+  const users = join(a.service.volume, 'redis', 'users.acl');
+  for (const file of [a.appendedFile, users]) rmSync(file);
+  await eventually(
+    () => a.service.said.includes('rewrite finished successfully') && statSync(users).size > 0,
+    SLOW,
+  );
+  await a.stop('SIGKILL');
+  await a.boot('no');
+  expect(await a.send('GET', 'ant')).toBe('1');
+});
+
+test.concurrent('hands over without its folder, and ends only once the other copy leads', async (context) => {
+  const [a, b] = await twoCopies(context);
+  await sync(a, 'e1');
+  await a.stamped();
+  rmSync(join(a.service.volume, 'redis'), { recursive: true, maxRetries: 3 });
+  await eventually(() => 'cannotWrite' in a.seen, SLOW);
+  await a.obey(follow('e2'), { ...IDLE, fault: 'disk' });
+  await a.steps(5);
+  expect(await a.send('GET', 'ant')).toBe('1');
+  await b.obey(lead('e2'), LEADING);
+  await eventually(() => a.service.said.includes('ready to exit'));
 });
 
 test.concurrent('a primary that returns without its data stays empty and leaves its follower intact', async (context) => {

@@ -163,3 +163,17 @@ test('discards a copy whose folder an admin has already deleted', async () => {
   await folders.discard(VOLUME, C1);
   expect(folders.held()).toEqual([]);
 });
+
+test('replaces a vanished folder, unless its disk may be unmounted', async () => {
+  await using dir = await tempDir('kith-volumes-');
+  const folders = await VolumeFolders.open(dir.path);
+  const path = folders.path(VOLUME, C1);
+  const isReplaced = () => folders.replaceVanished(VOLUME, C1).then(() => existsSync(path));
+  expect(await isReplaced()).toBe(true);
+  rmSync(path, { recursive: true });
+  symlinkSync('unmounted', path);
+  expect(await isReplaced()).toBe(false);
+  rmSync(dir.path, { recursive: true });
+  mkdirSync(dir.path);
+  expect(await isReplaced()).toBe(false);
+});

@@ -20,6 +20,8 @@ export type ReplicationInfo = {
   readonly isOnDisk: boolean;
   /** The files have all writes, and no rewrite is changing them. */
   readonly areFilesStill: boolean;
+  /** What Redis believes its append-only files to hold. */
+  readonly fileBytes: number;
   readonly isFsyncing: boolean;
   readonly cannotWrite: boolean;
   /** Names this process. */
@@ -63,6 +65,7 @@ export function parseReplicationInfo(text: string): ReplicationInfo {
     isPartial: isSet('loading') || (role !== 'primary' && !isSet('aof_enabled')),
     isOnDisk,
     areFilesStill: isOnDisk && field('aof_buffer_length') === '0',
+    fileBytes: Number(field('aof_current_size')),
     isFsyncing: field('aof_pending_bio_fsync') !== '0',
     runId: field('run_id'),
     changes: Number(field('rdb_changes_since_last_save')),

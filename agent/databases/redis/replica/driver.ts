@@ -14,12 +14,15 @@ import type { ReplicaDriver, ReplicaDyno } from '../../../../src/interfaces/repl
 import type { Observation, Order } from '../../../../src/roles/replica-types.ts';
 import { PROBLEMS, TOO_MANY_CLIENTS } from './client-probe.ts';
 import { connectTo } from './connect.ts';
+import { FileWatch } from './file-watch.ts';
 import { isReply } from './server-state.ts';
 import { Session } from './session.ts';
 
 const STEP_MS = 3_000;
 
-export function redisReplica(dyno: ReplicaDyno): ReplicaDriver {
+/** @param folder this host's copy of the volume */
+export function redisReplica(dyno: ReplicaDyno, folder: string): ReplicaDriver {
+  const files = new FileWatch(folder);
   let session: Session | null = null;
   let connection = new AbortController();
   // Orders stay in sequence: Redis reads the rest of a closed connection before a new one has logged in.
@@ -33,7 +36,7 @@ export function redisReplica(dyno: ReplicaDyno): ReplicaDriver {
     async step(order: Order | null): Promise<Observation> {
       const timer = setTimeout(hangUp, STEP_MS);
       try {
-        session ??= await openSession(dyno, connection.signal);
+        session ??= await openSession(dyno, files, connection.signal);
         return session === null ? { tag: 'unknown' } : await session.step(order);
       } catch (error) {
         // The port opens after the data on disk is loaded, so this is a full sync.
@@ -52,9 +55,13 @@ export function redisReplica(dyno: ReplicaDyno): ReplicaDriver {
   };
 }
 
-async function openSession(dyno: ReplicaDyno, signal: AbortSignal): Promise<Session | null> {
+async function openSession(
+  dyno: ReplicaDyno,
+  files: FileWatch,
+  signal: AbortSignal,
+): Promise<Session | null> {
   const address = dyno.address();
   if (address === null) return null;
   const login = { user: 'kith', password: dyno.env['ADMIN_PASSWORD'] ?? '' };
-  return new Session(await connectTo(address, login, signal), dyno);
+  return new Session(await connectTo(address, login, signal), dyno, files);
 }

@@ -70,10 +70,14 @@ export class Leading {
   /** Returns null until the follower has its last full sync on disk. */
   async watch({ waits, flushes }: LeadOrder, state: ServerState): Promise<FollowerLink | null> {
     await this.#stamping.stamp(state).catch(ignoreRejectedWrite);
-    if (this.follower === null || state.follower === null) return null;
+    const now = performance.now();
+    if (this.follower === null || state.follower === null) {
+      // A restart may fall back on the record.
+      if (state.usersVersion !== null && now >= this.#checksUsersAt) await this.#record(null);
+      return null;
+    }
     const sync = `${this.follower}-${state.lastSync}`;
     const isNew = state.requested !== sync;
-    const now = performance.now();
     if (isNew || flushes || now >= this.#checksUsersAt) await this.#record(isNew ? sync : null);
     if (isNew || !state.isConfirmed) return null;
     this.#syncsBefore = state.fullSyncs;

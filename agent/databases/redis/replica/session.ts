@@ -4,11 +4,12 @@ import type { ReplicaDyno } from '../../../../src/interfaces/replicas.ts';
 import type { Observation, Order } from '../../../../src/roles/replica-types.ts';
 import type { RedisAdmin } from '../redis-server.ts';
 import { ClientProbe, PROBLEMS } from './client-probe.ts';
+import { FILES_LOST, type FileWatch } from './file-watch.ts';
 import { Following } from './following.ts';
 import { Leading, type LeadOrder } from './leading.ts';
 import { readState, type ServerState } from './server-state.ts';
-import type { FollowOrder } from './sync-guard.ts';
-import { applyUsers, hasFollowedLast } from './users.ts';
+import { SyncGuard, type FollowOrder } from './sync-guard.ts';
+import { applyUsers, followerLogin, lastRole, mendUsers } from './users.ts';
 
 /** More followers than a server ever has, so that it rejects every write. */
 const TOO_MANY = '1000';
@@ -19,12 +20,15 @@ export class Session implements Disposable {
   readonly #admin: RedisAdmin;
   readonly #dyno: ReplicaDyno;
   readonly #probe: ClientProbe;
+  readonly #files: FileWatch;
+  #leaving: { readonly name: string; readonly guard: SyncGuard } | null = null;
   #leading: Leading | null = null;
   #following: Following | null = null;
   #handOvers = 0;
 
   /** @param admin has selected the database of Kith's records */
-  constructor(admin: RedisAdmin, dyno: ReplicaDyno) {
+  constructor(admin: RedisAdmin, dyno: ReplicaDyno, files: FileWatch) {
+    this.#files = files;
     this.#admin = admin;
     this.#dyno = dyno;
     this.#probe = new ClientProbe(dyno);
@@ -32,16 +36,24 @@ export class Session implements Disposable {
 
   async step(order: Order | null): Promise<Observation> {
     const state = await readState(this.#admin);
-    const fault = this.#probe.step(state);
+    this.#files.step(this.#admin, state);
+    const { areLost } = this.#files;
+    const fault = areLost ? 'disk' : this.#probe.step(state);
     const seen = await this.#obey(order, state);
     if (fault === null) return seen;
     // The clients and the data would follow a switch, so it helps with neither of the other faults.
     const cannotWrite = seen.tag === 'leading' && (fault === 'disk' || fault === 'refuses');
-    return { ...seen, ...(cannotWrite && { cannotWrite }), fault, problem: PROBLEMS[fault] };
+    return {
+      ...seen,
+      ...(cannotWrite && { cannotWrite }),
+      fault,
+      problem: areLost ? FILES_LOST : PROBLEMS[fault],
+    };
   }
 
   [Symbol.dispose](): void {
     this.#probe[Symbol.dispose]();
+    this.#leaving?.guard[Symbol.dispose]();
     this.#following?.[Symbol.dispose]();
   }
 
@@ -50,6 +62,7 @@ export class Session implements Disposable {
     if (order.tag === 'lead') return this.#lead(order, state);
     this.#leading = null;
     if (state.role === 'primary' && !(await this.#handOver(state))) return { tag: 'unknown' };
+    if (order.tag === 'follow' && this.#files.areLost) return this.#leave(order, await this.#idle(state));
     // Redis cannot refuse a full sync, so a copy that is sure to need one does not connect.
     if (order.tag === 'idle' || state.cannotWrite || (!order.mayRebuild && !state.canResume))
       return observe(await this.#idle(state));
@@ -62,11 +75,10 @@ export class Session implements Disposable {
     if (state.role !== 'primary') {
       state = await this.#idle(state);
       if (!state.isComplete) return observe(state);
-      // No primary counts on a copy that led last, and its users are at least as new as its data.
-      if (await hasFollowedLast(this.#admin)) {
-        if (order.isTakeover && !isOldPrimaryFenced(state)) return observe(state);
-        await applyUsers(this.#admin);
-      }
+      const role = await lastRole(this.#admin);
+      // No primary counts on a copy that led last.
+      if (role !== 'led' && order.isTakeover && !isOldPrimaryFenced(state)) return observe(state);
+      await (role === 'followed' ? applyUsers(this.#admin) : mendUsers(this.#admin));
     }
     if (this.#leading?.follower !== order.follower) {
       this.#leading = new Leading(this.#admin, this.#dyno.secret, order.follower);
@@ -85,6 +97,17 @@ export class Session implements Disposable {
     await following.step(order, state);
     const seen = observe(isNew ? await readState(this.#admin) : state);
     return following.problem === null ? seen : { ...seen, problem: following.problem };
+  }
+
+  /** Only a new dyno gets a new folder. The data in memory may go once the primary has shown that it has all of it. */
+  async #leave({ name, mayRebuild }: FollowOrder, state: ServerState): Promise<Observation> {
+    if (this.#leaving?.name !== name) {
+      this.#leaving?.guard[Symbol.dispose]();
+      this.#leaving = { name, guard: new SyncGuard(this.#dyno, followerLogin(name, this.#dyno.secret)) };
+    }
+    if (mayRebuild && (await this.#leaving.guard.consents({ tag: 'follow', name, mayRebuild: false }, state)))
+      await this.#admin.send('SHUTDOWN', 'NOSAVE', 'FORCE');
+    return observe(state);
   }
 
   async #idle(state: ServerState): Promise<ServerState> {

@@ -1,9 +1,11 @@
 /*
  * Redis replicates keys but not users. So the primary writes its users, with hashed passwords, into a key. The follower
  * applies that key when it changes, and once more before a promotion.
+ *
+ * A primary's ACL file may be newer than that key, or damaged. A checksum in the file, the seal, tells which.
  */
 
-import { createHmac, randomUUID } from 'node:crypto';
+import { createHash, createHmac, randomUUID } from 'node:crypto';
 import { BOOKS_DATABASE } from '../redis-databases.ts';
 import type { RedisAdmin } from '../redis-server.ts';
 import { EVEN_IF_FULL, readState, RECORDS, UNCONFIRMED } from './server-state.ts';
@@ -58,14 +60,16 @@ export async function markAsFollower(admin: RedisAdmin): Promise<void> {
   await admin.send('ACL', 'SAVE');
 }
 
-export async function hasFollowedLast(admin: RedisAdmin): Promise<boolean> {
-  return (await userNames(admin)).includes(FOLLOWED);
+/** Null if the server never had a follower, or its ACL file is damaged. */
+export async function lastRole(admin: RedisAdmin): Promise<'led' | 'followed' | null> {
+  const users = await userNames(admin);
+  if (users.includes(FOLLOWED)) return 'followed';
+  return users.includes(LED) ? 'led' : null;
 }
 
 /** Resolves once a change of users would survive a failover. Does nothing on a server that never had a follower. */
 export async function sendUsersToFollower(admin: RedisAdmin): Promise<void> {
-  const users = await userNames(admin);
-  if (!users.includes(LED) && !users.includes(FOLLOWED)) return;
+  if ((await lastRole(admin)) === null) return;
   await admin.send('SELECT', BOOKS_DATABASE);
   // WAIT covers only the writes of this connection.
   await recordUsers(admin, 'always');
@@ -82,23 +86,31 @@ export async function recordUsers(admin: RedisAdmin, when: 'always' | 'if-change
       | string
       | null
     )[];
-    const users = (await sharedRules(admin)).join('\n');
-    if (when === 'if-changed' && users === recorded) return;
+    const rules = await allRules(admin);
+    const users = shared(rules).join('\n');
+    if (when === 'if-changed' && users === recorded) return seal(admin, rules);
     if ((await admin.send('EVAL', SWAP_USERS, '1', RECORDS, version ?? '', randomUUID(), users)) === 1)
-      return;
+      return seal(admin, rules);
   }
   throw new Error('its users keep changing');
 }
 
+/** Brings back the recorded users, unless the ACL file was whole. Other users stay, because they may be newer. */
+export async function mendUsers(admin: RedisAdmin): Promise<void> {
+  if (!isSealed(await allRules(admin))) await applyUsers(admin, 'keep');
+}
+
 /** Makes the users match the record. */
-export async function applyUsers(admin: RedisAdmin): Promise<void> {
+export async function applyUsers(admin: RedisAdmin, others: 'delete' | 'keep' = 'delete'): Promise<void> {
   const recorded = await admin.send('HGET', RECORDS, 'users');
   if (typeof recorded !== 'string') return;
   const wanted = recorded.split('\n').filter((rule) => rule !== '');
   const names = new Set(wanted.map(nameIn));
-  const present = await sharedRules(admin);
+  const present = shared(await allRules(admin));
   const changes = [
-    ...present.filter((rule) => !names.has(nameIn(rule))).map((rule) => ['DELUSER', nameIn(rule)]),
+    ...present
+      .filter((rule) => others === 'delete' && !names.has(nameIn(rule)))
+      .map((rule) => ['DELUSER', nameIn(rule)]),
     ...wanted
       .filter((rule) => !present.includes(rule))
       .map((rule) => ['SETUSER', nameIn(rule), 'reset', ...rule.split(' ').slice(2)]),
@@ -107,9 +119,30 @@ export async function applyUsers(admin: RedisAdmin): Promise<void> {
   await Promise.all([...changes, ['SAVE']].map((words) => admin.send('ACL', ...words)));
 }
 
+async function seal(admin: RedisAdmin, rules: readonly string[]): Promise<void> {
+  if (isSealed(rules)) return;
+  await admin.send('ACL', 'SETUSER', LED, 'reset', sealOf(rules));
+  // A full disk must not block a switch.
+  await admin.send('ACL', 'SAVE').catch(() => undefined);
+}
+
+function isSealed(rules: readonly string[]): boolean {
+  return rules.some((rule) => nameIn(rule) === LED && rule.includes(sealOf(rules)));
+}
+
+/** Has the form of a hashed password. */
+function sealOf(rules: readonly string[]): string {
+  // Redis 7.0 lists a user's rights in another order after each start.
+  const words = shared(rules).map((rule) => rule.split(' ').toSorted());
+  return `#${createHash('sha256').update(JSON.stringify(words)).digest('hex')}`;
+}
+
+async function allRules(admin: RedisAdmin): Promise<readonly string[]> {
+  return (await admin.send('ACL', 'LIST')) as readonly string[];
+}
+
 /** Leaves out the administrator, whose password differs between the copies while a change is deployed. */
-async function sharedRules(admin: RedisAdmin): Promise<readonly string[]> {
-  const rules = (await admin.send('ACL', 'LIST')) as readonly string[];
+function shared(rules: readonly string[]): readonly string[] {
   const local = ['default', 'kith', LED, FOLLOWED];
   return rules.filter((rule) => !local.includes(nameIn(rule)) && !isFollower(nameIn(rule)));
 }
