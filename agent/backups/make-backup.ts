@@ -6,12 +6,8 @@ import { mustFindVolume } from '../../src/api/data/volume.ts';
 import { allVolumes, isAmong } from '../../src/backups/obstacles.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { BACKUP_SECRETS } from '../../src/interfaces/backups.ts';
-import type {
-  BackupFile,
-  BackupSchedule,
-  BackupSubject,
-  Snapshot,
-} from '../../src/ledger/backups/backup-types.ts';
+import type { BackupFile, BackupSchedule, BackupSubject } from '../../src/ledger/backups/backup-types.ts';
+import { snapshotBytes } from '../../src/ledger/backups/snapshots.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { sealStream } from './age.ts';
 import { type PackOptions, packCluster, type TakenSnapshots } from './cluster-archive.ts';
@@ -101,13 +97,6 @@ async function* contentOf(
     );
     yield* packed.read();
   }
-}
-
-/** Counts each volume once. */
-function snapshotBytes(list: readonly Snapshot[]): number {
-  return new Map(list.map(({ volume, bytes }) => [volume, bytes]))
-    .values()
-    .reduce((sum, bytes) => sum + bytes, 0);
 }
 
 /** Sorts by time. `parseArchiveName` reads it. */

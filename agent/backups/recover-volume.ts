@@ -7,6 +7,7 @@ import { databaseBackups } from '../../src/ledger/backups/stored-backups.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { VolumeRecovery } from '../../src/interfaces/backups.ts';
 import { type RecoveryPlan, FROM_HISTORY } from '../../src/ledger/volumes/recovery-types.ts';
+import { restoredNote } from '../../src/backups/recovery-notes.ts';
 import { remainingWork } from '../../src/backups/remaining-work.ts';
 import { readUnsealed } from './backup-files.ts';
 import { type BackupParts, AS_AGENT, isPeerAlive, failureText, presentOf } from './parts.ts';
@@ -37,10 +38,7 @@ export async function recoverFromBackup(parts: BackupParts, asked: Asked): Promi
     place.peer === localPeer.self && begun ? begun : await recoverFiles(parts, look(), asked, notes);
   await untilReady(parts, look());
   const { app, volume } = look();
-  if (files !== null)
-    notes.push(
-      `Restored the volume "${volume.name}" of "${app.name}" from backup ${files.id} of ${isoTime(files.at)}`,
-    );
+  if (files !== null) notes.push(restoredNote({ app, volume }, files));
   if (volume.recovery === undefined) return notes;
   const server = { app, volume, recovery: volume.recovery };
   return [...notes, ...(await finishRecovery(parts, server, remainingWork(localPeer.view(), server, asked)))];

@@ -1,9 +1,11 @@
 import { parseAppAndName } from '../lib/data/backups.ts';
-import { UsageError } from '../lib/line/cli-error.ts';
+import type { Client } from '../lib/api/client.ts';
+import { orAbsent } from '../lib/api/or-absent.ts';
+import { ApiError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { COPY_MS } from '../lib/data/volumes.ts';
-import { copyPath, findCopy, PATH_FLAG, wrongCopy } from '../lib/data/copies.ts';
+import { COPY_MS, volumesPath } from '../lib/data/volumes.ts';
+import { copyPath, findCopy, type ListedCopy, PATH_FLAG, wrongCopy } from '../lib/data/copies.ts';
 import { restoreTrashed } from '../lib/data/addon-trash.ts';
 
 export default defineCommand({
@@ -24,7 +26,7 @@ export default defineCommand({
     },
   },
   details:
-    'The backup is fetched and verified first, so a damaged one changes nothing. Replaced files stay in the trash on their host for a week. A destroyed add-on is created again. From a backup of the cluster, --into restores one volume. If the host with the data is dead, use `kith volumes:recover`.',
+    'The backup is fetched and verified first, so a damaged one changes nothing. Replaced files stay in the trash on their host for a week. A destroyed add-on is created again. From a backup of the cluster, --into restores one volume, but not a single database. If the host with the data is dead, use `kith volumes:recover`.',
   examples: [
     'kith backups:restore k3xq7m2a',
     'kith backups:restore k3xq7m2a --path photos/2026',
@@ -46,6 +48,7 @@ export default defineCommand({
         'Restore one volume with --into APP/VOLUME, or everything on a new host with `kith cluster:restore FILE`',
       );
     }
+    if (into !== null && backup.type !== 'database') await mustNotBeAddon(api, backup, into);
     const what = `${path === undefined ? '' : `${path} in `}${flags.into ?? backup.subject}`;
     // The API gives the name only in the subject: "volume data of blog".
     const name = into?.name ?? backup.subject.split(' ')[1] ?? app;
@@ -61,3 +64,26 @@ export default defineCommand({
     if (screen.isJson) screen.json(backup);
   },
 });
+
+/** A backup of files fits only a volume. The error has the status and id that the agent would give. */
+async function mustNotBeAddon(
+  api: Client,
+  { id, type, subject }: ListedCopy,
+  { app, name }: { readonly app: string; readonly name: string },
+): Promise<void> {
+  // If the volumes cannot be listed, the restore itself decides.
+  const volumes = await api.get(volumesPath(app)).catch(() => null);
+  if (volumes === null || volumes.some((each) => [each.id, each.name].includes(name))) return;
+  const addon = await orAbsent(
+    api.get(`/apps/${encodeURIComponent(app)}/addons/${encodeURIComponent(name)}`),
+  );
+  if (addon === null) return;
+  throw new ApiError(
+    404,
+    'not_found',
+    `Cannot restore a single database from ${id}: it is a copy of ${subject}`,
+    type === 'cluster' && addon.addon_service.name === 'kith-postgresql'
+      ? `Choose a backup of the database from \`kith backups -a ${app}\`. If there is none, run \`kith backups:download ${id} -o cluster.tar.age\`. On a spare host, run \`kith cluster:restore cluster.tar.age --rehearsal\` and \`kith pg:backups:download ${name} -o rows.dump -a ${app}\`. Then run \`kith pg:backups:restore rows.dump ${name} -a ${app}\` here`
+      : 'Choose another backup from `kith backups`, or restore a whole volume with --into APP/VOLUME',
+  );
+}

@@ -37,7 +37,14 @@ export default defineCommand({
     }
     for (const app of new Set(volumes.map((volume) => volume.app)))
       warnOfPromotion(screen, app, await serversOf(api, app));
-    for (const volume of volumes) await warnOfLosses(context, volume);
+    const obstacles: string[] = [];
+    for (const volume of volumes) {
+      const preview = await warnOfLosses(context, volume);
+      if (preview?.obstacle != null) obstacles.push(preview.obstacle);
+    }
+    for (const obstacle of obstacles) screen.warn(obstacle);
+    if (obstacles.length > 0 && state !== null)
+      screen.warn(`If you go on now, Kith recovers only what it can, and "${name}" stays a member`);
     await confirm(world, name, flags.confirm, describeReplacement(name));
     const { notes, failures } = await recoverHost(
       dead,

@@ -28,7 +28,7 @@ export default defineCommand({
     const { api, screen, args, flags, world } = context;
     const volume = { app: await context.app(), name: args.name };
     if (flags.from === undefined) warnOfPromotion(screen, volume.app, await serversOf(api, volume.app));
-    const usesLiveCopy = await warnOfLosses(context, volume, flags.from);
+    const usesLiveCopy = (await warnOfLosses(context, volume, flags.from))?.uses_live_copy === true;
     // Scripts have always run this command without --confirm.
     if (flags.confirm !== undefined || (usesLiveCopy && world.stdin.isTTY === true))
       await confirm(

@@ -53,7 +53,7 @@ function RecoveryLosses({ app, volume }: { readonly app: string; readonly volume
         {volume} of {app}
       </b>
       <Loaded from={servers}>{(all) => warn(promotionWarnings(app, all))}</Loaded>
-      <Loaded from={preview}>{({ losses }) => warn(losses)}</Loaded>
+      <Loaded from={preview}>{({ losses, obstacle }) => warn(losses.concat(obstacle ?? []))}</Loaded>
     </>
   );
 }

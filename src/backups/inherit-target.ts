@@ -12,7 +12,13 @@ import type { Command } from '../ledger/command.ts';
 import type { HistoryStore } from '../ledger/history/history-types.ts';
 import type { View } from '../ledger/view.ts';
 
-export type FoundBackup = { readonly subject: BackupSubject; readonly at: number; readonly file: BackupFile };
+export type FoundBackup = {
+  readonly subject: BackupSubject;
+  readonly at: number;
+  readonly file: BackupFile;
+  /** What a partial backup lacks. */
+  readonly error?: string | null;
+};
 
 /** A store of rollback history that the ledger of the backup lacks. */
 export type LaterStore = { readonly server: AppId; readonly store: HistoryStore };
@@ -58,7 +64,7 @@ export function* inheritBackups(view: View, heir: PeerId, found: TargetContents 
     if (!here.includes(each) && (moved.includes(each.schedule) || keeperOfBackup(each) !== null))
       yield { type: 'backup.forget', run: each.run.id };
   if (found === null) return;
-  for (const { subject, at, file } of found.backups.toSorted((a, b) => a.at - b.at)) {
+  for (const { subject, at, file, error = null } of found.backups.toSorted((a, b) => a.at - b.at)) {
     if (here.some((each) => isSameFile(each.file, file))) continue;
     // Within a schedule, a later run counts as newer whatever its time.
     let schedule = moved.find(
@@ -81,7 +87,7 @@ export function* inheritBackups(view: View, heir: PeerId, found: TargetContents 
     }
     yield {
       type: 'backup.run',
-      outcome: { schedule: schedule.id, attempts: 1, peer: heir, at, file, error: null },
+      outcome: { schedule: schedule.id, attempts: 1, peer: heir, at, file, error },
     };
   }
 }

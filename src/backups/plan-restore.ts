@@ -27,6 +27,7 @@ import {
   holdsRows,
 } from './named-files.ts';
 import { type AppVolume, allVolumes, isAmong } from './obstacles.ts';
+import { restoredNote } from './recovery-notes.ts';
 import { isServerVolume } from './restic-rules.ts';
 
 export type RestoreSources = {
@@ -87,10 +88,9 @@ export function planRestore(sources: RestoreSources): RestorePlan {
       offered.find(({ isOwn, at }) => isOwn || at <= filesAt(chosen, named)) ??
       offered[0];
     chosen.set(volume.id, source);
-    if (source?.isOwn === false)
-      notes.push(`Restored the ${name} from backup ${source.id} of ${isoTime(source.at)}`);
+    if (source?.isOwn === false) notes.push(restoredNote(owned, source));
     if (offered[0] !== undefined && offered[0] !== source)
-      notes.push(newerNote(name, offered[0], wantsNewest, app.name));
+      notes.push(newerNote(name, offered[0], named, app.name));
     if (!isServerVolume(owned) || servers.get(app.id) !== 'kith-postgresql') {
       if (source !== undefined) rows.push({ ...source, name, named });
       continue;
@@ -160,10 +160,7 @@ function planDatabase(
   return {
     recovery: { addon: addon.id, dump, stage: 'waiting' },
     rows: { name, at, named, isOwn: dump === null && server?.isOwn === true },
-    notes:
-      unused === undefined
-        ? []
-        : [newerNote(name, unused, wantsNewest, view.apps.get(addon.app)?.name ?? '')],
+    notes: unused === undefined ? [] : [newerNote(name, unused, named, view.apps.get(addon.app)?.name ?? '')],
   };
 }
 
@@ -223,12 +220,12 @@ function instantOf(source: Source | undefined): number {
   return restic !== undefined && restic.treeAt === undefined ? source.at - RESTIC_START_MS : source.at;
 }
 
-function newerNote(name: string, { id, at }: UsedBackup, isAhead: boolean, app: string): string {
+function newerNote(name: string, { id, at }: UsedBackup, named: readonly AppVolume[], app: string): string {
   const command =
     id === FROM_HISTORY
       ? `pg:rollback --to ${new Date(at).toISOString()} --in-place -a ${app}`
       : `backups:restore ${id}`;
-  return `The target also has the ${name} as of ${isoTime(at)}${isAhead ? ', whose rows may name files that no backup has' : ''}. To load it, run \`kith ${command}\``;
+  return `The target also has the ${name} as of ${isoTime(at)}${named.length > 0 ? ', whose rows may name missing files' : ''}. To load it, run \`kith ${command}\``;
 }
 
 function isoTime(at: number): string {

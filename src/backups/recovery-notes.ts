@@ -1,13 +1,14 @@
 import type { PeerId } from '../ids.ts';
 import { PROVIDER_VAR } from '../databases/servers.ts';
-import type { Present } from '../ledger/backups/copies.ts';
+import { isSaved, type Present } from '../ledger/backups/copies.ts';
 import type { View } from '../ledger/view.ts';
 import { writerOf } from '../ledger/volumes/holders.ts';
 import { recoverCommand } from '../ledger/volumes/recovery.ts';
+import type { UsedBackup } from '../ledger/volumes/recovery-types.ts';
 import { type OwnedVolume, tiedVolumes } from '../ledger/volumes/tied-volumes.ts';
 import { mirrorStatus } from '../mirrors/mirror-status.ts';
 import { formatDuration } from '../text/duration.ts';
-import type { RecoverySource } from './plan-recovery.ts';
+import { isReachable, planRecovery, type RecoverySource, volumeCopies } from './plan-recovery.ts';
 
 /** What a recovery would lose. Silent for a database server, whose follower and dumps may have newer data. */
 export function recoveryLosses(
@@ -59,6 +60,40 @@ export function promotionNotes(
       ? `Any later writes are on ${old}. When it returns, it keeps them in volumes/.kept/*-${id}.${from.copy} in its data directory`
       : `Any later writes are on the disk of ${old}, in volumes/${id}.${from.copy} or volumes/.kept in its data directory`,
   ];
+}
+
+/**
+ * Says why a recovery would fail now. Null if it may work.
+ * @param backup the backup that the user has named
+ */
+export function recoveryObstacle(
+  view: View,
+  present: Present,
+  owned: OwnedVolume,
+  backup: string | null,
+): string | null {
+  const { ready, roles } = owned.volume;
+  const plan = planRecovery(view, present, owned, { backup });
+  if (plan.tag === 'refused') return `${plan.error.message}. ${plan.error.hint}`;
+  if (plan.tag !== 'backup' || backup !== null || !ready || isReachable(present, writerOf(owned.volume)))
+    return null;
+  const follower = roles?.follower == null ? undefined : view.members.get(roles.follower.peer);
+  if (follower?.state === 'member')
+    return isReachable(present, follower.peer)
+      ? null
+      : `Cannot recover ${nameOf(owned)}: its follower is on "${follower.name}", which is not reachable. Start that host first`;
+  // A server may also come back from its dumps or history.
+  const mayHaveCopy =
+    owned.app.config.has(PROVIDER_VAR) ||
+    volumeCopies(view, present, owned).some((copy) => isSaved(copy) && isReachable(present, copy.peer));
+  return mayHaveCopy
+    ? null
+    : `Cannot recover ${nameOf(owned)}: no reachable backup has it. See \`kith backups\``;
+}
+
+/** Two steps of a cluster's restore may report the same volume. Equal notes are shown once. */
+export function restoredNote(owned: OwnedVolume, { id, at }: UsedBackup): string {
+  return `Restored the ${nameOf(owned)} from backup ${id} of ${new Date(at).toISOString()}`;
 }
 
 function nameOf({ app, volume }: OwnedVolume): string {

@@ -2,7 +2,8 @@ import { hash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { newestOfEachCluster } from '../../src/backups/backup-names.ts';
-import { type VolumeRestore, planRestore } from '../../src/backups/plan-restore.ts';
+import { foundClusterBackup } from '../../src/backups/found-cluster.ts';
+import { type RestorePlan, planRestore } from '../../src/backups/plan-restore.ts';
 import { restoredLedger } from '../../src/backups/restored-ledger.ts';
 import type { FoundBackup } from '../../src/backups/inherit-target.ts';
 import type { BlobId, VolumeId } from '../../src/ids.ts';
@@ -39,7 +40,7 @@ function backup(volume: string | null, at: number): FoundBackup {
   return { subject: volume === null ? { type: 'cluster' } : { type: 'volume', app, name: volume }, at, file };
 }
 
-function restore(all: readonly FoundBackup[]): readonly VolumeRestore[] {
+function restore(all: readonly FoundBackup[], wantsNewest = true): RestorePlan {
   const [peer, heir] = [gallery(), testSigner(7)];
   const saved = withStoredOps(emptyLedger(), peer.ops, NOON);
   const common = {
@@ -64,17 +65,17 @@ function restore(all: readonly FoundBackup[]): readonly VolumeRestore[] {
     inline,
     servers: new Map(),
     history: [],
-    wantsNewest: true,
+    wantsNewest,
     unusable: new Set(),
-  }).volumes;
+  });
 }
 
 test('takes no rows from just before a snapshot whose instant is unknown', () => {
   const rowsAt = (instant: { treeAt?: number }): number | undefined => {
     const plain = backup('files', 60_000);
     const files = { ...plain, file: { ...plain.file, restic: { folder: 'a', sentBytes: 0, ...instant } } };
-    return restore([backup(null, 1), backup('rows', 30_000), backup('rows', 59_000), files])[1]?.files?.run
-      .at;
+    return restore([backup(null, 1), backup('rows', 30_000), backup('rows', 59_000), files]).volumes[1]?.files
+      ?.run.at;
   };
   expect([rowsAt({}), rowsAt({ treeAt: 60_000 })]).toEqual([30_000, 59_000]);
 });
@@ -87,7 +88,7 @@ test('restores the newest files, and the newest rows that two readings of the fi
       ...fileTimes.map((at) => backup('files', at)),
       ...rowTimes.map((at) => backup('rows', at)),
     ];
-    const [files, rows] = restore(all);
+    const [files, rows] = restore(all).volumes;
     const filesAt = Math.max(1, ...fileTimes);
     const rowsAt = Math.max(1, ...rowTimes.filter((at) => at <= filesAt));
     expect([files?.files?.run.at, rows?.files?.run.at, rows?.earlier]).toEqual([filesAt, rowsAt, []]);
@@ -96,6 +97,37 @@ test('restores the newest files, and the newest rows that two readings of the fi
     expect(read).toContain(Math.min(...[1, ...fileTimes].filter((at) => at >= rowsAt)));
   });
   fc.assert(law, { seed: 41, numRuns: 40 });
+});
+
+test.each([true, false])('warns that newer rows may name missing files (newest data: %s)', (wantsNewest) => {
+  expect(restore([backup(null, 1), backup('rows', 9)], wantsNewest).notes).toEqual([
+    expect.stringContaining('may name missing files'),
+  ]);
+});
+
+test('a found backup of the cluster is partial if it lacks a volume, unless its schedule leaves that out', () => {
+  const peer = gallery();
+  const contents = { inline: new Map([[VOLUMES.files, COPY]]), hasBlob: () => true };
+  const found = (): FoundBackup => foundClusterBackup(peer.view, 1, backup(null, 1).file, contents);
+  expect(restore([found()]).volumes[0]?.files?.run).toMatchObject({
+    error: 'The backup lacks the volume "rows" of "blog"',
+    file: { gaps: 1 },
+  });
+  peer.run({
+    type: 'backup.schedule',
+    schedule: {
+      id: 'abcd1234',
+      subject: { type: 'cluster' },
+      target: { type: 'peer', peer: peer.id },
+      cron: '@daily',
+      zone: 'UTC',
+      keep: 1,
+      passphrase: null,
+      without: [{ app, name: 'rows' }],
+      isEnded: false,
+    },
+  });
+  expect(found()).toMatchObject({ error: null, file: { without: [VOLUMES.rows] } });
 });
 
 test('finds the newest archive of each cluster among other files', () => {

@@ -31,6 +31,7 @@ import {
 import type { DatabaseRecovery, RecoveryProgress } from '../../src/ledger/volumes/recovery-types.ts';
 import { mustFindVolume } from '../../src/api/data/volume.ts';
 import { planRecovery } from '../../src/backups/plan-recovery.ts';
+import { recoveryObstacle } from '../../src/backups/recovery-notes.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 
 const REF = { app: appId(1), volume: appId(2) as string as VolumeId };
@@ -135,6 +136,16 @@ test.each([
   const present = { peers: [holder as unknown as PeerStatus], now: NOON + 630_000 };
   const owned = { app: a.app(), volume: mustFindVolume(a.app(), 'data') };
   expect(planRecovery(a.view, present, owned, { backup }).tag).toBe(tag);
+  expect(recoveryObstacle(a.view, present, owned, backup) !== null).toBe(tag === 'refused');
+});
+
+test('warns of a volume without any copy only if its host is off', () => {
+  const [a] = withVolume();
+  const owned = { app: a.app(), volume: mustFindVolume(a.app(), 'data') };
+  const obstacle = (verdict: PeerStatus['verdict']): string | null =>
+    recoveryObstacle(a.view, { peers: [{ peer: a.id, verdict } as PeerStatus], now: NOON }, owned, null);
+  expect(obstacle('down')).toContain('no reachable backup');
+  expect(obstacle('alive')).toBeNull();
 });
 
 test('names a git history and a stack image that may be on a host that is off', () => {

@@ -35,3 +35,12 @@ test('backup warns only about a file that git would pick up', async () => {
   writeFileSync(join(dir.path, '.gitignore'), '*.age\n');
   expect(await warns('ignored.age')).toBe(false);
 });
+
+test('peers:replace names a volume that it cannot recover before it asks', async () => {
+  await using stub = await StubApi.start();
+  stub.on('GET /kith/peers/pi', { name: 'pi', state: 'down', volumes: [{ app: 'blog', name: 'data' }] });
+  stub.on('GET /kith/apps/blog/servers', []);
+  stub.on('GET /kith/apps/blog/volumes/data/recover', { losses: [], obstacle: 'No copy' });
+  const { stderr } = await runKith(['peers:replace', 'pi'], { env: { ...SECRETS, KITH_HOST: stub.host } });
+  expect(stderr).toMatch(/No copy.*stays a member.*--confirm/s);
+});

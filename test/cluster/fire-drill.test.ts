@@ -61,6 +61,11 @@ async function addPhoto(name: string): Promise<void> {
   await sql(ash, `CREATE TABLE IF NOT EXISTS photos (name text); INSERT INTO photos VALUES ('${name}')`);
 }
 
+async function clusterBackups(peer: Peer): Promise<readonly string[]> {
+  const all = await peer.call<BackupResource[]>('/kith/backups');
+  return all.filter(({ type }) => type === 'cluster').map(({ status, bytes }) => `${status} ${bytes}`);
+}
+
 function changeTimes(): readonly string[] {
   return globSync(join(nas, '**')).map((path) => `${path} ${statSync(path).mtimeMs}`);
 }
@@ -77,11 +82,16 @@ test(
     made.cluster = await backUp('cluster');
     expect(statSync(globSync(join(nas, 'kith-cluster-*.age')).join()).size).toBeLessThan(100_000);
 
+    const single = await ash.tryKith(['backups:restore', made.cluster, '--into', 'pics/DATABASE']);
+    expect(single.stderr).toContain('Cannot restore a single database');
+
     const file = join(cluster.dir, 'whole.tar.age');
     await ash.kith(['backups:download', made.cluster, '-o', file]);
     await spare.kith(['cluster:restore', file], SEALED);
     expect(readdirSync(folderOn(spare))).toContain('cat.jpg');
-    expect(JSON.stringify(await spare.call('/kith/doctor'))).toContain('cluster:set rehearsal=off');
+    const advice = JSON.stringify(await spare.call('/kith/doctor'));
+    expect(advice).toContain('cluster:set rehearsal=off');
+    expect(advice).not.toContain('backups:schedule');
     const { stderr } = await spare.tryKith(['backups:schedule', 'cluster', '--to', nas], SEALED);
     expect(stderr).toContain('rehearsal');
     expect(await spare.json(['cluster:set', 'rehearsal=off'])).toMatchObject({ rehearsal: false });
@@ -95,6 +105,7 @@ test('a target restores rows with all their files, and yields to a returning ori
   for (const name of ['cat.jpg', 'index.db-wal']) rmSync(join(folderOn(ash), name));
   await addPhoto('elk.jpg');
   await backUp('volume', 'data', '-a', 'pics');
+  const listed = await clusterBackups(ash);
   ash.kill();
 
   const data = globSync(join(nas, 'kith-volume-*.restic', 'index')).join();
@@ -115,6 +126,7 @@ test('a target restores rows with all their files, and yields to a returning ori
     notes,
   );
   expect(changeTimes()).toEqual(before);
+  expect(await clusterBackups(fresh)).toEqual(listed);
 
   expect(JSON.stringify(await fresh.call('/kith/doctor'))).toContain('restore_provisional');
   await ash.start();

@@ -31,7 +31,7 @@ import {
 import { visibleCopies } from '../../../src/api/data/copy-access.ts';
 import type { CopyResource } from '../../../src/api/data/copy.ts';
 import { isReachable, planRecovery, volumeCopies } from '../../../src/backups/plan-recovery.ts';
-import { recoveryLosses } from '../../../src/backups/recovery-notes.ts';
+import { recoveryLosses, recoveryObstacle } from '../../../src/backups/recovery-notes.ts';
 import type { BackupId } from '../../../src/ids.ts';
 import { copiesOf, isSaved } from '../../../src/ledger/backups/copies.ts';
 import type { Copy } from '../../../src/ledger/backups/copy-types.ts';
@@ -104,7 +104,8 @@ async function destroy(request: ApiRequest): Promise<Reply<BackupResource | Copy
 function previewRecovery(request: ApiRequest): Reply<RecoveryPreviewResource> {
   const [view, present, app] = [request.view(), presentOf(request), request.app()];
   const owned = { app, volume: mustFindVolume(app, request.param('volume')) };
-  const plan = planRecovery(view, present, owned, { backup: queryOf(request)['backup'] ?? null });
+  const backup = queryOf(request)['backup'] ?? null;
+  const plan = planRecovery(view, present, owned, { backup });
   const { recovery, place } = owned.volume;
   const unfinished = recovery !== undefined && isReachable(present, place.peer);
   const visible = new Set(visibleCopies(view, present, request.caller).map(({ id }) => id));
@@ -116,6 +117,7 @@ function previewRecovery(request: ApiRequest): Reply<RecoveryPreviewResource> {
     losses: recoveryLosses(view, present, owned, plan),
     backups: unfinished ? [] : backups.map((copy) => copyResource(view, present, copy)),
     unfinished,
+    obstacle: recoveryObstacle(view, present, owned, backup),
   } satisfies RecoveryPreviewResource);
 }
 

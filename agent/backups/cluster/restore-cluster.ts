@@ -10,7 +10,8 @@ import { randomBytes } from 'node:crypto';
 import { utimes } from 'node:fs/promises';
 import { liveApps } from '../../../src/api/app.ts';
 import { newestOfEachCluster, parseArchiveName } from '../../../src/backups/backup-names.ts';
-import type { FoundBackup, TargetContents } from '../../../src/backups/inherit-target.ts';
+import { foundClusterBackup } from '../../../src/backups/found-cluster.ts';
+import type { TargetContents } from '../../../src/backups/inherit-target.ts';
 import { allVolumes } from '../../../src/backups/obstacles.ts';
 import { type RestoredLedger, restoredLedger } from '../../../src/backups/restored-ledger.ts';
 import { PlatformError } from '../../../src/errors.ts';
@@ -21,6 +22,7 @@ import { digest } from '../../../src/ledger/codec.ts';
 import { latestSlugs } from '../../../src/ledger/reach.ts';
 import {
   ORIGINAL_UNKNOWN,
+  isRehearsal,
   standingAfterRestore,
   standingNotes,
 } from '../../../src/ledger/safeguards/standing.ts';
@@ -222,17 +224,19 @@ async function contentsOf(
     name,
     passphrase,
     snapshots,
+    copies,
     at,
     needsAll,
   }: UnpackedCluster & { readonly name: string; readonly needsAll: boolean; readonly passphrase: string },
   notes: string[],
 ): Promise<TargetContents> {
   const sealed = parts.localPeer.seal('cluster', BACKUP_SECRETS.passphrase, passphrase);
-  const own: FoundBackup = {
-    subject: { type: 'cluster' },
-    at: at ?? parseArchiveName(name)?.at ?? Math.max(0, ...view.backups.runs.map((run) => run.at)),
-    file: { ...foundArchive(listing, name, sealed), ...(snapshots && { snapshots }) },
-  };
+  const own = foundClusterBackup(
+    view,
+    at ?? parseArchiveName(name)?.at ?? Math.max(0, ...view.backups.runs.map((run) => run.at)),
+    { ...foundArchive(listing, name, sealed), ...(snapshots && { snapshots }) },
+    { inline: copies, hasBlob: (id) => parts.blobs.has(id) },
+  );
   const backups = [own, ...(await searchTarget(parts, view, listing, { given: sealed, needsAll }, notes))];
   const laterStores = await searchHistory(parts, view, listing);
   return { target: listing.target, names: new Set(listing.sizes.keys()), backups, laterStores };
@@ -264,7 +268,9 @@ function notesOn({ blobs }: BackupParts, { before, view }: RestoredLedger): read
           `Automatic failover is off for "${volume.name}" of "${app.name}". Once you have three hosts, run \`kith volumes:replicate ${volume.name} --failover auto -a ${app.name}\``,
       ),
     ...(activeBackupSchedules(before).length > 0
-      ? ['Scheduled backups are off. Set them up again as `kith help backups:schedule` shows']
+      ? [
+          `Scheduled backups are off. ${isRehearsal(view) ? 'If you make this the real cluster, set' : 'Set'} them up again as \`kith help backups:schedule\` shows`,
+        ]
       : []),
     'This is the only host. Check it with `kith doctor`, and add others with `kith invite`',
   ];

@@ -5,6 +5,7 @@
 import { mustFindApp } from '../../../src/api/app.ts';
 import type { KeptCopyResource, KeptDataResource } from '../../../src/api/data/kept-copy.ts';
 import { mustFindVolume } from '../../../src/api/data/volume.ts';
+import { isoTime } from '../../../src/api/time.ts';
 import { SERVER_VOLUME, serverKind } from '../../../src/databases/servers.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { mustFitLoad, scratchHosts } from '../../../src/history/rollback-room.ts';
@@ -12,7 +13,7 @@ import type { PeerId } from '../../../src/ids.ts';
 import type { AddonConfig, AddonProvider } from '../../../src/interfaces/addon-provider.ts';
 import type { KeptData, KeptSource } from '../../../src/interfaces/kept-data.ts';
 import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
-import { appOfKept } from '../../lib/files/kept-folders.ts';
+import { appOfKept, timeOfKept, volumeOfKept } from '../../lib/files/kept-folders.ts';
 import { askPeer, openStream } from '../../lib/peer-service/ask.ts';
 import { serveStream, type StreamReply } from '../../lib/peer-service/serve.ts';
 import { within } from '../../lib/waiting/within.ts';
@@ -52,7 +53,14 @@ export class AgentKeptData implements KeptData {
       if (answer === null) silent.push(peer.name);
       return listReply.parse(answer?.reply ?? []).map((folder) => {
         const app = appOfKept(localPeer.view(), folder);
-        return { ...folder, peer, app: app === undefined ? null : { id: app.id, name: app.name } };
+        const [volume, at] = [volumeOfKept(app, folder), timeOfKept(folder)];
+        return {
+          ...folder,
+          peer,
+          app: app === undefined ? null : { id: app.id, name: app.name },
+          volume: volume === undefined ? null : { id: volume.id, name: volume.name },
+          kept_at: at === null ? null : isoTime(at),
+        };
       });
     });
     return { copies: (await Promise.all(lists)).flat(), silent_peers: silent.sort() };

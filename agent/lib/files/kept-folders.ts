@@ -5,6 +5,7 @@ import { SERVER_KINDS } from '../../../src/databases/servers.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
+import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
 
 export type KeptFolder = { readonly id: string; readonly path: string; readonly engine: Engine | null };
 
@@ -25,6 +26,17 @@ export async function keptFolders(dataDir: string): Promise<readonly KeptFolder[
 
 export function appOfKept({ apps }: Pick<View, 'apps'>, { path }: KeptFolder): App | undefined {
   return apps.values().find(({ volumes }) => volumes.keys().some((id) => basename(path).includes(id)));
+}
+
+export function volumeOfKept(app: App | undefined, { path }: KeptFolder): Volume | undefined {
+  return app?.volumes.values().find(({ id }) => basename(path).includes(id));
+}
+
+/** In wall ms. The agent names a folder with that number, and a database server with `20260102T030405` in UTC. */
+export function timeOfKept({ path }: Pick<KeptFolder, 'path'>): number | null {
+  const time = /^(\d{8}T\d{6}|\d{13})-/.exec(basename(path))?.[1];
+  if (time === undefined) return null;
+  return Number(time) || Date.parse(time.replace(/(....)(..)(..T..)(..)(..)/, '$1-$2-$3:$4:$5Z')) || null;
 }
 
 function namesIn(dir: string): Promise<readonly string[]> {

@@ -5,6 +5,7 @@ import {
   PASSPHRASE_HEADER,
   PASSPHRASE_LENGTH_MIN,
 } from '../../../src/api/data/backup.ts';
+import type { RecoveryPreviewResource } from '../../../src/api/data/copy.ts';
 import type { Query } from '../../../src/api/client.ts';
 import type { RequestExtras } from '../api/client.ts';
 import { warnIfInCheckout } from '../checkout-warning.ts';
@@ -91,16 +92,16 @@ export async function saveBackup(
   if (screen.isJson) screen.json({ path, bytes });
 }
 
-/** Says what a recovery would lose, and returns whether it would use a live copy. An older agent says nothing. */
+/** Says what a recovery would lose. An older agent says nothing. */
 export async function warnOfLosses(
   { api, screen }: Session,
   { app, name }: { readonly app: string; readonly name: string },
   backup?: string,
-): Promise<boolean> {
+): Promise<RecoveryPreviewResource | null> {
   const query: Query = backup === undefined ? '' : `?backup=${encodeURIComponent(backup)}`;
   const preview = await orAbsent(api.get(`${volumesPath(app, name)}/recover${query}`));
   for (const loss of preview?.losses ?? []) screen.warn(loss);
-  return preview?.uses_live_copy === true;
+  return preview;
 }
 
 /** Recovers a volume and prints where its data came from. */

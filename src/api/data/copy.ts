@@ -42,6 +42,8 @@ export type RecoveryPreviewResource = {
   readonly backups?: readonly CopyResource[];
   /** A recovery has begun, so the only choice left is the backup `none`. */
   readonly unfinished?: boolean;
+  /** Why the recovery would fail, if that is known. Older agents leave it out. */
+  readonly obstacle?: string | null;
 };
 
 const NOUNS = {

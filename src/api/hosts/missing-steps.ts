@@ -2,6 +2,7 @@ import type { AppId } from '../../ids.ts';
 import { activeBackupSchedules } from '../../ledger/backups/backup-duties.ts';
 import type { BackupSchedule } from '../../ledger/backups/backup-types.ts';
 import { pairInUse } from '../../ledger/https/cluster-domain.ts';
+import { isRehearsal } from '../../ledger/safeguards/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import { liveApps } from '../app.ts';
@@ -53,6 +54,9 @@ const STEPS: readonly MissingStep[] = [
   },
 ];
 
+/** A rehearsal refuses these, or does not act on them. */
+const HELD_BACK: ReadonlySet<MissingStep['id']> = new Set(['address', 'https', 'backup_target', 'channel']);
+
 /**
  * What a cluster still lacks, in a good order to add it. These are not problems: a cluster works without them.
  * @param servers the apps that are Kith's own database servers
@@ -67,7 +71,7 @@ export function missingSteps(view: View, servers: readonly AppId[]): readonly Mi
     channel: view.channels.size > 0,
     app: apps.some(({ id }) => !servers.includes(id)),
   };
-  return STEPS.filter(({ id }) => !has[id]);
+  return STEPS.filter(({ id }) => !has[id] && !(isRehearsal(view) && HELD_BACK.has(id)));
 }
 
 /** A directory may be on another disk. A peer stores backups on the same disk as its volumes. */

@@ -1,6 +1,7 @@
 import { followCommand, PROVIDER_VAR } from '../../databases/servers.ts';
 import type { Problem } from '../../examination.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import { isRehearsal } from '../../ledger/safeguards/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
@@ -117,10 +118,15 @@ function noCopyProblem(
     server === undefined
       ? `The volume "${name}" of "${app.name}"`
       : `The data in ${listNames(data.map((each) => `"${each.name}"`))}`;
-  return {
+  const problem = {
     id: server === undefined ? 'volume_no_copy' : 'database_no_copy',
     severity: 'warning',
     message: `${subject} has no copy outside "${host}"`,
+  } as const;
+  if (!canCopy && isRehearsal(view))
+    return { ...problem, hint: 'A rehearsal cannot write to backup targets, so keep no new data in it' };
+  return {
+    ...problem,
     hint: `${mend}. To accept the risk, run \`kith volumes:set ${name} warn=off -a ${app.name}\``,
     remedy:
       canCopy && server !== undefined

@@ -31,3 +31,10 @@ export function fileOfSnapshot(
 export function repositoryOfFile({ name, restic, snapshots }: BackupFile): string | null {
   return snapshots?.repository ?? (restic === undefined ? null : name);
 }
+
+/** Counts each volume once. */
+export function snapshotBytes(list: readonly Snapshot[]): number {
+  return new Map(list.map(({ volume, bytes }) => [volume, bytes]))
+    .values()
+    .reduce((sum, bytes) => sum + bytes, 0);
+}
