@@ -8,6 +8,9 @@ import { namesOf } from '../lib/volume-files/disk.ts';
 
 type Apps = Pick<View, 'apps'>;
 
+/** The names of a volume in a command. */
+type Words = { readonly app: string; readonly volume: string };
+
 /** A peer may report 100 problems in all, and a hint may have 2,000 characters. */
 const VOLUMES_MAX = 10;
 const COMMAND_LENGTH_MAX = 1_500;
@@ -47,28 +50,27 @@ export async function damagedTakeovers(
   }));
 }
 
-/** `words` name the volume in a command. */
 async function entriesOf(
   dir: string,
   { apps }: Apps,
-): Promise<readonly { readonly path: string; readonly subject: string; readonly words: string | null }[]> {
+): Promise<readonly { readonly path: string; readonly subject: string; readonly words: Words | null }[]> {
   return ((await namesOf(dir)) as VolumeId[]).slice(0, VOLUMES_MAX).map((id) => {
     const app = apps.values().find(({ volumes }) => volumes.has(id));
     const name = app?.volumes.get(id)?.name;
     return {
       path: join(dir, id),
       subject: app ? `volume "${name}" of "${app.name}"` : 'a destroyed volume',
-      words: app ? `-a ${app.name} ${name}` : null,
+      words: app ? { app: app.name, volume: name ?? id } : null,
     };
   });
 }
 
 /** For one of the saved files. A restore brings a database's log along. */
-async function restoreCommand(dir: string, words: string): Promise<string | null> {
+async function restoreCommand(dir: string, words: Words): Promise<string | null> {
   for await (const entry of await opendir(dir, { recursive: true })) {
     const [round = '', ...names] = relative(dir, join(entry.parentPath, entry.name)).split('/');
     if (!entry.isFile() || names.length === 0 || /-(?:wal|journal)$/.test(entry.name)) continue;
-    const command = `sudo tar -cC ${shellQuote(join(dir, round))} . >saved.tar && kith volumes:restore ${words} saved.tar --path=${shellQuote(names.join('/'))}`;
+    const command = `sudo tar -cC ${shellQuote(join(dir, round))} . >saved.tar && kith volumes:restore -a ${words.app} ${words.volume} saved.tar --path=${shellQuote(names.join('/'))}`;
     if (command.length <= COMMAND_LENGTH_MAX) return command;
   }
   return null;

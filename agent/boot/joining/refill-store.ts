@@ -44,7 +44,7 @@ export async function refillStore(
     return log.error({ damage }, 'starting with an incomplete ledger');
   if (cluster === null || members.length === 0)
     throw new PlatformError('internal', `${damage}. No other host is known to have them`, {
-      hint: `Start an agent with a new data directory, and run \`kith cluster:restore\`. Without a backup, ${goOn}`,
+      hint: `Start an agent with a new data directory, and run \`kith cluster:restore SOURCE\`. Without a backup, ${goOn}`,
     });
 
   const hint = `Start another host of the cluster. If none is left, ${goOn}`;
