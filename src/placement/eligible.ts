@@ -73,7 +73,7 @@ function explainVolume(snapshot: ClusterSnapshot, slot: WantedSlot, volume: Slot
   if (peer === undefined || obstacleOf(snapshot, peer, slot) === 'away') {
     if (slot.isSeat === true) return `${waits}, which is not reachable`;
     const when = slot.volumes.every(({ isLeased }) => isLeased === true)
-      ? 'that host is dead and the live copy does not take over within a minute'
+      ? 'that host is dead and the live copy does not take over within a few minutes'
       : 'that host is dead';
     return `${waits}, which is not reachable. If ${when}, run \`${volumeCommand('recover', volume)}\``;
   }

@@ -11,6 +11,9 @@ import type { PlacementAction, Unplaced, WantedSlot } from './types.ts';
 import { vacancyOf } from './vacancy.ts';
 import { boundTo, stopsFirst } from './wanted.ts';
 
+export const BRAKED =
+  'At least half of the peers went down at once, so their dynos are being taken over gradually';
+
 /** The peer of rank r waits r times this long before claiming, so that it sees claims by better-ranked peers. */
 export const RANK_DELAY_MS = 250;
 
@@ -43,9 +46,7 @@ export function planOpen(
       continue;
     }
     if (braked.slots.has(slot.slot)) {
-      const reason =
-        'At least half of the peers went down at once, so their dynos are being taken over gradually';
-      unplaced.push({ slot: slot.slot, reason });
+      unplaced.push({ slot: slot.slot, reason: BRAKED });
       continue;
     }
     const since = openBefore.get(slot.slot) ?? now;

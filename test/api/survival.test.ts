@@ -119,7 +119,12 @@ test.each<[string, Scene, RegExp, string]>([
   ['failover', AUTO, /^ash Comes back .*fails over$/, ''],
   ['failover and a pin', { ...AUTO, app: PINNED }, /Stops \(pinned/, 'live_copy_no_failover'],
   ['no witness', { ...AUTO, off: ['pi'] }, /birch Stops \(no majority/, 'live_copy_no_failover'],
-  ['a dead writer', { ...MANUAL, off: ['ash'] }, /^$/, 'live_copy_available'],
+  [
+    'a dead writer',
+    { ...MANUAL, off: ['ash'] },
+    /^birch Volume .*no copy on another running host$/,
+    'live_copy_available',
+  ],
 ])('doctor describes an app with %s', (_, scene, text, ids) => {
   expect(examine(scene)).toEqual({ text: expect.stringMatching(text), ids });
 });

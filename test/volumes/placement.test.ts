@@ -49,7 +49,7 @@ test('the reason mentions an automatic failover before it suggests a recovery', 
   const slot = { ...pinned, volumes: [volumeOn('pi', { isLeased: true })] };
   const peers = [peerAt('ash'), peerAt('oak'), peerAt('pi', {}, 'down', 0)];
   const { unplaced } = planFor('ash', [slot], peers, { at: 600_000, members: 3 });
-  expect(unplaced[0]?.reason).toContain('the live copy does not take over within a minute, run');
+  expect(unplaced[0]?.reason).toContain('the live copy does not take over within a few minutes, run');
 });
 
 test('dynos stop and stay stopped while their volume is being copied', () => {

@@ -107,6 +107,8 @@ function watchedData(request: ApiRequest, apps: readonly App[]): WatchedData {
     volumes: apps.flatMap((app) =>
       volumesOf(app).map((volume) => volumeResource(request.view(), peers, app, volume)),
     ),
-    losses: lossesOf(request).flatMap(({ data }) => data.filter(({ app }) => visible.has(app.id))),
+    losses: lossesOf(request).flatMap(({ data }) =>
+      data.filter((loss) => visible.has(loss.app.id) && loss.writer_away !== true),
+    ),
   };
 }

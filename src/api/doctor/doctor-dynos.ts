@@ -22,6 +22,7 @@ import { hasPrivileges, privilegeProblems } from './doctor-privileges.ts';
 import { healthChecksOf } from '../dynos/health-check.ts';
 import type { View } from '../../ledger/view.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import { BRAKED } from '../../placement/plan-open.ts';
 import { liveApps } from '../app.ts';
 import { peerRef } from '../peer-names.ts';
 import { fragileSingletons, hasPlacementRules, olderAgents } from '../dynos/placement-rules.ts';
@@ -280,7 +281,7 @@ function unplacedProblem(view: View, { slot, reason }: Unplaced, isNormal: boole
 function unplacedHint(reason: string, app: string, type: string): string {
   if (reason.startsWith('Pinned'))
     return `Check that host in \`kith peers\`, or run \`kith ps:unpin ${type} -a ${app}\``;
-  if (/singleton|--failover manual/.test(reason))
+  if (reason === BRAKED || /singleton|--failover manual/.test(reason))
     return 'If this lasts, see `kith peers`: start the hosts that are down, or remove those that are gone for good';
   if (reason.includes('the folder "')) return 'See `kith folders`';
   if (/volume/i.test(reason)) return `See \`kith volumes -a ${app}\``;

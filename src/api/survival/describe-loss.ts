@@ -27,9 +27,15 @@ export function describeLoss({ apps, data }: HostLoss): readonly LossLine[] {
   return [...groups, ...data.map(describeData)];
 }
 
-export function describeData({ type, name, app, copy, fails_over: failsOver }: DataLoss): LossLine {
+export function describeData(loss: DataLoss): LossLine {
+  const { type, name, app, copy, fails_over: failsOver, writer_away: isWriterAway = false } = loss;
   const subject = `${type === 'volume' ? 'Volume' : 'Database'} ${name} of ${app.name}`;
-  if (copy === null) return { tone: 'error', subject, text: 'no copy on another host' };
+  if (copy === null)
+    return {
+      tone: 'error',
+      subject,
+      text: isWriterAway ? 'no copy on another running host' : 'no copy on another host',
+    };
   const text = describeCopy(copy);
   return failsOver
     ? { tone: 'good', subject, text: `${text}, fails over` }

@@ -149,7 +149,7 @@ function strandedProblems(
       ? ". The copy's disk has lost writes, so it does not take over by itself"
       : '',
   ].join('');
-  const wait = status?.isDamaged === true ? 'four minutes' : 'a minute';
+  const wait = status?.isDamaged === true ? 'four minutes' : 'a minute (four after a power cut of all hosts)';
   return [
     {
       id: 'live_copy_available',

@@ -5,7 +5,7 @@ import { copiesOf, isSaved } from '../../ledger/backups/copies.ts';
 import type { Copy } from '../../ledger/backups/copy-types.ts';
 import { backupTargetText } from '../../ledger/backups/describe-backup.ts';
 import type { View } from '../../ledger/view.ts';
-import { writerOf } from '../../ledger/volumes/holders.ts';
+import { holdersOf, writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { appRef, liveApps } from '../app.ts';
 import { peerRef } from '../peer-names.ts';
@@ -31,7 +31,10 @@ export function hostLosses(
       (verdict === 'alive' || verdict === 'restarting') && view.members.get(peer)?.state === 'member',
   );
   const scene: Scene = { view, peers, servers, now, running, hosts: hostCount(view) };
-  const volumes = Map.groupBy(ownedVolumes(view), ({ volume }) => writerOf(volume));
+  const volumes = Map.groupBy(
+    ownedVolumes(view),
+    ({ volume }) => holdersOf(volume).find(({ peer }) => running.some((each) => each.peer === peer))?.peer,
+  );
   const apps = Map.groupBy(
     liveApps(view).flatMap((app) => [...appLosses(scene, app)].map(([peer, why]) => ({ peer, app, why }))),
     ({ peer }) => peer,
@@ -40,13 +43,13 @@ export function hostLosses(
     .map(({ peer }) => ({
       peer: peerRef(view, peer),
       apps: (apps.get(peer) ?? []).map(({ app, why }) => ({ app: appRef(app), why_stops: why })),
-      data: (volumes.get(peer) ?? []).flatMap((owned) => dataIn(scene, owned)),
+      data: (volumes.get(peer) ?? []).flatMap((owned) => dataIn(scene, owned, peer)),
     }))
     .sort((a, b) => (a.peer.name < b.peer.name ? -1 : 1));
 }
 
 /** A server's volume is listed as its databases, because each may have its own dumps. */
-function dataIn(scene: Scene, owned: OwnedVolume): readonly DataLoss[] {
+function dataIn(scene: Scene, owned: OwnedVolume, host: PeerId): readonly DataLoss[] {
   const { view, servers } = scene;
   const { app, volume } = owned;
   const { id, name } = volume;
@@ -54,11 +57,14 @@ function dataIn(scene: Scene, owned: OwnedVolume): readonly DataLoss[] {
   const copies = copiesOf(view, { type: 'volume', app: app.id, name }, scene).filter((copy) =>
     isUsable(view, owned, server, copy),
   );
-  const common = { volume: id, fails_over: wouldFailOver(scene, owned) };
+  const common =
+    host === writerOf(volume)
+      ? { volume: id, fails_over: wouldFailOver(scene, owned) }
+      : { volume: id, fails_over: false, writer_away: true };
   const newest = (all: readonly Copy[], since: number): CopyElsewhere | null =>
     newestElsewhere(
       scene,
-      writerOf(volume),
+      host,
       all.filter((copy) => !isSaved(copy) || copy.at >= since),
     );
   if (server === undefined)

@@ -15,7 +15,7 @@ export type AppLoss = {
   readonly why_stops: string | null;
 };
 
-/** A volume or a database that the host writes. */
+/** A volume or a database that the host writes, or whose copy it has while the writer is away. */
 export type DataLoss = {
   readonly type: 'volume' | 'database';
   readonly id: string;
@@ -27,6 +27,7 @@ export type DataLoss = {
   readonly copy: CopyElsewhere | null;
   /** Whether that copy would take over by itself. */
   readonly fails_over: boolean;
+  readonly writer_away?: boolean;
 };
 
 export type CopyElsewhere = {
