@@ -85,7 +85,7 @@ export function diskProblems(view: View, { peer, disk }: PeerFacts): readonly Pr
         severity: 'error',
         message,
         // The data directory may not be on the system disk.
-        hint: `Free some space there: \`df -h\` on "${name}" shows which disk is full, and \`kith peers:collect ${name}\` removes what Kith does not need`,
+        hint: `Free some space there: \`df -h\` on "${name}" shows which disk is full (\`df -i\` if it has run out of inodes), and \`kith peers:collect ${name}\` removes what Kith does not need`,
         remedy: { type: 'free_space', peer },
       },
     ];
