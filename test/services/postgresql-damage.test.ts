@@ -228,6 +228,29 @@ test('keeps a replaced copy if a page is blank on the primary', async () => {
   await pair.primary.sql('DROP TABLE blank');
 });
 
+test('keeps nothing after a switch if the new primary has shrunk its files itself', async () => {
+  const before = kept(pair.primary);
+  await pair.primary.sql(`CREATE TABLE cut AS TABLE cold; CREATE TABLE emptied AS TABLE cold;
+    CREATE TABLE dropped AS TABLE cold; CREATE UNLOGGED TABLE unlogged AS TABLE cold`);
+  await pair.switchOver();
+  await pair.primary.sql('DELETE FROM cut; TRUNCATE emptied; DROP TABLE dropped');
+  await pair.primary.sql('VACUUM cut');
+  await pair.sync();
+  expect(kept(pair.follower)).toBe(before);
+  await pair.primary.sql('DROP TABLE unlogged');
+});
+
+test('keeps the old primary after a switch to a copy with a blank page', async () => {
+  const before = kept(pair.primary);
+  const file = await newTable('zeroed');
+  await pair.switchOver();
+  await pair.primary.sql('CHECKPOINT');
+  inVolume(pair.primary, `dd if=/dev/zero of=${file} seek=16 count=16 conv=notrunc status=none`);
+  await pair.sync();
+  expect(kept(pair.follower)).toBe(before + 1);
+  await pair.primary.sql('DROP TABLE zeroed');
+});
+
 test('does not rewind a copy to a truncated file', async () => {
   const before = kept(pair.primary);
   inVolume(pair.follower, `truncate --size=8192 ${await newTable('short')}`);
