@@ -9,7 +9,8 @@ import type { Cast, MixedLab } from './mixed-lab.ts';
 
 const ASK_EVERY_MS = 5_000;
 const ANSWER_MS = 30_000;
-const HEAL_MS = 360_000;
+/** A live copy that keeps falling behind must stay current for up to ten minutes before it may take over again. */
+const HEAL_MS = 720_000;
 /** How long the cluster gets to heal by itself, before and between remedies. */
 const PATIENCE_MS = 100_000;
 
