@@ -20,6 +20,8 @@ export class LabHost {
   readonly engine: LabEngine | null;
   /** The running agent started from an old backup. */
   isRestored = false;
+  /** A round may still be running after Ctrl-C, and its agent would outlast the lab. */
+  #isRetired = false;
   readonly #env: Readonly<Record<string, string>>;
   #agent: AgentProcess | null = null;
 
@@ -41,6 +43,7 @@ export class LabHost {
 
   /** Starts the agent and waits until it is ready. */
   async start(args: readonly string[] = [], env: Readonly<Record<string, string>> = {}): Promise<void> {
+    if (this.#isRetired) throw new Error(`Cannot start ${this.name}: the lab has ended`);
     this.isRestored = false;
     const { engine } = this;
     await engine?.boot();
@@ -76,6 +79,12 @@ export class LabHost {
     this.disk.thaw();
     killHost(this.dir);
     this.engine?.powerOff();
+  }
+
+  /** Turns the host off for good. */
+  retire(): void {
+    this.#isRetired = true;
+    this.powerOff();
   }
 
   /** Sends a signal to the agent, router or keeper, or by default to all of the host's processes. */

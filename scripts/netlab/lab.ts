@@ -130,7 +130,7 @@ export class Lab implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.writers[Symbol.asyncDispose]();
     await this.askers[Symbol.asyncDispose]();
-    for (const host of this.hosts) host.powerOff();
+    for (const host of this.hosts) host.retire();
     for (const { engine } of this.hosts) await engine?.removeCgroups();
     for (const { disk } of this.hosts) await disk[Symbol.asyncDispose]();
     await this.network[Symbol.asyncDispose]();
