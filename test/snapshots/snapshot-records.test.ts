@@ -28,10 +28,16 @@ test.for([
   const file = join(dir.path, tables.at(-1) ?? '');
   const bytes = await readFile(file);
   bytes.write('S', bytes.indexOf('RELEASE'));
-  await writeFile(file, bytes);
-  await using records = new SnapshotRecords(dir.path);
-  await records.open();
-  expect(() => records.get('app/RELEASE')).toThrow(SnapshotDamage);
+  {
+    await using records = new SnapshotRecords(dir.path);
+    await records.open();
+    await writeFile(file, bytes, { flag: 'r+' });
+    // Empties the cache.
+    await records.tune('fast');
+    expect(() => records.get('app/RELEASE')).toThrow(SnapshotDamage);
+  }
+  await using reopened = new SnapshotRecords(dir.path);
+  await expect(reopened.open()).rejects.toThrow(SnapshotDamage);
 });
 
 test.for(['', 'a'])('finds a long key that is not ASCII, after "%s"', async (start) => {
