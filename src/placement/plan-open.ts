@@ -7,12 +7,9 @@ import type { Context } from './plan-context.ts';
 import { avoidsSlot } from './plan-context.ts';
 import { rankPeers } from './rank.ts';
 import { brakedSlots } from './takeover.ts';
-import type { PlacementAction, Unplaced, WantedSlot } from './types.ts';
+import { BRAKED, type PlacementAction, type Unplaced, type WantedSlot } from './types.ts';
 import { vacancyOf } from './vacancy.ts';
 import { boundTo, stopsFirst } from './wanted.ts';
-
-export const BRAKED =
-  'At least half of the peers went down at once, so their dynos are being taken over gradually';
 
 /** The peer of rank r waits r times this long before claiming, so that it sees claims by better-ranked peers. */
 export const RANK_DELAY_MS = 250;

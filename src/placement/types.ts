@@ -120,3 +120,7 @@ export type PlacementAction =
 export type Unplaced = { readonly slot: SlotKey; readonly reason: string };
 
 export type Claim = { readonly peer: PeerId; readonly fact: DynoFact };
+
+/** A reason why a slot is unplaced, for which `doctor` has a separate hint. */
+export const BRAKED =
+  'At least half of the peers went down at once, so their dynos are being taken over gradually';

@@ -22,7 +22,7 @@ import { hasPrivileges, privilegeProblems } from './doctor-privileges.ts';
 import { healthChecksOf } from '../dynos/health-check.ts';
 import type { View } from '../../ledger/view.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { BRAKED } from '../../placement/plan-open.ts';
+import { BRAKED } from '../../placement/types.ts';
 import { liveApps } from '../app.ts';
 import { peerRef } from '../peer-names.ts';
 import { fragileSingletons, hasPlacementRules, olderAgents } from '../dynos/placement-rules.ts';
