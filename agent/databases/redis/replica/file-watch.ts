@@ -12,7 +12,7 @@ const REWRITE_AGAIN_MS = 300_000;
 const MANIFEST = 'appendonly.aof.manifest';
 
 export const FILES_LOST =
-  'The files of Redis are gone, so this copy is only in memory. Unless another copy is in sync, save the data with `kith export` before Redis restarts';
+  'The files of Redis are gone, so this copy is only in memory. Unless another copy is in sync, save the data with `kith export -a APP` before Redis restarts';
 
 /** Redis goes on appending to files that were deleted or cut. This has it write them again from its memory. */
 export class FileWatch {
