@@ -199,7 +199,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
         .of(request.volume, request.base)
         ?.dispatch({ tag: 'message', from, message: request.message });
     if (request.do === 'count') {
-      // The lineage of a former writer is no reason to set a mirror aside.
+      // Only the current writer's lineage may cause a mirror to be set aside.
       if (request.counts.some((each) => each.lineage !== undefined && !this.#parts.admits(from, each)))
         return UNEXPECTED;
       const volume = await this.#guard.findRollback(from, request.counts);

@@ -50,7 +50,7 @@ export async function storeProblems(dir: string, host: string): Promise<readonly
         id: 'store_damaged',
         severity: 'warning',
         message: `The ledger on the disk of "${host}" has lost changes`,
-        hint: `Check that host's disk. Restart its agent while another host is up, and it copies them back. Without another host, restore a backup of the cluster, or accept the loss by deleting "${lossNote(dir)}"`,
+        hint: `Check that host's disk. To copy the changes back, restart its agent while another host is up. If no other host is left, see "The store and the keys" in docs/caches.md`,
       },
     ];
   if (!(await exists(lostFolder(dir)))) return [];
