@@ -20,9 +20,11 @@ test('each deletion names code and a test that exist', () => {
     .filter((line) => line.startsWith('| '))
     .slice(1);
   const wrong = rows.filter((row) => {
-    const [, file, name = ''] = /`(test\/\S+)` "(.+)" \|$/.exec(row) ?? [];
+    const tests = [...row.matchAll(/`(test\/\S+)` ([^`]+)/g)].flatMap(([, file = '', names = '']) =>
+      [...names.matchAll(/"(.+?)"/g)].map(([, name = '']) => ({ file, name })),
+    );
     const exists = row.matchAll(/`(\w+\/\S+)`/g).every(([, path = '']) => existsSync(join(root, path)));
-    return file === undefined || !exists || !read(file).includes(name);
+    return tests.length === 0 || !exists || tests.some(({ file, name }) => !read(file).includes(name));
   });
   expect(wrong).toEqual([]);
 });

@@ -22,7 +22,7 @@ import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import { needOf, takeOver, volumesById } from '../../src/mirrors/held-mirrors.ts';
 import { areCountsFrozen, inheritsLineage, type Lineage } from '../../src/mirrors/lineage.ts';
 import { mirrorStatus } from '../../src/mirrors/mirror-status.ts';
-import { servesMeanwhile } from '../../src/peer/mirror-world.ts';
+import { afterFailedPrefetch } from '../../src/peer/mirror-world.ts';
 import { isMadeFrom } from '../../src/peer/work.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
@@ -42,8 +42,6 @@ const COLLECT_MS = 60_000;
 /** A round, a slug or the stored rounds of a mirror can be large. */
 const WORK_MS = 3_600_000;
 const VOTE_MS = 15_000;
-/** A move waits for one or two minutes of failed downloads. */
-const PREPARE_ATTEMPTS = 9;
 const PREPARE_AGAIN = { firstMs: 1_000, maxMs: 30_000 };
 /** The author of commands that the agent issues itself. */
 const SELF = { user: 'kith', request: null } as const;
@@ -52,6 +50,7 @@ type Parts = MirrorKeepersParts &
   MirrorUpkeepParts & {
     readonly setAside: (volume: VolumeId) => Promise<void>;
     readonly admits: (from: PeerId, part: Omit<MirrorPart, 'copy'>) => boolean;
+    readonly stopping: AbortSignal;
     readonly countsDir: string;
     readonly lostFolders: LostFolders;
     readonly abstainsForMs: () => number;
@@ -158,21 +157,20 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
   }
 
   async prepare({ app, volume }: VolumeRef, to: PeerId): Promise<void> {
-    const { closing, log } = this.#parts;
+    const { closing, stopping, state, log } = this.#parts;
     for (let attempt = 1; ; attempt += 1) {
       try {
         await this.#ask(to, { do: 'prepare', app, volume }, closing);
         break;
       } catch (err) {
         log.info({ volume, peer: to, err }, 'failed to prefetch slugs for a move');
+        const owned = this.#must({ app, volume });
+        const next = afterFailedPrefetch(state(), owned, { attempt, isToldToStop: stopping.aborted });
+        if (next === 'move') break;
+        if (next === 'refuse' || closing.aborted)
+          throw unprepared(owned, peerRef(state().fold.view, to).name, err);
       }
-      if (
-        attempt === PREPARE_ATTEMPTS ||
-        closing.aborted ||
-        !servesMeanwhile(this.#parts.state(), this.#must({ app, volume }))
-      )
-        break;
-      await pause(backOffMs(PREPARE_AGAIN, attempt, Math.random()), closing);
+      await pause(backOffMs(PREPARE_AGAIN, attempt, Math.random()), AbortSignal.any([closing, stopping]));
     }
     await this.#untilVoting({ app, volume });
   }
@@ -312,4 +310,16 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
       hint: `See \`kith volumes:info ${volume.name} -a ${app.name}\``,
     });
   }
+}
+
+function unprepared({ volume }: OwnedVolume, host: string, cause: unknown): PlatformError {
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  return new PlatformError(
+    'unavailable',
+    `Cannot move volume "${volume.name}": "${host}" cannot get the app's slug. ${reason}`,
+    {
+      hint: 'The app still runs on the old host. See `kith doctor`, then try again. To move anyway, first scale its dynos to 0',
+      cause,
+    },
+  );
 }

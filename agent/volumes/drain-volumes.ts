@@ -16,13 +16,14 @@ type Parts = {
   readonly state: () => PeerState;
   readonly volumes: Pick<Volumes, 'move'>;
   readonly closing: AbortSignal;
+  readonly stopping: AbortSignal;
   readonly tasks: Tasks;
   readonly setbacks: Setbacks;
   readonly log: Logger;
 };
 
 /** Returns a function for each change of state, which moves a draining peer's volumes to their mirrors. */
-export function drainVolumes({ state, volumes, closing, tasks, setbacks, log }: Parts): () => void {
+export function drainVolumes({ state, volumes, closing, stopping, tasks, setbacks, log }: Parts): () => void {
   const busy = new Set<VolumeId>();
   const failures = new Map<VolumeId, number>();
   const follow = (): void => {
@@ -41,7 +42,9 @@ export function drainVolumes({ state, volumes, closing, tasks, setbacks, log }: 
           failures.set(volume, count);
           log.warn({ volume, peer: to, err }, 'failed to move a volume to its mirror');
           setbacks.failed(work, err);
-          await pause(backOffMs(AGAIN, count, Math.random()), closing);
+          // A shutdown is the last chance to move.
+          const until = stopping.aborted ? closing : AbortSignal.any([closing, stopping]);
+          await pause(backOffMs(AGAIN, count, Math.random()), until);
         }
         busy.delete(volume);
         follow();

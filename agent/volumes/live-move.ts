@@ -1,9 +1,11 @@
 import { randomBytes } from 'node:crypto';
+import { dequal } from 'dequal';
 import { PlatformError } from '../../src/errors.ts';
-import type { PeerId } from '../../src/ids.ts';
+import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { MoveFeed } from '../../src/interfaces/mirrors.ts';
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import { mirrorOf } from '../../src/ledger/volumes/holders.ts';
+import { blobsToRun } from '../../src/peer/mirror-world.ts';
 import { mustBeMovable } from '../../src/volumes/move-rules.ts';
 import { PauseError } from '../../src/volumes/pause-error.ts';
 import { pause } from '../lib/waiting/pause.ts';
@@ -56,18 +58,20 @@ export async function moveLive(
   const say = (doing: string): void => {
     for (const { volume } of refs) work.say(volume, doing);
   };
+  const prepare = (): Promise<unknown> =>
+    Promise.all(refs.slice(0, 1).map((ref) => mirrors.prepare(ref, to)));
+  const needed = (): readonly BlobId[] => refs.flatMap((ref) => blobsToRun(localPeer.view(), work.must(ref)));
+  const neededAtStart = needed();
   let hasInstant: boolean;
   {
     say('copying');
     using _ = setInterval(() => say(`copying, ${Math.ceil(feed.sentBytes() / 1024 ** 2)} MB`), SAY_MS);
-    hasInstant = await copyAhead(
-      feed,
-      Promise.all(refs.slice(0, 1).map((ref) => mirrors.prepare(ref, to))),
-      closing,
-    );
+    hasInstant = await copyAhead(feed, prepare(), closing);
   }
   const startedAt = performance.now();
   if (hasInstant) await Promise.all(parts.map((part) => verifyTarget(workParts, work, part)));
+  // A deploy during a long copy brings another slug.
+  if (!dequal(needed(), neededAtStart)) await prepare();
   if (performance.now() - startedAt > SHORT_MS) await copyAhead(feed, Promise.resolve(), closing);
   // Mounts and formations may have changed during a long copy.
   const along = refs.map(({ volume }) => volume);

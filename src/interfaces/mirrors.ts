@@ -119,7 +119,7 @@ export interface MoveFeed extends AsyncDisposable {
 export interface MirrorMoves {
   /** @param parts sorted by volume */
   feed(to: PeerId, parts: readonly MirrorPart[]): MoveFeed;
-  /** Waits until `to` has the slugs of the volume's dynos and can get a lease. If that fails, they only start later. */
+  /** Waits until `to` has the slugs of the volume's dynos and can get a lease. Rejects if the move must not stop them. */
   prepare(ref: VolumeRef, to: PeerId): Promise<void>;
   verifierOf(copy: string): MirrorVerifier | undefined;
   /** Waits until no mirror can take over while this hold lasts. False if too few voters answer. */

@@ -1,5 +1,5 @@
 import { witnessHosts } from '../databases/follower-hosts.ts';
-import type { PeerId } from '../ids.ts';
+import type { BlobId, PeerId } from '../ids.ts';
 import type { HeldMirror } from '../interfaces/mirrors.ts';
 import { failsOver, mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
 import { firstRoles } from '../ledger/volumes/roles.ts';
@@ -21,9 +21,13 @@ import type { PeerState } from './state.ts';
 import { seedOf, volumesById } from '../mirrors/held-mirrors.ts';
 import type { PeerFacts } from '../facts.ts';
 import { volumeRoomMiB } from '../limits/disk-need.ts';
+import type { View } from '../ledger/view.ts';
+import { knownSlots } from '../placement/wanted.ts';
 
 /** With less, the holder's disk is about as full as a full writer's. */
 const ROOM_MIB_MIN = 256;
+/** A move waits for one or two minutes of failed downloads. */
+const PREFETCH_ATTEMPTS = 9;
 
 type Shell = Pick<
   MirrorWorld,
@@ -99,12 +103,34 @@ export function hasMoveAhead(state: PeerState): boolean {
   return isLeaving || drainMoves(state).length > 0;
 }
 
-/** Whether the app keeps serving here while a move waits for its target. A draining host may be about to shut down. */
-export function servesMeanwhile({ draining, own, fold }: PeerState, owned: OwnedVolume): boolean {
-  if (draining || own.disk?.trouble !== undefined) return false;
-  return tiedUsers(fold.view, owned).some(({ app, type }) =>
+/**
+ * What a move does after its target has failed to get the slugs. It stops a working dyno only if staying is no better:
+ * this host shuts down, its disk is in trouble, or no host has the slug.
+ */
+export function afterFailedPrefetch(
+  { draining, own, fold, facts }: PeerState,
+  owned: OwnedVolume,
+  { attempt, isToldToStop }: { readonly attempt: number; readonly isToldToStop: boolean },
+): 'retry' | 'move' | 'refuse' {
+  const isServing = tiedUsers(fold.view, owned).some(({ app, type }) =>
     own.dynos.some((dyno) => dyno.app === app.id && dyno.type === type && dyno.phase === 'up'),
   );
+  if (!isServing || (draining && isToldToStop) || own.disk?.trouble !== undefined) return 'move';
+  if (attempt < PREFETCH_ATTEMPTS) return 'retry';
+  // A host that is away may return with the slug.
+  const hosts = [own, ...facts.values()].filter(
+    ({ peer }) => fold.view.members.get(peer)?.state !== 'removed',
+  );
+  const exists = blobsToRun(fold.view, owned).every((id) => hosts.some(({ blobs }) => blobs.includes(id)));
+  return exists ? 'refuse' : 'move';
+}
+
+/** The slugs and layers that the volume's dynos need on a new host. */
+export function blobsToRun(view: View, owned: OwnedVolume): readonly BlobId[] {
+  return tiedUsers(view, owned).flatMap(({ app, type }) => {
+    const slot = knownSlots(view, app).find((each) => each.type === type);
+    return slot === undefined ? [] : [slot.slug, ...slot.layers];
+  });
 }
 
 function previousHolder(state: PeerState, { volume }: OwnedVolume): PeerId | null {

@@ -65,6 +65,11 @@ test('a steady difference between clocks needs no base backup, but a changed one
 test('drops expired spans, but never the one in use', () => {
   expect(pruned(catalogue(1, 4, 10), LIMITS, 10 * DAY).spans).toEqual(catalogue(4, 10).spans);
   expect(pruned(catalogue(1), { days: 1, budgetBytes: 1 }, 10 * DAY).spans).toHaveLength(1);
+  expect(pruned(catalogue(4, 10), LIMITS, 10 * DAY).trash).toEqual([]);
+  expect(pruned(catalogue(4, 5, 10), LIMITS, 10 * DAY).trash).toEqual(catalogue(4).spans);
+  expect(pruned({ ...catalogue(), spans: [{ ...SPAN, ending: 'lost' }] }, LIMITS, 10 * DAY).spans).toEqual(
+    [],
+  );
 });
 
 test('only time that the history covers expires a span', () => {

@@ -7,6 +7,8 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { filesOf } from '../../agent/backups/copies/unpack-copy.ts';
 import type { BackupParts } from '../../agent/backups/parts.ts';
+import { openFiles } from '../../agent/backups/restic/open-files.ts';
+import { removeUnrecorded } from '../../agent/backups/restic/upkeep.ts';
 import { withRestic } from '../../agent/backups/restic/restic.ts';
 import { whenUnlocked } from '../../agent/backups/restic/when-unlocked.ts';
 import { ResticWorkspace } from '../../agent/backups/restic/workspace.ts';
@@ -112,3 +114,15 @@ test(
     });
   },
 );
+
+test('removes a snapshot only if this host wrote it and never recorded it', async () => {
+  const [recorded, foreign, unrecorded] = ['a'.repeat(64), 'b'.repeat(64), 'c'.repeat(64)];
+  const folder = join(dir.path, 'backups/shared/snapshots');
+  await mkdir(folder, { recursive: true });
+  for (const id of [recorded, foreign, unrecorded]) await writeFile(join(folder, id), '');
+  for (const id of [recorded, unrecorded]) await parts.resticWorkspace.note('shared', `snapshots/${id}`);
+  const view = () => ({ backups: { runs: [{ file: { name: 'shared', sha256: recorded, restic: {} } }] } });
+  const files = openFiles(parts, { target, name: 'shared', passphrase: null }, signal);
+  await removeUnrecorded({ ...parts, localPeer: { view } } as unknown as BackupParts, 'shared', files);
+  expect((await readdir(folder)).toSorted()).toEqual([recorded, foreign]);
+});

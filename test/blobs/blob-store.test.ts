@@ -6,6 +6,7 @@ import { PassThrough, Readable, type Duplex } from 'node:stream';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { damagedBlobs, mendBlobs } from '../../agent/blobs/blob-scrub.ts';
+import { removeIfDamaged } from '../../agent/lib/files/remove-if-damaged.ts';
 import { isBlobId } from '../../agent/lib/peer-service/shapes.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { openBlobs, type BlobStore } from '../../agent/blobs/blob-store.ts';
@@ -342,4 +343,21 @@ test('replaces a damaged copy before it confirms an offer', async () => {
   await rot(peers.stores[1]!.path(id));
   await peers.stores[0]!.replicate(id, [peerId('b')], 1);
   expect(await readFile(peers.stores[1]!.path(id), 'utf8')).toBe('slug');
+});
+
+test.for<[string, (blobs: BlobStore, id: BlobId) => Promise<void>]>([
+  ['a failed start', removeIfDamaged],
+  [
+    'a scrub of unneeded blobs',
+    (blobs, id) => blobs.verify(id).then(() => mendBlobs({ blobs, holders: () => [] }, () => false)),
+  ],
+])('%s removes a blob only if it is damaged', async ([, check]) => {
+  await using peers = await openPeers(new MemoryMesh(), 'a');
+  const blobs = peers.stores[0]!;
+  const { id } = await blobs.write(Readable.from(['backup']));
+  await check(blobs, id);
+  expect(blobs.has(id)).toBe(true);
+  await rot(blobs.path(id));
+  await check(blobs, id);
+  expect(blobs.has(id)).toBe(false);
 });

@@ -1,11 +1,14 @@
-import { existsSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readConfig } from '../../agent/config/config.ts';
 import { packInstallation } from '../../cli/lib/service/pack-installation.ts';
 import { productionModules } from '../../cli/lib/service/production-modules.ts';
 import { putFile } from '../../cli/lib/service/put-file.ts';
 import { parseRemoteHost } from '../../cli/lib/service/remote-host.ts';
+import { mustBeUnused } from '../../cli/lib/service/service-data.ts';
 import { parseSettings, saveSettings } from '../../cli/lib/service/settings.ts';
 import { parseDestination } from '../../cli/lib/service/ssh.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
@@ -87,3 +90,16 @@ test('a package leaves out what node-gyp compiled on this computer', async () =>
   await packInstallation(to, { from });
   expect(files.filter((file) => existsSync(join(to, 'node_modules/a', file)))).toEqual(files.slice(0, 2));
 });
+
+test.for(['kith.sock', 'router/router.sock', 'keeper/keeper.sock'])(
+  'a data directory is in use while %s answers',
+  async (name) => {
+    await using dir = await tempDir();
+    const path = join(dir.path, name);
+    mkdirSync(dirname(path), { recursive: true });
+    await mustBeUnused(dir.path);
+    await using server = createServer((socket) => socket.destroy()).listen(path);
+    await once(server, 'listening');
+    await expect(mustBeUnused(dir.path)).rejects.toThrow('still uses');
+  },
+);

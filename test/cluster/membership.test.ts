@@ -85,6 +85,10 @@ test('a peer that already has apps refuses to join another cluster', LONG, async
   expect(status).not.toBe(0);
   expect(stderr).toContain('this peer already has apps or other peers');
   expect(await hazel.kith(['apps'])).toContain('precious');
+  // This one has peers, but no apps.
+  expect((await ash.tryKith(['join', await inviteOf(hazel)])).stderr).toContain(
+    'already has apps or other peers',
+  );
   hazel.kill();
 });
 

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { globSync } from 'node:fs';
 import { chmod, truncate } from 'node:fs/promises';
@@ -76,11 +77,21 @@ test.each([
 ])('rebuilds a repository with %s, and keeps the damaged packs', async (_, pattern, harm) => {
   const { a, app, copy, slug, push, refsOn } = await startChain();
   const repo = join(a.dir, 'git', `${app.id}.git`);
+  // A branch that no bundle can bring back.
+  const git = (...args: string[]) =>
+    execFileSync('git', ['--git-dir', repo, '-c', 'user.name=a', '-c', 'user.email=a@b', ...args], {
+      input: '',
+    })
+      .toString()
+      .trim();
+  const sound = git('commit-tree', git('mktree'), '-m', 'draft');
+  git('update-ref', 'refs/heads/draft', sound);
   for (const path of globSync(join(repo, pattern))) {
     await chmod(path, 0o600);
     await harm(path);
   }
   expect(await refsOn(a)).toContain(slug().commit);
+  expect(git('rev-parse', 'refs/heads/draft')).toBe(sound);
   await push(a);
   expect(await copy.git('clone', a.url(app), 'clone')).toMatchObject({ status: 0 });
   expect(globSync(join(repo, 'damaged/*.pack'))).toHaveLength(pattern.includes('pack') ? 1 : 0);

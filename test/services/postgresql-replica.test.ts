@@ -1,7 +1,7 @@
 // @module-tag postgresql
 // Each test leaves the pair in sync for the next.
 import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from 'pg';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -269,6 +269,12 @@ test('counts as empty after a kill during a rewind or a copy, and finishes later
   await untilKilled();
   await follower.start();
   await follower.until(pair.lead(), { tag: 'empty' });
+  const badPages = join(pair.primary.service.volume, 'postgresql', 'kith-pages-bad');
+  // No scan clears a mark that names a file.
+  writeFileSync(badPages, 'PG_VERSION\n');
+  await follower.until(pair.follow(), { problem: expect.stringContaining('its data is damaged') });
+  expect(readdirSync(join(follower.service.volume, 'postgresql'))).toContain('base');
+  rmSync(badPages, { force: true });
   await untilKilled();
   follower.replace('sync', '');
   follower.replace('mv', '');

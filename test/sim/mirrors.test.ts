@@ -1,9 +1,39 @@
 import { describe, expect, test } from 'vitest';
 import { needOf } from '../../src/mirrors/held-mirrors.ts';
+import { afterFailedPrefetch, blobsToRun } from '../../src/peer/mirror-world.ts';
+import { volumesAtRisk } from '../../src/volumes/plan-volumes.ts';
+import type { PeerFacts } from '../../src/facts.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { MirrorStage, playMirrors } from './mirror-stage.ts';
+import type { SimPeer } from './sim-peer.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 8) }, (_, i) => i + 1);
+
+type Change = (facts: PeerFacts) => Partial<PeerFacts>;
+
+/** A mirror that was never verified, and one with a damaged file. */
+const DOUBTS = [{ verifiedAt: null }, { damaged: [{ host: 'a', path: 'file' }] }].map(
+  (doubt): Change =>
+    ({ mirrors = {} }) => ({
+      mirrors: Object.fromEntries(
+        Object.entries(mirrors).map(([id, fact]) => [
+          id,
+          { ...fact, ...(fact.verification && { verification: { ...fact.verification, ...doubt } }) },
+        ]),
+      ),
+    }),
+);
+
+function withDisk(trouble: 'full' | 'failing'): Change {
+  return ({ disk }) => ({ disk: { ...disk!, trouble } });
+}
+
+function statusesAt({ state }: SimPeer, change?: Change) {
+  return peerStatusesIn(state).map(({ facts, ...status }) => ({
+    ...status,
+    facts: facts && { ...facts, ...change?.(facts) },
+  }));
+}
 
 test.each(SEEDS)('keeps one writer, bounds the loss, and recovers, under the faults of seed %i', (seed) => {
   expect(() => playMirrors(seed)).not.toThrow();
@@ -50,10 +80,10 @@ describe('three hosts', () => {
   test('a replaced mirror stays while its successor has only old files', () => {
     const stage = new MirrorStage(3);
     const { writer, holder, witness } = stage.cast();
-    const needs = () =>
+    const needs = (change?: Change) =>
       stage.files
         .held(witness)
-        .map((held) => needOf(witness.state.fold.view, peerStatusesIn(witness.state), witness.peer, held));
+        .map((held) => needOf(witness.state.fold.view, statusesAt(witness, change), witness.peer, held));
     stage.wish(writer, { peer: witness.peer });
     stage.run(90_000);
     stage.files.full.add(holder);
@@ -63,6 +93,72 @@ describe('three hosts', () => {
     stage.files.full.clear();
     stage.run(14_000);
     expect(needs()).toEqual(['spare', 'spare']);
+    for (const doubt of DOUBTS) expect(needs(doubt)).toEqual(['needed', 'needed']);
+  });
+
+  test('a mirror is needed until it is turned off or its volume is destroyed', () => {
+    const stage = new MirrorStage(3);
+    const { writer, holder } = stage.cast();
+    const held = { ...stage.files.held(holder)[0]!, isFed: false };
+    const need = () => needOf(holder.state.fold.view, statusesAt(holder), holder.peer, held);
+    expect(need()).toBe('needed');
+    stage.wish(writer, { isOn: false });
+    stage.run(10_000);
+    expect(need()).toBe('spare');
+    stage.do(holder, { type: 'app.destroy', app: stage.id });
+    stage.run(1_000);
+    expect(need()).toBe('none');
+  });
+
+  test('a volume is at risk unless its writer is sound and its mirror is verified', () => {
+    const stage = new MirrorStage(3);
+    const { writer, witness } = stage.cast();
+    const atRisk = (change?: Change) =>
+      volumesAtRisk(witness.state.fold.view, statusesAt(witness, change)).length;
+    const badPages: Change = ({ dynos }) => ({
+      dynos: dynos.map((dyno) => ({ ...dyno, replica: { ...dyno.replica!, fault: 'damaged' } })),
+    });
+    expect([atRisk(), atRisk(withDisk('full'))]).toEqual([0, 0]);
+    expect([...DOUBTS, withDisk('failing'), badPages].map(atRisk)).toEqual([2, 2, 2, 2]);
+    stage.wish(writer, { isOn: false });
+    stage.run(10_000);
+    expect(atRisk()).toBe(0);
+    writer.crash('power-off');
+    stage.run(30_000);
+    expect(atRisk()).toBe(2);
+    stage.do(witness, { type: 'app.destroy', app: stage.id });
+    stage.run(1_000);
+    expect(atRisk()).toBe(0);
+  });
+
+  test('a move whose target lacks the slug stops no dyno, unless staying is no better', () => {
+    const stage = new MirrorStage(3);
+    const {
+      writer: { state },
+      witness,
+    } = stage.cast();
+    const owned = { app: state.fold.view.apps.get(stage.id)!, volume: stage.volumes()[0]! };
+    const blobs = blobsToRun(state.fold.view, owned);
+    const next = (
+      own: Partial<PeerFacts>,
+      more: Partial<typeof state> = {},
+      attempt = 9,
+      isToldToStop = false,
+    ) =>
+      afterFailedPrefetch(
+        { ...state, facts: new Map(), own: { ...state.own, blobs, ...own }, ...more },
+        owned,
+        { attempt, isToldToStop },
+      );
+    const facts = new Map([[witness.peer, { ...witness.state.own, blobs }]]);
+    expect(next({}, {}, 8)).toBe('retry');
+    expect(next({})).toBe('refuse');
+    expect(next({}, { draining: true })).toBe('refuse');
+    expect(next({ blobs: [] }, { facts })).toBe('refuse');
+    expect(next({ blobs: [] })).toBe('move');
+    expect(next({ dynos: [] }, {}, 1)).toBe('move');
+    expect(next(withDisk('failing')(state.own), {}, 1)).toBe('move');
+    expect(next({}, { draining: true }, 1, true)).toBe('move');
   });
 
   test('a short split changes nothing', () => {

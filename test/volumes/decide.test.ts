@@ -140,6 +140,20 @@ test('discards a folder only if the ledger knows its volume and no longer names 
   expect(planVolumes(a.view, a.id, held, new Set())).toMatchObject([{ tag: 'discard', volume: id(1) }]);
 });
 
+test('discards the source of a move only once the target is ready', () => {
+  const [a, b] = withVolume();
+  const at = { app: APP, volume: id(1), by: a.id } as const;
+  const plan = () => planVolumes(a.view, a.id, [{ volume: id(1), copy: COPY, state: 'live' }], new Set());
+  const [held] = a.run({ type: 'volume.hold', ...at, why: 'move' });
+  const to = { peer: b.id, copy: '00000000000000c2' };
+  a.run({ type: 'volume.move', ...at, hold: held?.id as OpId, to });
+  sync(a, b);
+  expect(plan()).toEqual([]);
+  b.run({ type: 'volume.ready', ...at, by: b.id, copy: to.copy });
+  sync(a, b);
+  expect(plan()).toMatchObject([{ tag: 'discard', copy: COPY }]);
+});
+
 test('a late duplicate of volume.create does not undo a move', () => {
   const [a, b] = withVolume();
   const at = { app: APP, volume: id(1), by: a.id } as const;
