@@ -31,6 +31,7 @@ export function savingKeptData(driver: ReplicaDriver, folder: string, log: Logge
       if (looks) await moveKeptData(folder).catch(warn);
       return seen;
     },
+    checkFiles: async (withinMs: number): Promise<boolean> => (await driver.checkFiles?.(withinMs)) ?? false,
     [Symbol.asyncDispose]: async (): Promise<void> => await driver[Symbol.asyncDispose](),
   };
 }

@@ -26,6 +26,8 @@ const SWITCH_MS = 6 * 3_600_000;
 const OPEN_MS = 5 * 60_000;
 /** An obstacle that passes within this time does not end a request. */
 const OBSTACLE_MS = 20_000;
+/** How long a switch waits for the follower to check its files. */
+const CHECK_MS = 120_000;
 
 type Parts = RolesKeepersParts &
   LoneServersParts & { readonly hasCopy: (volume: VolumeId, copy: string) => boolean };
@@ -81,7 +83,8 @@ export class AgentReplicas implements Replicas {
       throw this.#failure(request, 'the new primary has not opened yet');
   }
 
-  async #answer(request: RolesRequest, from: PeerId): Promise<void> {
+  async #answer(request: RolesRequest, from: PeerId): Promise<boolean | void> {
+    if (request.do === 'check') return this.#checkFiles(request);
     if (request.do === 'switch') return this.#switch(request, request.to);
     if (request.do === 'force') return this.#force(request);
     const found = this.#keepers.find(request);
@@ -89,7 +92,34 @@ export class AgentReplicas implements Replicas {
       this.#keepers.of(found).dispatch({ tag: 'message', from, message: request.message });
   }
 
+  async #checkFiles(ref: VolumeRef): Promise<boolean> {
+    const found = this.#must(ref);
+    const dyno = this.#keepers.of(found).state?.server.dyno;
+    await using driver = dyno == null ? null : this.#parts.openDriver(found, dyno);
+    return (await driver?.checkFiles?.(CHECK_MS)) ?? false;
+  }
+
+  /** The roles mend a damaged follower before they switch to it, but only if they know of the damage. */
+  async #checkFollower({ app, volume }: VolumeRef, to: PeerId): Promise<void> {
+    const { localPeer, mesh, closing } = this.#parts;
+    const request = { do: 'check', app, volume } as const;
+    const { replication, roles } = this.#must(request).volume;
+    if (replication?.engine !== 'postgresql' || roles?.follower?.peer !== to) return;
+    const options = { withinMs: CHECK_MS, signal: closing };
+    // An older agent cannot check. The old primary still checks its successor before it follows.
+    const isDamaged = await askPeer(mesh, to, rolesService, request, options).catch(() => false);
+    const isKnown = (): boolean => {
+      const dynos = localPeer.peers().find(({ peer }) => peer === to)?.facts?.dynos ?? [];
+      return dynos.some(
+        ({ app: id, replica }) => id === app && (replica?.fault === 'damaged' || replica?.state === 'empty'),
+      );
+    };
+    if (isDamaged === true && !(await this.#when(isKnown, OBSTACLE_MS)))
+      throw this.#failure(request, "the follower's files are damaged");
+  }
+
   async #switch(ref: VolumeRef, to: PeerId): Promise<void> {
+    await this.#checkFollower(ref, to);
     const keeper = this.#keepers.of(this.#must(ref));
     const isDone = (): boolean => writerOf(this.#must(ref).volume) === to;
     const obstacle = (): string | null => {

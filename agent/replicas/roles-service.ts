@@ -8,6 +8,7 @@ const request = z.discriminatedUnion('do', [
   voteRequest,
   z.object({ do: z.literal('switch'), ...refFields, to: idShape<PeerId>() }),
   z.object({ do: z.literal('force'), ...refFields }),
+  z.object({ do: z.literal('check'), ...refFields }),
 ]);
 
 export type RolesRequest = z.infer<typeof request>;

@@ -8,6 +8,7 @@ export type ProbeRow = {
   readonly missingFile: string | null;
   readonly hasNewBadPages: boolean;
   readonly isMarked: boolean;
+  readonly hasLostPages: boolean;
 };
 
 /**
@@ -22,17 +23,28 @@ SELECT (SELECT count(*) FROM pg_stat_get_activity(NULL) WHERE backend_type = 'cl
       AND coalesce((pg_stat_file(path, true)).size, 0) = 0) AS "missingFile",
   ((SELECT extract(epoch FROM max(checksum_last_failure))::text FROM pg_stat_database)
     <> rtrim(coalesce(pg_read_file('kith-pages-cleared', 0, 100, true), ''), E'\\n')) IS TRUE AS "hasNewBadPages",
-  (pg_stat_file('kith-pages-bad', true)).size IS NOT NULL AS "isMarked"`;
+  (pg_stat_file('kith-pages-bad', true)).size IS NOT NULL AS "isMarked",
+  ((pg_stat_file('kith-pages-bad', true)).size > 0) IS TRUE AS "hasLostPages"`;
 
 /** PostgreSQL forgets its count in a crash. This also works on a standby, and with older scripts. */
 export const MARK_BAD_PAGES = `COPY (SELECT WHERE false) TO PROGRAM 'touch kith-pages-bad && sync .'`;
 
-export const DAMAGED: Fault = {
+const DAMAGED: Fault = {
   fault: 'damaged',
   problem: "Some pages of this copy fail their checksums or are missing. The server's log names them",
 };
+/** PostgreSQL refuses to touch a bad page or a missing file. It reuses lost pages, and the follower would repeat that. */
+const LOST_PAGES: Fault = {
+  fault: 'damaged',
+  problem: "A file of this copy has lost pages. The server's log names it",
+};
 export const UNANSWERED: Fault = { fault: 'refuses', problem: 'The server does not answer new connections' };
 const CROWDED: Fault = { fault: 'too_many_clients', problem: "All of the server's connections are in use" };
+
+export function damageOfRow({ hasLostPages, hasNewBadPages, isMarked }: ProbeRow): Fault | null {
+  if (hasLostPages) return LOST_PAGES;
+  return hasNewBadPages || isMarked ? DAMAGED : null;
+}
 
 export function faultOfRow({ missingFile, isCrowded }: ProbeRow): Fault | null {
   if (missingFile === null) return isCrowded ? CROWDED : null;
@@ -51,7 +63,7 @@ export function faultOfError(code: string, message: string): Fault | null {
   return isLocal ? { fault: 'refuses', problem } : null;
 }
 
-/** Whether the other copy could take the writes that this one cannot. */
+/** Whether the other copy could take the writes that this one cannot take safely. */
 export function callsForSwitch(found: Fault | null): boolean {
-  return found?.fault === 'disk' || found?.fault === 'refuses';
+  return found?.fault === 'disk' || found?.fault === 'refuses' || found === LOST_PAGES;
 }

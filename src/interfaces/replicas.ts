@@ -27,6 +27,8 @@ export interface ReplicaDriver extends AsyncDisposable {
    * @throws if the server does not answer, which counts as `unknown`
    */
   step(order: Order | null): Promise<Observation>;
+  /** Looks for lost files and pages now. Resolves to true if this copy is damaged, which later steps also report. */
+  checkFiles?(withinMs: number): Promise<boolean>;
 }
 
 /** Followers and their promotion. Works on any peer. */

@@ -62,7 +62,7 @@ export type Observation = { readonly problem?: string; readonly fault?: ServerFa
         readonly tag: 'leading';
         readonly link: FollowerLink | null;
         readonly isFlushed: boolean;
-        /** A new client could not write, for a reason that lies with this host or copy. A follower should lead instead. */
+        /** A new client could not write safely, for a reason that lies with this host or copy. A follower should lead instead. */
         readonly cannotWrite?: true;
       }
   );

@@ -251,6 +251,27 @@ test('keeps the old primary after a switch to a copy with a blank page', async (
   await pair.primary.sql('DROP TABLE zeroed');
 });
 
+test('asks for a switch once the running primary has lost pages, and keeps that copy', async () => {
+  const before = kept(pair.primary);
+  inVolume(pair.primary, `truncate --size=8192 ${await newTable('shrunk')}`);
+  expect(await pair.follower.checkFiles()).toBe(false);
+  await pair.primary.dropDriver();
+  await pair.primary.until(pair.lead(), { fault: 'damaged', cannotWrite: true });
+  await pair.switchOver();
+  await pair.sync();
+  expect(await pair.follower.sql('SELECT count(*)::int FROM shrunk')).toBe(500);
+  expect(kept(pair.follower)).toBe(before + 1);
+});
+
+test("finds a follower's missing file on request", async () => {
+  const file = await newTable('gone');
+  inVolume(pair.follower, `rm ${file}`);
+  expect(await pair.follower.checkFiles()).toBe(true);
+  await pair.follower.idlePosition();
+  await pair.sync();
+  expect(await pair.follower.sql('SELECT count(*)::int FROM gone')).toBe(500);
+});
+
 test('does not rewind a copy to a truncated file', async () => {
   const before = kept(pair.primary);
   inVolume(pair.follower, `truncate --size=8192 ${await newTable('short')}`);

@@ -79,6 +79,10 @@ export class Copy {
     return this.#driver.step(order);
   }
 
+  async checkFiles(): Promise<boolean | undefined> {
+    return await this.#driver?.checkFiles?.(60_000);
+  }
+
   async until(order: Order | null, wanted: object): Promise<Observation> {
     const check = async (): Promise<Observation> => {
       const seen = await this.step(order);

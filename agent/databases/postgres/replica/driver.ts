@@ -3,6 +3,8 @@
  * This driver hands it the order, watches the server through SQL, and repeats the order when it sees something to repair.
  * It never commits, so it never waits for the follower. While all is well, a step is one query.
  */
+import { addAbortSignal } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { callsForSwitch } from '../../../../src/databases/postgres-probe.ts';
 import {
@@ -65,6 +67,13 @@ class PostgresReplica implements ReplicaDriver {
     if (seen.tag === 'leading' && callsForSwitch(found))
       return { ...seen, ...found, cannotWrite: true, isFlushed: true };
     return { ...seen, ...found, problem: [found.problem, seen.problem ?? []].flat().join('. ') };
+  }
+
+  async checkFiles(withinMs: number): Promise<boolean> {
+    // Older scripts lack the file, and so find nothing.
+    const command = `exec bash watch-now ${Math.ceil(withinMs / 1_000)}`;
+    const { stdio } = await this.#dyno.exec({ command, env: {}, tty: null });
+    return /^damaged$/m.test(await text(addAbortSignal(AbortSignal.timeout(withinMs), stdio)));
   }
 
   async #obey(order: Order | null): Promise<Observation> {

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { access, constants, statfs } from 'node:fs/promises';
 import { connect } from 'node:net';
 import {
-  DAMAGED,
+  damageOfRow,
   faultOfError,
   faultOfRow,
   MARK_BAD_PAGES,
@@ -38,7 +38,7 @@ export class Probe {
   #answers: number = 0;
   #failures: number = 0;
   #fault: Fault | null = null;
-  #isDamaged: boolean = false;
+  #damage: Fault | null = null;
 
   constructor(dyno: ReplicaDyno, folder: string) {
     this.#dyno = dyno;
@@ -46,7 +46,7 @@ export class Probe {
   }
 
   get found(): Fault | null {
-    return this.#fault ?? (this.#isDamaged ? DAMAGED : null);
+    return this.#fault ?? this.#damage;
   }
 
   notePhase(phase: ScriptState['phase']): void {
@@ -86,7 +86,7 @@ export class Probe {
       if (row === undefined) return null;
       // The next probe tries again.
       if (row.hasNewBadPages && !row.isMarked) await connection.query(MARK_BAD_PAGES).catch(() => null);
-      this.#isDamaged = row.hasNewBadPages || row.isMarked;
+      this.#damage = damageOfRow(row);
       return faultOfRow(row);
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
