@@ -13,12 +13,14 @@ import type { Store } from '../../src/interfaces/store.ts';
 import type { StoredOp } from '../../src/ledger/op.ts';
 import { readSpare, withChecksum } from '../lib/files/spare-file.ts';
 import { unlessMissing } from '../lib/volume-files/disk.ts';
+import { Semaphore } from '../lib/waiting/semaphore.ts';
 import { noteLoss } from './damage-notes.ts';
 
 const SPARED =
   /^(?:votes\/[^.]+|jobs(?:\/.+\/ballot)?|fences|cluster|addresses|ports|copyOf|draining|incarnation|volumeWrites)$/;
 /** These only grow. `volumeWrites` counts the writes of ops about volumes, whose loss would make a live folder look obsolete. */
 const COUNTERS = ['incarnation', 'volumeWrites'];
+const NEVER = new AbortController().signal;
 
 type Paths = { readonly store: string; readonly spareRecords: string };
 type Records = Readonly<Record<string, unknown>>;
@@ -80,8 +82,8 @@ class SparedStore implements Store {
   readonly logs: Store['logs'];
   readonly all: Store['all'];
   readonly #parts: Parts;
+  readonly #turn = new Semaphore(1);
   #volumeWrites: number;
-  #turn: Promise<unknown> = Promise.resolve();
 
   constructor(parts: Parts, volumeWrites: number) {
     const { store } = parts;
@@ -98,7 +100,7 @@ class SparedStore implements Store {
     // The store resolves its writes in order.
     await this.#parts.store.append(ops, records);
     const spared = Object.entries(records).filter(([key]) => SPARED.test(key));
-    await Promise.all(spared.map(([key, value]) => this.#inTurn(() => this.#keep(key, value))));
+    await Promise.all(spared.map(([key, value]) => this.#turn.run(NEVER, () => this.#keep(key, value))));
   }
 
   putRecord(key: string, value: unknown): Promise<void> {
@@ -108,7 +110,7 @@ class SparedStore implements Store {
   getRecord(key: string): Promise<unknown> {
     const { store, spares } = this.#parts;
     if (!SPARED.test(key)) return store.getRecord(key);
-    return this.#inTurn(async () => {
+    return this.#turn.run(NEVER, async () => {
       const value = spares.has(key) ? spares.get(key) : await store.getRecord(key);
       await this.#keep(key, value);
       return value;
@@ -117,13 +119,7 @@ class SparedStore implements Store {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#parts.store[Symbol.asyncDispose]();
-    await this.#turn;
-  }
-
-  #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-    const result = this.#turn.then(work);
-    this.#turn = result.catch(() => undefined);
-    return result;
+    await this.#turn.run(NEVER, () => Promise.resolve());
   }
 
   async #keep(key: string, value: unknown): Promise<void> {

@@ -7,7 +7,7 @@ import { readPacks, writePacks } from '../../agent/lib/archives/op-packs.ts';
 import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { openStore } from '../../agent/store/store.ts';
 import { offerOps, takeOffers } from '../../agent/sync/catch-up.ts';
-import { copyLedger, type CopyParts } from '../../agent/sync/copy-ledger.ts';
+import { copyFromMember, copyLedger, type CopyParts } from '../../agent/sync/copy-ledger.ts';
 import { serveOps } from '../../agent/sync/op-stream.ts';
 import { writeLongLedger } from '../../scripts/bench/scale/long-ledger.ts';
 import { decodeOp, encodeOp } from '../../src/ledger/codec.ts';
@@ -63,6 +63,17 @@ test('resumes a copy at its last stored batch, from a member that has the whole 
   await copyLedger(joining, { ...parts, signal });
   expect(new Set(stored)).toEqual(new Set(all.map(({ id }) => id)));
   expect(stored).toHaveLength(all.length + 1);
+});
+
+test('gives up on a member that is gone or fails, although another could answer', async () => {
+  const { network, inviter, other, mesh } = threePeers();
+  await using store = await openStore(join(root.path, 'refill'), log);
+  const parts = { mesh, store, signal, onProgress: () => {}, attemptsMax: 2 };
+  network.cut(inviter.self, mesh.self);
+  expect(await copyFromMember(cluster, inviter.self, parts)).toBe(false);
+  expect(await copyFromMember(cluster, network.add('starting').self, parts)).toBe(false);
+  expect(await copyFromMember(cluster, other.self, parts)).toBe(true);
+  expect(await store.getRecord('copied')).toEqual(heights);
 });
 
 test('takes the missing ops from only one of the members that offer them', async () => {

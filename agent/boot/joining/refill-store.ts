@@ -11,16 +11,20 @@ import { readAddressRecords } from '../../../src/peer/address-book.ts';
 import { REBUILDING } from '../../../src/api/hosts/rebuilding.ts';
 import { openMesh } from '../../mesh/mesh.ts';
 import { lossNote, notePartial, noteRefilled } from '../../store/damage-notes.ts';
-import { copyLedger, type CopyProgress } from '../../sync/copy-ledger.ts';
+import { copyFromMember, copyLedger, type CopyProgress } from '../../sync/copy-ledger.ts';
 import { randomId } from '../past.ts';
 import { refuseRequests } from '../refuse-requests.ts';
 import type { JoinParts } from './finish-join.ts';
 
 /** How long to wait for the other members, once one has answered. */
 const OTHERS_SECONDS = 30;
+/** For each of those members. An attempt ends after a minute of silence. */
+const ATTEMPTS_MAX = 7;
+const REMINDER_MS = 60_000;
 
 /**
- * Waits until a member has sent its ops. A lone host goes on with the rest of its ledger, and throws if none is left.
+ * Waits until a member has sent its ops, however long that takes: only an admin may accept the loss.
+ * A lone host goes on with the rest of its ledger, and throws if none is left.
  * @param listen for members that have no open port
  */
 export async function refillStore(
@@ -47,9 +51,13 @@ export async function refillStore(
       hint: `Start an agent with a new data directory, and run \`kith cluster:restore SOURCE\`. Without a backup, ${goOn}`,
     });
 
-  const hint = `Start another host of the cluster. If none is left, ${goOn}`;
-  log.error({ damage, hint }, 'waiting for a copy of the ledger');
+  const hosts = members.map(({ peer, addrs }) => view.members.get(peer)?.name ?? addrs[0] ?? peer);
+  const hint = `Start another host of the cluster (${hosts.join(', ')}). If none is left, ${goOn}`;
   let progress = 'connecting';
+  const remind = (): void => log.error({ damage, progress, hint }, 'waiting for a copy of the ledger');
+  remind();
+  using timers = new DisposableStack();
+  timers.use(setInterval(remind, REMINDER_MS));
   const onProgress = ({ ops, obstacle }: CopyProgress): void =>
     void (progress = obstacle ?? `copied ${ops.toLocaleString('en')} ops`);
   await using _ = await refuseRequests(dir.socket, () => ({
@@ -58,19 +66,24 @@ export async function refillStore(
     hint,
   }));
   mesh.setMembers(members);
-  const copy = (inviter: PeerId): Promise<void> =>
-    copyLedger({ cluster, members, inviter, heights: {} }, { mesh, store, signal: stopping, onProgress });
+  const parts = { mesh, store, signal: stopping, onProgress };
   // The first member that answers may be behind, so the others add what they have.
-  await copy(mesh.self);
+  await copyLedger({ cluster, members, inviter: mesh.self, heights: {} }, parts);
   const others = [...(await loadView()).members].filter(
     ([peer, { state }]) => peer !== mesh.self && state === 'member',
   );
   const areAllHere = (): boolean => others.every(([peer]) => mesh.connected().includes(peer));
+  progress = `waiting up to ${OTHERS_SECONDS} s for the other hosts`;
   for (let second = 0; second < OTHERS_SECONDS && !areAllHere(); second += 1)
     await sleep(1_000, undefined, { signal: stopping });
-  const wereAllHere = areAllHere();
-  for (const peer of mesh.connected()) await copy(peer);
-  if (!wereAllHere || !areAllHere()) await notePartial(dir.store);
+  const copied = new Set<PeerId>();
+  for (const peer of mesh.connected())
+    if (await copyFromMember(cluster, peer, { ...parts, attemptsMax: ATTEMPTS_MAX })) copied.add(peer);
+  const missing = others.filter(([peer]) => !copied.has(peer)).map(([, { name }]) => name);
+  if (missing.length > 0) {
+    log.warn({ missing }, 'starting without the ledgers of some hosts, so no volume or blob will be deleted');
+    await notePartial(dir.store);
+  }
   await store.append([], { copied: null, snapshot: null });
   await noteRefilled(dir.store);
 }
