@@ -51,26 +51,37 @@ test('docs/deletions.md lists each file that deletes data', () => {
   expect(found.filter((file) => !page.includes(`\`${file}\``))).toEqual([]);
 });
 
+/** The files that may rename without outside/replace.ts, by reason. */
+const RAW_RENAMES = {
+  'arranges a work folder or a download, which is made again after a crash': [
+    'agent/backups/{cluster/deleted-files,copies/unpack-copy,restic/restore-snapshot}.ts',
+    'agent/builds/{app-tree,layout/place-app}.ts',
+    'agent/still-trees/{file-copier,private-tree}.ts',
+    'cli/lib/{deploy/unpack,upgrade/kith-package}.ts',
+  ],
+  'fills a cache with a checksum, where a sync would delay builds and starts': [
+    'agent/{builds/buildpacks/layer,runtimes/process/slug}-store.ts',
+  ],
+  'moves an index that can be rebuilt': [
+    'agent/mirror-engine/{holder,files/source-files,verification/former-index}.ts',
+  ],
+  'moves many entries, which share one sync': [
+    'agent/mirror-engine/{files/apply-batch,verification/keep-unclear}.ts',
+    'agent/{runtimes/docker/images/image-volumes,volumes/swap-entries}.ts',
+  ],
+  'must note the move even if the sync after it fails': [
+    'agent/{lib/volume-files/disk,mirror-engine/batches}.ts',
+  ],
+  'moves a socket or a log, which is never synced': [
+    'agent/{logs/ring-file,router/control/control-server}.ts',
+  ],
+};
+
 test('files and folders are replaced through outside/replace.ts', () => {
   const found = filesWith(
-    /\brename(?:Sync)?\(/,
-    ['{agent,cli}/**/*.ts'],
-    [
-      // Work folders, downloads, sockets and logs.
-      'agent/backups/{cluster/deleted-files,copies/unpack-copy,restic/restore-snapshot}.ts',
-      'agent/builds/{app-tree,layout/place-app}.ts',
-      'agent/{logs/ring-file,router/control/control-server,still-trees/file-copier}.ts',
-      'cli/lib/{deploy/unpack,upgrade/kith-package}.ts',
-      // Caches with a checksum.
-      'agent/{builds/buildpacks/{buildpack,layer}-store,runtimes/process/slug-store}.ts',
-      // Moves of existing data, and steps that share one sync.
-      'agent/{databases/postgres/replica/kept-data,lib/volume-files/disk,snapshots/snapshots}.ts',
-      'agent/mirror-engine/{batches,holder,files/{apply-batch,source-files}}.ts',
-      'agent/mirror-engine/verification/{former-index,keep-unclear}.ts',
-      'agent/{runtimes/docker/images/image-volumes,upgrades/stored-versions}.ts',
-      'agent/volumes/{swap-entries,volume-folders}.ts',
-      'cli/lib/service/service-data.ts',
-    ],
+    /\brenameSync\b|\brename\(|\brename\b[\w\s,]*\} from 'node:fs/,
+    ['{agent,cli,outside}/**/*.ts'],
+    ['outside/replace.ts'],
   );
-  expect(found).toEqual([]);
+  expect(found.toSorted()).toEqual(files(Object.values(RAW_RENAMES).flat()).toSorted());
 });

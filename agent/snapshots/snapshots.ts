@@ -4,10 +4,11 @@
  * The store is the truth. Its record `snapshot` names the folder to trust, and the store clears that record if it finds
  * damage or an older agent has used it. Any doubt about a snapshot is settled by folding all ops into a new one.
  */
-import { readdir, rename, rm, stat } from 'node:fs/promises';
+import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import type { Logger } from 'pino';
+import { moveDurably } from '../../outside/replace.ts';
 import type { OpId } from '../../src/ids.ts';
 import type { Store } from '../../src/interfaces/store.ts';
 import { applyOps, emptyFold } from '../../src/ledger/fold.ts';
@@ -92,7 +93,7 @@ export class Snapshots implements AsyncDisposable {
     if (found === null || found.isDirectory()) return;
     const to = `${dir}.stray-${Date.now()}`;
     log.warn({ to }, 'moving a file out of the way of the snapshots folder');
-    await rename(dir, to).catch((err: unknown) => log.error({ err }, 'failed to move the file'));
+    await moveDurably(dir, to).catch((err: unknown) => log.error({ err }, 'failed to move the file'));
   }
 
   async #resume(name: string, onProgress?: OnProgress): Promise<Ledger> {

@@ -1,9 +1,9 @@
 import { execFile, type ExecFileException } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { replaceFolder } from '../../outside/replace.ts';
+import { moveDurably, replaceFolder } from '../../outside/replace.ts';
 import { SIDE_FLAGS } from '../lib/processes/compile-ahead.ts';
 import { unpackTar } from '../lib/archives/unpack-tar.ts';
 import { programOf, readChoice, versionsDir, type StoredVersion } from './choice.ts';
@@ -61,7 +61,7 @@ export async function pruneVersions(dir: string, wanted: string): Promise<void> 
   for (const name of await readdir(root)) {
     if (!/^[0-9a-f]{64}$/.test(name) || kept.some((text) => text.includes(name))) continue;
     // A half-deleted folder must not look like a stored version.
-    await rename(join(root, name), staging);
+    await moveDurably(join(root, name), staging);
     await rm(staging, { recursive: true });
   }
 }

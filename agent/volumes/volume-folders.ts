@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
-import { chmod, lstat, mkdir, mkdtemp, open, readdir, rename, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { chmod, lstat, mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { moveDurably, syncFolder } from '../../outside/replace.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import type { HeldCopy } from '../../src/volumes/plan-volumes.ts';
 import type { ScratchFolder } from '../../src/interfaces/volumes.ts';
@@ -65,9 +66,8 @@ export class VolumeFolders {
     const held = this.#held.get(nameOf(volume, copy));
     if (held?.state === 'live') return;
     const path = this.path(volume, copy);
-    if (held === undefined && isNew) await mkdir(path, { mode: 0o755 });
-    else await rename(this.#at('.arrived', volume, copy), path);
-    await this.#settle(path);
+    if (held === undefined && isNew) await this.#create(path);
+    else await moveDurably(this.#at('.arrived', volume, copy), path);
     this.#note(nameOf(volume, copy), 'live');
   }
 
@@ -77,8 +77,7 @@ export class VolumeFolders {
     const isMounted = (await unlessMissing(lstat(join(this.#dir, '.arrived')))) !== null;
     // A link may lead to another disk.
     if (!isMounted || (await unlessMissing(lstat(path))) !== null) return;
-    await mkdir(path, { mode: 0o755 });
-    await this.#settle(path);
+    await this.#create(path);
   }
 
   /** Lets `move` rename a mirror to the path of a live copy, or the reverse. It may fail after the rename. */
@@ -99,8 +98,9 @@ export class VolumeFolders {
     try {
       await mkdir(partial, { mode: 0o700 });
       await fill(partial);
-      await rename(partial, arrived);
-      await this.#settle(arrived);
+      await moveDurably(partial, arrived);
+      // `.arrived` itself may be new.
+      await syncFolder(this.#dir);
       this.#note(nameOf(volume, copy), 'arrived');
     } finally {
       await rm(partial, { recursive: true, force: true });
@@ -112,7 +112,7 @@ export class VolumeFolders {
     if (held === undefined) return;
     const path = held.state === 'live' ? this.path(volume, copy) : this.#at('.arrived', volume, copy);
     // An admin may have answered the alarm by deleting the files.
-    if (existsSync(path)) await rename(path, this.#inTrash(nameOf(volume, copy) + suffix));
+    if (existsSync(path)) await moveDurably(path, this.#inTrash(nameOf(volume, copy) + suffix));
     this.#held.delete(nameOf(volume, copy));
   }
 
@@ -144,7 +144,7 @@ export class VolumeFolders {
   async setAside(volume: VolumeId, copy: string): Promise<void> {
     // A failover also follows the loss of the folder.
     if (existsSync(this.path(volume, copy)))
-      await rename(this.path(volume, copy), await this.keptPath(volume, copy));
+      await moveDurably(this.path(volume, copy), await this.keptPath(volume, copy));
     this.#held.delete(nameOf(volume, copy));
   }
 
@@ -191,12 +191,9 @@ export class VolumeFolders {
     this.#held.set(name, { volume: volume as VolumeId, copy, state });
   }
 
-  /** Syncs the parent directories, so that the rename to `path` survives a power failure. */
-  async #settle(path: string): Promise<void> {
-    for (const dir of [dirname(path), this.#dir]) {
-      await using handle = await open(dir, 'r');
-      await handle.sync();
-    }
+  async #create(path: string): Promise<void> {
+    await mkdir(path, { mode: 0o755 });
+    await syncFolder(this.#dir);
   }
 }
 

@@ -1,9 +1,10 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { access, chown, cp, mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { access, chown, cp, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getUrl } from '../../../outside/get-url.ts';
 import { gitCaEnv } from '../../../outside/git-cas.ts';
+import { replaceFolder } from '../../../outside/replace.ts';
 import type { UrlRules } from '../../../src/outside/url-rules.ts';
 import { parseBuildpack, type BuildpackSource } from '../../../src/builds/buildpack-choice.ts';
 import { PlatformError } from '../../../src/errors.ts';
@@ -99,8 +100,7 @@ export class BuildpackStore {
       await mkdir(fresh);
       if (source.tag === 'tar') await fetchTar(source.url, fresh, rules, deadline);
       else await this.#fetchGit(source, fresh, rules, deadline);
-      await rm(kept, { recursive: true, force: true });
-      await rename(fresh, kept);
+      await replaceFolder(kept, fresh);
       await recordSum(kept);
     } catch (cause) {
       await rm(fresh, { recursive: true, force: true });

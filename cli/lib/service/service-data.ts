@@ -1,8 +1,8 @@
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { syncFileSystem } from '../../../outside/replace.ts';
+import { moveDurably, syncFileSystem } from '../../../outside/replace.ts';
 import { CliError } from '../line/cli-error.ts';
 import { DATA_DIR, SERVICE_USER } from './paths.ts';
 import { runProgram, succeeds } from './program.ts';
@@ -47,9 +47,11 @@ export async function mustBeMovable(from: string): Promise<void> {
 export async function moveData(from: string): Promise<string> {
   const source = realpathSync(from);
   try {
-    renameSync(source, DATA_DIR);
+    await moveDurably(source, DATA_DIR);
     return 'done';
-  } catch {
+  } catch (error) {
+    // The folder has moved, but the sync failed.
+    if (!existsSync(source)) throw error;
     mkdirSync(DATA_DIR, { recursive: true, mode: 0o700 });
     // The key comes last, so that an interrupted copy does not pass for a peer's data.
     for (const names of [readdirSync(source).filter((name) => name !== 'key'), ['key']]) {

@@ -3,7 +3,7 @@ import { existsSync, type Stats } from 'node:fs';
 import { chmod, chown, mkdir, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { replaceFolder } from '../../../../outside/replace.ts';
+import { replaceFolder, syncFolder } from '../../../../outside/replace.ts';
 import type { Owner } from '../../../../src/containers/users.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { VolumeMount } from '../../../../src/interfaces/runtime.ts';
@@ -86,6 +86,7 @@ async function moveSeed(seed: string, source: string): Promise<void> {
   await chown(source, uid, gid);
   await chmod(source, mode);
   for (const name of await readdir(seed)) await rename(join(seed, name), join(source, name));
+  await syncFolder(source);
   await rmdir(seed);
 }
 
