@@ -212,7 +212,7 @@ function originOf(
     : [];
 }
 
-function serverUp({ localPeer, closing }: BackupParts, server: AppId): Promise<boolean> {
+export function serverUp({ localPeer, closing }: BackupParts, server: AppId): Promise<boolean> {
   const isUp = (): boolean => {
     const app = localPeer.view().apps.get(server);
     const dynos = app === undefined ? [] : runningDynos(app, localPeer.peers());

@@ -4,6 +4,7 @@ import { backupLabel } from '../../src/backups/backup-names.ts';
 import { mustFindAddon } from '../../src/api/addons/find-addon.ts';
 import { mustFindVolume } from '../../src/api/data/volume.ts';
 import { allVolumes, isAmong } from '../../src/backups/obstacles.ts';
+import { joined, peek } from '../../src/collections/peek.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { BACKUP_SECRETS } from '../../src/interfaces/backups.ts';
 import type { BackupFile, BackupSchedule, BackupSubject } from '../../src/ledger/backups/backup-types.ts';
@@ -36,14 +37,21 @@ export async function makeBackup(
   const without = allVolumes(localPeer.view())
     .filter((each) => isAmong(each, names))
     .map(({ volume }) => volume.id);
-  const deadline = AbortSignal.any([job.signal, backupDeadline(parts)]);
+  // Ends a dump that the target never reads.
+  using cleanup = new DisposableStack();
+  const ended = new AbortController();
+  if (subject.type === 'database') cleanup.defer(() => ended.abort());
+  const deadline = AbortSignal.any([job.signal, backupDeadline(parts), ended.signal]);
   await storage?.check();
-  const plain = contentOf(parts, subject, (gap) => faults.push(gap), {
+  const lazy = contentOf(parts, subject, (gap) => faults.push(gap), {
     onOnline: (volume, at) => online.push({ volume, afterMs: Math.round(at - startedAt) }),
     without,
     taken,
     signal: deadline,
   });
+  // A dump may wait for its server. Its name must have a time after that of its rows, which its first byte proves.
+  const begun = subject.type === 'database' ? await peek(lazy, 1) : null;
+  const plain = begun === null ? lazy : joined(begun.head, begun.tail);
   const content =
     passphrase === null
       ? plain

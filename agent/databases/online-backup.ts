@@ -29,7 +29,7 @@ const OPENING_MS = 30_000;
 const HEAD_BYTES = 4_096;
 /** Time for the facts to show that a failure came from a switch or a crash. */
 const NEWS_MS = 2_000;
-/** A server that must stop for its backup first has its pages verified, which prints nothing. */
+/** A server with unlogged tables is first copied or verified, which prints nothing. */
 const VERIFY_MS = 6 * 3_600_000;
 /** From `services/backups/postgresql`. */
 const DAMAGED_TAG = 'kith:damaged';

@@ -1,5 +1,6 @@
 import type { BackupSubject } from '../ledger/backups/backup-types.ts';
 import { backupSubjectText } from '../ledger/backups/describe-backup.ts';
+import type { StoredBackup } from '../ledger/backups/stored-backups.ts';
 import type { View } from '../ledger/view.ts';
 import { addonsOfService } from './named-files.ts';
 import { allVolumes } from './obstacles.ts';
@@ -20,6 +21,11 @@ export function parseArchiveName(name: string): { readonly label: string; readon
   const label = ARCHIVE.exec(name)?.[1];
   const at = Date.parse(name.replace(ARCHIVE, '$2-$3-$4:$5:$6'));
   return label !== undefined && at >= 0 ? { label, at } : null;
+}
+
+/** No row of a dump is newer than this. It gets its name once its rows are fixed, and names omit the milliseconds. */
+export function dumpedBy({ run, file }: StoredBackup): number {
+  return Math.max(run.at, parseArchiveName(file.name ?? '')?.at ?? 0) + 1_000;
 }
 
 export function repositoryLabel(name: string): string | null {

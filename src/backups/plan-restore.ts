@@ -19,6 +19,7 @@ import {
   type RecoveryPlan,
   type UsedBackup,
 } from '../ledger/volumes/recovery-types.ts';
+import { dumpedBy } from './backup-names.ts';
 import {
   type ServerServices,
   addonsOfService,
@@ -67,8 +68,6 @@ type Rows = {
   readonly named: readonly AppVolume[];
 };
 
-/** A dump has the rows of a moment after its run began. */
-const DUMP_START_MS = 1_000;
 /** A snapshot from before format 12 tells only when restic started, which is after the instant of its files. */
 const RESTIC_START_MS = 10_000;
 
@@ -138,7 +137,7 @@ function planDatabase(
   const newestUntil = (limit: number): UsedBackup | undefined =>
     [
       ...dumps
-        .filter(({ run }) => run.at + DUMP_START_MS <= limit)
+        .filter((dump) => dumpedBy(dump) <= limit)
         .map(({ run }) => ({ id: shortBackupId(run), at: run.at })),
       ...history
         .filter(({ from }) => from <= limit)

@@ -3,8 +3,8 @@ export const BLOCK_BYTES = 512;
 const [SIZE, CHECKSUM, PREFIX] = [124, 148, 345];
 
 /**
- * Joins two consecutive tar archives, and moves the entries of the first into `folder`. The first must come from
- * `pg_basebackup`, which uses neither the header's prefix field nor extended headers.
+ * Joins two consecutive tar archives, and moves the entries of the first into `folder`. The first must use
+ * neither the header's prefix field nor extended headers, like that of `pg_basebackup`.
  */
 export async function* tarBelow(
   folder: string,

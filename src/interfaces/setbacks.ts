@@ -8,6 +8,7 @@ export const CHORE_KINDS = [
   'port',
   'provision',
   'prune',
+  'restore',
   'router',
   'stack',
   'task',

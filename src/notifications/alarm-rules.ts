@@ -92,6 +92,7 @@ export const ALARM_RULES: Readonly<Record<string, AlarmRule>> = {
   port_number_taken_twice: CLUSTER,
   port_published_twice: CLUSTER,
   recovery_unfinished: CLUSTER,
+  restore_unfinished: CLUSTER,
   service_name_taken: CLUSTER,
   volume_damaged: CLUSTER,
   volume_lost: CLUSTER,

@@ -88,6 +88,7 @@ test(
     const file = join(cluster.dir, 'whole.tar.age');
     await ash.kith(['backups:download', made.cluster, '-o', file]);
     await spare.kith(['cluster:restore', file], SEALED);
+    expect(await spare.call('/apps/kith-postgresql/dynos')).toMatchObject([{ state: 'up' }]);
     expect(readdirSync(folderOn(spare))).toContain('cat.jpg');
     const advice = JSON.stringify(await spare.call('/kith/doctor'));
     expect(advice).toContain('cluster:set rehearsal=off');

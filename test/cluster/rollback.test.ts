@@ -18,7 +18,9 @@ let internalHost = '';
 
 async function sql(text: string, addon = 'DATABASE'): Promise<unknown> {
   const config = await ash.call<Record<string, string>>('/apps/blog/config-vars');
-  return query((config[`${addon}_URL`] ?? '').replace('kith.internal', internalHost), text);
+  const url = config[`${addon}_URL`];
+  if (url === undefined) throw new Error(`No add-on ${addon}`);
+  return query(url.replace('kith.internal', internalHost), text);
 }
 
 async function words(addon?: string): Promise<string> {
@@ -58,7 +60,8 @@ test('rolls a database back into a new add-on', SLOW, async () => {
   await ash.kith(['addons:create', SERVER, '--wait', '-a', 'blog']);
   const ant = await insert('ant');
   await insert('bee');
-  await expect(rollBack(early)).rejects.toThrow(/did not exist yet[^]*Available/);
+  // No time is available until the history has passed the add-on's creation.
+  await expect.poll(() => rollBack(early).catch(String), SOON).toMatch(/did not exist yet[^]*Available/);
   await rollBack(ant, ['--as', 'OLD']);
   expect([await words('OLD'), await words()]).toEqual(['ant', 'ant bee']);
 });
@@ -122,10 +125,20 @@ test('deletes its files and its slot', SLOW, async () => {
   });
 });
 
-test('a backup keeps the rows of unlogged tables', SLOW, async () => {
+test('a backup keeps the rows of unlogged tables, and the server running', SLOW, async () => {
   const file = join(cluster.dir, 'unlogged.tar.zst');
-  await sql('ALTER TABLE words SET UNLOGGED');
+  await sql(`ALTER TABLE words SET UNLOGGED;
+    CREATE TABLE users (id int PRIMARY KEY); INSERT INTO users VALUES (1);
+    CREATE UNLOGGED TABLE "Log *" (id serial PRIMARY KEY, who int REFERENCES users CHECK (session_user <> 'kith'));
+    INSERT INTO "Log *" (who) VALUES (1)`);
+  await sql('ALTER TABLE words SET UNLOGGED', 'OLD');
+  const started = await sql('SELECT pg_postmaster_start_time()');
   await ash.kith(['volumes:backup', 'data', '--to', file, '-a', SERVER]);
+  expect(await ash.kith(['logs', '-a', SERVER])).not.toContain('Stopping the server to back it up');
+  expect(await sql('SELECT pg_postmaster_start_time()')).toEqual(started);
   await ash.kith(['volumes:restore', 'data', file, '-a', SERVER, '--confirm', 'data']);
   expect(await words()).toContain('ant bee');
+  expect(await words('OLD')).toBe('ant');
+  await sql('INSERT INTO "Log *" (who) VALUES (1)');
+  expect(await sql('TABLE "Log *"')).toHaveLength(2);
 });

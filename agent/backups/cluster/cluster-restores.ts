@@ -6,10 +6,11 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { ClusterRestore } from '../../../src/interfaces/backups.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { pause } from '../../lib/waiting/pause.ts';
+import { serverUp } from '../finish-recovery.ts';
 import type { BackupParts } from '../parts.ts';
 import { untilReady } from '../recover-volume.ts';
 import type { Recoveries } from '../recoveries.ts';
-import { loadingStep } from './loading-step.ts';
+import { awaitedServers, loadingStep } from './loading-step.ts';
 import { watchOriginal } from './original-cluster.ts';
 import { restoreCluster } from './restore-cluster.ts';
 import { readRestoreRecord, writeRestoreRecord } from './restore-record.ts';
@@ -19,6 +20,7 @@ type Notes = Promise<readonly string[]>;
 /** After a power cut, the target may boot later than this host. */
 const RETRY: BackOff = { firstMs: 30_000, maxMs: 600_000 };
 const ATTEMPTS_MAX = 6;
+const WORK = { kind: 'restore', key: 'cluster' } as const;
 
 /** A restore outlives its client and the agent, so a repeated request waits for the same result. */
 export class ClusterRestores {
@@ -55,7 +57,7 @@ export class ClusterRestores {
 
   step(): string | null {
     const { localPeer } = this.#parts;
-    if (this.#loading !== null) return loadingStep(localPeer.view(), localPeer.peers());
+    if (this.#loading !== null) return loadingStep(localPeer.view(), localPeer.peers(), localPeer.self);
     return this.#running === null ? null : this.#step;
   }
 
@@ -71,7 +73,14 @@ export class ClusterRestores {
     const record = await readRestoreRecord(this.#parts);
     if (record === null || record.source !== source) return null;
     this.#loading ??= this.#load().finally(() => (this.#loading = null));
-    return this.#loading;
+    try {
+      const notes = await this.#loading;
+      this.#parts.setbacks.succeeded(WORK);
+      return notes;
+    } catch (error) {
+      this.#parts.setbacks.failed(WORK, error, true);
+      throw error;
+    }
   }
 
   async #finishUnattended(source: string | null): Promise<void> {
@@ -99,6 +108,15 @@ export class ClusterRestores {
       if (owned.volume.recovery === undefined) await untilReady(parts, owned);
       else loaded.push(...(await this.#recoveries.recoverHere({ ...ref, backup: null })));
     }
+    for (const { id, name } of awaitedServers(parts.localPeer.view(), parts.localPeer.self))
+      if (!(await serverUp(parts, id)))
+        throw new PlatformError(
+          'unavailable',
+          `The data is restored, but the server "${name}" did not start`,
+          {
+            hint: `See \`kith logs -a ${name}\`, then repeat the restore. To do without the server, first run \`kith ps:scale server=0 -a ${name}\``,
+          },
+        );
     const notes = [...new Set(record.notes.toSpliced(2, 0, ...loaded))];
     await writeRestoreRecord(parts, { ...record, notes, isFinished: true });
     return notes;

@@ -88,6 +88,12 @@ function wordingOf(view: View, { kind, key }: Work): Wording | undefined {
       return { what: 'finish a promotion' };
     case 'repository':
       return { what: `follow the repository of "${app}"` };
+    case 'restore':
+      return {
+        id: 'restore_unfinished',
+        what: 'finish the restore of the cluster',
+        hint: 'Fix the cause. Then repeat the restore on that host, or restart its agent',
+      };
     case 'review':
       return { what: `destroy the stale review app "${app}"` };
     case 'setup':

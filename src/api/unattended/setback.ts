@@ -31,6 +31,7 @@ const PATIENCE: Partial<Record<Work['kind'], Partial<Patience>>> = {
   port: { forgetMs: Infinity },
   provision: { forgetMs: DAY_MS },
   prune: { forgetMs: Infinity },
+  restore: { forgetMs: Infinity },
   router: { afterMs: MINUTE_MS },
   stack: { forgetMs: 90 * MINUTE_MS },
   task: { forgetMs: 90 * MINUTE_MS },
