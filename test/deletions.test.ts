@@ -44,7 +44,7 @@ test('docs/deletions.md lists each file that deletes data', () => {
       'agent/{databases/server-dyno,git/remote-repositories,volumes/{swap-record,volume-copying}}.ts',
       'agent/mirror-engine/{batches,mirror,mirror-engine,files/{index-database,source-files,spool}}.ts',
       'agent/mirror-engine/verification/{former-index,keep-unclear}.ts',
-      'services/{backups/{redis,rollback},export/postgresql}',
+      'services/{backups/{postgresql,redis,rollback},export/postgresql}',
       'services/postgresql/{prepare-upgrade,start,replication/{lead,standby}}',
     ],
   );

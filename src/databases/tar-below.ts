@@ -1,6 +1,6 @@
 export const BLOCK_BYTES = 512;
 /** Offsets in a ustar header. */
-const [SIZE, CHECKSUM, PREFIX] = [124, 148, 345];
+const [SIZE, CHECKSUM, MAGIC, PREFIX] = [124, 148, 257, 345];
 
 /**
  * Joins two consecutive tar archives, and moves the entries of the first into `folder`. The first must use
@@ -37,6 +37,8 @@ export function sizeIn(header: Buffer): number {
 }
 
 function withPrefix(header: Buffer, folder: string): Buffer {
+  // GNU tar needs its own format for a dyno's large uid, but only ustar has a prefix.
+  header.write('ustar\u000000', MAGIC);
   header.write(folder, PREFIX);
   const sum = header.fill(' ', CHECKSUM, CHECKSUM + 8).reduce((total, byte) => total + byte, 0);
   header.write(`${sum.toString(8).padStart(6, '0')}\0`, CHECKSUM);
