@@ -53,7 +53,9 @@ const COMMON = {
   testTimeout: 240_000,
   hookTimeout: 240_000,
   // Most tests spend half their time waiting for other processes. Many more workers would cause spurious timeouts.
-  maxWorkers: 3,
+  maxWorkers: 4,
+  // Without this flag, V8 collects the whole heap for every few dozen MB of buffers that pass through a stream.
+  execArgv: ['--external-memory-accounted-in-global-limit'],
   // Node loads the sources itself, as in production. They load and run faster than in Vite's module runner.
   experimental: { viteModuleRunner: false, nodeLoader: false },
   // Workers and the programs that they start share one cache, even those with a new home folder.
@@ -83,7 +85,14 @@ const PROJECTS = [
   },
   { ...WITH_AGENTS, name: 'docker', include: ENGINE, maxWorkers: 1, sequence: { groupOrder: 2 } },
   // The files of a worker share Chromium and an agent. See `test/browser/dashboard.ts`.
-  { ...WITH_AGENTS, name: 'browser', include: BROWSER, isolate: false, sequence: { groupOrder: 3 } },
+  {
+    ...WITH_AGENTS,
+    name: 'browser',
+    include: BROWSER,
+    isolate: false,
+    maxWorkers: 3,
+    sequence: { groupOrder: 3 },
+  },
   {
     ...COMMON,
     name: 'sim',
@@ -91,8 +100,9 @@ const PROJECTS = [
     exclude: MOCKING,
     isolate: false,
     maxWorkers: 2,
-    // They share the cores with other tests.
-    testTimeout: 900_000,
+    setupFiles: 'test/sim/low-priority.ts',
+    // Other tests go first.
+    testTimeout: 3_600_000,
     // Most of a simulation's objects then die before their first collection.
     execArgv: ['--min-semi-space-size=64', '--initial-old-space-size=1024', '--single-threaded-gc'],
     sequence: { groupOrder: 4 },

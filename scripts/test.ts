@@ -48,10 +48,9 @@ async function runAll(): Promise<void> {
   const browsed = vitest(scratch.path, 'browser');
   const computed = checks.then(() => vitest(scratch.path, 'together'));
   await Promise.all([
-    // The simulator only computes. It fills the time in which the last of the other tests wait.
-    Promise.all([built, browsed])
-      .then(() => vitest(scratch.path, 'docker'))
-      .then(() => vitest(scratch.path, 'sim')),
+    // The simulator runs at a low priority. It fills the time in which the other tests wait.
+    computed.then(() => vitest(scratch.path, 'sim')),
+    Promise.all([built, browsed]).then(() => vitest(scratch.path, 'docker')),
     Promise.all([computed, browsed]).then(() => vitest(scratch.path, 'agents', 'mocking', 'parts')),
   ]);
 }

@@ -253,7 +253,7 @@ describe('a floating address', () => {
     expect(stage.holder()).not.toBe(holder);
   });
 
-  test(`has exactly one holder after random faults (${SEEDS} seeds)`, { timeout: 900_000 }, () => {
+  test(`has exactly one holder after random faults (${SEEDS} seeds)`, () => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const sim = new Sim({ seed, addresses: [ADDRESS, '10.0.9.51'], troubleMs: 40_000 });
       sim.play();

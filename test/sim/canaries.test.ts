@@ -133,29 +133,25 @@ test('refuses the current release, singletons and volumes, and stops a canary th
   expect(refusal(stage, start)).toContain('web mounts the volume "data"');
 });
 
-test.each(SEEDS)(
-  'the cluster keeps its invariants with canaries under random faults, seed %i',
-  (seed) => {
-    const sim = new Sim({ seed, peers: 4 });
-    for (let turn = 0; turn < 20; turn += 1) {
-      sim.clock.after(5_000 + turn * 2_500, () => {
-        const peer = sim.peers[turn % sim.peers.length];
-        if (peer === undefined || !peer.isRunning()) return;
-        for (const app of peer.state.fold.view.apps.keys()) {
-          const command: Command =
-            turn % 5 === 3
-              ? { type: turn % 2 === 0 ? 'canary.abort' : 'canary.promote', app }
-              : { type: 'canary.set', app, release: null, percent: 5 + turn * 5 };
-          peer.dispatch({
-            tag: 'command',
-            id: `canary ${turn} ${app}`,
-            command,
-            context: { user: 'ann@example.com', request: null },
-          });
-        }
-      });
-    }
-    expect(sim.play().acknowledged).toBeGreaterThan(0);
-  },
-  60_000,
-);
+test.each(SEEDS)('the cluster keeps its invariants with canaries under random faults, seed %i', (seed) => {
+  const sim = new Sim({ seed, peers: 4 });
+  for (let turn = 0; turn < 20; turn += 1) {
+    sim.clock.after(5_000 + turn * 2_500, () => {
+      const peer = sim.peers[turn % sim.peers.length];
+      if (peer === undefined || !peer.isRunning()) return;
+      for (const app of peer.state.fold.view.apps.keys()) {
+        const command: Command =
+          turn % 5 === 3
+            ? { type: turn % 2 === 0 ? 'canary.abort' : 'canary.promote', app }
+            : { type: 'canary.set', app, release: null, percent: 5 + turn * 5 };
+        peer.dispatch({
+          tag: 'command',
+          id: `canary ${turn} ${app}`,
+          command,
+          context: { user: 'ann@example.com', request: null },
+        });
+      }
+    });
+  }
+  expect(sim.play().acknowledged).toBeGreaterThan(0);
+});

@@ -5,7 +5,7 @@ import { Stage } from './stage.ts';
 
 const HOUR_MS = 3_600_000;
 
-test('cycles every dyno daily for a week without leaving a slot unrouted', { timeout: 900_000 }, () => {
+test('cycles every dyno daily for a week without leaving a slot unrouted', () => {
   const stage = new Stage(1);
   const app = stage.deployed('blog', 3);
   const router = stage.peer(0);
@@ -50,7 +50,7 @@ test('an agent restart does not reset a dyno’s cycling time', () => {
   expect(stage.up(app)).toEqual(['p0 web.1']);
 });
 
-test('cycles one dyno of an app at a time across all peers', { timeout: 900_000 }, () => {
+test('cycles one dyno of an app at a time across all peers', () => {
   const stage = new Stage(2);
   const app = stage.deployed('blog', 4);
   const ids = new Set(stage.peers.flatMap(({ state }) => [...state.dynos.keys()]));

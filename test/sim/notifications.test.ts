@@ -1,11 +1,10 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { channelProblems } from '../../src/api/monitoring/channel.ts';
 import { ATTEMPTS_MAX } from '../../src/notifications/step-notifier.ts';
 import { SimNotifications } from './sim-notifications.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
 
-vi.setConfig({ testTimeout: 120_000 });
 const MINUTE = 60_000;
 /** A twentieth of the seeds of the whole simulator. */
 const SEEDS = Number(process.env['KITH_SIM_SEEDS'] ?? 200) / 20;

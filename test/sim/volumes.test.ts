@@ -36,30 +36,26 @@ const KINDS: readonly FaultKind[] = [
 
 for (let from = 1; from <= SEEDS; from += BATCH) {
   const to = Math.min(SEEDS, from + BATCH - 1);
-  test(
-    `a volume is written to on one host at a time, and no write is lost: seeds ${from} to ${to}`,
-    { timeout: 900_000 },
-    () => {
-      let [moves, writes, sharedWrites, backups] = [0, 0, 0, 0];
-      for (let seed = from; seed <= to; seed += 1) {
-        const random = new Random(seed * 31);
-        const kinds = KINDS.filter(() => random.chance(0.25));
-        const sim = new Sim({ seed, kinds, troubleMs: TROUBLE_MS });
-        // Only Docker hosts run shared volumes.
-        if (seed % 2 === 0) for (const peer of sim.peers) peer.runtimeKind = 'docker';
-        const volumes = new SimVolumes(sim, seed);
-        volumes.begin(TROUBLE_MS);
-        sim.play();
-        volumes.checkBackups();
-        moves += volumes.moves;
-        writes += volumes.writes;
-        sharedWrites += volumes.sharedWrites;
-        backups += volumes.backups;
-      }
-      expect(moves).toBeGreaterThan(0);
-      expect(writes).toBeGreaterThan(0);
-      expect(sharedWrites).toBeGreaterThan(0);
-      expect(backups).toBeGreaterThan(0);
-    },
-  );
+  test(`a volume is written to on one host at a time, and no write is lost: seeds ${from} to ${to}`, () => {
+    let [moves, writes, sharedWrites, backups] = [0, 0, 0, 0];
+    for (let seed = from; seed <= to; seed += 1) {
+      const random = new Random(seed * 31);
+      const kinds = KINDS.filter(() => random.chance(0.25));
+      const sim = new Sim({ seed, kinds, troubleMs: TROUBLE_MS });
+      // Only Docker hosts run shared volumes.
+      if (seed % 2 === 0) for (const peer of sim.peers) peer.runtimeKind = 'docker';
+      const volumes = new SimVolumes(sim, seed);
+      volumes.begin(TROUBLE_MS);
+      sim.play();
+      volumes.checkBackups();
+      moves += volumes.moves;
+      writes += volumes.writes;
+      sharedWrites += volumes.sharedWrites;
+      backups += volumes.backups;
+    }
+    expect(moves).toBeGreaterThan(0);
+    expect(writes).toBeGreaterThan(0);
+    expect(sharedWrites).toBeGreaterThan(0);
+    expect(backups).toBeGreaterThan(0);
+  });
 }
