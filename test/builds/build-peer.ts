@@ -1,11 +1,9 @@
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
-import { createZstdDecompress } from 'node:zlib';
 import { pino } from 'pino';
 import type { BuilderOptions } from '../../agent/builds/builder-options.ts';
 import type { Builder } from '../../agent/builds/builder.ts';
@@ -17,6 +15,7 @@ import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import type { BuildOutcome, BuildRequest } from '../../src/interfaces/builds.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { MemoryMesh } from '../blobs/memory-mesh.ts';
+import { readZstd } from '../../agent/lib/archives/zstd-files.ts';
 import { FakeHost } from './fake-host.ts';
 
 const run = promisify(execFile);
@@ -131,7 +130,7 @@ export async function tarFolder(path: string): Promise<Readable> {
 async function unpackSlug(blobs: BlobStore, slug: SlugRef, target: string): Promise<string> {
   await mkdir(target);
   for (const { id } of [...(slug.layers ?? []), slug]) {
-    await unpackSource(createReadStream(blobs.path(id)).pipe(createZstdDecompress()), target);
+    await unpackSource(readZstd(blobs.path(id)), target);
   }
   return target;
 }

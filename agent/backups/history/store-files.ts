@@ -12,6 +12,7 @@ import { storageOf } from '../backup-files.ts';
 import { DirectoryStorage } from '../directory-storage.ts';
 import { type Chunks, failureText } from '../parts.ts';
 import type { BackupStorage } from '../storage.ts';
+import { LARGE_CHUNKS } from '../../lib/archives/zstd-files.ts';
 import { HISTORY_KEY, type HistoryParts } from './history-parts.ts';
 
 /** The key is random, so stretching it would add nothing. */
@@ -74,7 +75,10 @@ export class StoreFiles {
       // Unsealing would report a missing file as a damaged one.
       const { head, tail } = await peek(this.#storage.read(this.#nameOf(name)), 1);
       const stored = joined(head, tail);
-      yield* through(this.#key === null ? stored : unsealStream(stored, this.#key), createZstdDecompress());
+      yield* through(
+        this.#key === null ? stored : unsealStream(stored, this.#key),
+        createZstdDecompress(LARGE_CHUNKS),
+      );
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') unavailable(cause);
       throw new PlatformError('not_found', `The file "${this.#nameOf(name)}" is missing`, { cause });

@@ -1,14 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
-import { createZstdDecompress } from 'node:zlib';
 import { PlatformError } from '../../../src/errors.ts';
 import { RoomKeeper } from '../files/keep-room.ts';
 import { killWhenStuck } from '../processes/kill-when-stuck.ts';
-
-/** Each chunk costs a trip to the thread pool, and the default is 16 KiB. */
-const CHUNK_BYTES = 256 * 1024;
+import { readZstd } from './zstd-files.ts';
 
 /**
  * Unpacks a `.tar.zst` into `dir`. Existing files are replaced, never modified in place, so they can safely be hard
@@ -26,12 +22,7 @@ export async function unpackTar(path: string, dir: string, uid: number | null): 
   let said = '';
   tar.stderr.on('data', (data: Buffer) => (said = (said + data.toString()).slice(-500)));
   const closed = once(tar, 'close') as Promise<[number | null]>;
-  const fed = pipeline(
-    createReadStream(path),
-    createZstdDecompress({ chunkSize: CHUNK_BYTES }),
-    new RoomKeeper(dir).stream(),
-    tar.stdin,
-  );
+  const fed = pipeline(readZstd(path), new RoomKeeper(dir).stream(), tar.stdin);
   const [end, feed] = await Promise.allSettled([closed, fed]);
   if (end.status === 'rejected') throw end.reason;
   if (feed.status === 'rejected' && feed.reason instanceof PlatformError) throw feed.reason;

@@ -12,6 +12,7 @@ import { unusableImage } from '../../../src/images/manifest.ts';
 import { TarMeter } from '../../../src/images/tar-meter.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import { splitAtFrames, ZSTD_MAGIC } from '../archives/zstd-frames.ts';
+import { LARGE_CHUNKS } from '../archives/zstd-files.ts';
 
 export type Part = { readonly id: BlobId; readonly bytes: number };
 
@@ -20,8 +21,6 @@ const GZIP_MAGIC = 0x1f8b;
 /** The starts, in hexadecimal, by which Docker detects gzip, bzip2, xz, zstd and zstd's skippable frames. */
 const COMPRESSED = /^(?:1f8b08|425a68|fd377a585a00|28b52ffd|5.2a4d18)/;
 const COMPRESSED_BYTES_MAX = 6;
-/** Each chunk costs a trip to the thread pool, and the default is 16 KiB. */
-const CHUNKS = { chunkSize: 256 * 1024 };
 
 /**
  * Stores a plain, gzip or zstd layer as zstd. Stores nothing unless its tar has the digest `diff`.
@@ -33,7 +32,7 @@ export async function storeLayer(
   blobs: Pick<Blobs, 'write'>,
   expansion = new Expansion([diff]),
 ): Promise<Part> {
-  const packed = createZstdCompress(CHUNKS);
+  const packed = createZstdCompress(LARGE_CHUNKS);
   const meter = new TarMeter();
   let packedBytes = 0;
   const note = (): void => expansion.note(diff, { packedBytes, diskBytes: meter.diskBytes });
@@ -72,7 +71,7 @@ export async function isLayer(
     const read = async (tar: AsyncIterable<Buffer>): Promise<void> => {
       for await (const _ of verified(tar, diff, meter, note));
     };
-    await pipeline(file, createZstdDecompress(CHUNKS), read, { signal });
+    await pipeline(file, createZstdDecompress(LARGE_CHUNKS), read, { signal });
     return true;
   } catch {
     signal.throwIfAborted();
@@ -123,7 +122,7 @@ async function* unpacked(layer: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     yield* whole;
     return;
   }
-  const decompress = isGzip ? createGunzip(CHUNKS) : createZstdDecompress(CHUNKS);
+  const decompress = isGzip ? createGunzip(LARGE_CHUNKS) : createZstdDecompress(LARGE_CHUNKS);
   const fed = pipeline(isGzip ? whole : splitAtFrames(whole), decompress);
   // The loop below throws the same error.
   fed.catch(() => undefined);

@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { createZstdCompress, createZstdDecompress } from 'node:zlib';
 import type Docker from 'dockerode';
+import { LARGE_CHUNKS } from '../archives/zstd-files.ts';
 import { followAnswer } from './docker.ts';
 import { findEngine, statusOf, within } from './engine.ts';
 
@@ -54,7 +55,7 @@ export class StackEngine {
     const { size } = await stat(path);
     const file = createReadStream(path, { signal });
     file.on('data', () => onProgress?.(Math.floor((100 * file.bytesRead) / size)));
-    const tar = createZstdDecompress();
+    const tar = createZstdDecompress(LARGE_CHUNKS);
     file.on('error', (error) => tar.destroy(error));
     const [repo, tag] = splitName(name);
     try {
@@ -83,7 +84,7 @@ export class StackEngine {
     const container = await this.#containerOf(name);
     try {
       const files = (await container.export({ abortSignal: signal })) as Readable;
-      const packed = files.compose(createZstdCompress(), { signal }) as Readable;
+      const packed = files.compose(createZstdCompress(LARGE_CHUNKS), { signal }) as Readable;
       const stored = await store(packed);
       const [repo, tag] = splitName(name);
       await container.commit({
@@ -100,7 +101,7 @@ export class StackEngine {
 
   /** Streams an image's files as a `.tar.zst`, and leaves the image as it is. */
   pack(name: string): Readable {
-    return Readable.from(this.#files(name), { objectMode: false }).compose(createZstdCompress());
+    return Readable.from(this.#files(name), { objectMode: false }).compose(createZstdCompress(LARGE_CHUNKS));
   }
 
   async *#files(name: string): AsyncGenerator<Buffer> {

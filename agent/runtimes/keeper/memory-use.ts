@@ -48,7 +48,7 @@ function field(text: string, name: string): number {
 /** Returns '' if the process or cgroup no longer exists. */
 function read(path: string): string {
   try {
-    return readFileSync(path, 'latin1');
+    return readFileSync(path, 'utf8');
   } catch {
     return '';
   }

@@ -100,7 +100,8 @@ function isUidOf(pid: number, uid: number | null): boolean {
 /** Returns '' if the process has exited or this user may not inspect it. */
 function readProc(path: string): string {
   try {
-    return readFileSync(path, 'latin1');
+    // For any other encoding, Node allocates large buffers for a file of unknown size.
+    return readFileSync(path, 'utf8');
   } catch {
     return '';
   }

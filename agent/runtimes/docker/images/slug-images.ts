@@ -1,8 +1,6 @@
 import { createHash, randomUUID } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import { access } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
-import { createZstdDecompress } from 'node:zlib';
 import type { ImageInspectInfo } from 'dockerode';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { SlugFile, SlugFiles } from '../../../../src/interfaces/slug-files.ts';
@@ -14,6 +12,7 @@ import { engineError, statusOf, unlessGone, within, type Engine } from '../../..
 import { matchesId, mustMatchId } from '../../../lib/files/blob-hash.ts';
 import { unlessAborted } from '../../../lib/waiting/unless-aborted.ts';
 import { LABEL, ownedBy } from '../labels.ts';
+import { readZstd } from '../../../lib/archives/zstd-files.ts';
 import { loadImage } from './load-image.ts';
 import { sendArchive, STALL_MS } from './send-archive.ts';
 import type { DockerParts } from '../parts.ts';
@@ -125,7 +124,7 @@ export class SlugImages {
     const draft = this.#tag('slug', hashOf([old, 'draft']));
     let image = await this.#commit(base, folderTar([`/.kith-${randomUUID()}`]), draft, labels);
     for (const file of files) {
-      const content: Readable = createReadStream(file.path).compose(createZstdDecompress());
+      const content = readZstd(file.path);
       image = await this.#commit(
         image,
         appTar(content),
@@ -164,7 +163,7 @@ export class SlugImages {
     await mustMatchId(root);
     const labels = { [LABEL.slug]: root.id, [LABEL.made]: hashOf([root.id]) };
     const changes = Object.entries(labels).map(([name, value]) => `LABEL ${name}=${value}`);
-    const files = createReadStream(root.path).compose(createZstdDecompress()) as Readable;
+    const files = readZstd(root.path);
     await sendArchive(files, async (body) =>
       followAnswer(await this.#engine.importImage(body, { ...parts(tag), changes })),
     );
@@ -187,7 +186,7 @@ export class SlugImages {
     await mustMatchId(file);
     this.#fresh.add(file.id);
     const labels = { [LABEL.slug]: file.id, [LABEL.made]: made, [LABEL.layers]: below.join(',') };
-    const files: Readable = createReadStream(file.path).compose(createZstdDecompress());
+    const files = readZstd(file.path);
     return await this.#commit(base, appTar(files), tag, labels);
   }
 
