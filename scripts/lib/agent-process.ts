@@ -10,6 +10,8 @@ import { killHost } from './host-processes.ts';
 export const ROOT = join(import.meta.dirname, '..', '..');
 /** The launcher for agents and CLI commands. Set KITH_PROGRAM to use an installed Kith instead of this checkout. */
 export const KITH = process.env['KITH_PROGRAM'] ?? join(ROOT, 'cli', 'kith');
+/** Under vitest, agents start from a bundle. See `test/cluster/bundle-agent.ts`. */
+export const AGENT_LAUNCHER = process.env['KITH_PROGRAM'] ?? process.env['KITH_TEST_AGENT'] ?? KITH;
 const READY_MS = 120_000;
 const STOP_MS = 90_000;
 
@@ -22,7 +24,8 @@ export type AgentOptions = {
   readonly network?: string;
   /** How long the start may take. */
   readonly readyMs?: number;
-  /** A launcher to use instead of `KITH`. */ readonly program?: string;
+  /** A launcher to use instead of `AGENT_LAUNCHER`. */
+  readonly program?: string;
 };
 
 /** The command that runs a program in a network namespace. nsenter execs the program, so the pid stays the same. */
@@ -46,7 +49,7 @@ export class AgentProcess {
 
   /** Resolves when the agent reports that it is ready. Its log goes to DIR.log. */
   static async start(options: AgentOptions): Promise<AgentProcess> {
-    const { dir, name, args = [], env = {}, network, program = KITH } = options;
+    const { dir, name, args = [], env = {}, network, program = AGENT_LAUNCHER } = options;
     mkdirSync(dir, { recursive: true, mode: 0o700 });
     const log = openSync(`${dir}.log`, 'a');
     const [command, ...front] = network === undefined ? [program] : inNetwork(network, program);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, test } from 'vitest';
 import type { Ready } from '../../agent/agent.ts';
-import { ROOT } from '../../scripts/lib/agent-process.ts';
+import { AGENT_LAUNCHER, ROOT } from '../../scripts/lib/agent-process.ts';
 import { appRequest } from '../../scripts/lib/app-request.ts';
 import { hostProcesses } from '../../scripts/lib/host-processes.ts';
 import { run } from '../../scripts/lib/kith.ts';
@@ -17,17 +17,17 @@ const cluster = useCluster(2);
 const ash = cluster.peer('ash');
 const birch = cluster.peer('birch');
 const LONG = { timeout: 480_000 };
+/** With Docker, an agent that fails to start leaves spare containers for its next start. */
+const NO_DOCKER = { KITH_RUNTIME: 'process' };
 
-/** Starts an agent with exactly these settings. */
 async function agentWith(
   args: readonly string[],
   env: Readonly<Record<string, string>>,
   umask = '022',
 ): Promise<{ line: string; stop: () => Promise<number | null> }> {
-  const kith = join(ROOT, 'cli', 'kith');
-  const child = spawn('sh', ['-c', `umask ${umask}; exec "$@"`, 'sh', kith, 'agent', ...args], {
+  const child = spawn('sh', ['-c', `umask ${umask}; exec "$@"`, 'sh', AGENT_LAUNCHER, 'agent', ...args], {
     stdio: ['ignore', 'pipe', 'ignore'],
-    env: { ...process.env, ...env },
+    env: { ...process.env, ...NO_DOCKER, ...env },
   });
   const lines = createInterface({ input: child.stdout });
   const within = AbortSignal.timeout(WAIT_MS);
@@ -49,9 +49,9 @@ async function agentWith(
 
 /** @returns the status and stderr of an agent that is expected not to start */
 async function refused(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
-  const { status, stdout, stderr } = await run(join(ROOT, 'cli', 'kith'), ['agent', ...args], {
+  const { status, stdout, stderr } = await run(AGENT_LAUNCHER, ['agent', ...args], {
     cwd: '/',
-    env,
+    env: { ...NO_DOCKER, ...env },
     withinMs: WAIT_MS,
   });
   expect(stdout).toBe('');
@@ -101,7 +101,7 @@ test('flags override the environment, which overrides the config file', LONG, as
 test('builds and runs apps under umask 077', { ...LONG, tags: ['python'] }, async () => {
   const dir = join(cluster.dir, 'hidden');
   const loopback = ['--host', '127.0.0.1', '--http', '0', '--api', '0', '--mesh', '0'];
-  const agent = await agentWith(['--data', dir, ...loopback, '--runtime', 'process'], {}, '077');
+  const agent = await agentWith(['--data', dir, ...loopback], {}, '077');
   try {
     const { api, http } = JSON.parse(agent.line) as Ready;
     const env = { KITH_HOST: api, KITH_TOKEN: readFileSync(join(dir, 'token'), 'utf8').trim() };

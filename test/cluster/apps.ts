@@ -42,10 +42,8 @@ export function writeApp(dir: string, version = 'one'): string {
 
 /** Deploys the folder through this peer, creating the app if needed. */
 export async function deploy(peer: Peer, app: string, source: string): Promise<void> {
-  if ((await peer.tryKith(['apps:info', '-a', app])).status !== 0) {
-    await peer.kith(['apps:create', app, '--no-remote']);
-    await peer.kith(['buildpacks:set', 'procfile', '-a', app]);
-  }
+  if ((await peer.call(`/apps/${app}`).catch(() => null)) === null)
+    await peer.kith(['apps:create', app, '--no-remote', '--buildpack', 'procfile']);
   await peer.kith(['builds:create', '--source', source, '-a', app]);
 }
 

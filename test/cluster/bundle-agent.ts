@@ -1,13 +1,14 @@
 /*
  * A global set-up of vitest. The suite starts hundreds of agents, and each would spend three seconds of CPU on loading
- * 2,000 modules. Test clusters therefore start agent, router and keeper from bundles of the same code. The package test,
- * the lab and all tests that run `kith agent` themselves still use the real launcher and the separate modules.
+ * 2,000 modules. Test clusters therefore start agent, router and keeper from bundles of the same code. The tests of the
+ * package and the service still use the real launcher and the separate modules.
  */
-import { globSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build, type Plugin } from 'rolldown';
 import { KITH, ROOT } from '../../scripts/lib/agent-process.ts';
+import { forShortRuns } from './short-runs.ts';
 
 /** Laid out like the npm package. The path is fixed, because Node's compile cache depends on it. */
 const HOME = join(ROOT, '.cache', 'test-agent');
@@ -15,11 +16,6 @@ const PROGRAMS = ['agent', 'agent/router', 'agent/runtimes/keeper'];
 /** These start the router and the keeper, and must find the bundles. */
 const STARTERS = /\/(?:router-lifecycle|keeper-link)\.ts$/;
 const BUILT_IN = '\0built-in ';
-/** The launcher's flags suit an agent that runs for months on a small host. */
-const FOR_LONG_RUNS = / flags='--max-semi-space-size.*/;
-/** These spend memory to save CPU time: no early collections, all functions from the cache, no costly optimising. */
-const FOR_SHORT_RUNS =
-  " flags='--min-semi-space-size=8 --initial-old-space-size=192 --no-parallel-scavenge --no-lazy --max-opt=2'";
 
 const AS_SOURCES: Plugin = {
   name: 'as-sources',
@@ -48,7 +44,8 @@ export async function setup(): Promise<void> {
   const draft = mkdtempSync(join(HOME, 'draft-'));
   await Promise.all(PROGRAMS.map((folder) => bundle(folder, join(draft, folder))));
   mkdirSync(join(draft, 'cli'));
-  const launcher = readFileSync(KITH, 'utf8').replace(FOR_LONG_RUNS, FOR_SHORT_RUNS);
+  // With `--no-lazy`, the compile cache holds all functions.
+  const launcher = forShortRuns(KITH, '--no-lazy');
   writeFileSync(join(draft, 'cli', 'kith'), launcher, { mode: 0o755 });
   // Another run of vitest may be using the files, so replace each in one step, and the entry points last.
   const files = globSync(['**/*.js', 'cli/kith'], { cwd: draft });

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { AgentProcess, KITH, type AgentOptions } from '../../scripts/lib/agent-process.ts';
+import { AgentProcess, type AgentOptions } from '../../scripts/lib/agent-process.ts';
 import { appRequest, type AppAnswer } from '../../scripts/lib/app-request.ts';
 import { killHost } from '../../scripts/lib/host-processes.ts';
 import { kith, must, type Ran } from '../../scripts/lib/kith.ts';
@@ -29,8 +29,6 @@ export class Peer {
     this.#agent = await AgentProcess.start({
       dir: this.dir,
       name: this.name,
-      // See `bundle-agent.ts`.
-      program: process.env['KITH_TEST_AGENT'] ?? KITH,
       ...options,
       env: { ...this.#env, ...options.env },
     });
