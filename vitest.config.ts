@@ -100,8 +100,7 @@ const PROJECTS = [
     exclude: MOCKING,
     isolate: false,
     maxWorkers: 2,
-    setupFiles: 'test/sim/low-priority.ts',
-    // Other tests go first.
+    // In a full run, other tests go first.
     testTimeout: 3_600_000,
     // Most of a simulation's objects then die before their first collection.
     execArgv: ['--min-semi-space-size=64', '--initial-old-space-size=1024', '--single-threaded-gc'],

@@ -104,7 +104,8 @@ async function succeeds(
   args: readonly string[],
   env: NodeJS.ProcessEnv = {},
 ): Promise<boolean> {
-  const child = spawn(join(ROOT, 'node_modules', '.bin', tool), args, {
+  const niceness = args.includes('--project=sim') ? '5' : '0';
+  const child = spawn('nice', ['-n', niceness, join(ROOT, 'node_modules', '.bin', tool), ...args], {
     cwd: ROOT,
     stdio: 'inherit',
     env: { ...process.env, ...env },
