@@ -1,6 +1,6 @@
 import type { PeerId } from '../ids.ts';
 import { rosterOf } from './roster.ts';
-import type { Draft, MembershipState, Outgoing } from './state.ts';
+import type { Draft, Outgoing } from './state.ts';
 import { clusterSize, draw } from './state.ts';
 import { GOSSIP_FANOUT, GOSSIP_MS, RUMOURS_PER_MESSAGE_MAX, retransmits } from './timing.ts';
 import type { Evidence, Rumour } from './types.ts';
@@ -70,7 +70,7 @@ export function evidenceFor(draft: Draft, to: PeerId): readonly Evidence[] {
   return take(draft.evidence, RUMOURS_PER_MESSAGE_MAX, (_key, { peer, by }) => peer !== to && by !== to);
 }
 
-/** Sends queued gossip to a few random peers, at once and then every 100 ms. Sends nothing if the queues are empty. */
+/** Sends queued gossip to a few random peers, at once and then every 100 ms. Sends nothing without news. */
 export function gossip(draft: Draft): void {
   if (!hasNews(draft) || draft.now < draft.nextGossipAt) return;
   draft.nextGossipAt = draft.now + GOSSIP_MS * (1 + draft.health);
@@ -85,8 +85,11 @@ function listeners(draft: Draft): readonly PeerId[] {
   return [...first, ...draw(draft, silent, GOSSIP_FANOUT - first.length)];
 }
 
-export function hasNews(state: Pick<MembershipState, 'rumours' | 'evidence'>): boolean {
-  return state.rumours.size > 0 || state.evidence.size > 0;
+export function hasNews({ self, members, rumours, evidence }: Draft): boolean {
+  if (evidence.size > 0) return true;
+  if (members.size > 1) return rumours.size > 0;
+  // In a cluster of two, nobody needs to hear that the other peer is alive, so that rumour never leaves the queue.
+  return rumours.values().some(({ news }) => news.peer === self || news.state !== 'alive');
 }
 
 /** Counts one transmission of our own rumour. Every ping includes it anyway; it is queued only to trigger gossip. */

@@ -35,7 +35,7 @@ test('a member that never connects is unreachable, then down if no peer can reac
 });
 
 test('an idle cluster costs each peer about four messages a second, however large it is', () => {
-  for (const size of [5, 40]) {
+  for (const size of [2, 5, 40]) {
     const net = healthyNet(size);
     net.run(5_000);
     const before = net.sent;
