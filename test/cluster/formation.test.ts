@@ -1,13 +1,14 @@
+// @module-tag nodejs
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { appRequest } from '../../scripts/lib/app-request.ts';
-import { ROOT } from '../../scripts/lib/agent-process.ts';
 import { must } from '../../scripts/lib/kith.ts';
 import type { DynoResource } from '../../src/api/dynos/dyno.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { answers, formationMet, spreadOut } from './apps.ts';
 import { useCluster, WAIT_MS } from './cluster.ts';
-import { Repo } from './repo.ts';
+import { pushEcho } from './echo-app.ts';
+import type { Repo } from './repo.ts';
 import { Traffic } from './traffic.ts';
 
 const TEST_MS = 480_000;
@@ -28,9 +29,7 @@ test(
   'a fresh app gets one web dyno, and scaling spreads the dynos of a type over the peers',
   { timeout: TEST_MS },
   async () => {
-    repo = await Repo.create(join(cluster.dir, 'source'), {}, join(ROOT, 'test', 'fixtures', 'echo'));
-    await ash.kith(['apps:create', APP, '--no-remote']);
-    must(await repo.push(ash, APP));
+    repo = await pushEcho(ash, APP, join(cluster.dir, 'source'));
     expect((await formationMet(birch, APP, 1))[0]?.name).toBe('web.1');
 
     const said = await birch.tryKith(['ps:scale', 'web=3', 'worker=2', '-a', APP]);

@@ -1,15 +1,15 @@
+// @module-tag nodejs
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, test } from 'vitest';
 import { ROOT } from '../../scripts/lib/agent-process.ts';
-import { must } from '../../scripts/lib/kith.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { formationMet, spreadOut } from './apps.ts';
 import { useCluster, WAIT_MS } from './cluster.ts';
+import { pushEcho } from './echo-app.ts';
 import type { Peer } from './peer.ts';
-import { Repo } from './repo.ts';
 
 const TEST_MS = 480_000;
 const APP = 'echo';
@@ -20,9 +20,7 @@ const birch = cluster.peer('birch');
 const cedar = cluster.peer('cedar');
 
 test('any peer returns the logs of all dynos on all peers, in time order', { timeout: TEST_MS }, async () => {
-  const repo = await Repo.create(join(cluster.dir, 'source'), {}, join(ROOT, 'test', 'fixtures', 'echo'));
-  await ash.kith(['apps:create', APP, '--no-remote']);
-  must(await repo.push(ash, APP));
+  await pushEcho(ash, APP, join(cluster.dir, 'source'));
   const dynos = await spreadOut(birch, APP, { worker: 3 }, 3);
   await formationMet(cedar, APP, 4);
   expect(new Set(dynos.map(({ peer }) => peer.name)).size).toBe(3);

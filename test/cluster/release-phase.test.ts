@@ -1,3 +1,4 @@
+// @module-tag nodejs
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { must } from '../../scripts/lib/kith.ts';
@@ -20,7 +21,6 @@ const newest = async (peer: Peer, app: string): Promise<ReleaseResource | undefi
 };
 
 const FILES = {
-  'package.json': '{"name":"shop","version":"1.0.0"}',
   'server.js': "require('http').createServer((_, r) => r.end('up')).listen(process.env.PORT)",
   Procfile:
     'web: node server.js\nrelease: echo "migrating as $HEROKU_RELEASE_VERSION with $MODE"; exit ${BREAK:-0}\n',

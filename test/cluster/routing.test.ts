@@ -1,16 +1,15 @@
+// @module-tag nodejs
 import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { freePort } from '../../agent/boot/network/ports.ts';
-import { ROOT } from '../../scripts/lib/agent-process.ts';
-import { must } from '../../scripts/lib/kith.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { answers, formationMet } from './apps.ts';
 import { useCluster, WAIT_MS } from './cluster.ts';
+import { pushEcho } from './echo-app.ts';
 import type { Peer } from './peer.ts';
-import { Repo } from './repo.ts';
 
 const TEST_MS = 480_000;
 const APP = 'echo';
@@ -20,9 +19,7 @@ const birch = cluster.peer('birch');
 const cedar = cluster.peer('cedar');
 
 test("every peer routes to an app's only dyno", { timeout: TEST_MS }, async () => {
-  const repo = await Repo.create(join(cluster.dir, 'source'), {}, join(ROOT, 'test', 'fixtures', 'echo'));
-  await ash.kith(['apps:create', APP, '--no-remote']);
-  must(await repo.push(ash, APP));
+  await pushEcho(ash, APP, join(cluster.dir, 'source'));
   for (const peer of cluster.peers) {
     await formationMet(peer, APP, 1);
     await answers(peer, APP, /^one/);
