@@ -9,7 +9,7 @@
 import { flushCompileCache } from 'node:module';
 import { isatty } from 'node:tty';
 import { pino } from 'pino';
-import { PlatformError } from '../src/errors.ts';
+import { messageOf, PlatformError } from '../src/errors.ts';
 import type { CloseMode } from './boot/context.ts';
 import { greeting, readableLog } from './boot/terminal.ts';
 import { explainDenied } from './lib/files/foreign-files.ts';
@@ -108,7 +108,8 @@ function onSignals(): Promise<CloseMode> {
 }
 
 main().catch((error: unknown) => {
-  const text = error instanceof PlatformError ? error.message : `The agent failed to start: ${String(error)}`;
+  const text =
+    error instanceof PlatformError ? error.message : `The agent failed to start: ${messageOf(error)}`;
   const hint = error instanceof PlatformError && error.hint !== undefined ? `\n${error.hint}` : '';
   process.stderr.write(`${text}${hint}\n`);
   process.exit(1);

@@ -75,3 +75,19 @@ export class PlatformError extends Error {
     });
   }
 }
+
+/** The text of anything that was thrown. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** The message and the next step in one line, for places that have no field for a hint. */
+export function explain(error: unknown): string {
+  const hint = error instanceof PlatformError ? error.hint : undefined;
+  return hint === undefined ? messageOf(error) : `${messageOf(error)}. ${hint}`;
+}
+
+/** For streams and callbacks, which accept only an `Error`. */
+export function asError(error: unknown): Error {
+  return error instanceof Error ? error : new Error(String(error));
+}

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import type { ServerServices } from '../../src/backups/named-files.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import type { AddonId, BlobId, PeerId, AppId } from '../../src/ids.ts';
 import type { Addons } from '../../src/interfaces/addons.ts';
 import { BACKUP_SECRETS } from '../../src/interfaces/backups.ts';
@@ -127,5 +127,5 @@ export function backupDeadline({ closing }: BackupParts): AbortSignal {
 
 export function failureText(error: unknown): string {
   if (error instanceof PlatformError && error.hint !== undefined) return `${error.message}. ${error.hint}`;
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }

@@ -3,6 +3,7 @@ import { PassThrough, type Duplex } from 'node:stream';
 import { pipe } from 'it-pipe';
 import type { Logger } from 'pino';
 import { z } from 'zod';
+import { messageOf } from '../../src/errors.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
@@ -99,7 +100,7 @@ async function take(
     await utimes(blobs.path(id), new Date(), new Date());
     sendJson(out, { held: id });
   } catch (error) {
-    if (!out.destroyed) sendJson(out, { error: error instanceof Error ? error.message : String(error) });
+    if (!out.destroyed) sendJson(out, { error: messageOf(error) });
   } finally {
     clearInterval(beat);
     if (!out.destroyed) out.end();

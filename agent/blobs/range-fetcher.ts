@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { messageOf } from '../../src/errors.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import { openStream, type AskingMesh } from '../lib/peer-service/ask.ts';
 import type { BlobFiles } from './blob-files.ts';
@@ -76,7 +77,7 @@ export class RangeFetcher {
       this.#interrupted.add(peer);
       if (signal.aborted) return;
       if (range.from === offset) this.#failed.add(peer);
-      onFailure(err instanceof Error ? err.message : String(err));
+      onFailure(messageOf(err));
       this.#parts.log.debug({ blob: id, peer, offset, err }, 'blob source failed');
     } finally {
       range.peer = null;

@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import type * as acme from 'acme-client';
 import { KeptLinks } from '../../outside/kept-links.ts';
 import { readAtMost, send } from '../../outside/send.ts';
+import { messageOf } from '../../src/errors.ts';
 import { plainLine } from '../../src/text/plain-text.ts';
 
 /** Limit for text from a certificate authority: a paragraph or two. */
@@ -125,7 +126,7 @@ function serverOf(url: string): string {
 }
 
 function describe(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause);
+  return messageOf(cause);
 }
 
 /** Throws for an error response (RFC 8555 6.7), except for `badNonce`, which the library retries. */

@@ -20,7 +20,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { backOffMs } from '../../src/back-off.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { asError, PlatformError } from '../../src/errors.ts';
 import { coversName } from '../../src/names/covers-name.ts';
 import type { CertId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
@@ -126,7 +126,7 @@ export class AutoCertificates {
       return null;
     } catch (error) {
       signal.throwIfAborted();
-      return error instanceof Error ? error : new Error(String(error));
+      return asError(error);
     }
   }
 

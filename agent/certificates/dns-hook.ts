@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { send } from '../../outside/send.ts';
+import { messageOf } from '../../src/errors.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { DNS_HOOK_NAME } from '../../src/ledger/https/cluster-domain.ts';
 import type { DnsHook } from '../../src/ledger/https/https-types.ts';
@@ -73,7 +74,7 @@ export async function callHook(
     });
   } catch (cause) {
     const peer = localPeer.view().members.get(localPeer.self)?.name;
-    const found = cause instanceof Error ? cause.message : String(cause);
+    const found = messageOf(cause);
     throw new AcmeError(`The DNS hook failed on "${peer}": ${limit.aborted ? 'it timed out' : found}`, {
       cause,
     });

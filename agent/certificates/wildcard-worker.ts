@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backOffMs } from '../../src/back-off.ts';
 import { ORDER_RETRY, wildcardDueAt } from '../../src/api/certificates/acm.ts';
+import { asError } from '../../src/errors.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { wildcardDuties, wildcardFailure } from '../../src/ledger/https/https-duties.ts';
@@ -35,7 +36,7 @@ export async function keepWildcard(parts: Parts, duty: Duty, signal: AbortSignal
       signal.throwIfAborted();
       failures += 1;
       log.warn({ failures, err }, 'wildcard certificate order failed');
-      await report(parts, duty, err instanceof Error ? err : new Error(String(err)));
+      await report(parts, duty, asError(err));
     }
     if (failures > 0) await pause(backOffMs(ORDER_RETRY, failures, Math.random()));
   }

@@ -1,5 +1,5 @@
 import { closeSync, openSync, readSync } from 'node:fs';
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import { decodeText } from '../../src/text/decode-text.ts';
 
 const MIB_MAX = 1;
@@ -22,7 +22,7 @@ export function readConfigFile(
   try {
     value = JSON.parse(text);
   } catch (cause) {
-    const found = cause instanceof Error ? cause.message : String(cause);
+    const found = messageOf(cause);
     throw new PlatformError('bad_request', `The config file "${path}" is not valid JSON: ${found}`, {
       cause,
     });

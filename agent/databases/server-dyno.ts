@@ -1,5 +1,5 @@
 import { PassThrough, Writable, type Duplex } from 'node:stream';
-import { PlatformError, type ErrorRecord } from '../../src/errors.ts';
+import { asError, PlatformError, type ErrorRecord } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import {
   encodeFrame,
@@ -100,9 +100,7 @@ function follow(stream: Duplex): Running {
     },
   });
   stream.on('error', () => {});
-  const ended = pump(stream, stdout).catch((error: unknown) =>
-    error instanceof Error ? error : new Error(String(error)),
-  );
+  const ended = pump(stream, stdout).catch((error: unknown) => asError(error));
   void ended.then(() => {
     stdout.end();
     stream.destroy();

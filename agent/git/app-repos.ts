@@ -1,6 +1,6 @@
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import type { AppId, BlobId, PeerId } from '../../src/ids.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { latestPush } from '../../src/ledger/releases/latest-push.ts';
@@ -79,7 +79,7 @@ export class AppRepos {
       this.#trusted.add(app.id);
     } catch (cause) {
       if (this.#trusted.delete(app.id)) return this.refresh(app);
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = messageOf(cause);
       const commit = latestPush(app)?.commit.slice(0, 8);
       const orPush = commit === undefined ? '' : `, or push a main branch that contains commit ${commit}`;
       throw new PlatformError(

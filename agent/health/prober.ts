@@ -1,3 +1,4 @@
+import { messageOf } from '../../src/errors.ts';
 import { argsOf, isSealed, type Args } from '../../src/settings/sealed-words.ts';
 import type { DynoEffect, DynoLife } from '../../src/dynos/types.ts';
 import type { Outcome } from '../../src/ledger/health-checks/check-types.ts';
@@ -58,7 +59,7 @@ export class Prober {
         AbortSignal.any([closing]),
       );
     } catch (error) {
-      return unknown(error instanceof Error ? error.message : String(error));
+      return unknown(messageOf(error));
     }
   }
 

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { addAbortListener } from 'node:events';
 import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import { isAllowed, roleOf } from '../../src/api/access.ts';
+import { messageOf } from '../../src/errors.ts';
 import { isLocalUser } from '../../src/ledger/access/permissions.ts';
 import { mustRunImage } from '../../src/api/deploys/image.ts';
 import { parseImageName } from '../../src/names/image-name.ts';
@@ -71,8 +72,8 @@ export function tagFollower(
         failures += 1;
         const isInDoubt = failures === 1 && !(error instanceof BuildFailed);
         waitMs = isInDoubt ? CONFIRM_MS : backOffMs(RETRY, failures, Math.random());
-        setbacks.failed(duty, (error as Error).message);
-        const text = `Automatic update of ${app.imageUpdates.image} failed: ${(error as Error).message}`;
+        setbacks.failed(duty, messageOf(error));
+        const text = `Automatic update of ${app.imageUpdates.image} failed: ${messageOf(error)}`;
         logs.append({ app: app.id, source: 'app', process: 'api', text });
       }
     }

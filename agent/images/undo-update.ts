@@ -9,6 +9,7 @@
  */
 import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import { runningDynos } from '../../src/api/dynos/dyno.ts';
+import { messageOf } from '../../src/errors.ts';
 import type { AppId, OpId } from '../../src/ids.ts';
 import { backupOf, judgeUpdate, restoreHint, TRIAL_MS } from '../../src/peer/judge-update.ts';
 import { boundHosts } from '../../src/images/image-hosts.ts';
@@ -116,7 +117,7 @@ async function restore(
     await backups.restoreVolume(scheduledCopy(stored), { app: app.id, volume: volume.id }, null);
     return `The volume "${volume.name}" was restored, and its replaced files are in the trash`;
   } catch (error) {
-    const reason = plainLine((error as Error).message, REASON_CHARS_MAX);
+    const reason = plainLine(messageOf(error), REASON_CHARS_MAX);
     return isLastTry
       ? `The volume "${volume.name}" was not restored: ${reason}. ${restoreHint(stored)}`
       : null;

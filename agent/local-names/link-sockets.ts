@@ -1,5 +1,6 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
+import { messageOf } from '../../src/errors.ts';
 import { MDNS_PORT } from '../../src/local-names/messages.ts';
 import type { Datagram } from '../../src/local-names/responder-state.ts';
 import { isOn } from '../../src/peer/local-wish.ts';
@@ -76,7 +77,7 @@ export class LinkSockets {
       socket.setTTL(HOPS);
     } catch (error) {
       socket.close();
-      return error instanceof Error ? error.message : String(error);
+      return messageOf(error);
     }
     socket.on('error', () => {});
     socket.on('message', (bytes, { address: host, port }) => {

@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 import { certificateProblem } from '../../outside/trusted-context.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { parseLogDrainUrl, type LogDrainTarget } from '../../src/names/log-drain-url.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import { certificateText } from '../../src/logs/drain-frame.ts';
 import type { LogDrainCursor } from '../../src/logs/drain-cursor.ts';
@@ -47,7 +47,7 @@ export async function carryLogDrain(
   let saidAt = -Infinity;
   const onFailure = (error: unknown): void => {
     const text = troubleText(error, target);
-    onResult(text ?? ((error as Error).message || 'The receiver is unreachable'));
+    onResult(text ?? (messageOf(error) || 'The receiver is unreachable'));
     if (text === null || performance.now() - saidAt < TROUBLE_LINE_MS) return;
     saidAt = performance.now();
     logs.append({ app, source: 'heroku', process: 'logplex', text });

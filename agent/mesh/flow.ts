@@ -1,4 +1,5 @@
 import type { Stream } from '@libp2p/interface';
+import { asError } from '../../src/errors.ts';
 import { abortQuietly } from './abort.ts';
 import { DATA_BYTES_MAX, FRAME, FrameReader, HEADER_BYTES, writeHeader } from './frames.ts';
 
@@ -194,7 +195,7 @@ export class Flow {
       if (data instanceof Uint8Array) this.#reader.push(data);
       else for (const part of data) this.#reader.push(part);
     } catch (error) {
-      this.abort(error instanceof Error ? error : new Error(String(error)));
+      this.abort(asError(error));
       return;
     }
     // Resume sending on any incoming frame, in case a drain event was lost.

@@ -4,7 +4,7 @@ import type { Connection, Stream } from '@libp2p/interface';
 import { multiaddr, type Multiaddr } from '@multiformats/multiaddr';
 import type { Logger } from 'pino';
 import { z } from 'zod';
-import { ERROR_CODES, type ErrorCode, PlatformError } from '../../src/errors.ts';
+import { ERROR_CODES, messageOf, PlatformError, type ErrorCode } from '../../src/errors.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { JoinGrant, JoinRequest } from '../../src/interfaces/mesh.ts';
 import { idShape } from '../lib/peer-service/shapes.ts';
@@ -216,5 +216,5 @@ function untilClosed<T>(channel: Duplex, work: Promise<T>): Promise<T> {
 function reasonOf(cause: unknown, signal: AbortSignal): string {
   if (signal.aborted) return 'timed out';
   if (cause instanceof AggregateError && cause.errors.length > 0) return reasonOf(cause.errors[0], signal);
-  return cause instanceof Error ? cause.message : String(cause);
+  return messageOf(cause);
 }

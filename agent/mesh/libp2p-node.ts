@@ -5,7 +5,7 @@ import { identify, type Identify } from '@libp2p/identify';
 import { noise } from '@libp2p/noise';
 import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import type { Circuit } from './circuit.ts';
 import { PATIENCE } from './dialer.ts';
 import type { Discovery } from './discovery.ts';
@@ -114,7 +114,7 @@ export async function startLibp2pNode({
 
 function reasonOf(cause: unknown): string {
   if (cause instanceof AggregateError && cause.errors.length > 0) return reasonOf(cause.errors[0]);
-  const text = cause instanceof Error ? cause.message : String(cause);
+  const text = messageOf(cause);
   // libp2p's message includes the error and stack trace for every address.
   return /Error: (listen E.*)/.exec(text)?.[1] ?? text;
 }

@@ -1,5 +1,6 @@
 import { Duplex } from 'node:stream';
 import type { MessageStream } from '@libp2p/interface';
+import { asError } from '../../src/errors.ts';
 
 /**
  * Adapts a relayed connection to the duplex stream that Node's TLS needs. It never pauses, because the windows of the
@@ -43,7 +44,7 @@ export class StreamDuplex extends Duplex {
       if (this.#stream.send(bytes)) done();
       else this.#waiting = done;
     } catch (error) {
-      done(error instanceof Error ? error : new Error(String(error)));
+      done(asError(error));
     }
   }
 

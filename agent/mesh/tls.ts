@@ -14,6 +14,7 @@ import type {
   Upgrader,
 } from '@libp2p/interface';
 import { peerIdFromPublicKey } from '@libp2p/peer-id';
+import { asError } from '../../src/errors.ts';
 import { type HandshakeCertificate, makeCertificate, peerOfCertificate } from './certificate.ts';
 import { type Identity, rawKeyOf } from './identity.ts';
 import { SecureStream } from './secure-stream.ts';
@@ -142,7 +143,7 @@ async function secured(
     };
   } catch (error) {
     socket.destroy();
-    connection.abort(error instanceof Error ? error : new Error(String(error)));
+    connection.abort(asError(error));
     throw error;
   } finally {
     signal?.removeEventListener('abort', onAbort);

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { z } from 'zod';
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import { isNoSpace } from '../lib/files/no-space.ts';
 
 export const SERVICE = 'mirror-rounds';
@@ -173,9 +173,6 @@ export function forUsers(cause: unknown, side: 'sending' | 'receiving'): Platfor
   if (cause instanceof PlatformError) return cause;
   if (isNoSpace(cause))
     return new PlatformError('disk_full', `The ${side} host has no space left`, { cause });
-  const found = (cause instanceof Error ? cause.message : String(cause)).replace(
-    /, \w+ '\/proc\/self.*/s,
-    '',
-  );
+  const found = messageOf(cause).replace(/, \w+ '\/proc\/self.*/s, '');
   return new PlatformError('unavailable', `Cannot copy the files on the ${side} host: ${found}`, { cause });
 }

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { backOffMs } from '../../src/back-off.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import type { MirrorFeed } from '../../src/interfaces/mirrors.ts';
 import type { FeedPlan } from '../../src/mirrors/plan-feeds.ts';
 import { PROBLEM_LENGTH_MAX } from '../../src/reports/replica.ts';
@@ -91,7 +91,7 @@ export class FeedLoop {
       for (const { resolve } of requests) resolve();
       return result.restMs;
     } catch (err) {
-      const problem = err instanceof Error ? err.message : String(err);
+      const problem = messageOf(err);
       if (!signal.aborted && (this.#failures === 0 || problem !== this.#problem))
         this.#log.info({ err }, 'mirror round failed');
       [this.#problem, this.#failures] = [problem, this.#failures + 1];

@@ -5,7 +5,7 @@
  */
 import { peerRef } from '../../src/api/peer-names.ts';
 import { backOffMs } from '../../src/back-off.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import type { OpId, PeerId, VolumeId } from '../../src/ids.ts';
 import type {
   HeldMirror,
@@ -313,7 +313,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
 }
 
 function unprepared({ volume }: OwnedVolume, host: string, cause: unknown): PlatformError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = messageOf(cause);
   return new PlatformError(
     'unavailable',
     `Cannot move volume "${volume.name}": "${host}" cannot get the app's slug. ${reason}`,

@@ -1,4 +1,5 @@
 import { createServer, type Server, type Socket } from 'node:net';
+import { messageOf } from '../../src/errors.ts';
 import {
   ENVELOPE,
   REQUESTS,
@@ -67,7 +68,7 @@ export class HelperServer {
     try {
       return { t: 'result', n, result: await this.#handlers[name as RequestName](data as never) };
     } catch (cause) {
-      return failed(cause instanceof Error ? cause.message : String(cause));
+      return failed(messageOf(cause));
     } finally {
       this.#running -= 1;
     }

@@ -1,5 +1,5 @@
 import { Duplex } from 'node:stream';
-import { PlatformError } from '../../src/errors.ts';
+import { asError, PlatformError } from '../../src/errors.ts';
 import {
   encodeFrame,
   FRAME,
@@ -125,7 +125,7 @@ export class AttachStream extends Duplex {
     try {
       for (const { type, payload } of this.#decoder.push(chunk)) this.#take(type, payload);
     } catch (error) {
-      done(error instanceof Error ? error : new Error(String(error)));
+      done(asError(error));
       return;
     }
     this.#whenDrained(done);

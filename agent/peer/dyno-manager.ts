@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { sizeOf } from '../../src/dyno-sizes.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import { FETCH_TIMEOUT_MS } from '../../src/dynos/timeouts.ts';
 import type { DynoEffect, DynoEvent, DynoLife } from '../../src/dynos/types.ts';
 import type { When } from '../../src/interfaces/when.ts';
@@ -376,5 +376,5 @@ function nameOf({ slot }: Pick<DynoLife, 'slot'>): string {
 
 function reasonOf(error: unknown): string {
   if (error instanceof PlatformError) return error.message;
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }

@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { asError } from '../../src/errors.ts';
 import { mayRenewVolume } from '../../src/leases/volume-lease.ts';
 import type { PeerEffect } from '../../src/peer/effects.ts';
 import type { PeerEvent } from '../../src/peer/events.ts';
@@ -204,7 +205,7 @@ export class PeerLoop {
         // Log only the first failure, since the write is retried twice a second.
         if (this.#storeError === null) this.#log.error({ err }, 'failed to write to store');
         const isNews = this.#storeError === null;
-        this.#storeError = err instanceof Error ? err : new Error(String(err));
+        this.#storeError = asError(err);
         this.#rescue();
         if (isNews) this.changes.announce();
         await new Promise((resolve) => setTimeout(resolve, STORE_RETRY_MS));

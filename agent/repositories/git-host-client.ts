@@ -1,6 +1,6 @@
 import { readAtMost, send } from '../../outside/send.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import {
   gitHostApis,
   isElsewhere,
@@ -94,7 +94,7 @@ export class GitHostClient {
       return await sendCall(call, this.#rules(), signal);
     } catch (cause) {
       if (cause instanceof PlatformError || signal.aborted) throw cause;
-      throw new PlatformError('unavailable', `The git host did not respond: ${(cause as Error).message}`, {
+      throw new PlatformError('unavailable', `The git host did not respond: ${messageOf(cause)}`, {
         cause,
       });
     }

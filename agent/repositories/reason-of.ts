@@ -1,7 +1,7 @@
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 
 /** Formats an error for users: the message, then the hint if there is one. */
 export function reasonOf(error: unknown): string {
-  if (!(error instanceof PlatformError)) return error instanceof Error ? error.message : String(error);
+  if (!(error instanceof PlatformError)) return messageOf(error);
   return error.hint === undefined ? error.message : `${error.message}. ${error.hint}`;
 }

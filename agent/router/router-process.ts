@@ -1,4 +1,4 @@
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import type { PortReport } from '../../src/interfaces/router.ts';
 import {
   isState,
@@ -145,7 +145,7 @@ export class RouterProcess {
 
   /** Reports a startup failure to the agent and exits. */
   async fail(error: unknown): Promise<void> {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     const hint = error instanceof PlatformError ? (error.hint ?? '') : '';
     this.#hasFailed = true;
     this.#control.greet({ t: 'failed', message, hint });

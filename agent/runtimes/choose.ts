@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { findEngine } from '../lib/docker/engine.ts';
@@ -62,7 +62,7 @@ async function openChosen(
   } catch (cause) {
     if (choice === 'docker') throw mustBeDocker(cause);
     options.onFallback?.(cause);
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     const runtime = await openProcesses(reason, { dir, log });
     if (hadDocker) log.warn({ reason }, "this peer's previous dynos may still be running in containers");
     return runtime;
@@ -91,8 +91,7 @@ async function awaitEngine(log: Logger, waitMs: number): Promise<void> {
 
 function mustBeDocker(cause: unknown): PlatformError {
   if (cause instanceof PlatformError) return cause;
-  const reason = cause instanceof Error ? cause.message : String(cause);
-  return new PlatformError('unavailable', `Cannot run dynos with "docker": ${reason}`, {
+  return new PlatformError('unavailable', `Cannot run dynos with "docker": ${messageOf(cause)}`, {
     hint: 'Use --runtime process or --runtime auto',
     cause,
   });

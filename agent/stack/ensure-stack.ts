@@ -1,3 +1,4 @@
+import { messageOf } from '../../src/errors.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { EngineImage, StackEngine } from '../lib/docker/stack-engine.ts';
@@ -49,7 +50,7 @@ export async function ensureStack(
     return 'ready';
   } catch (error) {
     signal.throwIfAborted();
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     return `the stack image "${image}" could not be ${found === null ? 'installed' : 'replaced'}: ${reason}`;
   }
 }

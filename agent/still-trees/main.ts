@@ -2,7 +2,7 @@
 import { closeSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import { isNoSpace } from '../lib/files/no-space.ts';
 import { openRoot } from '../lib/volume-files/handles.ts';
 import { FileCopier } from './file-copier.ts';
@@ -68,7 +68,7 @@ function attempt<T>(work: () => T): T | TreeFailure {
   try {
     return failure ?? work();
   } catch (error) {
-    const text = `Cannot read the volume: ${error instanceof Error ? error.message : String(error)}`;
+    const text = `Cannot read the volume: ${messageOf(error)}`;
     const { code, message, hint } =
       error instanceof PlatformError
         ? error

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import * as cbor from '@ipld/dag-cbor';
 import type { Logger } from 'pino';
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import type { Epoch, PeerId } from '../../src/ids.ts';
 import type { StoredOp } from '../../src/ledger/op.ts';
 import type { Store } from '../../src/interfaces/store.ts';
@@ -135,7 +135,7 @@ class LevelStore implements Store {
       } catch (error) {
         if (!isCorruption(error) || isRepaired) throw describe(error, this.#dir);
         isRepaired = true;
-        const reason = error instanceof Error ? error.message : String(error);
+        const reason = messageOf(error);
         onCorrupt(after, reason);
         await this.#repair(reason);
       }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backOffMs, type BackOff } from '../../src/back-off.ts';
+import { messageOf } from '../../src/errors.ts';
 import type { ClusterId, PeerId } from '../../src/ids.ts';
 import type { JoinGrant, Mesh } from '../../src/interfaces/mesh.ts';
 import type { Store } from '../../src/interfaces/store.ts';
@@ -64,7 +65,7 @@ export async function copyLedger(joining: Joining, parts: CopyParts): Promise<bo
       report('No member is connected');
     } catch (error) {
       failures += 1;
-      report(error instanceof Error ? error.message : String(error));
+      report(messageOf(error));
     }
     signal.throwIfAborted();
     if (attempts >= attemptsMax) return false;

@@ -1,5 +1,6 @@
 import gt from 'semver/functions/gt.js';
 import { backOffMs, type BackOff } from '../../src/back-off.ts';
+import { messageOf } from '../../src/errors.ts';
 import type { BlobId } from '../../src/ids.ts';
 import type { Upgrade, UpgradeReport } from '../../src/ledger/upgrades/upgrade-types.ts';
 import { pause } from '../lib/waiting/pause.ts';
@@ -46,7 +47,7 @@ export async function prepare(parts: UpgradeParts, version: string, blob: BlobId
   } catch (err) {
     closing.throwIfAborted();
     log.error({ err, version }, 'failed to prepare the upgrade');
-    return { stage: 'failed', note: err instanceof Error ? err.message : String(err) };
+    return { stage: 'failed', note: messageOf(err) };
   }
 }
 

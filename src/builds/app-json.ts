@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { DYNO_SIZES, parseSize } from '../dyno-sizes.ts';
 import { isGarbled } from '../text/decode-text.ts';
-import { PlatformError } from '../errors.ts';
+import { messageOf, PlatformError } from '../errors.ts';
 import { CONFIG_KEY_PATTERN, PROCESS_TYPE_PATTERN } from '../ids.ts';
 import type { SlugSetup } from '../ledger/releases/release-types.ts';
 import { appJsonChecks, type AppJsonChecks } from './app-json-checks.ts';
@@ -146,7 +146,7 @@ export function readAppJson(
   try {
     json = parseJson(source.replace(/^\uFEFF/, ''));
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     return { errors: [`it is not valid JSON: ${reason.slice(0, 200)}`] };
   }
   return readFields(withEnvironment(withMaps(json), environment), []);

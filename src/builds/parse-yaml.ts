@@ -1,5 +1,5 @@
 import { isScalar, parseDocument, visit, type Document } from 'yaml';
-import { PlatformError } from '../errors.ts';
+import { messageOf, PlatformError } from '../errors.ts';
 
 /** Every scalar is a string, so `1.10` and `yes` stay as written. An empty value is '', and a key whose value is `null` is absent. */
 export type Yaml = string | readonly Yaml[] | { readonly [key: string]: Yaml };
@@ -38,7 +38,7 @@ export function parseYaml(text: string, file: string): Yaml {
     return (document.toJS({ maxAliasCount: ALIASES_MAX }) ?? '') as Yaml;
   } catch (cause) {
     // Too many aliases, or nesting too deep.
-    throw refused(file, cause instanceof Error ? cause.message : String(cause));
+    throw refused(file, messageOf(cause));
   }
 }
 

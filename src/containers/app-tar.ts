@@ -1,5 +1,6 @@
 import { promises, Readable, type Writable } from 'node:stream';
 import { extract, pack, type Header, type Pack } from 'tar-stream';
+import { asError } from '../errors.ts';
 import { DYNO_UID } from './users.ts';
 
 /** Other entry types, such as devices, are dropped because the Engine unpacks as root. */
@@ -23,7 +24,7 @@ export function appTar(files: Readable): Readable {
     .then(() => fed)
     .then(
       () => output.finalize(),
-      (error: unknown) => output.destroy(error instanceof Error ? error : new Error(String(error))),
+      (error: unknown) => output.destroy(asError(error)),
     );
   return Readable.from(output, { objectMode: false });
 }

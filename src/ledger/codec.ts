@@ -1,7 +1,7 @@
 import { decode, encode } from '@ipld/dag-cbor';
 import { base32 } from 'multiformats/bases/base32';
 import { hash } from 'node:crypto';
-import { PlatformError } from '../errors.ts';
+import { messageOf, PlatformError } from '../errors.ts';
 import type { OpId } from '../ids.ts';
 import type { Op, StoredOp } from './op.ts';
 import type { Hlc } from './hlc.ts';
@@ -162,7 +162,7 @@ function decodeCbor(bytes: Uint8Array): unknown {
   try {
     return decode(bytes);
   } catch (cause) {
-    throw badOp(`it is not DAG-CBOR (${cause instanceof Error ? cause.message : String(cause)})`, cause);
+    throw badOp(`it is not DAG-CBOR (${messageOf(cause)})`, cause);
   }
 }
 

@@ -1,3 +1,4 @@
+import { messageOf } from '../errors.ts';
 import type { AppId, AppName, OpId } from '../ids.ts';
 import { assignAddonNames } from './addons/addon-names.ts';
 import { AppEdit } from './apps/app-edit.ts';
@@ -53,7 +54,7 @@ export class FoldBatch {
         if (op.stamp !== null) this.#noteStamp(op.id, op.stamp);
       } catch (error) {
         if (error instanceof SnapshotDamage) throw error;
-        this.#flaws.set(op.id, error instanceof Error ? error.message : String(error));
+        this.#flaws.set(op.id, messageOf(error));
       }
     }
   }

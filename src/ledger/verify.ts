@@ -1,3 +1,4 @@
+import { messageOf } from '../errors.ts';
 import type { OpId } from '../ids.ts';
 import type { App } from './apps/app-types.ts';
 import { decodeOp } from './codec.ts';
@@ -49,7 +50,7 @@ function faultOf(stored: StoredOp): string | null {
   try {
     if (decodeOp(stored.bytes).id !== stored.id) return 'its bytes do not match its hash';
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
   return verifyOp(stored) ? null : `it is not signed by its author "${stored.op.author}"`;
 }

@@ -11,7 +11,7 @@
  * so the home recognises ours, and two releases with the same parents are one (`src/ledger/releases/fold-release.ts`).
  */
 
-import { PlatformError, type ErrorRecord } from '../errors.ts';
+import { messageOf, PlatformError, type ErrorRecord } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import { vectorOf, type Vector } from '../ledger/author-logs.ts';
 import { digest } from '../ledger/codec.ts';
@@ -85,7 +85,7 @@ function commit(work: Work, { id, command, context }: Pick<Write, 'id' | 'comman
   } catch (cause) {
     Object.assign(work.state, state);
     effects.length = count;
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     effects.push({ tag: 'alarm', text: 'command failed', fields: { command: command.type, reason } });
     const message = `The write "${command.type}" failed. See the agent's log for the cause`;
     answer(work, id, { ok: false, error: { code: 'internal', message } });

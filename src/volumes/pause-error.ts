@@ -1,4 +1,4 @@
-import { PlatformError } from '../errors.ts';
+import { messageOf, PlatformError } from '../errors.ts';
 
 /** A volume's dynos could not be paused or inspected. Its files can still be copied once they have stopped. */
 export class PauseError extends PlatformError {}
@@ -8,6 +8,5 @@ export function throwPauseError(cause: unknown): never {
     const { code, message, hint } = cause;
     throw new PauseError(code, message, { cause, ...(hint !== undefined && { hint }) });
   }
-  const found = cause instanceof Error ? cause.message : String(cause);
-  throw new PauseError('unavailable', `Cannot pause the volume's dynos: ${found}`, { cause });
+  throw new PauseError('unavailable', `Cannot pause the volume's dynos: ${messageOf(cause)}`, { cause });
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { z } from 'zod';
-import { PlatformError } from '../../../src/errors.ts';
+import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { endOf, TAR_ENV } from '../../lib/archives/folder-tar.ts';
 import { keptFolders } from '../../lib/files/kept-folders.ts';
 import type { StreamReply } from '../../lib/peer-service/serve.ts';
@@ -38,7 +38,7 @@ export async function answerKept(dataDir: string, asked: KeptRequest): Promise<S
       out: Readable.from(pack(data), { objectMode: false }),
     };
   } catch (cause) {
-    throw new PlatformError('conflict', `Cannot ${asked.do} ${folder.path}: ${(cause as Error).message}`, {
+    throw new PlatformError('conflict', `Cannot ${asked.do} ${folder.path}: ${messageOf(cause)}`, {
       hint: "Check that host's disk, and the owner of the files",
       cause,
     });

@@ -7,7 +7,7 @@ import { gitCaEnv } from '../../../outside/git-cas.ts';
 import { replaceFolder } from '../../../outside/replace.ts';
 import type { UrlRules } from '../../../src/outside/url-rules.ts';
 import { parseBuildpack, type BuildpackSource } from '../../../src/builds/buildpack-choice.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { hideUrlSecrets, shownUrl } from '../../../src/names/secret-url.ts';
 import { matchesSum, recordSum, sumPath } from '../../lib/files/folder-sum.ts';
 import { addressOfRepository, isRedirect, redirected } from '../../lib/outside/git-address.ts';
@@ -105,7 +105,7 @@ export class BuildpackStore {
     } catch (cause) {
       await rm(fresh, { recursive: true, force: true });
       signal.throwIfAborted();
-      const reason = hideUrlSecrets(cause instanceof Error ? cause.message : String(cause));
+      const reason = hideUrlSecrets(messageOf(cause));
       if (cause instanceof PlatformError || !(await isUsable(kept))) {
         throw new PlatformError('build_failed', `Cannot fetch buildpack "${shownUrl(text)}": ${reason}`, {
           cause,

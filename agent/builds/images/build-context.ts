@@ -5,6 +5,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { pack, type Pack } from 'tar-stream';
 import { parseDockerignore, type DockerIgnores } from '../../../src/builds/dockerignore.ts';
+import { asError } from '../../../src/errors.ts';
 import { readAppFile } from '../app-tree.ts';
 
 /** A fixed modification time lets a push of the same source hit Docker's cache. */
@@ -22,7 +23,7 @@ export async function buildContext(dir: string, dockerfile: string): Promise<Rea
   written.catch(() => undefined);
   void addFolder(tar, dir, '', isLeftOut).then(
     () => tar.finalize(),
-    (error: unknown) => output.destroy(error instanceof Error ? error : new Error(String(error))),
+    (error: unknown) => output.destroy(asError(error)),
   );
   return output;
 }

@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { asError } from '../../../src/errors.ts';
 
 /** Yields the stream's bytes, decompressed if they start with gzip's magic number. The caller destroys the source. */
 export async function gunzipped(source: Readable): Promise<AsyncIterable<Uint8Array>> {
@@ -24,7 +25,7 @@ export async function gunzipped(source: Readable): Promise<AsyncIterable<Uint8Ar
       }
       gunzip.end();
     } catch (error) {
-      gunzip.destroy(error instanceof Error ? error : new Error(String(error)));
+      gunzip.destroy(asError(error));
     }
   })();
   return gunzip as AsyncIterable<Uint8Array>;

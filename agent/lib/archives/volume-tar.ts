@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { chmod } from 'node:fs/promises';
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip, createZstdCompress, createZstdDecompress } from 'node:zlib';
-import { PlatformError } from '../../../src/errors.ts';
+import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { endOf, TAR_ENV, unpackFolder } from './folder-tar.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;
@@ -85,7 +85,7 @@ export function notInBackup(path: string): PathAbsent {
 
 function unpackFailure(cause: unknown, path: string | null): PlatformError {
   if (cause instanceof PlatformError && cause.code !== 'disk_full') return cause;
-  const found = cause instanceof Error ? cause.message : String(cause);
+  const found = messageOf(cause);
   if (path !== null && found.includes(': Not found in archive')) return notInBackup(path);
   return new PlatformError('invalid_params', `Cannot unpack the volume archive: ${found}`, {
     hint: 'Check that it is a complete .tar, .tar.gz or .tar.zst, and that the host has enough disk space. Open a sealed backup with `age -d` first',

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { extname, join } from 'node:path';
-import { PlatformError } from '../../../src/errors.ts';
+import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { NETWORK_HELPER_SOCKET } from '../../../src/settings/network-helper.ts';
 import { onJsonLines, sendJson } from '../processes/json-lines.ts';
 import { ensureSideProcess } from '../processes/side-process.ts';
@@ -109,7 +109,7 @@ export class NetworkHelper implements Disposable {
       this.#socket = null;
       throw this.#ownDir === null
         ? new HelperError('no-helper', `The network helper is not installed: cannot open "${this.#path}"`)
-        : new HelperError('helper-failed', `The network helper did not start: ${String(error)}`);
+        : new HelperError('helper-failed', `The network helper did not start: ${messageOf(error)}`);
     });
     onJsonLines(socket, (value) => this.#onMessage(value as HelperMessage));
     socket.on('error', () => {});

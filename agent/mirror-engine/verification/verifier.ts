@@ -6,7 +6,7 @@
  * as they are. Names and sizes on the holder are mended by an ordinary round, after it has indexed what it really has.
  */
 import type { Logger } from 'pino';
-import { PlatformError } from '../../../src/errors.ts';
+import { messageOf, PlatformError } from '../../../src/errors.ts';
 import type { MirrorVerifier } from '../../../src/interfaces/mirrors.ts';
 import { isWalkDue, shortPath } from '../../../src/mirrors/plan-verification.ts';
 import { type DamagedFile, FILES_LISTED_MAX, type VerificationFact } from '../../../src/reports/mirror.ts';
@@ -98,7 +98,7 @@ export class Verifier implements MirrorVerifier {
     } catch (err) {
       if (this.#parts.closing.aborted) return;
       this.#parts.log.warn({ err }, 'failed to verify a live copy');
-      this.#problem = (err as Error).message.slice(0, PROBLEM_LENGTH_MAX);
+      this.#problem = messageOf(err).slice(0, PROBLEM_LENGTH_MAX);
       this.#againAt = performance.now() + backOffMs(AGAIN, (this.#failures += 1), Math.random());
     } finally {
       this.#isStepping = false;

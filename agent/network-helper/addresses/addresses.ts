@@ -1,6 +1,7 @@
 import { isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '../../../src/errors.ts';
 import { contains, findLink, isWireless } from '../../lib/network-helper/find-link.ts';
 import type { RequestBody } from '../../lib/network-helper/requests.ts';
 import { ip, ipList, tryIp } from '../run.ts';
@@ -74,7 +75,7 @@ export class Addresses {
         .filter(({ address }) => !this.held.includes(address))
         .map(({ address, formerHolder }) =>
           this.#take(address, formerHolder).catch(async (error: unknown) => {
-            console.error(`Cannot hold ${address}. ${String(error)}`);
+            console.error(`Cannot hold ${address}. ${messageOf(error)}`);
             await this.#forget(address);
           }),
         );

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../src/errors.ts';
 import { ip, tryIp } from '../run.ts';
 import { setSetting } from './borrowed-settings.ts';
 import {
@@ -28,7 +29,7 @@ export async function raiseMacvlan(place: Place, network: Network): Promise<bool
     await ip(`link set ${name} up`, put(place), announceMacvlan(place));
     if (await answers(name, witnesses, { isProof: isFresh })) return true;
   } catch (error) {
-    console.error(`Cannot use a macvlan interface. ${String(error)}`);
+    console.error(`Cannot use a macvlan interface. ${messageOf(error)}`);
   }
   await tryIp(remove(place));
   return false;

@@ -4,6 +4,7 @@
  * on loopback, and answers the client directly.
  */
 import { isIPv6 } from 'node:net';
+import { messageOf } from '../../../src/errors.ts';
 import { run } from '../run.ts';
 import { macvlanOf, type Place } from './commands.ts';
 
@@ -24,7 +25,7 @@ table netdev ${macvlanOf(address)} {
 }
 `;
   await run('nft', ['-f', '-'], rules).catch((error: unknown) =>
-    console.error(`Open connections to ${address} will end. ${String(error)}`),
+    console.error(`Open connections to ${address} will end. ${messageOf(error)}`),
   );
 }
 

@@ -5,6 +5,7 @@
  */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
+import { messageOf } from '../../../src/errors.ts';
 import { overlaps } from '../../../src/ledger/published-ports/port-range.ts';
 import type { Forward, ForwardWish, HostNetwork } from '../../../src/routing/published/forwards.ts';
 import { hostNetworks } from '../../lib/network-helper/host-networks.ts';
@@ -178,6 +179,6 @@ function nft(commands: string): Promise<string> {
 function failureOf(work: Promise<unknown>): Promise<string | null> {
   return work.then(
     () => null,
-    (error: unknown) => (error instanceof Error ? error.message : String(error)).slice(0, 300),
+    (error: unknown) => messageOf(error).slice(0, 300),
   );
 }

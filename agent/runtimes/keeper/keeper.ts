@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { messageOf } from '../../../src/errors.ts';
 import { onJsonLines } from '../../lib/processes/json-lines.ts';
 import { AgentLink } from './agent-link.ts';
 import { KeptDyno } from './kept-dyno.ts';
@@ -97,7 +98,7 @@ export class Keeper {
     try {
       link.send({ tag: 'reply', id: request.id, value: await this.#perform(link, request) });
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       link.send({ tag: 'refused', id: request.id, reason });
     }
     if (request.tag === 'shutdown') setImmediate(this.#exit);

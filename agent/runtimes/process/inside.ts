@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Duplex, Readable } from 'node:stream';
-import { PlatformError } from '../../../src/errors.ts';
+import { messageOf, PlatformError } from '../../../src/errors.ts';
 import type { ExecSession, ExecSpec } from '../../../src/interfaces/runtime.ts';
 import { splitsOutput } from '../../lib/processes/splits-output.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
@@ -79,7 +79,7 @@ export class Inside {
     } catch (cause) {
       this.#sessions.close(id);
       if (cause instanceof PlatformError) throw cause;
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = messageOf(cause);
       if (reason === NOT_RUNNING) throw notRunning(record.dyno);
       throw new PlatformError('internal', `Cannot run a command in dyno "${record.dyno}": ${reason}`, {
         cause,

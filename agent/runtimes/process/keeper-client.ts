@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import { Duplex, Transform } from 'node:stream';
-import { PlatformError } from '../../../src/errors.ts';
+import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { FRAME, framesOf } from '../../../src/api/dynos/attach-frames.ts';
 import { onJsonLines, sendJson } from '../../lib/processes/json-lines.ts';
 import { KEEPER_PROTOCOL, type AttachAnswer, type KeeperRecord, type Request } from '../keeper/protocol.ts';
@@ -98,8 +98,7 @@ export async function attachToKeeper(
     return splitsOutput && answer.isSplit !== true ? inFrames(socket) : socket;
   } catch (cause) {
     socket.destroy();
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new PlatformError('conflict', `Cannot attach to dyno "${dyno}": ${reason}`, { cause });
+    throw new PlatformError('conflict', `Cannot attach to dyno "${dyno}": ${messageOf(cause)}`, { cause });
   }
 }
 

@@ -12,7 +12,7 @@ import { mkdir, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Duplex, Readable } from 'node:stream';
 import type { Logger } from 'pino';
-import { PlatformError } from '../../../src/errors.ts';
+import { messageOf, PlatformError } from '../../../src/errors.ts';
 import type { DynoId } from '../../../src/ids.ts';
 import type {
   DynoSpec,
@@ -194,8 +194,7 @@ class ProcessRuntime implements Runtime {
       this.#dynos.forget(dyno);
       await this.#places.remove(dyno);
       if (cause instanceof PlatformError) throw cause;
-      const reason = cause instanceof Error ? cause.message : String(cause);
-      throw new PlatformError('internal', `Cannot start "${spec.name}": ${reason}`, { cause });
+      throw new PlatformError('internal', `Cannot start "${spec.name}": ${messageOf(cause)}`, { cause });
     }
   }
 

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { chown, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
-import { PlatformError } from '../../../src/errors.ts';
+import { messageOf, PlatformError } from '../../../src/errors.ts';
 import type { SlugFile, SlugFiles } from '../../../src/interfaces/slug-files.ts';
 import { killWhenStuck } from '../../lib/processes/kill-when-stuck.ts';
 import { unpackTar } from '../../lib/archives/unpack-tar.ts';
@@ -197,7 +197,7 @@ async function cp(args: readonly string[]): Promise<void> {
 }
 
 function slugError(id: string, path: string, cause: unknown): PlatformError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = messageOf(cause);
   const isFull = /ENOSPC|No space left/.test(reason);
   const hint = isFull ? 'Free some disk space on this peer' : 'The slug may be damaged: deploy the app again';
   return new PlatformError(

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../../src/errors.ts';
+import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { CliError } from '../line/cli-error.ts';
 import { paintFor, toTerminal } from './paint.ts';
 import type { World } from '../line/world.ts';
@@ -14,7 +14,7 @@ export function printError(thrown: unknown, { stderr, env }: World, app?: string
   const paint = paintFor(stderr, env);
   const arrow = paint.red(' ›');
   const isExpected = error instanceof CliError || error instanceof PlatformError;
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   const hint = isExpected ? error.hint : 'This is a bug in Kith. Set KITH_DEBUG=1 for a stack trace';
   for (const line of nameApp(message, app).split('\n')) stderr.write(toTerminal(`${arrow}   ${line}`) + '\n');
   if (hint !== undefined)

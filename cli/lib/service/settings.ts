@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { messageOf } from '../../../src/errors.ts';
 import { decodeText } from '../../../src/text/decode-text.ts';
 import {
   parseRouterProcesses,
@@ -95,7 +96,7 @@ function readSettings(path: string): Settings {
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Settings;
     throw new Error('expected a JSON object');
   } catch (cause) {
-    throw new CliError(`Cannot read the settings in "${path}": ${(cause as Error).message}`, {
+    throw new CliError(`Cannot read the settings in "${path}": ${messageOf(cause)}`, {
       hint: 'Correct the file and try again',
       cause,
     });

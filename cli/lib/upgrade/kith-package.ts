@@ -4,6 +4,7 @@ import { readFile, rename } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { createGunzip } from 'node:zlib';
 import valid from 'semver/functions/valid.js';
+import { messageOf } from '../../../src/errors.ts';
 import { unpackTo } from '../deploy/unpack.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
 import { runProgram } from '../service/program.ts';
@@ -24,7 +25,7 @@ export async function openPackage(file: string, home: string): Promise<KithPacka
   try {
     await unpack(file, home);
   } catch (cause) {
-    const reason = (cause as Error).message.replace(/^.*?: /, '');
+    const reason = messageOf(cause).replace(/^.*?: /, '');
     throw new CliError(`Cannot unpack "${name}": ${reason}`, { hint: HINT, cause });
   }
   const has = (path: string): boolean => existsSync(join(home, path));

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { PlatformError } from '../../errors.ts';
+import { asError, PlatformError } from '../../errors.ts';
 
 /**
  * Frame types on the attach stream of a one-off dyno or a command inside a dyno. In both directions, a frame is a
@@ -101,7 +101,7 @@ export function decodeFrames(stream: Readable, handler: (frame: Frame) => void):
     try {
       for (const frame of decoder.push(chunk)) handler(frame);
     } catch (error) {
-      stream.destroy(error instanceof Error ? error : new Error(String(error)));
+      stream.destroy(asError(error));
     }
   });
 }

@@ -1,5 +1,6 @@
 import { NOWHERE } from '../../../../src/databases/redis/replication-info.ts';
 import { storedNumber, withSample, type Samples } from '../../../../src/databases/redis/stamps.ts';
+import { messageOf } from '../../../../src/errors.ts';
 import type { ReplicaDyno } from '../../../../src/interfaces/replicas.ts';
 import type { RedisAdmin } from '../redis-server.ts';
 import type { ServerState } from './server-state.ts';
@@ -118,7 +119,7 @@ export class Following implements Disposable {
       this.#toldStored = stored;
     } catch (error) {
       if (!isConfirmed)
-        this.problem = `The follower cannot confirm its copy to the primary: ${(error as Error).message}`;
+        this.problem = `The follower cannot confirm its copy to the primary: ${messageOf(error)}`;
     }
     this.#mayConfirmAt = performance.now() + CONFIRM_AGAIN_MS;
   }

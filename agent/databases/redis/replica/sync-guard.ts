@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { writeStamp } from '../../../../src/databases/redis/stamps.ts';
+import { messageOf } from '../../../../src/errors.ts';
 import type { ReplicaDyno } from '../../../../src/interfaces/replicas.ts';
 import type { Order } from '../../../../src/roles/replica-types.ts';
 import { keepData } from './keep-data.ts';
@@ -64,7 +65,7 @@ export class SyncGuard implements Disposable {
       this.#kept = writeStamp(stamp);
       this.problem = null;
     } catch (error) {
-      this.problem = `The follower has writes that the primary lacks, and cannot set them aside: ${(error as Error).message}`;
+      this.problem = `The follower has writes that the primary lacks, and cannot set them aside: ${messageOf(error)}`;
     }
     this.isKeeping = false;
   }

@@ -4,6 +4,7 @@ import { PassThrough, Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createZstdDecompress } from 'node:zlib';
 import { pack } from 'tar-stream';
+import { asError } from '../../../../src/errors.ts';
 
 /** Each chunk costs a trip to the thread pool, and the default is 16 KiB. */
 const CHUNK_BYTES = 512 * 1024;
@@ -37,7 +38,7 @@ type Texts = Readonly<Record<string, string | Buffer>>;
 export function imageArchive(image: ArchivedImage): Readable {
   const output = new PassThrough();
   void write(image, output).catch((error: unknown) => {
-    output.destroy(error instanceof Error ? error : new Error(String(error)));
+    output.destroy(asError(error));
   });
   return output;
 }
