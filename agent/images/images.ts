@@ -11,7 +11,7 @@
  */
 import assert from 'node:assert/strict';
 import { mustRunImage, registriesOf } from '../../src/api/deploys/image.ts';
-import { mustHaveNewDockerHosts } from '../../src/containers/new-hosts.ts';
+import { FORMAT_WITH_CONTAINERS } from '../../src/ledger/format.ts';
 import { parseImageName, shortDigest, type ImageName } from '../../src/names/image-name.ts';
 import { imageArchs } from '../../src/images/image-hosts.ts';
 import type { ImageBuild } from '../../src/interfaces/builds.ts';
@@ -22,6 +22,7 @@ import { registryKey } from '../../src/ledger/images/registries.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import { tagStatus } from '../../src/ledger/images/running-image.ts';
 import type { UserEmail } from '../../src/ledger/values.ts';
+import { mustHaveUpgraded } from '../../src/upgraded.ts';
 import { prepareApp, type PrepareParts } from './prepare-app.ts';
 import { pullImage, type Pulled } from './pull-image.ts';
 import { refusal } from './registry-errors.ts';
@@ -46,7 +47,8 @@ export class AgentImages implements Images {
   pull(request: PullRequest): ImageBuild {
     const { app, name, user, digest = name.reference } = request;
     const peers = this.#parts.localPeer.peers();
-    mustHaveNewDockerHosts(peers, 'deploy an image');
+    const dockerHosts = peers.filter(({ facts }) => facts?.runtime === 'docker');
+    mustHaveUpgraded(dockerHosts, FORMAT_WITH_CONTAINERS, 'the settings of pulled images');
     const archs = imageArchs(this.#parts.localPeer.view(), app, peers, request.arch);
     const remote = this.#open({ ...name, reference: digest }, user);
     let pulled: Pulled | undefined;

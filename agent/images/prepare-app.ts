@@ -1,6 +1,5 @@
 import { mustFindApp } from '../../src/api/app.ts';
 import { mergePrivileges } from '../../src/ledger/containers/privilege-rules.ts';
-import { findSizingPeer } from '../../src/containers/limit-hosts.ts';
 import { hasLimitSettings } from '../../src/limits/own-limits.ts';
 import { isRootUser } from '../../src/containers/users.ts';
 import { PlatformError } from '../../src/errors.ts';
@@ -14,10 +13,10 @@ import { activeBackupSchedules } from '../../src/ledger/backups/backup-duties.ts
 import type { BackupRun } from '../../src/ledger/backups/backup-types.ts';
 import { runningImage } from '../../src/ledger/images/running-image.ts';
 import { sameUser } from '../../src/rights.ts';
+import { haveUpgraded } from '../../src/upgraded.ts';
 import type { Pulled, PullJob } from './pull-image.ts';
 import { STORED_IMAGE_TIMEOUTS } from '../../src/ledger/traffic/image-timeouts.ts';
-import { olderAgents } from '../../src/api/dynos/placement-rules.ts';
-import { FORMAT_WITH_WAYS_IN } from '../../src/ledger/format.ts';
+import { FORMAT_WITH_PRIVILEGES, FORMAT_WITH_WAYS_IN } from '../../src/ledger/format.ts';
 import { saveTrial } from './undo-update.ts';
 
 export type PrepareParts = {
@@ -51,7 +50,7 @@ export async function prepareApp(
     await saveTrial(parts.localPeer, app.id, { ...request.trial, backups, state: 'watching', notes: [] });
   // The request id belongs to the release.
   const by = { user: request.user, request: null };
-  const isUnsized = startsUnsized(app, job) && findSizingPeer(parts.localPeer.peers()) === undefined;
+  const isUnsized = startsUnsized(app, job) && haveUpgraded(parts.localPeer.peers(), FORMAT_WITH_PRIVILEGES);
   for (const type of types) {
     const command = containerFor(app, type, config, job);
     const isDefault = isUnsized && !hasLimitSettings(app.containers.get(type)?.settings ?? {});
@@ -76,8 +75,7 @@ function startsUnsized(app: App, { request: { size, quantity } }: PrepareJob): b
 
 /** Only at the first deploy, so that an existing app keeps its timeouts. */
 function getsImageTimeouts({ localPeer }: PrepareParts, app: App): boolean {
-  const older = olderAgents(localPeer.view(), localPeer.peers(), 'routing rules', FORMAT_WITH_WAYS_IN);
-  return app.recent.slugs.length === 0 && older.length === 0;
+  return app.recent.slugs.length === 0 && haveUpgraded(localPeer.peers(), FORMAT_WITH_WAYS_IN);
 }
 
 /** Applies the deploy's port and root options, and tells the user about root. */

@@ -12,6 +12,7 @@ import { mountedBy, sharesFrom } from '../ledger/volumes/shares.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
 import { diskTrouble } from '../limits/disk-need.ts';
 import { runsStack } from '../stacks.ts';
+import { olderMembers } from '../upgraded.ts';
 import { SERVER_COMMAND } from './takes-orders.ts';
 import { writerOf } from '../ledger/volumes/holders.ts';
 
@@ -67,13 +68,11 @@ export function whyNotOn(
   peer: PeerId,
 ): string | null {
   // An older agent takes any dyno of a server for its primary.
-  const older = peers.find(
-    (each) =>
-      each.facts !== null &&
-      !knowsFollowers(each.facts) &&
-      (volume.roles === undefined || each.peer === peer),
+  const [older] = olderMembers(
+    peers.filter((each) => volume.roles === undefined || each.peer === peer),
+    FORMAT_WITH_FOLLOWERS,
   );
-  if (older !== undefined) return `"${older.facts?.name}" runs an older version of Kith`;
+  if (older !== undefined) return `"${older.name}" runs an older version of Kith`;
   const { verdict, facts = null } = peers.find((each) => each.peer === peer) ?? {};
   const primary = peers.find((each) => each.peer === writerOf(volume))?.facts ?? null;
   if (primary === null) return "the primary's host is not reachable";

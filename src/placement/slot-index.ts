@@ -4,6 +4,7 @@ import type { DynoFact, PeerFacts } from '../facts.ts';
 import type { PeerId, SlotKey } from '../ids.ts';
 import { FORMAT_WITH_STEADY_RANKS } from '../ledger/format.ts';
 import { isLost } from '../reports/reported-sleep.ts';
+import { haveUpgraded } from '../upgraded.ts';
 import type { ClusterSnapshot, Load } from './cluster-snapshot.ts';
 import { emptyLoad, isClaim, isWilling, kindOf, runsAsWanted } from './cluster-snapshot.ts';
 import { misfitOf, stoppedVolume } from './eligible.ts';
@@ -54,7 +55,7 @@ export class SlotIndex {
       unsettled: this.#unsettled,
       loads: this.#loads,
       predicted: new Map(),
-      hasSteadyRanks: peers.every(({ facts }) => (facts.format ?? 1) >= FORMAT_WITH_STEADY_RANKS),
+      hasSteadyRanks: haveUpgraded(peers, FORMAT_WITH_STEADY_RANKS),
     };
   }
 

@@ -212,7 +212,7 @@ test('protects a reused layer from garbage collection', async () => {
 test('rejects a deploy while a Docker host runs an older agent, which the doctor reports', async () => {
   await deploy();
   api.localPeer.announce({ peer: 'old' as PeerId, name: 'old', runtime: 'docker', format: 4 });
-  await expect(deploy()).rejects.toThrow(/older version/);
+  await expect(deploy()).rejects.toThrow(/older agent/);
   const view = api.localPeer.view();
   const members = new Map(view.members).set('old' as PeerId, { state: 'member', name: 'old' } as never);
   expect(dynoProblems({ ...view, members }, api.localPeer.peers(), [], 0)).toMatchObject([

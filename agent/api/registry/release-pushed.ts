@@ -20,6 +20,7 @@ import { tagKey } from '../../../src/ledger/registry/fold-registry.ts';
 import type { ImageChange } from '../../../src/ledger/registry/registry-types.ts';
 import { blobsOfSlug } from '../../../src/ledger/releases/blobs-of-slug.ts';
 import { imageOf } from '../../../src/ledger/releases/type-images.ts';
+import { olderMembers } from '../../../src/upgraded.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import { fetchBlob, replicate } from './app-blobs.ts';
 import { findImage } from './find-image.ts';
@@ -46,8 +47,9 @@ export async function releasePushed(
   }
   await replicate(api, [...new Set(changes.flatMap(({ to }) => (to === null ? [] : blobsOfSlug(to.image))))]);
   signal.throwIfAborted();
+  const [older] = olderMembers(api.localPeer.peers(), FORMAT_WITH_REGISTRY);
   return await api.localPeer.command(
-    { type: 'registry.release', app: app.id, changes, olderAgent: olderAgent(api) },
+    { type: 'registry.release', app: app.id, changes, olderAgent: older?.name ?? null },
     context,
   );
 }
@@ -93,14 +95,4 @@ async function repack(
     command,
     ...(check === undefined ? {} : { check }),
   };
-}
-
-function olderAgent({ localPeer }: Api): string | null {
-  const members = localPeer
-    .peers()
-    .filter(({ peer }) => localPeer.view().members.get(peer)?.state === 'member');
-  return (
-    members.flatMap(({ facts }) => facts ?? []).find(({ format = 1 }) => format < FORMAT_WITH_REGISTRY)
-      ?.name ?? null
-  );
 }

@@ -8,7 +8,7 @@ import { mustFindTrashed, trashedAddonResource, trashedAddons } from '../../../s
 import type { TrashedAddonResource } from '../../../src/api/addons/addon-trash.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { addonTrashEndpoints } from '../../../src/api/endpoints/addon-trash.ts';
-import { peerRef } from '../../../src/api/peer-names.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -37,7 +37,9 @@ async function restore(
       hint: 'See `kith addons:trash` for the reason',
     });
   }
-  mustAllKnowDumps(request);
+  // If the duty fell to an older agent, it would create the add-on without the data.
+  const alive = request.api.localPeer.peers().filter(({ verdict }) => verdict === 'alive');
+  mustHaveUpgraded(alive, FORMAT_WITH_DUMPS, 'the data of destroyed add-ons');
   const app = targetOf(request, body, owner);
   const isNameFree = !liveAddons(request.view()).some(({ name }) => name === addon.name);
   const isAttachmentFree = !takenNames(app).has(addon.attachment.name);
@@ -50,22 +52,6 @@ async function restore(
     confirm: body.confirm ?? null,
     from: addon.id,
   });
-}
-
-/** If the duty fell to an older agent, it would create the add-on without the data. */
-function mustAllKnowDumps({ api: { localPeer } }: ApiRequest): void {
-  const old = localPeer
-    .peers()
-    .find(({ verdict, facts }) => verdict === 'alive' && (facts?.format ?? 1) < FORMAT_WITH_DUMPS);
-  if (old === undefined) return;
-  const { name } = peerRef(localPeer.view(), old.peer);
-  throw new PlatformError(
-    'conflict',
-    `Cannot restore add-ons while "${name}" runs an older version of Kith`,
-    {
-      hint: 'Upgrade Kith on that host first',
-    },
-  );
 }
 
 /** The app to restore to. Defaults to the previous owner. */

@@ -23,11 +23,11 @@ import type {
 import { packedTwice } from '../../../src/backups/restic-rules.ts';
 import { VERSIONS_HINT } from '../../../src/ledger/backups/failed-backups.ts';
 import { FORMAT_WITH_MIRRORS } from '../../../src/ledger/format.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { type ApiRequest, created, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { chooseEngine } from './backup-engine.ts';
-import { mustHaveNewAgents } from './formation.ts';
 
 type Asked = BodyOf<typeof backupEndpoints.schedule>;
 
@@ -124,7 +124,7 @@ function leftOut(request: ApiRequest, { subject, without }: Asked): Pick<BackupS
   if (without.length === 0) return {};
   if (subject.type !== 'cluster')
     throw new PlatformError('invalid_params', 'Only backups of the cluster can leave volumes out');
-  mustHaveNewAgents(request, 'the volumes that backups leave out', FORMAT_WITH_MIRRORS);
+  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_MIRRORS, 'the volumes that backups leave out');
   return {
     without: without.map((each) => {
       const app = request.appNamed(each.app, 'operate');

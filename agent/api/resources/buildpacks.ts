@@ -10,6 +10,7 @@ import type { BuildpackInstallationResource } from '../../../src/api/deploys/bui
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { buildpackEndpoints } from '../../../src/api/endpoints/buildpacks.ts';
 import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/names/secret-url.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -17,7 +18,6 @@ import { route } from '../router.ts';
 import { parseRepositoryPath } from '../../../src/builds/layout/paths.ts';
 import { NO_LAYOUT, type Layout } from '../../../src/ledger/apps/layout.ts';
 import { FORMAT_WITH_OUTCOMES } from '../../../src/ledger/format.ts';
-import { mustHaveNewAgents } from './formation.ts';
 
 export const buildpackRoutes = [
   route(buildpackEndpoints.list, list),
@@ -41,7 +41,7 @@ async function setLayout(
   if (body.context !== undefined) change.context = body.context;
   if (body.watch !== undefined) change.watch = body.watch.map(parsePattern);
   if (Object.values(change).some((value) => value !== null && value.length > 0))
-    mustHaveNewAgents(request, 'the settings for monorepos', FORMAT_WITH_OUTCOMES);
+    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_OUTCOMES, 'the settings for monorepos');
   await request.command({ type: 'layout.set', app: request.app().id, change });
   return showLayout(request);
 }

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { mustKnowOwnLimits } from '../../../src/containers/limit-hosts.ts';
 import { hasLimitSettings } from '../../../src/limits/own-limits.ts';
 import { mustBeInScope, mustHaveRole } from '../../../src/api/access.ts';
 import { containerResource, SETTING_NAMES, type ContainerFiles } from '../../../src/api/dynos/container.ts';
@@ -12,12 +11,15 @@ import {
   type ContainerCommand,
   type ContainerFile,
 } from '../../../src/ledger/containers/container-types.ts';
-import { mustHaveNewDockerHosts } from '../../../src/containers/new-hosts.ts';
-import { FORMAT_WITH_OUTCOMES, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
+import {
+  FORMAT_WITH_CONTAINERS,
+  FORMAT_WITH_OUTCOMES,
+  FORMAT_WITH_PRIVILEGES,
+} from '../../../src/ledger/format.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { mustHaveNewAgents } from './formation.ts';
 import { changedPrivileges, stopRevokedDynos } from './privileges.ts';
 
 export const containerRoutes = [
@@ -36,15 +38,19 @@ async function update(request: ApiRequest, change: ContainerChange): Promise<Rep
   const app = request.app();
   const process = typeOf(request);
   const settings = settingsOf(change);
-  if (hasLimitSettings(settings)) mustKnowOwnLimits(request.api.localPeer.peers());
+  const peers = request.api.localPeer.peers();
+  const dockerHosts = peers.filter(({ facts }) => facts?.runtime === 'docker');
+  // Limits concern hosts without Docker too, because all peers must rank hosts alike.
+  if (hasLimitSettings(settings))
+    mustHaveUpgraded(peers, FORMAT_WITH_PRIVILEGES, 'limits other than dyno sizes');
   const files = changedFiles(request, change);
   const root = rootOf(request, change);
   const isSetting = [...Object.values(settings), ...Object.values(files)].some((value) => value !== null);
   if (isSetting || root.mayBeRoot === true)
-    mustHaveNewDockerHosts(request.api.localPeer.peers(), 'change container settings');
+    mustHaveUpgraded(dockerHosts, FORMAT_WITH_CONTAINERS, 'container settings');
   for (const name of ['cap_drop', 'hostname', 'domainname', 'offline'] as const)
-    if (change[name] != null) mustHaveNewAgents(request, name, FORMAT_WITH_PRIVILEGES);
-  if (change.tunnel != null) mustHaveNewAgents(request, 'tunnel', FORMAT_WITH_OUTCOMES);
+    if (change[name] != null) mustHaveUpgraded(peers, FORMAT_WITH_PRIVILEGES, name);
+  if (change.tunnel != null) mustHaveUpgraded(peers, FORMAT_WITH_OUTCOMES, 'tunnel');
   const privileges = changedPrivileges(request, app.containers.get(process)?.privileges, change.privileges);
   await request.command({
     type: 'container.update',

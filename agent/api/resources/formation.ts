@@ -10,14 +10,15 @@ import {
 } from '../../../src/api/dynos/formation.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { formationEndpoints } from '../../../src/api/endpoints/formation.ts';
+import { FORMAT_WITH_UPKEEP } from '../../../src/ledger/format.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { releasePushed } from '../registry/release-pushed.ts';
 import { route } from '../router.ts';
 import { mustBeAllowed, mustBeInScope, mustHaveRole } from '../../../src/api/access.ts';
-import { olderAgents, placementRules } from '../../../src/api/dynos/placement-rules.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { placementRules } from '../../../src/api/dynos/placement-rules.ts';
 import { mustRunImageOn } from '../../../src/images/image-hosts.ts';
 import { mustFindPeer, peerResources } from '../../../src/api/hosts/peer.ts';
 import { autosleepResource } from '../../../src/api/dynos/autosleep.ts';
@@ -43,7 +44,7 @@ export const formationRoutes = [
     return showAutosleep(request);
   }),
   route(formationEndpoints.singleton, (request, { enabled }) => {
-    if (enabled) mustHaveNewAgents(request);
+    if (enabled) mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_UPKEEP, 'singletons and pins');
     return setRule(request, { type: 'formation.singleton', on: enabled });
   }),
   route(formationEndpoints.pin, pin),
@@ -123,7 +124,7 @@ function pin(
     mustHaveRole(request.view(), request.caller, 'admin');
     mustBeInScope(request.caller, { ...formationEndpoints.pin, needs: 'admin' });
   }
-  mustHaveNewAgents(request);
+  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_UPKEEP, 'singletons and pins');
   const { localPeer } = request.api;
   const peer = mustFindPeer(peerResources(request.view(), localPeer.peers(), localPeer.self), name)
     .id as PeerId;
@@ -136,10 +137,4 @@ async function setRule(request: ApiRequest, rule: Rule): Promise<Reply<Formation
   const process = mustFindProcessType(app, request.param('type'));
   await request.command({ ...rule, app: app.id, process });
   return ok(show(request, request.app(), process));
-}
-
-/** @param rules what an older agent would ignore */
-export function mustHaveNewAgents(request: ApiRequest, rules?: string, format?: number): void {
-  const [older] = olderAgents(request.view(), request.api.localPeer.peers(), rules, format);
-  if (older !== undefined) throw new PlatformError('conflict', older.message, { hint: older.hint });
 }

@@ -7,10 +7,10 @@ import type { Job } from '../../../src/ledger/jobs/job-types.ts';
 import { jobIdOf, jobsOf, mustFindJob } from '../../../src/ledger/jobs/jobs-of.ts';
 import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
 import { toJobSpec } from '../../../src/schedule/job-fields.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { mustHaveNewAgents } from './formation.ts';
 import { jobName } from '../../../src/text/job-name.ts';
 
 export const jobRoutes = [
@@ -58,7 +58,7 @@ async function pause(
   request: ApiRequest,
   { paused }: BodyOf<typeof jobEndpoints.pause>,
 ): Promise<Reply<{ readonly paused: boolean }>> {
-  if (paused) mustHaveNewAgents(request, 'paused jobs', FORMAT_WITH_JOB_PAUSES);
+  if (paused) mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_JOB_PAUSES, 'paused jobs');
   await request.command({ type: 'job.pause', app: request.app().id, isPaused: paused });
   return ok({ paused });
 }

@@ -9,6 +9,7 @@ import { isoTime } from '../../../src/api/time.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { clusterEndpoints } from '../../../src/api/endpoints/kith-cluster.ts';
 import { jobProblems } from '../../../src/jobs/job-problems.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -16,14 +17,13 @@ import { route } from '../router.ts';
 import {
   FORMAT_WITH_OUTCOMES,
   FORMAT_WITH_SAFEGUARDS,
-  FORMAT_WITH_WAYS_IN,
   FORMAT_WITH_VERIFIED_COPIES,
+  FORMAT_WITH_WAYS_IN,
 } from '../../../src/ledger/format.ts';
 import { reservedNameProblems } from '../../../src/api/doctor/doctor-names.ts';
 import { unexaminedProblems } from '../../../src/api/doctor/doctor-hosts.ts';
 import { differingWebPorts } from '../../../src/api/doctor/doctor-web-ports.ts';
 import { mustBeFreeOfKith } from '../../../src/local-names/web-port-problems.ts';
-import { mustHaveNewAgents } from './formation.ts';
 import { routingProblems } from '../../../src/api/routing/doctor-routing.ts';
 import { serverProblems } from '../../../src/api/servers/doctor-servers.ts';
 import { watchedServers } from '../../../src/api/servers/watched-servers.ts';
@@ -51,17 +51,17 @@ async function update(
   request: ApiRequest,
   { safeguards, rehearsal, web_ports: ports }: BodyOf<typeof clusterEndpoints.update>,
 ): Promise<Reply<ClusterResource>> {
-  if (Object.values(safeguards).includes(true))
-    mustHaveNewAgents(request, 'safeguards', FORMAT_WITH_SAFEGUARDS);
-  if (safeguards['local-names'] === true) mustHaveNewAgents(request, 'local names', FORMAT_WITH_WAYS_IN);
+  const peers = request.api.localPeer.peers();
+  if (Object.values(safeguards).includes(true)) mustHaveUpgraded(peers, FORMAT_WITH_SAFEGUARDS, 'safeguards');
+  if (safeguards['local-names'] === true) mustHaveUpgraded(peers, FORMAT_WITH_WAYS_IN, 'local names');
   if (ports != null) {
-    mustHaveNewAgents(request, "the cluster's ports for apps", FORMAT_WITH_WAYS_IN);
+    mustHaveUpgraded(peers, FORMAT_WITH_WAYS_IN, "the cluster's ports for apps");
     mustBeFreeOfKith(ports, request.api.localPeer.peers());
   }
-  if (safeguards['private-names'] === true) mustHaveNewAgents(request, 'private names', FORMAT_WITH_WAYS_IN);
+  if (safeguards['private-names'] === true) mustHaveUpgraded(peers, FORMAT_WITH_WAYS_IN, 'private names');
   if (safeguards['wait-for-tunnels'] === true)
-    mustHaveNewAgents(request, 'the wait for tunnels', FORMAT_WITH_OUTCOMES);
-  if (rehearsal === true) mustHaveNewAgents(request, 'rehearsals', FORMAT_WITH_VERIFIED_COPIES);
+    mustHaveUpgraded(peers, FORMAT_WITH_OUTCOMES, 'the wait for tunnels');
+  if (rehearsal === true) mustHaveUpgraded(peers, FORMAT_WITH_VERIFIED_COPIES, 'rehearsals');
   // The ports come first, because only they can be refused.
   if (ports !== undefined) await request.command({ type: 'web.ports', ports });
   await request.command({ type: 'safeguard.set', changes: safeguards });

@@ -14,6 +14,7 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import { FORMAT_WITH_OUTCOMES } from '../../../src/ledger/format.ts';
 import type { UpgradeTarget } from '../../../src/ledger/upgrades/upgrade-types.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import { readUpload } from '../read-upload.ts';
 import type { Reply } from '../reply.ts';
@@ -145,14 +146,7 @@ async function pin(
   body: BodyOf<typeof upgradeEndpoints.pin>,
 ): Promise<Reply<UpgradeResource>> {
   const key = parseSigningKey(body.key);
-  for (const { facts } of request.api.localPeer.peers()) {
-    if (facts !== null && (facts.format ?? 1) < FORMAT_WITH_OUTCOMES)
-      throw new PlatformError(
-        'conflict',
-        `Cannot pin a key: "${facts.name}" runs an older agent, which accepts unsigned packages`,
-        { hint: 'Upgrade that host first' },
-      );
-  }
+  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_OUTCOMES, 'a pinned key');
   return ok(await setKey(request, key));
 }
 

@@ -12,8 +12,8 @@ import { mustBeUsableFolders } from '../../../src/folders/mount-rules.ts';
 import type { ContainerCommand } from '../../../src/ledger/containers/container-types.ts';
 import type { Privilege } from '../../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import type { ApiRequest } from '../api.ts';
-import { mustHaveNewAgents } from './formation.ts';
 
 /** Every route that adds privileges checks them here. */
 export function mustBeGrantable(request: ApiRequest, added: readonly Privilege[]): void {
@@ -24,7 +24,7 @@ export function mustBeGrantable(request: ApiRequest, added: readonly Privilege[]
     const flaw = flawOf(privilege);
     if (flaw !== null) throw new PlatformError('invalid_params', flaw);
   }
-  mustHaveNewAgents(request, 'privileges', FORMAT_WITH_PRIVILEGES);
+  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_PRIVILEGES, 'privileges');
   mustBeUsableFolders(request.view(), added);
 }
 

@@ -18,11 +18,11 @@ import { clusterDomain } from '../../../src/ledger/https/cluster-domain.ts';
 import { withoutApps } from '../../../src/ledger/traffic/routing-rules.ts';
 import { portOf } from '../../../src/outside/ip-address.ts';
 import { roleOf } from '../../../src/routing/http1/header-role.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { hashPassword, isPasswordHash } from '../../lib/password-hash.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { mustHaveNewAgents } from './formation.ts';
 import { isPortRule } from '../../../src/ledger/traffic/web-ports-of.ts';
 
 /** Each takes 50 ms to hash. */
@@ -61,9 +61,9 @@ async function update(
       return { key, value: value === null ? null : parseRuleValue(key, value, CHECKS) };
     });
   if (parsed.some(({ value }) => value !== null))
-    mustHaveNewAgents(request, 'routing rules', FORMAT_WITH_WAYS_IN);
+    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_WAYS_IN, 'routing rules');
   if (parsed.some(({ key, value }) => value !== null && isPortRule(key)))
-    mustHaveNewAgents(request, 'rules for web ports', FORMAT_WITH_PRIVILEGES);
+    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_PRIVILEGES, 'rules for web ports');
   const passwords = parsed.filter(
     ({ key, value }) => key.startsWith('basic-auth:') && value !== null && !isPasswordHash(value),
   );

@@ -11,10 +11,10 @@ import type { ServiceNamesResource } from '../../../src/api/routing/service-name
 import { PlatformError } from '../../../src/errors.ts';
 import { FORMAT_WITH_GROUPS, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import type { AppGroup } from '../../../src/ledger/groups/group-types.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { mustHaveNewAgents } from './formation.ts';
 import { mustNotAddNamesAsGuest, networkNamed } from '../../../src/api/routing/shared-networks.ts';
 import { networksOf } from '../../../src/ledger/groups/networks-of.ts';
 
@@ -36,7 +36,7 @@ async function join(
   body: BodyOf<typeof serviceNameEndpoints.set>,
 ): Promise<Reply<ServiceNamesResource>> {
   const id = mustJoinableGroup(request.view(), request.caller, request.app(), body.group);
-  mustHaveNewAgents(request, 'service names', FORMAT_WITH_GROUPS);
+  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_GROUPS, 'service names');
   mustKeepRunning(request);
   const services = body.services.map(({ type, names, ports }) => ({
     type,
@@ -56,7 +56,7 @@ function reachOf(
   const [wasOpen, joined] = [app.group?.isOpen === true, networksOf(view, app).map(({ name }) => name)];
   const { open: isOpen = wasOpen, networks: names = joined } = body;
   if ((isOpen && !wasOpen) || names.some((name) => !joined.includes(name)))
-    mustHaveNewAgents(request, 'open apps and shared networks', FORMAT_WITH_PRIVILEGES);
+    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_PRIVILEGES, 'open apps and shared networks');
   const networks = [...new Set(names)].sort().map((name) => networkNamed(view, request.caller, app, name));
   return { ...(isOpen ? { isOpen } : {}), ...(networks.length === 0 ? {} : { networks }) };
 }

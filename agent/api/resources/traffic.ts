@@ -2,17 +2,18 @@ import { trafficEndpoints } from '../../../src/api/endpoints/traffic.ts';
 import { mustFindRelease } from '../../../src/api/deploys/release.ts';
 import { trafficResource } from '../../../src/api/deploys/traffic.ts';
 import type { TrafficResource } from '../../../src/api/deploys/traffic.ts';
+import { FORMAT_WITH_UPKEEP } from '../../../src/ledger/format.ts';
 import type { TrafficCommand } from '../../../src/ledger/traffic/traffic-types.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { mustHaveNewAgents } from './formation.ts';
 
 export const trafficRoutes = [
   route(trafficEndpoints.info, (request) => ok(trafficResource(request.app()))),
   route(trafficEndpoints.setCanary, (request, { release: name, percent }) => {
     const app = request.app();
-    mustHaveNewAgents(request, 'canaries');
+    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_UPKEEP, 'canaries');
     const release = name === 'next' ? null : mustFindRelease(app, name).id;
     return change(request, { type: 'canary.set', app: app.id, release, percent });
   }),
@@ -23,14 +24,14 @@ export const trafficRoutes = [
     change(request, { type: 'canary.abort', app: request.app().id }),
   ),
   route(trafficEndpoints.setRedirect, (request, { port = null }) => {
-    mustHaveNewAgents(request, 'HTTPS redirects');
+    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_UPKEEP, 'HTTPS redirects');
     return change(request, { type: 'redirect.set', app: request.app().id, redirect: { port } });
   }),
   route(trafficEndpoints.removeRedirect, (request) =>
     change(request, { type: 'redirect.set', app: request.app().id, redirect: null }),
   ),
   route(trafficEndpoints.setHsts, (request, { seconds, subdomains = false, preload = false }) => {
-    mustHaveNewAgents(request, 'HSTS');
+    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_UPKEEP, 'HSTS');
     return change(request, {
       type: 'hsts.set',
       app: request.app().id,

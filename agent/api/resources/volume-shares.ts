@@ -8,10 +8,10 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { FORMAT_WITH_SHARES } from '../../../src/ledger/format.ts';
 import type { AppShare } from '../../../src/ledger/volumes/shares.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { mustHaveNewAgents } from './formation.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 
 export const volumeShareRoutes = [
@@ -46,7 +46,7 @@ async function share(
   const app = body.app == null ? owner : mustFindAppFor(request.view(), request.caller, body.app);
   mustBeAllowed(request.caller, 'operate', app);
   mustNotBeLost(request.view(), owner, volume);
-  mustHaveNewAgents(request, 'shared volumes', FORMAT_WITH_SHARES);
+  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_SHARES, 'shared volumes');
   mustSuitShares(request, writerOf(volume), `Cannot share volume "${volume.name}"`);
   const from = { owner: owner.id, volume: volume.id, isReadOnly: read_only ?? false };
   await request.command({ type: 'volume.share', app: app.id, process: type, path, from });

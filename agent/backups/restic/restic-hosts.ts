@@ -7,6 +7,7 @@ import { formatOfSchedule } from '../../../src/ledger/backups/backup-duties.ts';
 import type { BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
 import { FORMAT_WITH_MIRRORS } from '../../../src/ledger/format.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
+import { haveUpgraded, olderMembers } from '../../../src/upgraded.ts';
 import { resticVersion } from '../../lib/processes/restic-version.ts';
 import { askBackupPeer } from '../backup-service.ts';
 import { type BackupParts, failureText, isPeerAlive } from '../parts.ts';
@@ -23,7 +24,8 @@ export function repositoryOf({ target, repository, passphrase }: BackupSchedule)
 /** Null if the peer cannot run restic. Rejects if it does not answer. */
 export async function resticVersionOn(parts: BackupParts, peer: PeerId): Promise<number | null> {
   if (peer === parts.localPeer.self) return await resticVersion();
-  if (olderPeers(parts).includes(peer)) return null;
+  if (olderMembers(parts.localPeer.peers(), FORMAT_WITH_MIRRORS).some((older) => older.peer === peer))
+    return null;
   return await askBackupPeer(parts, peer, { do: 'restic' }, z.number().nullable(), ANSWER_MS);
 }
 
@@ -32,7 +34,7 @@ export async function resticPeer(parts: BackupParts, schedule: BackupSchedule): 
   const { repository, subject, target } = schedule;
   if (repository === undefined) return null;
   if (subject.type === 'cluster') {
-    if (olderPeers(parts, formatOfSchedule(schedule)).length > 0) return null;
+    if (!haveUpgraded(parts.localPeer.peers(), formatOfSchedule(schedule))) return null;
     return await unlessLacking(parts, target.type === 's3' ? parts.localPeer.self : target.peer);
   }
   const [owned] = volumesOfSchedule(parts.localPeer.view(), schedule);
@@ -61,9 +63,8 @@ export async function whyNoRestic(parts: BackupParts, schedule: BackupSchedule):
     return 'restic backs up only volumes and the cluster';
   if (owned !== undefined && isServerVolume(owned))
     return 'A database server writes its own archives while it runs';
-  const [older] = olderPeers(parts, formatOfSchedule(schedule));
-  if (older !== undefined)
-    return `The agent on "${peerRef(view, older).name}" is too old. See \`kith help upgrade\``;
+  const [older] = olderMembers(parts.localPeer.peers(), formatOfSchedule(schedule));
+  if (older !== undefined) return `The agent on "${older.name}" is too old. See \`kith help upgrade\``;
   if (owned !== undefined && !isPeerAlive(parts, writerOf(owned.volume)))
     return `The host "${peerRef(view, writerOf(owned.volume)).name}" is not reachable`;
   // Any host may be asked to download or restore a backup of the cluster.
@@ -75,11 +76,4 @@ export async function whyNoRestic(parts: BackupParts, schedule: BackupSchedule):
   return openFiles(parts, repository, AbortSignal.timeout(ANSWER_MS))
     .list('keys')
     .then(() => null, failureText);
-}
-
-function olderPeers({ localPeer }: BackupParts, format: number = FORMAT_WITH_MIRRORS): readonly PeerId[] {
-  return localPeer
-    .peers()
-    .filter(({ facts }) => facts != null && (facts.format ?? 1) < format)
-    .map(({ peer }) => peer);
 }
