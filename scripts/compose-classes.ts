@@ -2,8 +2,7 @@ import { readdirSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { Field } from '../cli/lib/compose/file/field.ts';
-import { findProject, loadProject } from '../cli/lib/compose/file/project.ts';
+import { findProject } from '../cli/lib/compose/file/project.ts';
 import { planFiles } from '../cli/lib/compose/plan/plan-project.ts';
 import { CliError } from '../cli/lib/line/cli-error.ts';
 import { CLASSES, classOf, type Verdict } from './lib/compose-class.ts';
@@ -30,16 +29,8 @@ if (classes.length === 0 || classes.includes('blocked')) process.exitCode = 1;
 
 function judge(cwd: string): Verdict {
   try {
-    const found = findProject(
-      { cwd, env: { HOME: homedir(), PWD: cwd } },
-      { file: [], 'env-file': [], 'project-name': undefined },
-    );
-    const plan = planFiles(found, { isLegacy: false, allows: () => true });
-    const drivers = new Field(loadProject(found).tree)
-      .get('networks')
-      .entries()
-      .map(([, each]) => each.get('driver'));
-    return classOf(plan, (at) => drivers.find((driver) => driver.at === at)?.text() ?? undefined);
+    const found = findProject({ cwd, env: { HOME: homedir(), PWD: cwd } });
+    return classOf(planFiles(found, { isLegacy: false, allows: () => true }));
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     return { class: 'blocked', reasons: [error.message], differences: [], allow: [] };

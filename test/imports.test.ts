@@ -39,6 +39,10 @@ test('the CLI imports the core and outside/, and never the agent', () => {
   expect(wrong).toEqual([]);
 });
 
+test("the CLI's library imports no command", () => {
+  expect(ownImports('cli/lib/**/*.ts').filter(([, to]) => to.startsWith('cli/commands/'))).toEqual([]);
+});
+
 test('outside/ imports only the core', () => {
   const wrong = ownImports('outside/**/*.ts').filter(([, to]) => !/^(?:src|outside)\//.test(to));
   expect(wrong).toEqual([]);

@@ -1,6 +1,6 @@
 import { backUpNow } from '../lib/catalogue/backups.ts';
 import { readEntry } from '../lib/catalogue/entries.ts';
-import { compareEntry, INSTALLATION_FLAGS } from '../lib/catalogue/installation.ts';
+import { compareEntry, INSTALLATION_FLAGS, parseChoices } from '../lib/catalogue/installation.ts';
 import { applyChanges } from '../lib/compose/apply/apply.ts';
 import { stepsOf } from '../lib/compose/apply/compare.ts';
 import { mustFindProjectApps } from '../lib/compose/apply/project-apps.ts';
@@ -32,8 +32,10 @@ export default defineCommand({
       throw new CliError(`"${args.name}" is not from the catalogue`, {
         hint: 'Update it with `kith compose:up --pull`',
       });
-    const { plan, changes } = await compareEntry(context, readEntry(installed.entry), {
-      ...flags,
+    const entry = readEntry(installed.entry);
+    const { plan, changes } = await compareEntry(context, entry, {
+      ...parseChoices(flags, entry),
+      neverAsks: flags['dry-run'],
       project: args.name,
       pulls: true,
     });

@@ -2,7 +2,7 @@ import type { VolumeShareResource } from '../../src/api/data/volume-share.ts';
 import type { Client } from '../lib/api/client.ts';
 import { mustFindProjectApps } from '../lib/compose/apply/project-apps.ts';
 import { stopApp } from '../lib/compose/apply/wait.ts';
-import { PROJECT_FLAGS, projectName } from '../lib/compose/file/project.ts';
+import { chosenProject, PROJECT_FLAGS, projectName } from '../lib/compose/file/project.ts';
 import { foreignApps } from '../lib/foreign-apps.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -21,7 +21,7 @@ export default defineCommand({
   examples: ['kith compose:down', 'kith compose:down -p shop --volumes --confirm shop'],
   async run(context) {
     const { api, screen, flags, args, world } = context;
-    const project = projectName(world, flags);
+    const project = projectName(world, chosenProject(flags));
     const all = await mustFindProjectApps(api, project);
     // Like -a, a name that the user has typed may address any user's apps. A folder's name may match by accident.
     const isNamed = flags['project-name'] !== undefined;

@@ -1,4 +1,4 @@
-import { PROJECT_FLAGS, projectName } from '../lib/compose/file/project.ts';
+import { chosenProject, PROJECT_FLAGS, projectName } from '../lib/compose/file/project.ts';
 import { printStatus, projectStatus } from '../lib/compose/report.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -6,7 +6,7 @@ export default defineCommand({
   flags: PROJECT_FLAGS,
   details: 'With -p, no Compose file is needed.',
   async run({ api, screen, flags, world }) {
-    const statuses = await projectStatus(api, projectName(world, flags));
+    const statuses = await projectStatus(api, projectName(world, chosenProject(flags)));
     if (screen.isJson) screen.json(statuses);
     else printStatus(screen, statuses);
   },

@@ -1,21 +1,12 @@
-import { resolve } from 'node:path';
-import { applyChanges } from '../lib/compose/apply/apply.ts';
-import type { UpOptions } from '../lib/compose/apply/change.ts';
-import { comparePlan, stepsOf } from '../lib/compose/apply/compare.ts';
-import { projectApps } from '../lib/compose/apply/project-apps.ts';
 import { COPY_MIB_DEFAULT } from '../lib/compose/apply/fill-changes.ts';
-import { CONSENT_FLAGS, planWithConsent } from '../lib/compose/consent.ts';
-import { findProject, PROJECT_FLAGS } from '../lib/compose/file/project.ts';
-import { planFiles } from '../lib/compose/plan/plan-project.ts';
-import type { Plan } from '../lib/compose/plan/plan-types.ts';
-import { printChanges, printNotes, printStatus, projectStatus, runReport } from '../lib/compose/report.ts';
+import { REPLICATE_FLAGS } from '../lib/compose/apply/replicate.ts';
+import { CONSENT_FLAGS, parseKinds } from '../lib/compose/consent.ts';
+import { chosenProject, PROJECT_FLAGS } from '../lib/compose/file/project.ts';
+import { printStatus, projectStatus } from '../lib/compose/report.ts';
+import { previewProject, upProject, type ProjectOptions } from '../lib/compose/up.ts';
 import { OWNER_FLAGS } from '../lib/foreign-apps.ts';
-import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import type { Context } from '../lib/line/context.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
-import { readShares } from '../lib/data/volumes.ts';
-import { REPLICATE_FLAGS, replicateVolumes } from '../lib/compose/apply/replicate.ts';
 
 export default defineCommand({
   args: { services: { is: 'rest', summary: 'only these services and their dependencies' } },
@@ -46,76 +37,24 @@ export default defineCommand({
     'kith compose:up -f compose.yaml -f production.yaml -p shop',
   ],
   async run(context) {
-    const { screen, flags, args, world } = context;
-    const found = findProject(world, flags);
-    const plan = await planWithConsent(
-      context,
-      found.name,
-      (consent) => planFiles(found, { ...consent, services: args.services, profiles: flags.profile }),
-      flags,
-    );
-    printNotes(screen, plan.notes);
-    for (const { at, text } of plan.notes) world.remoteUser?.warn(`${at}: ${text}`);
-    const options: UpOptions = {
+    const { screen, flags, args } = context;
+    const options: ProjectOptions = {
+      ...chosenProject(flags),
+      services: args.services,
+      profiles: flags.profile,
+      allow: parseKinds(flags.allow),
       peer: flags.peer,
       owners: flags.owner,
       pulls: flags.pull,
-      isDryRun: flags['dry-run'],
+      replicates: flags.replicate,
       staysStopped: flags['no-start'],
       splitsVolumes: flags['split-volumes'],
       copyMiBMax: parseCount('copy-limit', flags['copy-limit'], COPY_MIB_DEFAULT),
-      recopied: flags.recopy.map((folder) => mustBeMounted(plan, folder, world.cwd)),
+      recopied: flags.recopy,
     };
-    const changes = await comparePlan(context, plan, options);
-    if (flags['dry-run']) {
-      if (screen.isJson) screen.json(runReport(plan, changes));
-      else printChanges(screen, changes);
-      if (flags.replicate) screen.note('Each volume would get a live copy');
-      await warnOfOrphans(context, plan);
-      return mustNotBeBlocked(plan);
-    }
-    mustNotBeBlocked(plan);
-    // Each further round follows the deploy of an image that declares volumes, which happens once per service.
-    for (let left = changes; (await applyChanges(context, left)) === 'outdated';)
-      left = await comparePlan(context, plan, { ...options, recopied: [], isRepeated: true });
-    if (flags.replicate)
-      await replicateVolumes(
-        context,
-        changes.map(({ service }) => service.app),
-      );
-    await warnOfOrphans(context, plan);
-    if (screen.isJson) return screen.json(runReport(plan, changes));
-    if (changes.flatMap(stepsOf).length === 0 && !flags.replicate) screen.note('Nothing to change');
-    printStatus(screen, await projectStatus(context.api, plan.project));
+    if (flags['dry-run']) return previewProject(context, options);
+    const report = await upProject(context, options);
+    if (screen.isJson) screen.json(report);
+    else printStatus(screen, await projectStatus(context.api, report.project));
   },
 });
-
-function mustNotBeBlocked({ notes }: Plan): void {
-  const blocker = notes.find(({ blocks }) => blocks);
-  if (blocker !== undefined)
-    throw new CliError(`Cannot apply ${blocker.at}. Nothing was changed`, { hint: blocker.text });
-}
-
-function mustBeMounted({ stores }: Plan, folder: string, cwd: string): string {
-  const seeded = stores.filter(({ seed }) => seed !== null);
-  const found =
-    seeded.find(({ seed }) => seed === resolve(cwd, folder)) ?? seeded.find(({ key }) => key === folder);
-  if (found !== undefined) return found.source;
-  throw new UsageError(
-    `No service mounts the folder ${resolve(cwd, folder)}`,
-    'Use a folder that exists and is listed under "volumes"',
-  );
-}
-
-async function warnOfOrphans({ api, screen }: Context, { project, declared }: Plan): Promise<void> {
-  for (const { app, marker } of await projectApps(api, project)) {
-    const { service } = marker;
-    if (declared.includes(service)) continue;
-    const isLending = (await readShares(api, app)).some((share) => share.app.name !== app);
-    screen.warn(
-      isLending
-        ? `The service ${service} is no longer in the file. Keep the app ${app}, because others use its volumes`
-        : `The service ${service} is no longer in the file. To destroy it: kith compose:down ${service} --volumes -p ${project}`,
-    );
-  }
-}

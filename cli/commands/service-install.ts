@@ -5,12 +5,11 @@ import { Client } from '../lib/api/client.ts';
 import { resolveEndpoint } from '../lib/api/endpoint.ts';
 import { joinCluster, readInvite } from '../lib/join-cluster.ts';
 import { ApiError, CliError } from '../lib/line/cli-error.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { defineCommand, type CommandContext } from '../lib/line/command.ts';
 import type { World } from '../lib/line/world.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import { installHostPackages } from '../lib/service/host-packages.ts';
 import { DATA_DIR, PACKAGE_MARK, PROGRAM_DIR, SYSTEMD_MARK } from '../lib/service/paths.ts';
-import type { Context } from '../lib/line/context.ts';
 import { installProgram } from '../lib/service/program-files.ts';
 import { hasPeer, moveData, mustBeMovable, mustBeUnused, ownData } from '../lib/service/service-data.ts';
 import {
@@ -89,7 +88,7 @@ function earlierData(user: SudoUser | null, screen: Screen): string | null {
 async function install(
   from: string | null,
   settings: Settings,
-  { screen, commands }: Pick<Context, 'screen' | 'commands'>,
+  { screen, commands }: Pick<CommandContext, 'screen' | 'commands'>,
 ): Promise<boolean> {
   if (from !== null) await mustBeMovable(from);
   if (!(await isActive())) await mustBeUnused(DATA_DIR);

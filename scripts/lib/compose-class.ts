@@ -16,27 +16,20 @@ const [WORKS, NEEDS_LINE, BLOCKED] = CLASSES;
 /** People fill these folders from outside, which a volume does not allow. */
 const LIBRARY = /\/(?:consume|inbox|import|watch|downloads|(?:audio)?books|music|movies|tv|photos|videos)$/;
 
+/** Keys of the Compose specification that a project works without. */
 const HARMLESS_KEYS: readonly RegExp[] = [
   // These only confine, tune or describe a service.
   /\.(?:cap_drop|read_only|tmpfs|ulimits|cpu\w*|memswap_limit|labels|logging|tty|stdin_open)$/,
   /\.(?:restart|restart_policy|pull_policy|platform|start_interval)$/,
-  /^networks$|\.(?:internal|ipam|enable_ipv6|ipv[46]_address)$/,
-  // An unset variable, and a definition that no service mounts.
-  /^\$|^(?:volumes|secrets|configs)\.[^.]+$/,
+  /\.(?:internal|ipam|enable_ipv6|ipv[46]_address)$/,
+  // A definition that no service mounts.
+  /^(?:volumes|secrets|configs)\.[^.]+$/,
 ];
 
-/**
- * Judges a plan that has every consent. A note without a kind or a harmless key counts as blocking.
- * @param driverAt the driver of the network at a note's key
- */
-export function classOf({ notes, wishes }: Plan, driverAt: (at: string) => string | undefined): Verdict {
+/** Judges a plan that has every consent. */
+export function classOf({ notes, wishes }: Plan): Verdict {
   const lineOf = ({ at, text }: Note): string => `${at}: ${text}`;
-  const byClass = Map.groupBy(notes, (note) => {
-    if (note.blocks) return BLOCKED;
-    if (driverAt(note.at) === 'bridge') return WORKS;
-    if (note.kind?.tag === 'copied' && LIBRARY.test(note.kind.path ?? '')) return NEEDS_LINE;
-    return note.kind !== undefined || HARMLESS_KEYS.some((key) => key.test(note.at)) ? WORKS : BLOCKED;
-  });
+  const byClass = Map.groupBy(notes, classOfNote);
   const lines = (name: ComposeClass): readonly string[] => byClass.get(name)?.map(lineOf) ?? [];
   return {
     class: CLASSES.findLast((name) => byClass.has(name)) ?? WORKS,
@@ -44,4 +37,13 @@ export function classOf({ notes, wishes }: Plan, driverAt: (at: string) => strin
     differences: lines(WORKS),
     allow: [...new Set(wishes.map(({ kind }) => kind))],
   };
+}
+
+/** A note without a kind counts as blocking. */
+function classOfNote({ at, blocks, kind }: Note): ComposeClass {
+  if (blocks || kind === undefined) return BLOCKED;
+  if (kind.tag === 'copied') return LIBRARY.test(kind.path ?? '') ? NEEDS_LINE : WORKS;
+  if (kind.tag !== 'unread') return WORKS;
+  const isDefaultDriver = /^networks\..+\.driver$/.test(at) && kind.value === 'bridge';
+  return isDefaultDriver || HARMLESS_KEYS.some((key) => key.test(at)) ? WORKS : BLOCKED;
 }

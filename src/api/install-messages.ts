@@ -1,21 +1,31 @@
-/* What the agent and the process of an install tell each other. See `agent/api/installs/installs.ts`. */
+/* What the agent and the process of an install or upgrade tell each other. See `agent/api/installs/installs.ts`. */
 import type { InstallBody } from './endpoints/installs.ts';
-import type { CatalogueEntryResource, InstallState } from './install.ts';
+import type { CatalogueEntryResource, InstallQuestion, InstallResult } from './install.ts';
 
-export type InstallOrder = {
-  readonly tag: 'install';
-  readonly body: InstallBody;
+type ForUser = {
   /** The API's URL, and the token of the user who asked. */
   readonly base: string;
   readonly token: string;
   /** Holds the user's files. */
   readonly dir: string;
 };
+export type InstallOrder = ForUser & { readonly tag: 'install'; readonly body: InstallBody };
+export type UserOrder = InstallOrder | (ForUser & { readonly tag: 'upgrade'; readonly file: string });
 
 /** The agent's first message. Each later one is the answer to a question: true or false. */
-export type Order = InstallOrder | { readonly tag: 'catalogue' };
+export type Order = UserOrder | { readonly tag: 'catalogue' };
 
-export type Report =
+export type Results = {
+  readonly catalogue: readonly CatalogueEntryResource[];
+  readonly install: InstallResult;
+  readonly upgrade: null;
+};
+
+export type OrderEvent =
   | { readonly tag: 'output' | 'warning'; readonly text: string }
-  | { readonly tag: 'state'; readonly state: InstallState }
-  | { readonly tag: 'catalogue'; readonly entries: readonly CatalogueEntryResource[] };
+  | { readonly tag: 'question'; readonly question: InstallQuestion };
+
+/** The process's last message. */
+export type Outcome<Result = Results[Order['tag']]> =
+  | { readonly tag: 'succeeded'; readonly result: Result }
+  | { readonly tag: 'failed'; readonly message: string; readonly hint?: string };

@@ -26,16 +26,16 @@ test('keeps a private entry at home, and mounts the folder of the answer', () =>
 
 test('prefers --set to earlier answers, and those to defaults', async () => {
   expect(
-    await answerQuestions(readEntry('plex').asks, ['media=/b'], { media: '/a', uid: '7' }, null),
+    await answerQuestions(readEntry('plex').asks, { media: '/b' }, { media: '/a', uid: '7' }, null),
   ).toEqual({ media: '/b', uid: '7', gid: '1000' });
 });
 
 test.each([
-  ['minecraft', [], {}, 'Missing eula and players'],
-  ['minecraft', ['eula=no'], {}, 'expected yes'],
-  ['jellyfin', ['media=./films'], {}, 'expected an absolute path'],
-  ['jellyfin', ['films=/a'], {}, 'Unknown setting'],
-  ['zigbee2mqtt', [], { adapter: '/dev/sda' }, 'expected a serial device'],
-])('does not install %s with %j after %j', async (name, pairs, earlier, message) => {
-  await expect(answerQuestions(readEntry(name).asks, pairs, earlier, null)).rejects.toThrow(message);
+  ['minecraft', {}, {}, 'Missing eula and players'],
+  ['minecraft', { eula: 'no' }, {}, 'expected yes'],
+  ['jellyfin', { media: './films' }, {}, 'expected an absolute path'],
+  ['jellyfin', { films: '/a' }, {}, 'Unknown setting'],
+  ['zigbee2mqtt', {}, { adapter: '/dev/sda' }, 'expected a serial device'],
+])('does not install %s with %j after %j', async (name, chosen, earlier, message) => {
+  await expect(answerQuestions(readEntry(name).asks, chosen, earlier, null)).rejects.toThrow(message);
 });

@@ -28,8 +28,7 @@ async function planConfined(service: object, top: object = {}, variables = ''): 
     [`${OUTSIDE}/compose.yaml`]: 'services: { base: { image: hidden } }',
   });
   using _ = confineTo(cwd);
-  const flags = { file: [], 'env-file': [], 'project-name': 'shop' };
-  return planFiles(findProject({ cwd, env: { KEY: 'hidden' } }, flags), { isLegacy: false });
+  return planFiles(findProject({ cwd, env: { KEY: 'hidden' } }, { name: 'shop' }), { isLegacy: false });
 }
 
 test.for<[string, ...Parameters<typeof planConfined>]>([
@@ -111,10 +110,7 @@ test.for(['utf8', 'utf16le'] as const)(
     writeFileSync(join(dir.path, 'compose.yaml'), '');
     writeFileSync(join(dir.path, '.env'), '\uFEFFA=1\r\nB=old', encoding);
     addVariables(dir.path, 'B=new');
-    const { variables } = findProject(
-      { cwd: dir.path, env: {} },
-      { file: [], 'env-file': [], 'project-name': 'shop' },
-    );
+    const { variables } = findProject({ cwd: dir.path, env: {} }, { name: 'shop' });
     expect(Object.fromEntries(variables)).toEqual({ A: '1', B: 'new' });
   },
 );

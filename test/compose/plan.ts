@@ -14,9 +14,6 @@ export async function plan(
   await using dir = await tempDir();
   const cwd = join(dir.path, 'My Shop');
   writeFiles(cwd, { 'compose.yaml': compose, ...files });
-  const found = findProject(
-    { cwd, env: { SHELL_VAR: 'shell', HOME: '/home/nobody', ...options.env } },
-    { file: [], 'env-file': [], 'project-name': undefined },
-  );
+  const found = findProject({ cwd, env: { SHELL_VAR: 'shell', HOME: '/home/nobody', ...options.env } });
   return planFiles(found, options);
 }

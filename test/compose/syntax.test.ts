@@ -66,8 +66,9 @@ test('fetches a git context, and follows no link out of it', async () => {
 test.each([
   [{ ports: ['53:53/udp'], volumes: ['./data:/data'] }, 'works as written'],
   [{ volumes: ['./in:/inbox'] }, 'needs an x-kith line'],
+  [{ restart: 'no', pull_policy: 'always', tty: true, command: 'a $UNSET' }, 'works as written'],
   [{ credential_spec: { file: 'a' } }, 'blocked'],
 ])('classifies %j as "%s"', async (keys, expected) => {
   const planned = await plan(one(keys), {}, { isLegacy: false, allows: () => true });
-  expect(classOf(planned, () => undefined).class).toBe(expected);
+  expect(classOf(planned).class).toBe(expected);
 });

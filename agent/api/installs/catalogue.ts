@@ -7,24 +7,11 @@ const READ_MS_MAX = 60_000;
 let cached: Promise<readonly CatalogueEntryResource[]> | null = null;
 
 export function readCatalogue(): Promise<readonly CatalogueEntryResource[]> {
-  cached ??= askChild().catch((error: unknown) => {
-    cached = null;
-    throw error;
-  });
-  return cached;
-}
-
-async function askChild(): Promise<readonly CatalogueEntryResource[]> {
-  const entries: CatalogueEntryResource[] = [];
-  const { ended } = startChild(
-    { tag: 'catalogue' },
-    {
-      signal: AbortSignal.timeout(READ_MS_MAX),
-      onReport(report) {
-        if (report.tag === 'catalogue') entries.push(...report.entries);
-      },
+  cached ??= startChild({ tag: 'catalogue' }, { signal: AbortSignal.timeout(READ_MS_MAX) }).result.catch(
+    (error: unknown) => {
+      cached = null;
+      throw error;
     },
   );
-  await ended;
-  return entries;
+  return cached;
 }

@@ -1,21 +1,21 @@
 import { spawn } from 'node:child_process';
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, extname, join } from 'node:path';
-import type { Order, Report } from '../../../src/api/install-messages.ts';
+import type { Order, OrderEvent, Outcome, Results } from '../../../src/api/install-messages.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { dropCapabilities } from '../../lib/processes/capabilities.ts';
 
-export type Child = {
+export type Child<Result> = {
   readonly answer: (isYes: boolean) => void;
-  /** Settles once the process is gone. Rejects if it has crashed or was aborted. */
-  readonly ended: Promise<void>;
+  /** Settles once the process is gone. Rejects with a `PlatformError` if the order has failed for a known reason. */
+  readonly result: Promise<Result>;
 };
 
 type Options = {
-  /** The only folder that the process can write to, and the only one that it can read besides Kith's code. */
+  /** The only folder that a confined process can write to, and the only one that it can read besides Kith's code. */
   readonly workDir?: string;
   readonly signal: AbortSignal;
-  readonly onReport: (report: Report) => void;
+  readonly onEvent?: (event: OrderEvent) => void;
 };
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
@@ -23,47 +23,73 @@ const MAIN = join(ROOT, 'cli', 'lib', 'installs', `main${extname(import.meta.fil
 const CODE = ['cli', 'src', 'outside', 'services', 'package.json'];
 const HEAP_MIB_MAX = 384;
 const STDERR_CHARS_MAX = 2_000;
+/** What tar and npm need. */
+const INHERITED_BY_UPGRADE =
+  /^(?:PATH|NODE_EXTRA_CA_CERTS|NODE_COMPILE_CACHE|(?:https?|no)_proxy|npm_config_registry)$/i;
 
-/** Starts the CLI's code under Node's permission model, which also forbids it to start programs such as git. */
-export function startChild(order: Order, { workDir, signal, onReport }: Options): Child {
+/** Carries out an order in a new process, which has none of the agent's capabilities. */
+export function startChild<O extends Order>(
+  order: O,
+  { workDir, signal, onEvent }: Options,
+): Child<Results[O['tag']]> {
+  type Result = Results[O['tag']];
   signal.throwIfAborted();
-  const own = workDir === undefined ? [] : [workDir];
   const [program, ...args] = [
     ...dropCapabilities(),
     process.execPath,
-    '--permission',
-    ...[...codePaths(), ...own].map((path) => `--allow-fs-read=${path}`),
-    ...own.map((path) => `--allow-fs-write=${path}`),
-    `--max-old-space-size=${HEAP_MIB_MAX}`,
+    // An upgrade must run tar and npm. It comes from an admin, whose package will replace the agent anyway.
+    ...(order.tag === 'upgrade' ? [] : confinement(workDir)),
     // cli/kith explains these two.
     '--no-concurrent-recompilation',
     '--no-concurrent-sparkplug',
     MAIN,
   ];
-  const env = {
-    TMPDIR: workDir,
-    TZ: order.tag === 'install' ? order.body.time_zone : undefined,
-    KITH_STEADY_SECONDS: process.env['KITH_STEADY_SECONDS'],
-  };
   const child = spawn(program, args, {
-    cwd: '/',
-    env,
+    cwd: order.tag === 'upgrade' ? workDir : '/',
+    env: environment(order, workDir),
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     signal,
     killSignal: 'SIGKILL',
   });
-  const { promise: ended, resolve, reject } = Promise.withResolvers<void>();
+  const { promise: result, resolve, reject } = Promise.withResolvers<Result>();
+  let outcome: Outcome<Result> | undefined;
+  // Only a crash of Node itself, or a bug, writes to stderr.
   let said = '';
   child.on('error', ({ message }) => (said += message));
   child.stderr?.on('data', (data: Buffer) => (said = (said + data.toString()).slice(0, STDERR_CHARS_MAX)));
-  child.on('message', (report) => onReport(report as Report));
+  child.on('message', (message: OrderEvent | Outcome<Result>) => {
+    if (message.tag === 'succeeded' || message.tag === 'failed') outcome = message;
+    else onEvent?.(message);
+  });
   child.on('close', (status, killedBy) => {
-    if (status === 0) resolve();
-    else if (said.includes('heap out of memory')) reject(outOfMemory());
+    if (outcome?.tag === 'succeeded') resolve(outcome.result);
+    else if (outcome?.tag === 'failed')
+      reject(PlatformError.fromRecord({ code: 'invalid_params', ...outcome }));
+    else if (order.tag === 'install' && said.includes('heap out of memory')) reject(outOfMemory());
     else reject(new Error(`The process ended with ${killedBy ?? `status ${status}`}: ${said}`));
   });
   child.once('spawn', () => child.send(order));
-  return { answer: (isYes) => void child.send(isYes), ended };
+  return { answer: (isYes) => void child.send(isYes), result };
+}
+
+/** Node's permission model also forbids the process to start programs such as git. */
+function confinement(workDir: string | undefined): readonly string[] {
+  const own = workDir === undefined ? [] : [workDir];
+  return [
+    '--permission',
+    ...[...codePaths(), ...own].map((path) => `--allow-fs-read=${path}`),
+    ...own.map((path) => `--allow-fs-write=${path}`),
+    `--max-old-space-size=${HEAP_MIB_MAX}`,
+  ];
+}
+
+function environment(order: Order, workDir: string | undefined): NodeJS.ProcessEnv {
+  if (order.tag === 'catalogue') return {};
+  const { env } = process;
+  if (order.tag === 'install')
+    return { TMPDIR: workDir, TZ: order.body.time_zone, KITH_STEADY_SECONDS: env['KITH_STEADY_SECONDS'] };
+  const inherited = Object.entries(env).filter(([name]) => INHERITED_BY_UPGRADE.test(name));
+  return { ...Object.fromEntries(inherited), HOME: workDir, TMPDIR: workDir };
 }
 
 function outOfMemory(): PlatformError {

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import type { InstallOrder, Report } from '../../../src/api/install-messages.ts';
-import type { InstallResource, InstallState } from '../../../src/api/install.ts';
+import type { InstallOrder, OrderEvent } from '../../../src/api/install-messages.ts';
+import type { InstallResource, InstallResult, InstallState } from '../../../src/api/install.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
 import { startChild, type Child } from './child.ts';
@@ -18,7 +18,7 @@ export class Install {
   readonly #warnings = new Set<string>();
   #state: InstallState = { status: 'running' };
   #output = '';
-  #child: Child | null = null;
+  #child: Child<InstallResult> | null = null;
 
   constructor(user: UserEmail, name: string) {
     this.user = user;
@@ -45,19 +45,15 @@ export class Install {
     };
   }
 
-  /** Returns the outcome. Users see it only after `end`, when the name is free for another attempt. */
+  /** Users see the outcome only after `end`, when the name is free for another attempt. */
   async run(order: InstallOrder, workDir: string, signal: AbortSignal): Promise<InstallState> {
-    let outcome: InstallState = { status: 'failed', message: 'The install ended without a result' };
-    const onReport = (report: Report): void => {
-      if (report.tag === 'output') this.#output = (this.#output + report.text).slice(-TEXT_CHARS_MAX);
-      if (report.tag === 'warning' && this.#warnings.size < WARNINGS_MAX) this.#warnings.add(report.text);
-      if (report.tag !== 'state') return;
-      if (report.state.status === 'asking') this.#state = report.state;
-      else outcome = report.state;
+    const onEvent = (event: OrderEvent): void => {
+      if (event.tag === 'output') this.#output = (this.#output + event.text).slice(-TEXT_CHARS_MAX);
+      if (event.tag === 'warning' && this.#warnings.size < WARNINGS_MAX) this.#warnings.add(event.text);
+      if (event.tag === 'question') this.#state = { status: 'asking', question: event.question };
     };
-    this.#child = startChild(order, { workDir, signal, onReport });
-    await this.#child.ended;
-    return outcome;
+    this.#child = startChild(order, { workDir, signal, onEvent });
+    return { status: 'succeeded', ...(await this.#child.result) };
   }
 
   answer(isYes: boolean): void {

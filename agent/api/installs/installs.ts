@@ -1,6 +1,6 @@
 /*
- * An install creates apps for a client that cannot run the CLI, and continues while that client sleeps. The agent runs
- * the CLI's own code in a child process (`cli/lib/installs/main.ts`).
+ * An install creates apps for a client that cannot run the CLI, and continues while that client sleeps. A child process
+ * (`cli/lib/installs/main.ts`) calls the same functions as the CLI's commands, and sends back events and an outcome.
  *
  * The child calls the API's network port with the user's token, so it has exactly that token's rights. The user's files
  * are untrusted, and two layers keep them from the host. The Compose code treats every path outside the project as

@@ -1,18 +1,16 @@
 /*
- * Starts an upgrade for a client that cannot unpack a package. The agent runs `kith upgrade` with the caller's token, so
- * the same checks apply, including that of the signature. Nothing changes in the cluster until that command's last call.
+ * Starts an upgrade for a client that cannot unpack a package. A child process calls `startUpgrade` with the caller's
+ * token, so the checks of `kith upgrade` apply, including that of the signature.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { PlatformError } from '../../../src/errors.ts';
+import type { OrderEvent } from '../../../src/api/install-messages.ts';
+import { explain, PlatformError } from '../../../src/errors.ts';
 import { FLOOR_MIB } from '../../../src/limits/disk-need.ts';
 import { RoomKeeper } from '../../lib/files/keep-room.ts';
-import { dropCapabilities } from '../../lib/processes/capabilities.ts';
+import { startChild } from './child.ts';
 
 type Parts = {
   readonly dir: string;
@@ -27,11 +25,7 @@ type Upload = {
   readonly token: string;
 };
 
-const CLI = join(import.meta.dirname, '..', '..', '..', 'cli', 'kith');
 const PREPARE_MS_MAX = 3_600_000;
-/** What tar and npm need. */
-const INHERITED =
-  /^(?:PATH|NODE_EXTRA_CA_CERTS|NODE_COMPILE_CACHE|(?:https?|no)_proxy|npm_config_registry)$/i;
 
 export class PackageUpgrades {
   readonly #parts: Parts;
@@ -41,7 +35,7 @@ export class PackageUpgrades {
     this.#parts = parts;
   }
 
-  /** @returns the command's warnings */
+  /** @returns the warnings, line by line */
   async start({ format, bytes, signature, token }: Upload): Promise<readonly string[]> {
     const { dir, isAllowed } = this.#parts;
     if (!isAllowed)
@@ -69,29 +63,19 @@ export class PackageUpgrades {
 
   async #run(file: string, token: string): Promise<readonly string[]> {
     const { dir, apiUrl, closing } = this.#parts;
-    const inherited = Object.entries(process.env).filter(([name]) => INHERITED.test(name));
-    const [program, ...args] = [...dropCapabilities(), CLI, 'upgrade', file, '--no-wait', '--json'];
-    const child = spawn(program, args, {
-      cwd: dir,
-      env: {
-        ...Object.fromEntries(inherited),
-        HOME: dir,
-        TMPDIR: dir,
-        KITH_HOST: apiUrl(),
-        KITH_TOKEN: token,
-      },
-      stdio: ['ignore', 'ignore', 'pipe'],
-      signal: closing,
-      timeout: PREPARE_MS_MAX,
-    });
-    const [said] = await Promise.all([text(child.stderr), once(child, 'close')]);
-    // The CLI puts this mark before warnings, errors and hints.
-    const lines = [...said.replaceAll(`${dir}/`, '').matchAll(/^ › +(.*)/gm)].map(([, line = '']) => line);
-    if (child.exitCode === 0) return lines;
-    throw new PlatformError(
-      'invalid_params',
-      lines.join('. ') ||
-        `Cannot prepare the package: the process ended with ${child.signalCode ?? `status ${child.exitCode}`}`,
-    );
+    const warnings: string[] = [];
+    const late = AbortSignal.timeout(PREPARE_MS_MAX);
+    const onEvent = (event: OrderEvent): void => {
+      if (event.tag === 'warning') warnings.push(...event.text.split('\n').map((line) => `Warning: ${line}`));
+    };
+    try {
+      const order = { tag: 'upgrade', file, base: apiUrl(), token, dir } as const;
+      await startChild(order, { workDir: dir, signal: AbortSignal.any([closing, late]), onEvent }).result;
+      return warnings;
+    } catch (cause) {
+      // A warning may hold the reason, such as why an architecture was skipped.
+      const reason = late.aborted ? 'Timed out preparing the package' : explain(cause);
+      throw new PlatformError('invalid_params', [...warnings, ...reason.split('\n')].join('. '), { cause });
+    }
   }
 }

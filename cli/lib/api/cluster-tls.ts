@@ -41,14 +41,15 @@ export function connectToCluster(options: Below, ca: string): TLSSocket {
  */
 export async function askOffer(place: { readonly host: string; readonly port: number }): Promise<Offer> {
   const socket = handshake({ ...place, lookup: answeringLookup(place.port) }, []);
-  const late = setTimeout(() => socket.destroy(new Error('timeout')), HANDSHAKE_MS_MAX);
+  const timeout = new Error('timeout');
+  const late = setTimeout(() => socket.destroy(timeout), HANDSHAKE_MS_MAX);
   try {
     await once(socket, 'connect');
     return await once(socket, 'secureConnect').then(
       () => offerOf(socket.getPeerX509Certificate()),
       (error: Error): Offer => {
         // A slow link must not make us choose plain HTTP.
-        if (error.message === 'timeout') throw error;
+        if (error === timeout) throw error;
         return { tag: 'none' };
       },
     );

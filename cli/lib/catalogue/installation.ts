@@ -9,8 +9,8 @@ import { CliError, UsageError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import type { FlagSpecs, FlagValues } from '../line/specs.ts';
 import { AT_HOME, MAIN_SERVICE, planEntry, type CatalogueEntry } from './entries.ts';
-import { CONSENT_FLAGS, planWithConsent } from '../compose/consent.ts';
-import { answerQuestions, type Answers } from './questions.ts';
+import { CONSENT_FLAGS, parseKinds, planWithConsent, type ConsentOptions } from '../compose/consent.ts';
+import { answerQuestions, parseAnswer, type Answers } from './questions.ts';
 
 export const INSTALLATION_FLAGS = {
   url: { kind: 'string', value: 'URL', summary: "address that users open (default: the app's URL)" },
@@ -20,10 +20,17 @@ export const INSTALLATION_FLAGS = {
   ...OWNER_FLAGS,
 } as const satisfies FlagSpecs;
 
-export type Asked = FlagValues<typeof INSTALLATION_FLAGS> &
-  UpOptions & {
+/** What a user chooses for an entry. An absent URL, mirror or answer stays as an earlier run has set it. */
+export type EntryChoices = Pick<ConsentOptions, 'allow'> &
+  Pick<UpOptions, 'owners' | 'peer'> & {
+    readonly url?: string | undefined;
+    readonly mirror?: string | undefined;
+    readonly answers?: Answers | undefined;
+  };
+type Asked = EntryChoices &
+  UpOptions &
+  Pick<ConsentOptions, 'neverAsks'> & {
     readonly project: string;
-    readonly 'dry-run'?: boolean;
     /** An earlier comparison of this run, whose answers apply again. */
     readonly first?: Compared;
   };
@@ -34,6 +41,15 @@ export type Compared = {
   readonly answers: Answers;
 };
 
+export function parseChoices(
+  flags: FlagValues<typeof INSTALLATION_FLAGS>,
+  entry: CatalogueEntry,
+): EntryChoices {
+  const { url, mirror, owner: owners } = flags;
+  const answers = Object.fromEntries(flags.set.map((pair) => parseAnswer(pair, entry.asks)));
+  return { url, mirror, owners, answers, allow: parseKinds(flags.allow) };
+}
+
 /** Compares an entry with its apps. Secrets and options of earlier runs are kept. */
 export async function compareEntry(context: Context, entry: CatalogueEntry, asked: Asked): Promise<Compared> {
   const { api, world, screen } = context;
@@ -43,7 +59,8 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
   const before = main?.marker.catalogue;
   const terminal = world.stdin.isTTY === true && !screen.isJson ? world : null;
   const answers =
-    first?.answers ?? (await answerQuestions(entry.asks, asked.set, before?.answers ?? {}, terminal));
+    first?.answers ??
+    (await answerQuestions(entry.asks, asked.answers ?? {}, before?.answers ?? {}, terminal));
   const catalogue: Installation = {
     ...(entry.asks.length > 0 && { answers }),
     entry: entry.name,
@@ -71,7 +88,7 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
     },
   );
   mustBeComplete(entry, plan);
-  const changes = await comparePlan(context, plan, { ...asked, owners: asked.owner, catalogue });
+  const changes = await comparePlan(context, plan, { ...asked, catalogue });
   if (usualUrl === undefined) return { plan, changes, app, answers };
   // The shape is recorded just before the first deploy, so an interrupted installation still counts as new.
   const isNew = !plan.isLegacy && main?.marker.shape === '';

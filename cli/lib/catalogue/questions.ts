@@ -53,16 +53,18 @@ export function describeQuestion(question: Question): string {
 }
 
 /**
- * Takes each answer from `--set`, an earlier run, its default or the user, in this order.
+ * Takes each answer from `chosen`, an earlier run, its default or the user, in this order.
  * @param terminal null if nobody can answer
  */
 export async function answerQuestions(
   questions: readonly Question[],
-  pairs: readonly string[],
+  chosen: Answers,
   earlier: Answers,
   terminal: World | null,
 ): Promise<Answers> {
-  const given = { ...earlier, ...Object.fromEntries(pairs.map((pair) => parseAnswer(pair, questions))) };
+  for (const [key, value] of Object.entries(chosen))
+    if (!questions.some(({ name }) => name === key)) throw unknownSetting(`${key}=${value}`, questions);
+  const given = { ...earlier, ...chosen };
   const answers: Record<string, string> = {};
   for (const each of questions) {
     const { pattern, expected } = KINDS[each.kind];
@@ -83,10 +85,14 @@ export async function answerQuestions(
   );
 }
 
-function parseAnswer(pair: string, questions: readonly Question[]): readonly [string, string] {
+export function parseAnswer(pair: string, questions: readonly Question[]): readonly [string, string] {
   const asked = questions.find(({ name }) => pair.startsWith(`${name}=`));
   if (asked !== undefined) return [asked.name, pair.slice(asked.name.length + 1)];
-  throw new UsageError(
+  throw unknownSetting(pair, questions);
+}
+
+function unknownSetting(pair: string, questions: readonly Question[]): UsageError {
+  return new UsageError(
     `Unknown setting "${pair}"`,
     questions.map(describeQuestion).join('\n') || 'This service has no settings. Omit --set',
   );

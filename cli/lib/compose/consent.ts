@@ -16,8 +16,10 @@ export const CONSENT_FLAGS = {
 export type Consent = Pick<PlanOptions, 'isLegacy' | 'allows'>;
 
 export type ConsentOptions = {
-  readonly allow: readonly string[];
-  readonly 'dry-run'?: boolean;
+  /** What is granted without a question. */
+  readonly allow?: readonly Wish['kind'][];
+  /** Lists open wishes instead of asking at a terminal, as a dry run must. */
+  readonly neverAsks?: boolean;
   /** An earlier plan of this run, whose answers apply again. */
   readonly answered?: Plan;
   /** The caller stops without consent. */
@@ -29,11 +31,10 @@ export async function planWithConsent(
   context: Context,
   project: string,
   planWith: (consent: Consent) => Plan,
-  { allow, answered, isRequired = false, 'dry-run': isDry = false }: ConsentOptions,
+  { allow: kinds = [], answered, isRequired = false, neverAsks = false }: ConsentOptions,
 ): Promise<Plan> {
   const { api, screen, world } = context;
   if (answered !== undefined) return planAgain(answered, planWith);
-  const kinds = parseKinds(allow);
   const earlier = await readEarlierConsent(api, project).catch((error: unknown) => {
     // The comparison explains whose project it is.
     if (error instanceof ApiError && error.status === 403) return null;
@@ -52,7 +53,7 @@ export async function planWithConsent(
   // A remote user has no --allow with which to take back an earlier no.
   if (isLegacy || open.every((wish) => !isRemote && isDeclined(wish))) return plan;
   const isAttended = world.stdin.isTTY === true && world.stderr.isTTY === true && !screen.isJson;
-  if (!isRemote && (!isAttended || isDry || kinds.length > 0 || !(await isAdmin(context)))) {
+  if (!isRemote && (!isAttended || neverAsks || kinds.length > 0 || !(await isAdmin(context)))) {
     const wanted = KINDS.filter((kind) => kinds.includes(kind) || open.some((wish) => wish.kind === kind));
     printWishes(context, `Not granted. An admin can add --allow ${wanted.join(',')}:`, open);
     return plan;
@@ -92,7 +93,7 @@ function planAgain({ isLegacy, granted, declined = [] }: Plan, planWith: (consen
   return { ...planWith({ isLegacy, allows }), declined };
 }
 
-function parseKinds(texts: readonly string[]): readonly Wish['kind'][] {
+export function parseKinds(texts: readonly string[]): readonly Wish['kind'][] {
   return texts
     .flatMap((text) => text.split(','))
     .flatMap((word) => {

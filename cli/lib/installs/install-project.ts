@@ -1,17 +1,16 @@
 import type { InstallSource } from '../../../src/api/endpoints/installs.ts';
 import type { InstallOrder } from '../../../src/api/install-messages.ts';
 import type { InstallResult } from '../../../src/api/install.ts';
-import composeUp from '../../commands/compose-up.ts';
-import catalogueInstall from '../../commands/catalogue-install.ts';
 import { CATALOGUE_FOLDER, readEntry } from '../catalogue/entries.ts';
+import { installEntry } from '../catalogue/install-entry.ts';
 import { groupApps } from '../compose/apply/project-apps.ts';
 import { confineTo } from '../compose/file/confinement.ts';
-import { projectStatus } from '../compose/report.ts';
+import { printStatus, projectStatus, type ServiceStatus } from '../compose/report.ts';
+import { upProject } from '../compose/up.ts';
 import { CliError } from '../line/cli-error.ts';
-import type { Command } from '../line/command.ts';
-import { parseArgs } from '../line/parse-args.ts';
+import type { Context } from '../line/context.ts';
 import { addVariables } from './add-variables.ts';
-import { InstallContext } from './install-context.ts';
+import { remoteContext } from './remote-context.ts';
 
 export async function installCompose(
   order: InstallOrder,
@@ -19,53 +18,49 @@ export async function installCompose(
 ): Promise<InstallResult> {
   using _ = confineTo(order.dir);
   if (variables) addVariables(order.dir, variables);
-  return {
-    apps: await run(order, 'compose:up', composeUp, flagWords({ 'project-name': order.body.name, peer })),
-    notes: [],
-  };
+  const context = await projectContext(order);
+  const { project } = await upProject(context, { name: order.body.name, peer });
+  const statuses = await projectStatus(context.api, project);
+  printStatus(context.screen, statuses);
+  return { apps: appsOf(statuses), notes: [] };
 }
 
-export async function installEntry(
+export async function installFromCatalogue(
   order: InstallOrder,
   source: Extract<InstallSource, { type: 'catalogue' }>,
 ): Promise<InstallResult> {
   const { name } = order.body;
-  const { entry, answers = {}, url, mirror, peer } = source;
-  const { notes, password } = readEntry(entry, name);
+  const { answers, url, mirror, peer, backups = true, live_copies = true } = source;
+  const entry = readEntry(source.entry, name);
+  const { notes, password } = entry;
   using _ = confineTo(CATALOGUE_FOLDER);
-  const apps = await run(order, 'catalogue:install', catalogueInstall, [
-    entry,
-    ...flagWords({ name, url, mirror, peer }),
-    ...Object.entries(answers).map(([key, value]) => `--set=${key}=${value}`),
-    ...(source.backups === false ? ['--no-backup'] : []),
-    ...(source.live_copies === false ? ['--no-replicate'] : []),
-  ]);
+  const statuses = await installEntry(await projectContext(order), entry, {
+    project: name,
+    answers,
+    url,
+    mirror,
+    peer,
+    backsUp: backups,
+    liveCopies: live_copies ? 'if-possible' : 'none',
+  });
   return {
-    apps,
+    apps: appsOf(statuses),
     notes:
       password === null ? notes : [...notes, `The password is in the config var \`${password}\` of ${name}.`],
   };
 }
 
-/** Joins each value to its flag, so that it cannot become a flag itself. */
-function flagWords(flags: Readonly<Record<string, string | undefined>>): readonly string[] {
-  return Object.entries(flags).flatMap(([flag, value]) =>
-    value === undefined ? [] : [`--${flag}=${value}`],
-  );
-}
-
-async function run(
-  order: InstallOrder,
-  commandName: string,
-  command: Command,
-  words: readonly string[],
-): Promise<InstallResult['apps']> {
+/** Refuses a project that exists, unless the order is an update. */
+async function projectContext(order: InstallOrder): Promise<Context> {
   const { name, update = false } = order.body;
-  const context = new InstallContext(order, parseArgs(commandName, command, words));
+  const context = remoteContext(order);
   if (!update && (await groupApps(context.api, name)).length > 0)
     throw new CliError(`The project "${name}" already exists. Nothing was changed`, {
       hint: 'Choose another name, or choose to update it',
     });
-  await command.run?.(context);
-  return (await projectStatus(context.api, name)).map(({ app, url, up }) => ({ name: app, url, up }));
+  return context;
+}
+
+function appsOf(statuses: readonly ServiceStatus[]): InstallResult['apps'] {
+  return statuses.map(({ app, url, up }) => ({ name: app, url, up }));
 }

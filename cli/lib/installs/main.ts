@@ -1,6 +1,6 @@
-/* The process in which an agent runs the CLI's code for a user. See `agent/api/installs/installs.ts`. */
+/* The process in which an agent calls the CLI's library for a user. See `agent/api/installs/installs.ts`. */
 import { once } from 'node:events';
-import type { Order, Report } from '../../../src/api/install-messages.ts';
+import type { Order, Outcome } from '../../../src/api/install-messages.ts';
 
 // The agent is gone.
 process.on('disconnect', () => process.exit(1));
@@ -8,11 +8,11 @@ process.on('disconnect', () => process.exit(1));
 const [order] = (await once(process, 'message')) as [Order];
 process.send?.(await carryOut(), () => process.exit(0));
 
-async function carryOut(): Promise<Report> {
+async function carryOut(): Promise<Outcome> {
   if (order.tag === 'catalogue') {
     const { listCatalogue } = await import('../catalogue/list-catalogue.ts');
-    return { tag: 'catalogue', entries: listCatalogue() };
+    return { tag: 'succeeded', result: listCatalogue() };
   }
-  const { runInstall } = await import('./run-install.ts');
-  return { tag: 'state', state: await runInstall(order) };
+  const { runOrder } = await import('./run-order.ts');
+  return runOrder(order);
 }

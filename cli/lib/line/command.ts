@@ -1,6 +1,13 @@
+import type { CommandList } from './command-list.ts';
 import type { Context } from './context.ts';
-import type { ArgSpecs, FlagSpecs } from './specs.ts';
+import type { ArgSpecs, ArgValues, FlagSpecs, FlagValues } from './specs.ts';
 import type { World } from './world.ts';
+
+export type CommandContext<F extends FlagSpecs = FlagSpecs, A extends ArgSpecs = ArgSpecs> = Context & {
+  readonly flags: FlagValues<F>;
+  readonly args: ArgValues<A>;
+  readonly commands: CommandList;
+};
 
 export type CommandSpec<F extends FlagSpecs, A extends ArgSpecs> = {
   readonly flags?: F;
@@ -13,14 +20,14 @@ export type CommandSpec<F extends FlagSpecs, A extends ArgSpecs> = {
   /** Everything after the first argument is positional, even with dashes, except as trailing-flags.ts describes. */
   readonly endsFlags?: boolean;
   /** @returns the exit status (default: 0) */
-  readonly run: (context: Context<F, A>) => Promise<number | void>;
+  readonly run: (context: CommandContext<F, A>) => Promise<number | void>;
 };
 
 /** A command as the dispatcher and `help` see it. */
 export type Command = Omit<CommandSpec<FlagSpecs, ArgSpecs>, 'run'> & {
   /** Receives the arguments unparsed, for commands that hand them to another program. */
   readonly runRaw?: (words: readonly string[], world: World) => Promise<number>;
-  readonly run?: (context: Context) => Promise<number | void>;
+  readonly run?: (context: CommandContext) => Promise<number | void>;
 };
 
 /** Infers the types of `context.flags` and `context.args` from the command's specs. */

@@ -1,10 +1,11 @@
 import { COMMAND_LIST, findCommand, commandNames } from '../../commands.ts';
 import { CliError } from './cli-error.ts';
-import type { Command } from './command.ts';
+import type { Command, CommandContext } from './command.ts';
 import { keepClusterKnown } from '../api/learn-cluster.ts';
 import { Context } from './context.ts';
 import { parseArgs } from './parse-args.ts';
 import { printError } from '../print/print-error.ts';
+import type { Parsed } from './specs.ts';
 import { nearest } from './suggest.ts';
 import type { World } from './world.ts';
 
@@ -38,7 +39,7 @@ async function runCommand(
     world.stdout.write(commandHelp(name, command, COMMAND_LIST));
     return 0;
   }
-  const context = new Context(world, parsed, COMMAND_LIST);
+  const context = commandContext(world, parsed);
   for (const note of parsed.notes ?? []) context.screen.note(`Note: ${note}`);
   try {
     const status = (await command.run?.(context)) ?? 0;
@@ -47,6 +48,15 @@ async function runCommand(
   } catch (error) {
     return printError(error, world, context.screen.appName);
   }
+}
+
+function commandContext(world: World, { flags, args }: Parsed): CommandContext {
+  const [host, data, app, remote] = ['host', 'data', 'app', 'remote'].map((name) =>
+    typeof flags[name] === 'string' ? flags[name] : undefined,
+  );
+  const context = new Context(world, { host, data, app, remote, isJson: flags['json'] === true });
+  // The cast is safe because `parseArgs` used the same specs that these types derive from.
+  return Object.assign(context, { flags, args, commands: COMMAND_LIST }) as CommandContext;
 }
 
 /** Maps `kith --help` and `kith --version` to the `help` and `version` commands. */

@@ -15,7 +15,7 @@ export type World = {
   readonly now: () => number;
   /** Polling interval for long-running operations. */
   readonly pollMs: number;
-  /** Set if an agent runs the command for a user of the dashboard. */
+  /** Set if an agent does the work for a user of the dashboard. */
   readonly remoteUser?: {
     readonly ask: (question: InstallQuestion) => Promise<boolean>;
     readonly warn: (text: string) => void;

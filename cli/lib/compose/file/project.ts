@@ -24,7 +24,12 @@ export const PROJECT_FLAGS = {
   'env-file': { kind: 'list', value: 'FILE', summary: 'file with variables (default: .env)' },
 } as const satisfies FlagSpecs;
 
-export type ProjectFlags = FlagValues<typeof PROJECT_FLAGS>;
+/** Overrides what Compose would find by itself. */
+export type ProjectChoice = {
+  readonly name?: string | undefined;
+  readonly files?: readonly string[];
+  readonly envFiles?: readonly string[];
+};
 export type ProjectFiles = Scope & {
   readonly name: string;
   readonly dir: string;
@@ -39,19 +44,21 @@ const OVERRIDE_NAMES = ['compose', 'docker-compose'].flatMap((name) => [
   `${name}.override.yaml`,
 ]);
 
+export function chosenProject(flags: FlagValues<typeof PROJECT_FLAGS>): ProjectChoice {
+  return { name: flags['project-name'], files: flags.file, envFiles: flags['env-file'] };
+}
+
 /** Finds the files, variables and name of a project as Compose does. */
-export function findProject({ cwd, env: own }: Place, flags: ProjectFlags): ProjectFiles {
+export function findProject({ cwd, env: own }: Place, choice: ProjectChoice = {}): ProjectFiles {
   const env: Place['env'] = isConfined() ? { PWD: '.' } : own;
   const defined = Object.entries(env).filter((pair): pair is [string, string] => pair[1] !== undefined);
   const shell: Scope = { variables: new Map(defined), unset: new Set(), budget: new Budget() };
-  const envFiles = (
-    flags['env-file'].length > 0 ? flags['env-file'] : (env['COMPOSE_ENV_FILES']?.split(',') ?? [])
-  )
+  const envFiles = (choice.envFiles?.length ? choice.envFiles : (env['COMPOSE_ENV_FILES']?.split(',') ?? []))
     .filter(Boolean)
     .map((file) => resolve(cwd, file));
-  const near = flags.file.length > 0 ? null : withEnvFiles(shell, envFiles, cwd);
+  const near = choice.files?.length ? null : withEnvFiles(shell, envFiles, cwd);
   const separator = near?.variables.get('COMPOSE_PATH_SEPARATOR') || ':';
-  const named = (near?.variables.get('COMPOSE_FILE')?.split(separator) ?? flags.file).filter(Boolean);
+  const named = (near?.variables.get('COMPOSE_FILE')?.split(separator) ?? choice.files ?? []).filter(Boolean);
   const files = named.length > 0 ? named.map((file) => resolve(cwd, file)) : usualFiles(cwd);
   if (files[0] === undefined)
     throw new UsageError(
@@ -60,15 +67,13 @@ export function findProject({ cwd, env: own }: Place, flags: ProjectFlags): Proj
     );
   const dir = dirname(files[0]);
   const scope = withEnvFiles(near ?? shell, envFiles, dir);
-  const given =
-    flags['project-name'] ?? (scope.variables.get('COMPOSE_PROJECT_NAME') || nameIn(files, scope));
+  const given = choice.name ?? (scope.variables.get('COMPOSE_PROJECT_NAME') || nameIn(files, scope));
   return { ...scope, name: parseProjectName(given ?? basename(dir)), dir, files };
 }
 
 /** Needs no file if the name is given. */
-export function projectName(place: Place, flags: ProjectFlags): string {
-  const given = flags['project-name'];
-  return given === undefined ? findProject(place, flags).name : parseProjectName(given);
+export function projectName(place: Place, choice: ProjectChoice): string {
+  return choice.name === undefined ? findProject(place, choice).name : parseProjectName(choice.name);
 }
 
 export function loadProject(found: ProjectFiles): Project {

@@ -35,7 +35,7 @@ export function noteUnread({ root, note }: Planning): void {
   for (const field of root.unread()) {
     if (field.value === null) continue;
     const [, reason = 'Kith has no equivalent'] = REASONS.find(([pattern]) => pattern.test(field.at)) ?? [];
-    note(field, `Ignored. ${kithKeyReason(field) ?? reason}`);
+    note(field, `Ignored. ${kithKeyReason(field) ?? reason}`, { tag: 'unread', value: field.value });
   }
 }
 
@@ -45,5 +45,7 @@ export function noteNetworks(services: ReadonlyMap<string, Field>, { root, note 
     .values()
     .map((service) => Object.keys(service.get('networks').map()).toSorted().join() || 'default');
   if (new Set(memberships).size > 1)
-    note(root.get('networks'), 'Networks do not separate services. Each can reach all others');
+    note(root.get('networks'), 'Networks do not separate services. Each can reach all others', {
+      tag: 'harmless',
+    });
 }

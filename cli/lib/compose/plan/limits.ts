@@ -23,7 +23,7 @@ export function planLimits(service: Field, { isLegacy, note }: Planning): LimitF
   const number = (field: Field): number | null => {
     const value = typeof field.value === 'string' || field.value === null ? Number(field.value) : NaN;
     if (!Number.isNaN(value)) return value;
-    note(field, 'Ignored. Expected a number');
+    note(field, 'Ignored. Expected a number', { tag: 'harmless' });
     return null;
   };
   const limit = memory(limits.get('memory'), service.get('mem_limit'));

@@ -90,7 +90,7 @@ export function planProject(
   noteNetworks(active, planning);
   noteUnread(planning);
   for (const name of project.unset)
-    planning.note({ at: `$${name}` }, 'The variable is not set, so it is empty');
+    planning.note({ at: `$${name}` }, 'The variable is not set, so it is empty', { tag: 'harmless' });
   const mentions = mentionedPorts(services.flatMap(textsOf));
   return {
     project: project.name,
@@ -188,7 +188,9 @@ function noteSurprises(
   // Many files set `restart` for their servers, and leave it out for their tasks.
   const isLikeTask = ports.length === 0 && check === null && others.hasServers;
   if (!runsOnce && !alwaysRestarts(field) && (restart.value !== null || isLikeTask))
-    note(restart, 'Kith restarts a dyno whenever it exits. For a task that ends, set x-kith.once');
+    note(restart, 'Kith restarts a dyno whenever it exits. For a task that ends, set x-kith.once', {
+      tag: 'harmless',
+    });
   if (runsOnce && devices.length > 0) note(field.get('devices'), 'Ignored. One-off dynos get no devices');
   if ((quantity ?? 1) > 1 && volumes.some(({ key }) => key.includes(':|')))
     note(field.get('volumes'), 'All replicas share each anonymous volume');

@@ -8,12 +8,14 @@ import type { Privilege } from '../../../../src/ledger/containers/privileges.ts'
 import type { PortRange } from '../../../../src/ledger/published-ports/published-types.ts';
 import type { GitSource } from './git-source.ts';
 
-/** Tells notes apart where their key alone does not. */
+/** What a note means, for code that judges a plan. */
 export type NoteKind =
   /** `path`: where `x-kith.folders` could mount the host's folder instead. */
   | { readonly tag: 'copied'; readonly path?: string }
+  /** A key that Kith does not know or use. */
+  | { readonly tag: 'unread'; readonly value: Field['value'] }
   /** `served`: the port works, at another address than under Compose. */
-  | { readonly tag: 'served' | 'tmpfs' };
+  | { readonly tag: 'served' | 'tmpfs' | 'harmless' };
 
 /** A part of the file that Kith ignores or handles differently. A blocking one stops `compose:up`. */
 export type Note = {

@@ -15,7 +15,9 @@ export function planSource(service: Field, planning: Planning): Source {
   const image = service.get('image').text();
   const policy = service.get('pull_policy');
   if (!['always', 'missing', 'if_not_present', 'build', null].includes(policy.text()))
-    planning.note(policy, 'Ignored. Kith pulls an image when its name changes, or with --pull');
+    planning.note(policy, 'Ignored. Kith pulls an image when its name changes, or with --pull', {
+      tag: 'harmless',
+    });
   // An image that another service builds is in no registry.
   const builder = service.get('build').value === null ? planning.builders.get(image ?? '') : service;
   if (builder !== undefined) return planBuild(builder, planning);

@@ -1,12 +1,9 @@
 import { once } from 'node:events';
 import { Readable, Writable } from 'node:stream';
-import type { InstallOrder, Report } from '../../../src/api/install-messages.ts';
+import type { OrderEvent, UserOrder } from '../../../src/api/install-messages.ts';
 import type { InstallQuestion } from '../../../src/api/install.ts';
-import { COMMAND_LIST } from '../../commands.ts';
-import type { Endpoint } from '../api/endpoint.ts';
 import { CliError } from '../line/cli-error.ts';
 import { Context } from '../line/context.ts';
-import type { Parsed } from '../line/specs.ts';
 import type { World } from '../line/world.ts';
 
 const ASK_MINUTES_MAX = 30;
@@ -14,26 +11,21 @@ const ASK_MINUTES_MAX = 30;
 const [TEXT_CHARS_MAX, QUESTION_CHARS_MAX] = [100_000, 200_000];
 const WARNING_CHARS_MAX = 1_000;
 
-/** Runs a command for a user who follows it through the API. It never uses the local socket or a saved login. */
-export class InstallContext extends Context {
-  readonly #order: InstallOrder;
-
-  constructor(order: InstallOrder, parsed: Parsed) {
-    super(worldOf(order), parsed, COMMAND_LIST);
-    this.#order = order;
-  }
-
-  override get endpoint(): Endpoint {
-    return { kind: 'http', base: this.#order.base, token: this.#order.token };
-  }
+/** Works for a user who follows the events through the API. It never uses the local socket or a saved login. */
+export function remoteContext(order: UserOrder, app?: string): Context {
+  return new Context(worldOf(order), {
+    endpoint: { kind: 'http', base: order.base, token: order.token },
+    app,
+  });
 }
 
 /** Shows paths as they are in the user's folder. */
-export function shownText(text: string, { dir }: InstallOrder): string {
-  return text.replaceAll(dir, '.').slice(0, TEXT_CHARS_MAX);
+export function shownText(text: string, { tag, dir }: UserOrder): string {
+  const shown = tag === 'upgrade' ? text.replaceAll(`${dir}/`, '') : text.replaceAll(dir, '.');
+  return shown.slice(0, TEXT_CHARS_MAX);
 }
 
-function worldOf(order: InstallOrder): World {
+function worldOf(order: UserOrder): World {
   const output = new Writable({
     write(chunk: Buffer, _encoding, done): void {
       report({ tag: 'output', text: shownText(chunk.toString(), order) });
@@ -59,7 +51,7 @@ async function ask(question: InstallQuestion): Promise<boolean> {
     throw new CliError('The project asks for too many privileges to show them', {
       hint: 'Split the project',
     });
-  report({ tag: 'state', state: { status: 'asking', question } });
+  report({ tag: 'question', question });
   try {
     const [answer] = await once(process, 'message', {
       signal: AbortSignal.timeout(ASK_MINUTES_MAX * 60_000),
@@ -70,6 +62,6 @@ async function ask(question: InstallQuestion): Promise<boolean> {
   }
 }
 
-function report(message: Report): void {
-  process.send?.(message);
+function report(event: OrderEvent): void {
+  process.send?.(event);
 }

@@ -1,0 +1,96 @@
+import { resolve } from 'node:path';
+import { readShares } from '../data/volumes.ts';
+import { CliError, UsageError } from '../line/cli-error.ts';
+import type { Context } from '../line/context.ts';
+import { applyChanges } from './apply/apply.ts';
+import type { UpOptions } from './apply/change.ts';
+import { comparePlan, stepsOf, type ServiceChanges } from './apply/compare.ts';
+import { projectApps } from './apply/project-apps.ts';
+import { replicateVolumes } from './apply/replicate.ts';
+import { planWithConsent, type Consent, type ConsentOptions } from './consent.ts';
+import { findProject, type ProjectChoice } from './file/project.ts';
+import { planFiles, type PlanOptions } from './plan/plan-project.ts';
+import type { Plan } from './plan/plan-types.ts';
+import { printChanges, printNotes, runReport, type RunReport } from './report.ts';
+
+export type ProjectOptions = ProjectChoice &
+  UpOptions &
+  Pick<ConsentOptions, 'allow'> &
+  Pick<PlanOptions, 'services' | 'profiles'> & { readonly replicates?: boolean };
+
+type Compared = { readonly plan: Plan; readonly changes: readonly ServiceChanges[] };
+
+/** Makes the cluster match a Compose project, and waits until its services are up. */
+export async function upProject(
+  context: Context,
+  options: Omit<ProjectOptions, 'isDryRun'>,
+): Promise<RunReport> {
+  const { screen } = context;
+  const { plan, changes } = await compareProject(context, options);
+  mustNotBeBlocked(plan);
+  // Each further round follows the deploy of an image that declares volumes, which happens once per service.
+  for (let left = changes; (await applyChanges(context, left)) === 'outdated';)
+    left = await comparePlan(context, plan, { ...options, recopied: [], isRepeated: true });
+  if (options.replicates)
+    await replicateVolumes(
+      context,
+      changes.map(({ service }) => service.app),
+    );
+  await warnOfOrphans(context, plan);
+  if (!screen.isJson && changes.flatMap(stepsOf).length === 0 && !options.replicates)
+    screen.note('Nothing to change');
+  return runReport(plan, changes);
+}
+
+/** Prints what `upProject` would change, and then fails if the project is blocked. */
+export async function previewProject(context: Context, options: ProjectOptions): Promise<void> {
+  const { screen } = context;
+  const { plan, changes } = await compareProject(context, { ...options, isDryRun: true });
+  if (screen.isJson) screen.json(runReport(plan, changes));
+  else printChanges(screen, changes);
+  if (options.replicates) screen.note('Each volume would get a live copy');
+  await warnOfOrphans(context, plan);
+  mustNotBeBlocked(plan);
+}
+
+async function compareProject(context: Context, options: ProjectOptions): Promise<Compared> {
+  const { screen, world } = context;
+  const { services = [], profiles = [], allow = [], isDryRun = false } = options;
+  const found = findProject(world, options);
+  const planWith = (consent: Consent): Plan => planFiles(found, { ...consent, services, profiles });
+  const plan = await planWithConsent(context, found.name, planWith, { allow, neverAsks: isDryRun });
+  printNotes(screen, plan.notes);
+  for (const { at, text } of plan.notes) world.remoteUser?.warn(`${at}: ${text}`);
+  const recopied = (options.recopied ?? []).map((folder) => mustBeMounted(plan, folder, world.cwd));
+  return { plan, changes: await comparePlan(context, plan, { ...options, recopied }) };
+}
+
+function mustNotBeBlocked({ notes }: Plan): void {
+  const blocker = notes.find(({ blocks }) => blocks);
+  if (blocker !== undefined)
+    throw new CliError(`Cannot apply ${blocker.at}. Nothing was changed`, { hint: blocker.text });
+}
+
+function mustBeMounted({ stores }: Plan, folder: string, cwd: string): string {
+  const seeded = stores.filter(({ seed }) => seed !== null);
+  const found =
+    seeded.find(({ seed }) => seed === resolve(cwd, folder)) ?? seeded.find(({ key }) => key === folder);
+  if (found !== undefined) return found.source;
+  throw new UsageError(
+    `No service mounts the folder ${resolve(cwd, folder)}`,
+    'Use a folder that exists and is listed under "volumes"',
+  );
+}
+
+async function warnOfOrphans({ api, screen }: Context, { project, declared }: Plan): Promise<void> {
+  for (const { app, marker } of await projectApps(api, project)) {
+    const { service } = marker;
+    if (declared.includes(service)) continue;
+    const isLending = (await readShares(api, app)).some((share) => share.app.name !== app);
+    screen.warn(
+      isLending
+        ? `The service ${service} is no longer in the file. Keep the app ${app}, because others use its volumes`
+        : `The service ${service} is no longer in the file. To destroy it: kith compose:down ${service} --volumes -p ${project}`,
+    );
+  }
+}
