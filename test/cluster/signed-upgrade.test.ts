@@ -1,6 +1,6 @@
 // @module-tag ssh
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { VERSION } from '../../agent/lib/version.ts';
@@ -43,6 +43,19 @@ test(
       [packRelease(dir, VERSION, key), 'All hosts already run'],
     ] as const)
       expect((await ash.tryKith(['upgrade', file])).stderr).toContain(message);
+    const upload = async (file: string): Promise<unknown> => {
+      const query = new URLSearchParams({ signature: readFileSync(`${file}.sig`, 'utf8') });
+      const response = await fetch(`${ash.api}/kith/upgrade/packages/deb?${query.toString()}`, {
+        method: 'PUT',
+        headers: { authorization: `Bearer ${ash.token}` },
+        body: readFileSync(file),
+      });
+      return response.json();
+    };
+    expect(await upload(altered)).toMatchObject({
+      id: 'invalid_params',
+      message: expect.stringContaining('does not match its content'),
+    });
     const fromOlderCli = await fetch(`${ash.api}/kith/upgrade`, {
       method: 'PUT',
       headers: { authorization: `Bearer ${ash.token}`, 'content-type': 'application/json' },

@@ -1,3 +1,4 @@
+import type { BackupScheduleResource } from '../../../src/api/data/backup.ts';
 import type { VolumeResource } from '../../../src/api/data/volume.ts';
 import { poll } from '../api/poll.ts';
 import { waitForApp } from '../compose/apply/wait.ts';
@@ -18,9 +19,7 @@ export async function scheduleBackups(
   const { api, screen } = context;
   const schedules = await api.get('/kith/backup-schedules');
   const all = await mountedVolumes(context, apps, caches);
-  const volumes = all.filter(
-    ({ name, app }) => !schedules.some(({ subject }) => subject === `volume ${name} of ${app.name}`),
-  );
+  const volumes = all.filter((volume) => !schedules.some((each) => isScheduleOf(each, volume)));
   try {
     for (const volume of volumes) await schedule(context, volume);
   } catch (error) {
@@ -68,6 +67,12 @@ export async function replicateIfPossible(context: Context, apps: readonly strin
     if (!(error instanceof ApiError)) throw error;
     context.screen.warn(`Not every volume has a live copy: ${error.message}`);
   });
+}
+
+function isScheduleOf(found: BackupScheduleResource, { name, app }: VolumeResource): boolean {
+  // Agents before 0.2.0 name the volume only in this text.
+  if (found.volume === undefined) return found.subject === `volume ${name} of ${app.name}`;
+  return found.volume === name && found.app?.id === app.id;
 }
 
 async function schedule(context: Context, volume: VolumeResource): Promise<void> {

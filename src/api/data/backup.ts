@@ -51,6 +51,8 @@ export type BackupScheduleResource = About & {
   readonly keep: number;
   /** Older agents omit this and the fields below. */
   readonly engine?: 'restic' | 'archive';
+  /** The volume's name, if the subject is one. */
+  readonly volume?: string;
   /** The restic repository's name in the target. */
   readonly repository?: string;
   readonly last_check?: { readonly checked_at: string; readonly error: string | null };
@@ -89,6 +91,7 @@ export function backupScheduleResource(view: View, schedule: BackupSchedule): Ba
     time_zone: zone,
     keep,
     engine: repository === undefined ? 'archive' : 'restic',
+    ...(subject.type === 'volume' && { volume: subject.name }),
     ...(repository !== undefined && { repository }),
     ...(check !== undefined &&
       check.repository === repository && {
