@@ -9,7 +9,7 @@ import { isEverywhere } from '../config/addresses.ts';
 import type { AgentConfig } from '../config/config.ts';
 import type { DataKeys } from '../keys/data-keys.ts';
 import { openMesh, type MeshOptions } from '../mesh/mesh.ts';
-import { parseInvite } from '../peer/invite-token.ts';
+import { parseInvite } from '../../src/peer/invite-token.ts';
 import { lossNote, noteRefilled } from '../store/damage-notes.ts';
 import { forgetSpareRecords, withSpareRecords } from '../store/spare-records.ts';
 import { openStore } from '../store/store.ts';

@@ -46,7 +46,7 @@ import { hasHeardOf } from '../one-offs/has-heard-of.ts';
 import { madeBefore } from '../one-offs/took-one-offs.ts';
 import { startOnFirst, stopOneOffService, type RemoteRequest } from '../one-offs/remote-one-offs.ts';
 import type { Commands } from './commands.ts';
-import { formatInvite, hashSecret } from './invite-token.ts';
+import { formatInvite, hashSecret } from '../../src/peer/invite-token.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import { examineAll, type Examine } from './examination-calls.ts';
 import { collectAt, drainAt } from './upkeep-calls.ts';

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { ClusterResource } from '../../src/api/hosts/cluster.ts';
+import { parseInvite } from '../../src/peer/invite-token.ts';
 import { Client } from '../lib/api/client.ts';
 import { resolveEndpoint } from '../lib/api/endpoint.ts';
 import { joinCluster, readInvite } from '../lib/join-cluster.ts';
@@ -125,7 +126,9 @@ async function start(
   const api = localClient(world);
   await screen.progress('Starting the agent', () => startAgent(api, mustRestart));
   if (invite !== null)
-    await screen.progress('Joining', (update) => joinCluster(api, invite, world, update).catch(unlessMember));
+    await screen.progress('Joining', (update) =>
+      joinCluster(api, invite, world, update).catch((error: unknown) => unlessMember(error, api, invite)),
+    );
   if (takesPorts) await useStandardPorts(api, screen);
   if (user !== null) {
     await screen
@@ -139,9 +142,11 @@ function localClient(world: World): Client {
   return new Client(resolveEndpoint({ host: undefined, data: DATA_DIR }, {}), world);
 }
 
-function unlessMember(error: unknown): void {
+/** A repeated install finds the host in the invite's cluster already. */
+async function unlessMember(error: unknown, api: Client, invite: string): Promise<void> {
   if (!(error instanceof ApiError) || error.id !== 'conflict') throw error;
-  if (error.message.includes('already a member')) return;
+  const { id, self, members } = await api.get('/kith/cluster');
+  if (id === parseInvite(invite).cluster && members.some((member) => member.id === self.id)) return;
   throw new CliError(error.message, {
     hint: 'To discard them, run `sudo kith service:remove --delete-data` on that host and install again',
   });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { rejoinWith } from '../../agent/boot/joining/join.ts';
-import { formatInvite } from '../../agent/peer/invite-token.ts';
+import { formatInvite } from '../../src/peer/invite-token.ts';
 import { LedgerPeer } from '../api/ledger-peer.ts';
 
 test('rejects joining a cluster that the peer already belongs to', async () => {

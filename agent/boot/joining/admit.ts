@@ -7,7 +7,7 @@ import type { Store } from '../../../src/interfaces/store.ts';
 import { holdingsOf } from '../../../src/ledger/author-logs.ts';
 import { opsBeyond } from '../../../src/sync/heights.ts';
 import type { DataKeys } from '../../keys/data-keys.ts';
-import { hashSecret } from '../../peer/invite-token.ts';
+import { hashSecret } from '../../../src/peer/invite-token.ts';
 import type { PeerLoop } from '../../peer/peer-loop.ts';
 
 /** A larger ledger is streamed. This much arrives within the join's time limit even at 100 kbit/s. */

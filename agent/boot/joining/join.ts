@@ -14,7 +14,7 @@ import type { Store } from '../../../src/interfaces/store.ts';
 import type { DataKeys } from '../../keys/data-keys.ts';
 import { readSecretFile } from '../../lib/files/secret-file.ts';
 import { openMesh } from '../../mesh/mesh.ts';
-import { parseInvite } from '../../peer/invite-token.ts';
+import { parseInvite } from '../../../src/peer/invite-token.ts';
 import type { Joining } from '../../sync/copy-ledger.ts';
 import { type DataDir, writeSeed } from '../data-dir.ts';
 import { randomId, type ListenPorts } from '../past.ts';

@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseInvite } from '../../../agent/peer/invite-token.ts';
+import { parseInvite } from '../../../src/peer/invite-token.ts';
 import type { AddressResource } from '../../../src/api/addresses/address.ts';
 import type { ClusterResource } from '../../../src/api/hosts/cluster.ts';
 import type { DoctorResource } from '../../../src/api/doctor/doctor.ts';

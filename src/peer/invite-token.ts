@@ -1,6 +1,6 @@
 import { decode, encode } from '@ipld/dag-cbor';
 import { createHash } from 'node:crypto';
-import { PlatformError } from '../../src/errors.ts';
+import { PlatformError } from '../errors.ts';
 
 const PREFIX = 'kith1.';
 
