@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { bundleCli } from './lib/bundle-cli.ts';
 
@@ -14,7 +14,9 @@ rmSync(dist, { recursive: true, force: true });
 // npm puts tsc on the PATH.
 execFileSync('tsc', ['--project', join(root, 'tsconfig.build.json')], { stdio: 'inherit' });
 await bundleCli(join(dist, 'cli', 'main.js'), join(dist, 'cli', 'bundle'));
-for (const path of ['cli/kith', 'scripts/stack', 'buildpacks', 'dashboard', 'services'])
+// Modules read these through outside/read-script.ts.
+const scripts = globSync('{agent,cli,outside}/**/*.{sh,zsh,pl,lua,mjs}', { cwd: root });
+for (const path of [...scripts, 'cli/kith', 'scripts/stack', 'buildpacks', 'dashboard', 'services'])
   cpSync(join(root, path), join(dist, path), { recursive: true });
 const bundler = [join(root, 'agent/api/dashboard/bundle.ts'), join(root, 'dashboard/main.tsx')];
 writeFileSync(

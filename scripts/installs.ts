@@ -5,16 +5,14 @@
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { readScript } from '../outside/read-script.ts';
 import { SCENARIOS, type Lab } from './installs/scenarios.ts';
 import { buildHostImage, docker, hasImage, SystemdHost } from './installs/systemd-host.ts';
 import { must, run } from './lib/kith.ts';
 
 const DEBIAN = 'kith-test/debian';
 const PACKAGES = 'bubblewrap ca-certificates curl git iproute2 libatomic1 openssh-server procps restic';
-const BOOTSTRAP = `
-mirror=$(apt-get indextargets --format '$(SITE)' 'Origin: Debian' 'Label: Debian' | head -n 1)
-debootstrap --variant=minbase bookworm "$0" $mirror
-tar -C "$0" -c . | docker import - ${DEBIAN}`;
+const BOOTSTRAP = readScript(import.meta.dirname, 'installs/bootstrap.sh', { DEBIAN });
 
 async function play(scenario: (lab: Lab) => Promise<void>): Promise<void> {
   await using parts = new AsyncDisposableStack();

@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { readScript } from '../outside/read-script.ts';
 import { BenchCluster } from './bench/cluster.ts';
 import { ROOT } from './lib/agent-process.ts';
 import type { AgentProcess } from './lib/agent-process.ts';
@@ -12,18 +13,7 @@ import { kith, must } from './lib/kith.ts';
 /** `npm run screenshots` takes the pictures in `docs/dashboard.md`, after `--minutes` of requests to a real cluster. */
 const { values } = parseArgs({ options: { minutes: { type: 'string', default: '10' } } });
 
-const SERVER = `import os, random, time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-
-class Page(BaseHTTPRequestHandler):
-    def do_GET(self):
-        time.sleep(random.expovariate(40))
-        self.send_response({'/old': 301, '/missing': 404}.get(self.path, 200))
-        self.send_header('content-length', '0')
-        self.end_headers()
-
-ThreadingHTTPServer(('0.0.0.0', int(os.environ['PORT'])), Page).serve_forever()
-`;
+const SERVER = readScript(import.meta.dirname, 'screenshots-app.py');
 const PATHS = ['/', '/posts', '/', '/old', '/feed', '/missing', '/', '/posts', '/old', '/about'];
 const APPS = { blog: ['web=3', 'worker=1'], photos: ['web=2'], recipes: ['web=1'] };
 const SHOTS = [

@@ -59,7 +59,6 @@ test('HTTP requests that leave the cluster go through send()', () => {
     'agent/health/probe-http.ts',
     'agent/router/http2/dyno-bridge.ts',
     'cli/lib/api/open-request.ts',
-    'cli/lib/heroku/registry-preload.ts',
   ]);
 });
 

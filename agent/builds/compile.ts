@@ -2,6 +2,7 @@ import { access, chmod, chown, mkdir, writeFile } from 'node:fs/promises';
 import { execFile } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
+import { readScript } from '../../outside/read-script.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { aptfileMiBMax, readsAptfile } from '../../src/builds/aptfile.ts';
 import { APT_BUILDPACK, parseBuildpack } from '../../src/builds/buildpack-choice.ts';
@@ -63,12 +64,7 @@ export type Compiled = {
   readonly layers: readonly Layer[];
 };
 
-const COMPILE = `
-exec 2>&1
-pack=$1 build=$2 cache=$3 env=$4; shift 4
-for file in "$@"; do . "$file"; done
-cd "$build" && exec "$pack/bin/compile" "$build" "$cache" "$env"
-`;
+const COMPILE = readScript(import.meta.dirname, 'compile.sh');
 
 /**
  * Runs the app's buildpacks with the classic API: detect and compile for each, then release for the last. Each

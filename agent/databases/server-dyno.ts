@@ -1,4 +1,5 @@
 import { PassThrough, Writable, type Duplex } from 'node:stream';
+import { readScript } from '../../outside/read-script.ts';
 import { asError, PlatformError, type ErrorRecord } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import {
@@ -25,19 +26,7 @@ export type ServerDynoAt = (url: URL) => ServerDyno | null;
 /** Separates a failed program's stdout from its stderr, because both arrive on one stream. */
 const SAID = '--- kith: this program failed ---';
 const SAID_LENGTH_MAX = 2_000;
-/**
- * Runs a program from the PostgreSQL version that created the data, as `services/postgresql/start` does. Its stderr is
- * held in a file until it exits.
- */
-const RUN = `
-major=$(cat "$HOME/data/postgresql/PG_VERSION" 2>/dev/null)
-PATH=/usr/lib/postgresql/$major/bin:/usr/pgsql-$major/bin:$HOME/data/upgrade/usr/lib/postgresql/$major/bin:/usr/local/pgsql/bin:$PATH
-said=$(mktemp) || exit
-"$@" 2>"$said"
-status=$?
-[ $status = 0 ] || { printf '%s' '${SAID}'; head --bytes=${SAID_LENGTH_MAX} "$said"; }
-rm -f "$said"
-exit $status`;
+const RUN = readScript(import.meta.dirname, 'server-dyno.sh', { SAID, SAID_LENGTH_MAX });
 
 export function serverDynoAt(localPeer: LocalPeer): ServerDynoAt {
   return (url) => {
@@ -63,7 +52,7 @@ export async function startInServer(
   // Inside the dyno, the server listens on $PORT, not on the internal port that clients use.
   const here = { PGHOST: '127.0.0.1', LC_ALL: 'C.UTF-8' };
   const words = [program, ...args].map(quoted).join(' ');
-  const command = `export PGPORT=$PORT; set -- ${words}${RUN}`;
+  const command = `export PGPORT=$PORT; set -- ${words}\n${RUN}`;
   const { PGPORT: _port, ...others } = env;
   const spec = { command, env: { ...others, ...here }, tty: null };
   return follow(await localPeer.execIn(place, spec, { user: 'kith', request: null }));
@@ -77,7 +66,7 @@ export async function startBesideServer(
   size: string | null = null,
 ): Promise<Running> {
   // The command itself appears in the log and in `kith ps`.
-  const env = { ...request.env, LC_ALL: 'C.UTF-8', KITH_SCRIPT: `set -- bash -c ${quoted(script)}${RUN}` };
+  const env = { ...request.env, LC_ALL: 'C.UTF-8', KITH_SCRIPT: `set -- bash -c ${quoted(script)}\n${RUN}` };
   const oneOff = { ...request, env, command: 'bash -c "$KITH_SCRIPT"', size, attach: { tty: null } };
   const { attach } = await localPeer.runOneOff(oneOff, { user: 'kith', request: null });
   if (attach === null) throw new Error('An attached one-off dyno has no stream');

@@ -2,32 +2,14 @@ import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { createInterface } from 'node:readline';
+import { readScript } from '../../outside/read-script.ts';
 import type { Quarantine } from './git-process.ts';
 
 /** A received push that awaits the agent's verdict. */
 export type Push = { readonly quarantine: Quarantine; readonly updates: readonly RefUpdate[] };
 export type RefUpdate = { readonly old: string; readonly new: string; readonly ref: string };
 
-/**
- * The pre-receive hook of every repository. It inherits a socket to the agent as descriptor 3. The hook sends the ref
- * updates, then prints each line that it receives, which the client shows as `remote: …`. The line with this push's
- * one-time secret is the verdict. A push that bypasses the agent has no descriptor 3 and is rejected.
- */
-const HOOK = `#!/bin/sh
-{
-  printf '%s\\n' "$GIT_OBJECT_DIRECTORY" "$GIT_ALTERNATE_OBJECT_DIRECTORIES" || exit 1
-  cat
-  echo
-} >&3 || exit 1
-while IFS= read -r line <&3; do
-  case "$line" in
-    "$KITH_VERDICT accept") exit 0 ;;
-    "$KITH_VERDICT reject") exit 1 ;;
-    *) printf '%s\\n' "$line" ;;
-  esac
-done
-exit 1
-`;
+const HOOK = readScript(import.meta.dirname, 'push-hook.sh');
 
 /** Writes the hook into a folder for `core.hooksPath`. */
 export async function writeHooks(dir: string): Promise<void> {

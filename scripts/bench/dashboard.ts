@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { Browser } from 'playwright-core';
+import { readScript } from '../../outside/read-script.ts';
 import type { AgentProcess } from '../lib/agent-process.ts';
 import { startChromium } from '../lib/chromium.ts';
 import { askApi } from '../lib/peer-api.ts';
@@ -13,21 +14,9 @@ const APPS = 10;
 const AIM_MS = 200;
 const AIM_BYTES = 150_000;
 
-/** Runs in the page. A timer that is set during a frame fires after that frame is drawn. */
-const WATCH = `new MutationObserver((_, observer) => {
-  if (document.querySelector('.host') === null) return;
-  observer.disconnect();
-  requestAnimationFrame(() => setTimeout(() => (window.hostsMs = performance.now())));
-}).observe(document, { childList: true, subtree: true })`;
+const WATCH = readScript(import.meta.dirname, 'dashboard-watch.js');
 
-const MEASURE = `new Promise((resolve, reject) => setInterval(() => {
-  if (performance.now() > 60000) reject(new Error('The dashboard did not appear'));
-  const [paint] = performance.getEntriesByName('first-contentful-paint');
-  if (paint === undefined || window.hostsMs === undefined) return;
-  const files = performance.getEntries().filter(({ initiatorType }) => initiatorType !== 'fetch');
-  const bytes = files.reduce((sum, { encodedBodySize = 0 }) => sum + encodedBodySize, 0);
-  resolve({ paintMs: paint.startTime, hostsMs, bytes });
-}, 100))`;
+const MEASURE = readScript(import.meta.dirname, 'dashboard-measure.js');
 
 /** Loads the dashboard in Chromium, signed in and with an empty cache. */
 export async function benchDashboard({ quick }: { readonly quick: boolean }): Promise<Finding> {

@@ -16,8 +16,7 @@ import { roleOf, usageOf } from './usage.ts';
 /** What the kernel leaves of 4 GB. */
 const HOST_MIB = 3_700;
 const SERVICE_MIB = 40;
-const SMALL_HOST = `import os from "node:os"; import { syncBuiltinESMExports } from "node:module";
-os.totalmem = () => ${HOST_MIB} * 2 ** 20; syncBuiltinESMExports();`;
+const SMALL_HOST = `import os from "node:os"; import { syncBuiltinESMExports } from "node:module"; os.totalmem = () => ${HOST_MIB} * 2 ** 20; syncBuiltinESMExports();`;
 /** dd keeps its buffer, because nothing reads the pipe. */
 const COMMAND = ['sh', '-c', `busybox dd if=/dev/zero bs=${SERVICE_MIB}M count=1 | httpd -f`];
 /** Two rounds of measurements. */

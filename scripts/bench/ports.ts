@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { readScript } from '../../outside/read-script.ts';
 import type { DynoResource } from '../../src/api/dynos/dyno.ts';
 import type { AgentProcess } from '../lib/agent-process.ts';
 import { kith, must } from '../lib/kith.ts';
@@ -19,23 +20,7 @@ const PINGS = { whole: 2_000, quick: 100 };
 const CONNECTIONS = { whole: 200, quick: 10 };
 const STREAM_BYTES = { whole: 256 * 2 ** 20, quick: 8 * 2 ** 20 };
 
-/** An echo server that first sends its TCP port number. */
-const ECHO = `import os, signal, socketserver
-
-class Echo(socketserver.BaseRequestHandler):
-    def handle(self):
-        self.request.sendall((os.environ['PORT'] + '\\n').encode())
-        while data := self.request.recv(1 << 18):
-            self.request.sendall(data)
-
-class Server(socketserver.ThreadingTCPServer):
-    allow_reuse_address = True
-    daemon_threads = True
-    request_queue_size = 128
-
-signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
-Server(('0.0.0.0', int(os.environ['PORT'])), Echo).serve_forever()
-`;
+const ECHO = readScript(import.meta.dirname, 'ports-app.py');
 
 type Dyno = Pick<DynoResource, 'name' | 'type' | 'state' | 'peer'>;
 type Way = { readonly name: string; readonly host: string; readonly port: number };

@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { readScript } from '../../outside/read-script.ts';
 import { DEFAULT_SETTINGS } from '../../agent/router/settings.ts';
 import type { DynoResource } from '../../src/api/dynos/dyno.ts';
 import type { AgentProcess } from '../lib/agent-process.ts';
@@ -19,16 +20,7 @@ const AIM_MS = { process: 300, docker: 800, share: 50 } as const;
 const PAUSE_MS = 500;
 const WAIT_MS = 60_000;
 
-/** Listens 100 ms after its first instruction, and answers with the time at which it did. */
-const SERVER = `import os, socket, sys, time
-time.sleep(max(0, float(sys.argv[1]) + 0.1 - time.time()))
-server = socket.create_server(('0.0.0.0', int(os.environ['PORT'])))
-body = b'%f' % (time.time() * 1000)
-while True:
-    with server.accept()[0] as client:
-        if client.recv(65536):
-            client.sendall(b'HTTP/1.1 200 OK\\r\\nconnection: close\\r\\ncontent-length: %d\\r\\n\\r\\n%s' % (len(body), body))
-`;
+const SERVER = readScript(import.meta.dirname, 'wake-app.py');
 
 /** `listenedAt` is in wall ms. */
 type Wake = { readonly totalMs: number; readonly listenedAt: number };

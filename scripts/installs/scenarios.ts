@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { readScript } from '../../outside/read-script.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { buildDebianPackage } from '../lib/debian-package.ts';
 import { DEPLOY_HELLO, getHello, inDyno, MOUNT_VOLUME } from './hello.ts';
@@ -11,6 +12,8 @@ export type Lab = {
   /** @param extra one more Debian package */
   readonly boot: (name: string, extra?: string) => Promise<SystemdHost>;
 };
+
+const ADD_WITH_PASSWORD = readScript(import.meta.dirname, 'add-with-password.sh');
 
 export const SCENARIOS: Readonly<Record<string, (lab: Lab) => Promise<void>>> = {
   deb,
@@ -48,16 +51,13 @@ async function deb({ dir, boot }: Lab): Promise<void> {
 async function ssh({ boot }: Lab): Promise<void> {
   const [attic, cellar] = [await boot('attic'), await boot('cellar')];
   const key = await attic.sh("ssh-keygen -qt ed25519 -N '' -f ~/.ssh/id_ed25519; cat ~/.ssh/id_ed25519.pub");
-  await cellar.sh(`
-    mkdir .ssh; echo '${key}' >.ssh/authorized_keys; sudo cp -r .ssh /root/
-    echo 'Port 2222' | sudo tee -a /etc/ssh/sshd_config; sudo systemctl restart ssh
-    echo ada:sesame | sudo chpasswd; sudo sed -i s/NOPASSWD:// /etc/sudoers.d/ada`);
+  await cellar.sh(`mkdir .ssh; echo '${key}' >.ssh/authorized_keys; sudo cp -r .ssh /root/`);
+  await cellar.sh(`echo 'Port 2222' | sudo tee -a /etc/ssh/sshd_config; sudo systemctl restart ssh`);
+  await cellar.sh(`echo ada:sesame | sudo chpasswd; sudo sed -i s/NOPASSWD:// /etc/sudoers.d/ada`);
   await attic.sh(`ssh-keyscan -p 2222 cellar >.ssh/known_hosts; ${INSTALL}; ${DEPLOY_HELLO}`);
   await assert.rejects(attic.sh('kith peers:add ada@cellar'), /Connection refused/);
   await assert.rejects(attic.sh('kith peers:add ada@cellar -p 2222'), /sudo asks for a password/);
-  await attic.sh(`
-    await() { until grep -qs "$1" screen || grep -qs 'Script done' screen; do sleep 0.5; done; }
-    { await 'password for'; echo sesame; await 'Script done'; } | script -efc 'kith peers:add ada@cellar -p 2222 --http 80' screen`);
+  await attic.sh(ADD_WITH_PASSWORD);
   await cellar.until(getHello(80));
   assert.match(await cellar.sh('test ! -e .kith-upload; kith apps'), /hello/);
   const again = JSON.parse(await attic.sh('kith peers:add root@cellar -p 2222 --json')) as {
@@ -70,10 +70,9 @@ async function ssh({ boot }: Lab): Promise<void> {
 
 async function takeover({ boot }: Lab): Promise<void> {
   const host = await boot('attic');
-  await host.sh(`
-    sudo ln -s /checkout/cli/kith /usr/local/bin/kith
-    mkdir -p .local/share/kith; echo '{"http":8080}' >.local/share/kith/config.json
-    setsid kith agent >log 2>&1 & echo $! >pid`);
+  await host.sh(`sudo ln -s /checkout/cli/kith /usr/local/bin/kith`);
+  await host.sh(`mkdir -p .local/share/kith; echo '{"http":8080}' >.local/share/kith/config.json`);
+  await host.sh(`setsid kith agent >log 2>&1 & echo $! >pid`);
   await host.until('grep ready log');
   await host.sh(DEPLOY_HELLO + MOUNT_VOLUME);
   await host.until(WRITE_NOTE);

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { readScript } from '../../outside/read-script.ts';
 import { ROOT } from '../lib/agent-process.ts';
 import { must, run, type Ran } from '../lib/kith.ts';
 
@@ -15,14 +16,12 @@ const RIGHTS = [
   '--sysctl=net.ipv4.ip_unprivileged_port_start=1024',
 ];
 
-const BOOT = `
-for tree in $(findmnt -lno TARGET -t cgroup,cgroup2); do mount -o remount,bind,rw "$tree"; done
-grep -qw $(hostname) /etc/hosts || echo 127.0.1.1 $(hostname) >>/etc/hosts
-mount --make-rshared /
-exec /lib/systemd/systemd`;
+const BOOT = readScript(import.meta.dirname, 'boot-systemd.sh');
 
 const SHOW_STATE =
   'set +e; exec 2>&1; cat /proc/loadavg; kith ps -a hello; kith logs -a hello -n 20; sudo journalctl -u kith -n 20';
+
+const ADD_SYSTEMD = readScript(import.meta.dirname, 'add-systemd.sh', { MASKED });
 
 export async function docker(...args: readonly string[]): Promise<string> {
   return must(await run('docker', args)).stdout.trim();
@@ -36,13 +35,6 @@ export async function hasImage(name: string): Promise<boolean> {
 export async function buildHostImage(base: string, packages: string, tag: string): Promise<void> {
   if (await hasImage(tag)) return;
   const name = `kith-host-${randomUUID()}`;
-  const script = `
-echo "$0" >/etc/apt/apt.conf.d/00host
-apt-get update -qq
-apt-get install -qq --no-install-recommends -o Dpkg::Options::=--force-unsafe-io systemd sudo ${packages}
-systemctl mask ${MASKED} nginx postgresql redis-server php8.2-fpm
-useradd --create-home --shell /bin/bash ada
-echo 'ada ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ada`;
   const aptSettings = must(await run('apt-config', ['dump', 'Acquire'])).stdout;
   try {
     await docker(
@@ -53,8 +45,9 @@ echo 'ada ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ada`;
       base,
       'sh',
       '-ec',
-      script,
+      ADD_SYSTEMD,
       aptSettings,
+      ...packages.trim().split(/ +/),
     );
     await docker('commit', name, tag);
   } finally {

@@ -2,20 +2,13 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readScript } from '../../outside/read-script.ts';
 import { run, type Ran } from '../lib/kith.ts';
 import { until } from './until.ts';
 
 const PROGRAMS = ['/usr/sbin/avahi-daemon', '/usr/bin/avahi-resolve', '/usr/bin/dbus-daemon'];
 
-/** The new /run hides the real host's D-Bus and Avahi. Ending the script ends both daemons. */
-const SCRIPT = `
-mount -t tmpfs tmpfs /run && mkdir /run/dbus || exit 1
-dbus-daemon --system --nofork --nopidfile --nosyslog & bus=$!
-trap 'kill $avahi; wait $avahi; kill $bus' EXIT
-trap exit TERM
-until [ -S /run/dbus/system_bus_socket ]; do kill -0 $bus || exit 1; sleep 0.05; done
-/usr/sbin/avahi-daemon --file="$1" --no-chroot --no-drop-root --no-rlimits & avahi=$!
-wait $avahi`;
+const SCRIPT = readScript(import.meta.dirname, 'avahi.sh');
 
 /** Avahi in one of the lab's network namespaces, as a device that has a name and looks up others. */
 export class Avahi implements AsyncDisposable {

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { readScript } from '../../outside/read-script.ts';
 import { DEFAULT_STACK } from '../../src/stacks.ts';
 import { inNetwork, KITH } from '../lib/agent-process.ts';
 import { hostProcesses, killHost } from '../lib/host-processes.ts';
@@ -8,14 +9,7 @@ import { must, run } from '../lib/kith.ts';
 import { until } from './until.ts';
 
 const LOAD_MS = 900_000;
-const BOOT = `
-  cd "$0" && exec >>log 2>&1
-  mount --make-rshared /
-  printf 'version = 2\\ndisabled_plugins = ["io.containerd.grpc.v1.cri"]\\n' >containerd.toml
-  containerd --config containerd.toml --root "$0/containerd" --state "$0/run/state" --address "$0/run/containerd.sock" &
-  dockerd --data-root "$0/data" --exec-root "$0/run/exec" --pidfile "$0/run/pid" --containerd "$0/run/containerd.sock" \\
-    -H "unix://$0/run/docker.sock" --exec-opt native.cgroupdriver=cgroupfs --cgroup-parent "/$1" &
-  wait`;
+const BOOT = readScript(import.meta.dirname, 'engine.sh');
 
 /** The Docker Engine of one lab host. It shares a mount namespace with the host's agent, which ends with a power cut. */
 export class LabEngine {

@@ -1,3 +1,4 @@
+import { readScript } from '../../outside/read-script.ts';
 import { must, run } from '../lib/kith.ts';
 
 /** These addresses exist only in the lab's namespaces, which have no route to the outside. */
@@ -24,6 +25,8 @@ export type Loss = {
   /** Drop only multicast DNS. */
   readonly isMulticast?: true;
 };
+
+const RESET_KERNEL = readScript(import.meta.dirname, 'reset-kernel.sh', { LINK });
 
 /** Simulates hosts as network namespaces on one bridge. The real host's network is not changed. */
 export class LabNetwork implements AsyncDisposable {
@@ -75,13 +78,7 @@ export class LabNetwork implements AsyncDisposable {
 
   /** Removes what a reboot would: the interfaces, addresses, settings and rules that Kith added to the host's kernel. */
   async resetKernel(host: number): Promise<void> {
-    const script = `
-      for link in $(ip -brief link show type macvlan | cut -d@ -f1); do ip link delete $link; done
-      ip address flush dynamic
-      echo 0 | tee /proc/sys/net/ipv4/conf/${LINK}/arp_ignore >/proc/sys/net/ipv4/conf/${LINK}/arp_announce
-      nft flush ruleset
-      ip neigh flush all`;
-    must(await run('nsenter', [`--net=/run/netns/${this.namespace(host)}`, 'sh', '-ec', script]));
+    must(await run('nsenter', [`--net=/run/netns/${this.namespace(host)}`, 'sh', '-ec', RESET_KERNEL]));
   }
 
   /** Makes the switch drop frames whose sender is not the host's own MAC address, as Wi-Fi and many hypervisors do. */

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { readScript } from '../../outside/read-script.ts';
 import { findStackEngine } from '../../agent/lib/docker/stack-engine.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { isMet, missingPackages, NEED_NAMES, NEEDS, type NeedName } from '../../test/helpers/needs.ts';
@@ -16,14 +17,7 @@ const ENGINE_START_MS = 60_000;
 const ENGINE_STOP_MS = 30_000;
 const ERROR_LINES = 30;
 
-/** Inside a container, cgroups may not be mounted yet. */
-const MOUNT_CGROUPS = `
-  if [ -e /sys/fs/cgroup/cgroup.controllers ] || [ -d /sys/fs/cgroup/memory ]; then exit; fi
-  mount -t tmpfs -o uid=0,gid=0,mode=0755 cgroup /sys/fs/cgroup || exit
-  for controller in $(awk '!/^#/ && $4 == 1 { print $1 }' /proc/cgroups); do
-    mkdir -p "/sys/fs/cgroup/$controller"
-    mount -t cgroup -o "$controller" cgroup "/sys/fs/cgroup/$controller" || rmdir "/sys/fs/cgroup/$controller"
-  done`;
+const MOUNT_CGROUPS = readScript(import.meta.dirname, 'mount-cgroups.sh');
 
 export async function unmetNeeds(): Promise<NeedName[]> {
   const unmet = NEED_NAMES.filter((name) => !isMet(NEEDS[name]));

@@ -5,7 +5,7 @@
  * 1. The dyno's peer asks every member (`src/peer/leases/leases-part.ts`). A voter promises a slot to one dyno at a time
  *    (`voter.ts`), and any two majorities share a voter (`electorate.ts`).
  * 2. The holder counts from before it asked, and for less time than the voters do. Its lease therefore ends first.
- * 3. A guard outside the agent kills the dyno at that time (`agent/runtimes/lib/lease-guard.ts`).
+ * 3. A guard outside the agent kills the dyno at that time (`agent/runtimes/lib/lease-guard.sh`).
  *
  * A volume that fails over is leased in the same way (`volume-lease.ts`).
  *

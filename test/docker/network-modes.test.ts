@@ -109,6 +109,15 @@ test('a sidecar waits for the tunnel of a VPN whose health check passed too earl
   expect((await linesOf(await waiting)).join()).toContain('tun0');
 });
 
+test('a sidecar does not start if a route of its tunnel cannot be guarded', async () => {
+  // No route fits behind the highest metric.
+  const script = VPN.replace("'route add", "'route add 10.9.0.0/24 metric 4294967295' 'route add");
+  const vpn = await start(script, NET_ADMIN, { isLender: true });
+  await expect(start('true', SIDECAR, { lender: { dyno: vpn, isChecked: false } })).rejects.toThrow(
+    'The kernel did not add the route: unreachable 10.9.0.0/24',
+  );
+});
+
 test('a sidecar stops before its VPN gets a signal', async () => {
   const { vpn, sidecar } = await startPair();
   await stage.runtime.signal(vpn, 'SIGTERM');

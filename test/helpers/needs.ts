@@ -129,6 +129,7 @@ export const NEEDS = {
     packages: { rsyslog: program('rsyslogd'), 'rsyslog-gnutls': '/usr/lib/*/rsyslog/lmnsd_gtls.so' },
   },
   ruby: { packages: { ruby: program('ruby'), bundler: program('bundle') } },
+  shellcheck: { packages: { shellcheck: program('shellcheck') } },
   ssh: { packages: { 'openssh-client': program('ssh-keygen') } },
   zstd: { packages: { zstd: program('zstd') } },
 } as const satisfies Readonly<Record<string, Need>>;

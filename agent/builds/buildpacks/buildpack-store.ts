@@ -2,6 +2,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { access, chown, cp, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readScript } from '../../../outside/read-script.ts';
 import { getUrl } from '../../../outside/get-url.ts';
 import { gitCaEnv } from '../../../outside/git-cas.ts';
 import { replaceFolder } from '../../../outside/replace.ts';
@@ -19,15 +20,7 @@ import { unpackSource } from '../source.ts';
 const FETCH_MS = 2 * 60_000;
 const BYTES_MAX = 200 * 1024 * 1024;
 
-// Not every server allows fetching by commit id, so fall back to the whole history.
-const GIT_FETCH = `
-set -e
-settings=(); for each in "\${@:4}"; do settings+=(-c "$each"); done
-git() { command git "\${settings[@]}" "$@"; }
-git init -q "$1" && cd "$1"
-git fetch -q --depth 1 -- "$2" "$3" || git fetch -q -- "$2" '+refs/*:refs/remotes/all/*'
-git checkout -q FETCH_HEAD 2>/dev/null && [ "$3" = HEAD ] || git checkout -q "$3" 2>/dev/null || git checkout -q FETCH_HEAD
-`;
+const GIT_FETCH = readScript(import.meta.dirname, 'git-fetch.sh');
 
 /** Fetches buildpacks and gives each build a writable copy. */
 export class BuildpackStore {

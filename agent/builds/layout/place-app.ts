@@ -6,6 +6,7 @@
 import { mkdir, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { quote } from 'shlex';
+import { readScript } from '../../../outside/read-script.ts';
 import { folderAdvice } from '../../../src/builds/layout/app-folders.ts';
 import { inFolder, isWithin, parentOf, resolvePath } from '../../../src/builds/layout/paths.ts';
 import type { SourceTree } from '../../../src/builds/layout/source-tree.ts';
@@ -15,6 +16,8 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { diskTree } from './disk-tree.ts';
 import { replaceFile } from './open-source.ts';
+
+const ENTER_FOLDER = readScript(import.meta.dirname, 'enter-folder.sh');
 
 export type Place = {
   readonly appDir: string;
@@ -108,9 +111,6 @@ async function inherit(tree: SourceTree, workspace: Workspace, root: string, fol
 async function writeProfile(root: string, folder: string): Promise<void> {
   for (const name of ['.profile', '.profile.d']) await rm(join(root, name), { recursive: true, force: true });
   await mkdir(join(root, '.profile.d'));
-  const script = `export HOME="$HOME"/${quote(folder)}
-cd "$HOME" || exit
-for KITH_FILE in "$HOME"/.profile.d/*.sh "$HOME"/.profile; do [ ! -f "$KITH_FILE" ] || . "$KITH_FILE"; done
-`;
+  const script = `export HOME="$HOME"/${quote(folder)}\n${ENTER_FOLDER}`;
   await writeFile(join(root, '.profile.d', 'folder.sh'), script);
 }

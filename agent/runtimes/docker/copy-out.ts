@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
+import { readScript } from '../../../outside/read-script.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { engineError, statusOf, within } from '../../lib/docker/engine.ts';
@@ -8,15 +9,7 @@ import { runIn, type EnteredDyno } from './exec.ts';
 const BEGIN_MS_MAX = 30_000;
 const MISSING = 44;
 
-/**
- * Runs `tar` inside the container as the dyno user. It sees the same files as the dyno, including /tmp, and symlinks
- * cannot reach anything that the dyno cannot.
- */
-const SCRIPT = `
-[ -e "$KITH_PATH" ] || [ -L "$KITH_PATH" ] || exit ${MISSING}
-case $KITH_PATH in */) KITH_PATH=\${KITH_PATH%/} ;; esac
-cd -- "$(dirname -- "$KITH_PATH")" && exec tar -c --ignore-failed-read -f - -- "$(basename -- "$KITH_PATH")" 2>/dev/null
-`;
+const SCRIPT = readScript(import.meta.dirname, 'copy-out.sh', { MISSING });
 
 /** Streams a file or directory of a running dyno as a tar. Relative paths start at `/app`. */
 export async function copyOutOf(dyno: EnteredDyno, path: string, tasks: Tasks): Promise<Readable> {

@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { promisify } from 'node:util';
 import type { ContainerCreateOptions } from 'dockerode';
+import { run, RunError } from '../../../outside/run.ts';
 import { reasonOf, unlessGone, within, type Engine } from '../../lib/docker/engine.ts';
 import { ownedBy } from './labels.ts';
 
@@ -24,13 +23,12 @@ export async function runHostScript(
   const argv = ['-c', script, 'kith-guard', ...args];
   try {
     if (process.getuid?.() === 0) {
-      await promisify(execFile)('/bin/sh', argv, { timeout: RUN_MS_MAX });
+      await run('/bin/sh', argv, { withinMs: RUN_MS_MAX });
     } else {
       await within(RUN_MS_MAX, 'a request to update firewall rules', runInHelper(argv, helper));
     }
   } catch (cause) {
-    const { stderr } = cause as { stderr?: string };
-    throw new Error(stderr?.trim() || reasonOf(cause), { cause });
+    throw new Error(cause instanceof RunError ? cause.reason : reasonOf(cause), { cause });
   }
 }
 

@@ -1,4 +1,5 @@
 import type { ContainerCreateOptions } from 'dockerode';
+import { readScript } from '../../../outside/read-script.ts';
 import { engineError, within } from '../../lib/docker/engine.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { ownedBy } from '../docker/labels.ts';
@@ -9,28 +10,7 @@ import { parseOpened } from './opened-files.ts';
 
 const ASK_MS_MAX = 30_000;
 
-/**
- * Exits when the agent does, or has asked nothing for ten minutes. It prints only the plain start of each path, because
- * dynos choose the names.
- */
-const SCRIPT = `
-cd /proc
-while read -r -t 600 what id pids; do
-  [ -n "$pids" ] || pids=$(grep -lsF "$id" [0-9]*/cgroup)
-  if [ $what = fdinfo ]; then
-    for pid in $pids; do grep -rhsE '^(flags|ino):' \${pid%/*}/fdinfo; done
-    echo end
-    continue
-  fi
-  files=
-  for pid in $pids; do
-    pid=\${pid%/*}
-    if read -r _ <$pid/maps; then files+=" $pid/maps"; else files+=" $pid/task/*/maps"; fi
-  done
-  grep -aho '^[^ ]* .w.s [ -~]\\{0,80\\}' /dev/null $files 2>&1
-  echo end
-done
-`;
+const SCRIPT = readScript(import.meta.dirname, 'maps-helper.sh');
 
 type Parts = Pick<DockerParts, 'engine' | 'peer' | 'stackImage'>;
 

@@ -1,22 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readScript } from '../../../outside/read-script.ts';
 
-/**
- * Collects commands until the limit passes or the agent dies, then runs them in reverse. It repeats that while the
- * agent lives, because a stalled agent may still take a step that it has announced.
- */
-const SCRIPT = `
-trap '' TERM HUP INT PIPE
-echo
-wait=$1 all=
-while :; do
-  IFS= read -r -d '' -t "$wait" more
-  status=$? wait=1 all+=$more
-  set -f; IFS=$'\\n'; steps=($all)
-  for ((i = \${#steps[@]} - 1; i >= 0; i--)); do eval "\${steps[i]}"; done
-  ((status > 128)) || exit
-done
-`;
+const SCRIPT = readScript(import.meta.dirname, 'thaw-guard.sh');
 const START_MS_MAX = 10_000;
 
 /** A process that ends a pause if the agent does not. */

@@ -1,19 +1,11 @@
 import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { readScript } from '../../../outside/read-script.ts';
 import { markedProcesses, signalAll } from './process-tree.ts';
 
 const SWEEP_ROUNDS_MAX = 300;
 
-/** Kills marked processes once stdin closes. The kernel closes the pipe no matter how the keeper dies. */
-const SCRIPT = `
-cat >/dev/null
-for round in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16; do
-  for file in $(grep -lsaF "$1" /proc/[0-9]*/environ); do
-    pid=\${file#/proc/}
-    kill -KILL "\${pid%/environ}" 2>/dev/null
-  done
-done
-`;
+const SCRIPT = readScript(import.meta.dirname, 'orphan-killer.sh');
 
 /**
  * Dynos without a namespace do not die with the keeper. This starts a shell that waits for the keeper to exit and then

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { readScript } from '../../../outside/read-script.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { ExecSession } from '../../../src/interfaces/runtime.ts';
 
@@ -9,19 +10,7 @@ const MISSING = 66;
 /** tar's exit status when a file changed while being read. */
 const CHANGED = 1;
 
-/** Archives a path under its basename, as the dyno's user. `/app` and relative paths resolve to the dyno's home. */
-export const COPY_COMMAND = `
-case $${COPY_PATH} in
-  /app) ${COPY_PATH}=$HOME ;;
-  /app/*) ${COPY_PATH}=$HOME/\${${COPY_PATH}#/app/} ;;
-  /*) ;;
-  *) ${COPY_PATH}=$HOME/$${COPY_PATH} ;;
-esac
-[ -e "$${COPY_PATH}" ] || [ -L "$${COPY_PATH}" ] || exit ${MISSING}
-# The folder above home may be closed to the dyno.
-[ "$${COPY_PATH}" -ef "$HOME" ] && [ ! -L "$${COPY_PATH}" ] && exec tar -c -C "$HOME" --transform='s,^\\.,app,S' . 2>/dev/null
-exec tar -c -C "$(dirname -- "$${COPY_PATH}")" -- "$(basename -- "$${COPY_PATH}")" 2>/dev/null
-`;
+export const COPY_COMMAND: string = readScript(import.meta.dirname, 'copy-out.sh', { MISSING });
 
 /**
  * The tar stream from a `COPY_COMMAND` session. Rejects with `not_found` if the path is missing. Failures after the

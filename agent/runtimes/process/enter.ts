@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { readScript } from '../../../outside/read-script.ts';
 import { listProcesses } from '../keeper/process-tree.ts';
 import type { CgroupFiles, DynoRecord, Launch } from '../keeper/protocol.ts';
 import { dropCapabilities } from '../../lib/processes/capabilities.ts';
@@ -10,18 +11,7 @@ import { wrapperArgv } from './wrapper.ts';
 /** `setpriv` flags that keep a command from having more privileges than the dyno. */
 const DROP_ALL = ['--bounding-set=-all', '--no-new-privs'];
 
-/**
- * Without root, bubblewrap puts a dyno in two nested user namespaces. The outer one owns the dyno's mount and pid
- * namespaces, but no process remains in it. It is reachable only through the NS_GET_PARENT ioctl, which Perl can call.
- */
-const ENTER_OUTER_USER_NAMESPACE = `
-my ($pid, @enter) = @ARGV;
-open(my $own, '<', "/proc/$pid/ns/user") or die "$!\\n";
-my $outer = ioctl($own, 0xb702, 0) or die "$!\\n";
-open(my $kept, '<&=', $outer) or die "$!\\n";
-fcntl($kept, 2, 0);
-exec('nsenter', "--target=$pid", "--user=/proc/self/fd/$outer", @enter) or die "$!\\n";
-`;
+const ENTER_OUTER_USER_NAMESPACE = readScript(import.meta.dirname, 'enter.pl');
 
 type Options = {
   readonly record: DynoRecord;

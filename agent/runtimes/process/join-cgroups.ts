@@ -1,14 +1,7 @@
+import { readScript } from '../../../outside/read-script.ts';
 import type { CgroupFiles } from '../keeper/protocol.ts';
 
-/** The shell joins the cgroups before it execs the command, so the command never runs outside them. */
-const JOIN = `
-while [ "$1" != -- ]; do
-  echo 0 >"$1" || exit 1
-  shift
-done
-shift
-exec "$@"
-`;
+const JOIN = readScript(import.meta.dirname, 'join-cgroups.sh');
 
 /** The argv prefix that runs a command in the cgroups. */
 export function joinCgroups(cgroup: CgroupFiles | null): string[] {

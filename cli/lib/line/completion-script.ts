@@ -1,8 +1,11 @@
+import { readScript } from '../../../outside/read-script.ts';
 import type { CommandList } from './command-list.ts';
 
 export type Shell = 'bash' | 'zsh' | 'fish';
 
-const FLAGS = ['--app', '--host', '--json', '--help'];
+const FLAGS = '--app --host --json --help';
+const BASH = readScript(import.meta.dirname, 'completion.sh', { FLAGS });
+const ZSH = readScript(import.meta.dirname, 'completion.zsh', { FLAGS });
 
 /** A script that completes command names (and the flags that nearly all commands have). */
 export function completionScript(shell: Shell, list: CommandList): string {
@@ -11,33 +14,14 @@ export function completionScript(shell: Shell, list: CommandList): string {
 }
 
 function bash({ names }: CommandList): string {
-  // Bash splits words at colons, so completions must omit everything up to the last colon typed.
-  return `_kith() {
-  local line="\${COMP_LINE:0:COMP_POINT}" words
-  local word="\${line##* }"
-  if [[ "$line" == *" "*" "* ]]; then words="${FLAGS.join(' ')}"; else words="${names().join(' ')}"; fi
-  COMPREPLY=($(compgen -W "$words" -- "$word"))
-  local typed="\${word%"\${word##*:}"}"
-  COMPREPLY=("\${COMPREPLY[@]#"$typed"}")
-}
-complete -F _kith kith
-`;
+  return BASH.replace('@commands@', () => names().join(' '));
 }
 
 function zsh({ names, summaryOf }: CommandList): string {
   const rows = names().map(
     (name) => `    '${name.replaceAll(':', String.raw`\:`)}:${quoted(summaryOf(name))}'`,
   );
-  return `#compdef kith
-_kith() {
-  local -a commands
-  commands=(
-${rows.join('\n')}
-  )
-  if (( CURRENT == 2 )); then _describe command commands; else _values flag ${FLAGS.join(' ')}; fi
-}
-compdef _kith kith
-`;
+  return ZSH.replace('@commands@', () => rows.join('\n'));
 }
 
 function fish({ names, summaryOf }: CommandList): string {

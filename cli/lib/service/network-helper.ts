@@ -8,7 +8,7 @@ import { putFile } from './put-file.ts';
 
 const SOCKET = 'kith-network.socket';
 const SERVICE = 'kith-network.service';
-const SOURCES = '{,dist/}agent/{,lib/}network-helper/**/*.{js,ts}';
+const SOURCES = '{,dist/}agent/{,lib/}network-helper/**/*.{js,ts,pl}';
 
 /** A running helper restarts only if it has changed, because its addresses are gone for a moment. */
 export async function installNetworkHelper(): Promise<void> {

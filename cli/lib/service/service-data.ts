@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
+import { readScript } from '../../../outside/read-script.ts';
 import { moveDurably, syncFileSystem } from '../../../outside/replace.ts';
 import { CliError } from '../line/cli-error.ts';
 import { DATA_DIR, SERVICE_USER } from './paths.ts';
@@ -87,12 +88,7 @@ export async function ownData(): Promise<void> {
   await runProgram('chmod', ['700', DATA_DIR]);
 }
 
-/** A shell script, because the Debian package's purge runs after Kith's files are gone. It keeps a person's account. */
-export const DELETE_DATA = `
-if [ -d ${DATA_DIR} ]; then
-  find ${DATA_DIR}/ -xdev -mindepth 1 -delete
-  rm -df ${DATA_DIR} 2>/dev/null || true
-fi
-if [ "$(getent passwd ${SERVICE_USER} | cut -d: -f6)" = ${DATA_DIR} ]; then userdel ${SERVICE_USER}; fi
-rm -rf /etc/systemd/system/kith.service.d
-`;
+export const DELETE_DATA: string = readScript(import.meta.dirname, 'shell/delete-data.sh', {
+  DATA_DIR,
+  SERVICE_USER,
+});

@@ -1,7 +1,10 @@
 /* Both apps answer `/` with their port, so that the other proxies can use the same dynos. */
+import { readScript } from '../../../outside/read-script.ts';
 import type { BenchApp } from '../bench-app.ts';
 import { nginxConfig } from './configs.ts';
 import { PAGE_BYTES } from './shapes.ts';
+
+const PYTHON_SERVER = readScript(import.meta.dirname, 'python-app.py');
 
 export const SMALL: BenchApp = {
   name: 'small',
@@ -22,25 +25,6 @@ export const LARGE: BenchApp = {
   name: 'large',
   files: {
     Procfile: 'web: python3 server.py\n',
-    'server.py': `import http.server, os
-
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = 'HTTP/1.1'
-
-    def do_GET(self):
-        block = memoryview(bytearray(1 << 20))
-        left = int(self.headers.get('Content-Length', 0))
-        while left and (count := self.rfile.readinto(block[:left])):
-            left -= count
-        parts = [block] * int(self.path[1:] or 0) or [os.environ['PORT'].encode()]
-        self.send_response(200)
-        self.send_header('Content-Length', sum(map(len, parts)))
-        self.end_headers()
-        self.wfile.writelines(parts)
-
-    do_POST = do_GET
-
-http.server.ThreadingHTTPServer(('0.0.0.0', int(os.environ['PORT'])), Handler).serve_forever()
-`,
+    'server.py': PYTHON_SERVER,
   },
 };

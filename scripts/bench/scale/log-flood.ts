@@ -1,29 +1,19 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { readScript } from '../../../outside/read-script.ts';
 import { KITH, type AgentProcess } from '../../lib/agent-process.ts';
 import { appRequest } from '../../lib/app-request.ts';
 import { waitFor } from '../cluster.ts';
 
 const WAIT_MS = 120_000;
 
+const SERVER = readScript(import.meta.dirname, 'log-flood-app.py');
+
 /** `GET /RATE/COUNT` writes COUNT lines of 100 bytes, RATE a second, and then `over`. */
 export const FLOOD_FILES: Readonly<Record<string, string>> = {
   Procfile: 'web: exec python3 -S server.py\n',
-  'server.py': `import os, re, socket, time
-server = socket.create_server(('0.0.0.0', int(os.environ['PORT'])))
-while True:
-    with server.accept()[0] as client:
-        request = client.recv(65536)
-        if request:
-            client.sendall(b'HTTP/1.1 200 OK\\r\\nconnection: close\\r\\ncontent-length: 0\\r\\n\\r\\n')
-    if order := re.match(rb'GET /(\\d+)/(\\d+)', request):
-        rate, count, began = int(order[1]), int(order[2]), time.monotonic()
-        for done in range(0, count, 500):
-            time.sleep(max(0, began + done / rate - time.monotonic()))
-            os.write(1, (b'x' * 99 + b'\\n') * 500)
-        os.write(1, b'over\\n')
-`,
+  'server.py': SERVER,
 };
 
 /** A running `kith logs --tail` that counts the flood's lines and those reported as lost. */

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readScript } from '../../../outside/read-script.ts';
 import { inNetwork } from '../../lib/agent-process.ts';
 import { run } from '../../lib/kith.ts';
 import { Avahi } from '../avahi.ts';
@@ -12,14 +13,7 @@ import { WEB_APP } from '../writers.ts';
 import type { Rounds } from './round.ts';
 
 const NAME = `${WEB_APP}.local`;
-const PLAIN_QUERY = `
-  const { encode, decode } = require('dns-packet');
-  const socket = dgram.createSocket('udp4', (bytes) => {
-    console.log(decode(bytes).answers[0].data);
-    process.exit();
-  });
-  socket.send(encode({ questions: [{ name: '${NAME}', type: 'A' }] }), 5353, '224.0.0.251');
-  setTimeout(process.exit, 5000);`;
+const PLAIN_QUERY = readScript(import.meta.dirname, 'plain-query.cjs', { NAME });
 
 export const LOCAL_NAME_ROUNDS: Rounds = {
   'names-follow': {

@@ -1,28 +1,12 @@
 import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { readScript } from '../../../../outside/read-script.ts';
 import type { Stamp } from '../../../../src/databases/redis/stamps.ts';
 import type { ReplicaDyno } from '../../../../src/interfaces/replicas.ts';
 
 const KEEP_MS = 3_600_000;
 
-/** The agent sends the script, because the server's own may be older. The mark saves the next agent a second copy. */
-const KEEP = `set -e
-exec 2>&1
-cd "$HOME/data"
-umask 077
-exec 8<redis
-flock 8
-if ! grep -qsxF "$STAMP" redis/kept; then
-  trap 'rm -rf redis-keeping' EXIT
-  rm -rf redis-keeping
-  mkdir redis-keeping
-  cp -R --reflink=auto redis/appendonlydir redis/users.acl redis-keeping
-  find redis-keeping -exec sync {} +
-  mv -T redis-keeping "redis-kept-$(date -u +%Y%m%dT%H%M%S)"
-  sync .
-  echo "$STAMP" >redis/kept
-fi
-echo kept`;
+const KEEP = readScript(import.meta.dirname, 'keep-data.sh');
 
 /** Copies the files of a server that is not writing to them. `agent/databases/kept-data.ts` moves them out of the volume. */
 export async function keepData(dyno: ReplicaDyno, { timeline, number }: Stamp): Promise<void> {

@@ -1,6 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+import { run } from '../../../../outside/run.ts';
 import { within } from '../../../lib/docker/engine.ts';
 import { Frames } from '../output/frames.ts';
 import { hostContainer, startAttached, type HostHelper } from '../host-script.ts';
@@ -25,8 +24,8 @@ export class RulesetReader {
 
   async read(): Promise<Ruleset> {
     if (process.getuid?.() === 0) {
-      const limits = { timeout: READ_MS_MAX, maxBuffer: BYTES_MAX };
-      return parseRuleset((await promisify(execFile)('/bin/sh', ['-c', PRINT_RULESET], limits)).stdout);
+      const limits = { withinMs: READ_MS_MAX, bytesMax: BYTES_MAX };
+      return parseRuleset(await run('/bin/sh', ['-c', PRINT_RULESET], limits));
     }
     try {
       return parseRuleset(await within(READ_MS_MAX, 'a request to read firewall rules', this.#ask()));

@@ -1,3 +1,5 @@
+import { readScript } from '../../../../outside/read-script.ts';
+
 /** The host's firewall rules as text. A part is empty if its program is missing or has nothing to show. */
 export type Ruleset = {
   /** From `iptables`, which Kith writes to. It uses either of the kernel's two backends. */
@@ -21,16 +23,7 @@ export type NftChain = { readonly table: string; readonly name: string; readonly
 
 export const END_OF_RULESET = '=== end\n';
 
-/** Changes nothing and takes no lock. `nft -s -t` leaves out counters and the elements of sets, which change often. */
-export const PRINT_RULESET = `
-PATH=/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin
-case $(iptables -V) in *nf_tables*) other=iptables-legacy ;; *) other=iptables-nft ;; esac
-echo '=== ipv4'; iptables-save
-echo '=== ipv6'; ip6tables-save
-echo "=== $other"; $other-save
-echo '=== nft'; nft -s -t list ruleset
-echo '=== end'
-`;
+export const PRINT_RULESET: string = readScript(import.meta.dirname, 'print-ruleset.sh');
 
 /** Drops dates and counters, so that equal rules give equal results. */
 export function parseRuleset(printed: string): Ruleset {

@@ -1,6 +1,6 @@
 import type { ContainerCreateOptions } from 'dockerode';
+import { readScript } from '../../../../outside/read-script.ts';
 import { DYNO_UID } from '../../../../src/containers/users.ts';
-import { LEASE_GUARD } from '../../lib/lease-guard.ts';
 import { bind } from '../bind.ts';
 import { LABEL } from '../labels.ts';
 
@@ -18,28 +18,8 @@ const LEASE = '/run/lease';
 const ID = '/run/guarded';
 /** Inside LXC, a container's own /proc/uptime differs from the agent's. */
 const UPTIME = '/run/uptime';
-const WAIT = `LEASE=${LEASE} UPTIME=${UPTIME}\n${LEASE_GUARD}\noutlast $$`;
-
-/**
- * Kills what runs in the container's cgroup. Threads come second: they are many, but in cgroup v1 a process whose first
- * thread has exited shows no cgroup. It repeats for a minute, because the Engine may still be starting the container.
- */
-const KILL = `
-read -r id <${ID}
-[[ $id =~ ^[0-9a-f]{64}$ ]] || exit
-sweep() {
-  for task; do
-    groups=
-    read -r -d '' groups <"$task/cgroup"
-    [[ $groups == *"$id"* ]] && kill -KILL "\${task##*/}"
-  done
-}
-for _ in {1..60}; do
-  sweep /proc/[0-9]*
-  for process in /proc/[0-9]*; do sweep "$process"/task/*; done
-  read -r -t 1 -u 9
-done
-`;
+const WAIT = readScript(import.meta.dirname, 'outlast-lease.sh', { LEASE, UPTIME });
+const KILL = readScript(import.meta.dirname, 'kill-container.sh', { ID });
 
 /**
  * Turns a network holder into the guard of a lease, which works even if the Engine is down or the app's image has no

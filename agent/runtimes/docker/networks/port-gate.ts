@@ -1,4 +1,5 @@
 import { isIPv6 } from 'node:net';
+import { readScript } from '../../../../outside/read-script.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { RouterPort } from '../../../../src/interfaces/runtime.ts';
 import { isEveryAddress, isLoopback, type Place } from '../../../../src/place.ts';
@@ -7,27 +8,7 @@ import type { ExpectedRule } from '../firewall-check/ruleset.ts';
 import { runHostScript, type HostHelper } from '../host-script.ts';
 import type { DynoNetwork } from './network.ts';
 
-/**
- * Opens this peer's ports in the bridge's firewall (firewall.ts). Each peer has its own chains, because peers that share
- * an Engine also share the bridge. A chain is replaced atomically, and removed if it has no rules. Arguments: the
- * bridge, and for each chain the program, its name, the match that leads to it, and its rules as lines.
- */
-const SCRIPT = `
-set -eu
-PATH=/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin
-in=KITH-IN-$1; shift
-while [ $# != 0 ]; do
-  ipt=$1 chain=$2 jump="$3 -j $2" rules=$4; shift 4
-  if [ -n "$rules" ]; then
-    printf '*filter\\n:%s - [0:0]\\n%s\\nCOMMIT\\n' "$chain" "$rules" | $ipt-restore -w 10 --noflush
-    $ipt -w 10 -C "$in" $jump 2>/dev/null || $ipt -w 10 -I "$in" 1 $jump
-  elif $ipt -w 10 -n -L "$chain" >/dev/null 2>&1; then
-    while $ipt -w 10 -D "$in" $jump 2>/dev/null; do :; done
-    $ipt -w 10 -F "$chain"
-    $ipt -w 10 -X "$chain"
-  fi
-done
-`;
+const SCRIPT = readScript(import.meta.dirname, 'port-gate.sh');
 
 type Ports = { readonly internal: readonly number[]; readonly router: readonly RouterPort[] };
 

@@ -3,9 +3,10 @@
  *
  * 1. The sidecar starts once the lender is up (src/placement/shared-networks.ts) and its guard is armed.
  * 2. Before Kith signals the lender, which may then remove its routes, it stops the sidecars.
- * 3. If the lender exits by itself, the guard cuts the network (sidecar-guard.ts). The next lender gets a new one.
+ * 3. If the lender exits by itself, the guard cuts the network (sidecar-guard.pl). The next lender gets a new one.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Container } from 'dockerode';
 import { tunnelRule } from '../../../../src/containers/tunnel-rule.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { DynoSpec } from '../../../../src/interfaces/runtime.ts';
@@ -14,13 +15,15 @@ import { isAlive } from '../../../lib/docker/docker.ts';
 import { statusOf, unlessGone, within } from '../../../lib/docker/engine.ts';
 import type { KnownDynos } from '../known-dynos.ts';
 import { LABEL } from '../labels.ts';
+import { Frames } from '../output/frames.ts';
 import { ownContainers, removeContainer } from '../own-containers.ts';
 import type { DockerParts } from '../parts.ts';
-import { ARMED, TUNNEL_SECONDS, type Lending } from './sidecar-guard.ts';
+import { ARMED, FAILED, TUNNEL_SECONDS, type Lending } from './sidecar-guard.ts';
 import { managesNetwork } from './tun-device.ts';
 
 const ASK_MS_MAX = 30_000;
 const POLL_MS = 200;
+const REASON_LINES_MAX = 3;
 /** Docker's default. It counts towards the lender's own time to stop. */
 const STOP_SECONDS = 10;
 const ALREADY_STOPPED = 304;
@@ -72,6 +75,7 @@ export class Sidecars {
       const said = await within(ASK_MS_MAX, 'a request for container logs', container.logs({ stdout: true }));
       this.#mustLend(spec);
       if (said.includes(ARMED)) return;
+      if (said.includes(FAILED)) throw await notGuarded(container);
       await sleep(POLL_MS);
     }
     throw new PlatformError(
@@ -114,6 +118,19 @@ export class Sidecars {
     if (running?.parts.isLender !== true || this.#closed.has(running)) throw notUp();
     return running;
   }
+}
+
+async function notGuarded(guard: Container): Promise<PlatformError> {
+  const logs = guard.logs({ stderr: true, tail: REASON_LINES_MAX });
+  let said = '';
+  new Frames((bytes) => void (said += bytes.toString())).push(
+    await within(ASK_MS_MAX, 'a request for container logs', logs),
+  );
+  return new PlatformError(
+    'unavailable',
+    `This dyno did not start, because Kith could not block the ways around its VPN's tunnel: ${said.trim().replaceAll('\n', '; ')}`,
+    { hint: "Check the VPN's routes. If `ip` is missing, add the package iproute2 to the stack" },
+  );
 }
 
 function notUp(): PlatformError {

@@ -1,20 +1,10 @@
 import { join } from 'node:path';
+import { readScript } from '../../../../outside/read-script.ts';
 import { mustHold, type Program } from '../home.ts';
 
 const SERVICE = 'urn:schemas-upnp-org:service:ContentDirectory:1';
-/** Asks as a television does. */
-const DISCOVER = `
-import socket
-s = socket.socket(type=socket.SOCK_DGRAM)
-s.settimeout(3)
-lines = ['M-SEARCH * HTTP/1.1', 'HOST: 239.255.255.250:1900', 'MAN: "ssdp:discover"', 'MX: 1', 'ST: ${SERVICE}', '', '']
-s.sendto('\\r\\n'.join(lines).encode(), ('239.255.255.250', 1900))
-print(s.recv(2000).decode())`;
-const RECORD = `
-import sys, wave
-with wave.open(sys.argv[1], 'wb') as song:
-    song.setparams((2, 2, 44100, 0, 'NONE', ''))
-    song.writeframes(b'tune' * 44100)`;
+const DISCOVER = readScript(import.meta.dirname, 'discover.py', { SERVICE });
+const RECORD = readScript(import.meta.dirname, 'record.py');
 /** MiniDLNA lists the folders under the id 64. */
 const BROWSE = `<Envelope><Body><u:Browse xmlns:u="${SERVICE}"><ObjectID>64</ObjectID><BrowseFlag>BrowseDirectChildren</BrowseFlag><Filter>*</Filter></u:Browse></Body></Envelope>`;
 

@@ -1,0 +1,11 @@
+# shellcheck shell=bash
+# Runs a program from the PostgreSQL version that created the data, as `services/postgresql/start` does. Its stderr is
+# held in a file until it exits.
+major=$(cat "$HOME/data/postgresql/PG_VERSION" 2>/dev/null)
+PATH=/usr/lib/postgresql/$major/bin:/usr/pgsql-$major/bin:$HOME/data/upgrade/usr/lib/postgresql/$major/bin:/usr/local/pgsql/bin:$PATH
+said=$(mktemp) || exit
+"$@" 2>"$said"
+status=$?
+[ $status = 0 ] || { printf '%s' '@SAID@'; head --bytes=@SAID_LENGTH_MAX@ "$said"; }
+rm -f "$said"
+exit $status

@@ -1,0 +1,4 @@
+# shellcheck shell=bash
+LEASE=@LEASE@ UPTIME=@UPTIME@
+. ../../lib/lease-guard.sh
+outlast $$
