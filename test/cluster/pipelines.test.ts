@@ -336,7 +336,7 @@ test(
   async () => {
     await using there = await startGitHost();
     const { copy, api } = there;
-    const page = (text: string) => ({ Procfile: 'web: python3 -m http.server $PORT', 'index.html': text });
+    const page = (text: string) => ({ Procfile: 'web: python3 -m http.server $PORT', page: text });
     await copy.commit(page('main'));
     await there.push('main');
     await ash.kith(['networks:allow', '127.0.0.1']);
@@ -347,7 +347,7 @@ test(
     await cedar.kith(['review-apps:enable', '-p', 'journal', '--auto']);
 
     const shows = async (peer: Peer, text: string): Promise<void> => {
-      await eventually(async () => (await peer.request('journal-pr-7')).body.includes(text), {
+      await eventually(async () => (await peer.request('journal-pr-7', '/page')).body.includes(text), {
         withinMs: 2 * WAIT_MS,
         everyMs: 200,
       });

@@ -183,7 +183,8 @@ export class OwnEngine implements AsyncDisposable {
   }
 
   async #importStack(): Promise<void> {
-    const source = spawn('docker', ['run', '--rm', '-i', 'kith/stack:bookworm', 'sh', '-c', TINY_STACK], {
+    const flags = ['--rm', '--log-driver=none', '--network=none'];
+    const source = spawn('docker', ['run', ...flags, 'kith/stack:bookworm', 'sh', '-c', TINY_STACK], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     const target = spawn('docker', ['-H', this.host, 'import', '-', IMAGE], {

@@ -7,7 +7,8 @@ export async function eventually<T>(
   check: () => T | Promise<T>,
   { withinMs = 60_000, everyMs = 20 }: { withinMs?: number; everyMs?: number } = {},
 ): Promise<NonNullable<T>> {
-  const deadline = performance.now() + withinMs;
+  const firstAt = performance.now();
+  const deadline = firstAt + withinMs;
   let last: unknown;
   for (;;) {
     const began = performance.now();
@@ -27,6 +28,9 @@ export async function eventually<T>(
       );
     }
     // A costly check, such as a CLI command, would otherwise take a whole core from the work that it waits for.
-    await sleep(Math.max(everyMs, Math.min(2 * (performance.now() - began), REST_MS_MAX)));
+    const forCostMs = 2 * (performance.now() - began);
+    // A long wait needs fewer checks. This makes it at most a twentieth longer.
+    const forLengthMs = Math.min((began - firstAt) / 20, 4 * everyMs);
+    await sleep(Math.max(everyMs, Math.min(Math.max(forCostMs, forLengthMs), REST_MS_MAX)));
   }
 }
