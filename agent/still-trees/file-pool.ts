@@ -3,9 +3,10 @@ import { join } from 'node:path';
 import { planStaging, TICK_MS_MAX } from '../../src/backups/staging.ts';
 import { pathIn } from '../lib/volume-files/handles.ts';
 import { unless } from '../lib/volume-files/system-calls.ts';
+import { statOf } from '../lib/volume-files/inodes.ts';
+import type { Tables } from '../lib/volume-files/tables.ts';
 import type { FileCopier } from './file-copier.ts';
-import { idOf, readMeta, stampOf, statsOf, type Inode } from './inodes.ts';
-import type { Tables } from './tables.ts';
+import { idOf, readMeta, stampOf, type Inode } from './inodes.ts';
 
 /** Several ticks of the kernel's clock. */
 const SETTLED_MS = 100;
@@ -64,7 +65,7 @@ export class FilePool {
   /** Returns the file's ctime when the copying began. */
   replaceLink(file: Inode): bigint {
     unlinkSync(join(this.#parts.dir, file.id));
-    const stats = statsOf(file.handle);
+    const stats = statOf(file.handle);
     this.#stage({ ...file, stats }, true);
     return stats.ctimeNs;
   }

@@ -1,5 +1,5 @@
 import { rmSync, type BigIntStats } from 'node:fs';
-import { Tables } from './tables.ts';
+import { Tables } from '../lib/volume-files/tables.ts';
 
 const SCHEMA = `
 CREATE TABLE IF NOT EXISTS tree (at);

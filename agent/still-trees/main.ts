@@ -5,12 +5,13 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { messageOf, PlatformError } from '../../src/errors.ts';
 import { isNoSpace } from '../lib/files/no-space.ts';
 import { openRoot } from '../lib/volume-files/handles.ts';
+import { Tables } from '../lib/volume-files/tables.ts';
 import { FileCopier } from './file-copier.ts';
 import { FilePool } from './file-pool.ts';
 import { LastTree } from './last-tree.ts';
 import { PrivateTree } from './private-tree.ts';
 import { POOL, type ThreadData, type TreeFailure, type TreeRequest, type TreeState } from './protocol.ts';
-import { Tables } from './tables.ts';
+import { SCHEMA } from './schema.ts';
 import { VolumeFollower } from './volume-follower.ts';
 
 /** The kernel queues 16,384 events by default. */
@@ -56,7 +57,7 @@ function open(data: ThreadData): Parts {
   mustGoOn();
   const root = owned.adopt(openRoot(source), closeSync);
   const home = owned.adopt(openRoot(dir), closeSync);
-  const tables = owned.use(new Tables(join(dir, 'tables')));
+  const tables = owned.use(new Tables(join(dir, 'tables'), SCHEMA));
   const last = owned.use(new LastTree(lastPath));
   const pool = new FilePool({ ...data, dir: join(dir, POOL), tables, copier });
   const follower = owned.use(new VolumeFollower({ root, tables, pool, mustGoOn }));

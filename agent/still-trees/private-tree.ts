@@ -9,12 +9,13 @@ import {
 } from 'node:fs';
 import { pathIn, setMtime } from '../lib/volume-files/handles.ts';
 import { systemCall } from '../lib/volume-files/system-calls.ts';
+import { statOf, type Kind } from '../lib/volume-files/inodes.ts';
+import type { Tables } from '../lib/volume-files/tables.ts';
 import type { FilePool, FileRow } from './file-pool.ts';
-import { mustOpenInode, openInode, stampOf, statsOf, writeMeta, type Inode, type Meta } from './inodes.ts';
+import { mustOpenInode, openInode, stampOf, writeMeta, type Inode, type Meta } from './inodes.ts';
 import { seenOf, type LastTree, type TreeFile } from './last-tree.ts';
 import { POOL, TREE } from './protocol.ts';
-import type { Tables } from './tables.ts';
-import type { EntryKind, VolumeFollower } from './volume-follower.ts';
+import type { VolumeFollower } from './volume-follower.ts';
 
 /** Beyond this, reading every file again is better than copying those that would deceive restic. */
 const DECEIVING_BYTES_MAX = 2 ** 30;
@@ -24,7 +25,7 @@ const RESTLESS_MAX = 100_000;
 type Entry = {
   readonly folder: string;
   readonly name: string;
-  readonly kind: EntryKind;
+  readonly kind: Kind;
   readonly id: string;
 };
 type Placed = Entry & { readonly path: string };
@@ -69,7 +70,7 @@ export class PrivateTree {
     }
     const folders = "SELECT path, meta FROM placed CROSS JOIN folders USING (id) WHERE kind = 'folder'";
     for (const { path, meta } of tables.each<{ path: string; meta: string }>(folders))
-      writeMeta(home, path, meta);
+      writeMeta(home, path, 'folder', meta);
     return this.#ignoresCtime;
   }
 
@@ -101,7 +102,7 @@ export class PrivateTree {
       const { target } = JSON.parse(meta) as Meta;
       if (target === null) systemCall('mkfifo', pathIn(home, `${path}\0`), 0o600);
       else symlinkSync(Buffer.from(target, 'latin1'), pathIn(home, path));
-      writeMeta(home, path, meta);
+      writeMeta(home, path, kind, meta);
     }
     tables.run('INSERT INTO placed VALUES (?, ?, ?, ?, ?)', path, kind, id, folder, name);
   }
@@ -110,17 +111,17 @@ export class PrivateTree {
     const { home, last } = this.#parts;
     const row = this.#row(placed);
     const from = row.path ?? `${POOL}/${row.id}`;
-    if (row.path === null && row.meta !== null) writeMeta(home, from, row.meta);
+    if (row.path === null && row.meta !== null) writeMeta(home, from, 'file', row.meta);
     using file = mustOpenInode(home, from);
     const firstCtime = this.#check(placed, file, row) ? row.firstCtime : null;
     if (this.#ignoresCtime && last.deceives(placed.path, file.stats, firstCtime)) {
       // A new copy often gets the inode number of the last one.
       if (row.meta !== null) setMtime(file.handle, file.stats.mtimeNs ^ 1n);
       else if (row.path === null && this.#stageLate(file, row)) return this.#placeFile(placed);
-      if (last.deceives(placed.path, statsOf(file.handle), firstCtime)) this.#ignoresCtime = false;
+      if (last.deceives(placed.path, statOf(file.handle), firstCtime)) this.#ignoresCtime = false;
     }
     (row.path === null ? renameSync : linkSync)(pathIn(home, from), pathIn(home, placed.path));
-    this.#note(placed, file, statsOf(file.handle));
+    this.#note(placed, file, statOf(file.handle));
   }
 
   #stageLate(file: Inode, row: FileRow): boolean {
@@ -128,7 +129,7 @@ export class PrivateTree {
     this.#deceivingBytes += Number(file.stats.size);
     if (this.#deceivingBytes > DECEIVING_BYTES_MAX || !pool.takeSpare(file.stats)) return false;
     const ctime = pool.replaceLink(file);
-    const stats = statsOf(file.handle);
+    const stats = statOf(file.handle);
     if (stampOf(stats) !== row.stamp || stats.ctimeNs !== ctime) this.restless.add(row.id);
     return true;
   }
@@ -146,6 +147,7 @@ export class PrivateTree {
   #hidesWrite(placed: Placed): boolean {
     const { follower } = this.#parts;
     follower.readEvents();
+    if (follower.lateWrites.has(placed.id)) return true;
     if (this.#row(placed).isWritten === 0 && !follower.isBlind) return false;
     using folder = follower.openFolder(placed.folder);
     using file = folder === null ? null : openInode(folder.handle, placed.name);
@@ -154,7 +156,7 @@ export class PrivateTree {
 
   #note({ id, path }: Placed, { handle }: Inode, seen: BigIntStats): void {
     const sql = 'UPDATE files SET ctime = ?, seen = ?, path = coalesce(path, ?) WHERE id = ?';
-    this.#parts.tables.run(sql, String(statsOf(handle).ctimeNs), seenOf(seen), path, id);
+    this.#parts.tables.run(sql, String(statOf(handle).ctimeNs), seenOf(seen), path, id);
   }
 
   #row({ id }: Entry): FileRow {

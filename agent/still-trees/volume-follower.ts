@@ -1,14 +1,15 @@
 import { namesIn } from '../lib/volume-files/handles.ts';
 import { IN, Inotify } from '../lib/volume-files/inotify.ts';
+import { kindOf } from '../lib/volume-files/inodes.ts';
+import type { Tables } from '../lib/volume-files/tables.ts';
 import type { FilePool } from './file-pool.ts';
 import { mustOpenInode, openInode, readMeta, type Inode } from './inodes.ts';
-import type { Tables } from './tables.ts';
+import { LateWrites } from './late-writes.ts';
 
 /** In the table `dirty`, these stand for all names of a folder, and for its own metadata. No file can have them. */
 const [ALL, SELF] = ['/', ''];
 const MARK = 'INSERT OR IGNORE INTO dirty';
 
-export type EntryKind = 'folder' | 'file' | 'special';
 type FolderRow = { readonly watch: number | null; readonly parent: string; readonly name: string };
 type Parts = {
   readonly root: number;
@@ -20,12 +21,14 @@ type Parts = {
 /** Keeps the tables and the pool in step with a volume. After a pass during which no dyno ran, they are exact. */
 export class VolumeFollower implements Disposable {
   readonly rootId: string;
+  readonly lateWrites: LateWrites;
   readonly #parts: Parts;
   readonly #inotify = new Inotify();
   #isBlind = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.lateWrites = new LateWrites(parts.tables);
     using root = mustOpenInode(parts.root, '.');
     this.rootId = root.id;
     this.#noteFolder(root, '', '');
@@ -39,6 +42,7 @@ export class VolumeFollower implements Disposable {
   pass(mapped: Iterable<bigint>): void {
     const { tables, pool } = this.#parts;
     this.readEvents();
+    this.lateWrites.clear();
     if (this.isBlind) tables.run('UPDATE files SET isWritten = 1 WHERE meta IS NOT NULL');
     tables.run(`${MARK} SELECT id, ? FROM folders ${this.#isBlind ? '' : 'WHERE watch IS NULL'}`, ALL);
     this.#isBlind = false;
@@ -57,11 +61,13 @@ export class VolumeFollower implements Disposable {
 
   readEvents(): void {
     const { tables } = this.#parts;
-    for (const { watch, mask, name } of this.#inotify.drain()) {
+    for (const event of this.#inotify.drain()) {
+      const { watch, mask, name } = event;
       if ((mask & IN.OVERFLOW) !== 0) this.#isBlind = true;
       const folder = tables.get<{ id: string }>('SELECT id FROM folders WHERE watch = ?', watch)?.id;
       if (folder === undefined) continue;
       tables.run(`${MARK} VALUES (?, ?)`, folder, name);
+      this.lateWrites.note(folder, event);
       if ((mask & (IN.MODIFY | IN.CLOSE_WRITE)) === 0) continue;
       tables.run(
         'UPDATE files SET isWritten = 1 WHERE id = (SELECT id FROM entries WHERE folder = ? AND name = ?)',
@@ -137,14 +143,17 @@ export class VolumeFollower implements Disposable {
     const { tables, pool, mustGoOn } = this.#parts;
     mustGoOn();
     using inode = openInode(folder.handle, name);
-    const kind = inode === null ? null : kindOf(inode);
+    const kind = inode === null ? null : kindOf(inode.stats);
     if (inode === null || kind === null) {
       tables.run('DELETE FROM entries WHERE folder = ? AND name = ?', folder.id, name);
       return;
     }
     if (kind === 'folder') this.#noteFolder(inode, folder.id, name);
     if (kind === 'file') pool.update(folder.handle, name, inode);
-    const meta = kind === 'special' ? readMeta(inode) : null;
+    const meta = kind === 'symlink' || kind === 'fifo' ? readMeta(inode) : null;
+    // Its other names get no event.
+    if (meta !== null)
+      tables.run('UPDATE entries SET meta = ? WHERE id = ? AND kind = ?', meta, inode.id, kind);
     tables.run('REPLACE INTO entries VALUES (?, ?, ?, ?, ?)', folder.id, name, kind, inode.id, meta);
   }
 
@@ -166,11 +175,4 @@ export class VolumeFollower implements Disposable {
   #folder(id: string): FolderRow | undefined {
     return this.#parts.tables.get<FolderRow>('SELECT watch, parent, name FROM folders WHERE id = ?', id);
   }
-}
-
-/** Sockets and devices are left out. */
-function kindOf({ stats }: Inode): EntryKind | null {
-  if (stats.isDirectory()) return 'folder';
-  if (stats.isFile()) return 'file';
-  return stats.isSymbolicLink() || stats.isFIFO() ? 'special' : null;
 }

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
-import { closeSync, fstatSync, mkdirSync, readFileSync } from 'node:fs';
+import { type BigIntStats, closeSync, fstatSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Duplex } from 'node:stream';
 import { pino } from 'pino';
@@ -122,7 +122,7 @@ export function removeTree(path: string) {
 }
 
 /** Everything that a copy must keep, by path. A second name of a file shows the first. */
-export function treeOf(folder: string) {
+export function treeOf(folder: string, sharesInode = (_: BigIntStats) => true) {
   const tree: Record<string, string> = {};
   const firstNames = new Map<bigint, string>();
   const visit = (handle: number, path: string) => {
@@ -135,7 +135,7 @@ export function treeOf(folder: string) {
       [stat.mode.toString(8), stat.uid, stat.gid, stat.mtimeNs, contents, readXattrs(handle).join()].join(
         ' ',
       );
-    firstNames.set(stat.ino, path);
+    if (sharesInode(stat)) firstNames.set(stat.ino, path);
     if (stat.isDirectory())
       for (const name of [...namesIn(handle)].sort()) visit(openHandle(handle, name)!, `${path}/${name}`);
     closeSync(handle);

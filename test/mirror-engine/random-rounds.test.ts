@@ -20,11 +20,11 @@ test(
     const change = (count: number) => folders.forEach((folder) => changeAtRandom(folder, draw, count));
     let feed = hosts.feed('a', volumes);
     await feed.round({ signal });
-    let stored = folders.map(treeOf);
+    let stored = folders.map((folder) => treeOf(folder));
     let frozen = stored;
     hosts.onFreeze = () => {
       change(4);
-      frozen = folders.map(treeOf);
+      frozen = folders.map((folder) => treeOf(folder));
     };
     hosts.onThaw = () => {
       change(2);
@@ -32,7 +32,7 @@ test(
     };
     for (let round = 1; round <= ROUNDS; round += 1) {
       change(10);
-      frozen = folders.map(treeOf);
+      frozen = folders.map((folder) => treeOf(folder));
       let writes = round % 2 === 0 ? Infinity : draw(16);
       hosts.onWrite = () => writes-- > 0;
       const failure: unknown = await feed.round({ signal }).then(

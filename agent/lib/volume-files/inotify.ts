@@ -2,14 +2,22 @@ import { constants, readSync } from 'node:fs';
 import { pathOf } from './handles.ts';
 import { systemCall, unless } from './system-calls.ts';
 
-/** `name` is empty if the event is about the watched inode itself. */
-export type InotifyEvent = { readonly watch: number; readonly mask: number; readonly name: string };
+/** `name` is empty if the event is about the watched inode itself. The two events of a rename share a `cookie`. */
+export type InotifyEvent = {
+  readonly watch: number;
+  readonly mask: number;
+  readonly cookie: number;
+  readonly name: string;
+};
 
 /** See inotify(7). `NAMES` covers creating, deleting and renaming. */
 export const IN = {
   MODIFY: 0x2,
   ATTRIB: 0x4,
   CLOSE_WRITE: 0x8,
+  MOVED_FROM: 0x40,
+  MOVED_TO: 0x80,
+  CREATE: 0x100,
   NAMES: 0x3c0,
   OVERFLOW: 0x4000,
   IGNORED: 0x8000,
@@ -49,7 +57,12 @@ export class Inotify implements Disposable {
       const start = at + HEAD_BYTES;
       const end = start + events.readUInt32LE(at + 12);
       const name = end === start ? '' : events.toString('latin1', start, events.indexOf(0, start));
-      yield { watch: events.readInt32LE(at), mask: events.readUInt32LE(at + 4), name };
+      yield {
+        watch: events.readInt32LE(at),
+        mask: events.readUInt32LE(at + 4),
+        cookie: events.readUInt32LE(at + 8),
+        name,
+      };
       at = end;
     }
   }

@@ -20,20 +20,12 @@ import {
   writeSync,
 } from 'node:fs';
 import { mayChangeOwners } from '../../lib/processes/capabilities.ts';
-import { pathOf, setMtime } from '../../lib/volume-files/handles.ts';
+import { pathOf } from '../../lib/volume-files/handles.ts';
 import { systemCall, unless } from '../../lib/volume-files/system-calls.ts';
-import { writeXattrs } from '../../lib/volume-files/xattrs.ts';
-import {
-  type Attributes,
-  type Change,
-  CHUNK_BYTES,
-  damaged,
-  type Kind,
-  type Link,
-  readChanges,
-} from './changes.ts';
+import { type Attributes, type Kind, statOf, writeAttributes } from '../../lib/volume-files/inodes.ts';
+import { type Change, CHUNK_BYTES, damaged, type Link, readChanges } from './changes.ts';
 import type { FileIndex, Node } from './file-index.ts';
-import { closing, stampOf, statOf } from './inodes.ts';
+import { closing, stampOf } from './inodes.ts';
 import { MirrorTree } from './mirror-tree.ts';
 import { keepUnclear } from '../verification/keep-unclear.ts';
 
@@ -178,15 +170,11 @@ export function punch(fd: number, start: number, end: number): void {
 
 export function setAttributes(handle: number, { kind, attributes }: Node): void {
   if (attributes === null) return;
-  const { mode, uid, gid, mtimeNs, xattrs = [] } = JSON.parse(attributes) as Attributes;
+  const wanted = JSON.parse(attributes) as Attributes;
   // A user namespace may lack the owner.
-  if (mayChangeOwners()) unless(['EINVAL'], () => chownSync(pathOf(handle), uid, gid));
-  if (kind !== 'symlink') {
-    // An ACL can take away the right to write the other attributes, so it comes last.
-    writeXattrs(handle, xattrs.toReversed());
-    // Files lose setuid and setgid, as in archives. An agent without privileges must still be able to read everything.
-    const [kept, readable] = kind === 'folder' ? [0o7777, 0o500] : [0o1777, 0o400];
-    chmodSync(pathOf(handle), (mode & kept) | (mayChangeOwners() ? 0 : readable));
-  }
-  setMtime(handle, BigInt(mtimeNs));
+  if (mayChangeOwners()) unless(['EINVAL'], () => chownSync(pathOf(handle), wanted.uid, wanted.gid));
+  // Files lose setuid and setgid, as in archives. An agent without privileges must still be able to read everything.
+  const [kept, readable] = kind === 'folder' ? [0o7777, 0o500] : [0o1777, 0o400];
+  const mode = (wanted.mode & kept) | (mayChangeOwners() ? 0 : readable);
+  writeAttributes(handle, kind, { ...wanted, mode });
 }

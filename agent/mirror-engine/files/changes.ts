@@ -1,15 +1,7 @@
 import { readSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
-import type { Xattrs } from '../../lib/volume-files/xattrs.ts';
+import type { Attributes, Kind } from '../../lib/volume-files/inodes.ts';
 
-export type Kind = 'file' | 'folder' | 'symlink' | 'fifo';
-export type Attributes = {
-  readonly mode: number;
-  readonly uid: number;
-  readonly gid: number;
-  readonly mtimeNs: string;
-  readonly xattrs?: Xattrs;
-};
 export type Link = { readonly id: number; readonly parent: number; readonly name: string };
 
 /** One step from a tree to the next. `id` names a node, which is an inode with any number of names. */

@@ -10,10 +10,11 @@
 import { type BigIntStats, statfsSync } from 'node:fs';
 import { openToRead } from '../../lib/volume-files/handles.ts';
 import { systemCall } from '../../lib/volume-files/system-calls.ts';
-import type { Attributes, Emit } from './changes.ts';
+import { type Attributes, attributesOf, statOf } from '../../lib/volume-files/inodes.ts';
+import type { Emit } from './changes.ts';
 import { BLOCK_BYTES, compareChunks, type Comparison } from './compare-chunks.ts';
 import type { Node } from './file-index.ts';
-import { attributesOf, closing, contentStampOf, stampOf, statOf } from './inodes.ts';
+import { closing, contentStampOf, stampOf } from './inodes.ts';
 import { type Suspects, WHY } from './suspects.ts';
 import type { FormerIndex } from '../verification/former-index.ts';
 

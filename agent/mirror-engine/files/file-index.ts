@@ -1,6 +1,7 @@
 import { join } from 'node:path';
+import type { Attributes, Kind } from '../../lib/volume-files/inodes.ts';
 import type { Spot } from '../verification/spots.ts';
-import { type Attributes, type Change, CHUNK_BYTES, type Kind, type Link, ROOT } from './changes.ts';
+import { type Change, CHUNK_BYTES, type Link, ROOT } from './changes.ts';
 import { IndexDatabase } from './index-database.ts';
 
 export type Node = {

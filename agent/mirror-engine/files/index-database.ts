@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { DatabaseSync, type SQLInputValue, type StatementSync } from 'node:sqlite';
+import type { SQLInputValue } from 'node:sqlite';
+import { Tables } from '../../lib/volume-files/tables.ts';
 import { ROOT } from './changes.ts';
 
 const SCHEMA = `
@@ -25,51 +26,44 @@ const CORRUPT = [11, 26];
 /** Always inside a transaction. Closing it discards everything since the last commit. */
 export class IndexDatabase implements Disposable {
   readonly #dir: string;
-  readonly #database: DatabaseSync;
-  readonly #statements = new Map<string, StatementSync>();
+  readonly #tables: Tables;
 
   constructor(dir: string) {
     mkdirSync(dir, { recursive: true, mode: 0o700 });
     this.#dir = dir;
-    this.#database = new DatabaseSync(join(dir, 'index.db'));
+    this.#tables = this.#guard(() => new Tables(join(dir, 'index.db'), SCHEMA));
     try {
-      this.#guard(() => this.#database.exec(SCHEMA));
       this.run(
         "INSERT OR IGNORE INTO facts VALUES ('token', ?), ('key', ?)",
         newToken(),
         randomBytes(32).toString('hex'),
       );
     } catch (error) {
-      this.#database.close();
+      this.#tables[Symbol.dispose]();
       throw error;
     }
   }
 
   run(sql: string, ...values: SQLInputValue[]): void {
-    this.#guard(() => this.#prepare(sql).run(...values));
+    this.#guard(() => this.#tables.run(sql, ...values));
   }
 
   all<Row>(sql: string, ...values: SQLInputValue[]): Row[] {
-    return this.#guard(() => this.#prepare(sql).all(...values)) as Row[];
+    return this.#guard(() => this.#tables.all<Row>(sql, ...values));
   }
 
   /** Nothing may be written until the last row has been read. */
   each<Row>(sql: string): Iterable<Row> {
-    return this.#prepare(sql).iterate() as Iterable<Row>;
+    return this.#tables.each(sql);
   }
 
   commit(): void {
-    this.#database.exec('COMMIT; BEGIN');
+    this.#tables.run('COMMIT');
+    this.#tables.run('BEGIN');
   }
 
   [Symbol.dispose](): void {
-    if (this.#database.isOpen) this.#database.close();
-  }
-
-  #prepare(sql: string): StatementSync {
-    let statement = this.#statements.get(sql);
-    if (statement === undefined) this.#statements.set(sql, (statement = this.#database.prepare(sql)));
-    return statement;
+    this.#tables[Symbol.dispose]();
   }
 
   /** A corrupt index is deleted, so that the next attempt builds it again. */

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { mayChangeOwners } from '../../lib/processes/capabilities.ts';
 import { openHandle, openRoot, pathIn, pathOf } from '../../lib/volume-files/handles.ts';
 import { systemCall } from '../../lib/volume-files/system-calls.ts';
+import { statOf } from '../../lib/volume-files/inodes.ts';
 import { damaged, type Link, ROOT } from './changes.ts';
 import type { FileIndex } from './file-index.ts';
-import { statOf } from './inodes.ts';
 import { OpenFolders } from './open-folders.ts';
 
 /** Beyond this, one sync of the file system is faster, although it also waits for other programs' writes. */

@@ -1,10 +1,11 @@
 import { createSecretKey } from 'node:crypto';
 import { closeSync, statSync } from 'node:fs';
 import { namesIn, openHandle, openRoot, targetOf } from '../../lib/volume-files/handles.ts';
+import { kindOf, statOf } from '../../lib/volume-files/inodes.ts';
 import { type Emit, type Link, ROOT } from './changes.ts';
 import { compareNode, folderStampOf, type Pass, timesMappings } from './compare-node.ts';
 import type { FileIndex, Node } from './file-index.ts';
-import { closing, inodeOf, kindOf, stampOf, statOf } from './inodes.ts';
+import { closing, inodeOf, stampOf } from './inodes.ts';
 import { naming } from './naming.ts';
 import { OpenFolders } from './open-folders.ts';
 import { type Suspects, WHY } from './suspects.ts';

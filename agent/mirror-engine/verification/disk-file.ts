@@ -1,9 +1,10 @@
 import { chmodSync, closeSync, constants, openSync, readSync } from 'node:fs';
 import { openToRead, pathOf, setMtime } from '../../lib/volume-files/handles.ts';
 import { hasCode, systemCall, unless } from '../../lib/volume-files/system-calls.ts';
+import { statOf } from '../../lib/volume-files/inodes.ts';
 import { punch, writeRuns } from '../files/apply-batch.ts';
 import { CHUNK_BYTES } from '../files/changes.ts';
-import { closing, statOf } from '../files/inodes.ts';
+import { closing } from '../files/inodes.ts';
 
 const F_SETFL = 4;
 /** Direct IO needs memory that is aligned to the disk's blocks. */

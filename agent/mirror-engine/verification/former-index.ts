@@ -2,9 +2,10 @@ import { createSecretKey } from 'node:crypto';
 import { cpSync, existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { unless } from '../../lib/volume-files/system-calls.ts';
+import { statOf } from '../../lib/volume-files/inodes.ts';
 import { fitsSums, type RotTest } from '../files/compare-chunks.ts';
 import { FileIndex } from '../files/file-index.ts';
-import { stampOf, statOf } from '../files/inodes.ts';
+import { stampOf } from '../files/inodes.ts';
 
 /**
  * What the writer knew about its files before it took over a holder's index. It is kept until the next instant, because

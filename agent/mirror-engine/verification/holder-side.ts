@@ -1,9 +1,10 @@
 import { hash } from 'node:crypto';
 import { chmodSync, lstatSync } from 'node:fs';
 import { namesIn, pathIn, pathOf, targetOf } from '../../lib/volume-files/handles.ts';
+import { kindOf, statOf } from '../../lib/volume-files/inodes.ts';
 import { setAttributes } from '../files/apply-batch.ts';
 import type { FileIndex, Node } from '../files/file-index.ts';
-import { closing, kindOf, stampOf, statOf } from '../files/inodes.ts';
+import { closing, stampOf } from '../files/inodes.ts';
 import type { Opener, Side } from './inspector.ts';
 import type { Scope } from './requests.ts';
 import { MISFIT } from './spots.ts';

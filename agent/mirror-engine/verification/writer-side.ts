@@ -1,9 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { statOf } from '../../lib/volume-files/inodes.ts';
 import { CHUNK_BYTES } from '../files/changes.ts';
 import { isUnwritten, timesMappings } from '../files/compare-node.ts';
 import type { FileIndex, Node } from '../files/file-index.ts';
-import { stampOf, statOf } from '../files/inodes.ts';
+import { stampOf } from '../files/inodes.ts';
 import { type Suspects, WHY } from '../files/suspects.ts';
 import type { Side } from './inspector.ts';
 import type { Spot } from './spots.ts';
