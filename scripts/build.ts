@@ -18,6 +18,7 @@ await bundleCli(join(dist, 'cli', 'main.js'), join(dist, 'cli', 'bundle'));
 const scripts = globSync('{agent,cli,outside}/**/*.{sh,zsh,pl,lua,mjs}', { cwd: root });
 for (const path of [...scripts, 'cli/kith', 'scripts/stack', 'buildpacks', 'dashboard', 'services'])
   cpSync(join(root, path), join(dist, path), { recursive: true });
+cpSync(join(root, 'src/api/responses.json'), join(dist, 'src/api/responses.json'));
 const bundler = [join(root, 'agent/api/dashboard/bundle.ts'), join(root, 'dashboard/main.tsx')];
 writeFileSync(
   join(dist, 'dashboard/bundle.json'),

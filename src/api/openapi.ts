@@ -4,15 +4,26 @@ import type { Endpoint } from './endpoint.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
+/** The contents of `responses.json`, which `npm run openapi` derives from the endpoints' `result` types. */
+export type ResponseSchemas = {
+  /** By method and path, such as `GET /apps/:app`. */
+  readonly results: Readonly<Record<string, Json>>;
+  readonly components: Readonly<Record<string, Json>>;
+};
+
 const DESCRIPTION =
   "Kith's implementation of the Heroku Platform API. Paths under /kith/ are Kith extensions. Any peer serves the whole cluster.";
 
 /** Generates an OpenAPI 3.1 document from the same declarations that validate requests. */
-export function openApi(endpoints: readonly Endpoint[], version: string): Json {
+export function openApi(
+  endpoints: readonly Endpoint[],
+  { results, components }: ResponseSchemas,
+  version: string,
+): Json {
   const paths: Record<string, Record<string, Json>> = {};
   for (const each of endpoints) {
     const path = each.path.replace(/:(\w+)/g, '{$1}');
-    (paths[path] ??= {})[each.method.toLowerCase()] = operation(each);
+    (paths[path] ??= {})[each.method.toLowerCase()] = operation(each, results[`${each.method} ${each.path}`]);
   }
   return {
     openapi: '3.1.0',
@@ -20,7 +31,7 @@ export function openApi(endpoints: readonly Endpoint[], version: string): Json {
     paths,
     components: {
       securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
-      schemas: { Error: ERROR_SCHEMA },
+      schemas: { ...components, Error: ERROR_SCHEMA },
     },
     security: [{ token: [] }],
   };
@@ -39,9 +50,11 @@ const ERROR_SCHEMA = {
 
 const BYTES = { content: { 'application/octet-stream': {} } };
 
-function operation(endpoint: Endpoint): Json {
+function operation(endpoint: Endpoint, result: Json | undefined): Json {
   const names = [...endpoint.path.matchAll(/:(\w+)/g)].map(([, name]) => name);
   const body = bodySchema(endpoint);
+  const success = endpoint.isStream ? BYTES : { content: { 'application/json': { schema: result } } };
+  const isList = endpoint.method === 'GET' && result?.type === 'array';
   const failure = { content: { 'application/json': { schema: { $ref: '#/components/schemas/Error' } } } };
   return {
     summary: endpoint.title,
@@ -64,7 +77,8 @@ function operation(endpoint: Endpoint): Json {
       ? {}
       : { requestBody: { required: true, content: { 'application/json': { schema: body } } } }),
     responses: {
-      [endpoint.status]: { description: endpoint.title, ...(endpoint.isStream ? BYTES : {}) },
+      [endpoint.status]: { description: endpoint.title, ...success },
+      ...(isList && { 206: { description: 'One page. The header `Next-Range` names the next', ...success } }),
       default: { description: 'An error', ...failure },
     },
   };

@@ -1,8 +1,11 @@
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { ALL_ROUTES } from '../../agent/api/resources/all-routes.ts';
+import { deriveResponses, RESPONSES_FILE } from '../../scripts/openapi.ts';
 import { ERROR_CODES } from '../../src/errors.ts';
 import type { Endpoint } from '../../src/api/endpoint.ts';
 import { at, startApi } from './harness.ts';
+import { PublishedApi } from './published-api.ts';
 
 /** The tests in this file check rules that apply to every endpoint. */
 const ENDPOINTS = ALL_ROUTES.map(({ endpoint }) => endpoint);
@@ -113,6 +116,42 @@ test('the published schemas list every endpoint and its request body', async () 
     definitions: Record<string, { links: unknown[] }>;
   };
   expect(Object.values(hyper.definitions).flatMap(({ links }) => links)).toHaveLength(ENDPOINTS.length);
+});
+
+test('the schemas of responses are current', () => {
+  expect(readFileSync(RESPONSES_FILE, 'utf8').split('\n'), 'Run `npm run openapi`').toEqual(
+    deriveResponses().split('\n'),
+  );
+});
+
+test('every operation describes its response, and answers as described', async () => {
+  await using api = await startApi();
+  const published = new PublishedApi((await api.call('GET', '/openapi.json')).body);
+  const endpoints = ENDPOINTS.filter(({ isStream }) => !isStream);
+  expect(
+    endpoints.filter((each) => published.schemaOf(each.method, each.path, each.status) === undefined),
+  ).toEqual([]);
+  expect(published.faultsOf('GET', '/apps', 200, [{ name: 7 }])).toContain(
+    'GET /apps: /0/name must be string',
+  );
+  await api.deployedApp('blog');
+  const faults: string[] = [];
+  // The app is deleted last.
+  for (const endpoint of [
+    ...endpoints.filter(({ method }) => method !== 'DELETE'),
+    ...endpoints
+      .filter(({ method }) => method === 'DELETE')
+      .toSorted((a, b) => b.path.length - a.path.length),
+  ]) {
+    const { method, path } = endpoint;
+    const { status, body } = await api.call(
+      method,
+      pathFor(endpoint),
+      endpoint.body === null ? undefined : {},
+    );
+    faults.push(...published.faultsOf(method, path, status, body));
+  }
+  expect(faults).toEqual([]);
 });
 
 test('unsupported Heroku endpoints suggest an alternative', async () => {

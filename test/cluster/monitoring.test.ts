@@ -5,6 +5,7 @@ import { afterAll, expect, test } from 'vitest';
 import { createClusterCa, issueLeaf } from '../../agent/api/ca.ts';
 import type { ChannelResource, ChannelTestResource } from '../../src/api/monitoring/channel.ts';
 import type { AppMetricsResource } from '../../src/api/monitoring/metrics.ts';
+import { PublishedApi } from '../api/published-api.ts';
 import { certificateFor } from '../helpers/certificates.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
@@ -171,6 +172,21 @@ test('the doctor on each peer names a log drain that is refused, without its sec
   }
   await ash.kith(['drains:remove', token, '-a', 'blog']);
   await expect.poll(() => get('/kith/doctor'), SOON).not.toContain('drain_failing');
+});
+
+test('answers as /openapi.json describes, for the cluster and for an app that runs', LONG, async () => {
+  const published = new PublishedApi(await birch.call('/openapi.json'));
+  const paths = published.readablePaths().filter((path) => !path.replace('{app}', '').includes('{'));
+  const faults: string[] = [];
+  let successes = 0;
+  for (const path of paths) {
+    const headers = { authorization: `Bearer ${birch.token}`, connection: 'close' };
+    const response = await fetch(birch.api + path.replace('{app}', 'blog'), { headers });
+    faults.push(...published.faultsOf('GET', path, response.status, await response.json()));
+    if (response.ok) successes += 1;
+  }
+  expect(faults).toEqual([]);
+  expect(successes).toBeGreaterThan(60);
 });
 
 test('keeps the history across a restart, and names a missing peer', LONG, async () => {
