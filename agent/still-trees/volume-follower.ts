@@ -41,7 +41,7 @@ export class VolumeFollower implements Disposable {
 
   pass(mapped: Iterable<bigint>): void {
     const { tables, pool } = this.#parts;
-    this.readEvents();
+    this.readEvents({ areLate: false });
     this.lateWrites.clear();
     if (this.isBlind) tables.run('UPDATE files SET isWritten = 1 WHERE meta IS NOT NULL');
     tables.run(`${MARK} SELECT id, ? FROM folders ${this.#isBlind ? '' : 'WHERE watch IS NULL'}`, ALL);
@@ -59,7 +59,8 @@ export class VolumeFollower implements Disposable {
     while (this.#visitDirty());
   }
 
-  readEvents(): void {
+  /** A pass covers the events before it, so the freeze need not wait for `lateWrites` to follow them. */
+  readEvents({ areLate }: { readonly areLate: boolean } = { areLate: true }): void {
     const { tables } = this.#parts;
     for (const event of this.#inotify.drain()) {
       const { watch, mask, name } = event;
@@ -67,7 +68,7 @@ export class VolumeFollower implements Disposable {
       const folder = tables.get<{ id: string }>('SELECT id FROM folders WHERE watch = ?', watch)?.id;
       if (folder === undefined) continue;
       tables.run(`${MARK} VALUES (?, ?)`, folder, name);
-      this.lateWrites.note(folder, event);
+      if (areLate) this.lateWrites.note(folder, event);
       if ((mask & (IN.MODIFY | IN.CLOSE_WRITE)) === 0) continue;
       tables.run(
         'UPDATE files SET isWritten = 1 WHERE id = (SELECT id FROM entries WHERE folder = ? AND name = ?)',
