@@ -28,6 +28,8 @@ export type Endpoint<Body = unknown, Result = unknown, Input = unknown, M = Meth
   readonly types?: { readonly input: Input; readonly result: Result };
   /** The usual success status. */
   readonly status: 200 | 201 | 202;
+  /** The status is 202 instead if the work goes on after the response. */
+  readonly mayBePending: boolean;
   /** The endpoint exposes config vars, directly or indirectly, so the scopes `read` and `write` are not enough. */
   readonly isProtected: boolean;
   /** Overrides the scope implied by `method` and `isProtected`. See the table in `src/api/people/scopes.ts`. */
@@ -58,6 +60,7 @@ type Fields<Body, Result, Input> = {
   readonly body?: z.ZodType<Body, Input>;
   readonly result?: Json<Result>;
   readonly status?: Endpoint['status'];
+  readonly mayBePending?: boolean;
   readonly isProtected?: boolean;
   readonly scope?: NonNullable<Endpoint['scope']>;
   readonly isForProviders?: boolean;
@@ -80,7 +83,20 @@ function endpoint<Body, Result, Input, M, Path>(
   path: Path,
   fields: Fields<Body, Result, Input>,
 ): Endpoint<Body, Result, Input, M, Path> {
-  const { title, needs, orNeeds = null, body = null, status = 200 } = fields;
+  const { title, needs, orNeeds = null, body = null, status = 200, mayBePending = false } = fields;
   const { isProtected = false, scope = null, isForProviders = false, isStream = false } = fields;
-  return { method, path, title, needs, orNeeds, body, status, isProtected, scope, isForProviders, isStream };
+  return {
+    method,
+    path,
+    title,
+    needs,
+    orNeeds,
+    body,
+    status,
+    mayBePending,
+    isProtected,
+    scope,
+    isForProviders,
+    isStream,
+  };
 }

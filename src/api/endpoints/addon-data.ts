@@ -8,6 +8,7 @@ export const addonDataEndpoints = {
     title: "Rotate an add-on's credentials",
     needs: 'user',
     status: 200,
+    mayBePending: true,
     result: json<AddonResource>(),
   }),
   dump: get('/kith/addons/:addon/dump', {

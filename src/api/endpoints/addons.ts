@@ -57,6 +57,7 @@ export const addonEndpoints = {
     title: 'Create an add-on',
     needs: 'operate',
     body: create,
+    mayBePending: true,
     result: json<AddonResource>(),
   }),
   info: get('/apps/:app/addons/:addon', {
@@ -68,6 +69,7 @@ export const addonEndpoints = {
     title: 'Change the plan or the name of an add-on',
     needs: 'operate',
     body: update,
+    mayBePending: true,
     result: json<AddonResource>(),
   }),
   destroy: del('/apps/:app/addons/:addon', {

@@ -16,6 +16,7 @@ export const peerEndpoints = {
     title: 'Start or stop draining a peer',
     needs: 'admin',
     body: z.object({ draining: z.boolean() }),
+    mayBePending: true,
     result: json<PeerResource>(),
   }),
   collect: post('/kith/collections', {

@@ -91,6 +91,8 @@ export const providerEndpoints = {
       rebuild: z.boolean().optional(),
       steps: z.array(z.enum(SETUP_STEPS)).min(1).max(SETUP_STEPS.length).optional(),
     }),
+    status: 200,
+    mayBePending: true,
     result: json<SetupProgress>(),
   }),
   remove: del('/kith/providers/:provider', {
