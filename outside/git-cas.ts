@@ -1,6 +1,5 @@
-import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
-import { promisify } from 'node:util';
+import { run } from './run.ts';
 import type { Env } from '../src/outside/proxy-for.ts';
 import { certificatesIn, trustedCas } from './trusted-context.ts';
 
@@ -27,6 +26,5 @@ export async function gitCaEnv(
 async function configuredCaFile(url: string): Promise<string> {
   const args = ['config', '--system', '--get-urlmatch', 'http.sslCAInfo', url];
   // Git fails if the setting is absent.
-  const found = await promisify(execFile)('git', args, { timeout: CONFIG_MS }).catch(() => null);
-  return found?.stdout.trim() ?? '';
+  return (await run('git', args, { withinMs: CONFIG_MS }).catch(() => '')).trim();
 }

@@ -2,7 +2,6 @@
  * Replaces files and folders so that a power cut never leaves a part of one. A rename alone is not enough: the new name
  * can reach the disk before the content. So the order is: sync the draft, rename it, sync the folder with the new name.
  */
-import { execFile } from 'node:child_process';
 import {
   closeSync,
   fsyncSync,
@@ -15,7 +14,7 @@ import {
 } from 'node:fs';
 import { open, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
+import { NO_DEADLINE, run } from './run.ts';
 
 export type ReplaceOptions = {
   /** By default, only the owner can read the file. */
@@ -110,7 +109,7 @@ export async function syncFolder(path: string): Promise<void> {
 
 /** Also waits for the writes of all other programs to that file system. */
 export async function syncFileSystem(path: string): Promise<void> {
-  await promisify(execFile)('sync', ['-f', path]);
+  await run('sync', ['-f', path], NO_DEADLINE);
 }
 
 async function syncTree(root: string): Promise<void> {

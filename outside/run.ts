@@ -1,5 +1,5 @@
 /* Runs other programs, without a shell. `run` returns the output, `streamOutput` yields it, and `Child` has the pipes. */
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
 import { addAbortListener } from 'node:events';
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
@@ -22,7 +22,8 @@ export type RunOptions = ({ withinMs: number } | { idleMs: number } | { signal: 
   readonly input?: string | Readable;
   /** The most output that `run` accepts. */
   readonly bytesMax?: number;
-  readonly stdout?: 'pipe' | 'ignore' | 'inherit';
+  /** Three pipes by default. */
+  readonly stdio?: StdioOptions;
   readonly onStderr?: (text: string) => void;
   /** Kills the descendants with the program. It then has no terminal, and gets no Ctrl-C. */
   readonly isGroup?: boolean;
@@ -32,7 +33,7 @@ export type RunOptions = ({ withinMs: number } | { idleMs: number } | { signal: 
 
 /** For work that grows with the data. Flushing a large file to an SD card can block a process for minutes. */
 export const UNTIL_STUCK = { idleMs: 5 * 60_000 } as const;
-/** For a program that may rightly wait for hours: for its reader, its input or a person. */
+/** For a program that may rightly wait for hours: for its reader, its input, a flush or a person. */
 export const NO_DEADLINE = { withinMs: Infinity } as const;
 
 const OUTPUT_BYTES_MAX = 16 * 2 ** 20;
@@ -117,19 +118,12 @@ export class Child {
   #failure: unknown;
 
   constructor(program: string, args: readonly string[], options: RunOptions) {
-    const { cwd, env, uid, input, signal, stdout = 'pipe', isGroup: detached } = options;
+    const { cwd, env, uid, input, signal, stdio = 'pipe', isGroup: detached } = options;
     signal?.throwIfAborted();
     this.#program = program;
     this.#options = options;
     try {
-      this.process = spawn(program, args, {
-        cwd,
-        env,
-        uid,
-        gid: uid,
-        detached,
-        stdio: ['pipe', stdout, 'pipe'],
-      });
+      this.process = spawn(program, args, { cwd, env, uid, gid: uid, detached, stdio });
     } catch (error) {
       throw notStarted(program, cwd, error);
     }
@@ -137,7 +131,7 @@ export class Child {
     this.process.once('exit', () => this.#finishIn(LAST_OUTPUT_MS)).once('close', () => this.#finish());
     // The caller may leave before the end.
     this.ended.catch(() => {});
-    // Node makes no pipes if it is out of open files.
+    // There is no pipe if `stdio` says so, or if Node is out of open files.
     this.stdin = this.process.stdin ?? new PassThrough().destroy();
     // The exit status explains why a program stopped reading.
     this.stdin.on('error', () => {});

@@ -62,6 +62,27 @@ test('HTTP requests that leave the cluster go through send()', () => {
   ]);
 });
 
+/** The files that start a process without outside/run.ts, by reason. */
+const DIRECT_SPAWNS = {
+  'supervises a process of Kith over IPC': [
+    'agent/{api/installs/child,router/control/succession,router/workers/worker,upgrades/supervisor}.ts',
+  ],
+  'supervises a dyno': ['agent/runtimes/keeper/kept-dyno.ts'],
+  'starts a guard that must outlive its parent': [
+    'agent/runtimes/{freezing/thaw-guard,keeper/orphan-killer}.ts',
+  ],
+  'keeps one helper for all requests': ['agent/{folders/look-helper,network-helper/addresses/renewer}.ts'],
+  'connects git to a client, and to the push hook': ['agent/git/git-process.ts'],
+  'hands over the terminal and forwards signals': ['cli/lib/heroku/pass-through.ts'],
+};
+
+test('programs are started through outside/run.ts', () => {
+  const found = globSync('{agent,cli,outside}/**/*.ts', { cwd: root, exclude: ['outside/run.ts'] }).filter(
+    (file) => /^(?!import type ).*'node:child_process'/m.test(readFileSync(join(root, file), 'utf8')),
+  );
+  expect(found.toSorted()).toEqual(globSync(Object.values(DIRECT_SPAWNS).flat(), { cwd: root }).toSorted());
+});
+
 test('the dashboard imports only types from the agent and the CLI', () => {
   const wrong = globSync('dashboard/**/*.{ts,tsx}', { cwd: root }).filter((file) =>
     /^import (?!type )[^;]*\.\.\/(?:agent|cli)\//m.test(readFileSync(join(root, file), 'utf8')),

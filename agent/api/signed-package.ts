@@ -1,12 +1,11 @@
 /* The agent makes the bundle from the signed file itself: a bundle that a client packed has no link to the signature. */
-import { execFile, type ExecFileException } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { mkdtempDisposable, readdir, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { createZstdCompress } from 'node:zlib';
+import { run, type RunError } from '../../outside/run.ts';
 import { mustBeSigned, type SignedPackage } from '../../src/api/hosts/package-signature.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { BlobId } from '../../src/ids.ts';
@@ -37,28 +36,24 @@ export async function bundleSignedPackages(
 }
 
 async function bundle(blobs: Blobs, file: string): Promise<Bundle> {
-  const found = await run('dpkg-deb', ['--show', '--showformat=${Package} ${Architecture}', file]);
+  const found = await step('dpkg-deb', ['--show', '--showformat=${Package} ${Architecture}', file]);
   if (found !== 'kith amd64' && found !== 'kith arm64')
     throw new PlatformError('invalid_params', `Expected a package of Kith, got "${found}"`);
   await using dir = await mkdtempDisposable(join(tmpdir(), 'kith-signed-'));
   const home = join(dir.path, 'root', 'opt', 'kith');
   const tar = join(dir.path, 'bundle.tar');
-  await run('dpkg-deb', ['--extract', file, join(dir.path, 'root')]);
+  await step('dpkg-deb', ['--extract', file, join(dir.path, 'root')]);
   const { version } = JSON.parse(await readFile(join(home, 'dist', 'package.json'), 'utf8')) as {
     readonly version: string;
   };
   // The temporary folder may be in memory, so it holds each file only once.
-  await run('tar', ['--remove-files', '-cf', tar, '-C', home, '--', ...(await readdir(home))]);
+  await step('tar', ['--remove-files', '-cf', tar, '-C', home, '--', ...(await readdir(home))]);
   const { id } = await blobs.write(createReadStream(tar).compose(createZstdCompress()));
   return { version, arch: found === 'kith amd64' ? 'x64' : 'arm64', blob: id };
 }
 
-async function run(program: string, args: readonly string[]): Promise<string> {
-  try {
-    return (await promisify(execFile)(program, args, { timeout: STEP_MS })).stdout;
-  } catch (cause) {
-    const { code, stderr = '' } = cause as ExecFileException;
-    const reason = code === 'ENOENT' ? `${program} is not installed` : stderr.trim() || 'time limit reached';
-    throw new PlatformError('conflict', `This peer cannot unpack the package: ${reason}`, { cause });
-  }
+function step(program: string, args: readonly string[]): Promise<string> {
+  return run(program, args, { withinMs: STEP_MS }).catch((cause: RunError) => {
+    throw new PlatformError('conflict', `This peer cannot unpack the package: ${cause.message}`, { cause });
+  });
 }

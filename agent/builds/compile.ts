@@ -1,8 +1,7 @@
 import { access, chmod, chown, mkdir, writeFile } from 'node:fs/promises';
-import { execFile } from 'node:child_process';
 import { join, relative } from 'node:path';
-import { promisify } from 'node:util';
 import { readScript } from '../../outside/read-script.ts';
+import { run as runProgram, UNTIL_STUCK } from '../../outside/run.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { aptfileMiBMax, readsAptfile } from '../../src/builds/aptfile.ts';
 import { APT_BUILDPACK, parseBuildpack } from '../../src/builds/buildpack-choice.ts';
@@ -189,7 +188,7 @@ async function prepareFolders(job: CompileJob): Promise<void> {
 // chown -h never follows symlinks, and no build code has run in these folders yet.
 async function ownAll(job: CompileJob, paths: readonly string[]): Promise<void> {
   const { uid } = job.sandbox;
-  if (uid !== null) await promisify(execFile)('chown', ['-hR', `${uid}:${uid}`, '--', ...paths]);
+  if (uid !== null) await runProgram('chown', ['-hR', `${uid}:${uid}`, '--', ...paths], UNTIL_STUCK);
 }
 
 function choiceFor(job: CompileJob): Choice {

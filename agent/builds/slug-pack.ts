@@ -1,13 +1,13 @@
-import { spawn } from 'node:child_process';
 import { open, opendir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Readable, Transform, type TransformCallback } from 'node:stream';
+import { Transform, type TransformCallback } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { constants, createZstdCompress } from 'node:zlib';
+import { RunError } from '../../outside/run.ts';
+import { tarOutput } from '../lib/archives/folder-tar.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { BlobId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
-import { eachLine } from './each-line.ts';
 
 export const SLUG_BYTES_MAX = 500 * 1024 * 1024;
 const UNPACKED_BYTES_MAX = 4 * 1024 ** 3;
@@ -48,37 +48,24 @@ export async function packSlug(
   { without = [], layers = [] }: PackOptions = {},
 ): Promise<Packed> {
   const excludes = without.map((path) => `--exclude=./${path}`);
-  const tar = spawn('tar', [...TAR_ARGS, ...excludes, '-C', dir, '-cf', '-', '.'], {
-    stdio: ['ignore', 'pipe', 'pipe'],
-    env: { PATH: process.env['PATH'] ?? '/usr/bin:/bin', LC_ALL: 'C' },
-  });
-  const complaints: string[] = [];
-  const said = eachLine(tar.stderr, (line) => complaints.push(line));
-  const status = new Promise<number | null>((resolve, reject) => {
-    tar.once('error', reject).once('close', resolve);
-  });
+  const tar = tarOutput(dir, [...TAR_ARGS, ...excludes, '.'], { signal });
   const zstd = createZstdCompress({
     params: { [constants.ZSTD_c_compressionLevel]: ZSTD_LEVEL },
     chunkSize: BLOCK_BYTES,
   });
   const unpacked = new Limit(UNPACKED_BYTES_MAX, 'unpacked', sum(layers, 'unpackedBytes'));
   const packed = new Limit(SLUG_BYTES_MAX, 'compressed', sum(layers, 'bytes'));
-  /** Fails if tar failed, so that an incomplete archive never becomes a blob. */
-  const whole = async function* (): AsyncGenerator<Buffer> {
-    yield* packed;
-    if ((await status) !== 0)
-      throw new PlatformError('internal', `Cannot pack the slug: ${complaints.join('; ')}`);
-  };
   try {
     const [slug] = await Promise.all([
-      blobs.write(Readable.from(whole(), { objectMode: false })),
-      pipeline(tar.stdout, unpacked, inBlocks, zstd, packed, { signal }),
-      status,
-      said,
+      blobs.write(packed),
+      pipeline(tar, unpacked, inBlocks, zstd, packed, { signal }),
     ]);
     return { ...slug, unpackedBytes: unpacked.bytes };
+  } catch (cause) {
+    if (!(cause instanceof RunError) || cause.tag !== 'failed') throw cause;
+    throw new PlatformError('internal', `Cannot pack the slug: ${cause.reason.replaceAll('\n', '; ')}`);
   } finally {
-    tar.kill('SIGKILL');
+    packed.destroy();
   }
 }
 

@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
+import { Child, NO_DEADLINE, type RunError } from '../../outside/run.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { missingProgram } from '../lib/processes/missing-program.ts';
 
@@ -29,17 +29,13 @@ export function startHere(
   env: Readonly<Record<string, string>>,
 ): Running {
   const { PATH = '', HOME = '/' } = process.env;
-  const child = spawn(path, args, { env: { PATH, HOME, LC_ALL: 'C.UTF-8', ...env } });
-  let said = '';
-  child.stderr.on('data', (data: Buffer) => {
-    said = (said + data.toString('utf8')).slice(0, SAID_LENGTH_MAX);
-  });
-  const ended = new Promise<Error | string | null>((resolve) => {
-    child.once('error', (error) => resolve(missingProgram(error) ?? error));
-    child.once('close', (code) => resolve(code === 0 ? null : said.trim()));
-  });
-  const { stdin, stdout } = child;
-  return { stdin, stdout, ended, kill: () => void child.kill('SIGKILL') };
+  const child = new Child(path, args, { ...NO_DEADLINE, env: { PATH, HOME, LC_ALL: 'C.UTF-8', ...env } });
+  const ended = child.ended.then(
+    () => null,
+    (error: RunError) =>
+      error.tag === 'failed' ? error.stderr.slice(0, SAID_LENGTH_MAX) : (missingProgram(error) ?? error),
+  );
+  return { stdin: child.stdin, stdout: child.stdout, ended, kill: () => child.kill() };
 }
 
 let runningCount = 0;

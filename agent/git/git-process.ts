@@ -1,8 +1,7 @@
 import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
 import { Readable } from 'node:stream';
-import { text } from 'node:stream/consumers';
+import { NO_DEADLINE, run, RunError, streamOutput, UNTIL_STUCK, type RunOptions } from '../../outside/run.ts';
 import { PlatformError } from '../../src/errors.ts';
-import { killWhenStuck } from '../lib/processes/kill-when-stuck.ts';
 
 /** Where a push's objects are before it is accepted. */
 export type Quarantine = { readonly objects: string; readonly alternates: string };
@@ -21,19 +20,24 @@ const MEMORY_LIMITS = [
 /** Git does not sync refs by default, even when `gc` moves them all into one file. This adds to its defaults. */
 const SYNC_REFS = ['-c', 'core.fsync=reference'];
 
-/**
- * Starts git on a repository, isolated from the agent's environment and from system and user configuration.
- * @param quarantine gives access to the objects of a push that is not yet accepted
- */
-export function spawnGit(
+/** Enough for a million refs. */
+const OUTPUT_BYTES_MAX = 128 * 2 ** 20;
+
+type GitOptions = {
+  /** Gives access to the objects of a push that is not yet accepted. */
+  readonly quarantine?: Quarantine | undefined;
+  readonly env?: Readonly<Record<string, string>>;
+};
+
+/** A call of git on a repository, isolated from the agent's environment and from system and user configuration. */
+function gitCall<Options extends GitOptions>(
   repo: string,
   args: readonly string[],
-  { quarantine, env = {}, stdio = 'pipe', isGroup = false }: GitOptions = {},
-): ChildProcess {
-  return spawn('git', ['--git-dir', repo, ...MEMORY_LIMITS, ...SYNC_REFS, ...args], {
+  options: Options,
+): [string, string[], Options] {
+  const { quarantine, env } = options;
+  const isolation = {
     cwd: '/',
-    detached: isGroup,
-    stdio,
     env: {
       PATH: process.env['PATH'] ?? '/usr/bin:/bin',
       HOME: '/nonexistent',
@@ -51,16 +55,26 @@ export function spawnGit(
           }),
       ...env,
     },
-  });
+  };
+  return ['git', ['--git-dir', repo, ...MEMORY_LIMITS, ...SYNC_REFS, ...args], { ...options, ...isolation }];
 }
 
-export type GitOptions = {
-  readonly quarantine?: Quarantine;
-  readonly env?: Readonly<Record<string, string>>;
-  readonly stdio?: StdioOptions;
-  /** Starts git in a new process group, so that its children can be killed with it. */
-  readonly isGroup?: boolean;
-};
+/** Starts a git that talks to a client for as long as that stays connected. */
+export function spawnGit(
+  repo: string,
+  args: readonly string[],
+  options: GitOptions & { readonly stdio: StdioOptions },
+): ChildProcess {
+  return spawn(...gitCall(repo, args, options));
+}
+
+export function runGit(
+  repo: string,
+  args: readonly string[],
+  options: GitOptions & RunOptions,
+): Promise<string> {
+  return run(...gitCall(repo, args, { bytesMax: OUTPUT_BYTES_MAX, ...options }));
+}
 
 /** Runs git and returns its output, or null if it exits with a non-zero status. */
 export async function tryGit(
@@ -68,14 +82,12 @@ export async function tryGit(
   args: readonly string[],
   quarantine?: Quarantine,
 ): Promise<string | null> {
-  const child = spawnGit(repo, args, {
-    stdio: ['ignore', 'pipe', 'ignore'],
-    ...(quarantine === undefined ? {} : { quarantine }),
-  });
-  killWhenStuck(child);
-  const status = exitStatus(child);
-  const output = child.stdout === null ? '' : await text(child.stdout);
-  return (await status) === 0 ? output.trim() : null;
+  try {
+    return (await runGit(repo, args, { ...UNTIL_STUCK, quarantine })).trim();
+  } catch (error) {
+    if (error instanceof RunError && (error.tag === 'failed' || error.tag === 'timeout')) return null;
+    throw error;
+  }
 }
 
 /** Like `tryGit`, but throws. For commands that fail only if the repository is broken. */
@@ -98,28 +110,21 @@ export function exitStatus(child: ChildProcess): Promise<number | null> {
   return promise;
 }
 
-/**
- * Streams git's output, and fails if git fails. Git starts on the first read, because Node discards the output of a
- * process that exits before it has a reader.
- */
+/** Streams git's output, and fails if git fails. */
 export function outputOf(
   repo: string,
   args: readonly string[],
   quarantine: Quarantine,
   { header = '', input = '' } = {},
 ): Readable {
-  const run = async function* (): AsyncGenerator<Buffer> {
+  const chunks = async function* (): AsyncGenerator<Buffer> {
     if (header !== '') yield Buffer.from(header);
-    const git = spawnGit(repo, args, { quarantine, stdio: ['pipe', 'pipe', 'ignore'] });
-    const status = exitStatus(git);
     try {
-      git.stdin?.on('error', () => undefined).end(input);
-      if (git.stdout !== null) yield* git.stdout;
-      if ((await status) !== 0)
-        throw new PlatformError('internal', `git ${args[0] ?? ''} failed in "${repo}"`);
-    } finally {
-      git.kill('SIGKILL');
+      yield* streamOutput(...gitCall(repo, args, { ...NO_DEADLINE, quarantine, input }));
+    } catch (cause) {
+      if (!(cause instanceof RunError) || cause.tag !== 'failed') throw cause;
+      throw new PlatformError('internal', `git ${args[0] ?? ''} failed in "${repo}"`, { cause });
     }
   };
-  return Readable.from(run(), { objectMode: false });
+  return Readable.from(chunks(), { objectMode: false });
 }

@@ -9,9 +9,9 @@ import { basename, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createInflate } from 'node:zlib';
+import { UNTIL_STUCK, type RunError } from '../../outside/run.ts';
 import { moveDurably } from '../../outside/replace.ts';
-import { killWhenStuck } from '../lib/processes/kill-when-stuck.ts';
-import { exitStatus, mustGit, spawnGit, tryGit } from './git-process.ts';
+import { mustGit, runGit, tryGit } from './git-process.ts';
 
 /** A repository up to this size is read at every use, which takes some milliseconds. */
 const SMALL_BYTES = 8 * 1024 ** 2;
@@ -91,11 +91,13 @@ function isConnected(repo: string, start: string): Promise<boolean> {
 
 /** Throws if git is killed, for example for lack of memory. That says nothing about the repository. */
 async function succeeds(repo: string, args: readonly string[]): Promise<boolean> {
-  const git = spawnGit(repo, args, { stdio: 'ignore' });
-  killWhenStuck(git);
-  const status = await exitStatus(git);
-  if (status === null) throw new Error(`git was killed while it checked "${repo}"`);
-  return status === 0;
+  return await runGit(repo, args, { ...UNTIL_STUCK, stdio: 'ignore' }).then(
+    () => true,
+    (error: RunError) => {
+      if (error.status === null) throw error;
+      return false;
+    },
+  );
 }
 
 async function setAside(repo: string, path: string): Promise<void> {

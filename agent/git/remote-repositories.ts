@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { RunError } from '../../outside/run.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { BlobId } from '../../src/ids.ts';
@@ -18,7 +18,7 @@ import type {
 import { isRedirect, redirected } from '../lib/outside/git-address.ts';
 import { archiveOf, ensureRepo } from './app-repo.ts';
 import { deployPush } from './deploy-push.ts';
-import { exitStatus, mustGit, spawnGit, tryGit } from './git-process.ts';
+import { mustGit, runGit, tryGit } from './git-process.ts';
 import type { Quarantine } from './git-process.ts';
 import type { PushParts } from './receive-push.ts';
 import { hostKeysIn, wayTo } from './remote-way.ts';
@@ -175,13 +175,13 @@ export class RemoteRepositories implements Repositories {
     args: (url: string) => readonly string[],
   ): Promise<string> {
     const rules: UrlRules = { allowed: this.#parts.localPeer.view().allowedNetworks };
-    const first = await runGit(remote, home, signal, at, rules, args);
-    if (first.status === 0) return first.output;
-    if (!isRedirect(first.complaint)) throw failed(first.complaint);
+    const first = await askRemote(remote, home, signal, at, rules, args);
+    if (typeof first === 'string') return first;
+    if (!isRedirect(first.stderr)) throw failed(first.stderr);
     const url = withLoginOf(remote.url, await redirected(remote.url, rules, signal));
-    const again = await runGit({ ...remote, url }, home, signal, at, rules, args);
-    if (again.status === 0) return again.output;
-    throw failed(again.complaint);
+    const again = await askRemote({ ...remote, url }, home, signal, at, rules, args);
+    if (typeof again === 'string') return again;
+    throw failed(again.stderr);
   }
 
   /** Git needs a local repository even to query a server. */
@@ -205,42 +205,22 @@ export class RemoteRepositories implements Repositories {
 
 type GitPlace = { readonly repo: string; readonly quarantine?: Quarantine };
 
-async function runGit(
+async function askRemote(
   remote: Remote,
   home: string,
   signal: AbortSignal,
   { repo, quarantine }: GitPlace,
   rules: UrlRules,
   args: (url: string) => readonly string[],
-): Promise<{ readonly status: number | null; readonly output: string; readonly complaint: string }> {
+): Promise<string | RunError> {
   const { url, settings, env } = await wayTo(remote, home, rules);
-  signal.throwIfAborted();
   const options = ['fetch.unpackLimit=1', 'gc.auto=0', ...settings];
-  const git = spawnGit(repo, [...options.flatMap((each) => ['-c', each]), ...args(url)], {
-    env,
-    stdio: ['ignore', 'pipe', 'pipe'],
-    ...(quarantine === undefined ? {} : { quarantine }),
-    // Allows killing its children too: ssh, git-remote-https, index-pack.
-    isGroup: true,
+  const words = [...options.flatMap((each) => ['-c', each]), ...args(url)];
+  // The group includes ssh, git-remote-https and index-pack.
+  return await runGit(repo, words, { env, quarantine, signal, isGroup: true }).catch((error: unknown) => {
+    if (error instanceof RunError && error.tag === 'failed') return error;
+    throw error;
   });
-  const stop = (): void => {
-    if (git.pid === undefined) return;
-    try {
-      process.kill(-git.pid, 'SIGKILL');
-    } catch {
-      // Git has already exited.
-    }
-  };
-  signal.addEventListener('abort', stop, { once: true });
-  try {
-    const status = exitStatus(git);
-    const [output, complaint] = await Promise.all([text(git.stdout!), text(git.stderr!)]);
-    const ended = await status;
-    signal.throwIfAborted();
-    return { status: ended, output, complaint };
-  } finally {
-    signal.removeEventListener('abort', stop);
-  }
 }
 
 /** Keeps the credentials for a renamed repository, but never sends them to another origin. */

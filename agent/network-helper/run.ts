@@ -1,19 +1,10 @@
-import { execFile } from 'node:child_process';
+import { run as runProgram } from '../../outside/run.ts';
 
 const WITHIN_MS = 10_000;
-const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Runs a program without a shell, and returns its output. Rejects with its error message. */
+/** Runs one of the host's network tools. They all share one deadline. */
 export function run(program: string, args: readonly string[], input = ''): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const options = { timeout: WITHIN_MS, maxBuffer: OUTPUT_BYTES_MAX };
-    const child = execFile(program, args, options, (error, stdout, stderr) => {
-      if (error === null) resolve(stdout);
-      else if (error.code === 'ENOENT') reject(new Error(`The program "${program}" is not installed`));
-      else reject(new Error(`${program}: ${stderr.trim() || error.message}`));
-    });
-    child.stdin?.on('error', () => {}).end(input);
-  });
+  return runProgram(program, args, { input, withinMs: WITHIN_MS });
 }
 
 /** Runs commands of ip(8) in one process, and stops at the first error. */

@@ -1,9 +1,8 @@
-import { execFile } from 'node:child_process';
 import { addAbortListener, once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { extname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { Worker } from 'node:worker_threads';
+import { run, UNTIL_STUCK } from '../../outside/run.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { ThreadData, TreeFailure, TreeRequest, TreeSetup, TreeState } from './protocol.ts';
 
@@ -53,7 +52,6 @@ export class TreeThread implements AsyncDisposable {
 /** Node's `rm` keeps whole folders in memory. Only folders may be made writable, because the files are the volume's own. */
 export async function removeTree(dir: string): Promise<void> {
   if (!existsSync(dir)) return;
-  const run = promisify(execFile);
-  await run('find', [dir, ...'-type d ! -perm -700 -exec chmod u+rwx {} ;'.split(' ')]);
-  await run('rm', ['-rf', '--', dir]);
+  await run('find', [dir, ...'-type d ! -perm -700 -exec chmod u+rwx {} ;'.split(' ')], UNTIL_STUCK);
+  await run('rm', ['-rf', '--', dir], UNTIL_STUCK);
 }

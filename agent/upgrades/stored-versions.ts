@@ -1,14 +1,12 @@
-import { execFile, type ExecFileException } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { run, RunError } from '../../outside/run.ts';
 import { moveDurably, replaceFolder } from '../../outside/replace.ts';
 import { SIDE_FLAGS } from '../lib/processes/compile-ahead.ts';
 import { unpackTar } from '../lib/archives/unpack-tar.ts';
 import { programOf, readChoice, versionsDir, type StoredVersion } from './choice.ts';
 
-const run = promisify(execFile);
 const UNFINISHED = 'unfinished';
 
 /** Unpacks a bundle, replacing any earlier copy, which may be damaged. Its folder appears only when it is complete and on disk. */
@@ -42,11 +40,12 @@ export async function mustLoad(
 ): Promise<void> {
   const { node, entry } = programOf(dir, stored);
   try {
-    await run(node, [...SIDE_FLAGS, entry, '--help'], { timeout, signal, killSignal: 'SIGKILL' });
+    await run(node, [...SIDE_FLAGS, entry, '--help'], { withinMs: timeout, signal });
   } catch (cause) {
-    const { killed, stderr = '', code } = cause as ExecFileException;
-    if (killed === true) throw new Error(`The new agent did not load within ${timeout / 1_000} s`, { cause });
-    const said = /^\w*Error\b.*/m.exec(stderr)?.[0] ?? `${stderr.trim()} (status ${code})`;
+    if (!(cause instanceof RunError)) throw cause;
+    if (cause.tag === 'timeout')
+      throw new Error(`The new agent did not load within ${timeout / 1_000} s`, { cause });
+    const said = /^\w*Error\b.*/m.exec(cause.stderr)?.[0] ?? cause.reason;
     throw new Error(`The new agent does not load: ${said}`, { cause });
   }
 }

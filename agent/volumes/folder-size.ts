@@ -1,8 +1,6 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+import { run } from '../../outside/run.ts';
 
 /** The space that a folder takes on its disk. */
 export async function folderBytes(path: string, withinMs: number): Promise<number> {
-  const { stdout } = await promisify(execFile)('du', ['-sk', path], { timeout: withinMs });
-  return Number.parseInt(stdout, 10) * 1024;
+  return Number.parseInt(await run('du', ['-sk', path], { withinMs }), 10) * 1024;
 }

@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import type { Stats } from 'node:fs';
 import { lchown, lstat, mkdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
+import { run, UNTIL_STUCK } from '../../outside/run.ts';
 import { syncFileSystem } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { entryIn, parentsOf } from '../lib/files/entry-in.ts';
@@ -79,7 +78,7 @@ async function has(root: string, path: string): Promise<boolean> {
 /** Gives the staged files to the owner of the live folder. */
 export async function ownLike(staged: string, live: string): Promise<void> {
   const { uid, gid } = await lstat(live);
-  if (mayChangeOwners()) await promisify(execFile)('chown', ['-hR', '--', `+${uid}:+${gid}`, staged]);
+  if (mayChangeOwners()) await run('chown', ['-hR', '--', `+${uid}:+${gid}`, staged], UNTIL_STUCK);
 }
 
 /** @throws PlatformError `conflict` if a link or a file stands where a path needs a folder */

@@ -1,11 +1,10 @@
-import { spawn } from 'node:child_process';
 import { createReadStream } from 'node:fs';
-import { Readable, Transform, type TransformCallback } from 'node:stream';
+import { Transform, type TransformCallback } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createZstdCompress } from 'node:zlib';
 import type { BlobId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
-import { endOf, TAR_ENV } from '../lib/archives/folder-tar.ts';
+import { tarOutput } from '../lib/archives/folder-tar.ts';
 import { PACK_VOLUME, unpackArchive } from '../lib/archives/volume-tar.ts';
 
 /** Packs a folder as `.tar.zst` into the blob store. `onBytes` receives the total bytes read so far. */
@@ -14,28 +13,7 @@ export async function packVolume(
   blobs: Pick<Blobs, 'write'>,
   onBytes: (bytes: number) => void,
 ): Promise<{ readonly id: BlobId; readonly bytes: number }> {
-  const tar = spawn('tar', [...PACK_VOLUME, '.'], {
-    cwd: dir,
-    stdio: ['ignore', 'pipe', 'pipe'],
-    env: TAR_ENV,
-  });
-  const ended = endOf(tar);
-  const packed = createZstdCompress();
-  /** Fails if tar fails, so that a truncated archive never becomes a blob. */
-  const whole = async function* (): AsyncGenerator<Buffer> {
-    yield* packed;
-    await ended;
-  };
-  try {
-    const [blob] = await Promise.all([
-      blobs.write(Readable.from(whole(), { objectMode: false })),
-      pipeline(tar.stdout, new Counter(onBytes), packed),
-      ended,
-    ]);
-    return blob;
-  } finally {
-    tar.kill('SIGKILL');
-  }
+  return await storeTar(tarOutput(dir, [...PACK_VOLUME, '.']), blobs, onBytes);
 }
 
 /** Like `packVolume`, for a tar archive that a running server makes of its own volume. */

@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { NO_DEADLINE, run, type RunError } from '../../outside/run.ts';
 import { connectionError } from '../lib/api/connection-error.ts';
 import { parseHost } from '../lib/api/endpoint.ts';
 import { PeerFinder } from '../lib/api/peer-finder.ts';
@@ -39,7 +38,11 @@ async function transport(words: readonly string[], world: World): Promise<number
 
 /** Git talks to its helper over the standard streams, so the child inherits them. */
 async function runGit(args: readonly string[], env: Readonly<Record<string, string>>): Promise<number> {
-  const child = spawn('git', args, { stdio: 'inherit', env: { ...process.env, ...env } });
-  const [status] = (await once(child, 'exit')) as [number | null];
-  return status ?? 1;
+  return await run('git', args, { ...NO_DEADLINE, stdio: 'inherit', env: { ...process.env, ...env } }).then(
+    () => 0,
+    (error: RunError) => {
+      if (error.tag !== 'failed') throw error;
+      return error.status ?? 1;
+    },
+  );
 }

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { Child, NO_DEADLINE } from '../../outside/run.ts';
 import type { Context } from './line/context.ts';
 import type { World } from './line/world.ts';
 
@@ -68,9 +68,11 @@ function chosenOpeners(line: string, url: string): readonly Opener[] {
 function starts([program = '', ...args]: Opener, { env }: World): Promise<boolean> {
   const { promise, resolve } = Promise.withResolvers<boolean>();
   const timer = setTimeout(resolve, FAILS_WITHIN_MS, true);
-  spawn(program, args, { env: { ...env }, stdio: 'ignore', detached: true })
-    .once('error', () => resolve(false))
-    .once('exit', (status) => resolve(status === 0))
-    .unref();
+  const opener = new Child(program, args, { ...NO_DEADLINE, env, stdio: 'ignore', isGroup: true });
+  opener.ended.then(
+    () => resolve(true),
+    () => resolve(false),
+  );
+  opener.process.unref();
   return promise.finally(() => clearTimeout(timer));
 }

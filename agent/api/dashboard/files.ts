@@ -2,13 +2,13 @@
  * The dashboard's files. Each is made from `dashboard/` at its first request and then kept in memory. Nothing is written
  * to disk, so a read-only installation works too.
  */
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { extname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
+import { run } from '../../../outside/run.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { etagOf } from '../conditional.ts';
 
@@ -27,7 +27,6 @@ const SCRIPT_PATH = /^\/dashboard\/([\w.-]+\.js)$/;
 const LIBRARY_STYLES = ['uplot/dist/uPlot.min.css', '@xterm/xterm/css/xterm.css'];
 /** The other style sheets build on these. */
 const FIRST_STYLES = ['base.css', 'layout.css', 'parts.css', 'data.css'];
-const BUNDLE_BYTES_MAX = 16 * 2 ** 20;
 const BUNDLE_MS_MAX = 120_000;
 /** The files need no token, so requests must not be able to start a failing bundler in a loop. */
 const RETRY_MS = 10_000;
@@ -86,9 +85,8 @@ async function script(name: string): Promise<DashboardFile> {
 async function bundle(): Promise<ReadonlyMap<string, string>> {
   // A package brings the bundle, because npm under an old Node leaves out the bundler's binary.
   const built = join(SOURCES, 'bundle.json');
-  const limits = { timeout: BUNDLE_MS_MAX, maxBuffer: BUNDLE_BYTES_MAX };
   const json = existsSync(built)
     ? await readFile(built, 'utf8')
-    : (await promisify(execFile)(process.execPath, [BUNDLER, ENTRY], limits)).stdout;
+    : await run(process.execPath, [BUNDLER, ENTRY], { withinMs: BUNDLE_MS_MAX });
   return new Map(Object.entries(JSON.parse(json) as Record<string, string>));
 }

@@ -1,11 +1,10 @@
-import { execFile, spawn } from 'node:child_process';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { promisify } from 'node:util';
 import { z } from 'zod';
+import { run, UNTIL_STUCK } from '../../../outside/run.ts';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
-import { endOf, TAR_ENV } from '../../lib/archives/folder-tar.ts';
+import { tarOutput } from '../../lib/archives/folder-tar.ts';
 import { keptFolders } from '../../lib/files/kept-folders.ts';
 import type { StreamReply } from '../../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../../lib/peer-service/service.ts';
@@ -32,31 +31,15 @@ export async function answerKept(dataDir: string, asked: KeptRequest): Promise<S
   try {
     if (asked.do === 'destroy') return { reply: await rm(folder.path, { recursive: true }).then(() => null) };
     const data = join(folder.path, folder.engine ?? '');
-    const { stdout } = await promisify(execFile)('du', ['-sm', '--apparent-size', data]);
+    const size = await run('du', ['-sm', '--apparent-size', data], UNTIL_STUCK);
     return {
-      reply: { sizeMiB: Number.parseInt(stdout, 10) },
-      out: Readable.from(pack(data), { objectMode: false }),
+      reply: { sizeMiB: Number.parseInt(size, 10) },
+      out: Readable.from(tarOutput(data), { objectMode: false }),
     };
   } catch (cause) {
     throw new PlatformError('conflict', `Cannot ${asked.do} ${folder.path}: ${messageOf(cause)}`, {
       hint: "Check that host's disk, and the owner of the files",
       cause,
     });
-  }
-}
-
-async function* pack(dir: string): AsyncGenerator<Buffer> {
-  const tar = spawn('tar', ['--create', '--file=-', `--directory=${dir}`, '.'], {
-    stdio: ['ignore', 'pipe', 'pipe'],
-    env: TAR_ENV,
-  });
-  const ended = endOf(tar);
-  // The reader may leave before the end.
-  ended.catch(() => null);
-  try {
-    yield* tar.stdout;
-    await ended;
-  } finally {
-    tar.kill('SIGKILL');
   }
 }

@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { chown, mkdir, readdir, readFile, rename, stat, utimes } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { promisify } from 'node:util';
+import { run, UNTIL_STUCK } from '../../../outside/run.ts';
 import { replaceFile } from '../../../outside/replace.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
@@ -202,8 +201,7 @@ function ownUser(sandbox: Sandbox): Sandbox {
 
 /** Makes the folder owned by the agent and read-only for everyone else. */
 async function closeToWriters(dir: string): Promise<void> {
-  const run = promisify(execFile);
   const uid = process.getuid?.();
-  if (uid === 0) await run('chown', ['-hR', '0:0', '--', dir]);
-  await run('chmod', ['-R', 'u+rwX,go-w,a+rX', '--', dir]);
+  if (uid === 0) await run('chown', ['-hR', '0:0', '--', dir], UNTIL_STUCK);
+  await run('chmod', ['-R', 'u+rwX,go-w,a+rX', '--', dir], UNTIL_STUCK);
 }

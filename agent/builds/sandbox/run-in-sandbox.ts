@@ -1,11 +1,8 @@
-import { spawn } from 'node:child_process';
 import { constants, setPriority } from 'node:os';
+import { Child } from '../../../outside/run.ts';
 import { eachLine } from '../each-line.ts';
 import { runInContainer } from './run-in-container.ts';
 import { sandboxArgv, type Ended, type OnLine, type Sandbox, type SandboxCommand } from './sandbox.ts';
-
-// A grandchild that keeps the pipe open after the process exits must not block the build.
-const PIPE_GRACE_MS = 2_000;
 
 /**
  * Runs a command in its own process group or container, and passes each output line to `onLine`. Kills the whole group
@@ -20,45 +17,24 @@ export async function runInSandbox(
   if (sandbox.kind === 'docker') {
     return await runInContainer(sandbox.engine, sandbox.uid, command, onLine, signal);
   }
-  signal.throwIfAborted();
   const [file = 'bash', ...args] = sandboxArgv(sandbox, command);
-  const child = spawn(file, args, {
+  const child = new Child(file, args, {
     cwd: '/',
-    env: { ...command.env },
-    detached: true,
+    env: command.env,
     stdio: ['ignore', 'pipe', 'pipe'],
+    isGroup: true,
+    signal,
   });
-  const killGroup = (): void => {
-    if (child.pid === undefined) return;
-    try {
-      process.kill(-child.pid, 'SIGKILL');
-    } catch {
-      // ESRCH: the group has already exited.
-      return;
-    }
-  };
-  signal.addEventListener('abort', killGroup, { once: true });
-  const lines = Promise.all([
+  const { pid, stderr } = child.process;
+  if (pid === undefined) await child.ended;
+  else beNice(pid);
+  // Ends what the command left in the background.
+  child.process.once('exit', () => child.kill());
+  await Promise.all([
     eachLine(child.stdout, (line) => onLine(line, 'stdout')),
-    eachLine(child.stderr, (line) => onLine(line, 'stderr')),
+    eachLine(stderr!, (line) => onLine(line, 'stderr')),
   ]);
-  try {
-    const ended = await new Promise<Ended>((resolve, reject) => {
-      child.once('error', reject);
-      child.once('exit', (status, name) => resolve({ status, signal: name }));
-      if (child.pid !== undefined) beNice(child.pid);
-    });
-    killGroup();
-    const late = setTimeout(() => {
-      child.stdout.destroy();
-      child.stderr.destroy();
-    }, PIPE_GRACE_MS);
-    await lines;
-    clearTimeout(late);
-    return ended;
-  } finally {
-    signal.removeEventListener('abort', killGroup);
-  }
+  return { status: child.process.exitCode, signal: child.process.signalCode };
 }
 
 /** Gives dynos priority over builds. */

@@ -1,7 +1,6 @@
-import { spawn } from 'node:child_process';
 import { existsSync, lstatSync, readlinkSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { run } from '../../../outside/run.ts';
 import { dropCapabilities } from '../../lib/processes/capabilities.ts';
 import { certificateFiles } from './build-certificates.ts';
 import type { BuildEngine } from './build-engine.ts';
@@ -73,16 +72,10 @@ export async function probeSandbox(): Promise<Sandbox> {
     readable: [],
     shown: [],
   });
-  const probe = spawn(file ?? 'bwrap', args, { stdio: 'ignore' });
-  const works = await Promise.race([
-    new Promise<boolean>((resolve) => {
-      probe.once('error', () => resolve(false));
-      probe.once('exit', (code) => resolve(code === 0));
-    }),
-    sleep(PROBE_MS, false, { ref: false }),
-  ]);
-  if (!works) probe.kill('SIGKILL');
-  return works ? wrapped : { kind: 'none', uid };
+  return await run(file ?? 'bwrap', args, { withinMs: PROBE_MS }).then(
+    () => wrapped,
+    () => ({ kind: 'none', uid }),
+  );
 }
 
 /** Describes the isolation in effect, for the log. */

@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { run } from '../../../outside/run.ts';
 
 /** The PostgreSQL client programs of one major version. */
 export type PostgresTools = { readonly major: number; path(program: string): string };
@@ -44,13 +43,9 @@ async function installedTools(folder: string): Promise<readonly PostgresTools[]>
 }
 
 async function majorOf(program: string): Promise<number | null> {
-  try {
-    const { stdout } = await promisify(execFile)(program, ['--version'], { timeout: VERSION_MS });
-    const [, major] = /(\d+)/.exec(stdout) ?? [];
-    return major === undefined ? null : Number(major);
-  } catch {
-    return null;
-  }
+  const version = await run(program, ['--version'], { withinMs: VERSION_MS }).catch(() => '');
+  const [major] = /\d+/.exec(version) ?? [];
+  return major === undefined ? null : Number(major);
 }
 
 /**

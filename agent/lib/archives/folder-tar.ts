@@ -1,13 +1,24 @@
-import { execFile, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { promisify } from 'node:util';
+import { Child, NO_DEADLINE, run, streamOutput, UNTIL_STUCK, type RunOptions } from '../../../outside/run.ts';
 import { syncFileSystem } from '../../../outside/replace.ts';
 import { RoomKeeper } from '../files/keep-room.ts';
 import { mayChangeOwners } from '../processes/capabilities.ts';
 
 const UNPACK = ['--extract', '--numeric-owner', '--preserve-permissions', '--xattrs', '--acls', '--file=-'];
-export const TAR_ENV = { PATH: process.env['PATH'] ?? '/usr/bin:/bin', LC_ALL: 'C' };
+const TAR_ENV = { PATH: process.env['PATH'] ?? '/usr/bin:/bin', LC_ALL: 'C' };
+
+/** Streams a tar of `dir`. It fails instead of ending if tar fails, so a truncated archive never looks whole. */
+export function tarOutput(
+  dir: string,
+  args: readonly string[] = ['.'],
+  limit: RunOptions = NO_DEADLINE,
+): AsyncGenerator<Buffer> {
+  return streamOutput('tar', ['--create', '--file=-', `--directory=${dir}`, ...args], {
+    ...limit,
+    env: TAR_ENV,
+  });
+}
 
 /**
  * Unpacks a tar into an empty folder and syncs it to disk. Keeps the owners if this agent may.
@@ -20,17 +31,7 @@ export async function unpackFolder(
   members: readonly string[] = [],
 ): Promise<void> {
   const owners = mayChangeOwners() ? '--same-owner' : '--no-same-owner';
-  const tar = spawn('tar', [...UNPACK, owners, ...members], {
-    cwd: dir,
-    stdio: ['pipe', 'ignore', 'pipe'],
-    env: TAR_ENV,
-  });
-  const [end, feed] = await Promise.allSettled([
-    endOf(tar),
-    pipeline([...stages, new RoomKeeper(dir).stream(), tar.stdin]),
-  ]);
-  const fault = feed.status === 'rejected' && !isReaderGone(feed.reason) ? feed : end;
-  if (fault.status === 'rejected') throw fault.reason;
+  await feedTar(stages, dir, [...UNPACK, owners, ...members], NO_DEADLINE);
   await disarm(dir);
   await syncFileSystem(dir);
 }
@@ -39,16 +40,23 @@ export async function unpackFolder(
 export async function disarm(dir: string): Promise<void> {
   const devices = ['(', '-type', 'b', '-o', '-type', 'c', ')', '-delete'];
   const setIds = ['-type', 'f', '-perm', '/6000', '-exec', 'chmod', 'ug-s', '{}', '+'];
-  await promisify(execFile)('find', [dir, '-xdev', '(', ...devices, ')', '-o', '(', ...setIds, ')']);
+  await run('find', [dir, '-xdev', '(', ...devices, ')', '-o', '(', ...setIds, ')'], UNTIL_STUCK);
 }
 
-export async function endOf(tar: ReturnType<typeof spawn>): Promise<void> {
-  let said = '';
-  tar.stderr?.on('data', (data: Buffer) => (said = (said + data.toString()).slice(-500)));
-  const { promise, resolve, reject } = Promise.withResolvers<number | null>();
-  tar.once('error', reject).once('close', resolve);
-  const status = await promise;
-  if (status !== 0) throw new Error(said.trim() || `tar exited with status ${status}`);
+/** Pipes `stages` into a tar that runs in `dir`, while that disk has room. */
+export async function feedTar(
+  stages: readonly Readable[],
+  dir: string,
+  args: readonly string[],
+  options: RunOptions,
+): Promise<void> {
+  const tar = new Child('tar', args, { ...options, cwd: dir, env: TAR_ENV });
+  const [end, feed] = await Promise.allSettled([
+    tar.ended,
+    pipeline([...stages, new RoomKeeper(dir).stream(), tar.stdin]),
+  ]);
+  const fault = feed.status === 'rejected' && !isReaderGone(feed.reason) ? feed : end;
+  if (fault.status === 'rejected') throw fault.reason;
 }
 
 /** tar stops reading at the end-of-archive marker, so failing to write the padding after it is harmless. */

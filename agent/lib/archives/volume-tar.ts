@@ -1,37 +1,20 @@
-import { spawn } from 'node:child_process';
 import { chmod } from 'node:fs/promises';
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
-import { endOf, TAR_ENV, unpackFolder } from './folder-tar.ts';
+import { tarOutput, unpackFolder } from './folder-tar.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;
 
 /** Preserves numeric owners, timestamps, extended attributes, ACLs and sparse files. */
-export const PACK_VOLUME = [
-  '--create',
-  '--format=posix',
-  '--numeric-owner',
-  '--xattrs',
-  '--acls',
-  '--sparse',
-  '--file=-',
-];
+export const PACK_VOLUME = ['--format=posix', '--numeric-owner', '--xattrs', '--acls', '--sparse'];
 const BLOCK_BYTES = 512;
 const TAR_MAGIC_AT = 257;
 
 /** Streams a folder, or some paths in it, as `.tar.zst`. Fails at the end if tar fails. */
 export async function* packedFolder(dir: string, paths: readonly string[] = ['']): Chunks {
   const words = [...PACK_VOLUME, '--no-unquote', ...paths.map((path) => `./${path}`)];
-  const tar = spawn('tar', words, { cwd: dir, stdio: ['ignore', 'pipe', 'pipe'], env: TAR_ENV });
-  const ended = endOf(tar);
-  ended.catch(() => undefined);
-  try {
-    yield* pipeline(tar.stdout, createZstdCompress(), () => undefined);
-    await ended;
-  } finally {
-    tar.kill('SIGKILL');
-  }
+  yield* pipeline(tarOutput(dir, words), createZstdCompress(), () => undefined);
 }
 
 /**

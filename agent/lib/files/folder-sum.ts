@@ -2,11 +2,10 @@
  * Checksums for folders that can be made again. Syncing thousands of files would slow every push, so neither the folder
  * nor its checksum is synced. After a power cut or a flipped bit the two disagree, and the owner rebuilds the folder.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
+import { tarOutput } from '../archives/folder-tar.ts';
 import { replaceFile } from '../../../outside/replace.ts';
 
 export const SUM_PREFIX = '.sum-';
@@ -41,12 +40,12 @@ export async function matchesSum(dir: string, original: string = dir): Promise<b
 }
 
 async function sumOf(dir: string): Promise<string | null> {
-  const tar = spawn('tar', [...TAR_ARGS, '-C', dir, '-cf', '-', '.'], {
-    stdio: ['ignore', 'pipe', 'ignore'],
-    signal: AbortSignal.timeout(READ_MS_MAX),
-  });
   let sum = 0;
-  tar.stdout.on('data', (chunk: Buffer) => (sum = crc32(chunk, sum)));
-  const [status] = (await once(tar, 'close').catch(() => [null])) as [number | null];
-  return status === 0 ? String(sum) : null;
+  try {
+    for await (const chunk of tarOutput(dir, [...TAR_ARGS, '.'], { withinMs: READ_MS_MAX }))
+      sum = crc32(chunk, sum);
+    return String(sum);
+  } catch {
+    return null;
+  }
 }

@@ -1,6 +1,5 @@
-import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { run } from '../../../outside/run.ts';
 
 /** Node flags for side processes. V8 only reuses cached code that was compiled with the same flags. */
 export const SIDE_FLAGS = ['--max-semi-space-size=1', '--disable-warning=ExperimentalWarning'];
@@ -40,10 +39,6 @@ export async function compileAhead(
 ): Promise<void> {
   if (compiled.has(entry)) return;
   compiled.add(entry);
-  const args = [...flags, entry, '--compile'];
-  try {
-    await promisify(execFile)(process.execPath, args, { env, timeout: WITHIN_MS });
-  } catch {
-    // A failure only costs memory. Any real problem shows up when the process starts.
-  }
+  // A failure only costs memory. Any real problem shows up when the process starts.
+  await run(process.execPath, [...flags, entry, '--compile'], { env, withinMs: WITHIN_MS }).catch(() => null);
 }

@@ -1,11 +1,8 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { dirname } from 'node:path';
-import type { Readable } from 'node:stream';
-import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { run } from '../../../outside/run.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { compileAhead, SIDE_FLAGS, sideEnv } from './compile-ahead.ts';
 import { isRunning } from './is-running.ts';
@@ -80,13 +77,9 @@ async function spawnOrphan(
 ): Promise<number> {
   const log = openSync(logPath, 'a', 0o600);
   try {
-    const shell = spawn('/bin/sh', ['-c', '"$@" >&2 & echo $!', 'sh', ...command], {
-      detached: true,
-      stdio: ['ignore', 'pipe', log],
-      env,
-    });
-    await once(shell, 'spawn');
-    return Number(await text(shell.stdout as Readable));
+    const args = ['-c', '"$@" >&2 & echo $!', 'sh', ...command];
+    const options = { env, isGroup: true, withinMs: ANSWERS_WITHIN_MS };
+    return Number(await run('/bin/sh', args, { ...options, stdio: ['ignore', 'pipe', log] }));
   } finally {
     closeSync(log);
   }

@@ -1,9 +1,8 @@
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { chmod, mkdir, readdir, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { Logger } from 'pino';
+import { run } from '../../../outside/run.ts';
 import { mayChangeOwners } from '../processes/capabilities.ts';
 import { hasCode } from './system-calls.ts';
 
@@ -62,14 +61,14 @@ export class Bin {
 
   /** Node's `rm` fails at deep paths and read-only folders. */
   #delete(path: string): void {
-    const run = async (program: string, ...flags: string[]): Promise<void> => {
-      await promisify(execFile)(program, [...flags, '--', path], { signal: this.#closing });
+    const apply = async (program: string, ...flags: string[]): Promise<void> => {
+      await run(program, [...flags, '--', path], { signal: this.#closing });
     };
     this.#emptied = this.#emptied
-      .then(() => run('rm', '-rf'))
+      .then(() => apply('rm', '-rf'))
       .catch(async () => {
-        await Promise.allSettled([run('chmod', '-Rf', 'u+rwX')]);
-        await run('rm', '-rf');
+        await Promise.allSettled([apply('chmod', '-Rf', 'u+rwX')]);
+        await apply('rm', '-rf');
       })
       .catch((err: unknown) => {
         if (!this.#closing.aborted) this.#log.warn({ err, path }, 'cannot delete the files of a live copy');

@@ -3,6 +3,7 @@
  * Node has no raw sockets, so this marks a neighbour entry as used (NTF_USE).
  */
 import { readScript } from '../../../outside/read-script.ts';
+import type { RunError } from '../../../outside/run.ts';
 import { ip, ipList, run } from '../run.ts';
 
 const USE_IN_PERL = readScript(import.meta.dirname, 'solicit-with-old-ip.pl');
@@ -37,7 +38,7 @@ export async function solicit(
 async function ipKnowsUse(): Promise<boolean> {
   if (knowsUse !== null) return knowsUse;
   // It prints its help as an error.
-  const help = await run('ip', ['neigh', 'help']).catch(String);
+  const help = await run('ip', ['neigh', 'help']).catch((error: RunError) => error.stderr);
   if (help.includes('Usage:')) knowsUse = help.includes('[ use ]');
   return knowsUse ?? true;
 }

@@ -3,10 +3,10 @@
  * frozen file system, and opening a file for writing fails on one that has shut down. One block is really written only
  * if the disk is in doubt, or has written 1,000 times as much anyway.
  */
-import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { constants, open, readFile, realpath, rmdir, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Child, NO_DEADLINE } from '../../../outside/run.ts';
 import { mountOf, parseMounts, type Mount } from '../../../src/folders/mount-table.ts';
 import { SOUND_DISK, stepDiskHealth } from '../../../src/limits/disk-health.ts';
 import type { DiskHealth, DiskRoom, DiskSight } from '../../../src/limits/disk-health.ts';
@@ -107,10 +107,9 @@ export class DiskProbe {
   #blocksChild(): boolean {
     if (this.#isChildWaiting) return true;
     const end = (): void => void (this.#isChildWaiting = false);
-    spawn('rmdir', [join(this.#dir, '.absent')], { stdio: 'ignore' })
-      .on('error', end)
-      .on('exit', end)
-      .unref();
+    const child = new Child('rmdir', [join(this.#dir, '.absent')], { ...NO_DEADLINE, stdio: 'ignore' });
+    child.ended.then(end, end);
+    child.process.unref();
     this.#isChildWaiting = true;
     return false;
   }

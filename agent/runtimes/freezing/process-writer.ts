@@ -1,6 +1,7 @@
-import { execFile } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { Child } from '../../../outside/run.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { dynoProcesses, familyOf, listProcesses, type ProcessEntry } from '../keeper/process-tree.ts';
 import type { CgroupFiles, DynoRecord } from '../keeper/protocol.ts';
@@ -47,9 +48,7 @@ export async function foldersOf({ pid, containment }: DynoRecord, files: DynoFil
   }
   const args = [files.app, '-lname', '/*', '-xtype', 'd', '-printf', '%l\\0'];
   // `find` also fails if a file vanishes, but lists the others.
-  const links = await new Promise<string>((resolve) => {
-    execFile('find', args, { timeout: FIND_MS_MAX }, (_error, stdout) => resolve(stdout));
-  });
+  const links = await text(new Child('find', args, { withinMs: FIND_MS_MAX }).stdout);
   return links.split('\0').filter((link) => link !== '');
 }
 

@@ -1,6 +1,5 @@
-import { execFile } from 'node:child_process';
 import { opendir, stat } from 'node:fs/promises';
-import { promisify } from 'node:util';
+import { run, UNTIL_STUCK } from '../../../outside/run.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { isPlainPath, isReservedPath } from '../../../src/limits/mount-paths.ts';
 import type { VolumeMount } from '../../../src/interfaces/runtime.ts';
@@ -41,7 +40,7 @@ export async function ownVolumes(
     const owner = (await stat(source)).uid;
     if (owner === uid || !(await mayTakeOver(volume))) continue;
     if (!isAllowed) throw notGivable(path, owner, uid);
-    await promisify(execFile)('chown', ['-hR', '--', `${uid}:${gid}`, source]);
+    await run('chown', ['-hR', '--', `${uid}:${gid}`, source], UNTIL_STUCK);
   }
 }
 

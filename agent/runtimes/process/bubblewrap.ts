@@ -1,9 +1,8 @@
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { existsSync, lstatSync, readlinkSync } from 'node:fs';
 import { release } from 'node:os';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
+import { run, RunError } from '../../../outside/run.ts';
 import { dropCapabilities } from '../../lib/processes/capabilities.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
 import { dynoFiles, makeDynoFiles, removeDynoFiles } from './dyno-files.ts';
@@ -39,7 +38,7 @@ export async function bubblewrapFeatures(): Promise<BubblewrapFeatures> {
   const help = await probe(['--help']).catch(() => null);
   const [major = 0, minor = 0] = release().split('.').map(Number);
   return {
-    sizedTmpfs: help?.stdout.includes('--size BYTES') === true,
+    sizedTmpfs: help?.includes('--size BYTES') === true,
     // Before Linux 5.14, RLIMIT_NPROC counted a user's processes across all namespaces.
     countsProcesses: major > 5 || (major === 5 && minor >= 14),
   };
@@ -101,10 +100,10 @@ export async function bubblewrapFailure(
     await probe(args);
     return null;
   } catch (error) {
-    const { stderr, code } = error as { stderr?: string; code?: unknown };
+    const reason = error instanceof RunError ? error.reason : String(error);
     // A full disk says nothing about bubblewrap, and must not cost dynos their isolation.
-    if (isNoSpace(error) || /^touch: .*(?:No space|quota)/m.test(stderr ?? '')) throw error;
-    return stderr?.trim() || (code === 'ENOENT' ? 'it is not installed' : String(error));
+    if (isNoSpace(error) || /^touch: .*(?:No space|quota)/m.test(reason)) throw error;
+    return reason;
   } finally {
     await removeDynoFiles(files);
   }
@@ -143,9 +142,9 @@ function namespaceArgs(
   ];
 }
 
-function probe(args: readonly string[]): Promise<{ readonly stdout: string }> {
+function probe(args: readonly string[]): Promise<string> {
   const [file = 'bwrap', ...rest] = [...dropCapabilities(), 'bwrap', ...args];
-  return promisify(execFile)(file, rest, { timeout: PROBE_MS_MAX });
+  return run(file, rest, { withinMs: PROBE_MS_MAX });
 }
 
 function words(text: string): string[] {

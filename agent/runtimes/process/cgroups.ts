@@ -1,10 +1,9 @@
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
+import { run } from '../../../outside/run.ts';
 import type { DynoSize } from '../../../src/dyno-sizes.ts';
 import type { DynoStats } from '../../../src/interfaces/runtime.ts';
 import { signalAll } from '../keeper/process-tree.ts';
@@ -46,7 +45,7 @@ export class Cgroups {
     try {
       const files = await cgroups.make(probe, PROBE_SIZE);
       const [file, ...args] = [...joinCgroups(files), ...changeUser(ownUsers ? PROBE_UID : null), 'true'];
-      await promisify(execFile)(file ?? '', args, { timeout: PROBE_MS_MAX });
+      await run(file ?? '', args, { withinMs: PROBE_MS_MAX });
       return cgroups;
     } catch {
       return null;

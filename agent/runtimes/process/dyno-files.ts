@@ -1,9 +1,6 @@
-import { execFile } from 'node:child_process';
 import { chmod, chown, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-
-const run = promisify(execFile);
+import { run, UNTIL_STUCK } from '../../../outside/run.ts';
 
 /** Paths of a dyno's files, all of which are deleted when the dyno is removed. */
 export type DynoFiles = {
@@ -48,12 +45,12 @@ export async function makeDynoFiles(
   await chmod(files.app, 0o700);
   if (uid === null) return;
   await chown(files.tmp, uid, uid);
-  await run('chown', ['-hR', `${uid}:${uid}`, files.app]);
+  await run('chown', ['-hR', `${uid}:${uid}`, files.app], UNTIL_STUCK);
 }
 
 /** The FIFOs must belong to `uid`, because opening /dev/stdout reopens the FIFO. */
 export async function makeFifos(paths: readonly string[], uid: number | null): Promise<void> {
-  await run('mkfifo', ['-m', '600', ...paths]);
+  await run('mkfifo', ['-m', '600', ...paths], UNTIL_STUCK);
   if (uid !== null) await Promise.all(paths.map((path) => chown(path, uid, uid)));
 }
 

@@ -1,12 +1,10 @@
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { chown, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { promisify } from 'node:util';
+import { run, UNTIL_STUCK } from '../../../outside/run.ts';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
 import type { SlugFile, SlugFiles } from '../../../src/interfaces/slug-files.ts';
-import { killWhenStuck } from '../../lib/processes/kill-when-stuck.ts';
 import { unpackTar } from '../../lib/archives/unpack-tar.ts';
 import { mustMatchId } from '../../lib/files/blob-hash.ts';
 import { SUM_PREFIX, matchesSum, recordSum } from '../../lib/files/folder-sum.ts';
@@ -156,13 +154,13 @@ export class SlugStore {
   async #linkLayer(layer: SlugFile, dir: string): Promise<void> {
     using _ = this.#use(layer.id);
     await this.#unpackOnce({ ...layer, layers: [] });
-    await cp(['-alf', `${this.#path(layer.id)}/.`, dir]);
+    await run('cp', ['-alf', `${this.#path(layer.id)}/.`, dir], UNTIL_STUCK);
   }
 
   async #copy(id: string, dest: string): Promise<void> {
     try {
       // One process for the whole tree: a few thousand files take about 100 ms.
-      await cp(['-a', '--reflink=auto', this.#path(id), dest]);
+      await run('cp', ['-a', '--reflink=auto', this.#path(id), dest], UNTIL_STUCK);
     } catch (cause) {
       await rm(dest, { recursive: true, force: true });
       throw slugError(id, this.#path(id), cause);
@@ -188,12 +186,6 @@ export class SlugStore {
   async #remove(name: string): Promise<void> {
     await rm(this.#path(name), { recursive: true, force: true });
   }
-}
-
-async function cp(args: readonly string[]): Promise<void> {
-  const copying = promisify(execFile)('cp', args);
-  killWhenStuck(copying.child);
-  await copying;
 }
 
 function slugError(id: string, path: string, cause: unknown): PlatformError {

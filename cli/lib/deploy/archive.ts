@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process';
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { run, type RunError } from '../../../outside/run.ts';
 import { CliError } from '../line/cli-error.ts';
 import { git } from './git.ts';
 import type { World } from '../line/world.ts';
@@ -37,20 +37,8 @@ export async function packFolder(world: World, folder: string, target: string): 
   await tar(['-czf', target, '-C', folder, '--null', '-T', '-'], files.join('\0'));
 }
 
-function tar(args: readonly string[], input: string): Promise<void> {
-  const { promise, resolve, reject } = Promise.withResolvers<void>();
-  const child = spawn('tar', args, { stdio: ['pipe', 'ignore', 'pipe'], timeout: TAR_MS_MAX });
-  let said = '';
-  child.stderr.on('data', (data: Buffer) => {
-    said = `${said}${data.toString('utf8')}`.slice(-2_000);
+async function tar(args: readonly string[], input: string): Promise<void> {
+  await run('tar', args, { input, withinMs: TAR_MS_MAX }).catch((cause: RunError) => {
+    throw new CliError(`tar could not pack the sources: ${cause.reason}`, { cause });
   });
-  child.on('error', (cause) => reject(new CliError('Cannot run tar to pack the sources', { cause })));
-  // If tar exits early, writing to its stdin fails. The 'close' handler reports the cause.
-  child.stdin.on('error', () => undefined);
-  child.on('close', (status) => {
-    if (status === 0) resolve();
-    else reject(new CliError(`tar could not pack the sources: ${said.trim() || `status ${status}`}`));
-  });
-  child.stdin.end(input);
-  return promise;
 }

@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { NO_DEADLINE, run, type RunError } from '../../../outside/run.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { credentialSettings, gitUrl } from './git-setup.ts';
@@ -12,18 +11,15 @@ export async function clone(context: Context, base: string, app: string, folder:
   const settings = [...way.settings, ...credentialSettings(context, way.origin)];
   const token = endpoint.kind === 'http' && endpoint.token !== null ? { KITH_TOKEN: endpoint.token } : {};
   const progress = world.stderr.isTTY === true ? '--progress' : '--quiet';
-  const child = spawn(
-    'git',
-    [...settings, 'clone', progress, `--origin=${remote}`, '--', gitUrl(way.origin, app), folder],
-    {
-      cwd: world.cwd,
-      env: { ...world.env, ...token, GIT_TERMINAL_PROMPT: '0' },
-      stdio: ['ignore', 'ignore', 'pipe'],
-    },
-  );
-  child.stderr.pipe(world.stderr, { end: false });
-  const [status] = await once(child, 'close').catch(() => {
+  const args = [...settings, 'clone', progress, `--origin=${remote}`, '--', gitUrl(way.origin, app), folder];
+  await run('git', args, {
+    ...NO_DEADLINE,
+    cwd: world.cwd,
+    env: { ...world.env, ...token, GIT_TERMINAL_PROMPT: '0' },
+    onStderr: (text) => world.stderr.write(text),
+  }).catch(({ tag }: RunError) => {
+    if (tag === 'failed')
+      throw new CliError(`git could not clone "${app}"`, { hint: 'See its message above' });
     throw new CliError('Cannot start git', { hint: 'Install it first (Debian: apt install git)' });
   });
-  if (status !== 0) throw new CliError(`git could not clone "${app}"`, { hint: 'See its message above' });
 }

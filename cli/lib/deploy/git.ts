@@ -9,11 +9,10 @@ const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
  * binary.
  */
 export async function git(world: World, ...args: readonly string[]): Promise<string | null> {
-  const { execFile } = await import('node:child_process');
-  const options = { cwd: world.cwd, env: { ...world.env }, timeout: GIT_MS_MAX, maxBuffer: OUTPUT_BYTES_MAX };
-  return new Promise((resolve) => {
-    execFile('git', [...args], options, (error, stdout) => resolve(error === null ? stdout.trimEnd() : null));
-  });
+  const { run } = await import('../../../outside/run.ts');
+  const limits = { withinMs: GIT_MS_MAX, bytesMax: OUTPUT_BYTES_MAX, killSignal: 'SIGTERM' } as const;
+  const output = await run('git', args, { ...limits, cwd: world.cwd, env: world.env }).catch(() => null);
+  return output?.trimEnd() ?? null;
 }
 
 /** Extracts the app name from a remote's URL. */

@@ -1,11 +1,8 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { Child, NO_DEADLINE, type RunError } from '../../../outside/run.ts';
 import { targetOf, writeCa } from '../heroku/heroku-access.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { shellQuote } from '../print/quote.ts';
-
-const TAIL_CHARS = 4_000;
 
 /** The peer's address as it appears in image names. */
 export async function registryOf(context: Context): Promise<string> {
@@ -23,28 +20,24 @@ export async function docker(context: Context, args: readonly string[], input: s
   const { world, screen } = context;
   // Docker shows the progress of layers only on a terminal.
   const stdout = world.stdout.isTTY === true && !screen.isJson ? 'inherit' : 'pipe';
-  const child = spawn('docker', args, {
+  const child = new Child('docker', args, {
+    ...NO_DEADLINE,
     cwd: world.cwd,
-    env: { ...world.env },
+    env: world.env,
+    input,
     stdio: ['pipe', stdout, 'pipe'],
+    onStderr: (text) => world.stderr.write(text),
   });
-  let complaint = '';
-  // If Docker exits before it reads, its status tells why.
-  child.stdin?.on('error', () => {}).end(input);
-  child.stdout?.setEncoding('utf8').on('data', (text: string) => screen.output(text));
-  child.stderr?.setEncoding('utf8').on('data', (text: string) => {
-    world.stderr.write(text);
-    complaint = (complaint + text).slice(-TAIL_CHARS);
-  });
-  await once(child, 'close').catch((cause: unknown) => {
+  for await (const text of child.stdout.setEncoding('utf8')) screen.output(text as string);
+  const cause = await child.ended.catch((error: RunError) => error);
+  if (cause === undefined) return;
+  if (cause.tag !== 'failed')
     throw new CliError('Cannot run `docker`', {
       hint: 'Install Docker, or deploy the Dockerfile with `git push`',
       cause,
     });
-  });
-  if (child.exitCode === 0) return;
   // A build talks only to other registries.
-  const hint = args[0] === 'build' ? undefined : await hintFor(context, complaint);
+  const hint = args[0] === 'build' ? undefined : await hintFor(context, cause.stderr);
   throw new CliError(`\`docker ${args[0]}\` failed`, { hint });
 }
 

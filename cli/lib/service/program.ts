@@ -1,7 +1,5 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { Readable } from 'node:stream';
-import { text } from 'node:stream/consumers';
+import type { Readable } from 'node:stream';
+import { run, RunError } from '../../../outside/run.ts';
 import { CliError } from '../line/cli-error.ts';
 
 type Options = {
@@ -23,20 +21,13 @@ export async function runProgram(
 ): Promise<string> {
   // `su` keeps the user's PATH, which lacks the administration tools.
   const env = { ...process.env, PATH: `${process.env['PATH'] ?? '/bin'}:${SYSTEM_PATH}` };
-  const child = spawn(file, args, { cwd, env, signal: AbortSignal.timeout(RUN_MS_MAX) });
-  // The exit status explains why a program stopped reading.
-  child.stdin.on('error', () => {});
-  (typeof input === 'string' ? Readable.from(input) : input).pipe(child.stdin);
-  const [stdout, stderr, [status]] = await Promise.all([
-    text(child.stdout),
-    text(child.stderr),
-    once(child, 'exit'),
-  ]).catch((cause: NodeJS.ErrnoException) => {
-    const found = cause.code === 'ENOENT' ? 'it is not installed' : cause.message;
-    throw new CliError(`Cannot run ${file}: ${found}`, { hint, cause });
-  });
-  if (status === 0) return stdout.trim();
-  throw new CliError(`${file} failed: ${stderr.trim() || `exit status ${status}`}`, { hint });
+  try {
+    return (await run(file, args, { cwd, env, input, withinMs: RUN_MS_MAX, killSignal: 'SIGTERM' })).trim();
+  } catch (cause) {
+    if (!(cause instanceof RunError)) throw cause;
+    const reason = (cause.tag === 'failed' && cause.stderr) || cause.reason;
+    throw new CliError(`${file} failed: ${reason}`, { hint, cause });
+  }
 }
 
 export function succeeds(file: string, args: readonly string[], options?: Options): Promise<boolean> {

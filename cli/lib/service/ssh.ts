@@ -1,7 +1,6 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { NO_DEADLINE, run } from '../../../outside/run.ts';
 import { UsageError } from '../line/cli-error.ts';
 import { shellQuote } from '../print/quote.ts';
 import { runProgram, succeeds } from './program.ts';
@@ -46,8 +45,10 @@ export class Ssh implements AsyncDisposable {
   /** Shows the script's output on stderr, and returns whether it succeeded. A terminal lets it ask for a password. */
   async show(script: string, hasTerminal: boolean): Promise<boolean> {
     const args = ['-q', hasTerminal ? '-t' : '-T', ...this.#args, inShell(script)];
-    const [status] = await once(spawn('ssh', args, { stdio: [hasTerminal ? 0 : 'ignore', 2, 2] }), 'exit');
-    return status === 0;
+    return await run('ssh', args, { ...NO_DEADLINE, stdio: [hasTerminal ? 0 : 'ignore', 2, 2] }).then(
+      () => true,
+      () => false,
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

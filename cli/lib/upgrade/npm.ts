@@ -1,8 +1,7 @@
 /* npm does the downloads, so the user's proxy and login settings apply. It checks each against the registry's hash. */
-import { execFile, type ExecFileException } from 'node:child_process';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { run, type RunError } from '../../../outside/run.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
 import type { World } from '../line/world.ts';
 
@@ -59,19 +58,19 @@ export async function installDependencies(home: string, env: World['env']): Prom
 
 async function npm(what: string, args: readonly string[], cwd: string, env: World['env']): Promise<void> {
   try {
-    await promisify(execFile)(
+    await run(
       'npm',
       [...args, ...QUICK_RETRIES, '--ignore-scripts', '--no-update-notifier', '--loglevel=error'],
-      { cwd, env, timeout: NPM_MS },
+      { cwd, env, withinMs: NPM_MS },
     );
   } catch (cause) {
-    const { code, stderr = '' } = cause as ExecFileException;
-    if (code === 'ENOENT')
+    const { tag, stderr, reason } = cause as RunError;
+    if (tag === 'missing')
       throw new CliError(`Cannot ${what}: npm is not installed`, {
         hint: 'Install npm, or use the Debian package, which includes its dependencies',
         cause,
       });
-    const said = stderr
+    const said = (stderr || reason)
       .replaceAll(/^npm (?:error|ERR!) ?/gm, '')
       .split('\n')
       .slice(0, 2)

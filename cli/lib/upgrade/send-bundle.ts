@@ -1,10 +1,8 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { rm, stat } from 'node:fs/promises';
-import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createZstdCompress } from 'node:zlib';
+import { NO_DEADLINE, streamOutput } from '../../../outside/run.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { digest, type KithPackage } from './kith-package.ts';
@@ -64,11 +62,8 @@ export async function sendFile({ api, screen }: Context, file: string): Promise<
 }
 
 async function pack(home: string, file: string): Promise<void> {
-  const tar = spawn('tar', ['-cf', '-', '.'], { cwd: home, stdio: ['ignore', 'pipe', 'pipe'] });
-  const [said] = await Promise.all([
-    text(tar.stderr),
-    once(tar, 'close'),
-    pipeline(tar.stdout, createZstdCompress(), createWriteStream(file)),
-  ]);
-  if (tar.exitCode !== 0) throw new CliError(`Cannot pack Kith: ${said.trim()}`);
+  const tar = streamOutput('tar', ['-cf', '-', '.'], { ...NO_DEADLINE, cwd: home });
+  await pipeline(tar, createZstdCompress(), createWriteStream(file)).catch((cause: Error) => {
+    throw new CliError(`Cannot pack Kith: ${cause.message}`, { cause });
+  });
 }

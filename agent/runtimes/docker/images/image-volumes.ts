@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import { existsSync, type Stats } from 'node:fs';
 import { chmod, chown, mkdir, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { run, UNTIL_STUCK } from '../../../../outside/run.ts';
 import { replaceFolder, syncFolder } from '../../../../outside/replace.ts';
 import type { Owner } from '../../../../src/containers/users.ts';
 import { PlatformError } from '../../../../src/errors.ts';
@@ -20,8 +19,8 @@ export class ImageVolumes {
 
   async prepare(volume: VolumeMount, image: ImageFiles, user: Owner): Promise<void> {
     if (volume.isReadOnly === true) return;
-    const run = (): Promise<void> => prepare(volume, image, user);
-    const preparing = this.#preparing.get(volume.source)?.then(run, run) ?? run();
+    const start = (): Promise<void> => prepare(volume, image, user);
+    const preparing = this.#preparing.get(volume.source)?.then(start, start) ?? start();
     this.#preparing.set(volume.source, preparing);
     try {
       await preparing;
@@ -49,13 +48,11 @@ async function prepare(volume: VolumeMount, image: ImageFiles, user: Owner): Pro
   if (existsSync(seed)) await (mayOwn || !(await isEmpty(seed)) ? moveSeed(seed, source) : rmdir(seed));
   const folder = await stat(source);
   if (mayWrite(user, folder) || !mayOwn) return;
-  await promisify(execFile)('chown', [
-    '-hR',
-    `--from=+${folder.uid}`,
-    '--',
-    `+${user.uid}:+${user.gid}`,
-    source,
-  ]);
+  await run(
+    'chown',
+    ['-hR', `--from=+${folder.uid}`, '--', `+${user.uid}:+${user.gid}`, source],
+    UNTIL_STUCK,
+  );
 }
 
 async function copySeed(

@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { isIPv4 } from 'node:net';
-import { promisify } from 'node:util';
+import { run, UNTIL_STUCK } from '../../../../outside/run.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { reasonOf, statusOf, type Engine } from '../../../lib/docker/engine.ts';
 
@@ -107,7 +106,7 @@ async function canIpv6(): Promise<boolean> {
   try {
     const disabled = await readFile('/proc/sys/net/ipv6/conf/all/disable_ipv6', 'utf8');
     if (disabled.trim() !== '0' || !(await isFiltered(true))) return false;
-    if (process.getuid?.() === 0) await promisify(execFile)('ip6tables', ['-w', '10', '-S']);
+    if (process.getuid?.() === 0) await run('ip6tables', ['-w', '10', '-S'], UNTIL_STUCK);
     return true;
   } catch {
     // The host lacks either IPv6 or ip6tables.

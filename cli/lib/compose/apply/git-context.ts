@@ -2,6 +2,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
+import { RunError } from '../../../../outside/run.ts';
 import { hideUrlSecrets, shownUrl } from '../../../../src/names/secret-url.ts';
 import { CliError } from '../../line/cli-error.ts';
 import { runProgram } from '../../service/program.ts';
@@ -19,7 +20,7 @@ export async function withGitContext<T>(
     const commit = await checkOut(source, dir).catch((cause: unknown) => {
       if (!(cause instanceof CliError)) throw cause;
       throw new CliError(`Cannot fetch ${source.ref} of ${shownUrl(source.url)}`, {
-        hint: hideUrlSecrets(cause.message.replace(/^sh failed: /, '')),
+        hint: hideUrlSecrets((cause.cause instanceof RunError && cause.cause.stderr) || cause.message),
       });
     });
     const root = join(dir, 'files');

@@ -1,6 +1,6 @@
-import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import type { Writable } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
+import { Child, NO_DEADLINE, type RunError } from '../../../../outside/run.ts';
 import { CliError } from '../../line/cli-error.ts';
 import { shellQuote } from '../../print/quote.ts';
 import type { Ssh } from '../../service/ssh.ts';
@@ -9,7 +9,6 @@ import type { Ssh } from '../../service/ssh.ts';
 const SSH_FAILED = 255;
 /** Allows for counting the rows of a large database. */
 const SILENCE_MINUTES = 30;
-const SAID_CHARS_MAX = 2_000;
 
 /** A command ran on the host, and failed. */
 export class RemoteError extends CliError {
@@ -27,7 +26,7 @@ export class RemoteError extends CliError {
 export class RemoteProgram {
   readonly #ssh: Ssh;
   readonly #command: string;
-  #child: ChildProcessWithoutNullStreams | null = null;
+  #child: Child | null = null;
 
   constructor(ssh: Ssh, words: readonly string[]) {
     this.#ssh = ssh;
@@ -44,30 +43,26 @@ export class RemoteProgram {
     input: string,
     { hasMore = false }: { readonly hasMore?: boolean } = {},
   ): AsyncGenerator<Buffer> {
-    const child = spawn('ssh', this.#ssh.argsFor(this.#command));
+    const child = new Child('ssh', this.#ssh.argsFor(this.#command), {
+      ...NO_DEADLINE,
+      killSignal: 'SIGTERM',
+    });
     this.#child = child;
-    let said = '';
-    child.stderr
-      .setEncoding('utf8')
-      .on('data', (more: string) => (said = (said + more).slice(-SAID_CHARS_MAX)));
-    child.on('error', ({ message }) => (said = `cannot start ssh (${message})`));
-    const ended = new Promise<number | null>((resolve) => child.on('close', resolve));
     const silent = new CliError(`\`${this.#command}\` sent nothing for ${SILENCE_MINUTES} minutes`);
     const timer = setTimeout(() => child.stdout.destroy(silent), SILENCE_MINUTES * 60_000);
-    // The exit status explains why a program stopped reading.
-    child.stdin.on('error', () => {}).write(input);
+    child.stdin.write(input);
     if (!hasMore) child.stdin.end();
     try {
       for await (const chunk of child.stdout) {
         timer.refresh();
         yield chunk;
       }
-      const status = await ended;
-      if (status !== 0) throw this.#failure(status, said);
+      await child.ended.catch((error: RunError) => {
+        throw this.#failure(error.status, error.tag === 'failed' ? error.stderr : error.message);
+      });
     } finally {
       clearTimeout(timer);
       child.stdin.destroy();
-      child.stderr.destroy();
       child.kill();
     }
   }
