@@ -19,7 +19,7 @@ export default defineCommand({
   details:
     'The dyno stops when the command exits, when you disconnect (SIGHUP, then SIGKILL 20 s later), after an hour without input or ' +
     'output, or after one day. Flags at the end go to Kith if none of its flags came before the command. ' +
-    'So does a final `--app APP`, unless you named an app before. Put `--` before the command to pass all flags on.',
+    'So does an `--app` or `--remote` that names another app, unless you named an app before. Put `--` before the command to pass all flags on.',
   examples: [
     'kith run bash',
     'kith run --app blog rake db:migrate',

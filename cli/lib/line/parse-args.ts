@@ -3,6 +3,7 @@ import type { Command } from './command.ts';
 import {
   APP_FLAGS,
   GLOBAL_FLAGS,
+  type AppMention,
   type ArgSpecs,
   type FlagSpec,
   type FlagSpecs,
@@ -10,7 +11,7 @@ import {
   type Parsed,
 } from './specs.ts';
 import { nearest } from './suggest.ts';
-import { splitTrailing } from './trailing-flags.ts';
+import { appMentions, splitTrailing } from './trailing-flags.ts';
 
 /** The command's own flags, plus the app flags if it acts on an app, plus the global flags. */
 export function flagsOf(command: Command): FlagSpecs {
@@ -28,6 +29,7 @@ export function parseArgs(name: string, command: Command, words: readonly string
   const positional: string[] = [];
   const given = new Set<string>();
   const notes: string[] = [];
+  const mentions: AppMention[] = [];
   const queue = [...words];
   for (let word = queue.shift(); word !== undefined; word = queue.shift()) {
     if (word === '--') {
@@ -38,6 +40,7 @@ export function parseArgs(name: string, command: Command, words: readonly string
       positional.push(word);
       if (command.endsFlags !== true) continue;
       const known = command.ofApp === true ? { ...command.flags, ...APP_FLAGS } : {};
+      if (command.ofApp === true) mentions.push(...appMentions(words, words.length - queue.length));
       const trailing = splitTrailing(queue, known, given);
       positional.push(...trailing.own);
       notes.push(...trailing.notes);
@@ -60,7 +63,8 @@ export function parseArgs(name: string, command: Command, words: readonly string
   // --help works without the required arguments.
   const args =
     flags['help'] === true ? {} : placeArgs(command.args ?? {}, positional, filledArgs(specs, flags), hint);
-  return { flags, args, notes };
+  const isAppOpen = mentions.length > 0 && !given.has('app') && !given.has('remote');
+  return { flags, args, notes, ...(isAppOpen && { mentions }) };
 }
 
 /** A lone `-` stands for stdin, and `-1` for a number. */

@@ -40,6 +40,17 @@ async function runCommand(
     return 0;
   }
   const context = commandContext(world, parsed);
+  if (parsed.mentions !== undefined) {
+    const { findTrailingApp } = await import('./trailing-app.ts');
+    const found = await findTrailingApp(context, parsed.mentions);
+    if (found !== null) {
+      const { flag, value, others } = found.mention;
+      context.screen.note(
+        `Note: Kith took "${value}" as its --${flag}. To pass the flag on, put \`--\` before the command.`,
+      );
+      return runCommand(name, command, [...others, `--app=${found.app}`], world);
+    }
+  }
   for (const note of parsed.notes ?? []) context.screen.note(`Note: ${note}`);
   try {
     const status = (await command.run?.(context)) ?? 0;

@@ -77,4 +77,13 @@ export type Parsed = {
   readonly args: Readonly<Record<string, string | readonly string[] | undefined>>;
   /** Lines for stderr that say how ambiguous words were read. */
   readonly notes?: readonly string[];
+  /** Flags that went to a remote command, although they may be the line's only name of an app. */
+  readonly mentions?: readonly AppMention[];
+};
+
+export type AppMention = {
+  readonly flag: 'app' | 'remote';
+  readonly value: string;
+  /** The command line without this flag. */
+  readonly others: readonly string[];
 };

@@ -2,8 +2,9 @@
  * Flags after a remote command can be meant for Kith (`kith run rake --size basic`) or for the command (`kith run -a blog
  * git diff --exit-code`). A user who puts Kith's flags first does not put more of them last, so Kith takes trailing flags
  * only if it had none before. An app that was not named before is the exception: `kith run --no-tty bash -a blog` is common.
+ * Other trailing flags that may name an app, such as `-r staging`, are looked up by trailing-app.ts.
  */
-import type { FlagSpec, FlagSpecs } from './specs.ts';
+import type { AppMention, FlagSpec, FlagSpecs } from './specs.ts';
 
 export type Trailing = {
   /** The remote command's arguments. */
@@ -45,6 +46,23 @@ export function splitTrailing(
     ),
   ];
   return { own: words.slice(0, words.length - ours.length), ours, notes };
+}
+
+/**
+ * Finds each spelling of `--app` and `--remote` that ends the line or precedes another flag. `cp -r staging old` has none.
+ * @param from index of the remote command's first argument
+ */
+export function appMentions(line: readonly string[], from: number): readonly AppMention[] {
+  if (line.includes('--', from)) return [];
+  return line.flatMap((word, at): readonly AppMention[] => {
+    // `-x` is the only short flag of these commands that can start a group.
+    const [, name, inline] = /^--(app|remote)(?:=(.+))?$/.exec(word) ?? /^-x?([ar])=?(.+)?$/.exec(word) ?? [];
+    const value = inline ?? line[at + 1];
+    const length = inline === undefined ? 2 : 1;
+    const isTrailing = at >= from && (line[at + length]?.startsWith('-') ?? true);
+    if (name === undefined || value === undefined || !isTrailing) return [];
+    return [{ flag: name.startsWith('a') ? 'app' : 'remote', value, others: line.toSpliced(at, length) }];
+  });
 }
 
 /** Names the flags without their values, which may be secret. */
