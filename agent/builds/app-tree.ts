@@ -76,3 +76,8 @@ export async function liftOnlyFolder(dir: string, folder: string | null = null):
   await rename(beside, dir);
   return only.name;
 }
+
+/** Whether a buildpack has asked for the routing rule `buffering`. As a file, that wish survives a slug's export. */
+export async function bufferingWish(dir: string): Promise<{ readonly wantsBuffering?: true }> {
+  return (await readAppFile(dir, '.kith/buffering')) === null ? {} : { wantsBuffering: true };
+}

@@ -17,7 +17,7 @@ import { visibleText } from '../../src/text/visible-text.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { BuildRequest } from '../../src/interfaces/builds.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import { readAppFile } from './app-tree.ts';
+import { bufferingWish, readAppFile } from './app-tree.ts';
 import type { BuildEngine } from './sandbox/build-engine.ts';
 import { stackOf } from './build-stack.ts';
 import type { BuildpackStore } from './buildpacks/buildpack-store.ts';
@@ -33,6 +33,8 @@ import type { Sandbox } from './sandbox/sandbox.ts';
 import { appJsonOf, setMissingConfig, setUpConfig, type SetUpPeer } from './set-up-app.ts';
 import { packSlug, slugArch } from './slug-pack.ts';
 import { letScriptsRun } from './unix-scripts.ts';
+import { FORMAT_WITH_BUFFERING } from '../../src/ledger/format.ts';
+import { haveUpgraded } from '../../src/upgraded.ts';
 
 /** Dependencies shared by all builds on this peer. */
 export type SlugParts = {
@@ -134,6 +136,7 @@ export async function makeSlug(
       ...parts.env,
       ...place.env,
       ...(isOlderApp(parts.localPeer.view(), app) && { KITH_OLDER_APP: '1' }),
+      ...(!haveUpgraded(parts.localPeer.peers(), FORMAT_WITH_BUFFERING) && { KITH_OLDER_ROUTERS: '1' }),
       SOURCE_VERSION: request.version ?? '',
       REQUEST_ID: request.request ?? request.build,
     },
@@ -169,6 +172,7 @@ export async function makeSlug(
     ...setupOf(appJson),
     ...scheduleOf(appJson, print),
     ...checksIn(appJson, print),
+    ...(await bufferingWish(place.appDir)),
     ...(below.length === 0 ? {} : { layers: below }),
   };
   return { ref, buildpacks: compiled.buildpacks };

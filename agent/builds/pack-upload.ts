@@ -7,6 +7,7 @@ import type { PackedSlug } from '../../src/interfaces/builds.ts';
 import { removeTree } from './build-folders.ts';
 import { packSlug, slugArch } from './slug-pack.ts';
 import { unpackSource } from './source.ts';
+import { bufferingWish } from './app-tree.ts';
 
 /** The same limit as for slugs built here. */
 const UNPACKED_BYTES_MAX = 4 * 1024 ** 3;
@@ -30,7 +31,7 @@ export async function packUpload(
     // The dyno's user needs access regardless of the agent's umask.
     await chmod(root, 0o755);
     const [{ id, bytes }, needs] = await Promise.all([packSlug(root, blobs, signal), slugArch(root, arch)]);
-    return { id, bytes, arch: needs };
+    return { id, bytes, arch: needs, ...(await bufferingWish(root)) };
   } finally {
     await removeTree(dir);
   }

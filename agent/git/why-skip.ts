@@ -16,13 +16,13 @@ const KINDS: Readonly<Record<string, EntryKind>> = {
 export async function whySkip(
   repo: string,
   quarantine: Quarantine,
-  { app: { layout }, commit, since, tried, isPullRequest = false }: SkipQuestion,
+  { app: { layout, repository }, commit, since, tried, isPullRequest = false }: SkipQuestion,
   signal: AbortSignal,
 ): Promise<string | null> {
   const git = (...args: readonly string[]): Promise<string | null> => tryGit(repo, args, quarantine);
   const message = await git('log', '-1', '--format=%B', commit, '--');
   if (message === null) return null;
-  const mark = skipMarkIn(message);
+  const mark = repository?.obeysSkipMarks === false ? null : skipMarkIn(message);
   if (mark !== null) {
     const range = `${tried ?? commit}..${commit}`;
     const log = await git('log', '--first-parent', '-z', '-100', '--format=%ce%n%B', range, '--');

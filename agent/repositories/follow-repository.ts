@@ -123,7 +123,7 @@ export class RepositoryFollower {
     const reason =
       plan.do === 'deploy' ? await this.#whySkip({ app, repository }, remote, commit, signal) : null;
     if (reason !== null) {
-      await this.#parts.reports.write(duty, { ...said, skipped: { commit, reason } });
+      await this.#parts.reports.write(duty, { ...said, skipped: { commit, reason, knowsSetting: true } });
       return;
     }
     const last = lastDeploy(app);

@@ -198,7 +198,7 @@ function connection(
 ): Parameters<LocalPeer['command']>[0] {
   const again = (name: string, sealed: Uint8Array): Uint8Array =>
     localPeer.seal(app, name, localPeer.open(from.id, name, sealed));
-  const { deployKey, hookSecret, user } = repository;
+  const { deployKey, hookSecret, user, obeysSkipMarks = true } = repository;
   const url = openUrl(repository.url, (sealed) => localPeer.open(from.id, REPOSITORY_TOKEN, sealed));
   return {
     type: 'repository.set',
@@ -214,6 +214,7 @@ function connection(
       hookSecret: again(HOOK_SECRET, hookSecret),
       token: localPeer.seal(app, REPOSITORY_TOKEN, token),
       user,
+      obeysSkipMarks,
     },
   };
 }

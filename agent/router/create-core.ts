@@ -19,6 +19,7 @@ import { DEFAULT_SETTINGS, type RouterSettings } from './settings.ts';
 import { processSettings } from './workers/process-settings.ts';
 import { Origins } from './gate/origins.ts';
 import { Passwords } from './gate/passwords.ts';
+import { BodyRoom } from './bodies/stored-body.ts';
 
 type Parts = Pick<RouterCore, 'settings' | 'requests' | 'logs'> & {
   readonly dir: string;
@@ -52,6 +53,7 @@ export function createCore({ dir, tls, settings, requests, logs, tell }: Parts):
     links,
     pools: new DynoPools(settings, (dyno) => keepalives.onStrayBytes(dyno)),
     keepalives,
+    bodyRoom: new BodyRoom(join(dir, 'router'), settings),
     inquiries: new Inquiries(links, settings),
     handshakes: new Set(),
     callers: new Counter(),

@@ -17,6 +17,7 @@ import type { Routes } from './routes.ts';
 import type { RouterSettings } from './settings.ts';
 import type { Origins } from './gate/origins.ts';
 import type { Passwords } from './gate/passwords.ts';
+import type { BodyRoom } from './bodies/stored-body.ts';
 
 /** A connection from a client or another router, tracked for graceful shutdown. */
 export interface Connection extends Listed {
@@ -32,6 +33,7 @@ export type RouterCore = {
   readonly ports: PortRoutes;
   readonly pools: DynoPools;
   readonly keepalives: Keepalives;
+  readonly bodyRoom: BodyRoom;
   readonly links: PeerLinks;
   readonly inquiries: Inquiries;
   readonly deadlines: Deadlines;

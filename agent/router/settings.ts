@@ -71,6 +71,10 @@ export type RouterSettings = {
   readonly dropBytesMax: number;
   /** Request body bytes buffered for a retry. */
   readonly replayBytesMax: number;
+  /** Limit on all bodies that the rule `buffering` stores for one dyno. */
+  readonly bodyBytesPerDynoMax: number;
+  /** Disk space that those bodies leave free. */
+  readonly bodyReserveBytes: number;
   /** Limit per listening port, reduced to fit the open file limit. See `shareOf` for the per-client limit. */
   readonly clientConnectionsMax: number;
   /** Each time a client's HTTP/1 connection has carried this many requests, `LoadSpread` may close it. */
@@ -157,6 +161,8 @@ export const DEFAULT_SETTINGS: RouterSettings = {
   dropMs: 30_000,
   dropBytesMax: 256 * 1024 * 1024,
   replayBytesMax: 64 * 1024,
+  bodyBytesPerDynoMax: 16 * 1024 ** 3,
+  bodyReserveBytes: 512 * 1024 ** 2,
   clientConnectionsMax: 20_000,
   busyClientRequests: Infinity,
   compareLoadsMs: 1_000,

@@ -18,6 +18,7 @@ export const deploy: CommandGroup = {
       'stop deploying from the repository',
       () => import('../commands/repo-disconnect.ts'),
     ),
+    'repo:set': entry('choose whether [skip ci] skips a deploy', () => import('../commands/repo-set.ts')),
     builds: entry('list builds', () => import('../commands/builds.ts')),
     'builds:create': entry(
       'build and release a folder or an archive',

@@ -6,7 +6,7 @@ export default defineCommand({
   ofApp: true,
   args: { rules: { is: 'rest', summary: 'KEY=VALUE pairs' } },
   details:
-    "Rules: allow (networks, home or dynos), basic-auth:USER (a password), forward-auth (APP/PATH or a URL), auth-headers, exempt (paths without the login), timeout (a time or none), idle, keepalive (safe, all or off), redirect:DOMAIN (a hostname or URL) and path:DOMAIN/PATH (another app). For images: protocol (http, https or auto), https-port (gets the HTTPS requests), port:PORT (a protocol; adds the hostname PORT-APP) and allow:PORT. Separate a list's entries with commas. Rules apply at once, without a restart.",
+    "Rules: allow (networks, home or dynos), basic-auth:USER (a password), forward-auth (APP/PATH or a URL), auth-headers, exempt (paths without the login), timeout (a time or none), idle, keepalive (safe, all or off), buffering (on gives chunked uploads a Content-Length), redirect:DOMAIN (a hostname or URL) and path:DOMAIN/PATH (another app). For images: protocol (http, https or auto), https-port (gets the HTTPS requests), port:PORT (a protocol; adds the hostname PORT-APP) and allow:PORT. Separate a list's entries with commas. Rules apply at once, without a restart.",
   examples: [
     'kith routing:set allow=home,203.0.113.0/24',
     'kith routing:set basic-auth:ada=SECRET exempt=/health,/webhooks',

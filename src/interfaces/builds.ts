@@ -48,7 +48,12 @@ export type BuildOutcome =
 export type PendingBuild = Omit<Build, 'status' | 'hasRules'> & { readonly status: 'pending' };
 
 /** A slug in the local blob store. */
-export type PackedSlug = { readonly id: BlobId; readonly bytes: number; readonly arch: string };
+export type PackedSlug = {
+  readonly id: BlobId;
+  readonly bytes: number;
+  readonly arch: string;
+  readonly wantsBuffering?: true;
+};
 
 /** This peer's slug compiler. It runs one build at a time. Queued builds report that they are waiting. */
 export interface Builds extends AsyncDisposable {

@@ -45,3 +45,7 @@ export const FORMAT_WITH_PRIVILEGES = 10;
 export const FORMAT_WITH_OUTCOMES = 11;
 /** The first version that verifies copies, and keeps a former follower until its successor is complete. */
 export const FORMAT_WITH_VERIFIED_COPIES = 12;
+/** The first version whose router gives chunked bodies a length. */
+export const FORMAT_WITH_BUFFERING = 13;
+/** The first version in which `[skip ci]` is a setting. */
+export const FORMAT_WITH_SKIP_SETTING = 13;

@@ -147,6 +147,8 @@ export type RouteTable = {
   readonly allowedNetworks?: readonly string[];
   /** The local dynos that have TLS or several web ports. */
   readonly dynoPorts?: Readonly<Record<string, DynoPorts & { readonly app: AppId }>>;
+  /** The local dynos that get each request body with a length. */
+  readonly bufferedDynos?: readonly DynoId[];
   /** The local dynos that expect cleartext HTTP/2. */
   readonly http2Dynos?: readonly DynoId[];
   /** The only peers that this router serves or connects to. */

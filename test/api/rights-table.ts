@@ -195,6 +195,7 @@ view           read            GET    /kith/apps/:app/layout
 deploy         write           PATCH  /kith/apps/:app/layout
 deploy         write           DELETE /kith/apps/:app/repository
 deploy         write           PUT    /kith/apps/:app/repository
+deploy         write           PATCH  /kith/apps/:app/repository
 view           read            GET    /kith/apps/:app/repository
 deploy         write           POST   /kith/apps/:app/repository/deploys
 view           read            GET    /kith/apps/:app/unplaced

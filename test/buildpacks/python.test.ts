@@ -83,9 +83,10 @@ wheels = [{ url = "https://example.com/django.whl", hash = "sha256:${hash}" }]
     expect(outcome.status, output).toBe('succeeded');
     expect(peer.localPeer.current(app.id).slug?.processTypes['web']).toBe(`gunicorn 'my_shop.wsgi'`);
     const slug = await peer.slug(app);
-    expect(await readFile(join(slug, '.kith/python/django/core/handlers/wsgi.py'), 'utf8')).toContain(
-      '\nimport kith_wsgi',
+    expect(await readFile(join(slug, '.kith/python/django/core/handlers/wsgi.py'), 'utf8')).toBe(
+      'class LimitedStream: pass',
     );
+    expect(peer.localPeer.current(app.id).slug?.wantsBuffering).toBe(true);
     expect(await readFile(join(slug, 'collected'), 'utf8')).toBe('collectstatic --noinputproduction');
     const [file, args, { cwd, env }] = inDyno(
       slug,

@@ -82,15 +82,14 @@ RewriteRule ^ self.php [L]
 });`,
     },
   },
-  'Django with gunicorn': {
+  'Django with gunicorn behind an older router': {
     tags: ['django'],
-    command: `PYTHONPATH=.kith/server gunicorn 'kith_wsgi:load("shop")'`,
+    command: `PYTHONPATH=.kith/server:.kith/server/older-routers gunicorn 'kith_wsgi:load("shop")'`,
     bundled: 'python/lib',
     files: {
-      'shop.py': `import hashlib, kith_wsgi, os, time
+      'shop.py': `import hashlib, os, time
 from django import conf, http, urls
 from django.core.wsgi import get_wsgi_application
-kith_wsgi.read_chunked_uploads()
 conf.settings.configure(ROOT_URLCONF="shop", ALLOWED_HOSTS=["*"], SECRET_KEY="x")
 def events():
     yield "data: 1\\n\\n"
@@ -111,12 +110,11 @@ application = get_wsgi_application()
   },
   'Rack with WEBrick': {
     tags: ['puma'],
-    command: 'rackup -q -s webrick -E production -o 127.0.0.1 -p $PORT 2>/dev/null',
+    command:
+      'RUBYLIB=.kith/server RUBYOPT=-rkith_webrick_events rackup -q -s webrick -E production -o 127.0.0.1 -p $PORT 2>/dev/null',
     bundled: 'ruby/lib',
     files: {
-      'config.ru': `${RACK}require './.kith/server/webrick_events'
-(defined?(Rackup) ? Rackup : Rack)::Handler.get('webrick').prepend(KithWEBrickEvents)
-map('/old') { run ->(_) { [301, { 'location' => '/new' }, []] } }
+      'config.ru': `${RACK}map('/old') { run ->(_) { [301, { 'location' => '/new' }, []] } }
 `,
     },
     redirects: { '/old': '/new' },

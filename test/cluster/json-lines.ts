@@ -258,7 +258,7 @@ export const WITHOUT_JSON: Readonly<Record<string, readonly string[]>> = {
     'catalogue:install',
     'catalogue:update',
   ],
-  'needs a git host': ['repo', 'repo:connect', 'repo:deploy', 'repo:disconnect'],
+  'needs a git host': ['repo', 'repo:connect', 'repo:deploy', 'repo:disconnect', 'repo:set'],
   'needs a certificate authority': ['certs:issuer:set', 'certs:auto:enable', 'certs:auto:refresh'],
   'needs a database server': [
     'addons:restore',

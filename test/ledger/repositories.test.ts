@@ -171,3 +171,29 @@ test('a git host that is down for a day causes only a few ledger writes', () => 
   expect(lines).toBe(4);
   expect(isTroubleNews(repositoryWith(), 'refused', 1)).toBe(true);
 });
+
+const skipped = { commit: B, reason: 'any' };
+
+test.each<[string, readonly Partial<RepositoryReport>[], boolean]>([
+  ['format 11', [{ skipped: null }], true],
+  ['before format 11', [{}, { skipped: null }], false],
+  ['before format 11 that has skipped a commit', [{}, { skipped }, { skipped: null }], true],
+  [
+    'before format 11 that skips by path only now',
+    [{}, { skipped: { ...skipped, knowsSetting: true } }],
+    false,
+  ],
+])('a connection from %s keeps its way with [skip ci] until that is set', (_name, reports, obeys) => {
+  const [peer] = clusterWithApp(1);
+  if (peer === undefined) throw new Error('no peer');
+  peer.run(connect(1));
+  for (const news of reports) peer.run(report({ deploy: deployOf(), ...news }));
+  const before = peer.view.apps.get(app)?.repository;
+  expect(before?.obeysSkipMarks).toBe(obeys);
+  peer.run({ type: 'repository.update', app, obeysSkipMarks: !obeys });
+  expect(peer.view.apps.get(app)?.repository).toEqual({
+    ...before,
+    obeysSkipMarks: !obeys,
+    updatedAt: expect.any(Number),
+  });
+});

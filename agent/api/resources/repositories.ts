@@ -21,10 +21,13 @@ import { accepted, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { FORMAT_WITH_SKIP_SETTING } from '../../../src/ledger/format.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 
 export const repositoryRoutes = [
   route(repositoryEndpoints.info, (request) => ok(shown(request, mustBeConnected(request)))),
   route(repositoryEndpoints.connect, connect),
+  route(repositoryEndpoints.update, update),
   route(repositoryEndpoints.disconnect, disconnect),
   route(repositoryEndpoints.deploy, deploy),
 ];
@@ -61,6 +64,7 @@ async function connect(
       hookSecret: before?.hookSecret ?? seal(HOOK_SECRET, randomBytes(SECRET_BYTES).toString('base64url')),
       token: token === null ? null : seal(REPOSITORY_TOKEN, token),
       user: request.caller.user,
+      obeysSkipMarks: before?.obeysSkipMarks ?? true,
     },
   });
   return ok(shown(request, mustBeConnected(request)));
@@ -69,6 +73,16 @@ async function connect(
 function newKey(app: string, seal: (name: string, value: string) => Uint8Array): Repository['deployKey'] {
   const made = makeSshKey(`kith-${app}`);
   return { public: made.public, private: seal(DEPLOY_KEY, made.private) };
+}
+
+async function update(
+  request: ApiRequest,
+  body: BodyOf<typeof repositoryEndpoints.update>,
+): Promise<Reply<RepositoryResource>> {
+  mustBeConnected(request);
+  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_SKIP_SETTING, 'settings of repositories');
+  await request.command({ type: 'repository.update', app: request.app().id, obeysSkipMarks: body.skip_ci });
+  return ok(shown(request, mustBeConnected(request)));
 }
 
 async function disconnect(request: ApiRequest): Promise<Reply<RepositoryResource>> {

@@ -13,7 +13,11 @@ import { routingResource } from '../../../src/api/routing/routing.ts';
 import type { RoutingResource } from '../../../src/api/routing/routing.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
-import { FORMAT_WITH_PRIVILEGES, FORMAT_WITH_WAYS_IN } from '../../../src/ledger/format.ts';
+import {
+  FORMAT_WITH_BUFFERING,
+  FORMAT_WITH_PRIVILEGES,
+  FORMAT_WITH_WAYS_IN,
+} from '../../../src/ledger/format.ts';
 import { clusterDomain } from '../../../src/ledger/https/cluster-domain.ts';
 import { withoutApps } from '../../../src/ledger/traffic/routing-rules.ts';
 import { portOf } from '../../../src/outside/ip-address.ts';
@@ -64,6 +68,8 @@ async function update(
     mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_WAYS_IN, 'routing rules');
   if (parsed.some(({ key, value }) => value !== null && isPortRule(key)))
     mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_PRIVILEGES, 'rules for web ports');
+  if (parsed.some(({ key, value }) => value !== null && key === 'buffering'))
+    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_BUFFERING, 'the rule buffering');
   const passwords = parsed.filter(
     ({ key, value }) => key.startsWith('basic-auth:') && value !== null && !isPasswordHash(value),
   );

@@ -36,6 +36,7 @@ export const REASONS: Readonly<Record<number, string>> = {
   502: 'Bad Gateway',
   503: 'Service Unavailable',
   505: 'HTTP Version Not Supported',
+  507: 'Insufficient Storage',
 };
 
 export function codeReply(code: HCode, method: string, keepsAlive: boolean, custom?: CustomPage): string {
@@ -61,6 +62,11 @@ export function redirectReply({ status, location }: Redirect, method: string, ke
 export function dashboardReply(location: string, method: string, keepsAlive: boolean): string {
   const body = 'The dashboard has its own port.\n';
   return reply(307, 'text/plain', body, method, keepsAlive, `Location: ${location}\r\n`);
+}
+
+export function noRoomReply(method: string): string {
+  const body = 'There is no room to store this upload. Send it with a Content-Length, or try again later.\n';
+  return reply(507, 'text/plain', body, method, false);
 }
 
 /** RFC 8555 8.3. */

@@ -39,12 +39,12 @@ export class RequestInput {
     return head;
   }
 
-  /** Returns the next bytes of the body, or null if its framing is invalid. */
-  takeBody(): Buffer | null {
+  /** Returns the next bytes of the body, or null if its framing is invalid. `emit` gets them without the framing. */
+  takeBody(emit?: (content: Buffer) => void): Buffer | null {
     const { unread } = this;
     const body = this.#body;
     if (unread === null || body === null) return null;
-    const end = body.push(unread, 0);
+    const end = body.push(unread, 0, emit);
     this.unread = end === unread.length || body.error !== null ? null : unread.subarray(end);
     if (body.error !== null) return null;
     if (body.isDone) this.#body = null;

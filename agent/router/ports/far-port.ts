@@ -12,6 +12,7 @@ import { serveFarDatagrams } from './published/far-datagrams.ts';
 import { farReply } from '../clients/reply.ts';
 import type { RouterCore } from '../router-core.ts';
 import { isForDatagrams } from '../../../src/routing/ports/open-services.ts';
+import { BufferingConnection, isBuffered } from '../bodies/buffering-connection.ts';
 
 /**
  * Handles another router's request for a port. Connects only to a local dyno that our own table lists as up
@@ -85,14 +86,15 @@ class FarPort implements Responder {
   #join(target: RouteTarget, dyno: Socket): void {
     this.#inbound.write(PORT_ACCEPTED);
     const { socket, rest } = this.#inbound.detach();
-    if (rest !== null) dyno.write(rest);
+    const server = isBuffered(this.#core, target) ? new BufferingConnection(this.#core, target, dyno) : dyno;
+    if (rest !== null) server.write(rest);
     for (const end of [socket, dyno]) if (end instanceof Socket) end.setKeepAlive(true, PROBE_AFTER_MS);
     const { routes } = this.#core;
     // The connection can last for days, so close it if the peer is removed.
     const stopWatching = routes.watch(() => {
       if (!routes.isMember(this.#peer)) socket.destroy();
     });
-    this.#core.ports.splices.join(target.dyno, socket, dyno, () => {
+    this.#core.ports.splices.join(target.dyno, socket, server, () => {
       stopWatching();
       this.#reservation.leave();
     });

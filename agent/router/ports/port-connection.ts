@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { decideInternalPort } from '../../../src/routing/ports/decide-internal-port.ts';
 import { writePortKey, type PortKey } from '../../../src/routing/ports/port-key.ts';
 import type { RouteTarget } from '../../../src/routing/table.ts';
@@ -12,6 +13,7 @@ import type { Connection, RouterCore } from '../router-core.ts';
 import { cut } from '../io/splice.ts';
 import type { Wire } from '../io/wire.ts';
 import type { PeerId } from '../../../src/ids.ts';
+import { BufferingConnection, isBuffered } from '../bodies/buffering-connection.ts';
 
 /** TCP keepalive delay. An idle connection stays open as long as both ends are alive. */
 export const PROBE_AFTER_MS = 30_000;
@@ -41,7 +43,7 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
   #attempts = 0;
   #isOverdue = false;
   /** Null until the sockets are spliced. */
-  #dyno: Socket | null = null;
+  #dyno: Duplex | null = null;
   #isEnded = false;
   #stopWaiting: () => void = () => {};
 
@@ -168,7 +170,6 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
   }
 
   #join(target: RouteTarget, dyno: Socket): void {
-    this.#dyno = dyno;
     this.#attempt?.hear();
     this.#core.deadlines.delete(this);
     this.#stopWaiting = this.#core.routes.watch(() => this.#cutIfReplaced());
@@ -177,7 +178,11 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
     for (const socket of [this.#client, dyno]) socket.setKeepAlive(true, PROBE_AFTER_MS);
     if (this.#owner.preface !== undefined) dyno.write(this.#owner.preface);
     const rewrite = this.#core.ports.get(this.#key)?.completesLogins ? redisLogin(this.#client) : undefined;
-    this.#core.ports.splices.join(target.dyno, this.#client, dyno, () => this.#end(), rewrite);
+    // Buffering opens further connections, which would lack the preface.
+    const buffers = this.#owner.preface === undefined && isBuffered(this.#core, target);
+    const server = buffers ? new BufferingConnection(this.#core, target, dyno) : dyno;
+    this.#dyno = server;
+    this.#core.ports.splices.join(target.dyno, this.#client, server, () => this.#end(), rewrite);
   }
 
   readonly #onGone = (): void => this.#end();

@@ -14,6 +14,7 @@ import type { Reservation } from './reservation.ts';
 import { wireOf, type Wire } from '../io/wire.ts';
 import type { Visit } from '../../../src/routing/entrance.ts';
 import { dynoWay, type DynoWay } from '../dynos/dyno-way.ts';
+import { BufferingConnection, isBuffered } from '../bodies/buffering-connection.ts';
 
 /** Receives an attempt's events. An attempt can still fail after opening if the dyno's peer disappears. */
 export interface AttemptOwner {
@@ -80,6 +81,7 @@ export class Attempt implements Timed, Unanswered {
       routes.table?.http2Dynos?.includes(this.target.dyno) === true
     )
       return this.#openStream();
+    if (head?.body === 'chunked' && isBuffered(this.#core, this.target)) return this.#openBuffered();
     if (this.target.local) {
       const pool = way?.pool ?? this.#core.pools.of(this.target.dyno);
       const mayShare = head !== null && mayShareConnection(head, keepalives.ofDyno(this.target.dyno));
@@ -191,6 +193,16 @@ export class Attempt implements Timed, Unanswered {
     this.connectMs = this.sentAt - this.#startedAt;
     this.#stopConnecting = nothing;
     this.owner.onOpen(this, wire);
+  }
+
+  /** Connects before the body arrives, while the request can still go to another dyno. */
+  #openBuffered(): void {
+    const dial = this.#way?.dial;
+    const done = (result: Wire | Failure): void => {
+      if (typeof result === 'string') return this.#fail(result);
+      this.#open(wireOf(new BufferingConnection(this.#core, this.target, result.release(), dial)));
+    };
+    this.#stopConnecting = dial?.(done) ?? dialDyno(this.target, this.#core.settings.connectMs, done);
   }
 
   #openStream(): void {

@@ -44,6 +44,8 @@ export type RepositoryResource = {
   readonly reason: string | null;
   /** Why the git host rejected the last commit status, or why review apps cannot be created. Null if both work. */
   readonly status_error: string | null;
+  /** Whether automatic deploys skip commits marked `[skip ci]`. Older agents omit it. */
+  readonly skip_ci?: boolean;
   /** The branch's latest commit, if it needed no deploy. */
   readonly skipped?: { readonly commit: string; readonly reason: string };
   /** The current release, if a rollback or another deploy has replaced the commit. `status` stays `deployed`. */
@@ -71,6 +73,7 @@ export function repositoryResource(
     app: appRef(app),
     url: shownUrl(url),
     branch,
+    skip_ci: repository.obeysSkipMarks !== false,
     deploy_key: deployKey?.public ?? null,
     webhook,
     status: statusOf(repository, deploy),
@@ -78,7 +81,9 @@ export function repositoryResource(
     commit: deploy?.commit ?? null,
     reason: trouble === null ? (deploy?.reason ?? null) : nameApp(trouble, app.name),
     status_error: repository.statusTrouble ?? null,
-    ...(repository.skipped && { skipped: repository.skipped }),
+    ...(repository.skipped && {
+      skipped: { commit: repository.skipped.commit, reason: repository.skipped.reason },
+    }),
     ...replacement(app, deploy),
     ...(isWished(repository) && { deploy_requested: true }),
     user: { email: user },

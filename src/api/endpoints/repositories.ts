@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { del, get, json, post, put } from '../endpoint.ts';
+import { del, get, json, patch, post, put } from '../endpoint.ts';
 import type { RepositoryResource } from '../deploys/repository.ts';
 
 /** Approximates `git check-ref-format`. Git itself rejects any other invalid names. */
@@ -41,6 +41,12 @@ export const repositoryEndpoints = {
     title: 'Deploy each new commit of a repository',
     needs: 'deploy',
     body: connect,
+    result: json<RepositoryResource>(),
+  }),
+  update: patch('/kith/apps/:app/repository', {
+    title: "Change the settings of an app's repository",
+    needs: 'deploy',
+    body: z.object({ skip_ci: z.boolean() }),
     result: json<RepositoryResource>(),
   }),
   disconnect: del('/kith/apps/:app/repository', {

@@ -7,7 +7,7 @@ import { NO_TIMEOUT } from '../../ledger/traffic/image-timeouts.ts';
 export const HIDDEN = '(hidden)';
 
 const KEYS =
-  'allow, basic-auth:USER, forward-auth, auth-headers, exempt, timeout, idle, keepalive, redirect:DOMAIN, path:DOMAIN/PATH, protocol, https-port, port:PORT, allow:PORT';
+  'allow, basic-auth:USER, forward-auth, auth-headers, exempt, timeout, idle, keepalive, buffering, redirect:DOMAIN, path:DOMAIN/PATH, protocol, https-port, port:PORT, allow:PORT';
 const SECONDS_MAX = 7 * 86_400;
 const LIST_MAX = 200;
 const PASSWORD_CHARS_MAX = 256;
@@ -23,7 +23,11 @@ export type RuleChecks = {
 
 /** Returns a rule's key as the ledger holds it. */
 export function parseRuleKey(key: string): string {
-  if (/^(?:allow|forward-auth|auth-headers|exempt|timeout|idle|keepalive|protocol|https-port)$/.test(key))
+  if (
+    /^(?:allow|forward-auth|auth-headers|exempt|timeout|idle|keepalive|buffering|protocol|https-port)$/.test(
+      key,
+    )
+  )
     return key;
   if (/^(?:port|allow):/.test(key)) return key.replace(/(?<=:).*/s, parsePort);
   const [, kind, name = ''] = /^(basic-auth|redirect|path)(?::(.*))?$/s.exec(key) ?? [];
@@ -96,6 +100,9 @@ export function parseRuleValue(key: string, value: string, checks: RuleChecks): 
     case 'keepalive':
       if (/^(?:safe|all|off)$/.test(value)) return value;
       throw invalid(key, value, 'Use safe, all or off');
+    case 'buffering':
+      if (value === 'on' || value === 'off') return value;
+      throw invalid(key, value, 'Use on or off');
     case 'redirect':
       return parseRedirect(value);
     case 'basic-auth':

@@ -79,6 +79,9 @@ function notesOf(view: View, { name, routing, group, current, releases }: App): 
     ...(routing.has('auth-headers') && !routing.has('forward-auth')
       ? ['auth-headers has no effect without forward-auth']
       : []),
+    ...(slug?.wantsBuffering === true && !routing.has('buffering')
+      ? ['The buildpack turned buffering on, so chunked uploads reach the app with a Content-Length']
+      : []),
     ...(routing.get('keepalive') === STOPPED_REUSE
       ? ['The router turned keepalive off, because the app sent bytes after the end of a response']
       : []),

@@ -29,6 +29,8 @@ export type SlugRef = {
   readonly checks?: Readonly<Record<string, readonly HealthCheck[]>>;
   /** The image's HEALTHCHECK, by process type; see `imageChecks`. */
   readonly imageChecks?: Readonly<Record<string, HealthCheck>>;
+  /** A buildpack has made `on` the default of the routing rule `buffering`. */
+  readonly wantsBuffering?: true;
   /** The `cron` entries of app.json. */
   readonly jobs?: readonly JobSpec[];
   /** For an uploaded slug, the API id assigned before the upload. A slug built by Kith derives its API id from `id`. */

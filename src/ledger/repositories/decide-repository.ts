@@ -23,6 +23,20 @@ export function setRepository(fold: Fold, command: CommandOf<'repository.set'>):
   return [{ parents: headsOf(state.repository.asked), body }, set];
 }
 
+/** Changes a setting. The connection keeps its id, and with it the record of its deploys. */
+export function updateRepository(
+  fold: Fold,
+  { app: id, obeysSkipMarks }: CommandOf<'repository.update'>,
+): readonly OpDraft[] {
+  const { state, app } = mustApp(fold, id);
+  const before = state.repository.settings[0]?.value ?? null;
+  if (before === null || app.repository === null) return [];
+  const settings = { ...before, obeysSkipMarks, createdAt: app.repository.createdAt };
+  return [
+    { parents: headsOf(state.repository.settings), body: { kind: 'repository.set', app: id, settings } },
+  ];
+}
+
 function isBuiltBefore(app: App, change: Hlc | undefined): boolean {
   if (change === undefined) return false;
   const built = newestReleases(app).find(({ cause }) => cause === 'deploy');

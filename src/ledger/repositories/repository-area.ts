@@ -1,6 +1,6 @@
 import type { AppFold, Area } from '../area.ts';
 import { anywhere } from '../area.ts';
-import { askRepository, reportRepository, setRepository } from './decide-repository.ts';
+import { askRepository, reportRepository, setRepository, updateRepository } from './decide-repository.ts';
 import { applyRepository } from './fold-repository.ts';
 import { repositoryBodies } from './repository-bodies.ts';
 import { repositoryDuties } from './repository-duties.ts';
@@ -19,6 +19,7 @@ export const repositoryArea: Area<RepositoryBody, RepositoryCommand> = {
   // No home peer: the app's home may run an older agent that does not know these commands.
   commands: {
     'repository.set': { home: anywhere, decide: setRepository },
+    'repository.update': { home: anywhere, decide: updateRepository },
     'repository.ask': { home: anywhere, decide: askRepository },
     'repository.report': { home: anywhere, decide: reportRepository },
   },

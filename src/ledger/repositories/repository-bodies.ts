@@ -19,6 +19,8 @@ export const repositoryBodies: BodySchemas<RepositoryBody> = {
         hookSecret: bytes,
         token: bytes.nullable(),
         user,
+        obeysSkipMarks: z.boolean().exactOptional(),
+        createdAt: z.number().exactOptional(),
       })
       .nullable(),
   }),
@@ -44,7 +46,7 @@ export const repositoryBodies: BodySchemas<RepositoryBody> = {
     answered: opId.nullable(),
     hostKeys: text(10_000).nullable(),
     skipped: z
-      .object({ commit, reason: text(2_000) })
+      .object({ commit, reason: text(2_000), knowsSetting: z.literal(true).exactOptional() })
       .nullable()
       .exactOptional(),
     statusTrouble: text(2_000).nullable().exactOptional(),

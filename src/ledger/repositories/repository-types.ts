@@ -16,6 +16,10 @@ export type RepositorySettings = {
   readonly token: Sealed | null;
   /** The user who connected the repository. Deploys are attributed to them. */
   readonly user: UserEmail;
+  /** Whether commits marked `[skip ci]` are skipped. Absent before format 13: see `toRepository`. */
+  readonly obeysSkipMarks?: boolean;
+  /** When the repository was connected, if a setting has changed since. */
+  readonly createdAt?: number;
 };
 
 /** The status of the most recently handled commit. */
@@ -44,7 +48,12 @@ export type RepositoryReport = {
   /** Why the git host rejected the last commit status, or why pull requests get no review apps. */
   readonly statusTrouble?: string | null;
   /** The branch's head, if it needs no deploy. */
-  readonly skipped?: { readonly commit: string; readonly reason: string } | null;
+  readonly skipped?: {
+    readonly commit: string;
+    readonly reason: string;
+    /** The agent that skipped it knew `obeysSkipMarks`. */
+    readonly knowsSetting?: true;
+  } | null;
 };
 
 /** Ops for an app's connected repository. */
@@ -76,6 +85,7 @@ export type RepositoryCommand =
       readonly app: AppId;
       readonly settings: RepositorySettings | null;
     }
+  | { readonly type: 'repository.update'; readonly app: AppId; readonly obeysSkipMarks: boolean }
   | {
       readonly type: 'repository.ask';
       readonly app: AppId;

@@ -10,6 +10,7 @@
  * | `protocol`, `port:PORT` | `http`, `https` or `auto` |
  * | `https-port` | A port |
  * | `keepalive` | `safe`, `all`, `off` or `STOPPED_REUSE` |
+ * | `buffering` | `on` or `off` |
  * | `redirect:DOMAIN` | A hostname or a URL |
  * | `path:DOMAIN/PREFIX`, `path:/PREFIX` | An app's id |
  */

@@ -22,6 +22,7 @@ import { gateFields } from './route-gate.ts';
 import { hasOutdatedLogins } from '../../ledger/volumes/recovery.ts';
 import { writerRoute } from './writer-route.ts';
 import { dynoPortFields } from './route-dyno-ports.ts';
+import { bufferingFields } from './buffered-dynos.ts';
 
 const WEB = 'web' as ProcessType;
 
@@ -83,6 +84,7 @@ export function nextRoutes(
     internalHost: settings.internalHost,
     localDynos: last?.index.dynos === state.dynos ? last.table.localDynos : localDynosOf(state),
     ...dynoPortFields(state),
+    ...bufferingFields(state),
     ...membersOf(state),
     ...lostOf(state, index),
     ...gateFields(state, settings.domain),

@@ -1,5 +1,5 @@
 # Sends server-sent events as the app writes them. Rack's handler for WEBrick would wait for the end of the body.
-# bin/compile adds this module to the installed handler, so the app's command does not matter.
+# Dynos load this file through RUBYOPT, so the app's command does not matter and its gems stay unchanged.
 module KithWEBrickEvents
   def self.events?(headers, body)
     return false if !body.respond_to?(:each) || body.respond_to?(:to_path)
@@ -32,4 +32,10 @@ module KithWEBrickEvents
   ensure
     Thread.current[:kith_events] = nil
   end
+end
+
+# Requiring the handler here would load Rack before Bundler has chosen its version. Since Rack 3, it is in rackup.
+TracePoint.trace(:end) do |trace|
+  next unless trace.path.match?(%r{/rack(up)?/handler/webrick\.rb\z}) && trace.self.name.to_s.end_with?('::Handler::WEBrick')
+  trace.self.prepend(KithWEBrickEvents) if trace.self.instance_method(:initialize).arity == 2
 end
