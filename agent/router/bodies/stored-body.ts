@@ -6,9 +6,10 @@ import { freeBytesOf } from '../../lib/files/keep-room.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import type { RouterSettings } from '../settings.ts';
 
-/** A body moves to a file at either limit. Each piece costs memory besides its bytes. */
+/** A body's pieces move to its file at either limit. Each piece costs memory besides its bytes. */
 const IN_MEMORY = { bytesMax: 1024 ** 2, piecesMax: 256 } as const;
 const ALL_IN_MEMORY_BYTES_MAX = 32 * 1024 ** 2;
+const READ_BYTES = 256 * 1024;
 
 /** The memory and disk that all bodies of a router process share. */
 export class BodyRoom {
@@ -32,6 +33,7 @@ export class StoredBody {
   readonly #dyno: DynoId;
   readonly #dropped = new AbortController();
   #pieces: Buffer[] = [];
+  #piecesBytes = 0;
   #file: FileHandle | null = null;
 
   constructor(room: BodyRoom, dyno: DynoId) {
@@ -43,10 +45,13 @@ export class StoredBody {
   async add(piece: Buffer): Promise<void> {
     const room = this.#room;
     this.#count(piece.length);
+    if (this.#dynoBytes > room.settings.bodyBytesPerDynoMax)
+      throw new Error('The dyno has reached its limit');
     this.#pieces.push(piece);
+    this.#piecesBytes += piece.length;
     room.memoryBytes += piece.length;
-    const isSmall = this.bytes <= IN_MEMORY.bytesMax && this.#pieces.length <= IN_MEMORY.piecesMax;
-    if (this.#file === null && isSmall && room.memoryBytes <= ALL_IN_MEMORY_BYTES_MAX) return;
+    const isSmall = this.#piecesBytes <= IN_MEMORY.bytesMax && this.#pieces.length <= IN_MEMORY.piecesMax;
+    if (isSmall && room.memoryBytes <= ALL_IN_MEMORY_BYTES_MAX) return;
     try {
       await room.writes.run(this.#dropped.signal, () => this.#write());
     } finally {
@@ -56,7 +61,8 @@ export class StoredBody {
   }
 
   async *read(): AsyncGenerator<Buffer> {
-    yield* this.#file?.createReadStream({ start: 0 }) ?? this.#pieces;
+    yield* this.#file?.createReadStream({ start: 0, highWaterMark: READ_BYTES }) ?? [];
+    yield* this.#pieces;
   }
 
   drop(): void {
@@ -68,11 +74,10 @@ export class StoredBody {
   }
 
   async #write(): Promise<void> {
-    const { dir, settings, bytesByDyno } = this.#room;
+    const { dir, settings } = this.#room;
     // A dyno stops at half of the room, when it holds as much as is left. That keeps the rest for other apps.
     const leftBytes = (await freeBytesOf(dir)) - settings.bodyReserveBytes;
-    if ((bytesByDyno.get(this.#dyno) ?? 0) > Math.min(leftBytes, settings.bodyBytesPerDynoMax))
-      throw new Error('No room for the body');
+    if (this.#dynoBytes > leftBytes) throw new Error('No room for the body');
     if (this.#file === null) {
       const path = join(dir, `body-${randomUUID()}`);
       this.#file = await open(path, 'ax+', 0o600);
@@ -84,13 +89,18 @@ export class StoredBody {
   #takePieces(): readonly Buffer[] {
     const pieces = this.#pieces;
     this.#pieces = [];
-    for (const piece of pieces) this.#room.memoryBytes -= piece.length;
+    this.#room.memoryBytes -= this.#piecesBytes;
+    this.#piecesBytes = 0;
     return pieces;
+  }
+
+  get #dynoBytes(): number {
+    return this.#room.bytesByDyno.get(this.#dyno) ?? 0;
   }
 
   #count(bytes: number): void {
     const { bytesByDyno } = this.#room;
-    const total = (bytesByDyno.get(this.#dyno) ?? 0) + bytes;
+    const total = this.#dynoBytes + bytes;
     this.bytes += bytes;
     if (total === 0) bytesByDyno.delete(this.#dyno);
     else bytesByDyno.set(this.#dyno, total);
