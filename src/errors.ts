@@ -78,13 +78,15 @@ export class PlatformError extends Error {
 
 /** The text of anything that was thrown. */
 export function messageOf(error: unknown): string {
+  // A host with several addresses fails with one error for each, and no message.
+  if (error instanceof AggregateError && error.message === '') return messageOf(error.errors[0]);
   return error instanceof Error ? error.message : String(error);
 }
 
 /** The message and the next step in one line, for places that have no field for a hint. */
 export function explain(error: unknown): string {
   const hint = error instanceof PlatformError ? error.hint : undefined;
-  return hint === undefined ? messageOf(error) : `${messageOf(error)}. ${hint}`;
+  return hint === undefined || hint === '' ? messageOf(error) : `${messageOf(error)}. ${hint}`;
 }
 
 /** For streams and callbacks, which accept only an `Error`. */

@@ -24,7 +24,7 @@
 import type { Logger } from 'pino';
 import { z } from 'zod';
 import { backOffMs, type BackOff } from '../../src/back-off.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
 import type { AddonId, AppId } from '../../src/ids.ts';
 import { ADDON_OPTIONS_KEY } from '../../src/ledger/addons/addon-types.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
@@ -167,7 +167,7 @@ export class AddonWorker {
       signal.throwIfAborted();
       if (!(error instanceof PlatformError) || error.code !== 'setup_failed') throw error;
       // An admin may have set another server meanwhile.
-      if (servers.startsFor(addon)) await this.#refuse(addon, textOf(error));
+      if (servers.startsFor(addon)) await this.#refuse(addon, explain(error));
     }
   }
 
@@ -286,7 +286,7 @@ export class AddonWorker {
       await this.#writes.dumped(addon, stored, null);
     } catch (error) {
       signal.throwIfAborted();
-      await this.#writes.dumped(addon, null, textOf(error));
+      await this.#writes.dumped(addon, null, explain(error));
       throw error;
     }
   }
@@ -310,12 +310,6 @@ async function orRefusal<T extends object>(asked: Promise<T>): Promise<T | { rea
     return await asked;
   } catch (error) {
     if (!(error instanceof PlatformError) || error.code !== 'invalid_params') throw error;
-    return { refused: textOf(error) };
+    return { refused: explain(error) };
   }
-}
-
-/** Joins an error's message and hint into the single string that is stored with the add-on. */
-function textOf(error: unknown): string {
-  const { message, hint } = error as { readonly message?: unknown; readonly hint?: unknown };
-  return [message, hint].flatMap((part) => (typeof part === 'string' ? part : [])).join('. ');
 }

@@ -1,9 +1,10 @@
 import { expiredRuns } from '../../src/backups/retention.ts';
+import { explain } from '../../src/errors.ts';
 import { backupRunsOf } from '../../src/ledger/backups/backup-duties.ts';
 import type { BackupSchedule } from '../../src/ledger/backups/backup-types.ts';
 import { repositoryOfFile } from '../../src/ledger/backups/snapshots.ts';
 import { destroyBackup } from './backup-files.ts';
-import { type BackupParts, AS_AGENT, failureText } from './parts.ts';
+import { type BackupParts, AS_AGENT } from './parts.ts';
 import { openFiles } from './restic/open-files.ts';
 import type { Repository } from './restic/repository-files.ts';
 import { freeSpace, keepUp, removeUnrecorded, pendingNotes } from './restic/upkeep.ts';
@@ -28,7 +29,7 @@ export async function removeExpired(
         );
     } catch (err) {
       log.warn({ schedule: schedule.id, file: file?.name, err }, 'failed to delete an old backup');
-      failure = failureText(err);
+      failure = explain(err);
     }
   }
   if (failure !== null) setbacks.failed(work, failure);
@@ -60,6 +61,6 @@ export async function tidyRepository(
   } catch (err) {
     parts.log.warn({ schedule, err }, 'failed to tidy a restic repository');
     // A failed backup has its own alarm.
-    if (error === null) parts.setbacks.failed(work, failureText(err));
+    if (error === null) parts.setbacks.failed(work, explain(err));
   }
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { repositoryOfFile } from '../../src/ledger/backups/snapshots.ts';
 import { type StoredBackup, keeperOfBackup } from '../../src/ledger/backups/stored-backups.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
 import { BACKUP_SECRETS } from '../../src/interfaces/backups.ts';
 import type { BackupTarget } from '../../src/ledger/backups/backup-types.ts';
 import { openStream } from '../lib/peer-service/ask.ts';
@@ -10,14 +10,7 @@ import { pause } from '../lib/waiting/pause.ts';
 import { unsealStream, damagedBackup } from './age.ts';
 import { backupService, askBackupPeer, mustReachPeer } from './backup-service.ts';
 import { DirectoryStorage } from './directory-storage.ts';
-import {
-  type BackupParts,
-  type Chunks,
-  AS_AGENT,
-  backupDeadline,
-  failureText,
-  mustBeWritable,
-} from './parts.ts';
+import { type BackupParts, type Chunks, AS_AGENT, backupDeadline, mustBeWritable } from './parts.ts';
 import { S3Storage } from './s3-storage.ts';
 import type { BackupStorage } from './storage.ts';
 import { readBlob } from './temporary-blob.ts';
@@ -50,7 +43,7 @@ export async function* readBackup(parts: BackupParts, backup: StoredBackup): Chu
     }
   } catch (cause) {
     if (cause instanceof PlatformError) throw cause;
-    throw new PlatformError('unavailable', `Cannot read the backup: ${failureText(cause)}`, {
+    throw new PlatformError('unavailable', `Cannot read the backup: ${explain(cause)}`, {
       hint: 'Check that its file is still where `kith backups` shows it',
       cause,
     });

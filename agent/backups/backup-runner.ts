@@ -2,7 +2,7 @@ import { mustFindApp } from '../../src/api/app.ts';
 import { mustFindVolume } from '../../src/api/data/volume.ts';
 import { ATTEMPTS_MAX, nextBackup } from '../../src/backups/next-backup.ts';
 import { unreachableData } from '../../src/backups/obstacles.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
 import type { OpId } from '../../src/ids.ts';
 import { BACKUP_ERROR_LENGTH_MAX } from '../../src/ledger/backups/backup-bodies.ts';
 import { backupRunsOf } from '../../src/ledger/backups/backup-duties.ts';
@@ -21,7 +21,6 @@ import {
   POSTGRESQL_SERVICE,
   isAnyHostOff,
   isPeerAlive,
-  failureText,
   mustBeWritable,
 } from './parts.ts';
 import { makeSnapshot } from './restic/make-snapshot.ts';
@@ -161,10 +160,10 @@ export class BackupRunner {
       return await this.#make(order, hasTarget);
     } catch (err) {
       closing.throwIfAborted();
-      if (signal.aborted) return { file: null, faults: [failureText(signal.reason)] };
+      if (signal.aborted) return { file: null, faults: [explain(signal.reason)] };
       log.warn({ schedule: order.schedule.id, err }, 'backup failed');
       const isFull = isNoSpace(err) || (err instanceof PlatformError && err.code === 'disk_full');
-      if (isLastTry || isFull) return { file: null, faults: [failureText(err) || 'Unknown error'] };
+      if (isLastTry || isFull) return { file: null, faults: [explain(err) || 'Unknown error'] };
       await pause(SECOND_TRY_MS * (0.5 + Math.random()), signal);
       return this.#attempt(order, hasTarget, true);
     }

@@ -13,20 +13,13 @@ import { Readable } from 'node:stream';
 import { holdsRows } from '../../src/backups/named-files.ts';
 import { allVolumes, missingBlobs, unreachableVolumeText } from '../../src/backups/obstacles.ts';
 import { blobsInReach } from '../../src/blobs/reach.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
 import type { BlobId, VolumeId } from '../../src/ids.ts';
 import type { Snapshots } from '../../src/ledger/backups/backup-types.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { inBatches, writePacks } from '../lib/archives/op-packs.ts';
-import {
-  type BackupParts,
-  type Chunks,
-  isAnyHostOff,
-  isPeerAlive,
-  backupDeadline,
-  failureText,
-} from './parts.ts';
+import { type BackupParts, type Chunks, isAnyHostOff, isPeerAlive, backupDeadline } from './parts.ts';
 import { type BackupEntry, packEntries } from './tar-entries.ts';
 import { packedVolume, readBlob, type OnOnline, type TemporaryBlob } from './temporary-blob.ts';
 import { writerOf } from '../../src/ledger/volumes/holders.ts';
@@ -89,7 +82,7 @@ async function* entries(
       }
     } catch (error) {
       // One bad file must not prevent the backup of all volumes.
-      onGap(`The blob ${id.slice(0, 12)} is left out: ${failureText(error)}`);
+      onGap(`The blob ${id.slice(0, 12)} is left out: ${explain(error)}`);
       continue;
     }
     yield { name: `blobs/${id}`, size: (await stat(blobs.path(id))).size, chunks: readBlob(parts, id) };
@@ -115,7 +108,7 @@ async function* entries(
       signal,
     ).catch((error: unknown) => {
       signal?.throwIfAborted();
-      onGap(`The volume "${volume.name}" of "${app.name}" is left out: ${failureText(error)}`);
+      onGap(`The volume "${volume.name}" of "${app.name}" is left out: ${explain(error)}`);
       return null;
     });
     if (packed !== null) yield { name: volumeEntry(volume.id), size: packed.bytes, chunks: packed.read() };

@@ -4,8 +4,8 @@ import { access, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { replaceFile } from '../../outside/replace.ts';
-import { PlatformError } from '../../src/errors.ts';
-import { type Chunks, failureText, BACKUP_MS } from './parts.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
+import { type Chunks, BACKUP_MS } from './parts.ts';
 import { type BackupStorage, MARKER_NAME, MARKER_TEXT } from './storage.ts';
 
 const UNFINISHED = '.kith-partial';
@@ -26,7 +26,7 @@ export class DirectoryStorage implements BackupStorage {
   /** Never creates the directory, because its absence may mean that a share is not mounted. */
   async prepare(): Promise<void> {
     await writeFile(join(this.#path, MARKER_NAME), MARKER_TEXT).catch((cause: unknown) => {
-      throw new PlatformError('invalid_params', `Cannot write to "${this.#path}": ${failureText(cause)}`, {
+      throw new PlatformError('invalid_params', `Cannot write to "${this.#path}": ${explain(cause)}`, {
         hint: unwritableHint(this.#path, (cause as NodeJS.ErrnoException).code),
         cause,
       });

@@ -12,7 +12,7 @@ import { isReachable } from '../../src/backups/plan-recovery.ts';
 import { SKEW_MS_MIN } from '../../src/clock-skew.ts';
 import { storedBackups, databaseBackups, keeperOfBackup } from '../../src/ledger/backups/stored-backups.ts';
 import { resetIfSupported } from '../../src/databases/postgres-reset-support.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { FoundSpan } from '../../src/interfaces/history.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
@@ -27,14 +27,7 @@ import {
 } from '../../src/ledger/volumes/recovery-types.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { readUnsealed } from './backup-files.ts';
-import {
-  AS_AGENT,
-  type BackupParts,
-  POSTGRESQL_SERVICE,
-  backupDeadline,
-  failureText,
-  presentOf,
-} from './parts.ts';
+import { AS_AGENT, type BackupParts, POSTGRESQL_SERVICE, backupDeadline, presentOf } from './parts.ts';
 import { usedDump } from './recover-databases.ts';
 import { spool } from './temporary-blob.ts';
 
@@ -69,7 +62,7 @@ export async function finishRecovery(
       const dump = await open(parts, server, addon, database, notes);
       notes.push(...originOf(addon, dump, server.recovery.files));
     } catch (error) {
-      failures.push(`"${addon.name}" stays closed: ${failureText(error)}`);
+      failures.push(`"${addon.name}" stays closed: ${explain(error)}`);
     }
   }
   if (failures.length === 0) return notes;
@@ -129,7 +122,7 @@ async function open(
         );
         if (older === undefined && files === null) throw error;
         notes.push(
-          `The database "${addon.name}" lacks the newer rows of the rollback history: ${failureText(error)}`,
+          `The database "${addon.name}" lacks the newer rows of the rollback history: ${explain(error)}`,
         );
         return open(parts, server, addon, { ...database, dump: usedDump(older) }, notes);
       }

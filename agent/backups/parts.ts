@@ -1,6 +1,5 @@
 import type { Logger } from 'pino';
 import type { ServerServices } from '../../src/backups/named-files.ts';
-import { messageOf, PlatformError } from '../../src/errors.ts';
 import type { AddonId, BlobId, PeerId, AppId } from '../../src/ids.ts';
 import type { Addons } from '../../src/interfaces/addons.ts';
 import { BACKUP_SECRETS } from '../../src/interfaces/backups.ts';
@@ -123,9 +122,4 @@ export function isAnyHostOff(parts: BackupParts): boolean {
 
 export function backupDeadline({ closing }: BackupParts): AbortSignal {
   return AbortSignal.any([closing, AbortSignal.timeout(BACKUP_MS)]);
-}
-
-export function failureText(error: unknown): string {
-  if (error instanceof PlatformError && error.hint !== undefined) return `${error.message}. ${error.hint}`;
-  return messageOf(error);
 }

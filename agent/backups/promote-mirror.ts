@@ -1,12 +1,12 @@
 import { peerRef } from '../../src/api/peer-names.ts';
 import { planRecovery } from '../../src/backups/plan-recovery.ts';
 import { promotionNotes } from '../../src/backups/recovery-notes.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
 import type { VolumeRecovery } from '../../src/interfaces/backups.ts';
 import { writerOf } from '../../src/ledger/volumes/holders.ts';
 import { tiedVolumes } from '../../src/ledger/volumes/tied-volumes.ts';
 import { whyNotRunOn } from '../../src/mirrors/mirror-hosts.ts';
-import { type BackupParts, failureText, presentOf } from './parts.ts';
+import { type BackupParts, presentOf } from './parts.ts';
 import { ownedVolume, untilReady } from './recover-volume.ts';
 
 /**
@@ -44,7 +44,7 @@ export async function promoteMirror(
   await volumes.move(ref, asked.peer).catch((cause: unknown) => {
     throw new PlatformError(
       'unavailable',
-      [...notes, `The move to "${host}" failed: ${failureText(cause)}`].join('. '),
+      [...notes, `The move to "${host}" failed: ${explain(cause)}`].join('. '),
       { hint, cause },
     );
   });

@@ -9,19 +9,12 @@ import {
   keeperOfBackup,
 } from '../../src/ledger/backups/stored-backups.ts';
 import { isCuredByReset, RESET_HINT } from '../../src/databases/postgres-reset-hint.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { UsedBackup } from '../../src/ledger/volumes/recovery-types.ts';
-import {
-  type BackupParts,
-  type Chunks,
-  POSTGRESQL_SERVICE,
-  isPeerAlive,
-  backupDeadline,
-  failureText,
-} from './parts.ts';
+import { type BackupParts, type Chunks, POSTGRESQL_SERVICE, isPeerAlive, backupDeadline } from './parts.ts';
 import { spool } from './temporary-blob.ts';
 import { readCopy } from './copies/read-copy.ts';
 import type { SavedCopy } from '../../src/ledger/backups/copy-types.ts';
@@ -65,7 +58,7 @@ export async function mustReadAnyDump(
     try {
       return await finished(Readable.from(read(dump)).resume());
     } catch (error) {
-      failures.push(`Backup ${shortBackupId(dump.run)}: ${failureText(error)}`);
+      failures.push(`Backup ${shortBackupId(dump.run)}: ${explain(error)}`);
     }
   }
   throw new PlatformError('unavailable', `Cannot read any backup of the databases. ${failures[0]}`, {

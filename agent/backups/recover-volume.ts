@@ -4,13 +4,13 @@ import { isoTime } from '../../src/api/time.ts';
 import { mustFindVolume } from '../../src/api/data/volume.ts';
 import type { AppVolume } from '../../src/backups/obstacles.ts';
 import { databaseBackups } from '../../src/ledger/backups/stored-backups.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
 import type { VolumeRecovery } from '../../src/interfaces/backups.ts';
 import { type RecoveryPlan, FROM_HISTORY } from '../../src/ledger/volumes/recovery-types.ts';
 import { restoredNote } from '../../src/backups/recovery-notes.ts';
 import { remainingWork } from '../../src/backups/remaining-work.ts';
 import { readUnsealed } from './backup-files.ts';
-import { type BackupParts, AS_AGENT, isPeerAlive, failureText, presentOf } from './parts.ts';
+import { type BackupParts, AS_AGENT, isPeerAlive, presentOf } from './parts.ts';
 import { hostedDatabases, mustReadAnyDump, skippedDumps, usedDump } from './recover-databases.ts';
 import { finishRecovery } from './finish-recovery.ts';
 import type { SavedCopy } from '../../src/ledger/backups/copy-types.ts';
@@ -113,7 +113,7 @@ async function newestCopy(
       if (cause instanceof VolumeAbsent) continue;
       throw new PlatformError(
         'unavailable',
-        `Cannot recover from backup ${source.id} on "${parts.name}": ${failureText(cause)}`,
+        `Cannot recover from backup ${source.id} on "${parts.name}": ${explain(cause)}`,
         {
           hint: `Choose another backup with \`${recoverCommand(app, volume)} --from BACKUP\`, or another host with --peer`,
           cause,

@@ -3,9 +3,8 @@ import type { IncomingMessage } from 'node:http';
 import { send } from '../../outside/send.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { backOffMs, type BackOff } from '../../src/back-off.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
 import { pause } from '../lib/waiting/pause.ts';
-import { failureText } from './parts.ts';
 
 export type Bucket = {
   /** The endpoint with the bucket and any prefix, without a final slash. */
@@ -58,7 +57,7 @@ async function withRetries<T>(bucket: Bucket, work: () => Promise<T>): Promise<T
     } catch (cause) {
       if (cause instanceof PlatformError) throw cause;
       if (attempt === RETRIES_MAX || bucket.signal.aborted) {
-        throw new PlatformError('unavailable', `Cannot use "${bucket.url}": ${failureText(cause)}`, {
+        throw new PlatformError('unavailable', `Cannot use "${bucket.url}": ${explain(cause)}`, {
           cause,
         });
       }

@@ -1,5 +1,5 @@
-import { PlatformError } from '../../src/errors.ts';
-import { type Chunks, failureText } from './parts.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
+import type { Chunks } from './parts.ts';
 import { type Bucket, completeUpload, s3Request, readXmlField } from './s3-request.ts';
 import { type BackupStorage, MARKER_NAME, MARKER_TEXT } from './storage.ts';
 
@@ -21,7 +21,7 @@ export class S3Storage implements BackupStorage {
   async prepare(): Promise<void> {
     await this.check();
     const response = await s3Request(this.#bucket, 'GET', MARKER_NAME).catch((cause: unknown) => {
-      throw new PlatformError('invalid_params', `Cannot read from the bucket: ${failureText(cause)}`, {
+      throw new PlatformError('invalid_params', `Cannot read from the bucket: ${explain(cause)}`, {
         hint: 'The key needs rights to put, get and delete objects',
         cause,
       });

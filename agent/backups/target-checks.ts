@@ -1,9 +1,10 @@
 import { peerRef } from '../../src/api/peer-names.ts';
+import { explain } from '../../src/errors.ts';
 import type { BackupTarget } from '../../src/ledger/backups/backup-types.ts';
 import { backupTargetText } from '../../src/ledger/backups/describe-backup.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { storageOf } from './backup-files.ts';
-import { type BackupParts, failureText } from './parts.ts';
+import type { BackupParts } from './parts.ts';
 import { openFiles } from './restic/open-files.ts';
 import type { Repository } from './restic/repository-files.ts';
 
@@ -33,7 +34,7 @@ export class TargetChecks {
           ? storageOf(parts, target)?.check()
           : openFiles(parts, repository, closing).probe(),
       )
-        .then(() => null, failureText)
+        .then(() => null, explain)
         .finally(() => this.#checks.delete(place));
     this.#checks.set(place, check);
     return await Promise.race([check, pause(CHECK_MS, closing).then(() => `"${place}" is not responding`)]);

@@ -114,7 +114,7 @@ async function textOf(response: IncomingMessage, url: string): Promise<string> {
 }
 
 function unreachable(url: string, cause: unknown): AcmeError {
-  const found = cause instanceof Error && cause.name === 'TimeoutError' ? 'timed out' : describe(cause);
+  const found = cause instanceof Error && cause.name === 'TimeoutError' ? 'timed out' : messageOf(cause);
   return new AcmeError(`The certificate authority cannot be reached at "${serverOf(url)}": ${found}`, {
     cause,
   });
@@ -123,10 +123,6 @@ function unreachable(url: string, cause: unknown): AcmeError {
 /** Omits the path, which can differ for each order, so that repeated failures have the same message. */
 function serverOf(url: string): string {
   return new URL(url).origin;
-}
-
-function describe(cause: unknown): string {
-  return messageOf(cause);
 }
 
 /** Throws for an error response (RFC 8555 6.7), except for `badNonce`, which the library retries. */

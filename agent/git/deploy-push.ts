@@ -3,7 +3,7 @@ import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { UserEmail } from '../../src/ledger/values.ts';
 import { latestPush } from '../../src/ledger/releases/latest-push.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
 import type { BuildOutcome, Builds } from '../../src/interfaces/builds.ts';
 import { listSome } from '../lib/list-some.ts';
 import type { Releases } from '../../src/interfaces/releases.ts';
@@ -149,6 +149,6 @@ async function submodulesOf(repo: string, commit: string, { quarantine }: Push):
 /** Formats an error for the git client. */
 export function describeError(error: unknown): string {
   return error instanceof PlatformError
-    ? [error.message, error.hint].filter((text) => text !== undefined).join('. ')
+    ? explain(error)
     : 'internal error on this peer; see its log for details.';
 }

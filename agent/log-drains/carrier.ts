@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 import { certificateProblem } from '../../outside/trusted-context.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { parseLogDrainUrl, type LogDrainTarget } from '../../src/names/log-drain-url.ts';
-import { messageOf, PlatformError } from '../../src/errors.ts';
+import { explain, messageOf, PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import { certificateText } from '../../src/logs/drain-frame.ts';
 import type { LogDrainCursor } from '../../src/logs/drain-cursor.ts';
@@ -84,7 +84,7 @@ async function send(target: LogDrainTarget, parts: SenderParts, signal: AbortSig
 
 /** Describes an error for the app's log if users can fix it; otherwise null. */
 function troubleText(error: unknown, target: LogDrainTarget): string | null {
-  if (error instanceof PlatformError) return `${error.message}. ${error.hint ?? ''}`.trim();
+  if (error instanceof PlatformError) return explain(error);
   const reason = certificateProblem(error);
   return reason === null ? null : certificateText(reason, placeOf(target));
 }

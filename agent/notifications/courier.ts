@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { peerRef } from '../../src/api/peer-names.ts';
-import { messageOf, PlatformError } from '../../src/errors.ts';
+import { explain } from '../../src/errors.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
@@ -72,7 +72,7 @@ export class Courier implements Notifications {
     } catch (error) {
       return signal.aborted
         ? `No answer within ${DELIVERY_MS_MAX / 1_000} seconds`
-        : plainLine(reasonOf(error), 300);
+        : plainLine(explain(error), 300);
     }
   }
 
@@ -89,11 +89,4 @@ export class Courier implements Notifications {
     }
     return first;
   }
-}
-
-function reasonOf(error: unknown): string {
-  // A host with several addresses fails with one error for each, and no message.
-  if (error instanceof AggregateError) return reasonOf(error.errors[0]);
-  if (error instanceof PlatformError && error.hint !== undefined) return `${error.message}. ${error.hint}`;
-  return messageOf(error);
 }

@@ -1,5 +1,5 @@
 import { backOffMs, type BackOff } from '../../src/back-off.ts';
-import { messageOf, PlatformError } from '../../src/errors.ts';
+import { explain } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
@@ -138,8 +138,5 @@ function sourcesIn({ apps, allowedNetworks }: View): ReadonlyMap<string, Source>
 }
 
 function describe(error: unknown): string {
-  // Node reports a host with several addresses as one error for each.
-  if (error instanceof AggregateError) return describe(error.errors[0]);
-  const hint = error instanceof PlatformError && error.hint ? `. ${error.hint}` : '';
-  return plainLine(`${messageOf(error)}${hint}`, 500);
+  return plainLine(explain(error), 500);
 }

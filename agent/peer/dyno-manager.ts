@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { sizeOf } from '../../src/dyno-sizes.ts';
-import { messageOf, PlatformError } from '../../src/errors.ts';
+import { messageOf } from '../../src/errors.ts';
 import { FETCH_TIMEOUT_MS } from '../../src/dynos/timeouts.ts';
 import type { DynoEffect, DynoEvent, DynoLife } from '../../src/dynos/types.ts';
 import type { When } from '../../src/interfaces/when.ts';
@@ -193,7 +193,7 @@ export class DynoManager {
     } catch (err) {
       if (signal.aborted) return;
       log.warn({ dyno: nameOf(life), app: life.slot.app, slug: life.slot.slug, err }, 'failed to fetch slug');
-      report(life.dyno, { tag: 'slug', ok: false, reason: reasonOf(err) });
+      report(life.dyno, { tag: 'slug', ok: false, reason: messageOf(err) });
     } finally {
       clearInterval(beat);
       this.#fetching.delete(life.dyno);
@@ -206,7 +206,7 @@ export class DynoManager {
       .prepare(this.#preparation(slugOf(next)), AbortSignal.any([closing]))
       .then(
         () => ({}),
-        (error: unknown) => ({ problem: reasonOf(error) }),
+        (error: unknown) => ({ problem: messageOf(error) }),
       );
     if (!closing.aborted) report(dyno, { tag: 'nextPrepared', slug: next.slug, ...failure });
   }
@@ -248,7 +248,7 @@ export class DynoManager {
     } catch (err) {
       log.warn({ dyno: nameOf(life), app: life.slot.app, err }, 'failed to start dyno');
       this.#booted(life.dyno);
-      report(life.dyno, { tag: 'failed', reason: reasonOf(err) });
+      report(life.dyno, { tag: 'failed', reason: messageOf(err) });
     }
   }
 
@@ -372,9 +372,4 @@ function slugOf({ slug, layers, format, stack }: WantedSlot): SlugBlobs {
 
 function nameOf({ slot }: Pick<DynoLife, 'slot'>): string {
   return `${slot.type}.${slot.index}`;
-}
-
-function reasonOf(error: unknown): string {
-  if (error instanceof PlatformError) return error.message;
-  return messageOf(error);
 }

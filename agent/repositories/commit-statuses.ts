@@ -1,9 +1,8 @@
-import { PlatformError } from '../../src/errors.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { DeployReport, DeployStatus } from '../../src/ledger/repositories/repository-types.ts';
 import type { CommitStatus } from '../../src/api/deploys/git-host.ts';
 import type { GitHostClient } from './git-host-client.ts';
-import { reasonOf } from './reason-of.ts';
 
 export type StatusParts = {
   readonly client: Pick<GitHostClient, 'tell'>;
@@ -131,7 +130,7 @@ export class CommitStatuses {
       return null;
     } catch (error) {
       const isOutage = signal.aborted || (error instanceof PlatformError && error.code === 'unavailable');
-      return { reason: reasonOf(error), isOutage };
+      return { reason: explain(error), isOutage };
     }
   }
 }

@@ -19,7 +19,7 @@
  */
 
 import type { Logger } from 'pino';
-import { PlatformError } from '../../src/errors.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import {
   ATTEMPTS_MAX,
@@ -39,7 +39,6 @@ import { Semaphore } from '../lib/waiting/semaphore.ts';
 import type { CommitStatuses } from './commit-statuses.ts';
 import { untilNextCheck } from './next-check.ts';
 import { remoteOf, tokenOf } from './open-repository.ts';
-import { reasonOf } from './reason-of.ts';
 import { cutReason } from './repository-reports.ts';
 import type { RepositoryReports } from './repository-reports.ts';
 import { REVIEWS } from './follow-requests.ts';
@@ -212,7 +211,7 @@ export class RepositoryFollower {
         const isLasting = error instanceof PlatformError && error.code === 'too_large';
         if (!isLasting && report.attempt < ATTEMPTS_MAX) throw error;
         log.info({ app: app.id, commit, err: error }, 'failed to deploy a commit from a repository');
-        return reasonOf(error);
+        return explain(error);
       });
     // Another peer that also believed it had the duty may have released the commit first.
     const releases = localPeer.view().apps.get(app.id)?.releases.values() ?? [];
@@ -226,7 +225,7 @@ export class RepositoryFollower {
 
   async #complain(duty: Duty, error: unknown, failures: number): Promise<void> {
     const found = this.#parts.reports.find(duty);
-    const trouble = cutReason(reasonOf(error));
+    const trouble = cutReason(explain(error));
     this.#parts.log.info({ duty: duty.key, failures, err: error }, 'repository check failed');
     if (found === null || !isTroubleNews(found.repository, trouble, failures)) return;
     const answered =

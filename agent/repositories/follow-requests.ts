@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { explain } from '../../src/errors.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { nextLookMs } from '../../src/ledger/repositories/plan-deploy.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
@@ -6,7 +7,6 @@ import { untilNextCheck } from './next-check.ts';
 import { tokenOf } from './open-repository.ts';
 import { cutReason } from './repository-reports.ts';
 import type { RepositoryReports } from './repository-reports.ts';
-import { reasonOf } from './reason-of.ts';
 import type { ReviewRequests } from './review-requests.ts';
 
 export type FollowRequestsParts = {
@@ -66,7 +66,7 @@ async function look(
   } catch (error) {
     if (signal.aborted) return true;
     log.info({ app: found.app.id, err: error }, 'failed to update review apps');
-    trouble = cutReason(`${REVIEWS}${reasonOf(error)}`);
+    trouble = cutReason(`${REVIEWS}${explain(error)}`);
   }
   const before = reports.find(duty)?.repository.statusTrouble ?? null;
   // Clear only review app errors. The branch follower clears its own.

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Level } from 'level';
 import type { Logger } from 'pino';
 import { moveDurably, replaceFile } from '../../outside/replace.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { messageOf, PlatformError } from '../../src/errors.ts';
 import { checkLevel } from '../lib/level/check-level.ts';
 import { recordKey } from './codec.ts';
 import { inLost, noteLoss } from './damage-notes.ts';
@@ -32,7 +32,7 @@ export async function openLevel(dir: string, log: Logger, corruption?: string): 
     return await open(dir);
   } catch (error) {
     if (!isCorruption(error) || corruption !== undefined) throw describe(error, dir);
-    return openLevel(dir, log, messageOf(error));
+    return openLevel(dir, log, messageOf(rootOf(error)));
   }
 }
 
@@ -87,7 +87,7 @@ async function repairLevel(dir: string, reason: string, log: Logger): Promise<vo
     await (database as unknown as Compacting).compactRange('', '~');
   } catch (cause) {
     if (codeOf(cause) === 'LEVEL_IO_ERROR') throw cause;
-    throw new PlatformError('internal', `Cannot repair the store "${dir}": ${messageOf(cause)}`, {
+    throw new PlatformError('internal', `Cannot repair the store "${dir}": ${messageOf(rootOf(cause))}`, {
       hint: 'Move the directory aside. The agent will then restore the ledger from other peers',
       cause,
     });
@@ -99,7 +99,7 @@ async function repairLevel(dir: string, reason: string, log: Logger): Promise<vo
 export function describe(error: unknown, dir: string): PlatformError {
   if (error instanceof PlatformError) return error;
   const code = codeOf(error);
-  const message = messageOf(error);
+  const message = messageOf(rootOf(error));
   if (code === 'LEVEL_LOCKED') {
     return new PlatformError('conflict', `Cannot open the store "${dir}": another agent is using it`, {
       hint: 'Stop that agent, or use a different data directory',
@@ -151,9 +151,4 @@ function rootOf(error: unknown): unknown {
 function codeOf(error: unknown): string | undefined {
   const root = rootOf(error);
   return root instanceof Error && 'code' in root && typeof root.code === 'string' ? root.code : undefined;
-}
-
-function messageOf(error: unknown): string {
-  const root = rootOf(error);
-  return root instanceof Error ? root.message : String(root);
 }

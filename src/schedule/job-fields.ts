@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { DEFAULT_SIZE } from '../dyno-sizes.ts';
-import { PlatformError } from '../errors.ts';
+import { explain, PlatformError } from '../errors.ts';
 import { PROCESS_TYPE_PATTERN } from '../ids.ts';
 import { JOB_COMMAND_CHARS_MAX, JOB_SECONDS_MAX, JOB_TYPE, OVERLAPS } from '../ledger/jobs/job-types.ts';
 import type { JobSpec, Overlap } from '../ledger/jobs/job-types.ts';
@@ -54,7 +54,7 @@ function parsesWith(parse: (text: string) => unknown): z.core.CheckFn<string> {
       if (issues.length === 0) parse(value);
     } catch (error) {
       if (!(error instanceof PlatformError)) throw error;
-      issues.push({ code: 'custom', message: `${error.message}. ${error.hint ?? ''}`, input: value });
+      issues.push({ code: 'custom', message: explain(error), input: value });
     }
   };
 }

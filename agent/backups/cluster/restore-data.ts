@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { historyStoreIds } from '../../../src/backups/backup-names.ts';
 import { type VolumeRestore, planRestore, sourceKey } from '../../../src/backups/plan-restore.ts';
 import type { Succession } from '../../../src/backups/restored-ledger.ts';
+import { explain } from '../../../src/errors.ts';
 import type { Period } from '../../../src/history/span-types.ts';
 import type { VolumeId } from '../../../src/ids.ts';
 import type { FillFolder } from '../../../src/interfaces/volumes.ts';
@@ -15,7 +16,7 @@ import { VolumeAbsent } from '../copies/read-copy.ts';
 import { filesOf } from '../copies/unpack-copy.ts';
 import { StoreFiles } from '../history/store-files.ts';
 import { readCatalogue } from '../history/store-keeper.ts';
-import { type BackupParts, POSTGRESQL_SERVICE, failureText, serversIn } from '../parts.ts';
+import { type BackupParts, POSTGRESQL_SERVICE, serversIn } from '../parts.ts';
 import { addDeletedFiles } from './deleted-files.ts';
 import { type Listing, unreadable } from './search-target.ts';
 import { takeBlob } from './unpack-cluster.ts';
@@ -53,7 +54,7 @@ export async function restoreData(
       for await (const blob of blobsInSnapshot(parts, snapshot, onBytes)) await takeBlob(parts, blob, undo);
   } catch (cause) {
     if (!isPartial) throw unreadable('the slugs', cause);
-    notes.push(`Cannot read the slugs: ${failureText(cause)}`);
+    notes.push(`Cannot read the slugs: ${explain(cause)}`);
   }
   const unusable = new Set<string>();
   const sources = {
@@ -89,7 +90,7 @@ export async function restoreData(
       const what = `"${volume.name}" of "${app.name}" in ${reading.file.name}`;
       // Only the user may decide to fall back to older data. What lies beside a named file is optional.
       if (!isPartial && (wantsNewest || reading.run.id === own.run.id)) throw unreadable(what, cause);
-      notes.push(`Cannot read ${what}: ${failureText(cause)}`);
+      notes.push(`Cannot read ${what}: ${explain(cause)}`);
       return null;
     }
   };
@@ -132,7 +133,7 @@ async function historyIn(
         ...(await readCatalogue(new StoreFiles({ ...parts, folder: parts.dir.path }, store))).spans,
       );
     } catch (error) {
-      notes.push(`Cannot read the rollback history: ${failureText(error)}`);
+      notes.push(`Cannot read the rollback history: ${explain(error)}`);
     }
   }
   return periods;

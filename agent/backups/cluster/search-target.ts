@@ -10,7 +10,7 @@ import {
   subjectsByLabel,
 } from '../../../src/backups/backup-names.ts';
 import type { FoundBackup } from '../../../src/backups/inherit-target.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { explain, PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import type { BackupFile, BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
 import type { Sealed } from '../../../src/ledger/values.ts';
@@ -20,7 +20,7 @@ import { resticVersion } from '../../lib/processes/restic-version.ts';
 import { WrongPassphrase, unsealStream } from '../age.ts';
 import { storageOf } from '../backup-files.ts';
 import { bucketOf } from '../bucket-of.ts';
-import { type BackupParts, type Chunks, failureText, openPassphrase } from '../parts.ts';
+import { type BackupParts, type Chunks, openPassphrase } from '../parts.ts';
 import { BucketFiles } from '../restic/bucket-files.ts';
 import { openFiles } from '../restic/open-files.ts';
 import type { Repository } from '../restic/repository-files.ts';
@@ -47,14 +47,10 @@ export async function listTarget(parts: BackupParts, target: BackupTarget): Prom
     return { target, sizes: await new BucketFiles(bucketOf(parts, target, parts.closing), '').neighbours() };
   const path = target.type === 'peer' ? join(parts.dir.path, 'backups') : target.path;
   const names = await readdir(path).catch((cause: unknown) => {
-    throw new PlatformError(
-      'invalid_params',
-      `Cannot read "${path}" on "${parts.name}": ${failureText(cause)}`,
-      {
-        hint: "Mount it on that host, such as below /mnt, and let the agent's user read it",
-        cause,
-      },
-    );
+    throw new PlatformError('invalid_params', `Cannot read "${path}" on "${parts.name}": ${explain(cause)}`, {
+      hint: "Mount it on that host, such as below /mnt, and let the agent's user read it",
+      cause,
+    });
   });
   const sizes = new Map<string, number>();
   for (const name of names.filter((each) => each.startsWith('kith-')))
@@ -116,7 +112,7 @@ export async function searchTarget(
         failure = error;
       }
     }
-    if (failure !== null) notes.push(`Cannot open ${name}: ${failureText(failure)}`);
+    if (failure !== null) notes.push(`Cannot open ${name}: ${explain(failure)}`);
   }
   return found;
 }
@@ -141,7 +137,7 @@ export async function* readListed(parts: BackupParts, { target }: Listing, name:
   try {
     yield* storageOf(parts, target)?.read(name) ?? [];
   } catch (cause) {
-    throw new PlatformError('unavailable', `Cannot read ${name}: ${failureText(cause)}`, { cause });
+    throw new PlatformError('unavailable', `Cannot read ${name}: ${explain(cause)}`, { cause });
   }
 }
 
@@ -193,7 +189,7 @@ async function snapshots(parts: BackupParts, repository: Repository): Promise<re
 }
 
 export function unreadable(what: string, cause: unknown): PlatformError {
-  return new PlatformError('unavailable', `Cannot restore ${what}: ${failureText(cause)}`, {
+  return new PlatformError('unavailable', `Cannot restore ${what}: ${explain(cause)}`, {
     hint: 'Repeat the command to continue. Add --partial to use older backups of what cannot be read',
     cause,
   });

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { filesNamedIn, holdsRows, schedulesToFollow } from '../../../src/backups/named-files.ts';
 import { type AppVolume, allVolumes, volumesOfSchedule } from '../../../src/backups/obstacles.ts';
 import { isServerVolume } from '../../../src/backups/restic-rules.ts';
+import { explain } from '../../../src/errors.ts';
 import type { BlobId, VolumeId } from '../../../src/ids.ts';
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
 import { snapshotShape } from '../../../src/ledger/backups/backup-bodies.ts';
@@ -21,7 +22,7 @@ import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { unpackArchive } from '../../lib/archives/volume-tar.ts';
 import { askBackupPeer } from '../backup-service.ts';
 import { type TakenSnapshots, fetchBlob, neededBlobs } from '../cluster-archive.ts';
-import { type BackupParts, RESTIC_MS, failureText, isPeerAlive, serversIn } from '../parts.ts';
+import { type BackupParts, RESTIC_MS, isPeerAlive, serversIn } from '../parts.ts';
 import { makeSnapshot } from '../restic/make-snapshot.ts';
 import type { Repository } from '../restic/repository-files.ts';
 import { resticReader } from '../restic/restic-hosts.ts';
@@ -159,7 +160,7 @@ export class ClusterSnapshots implements AsyncDisposable {
       await work({ app: app.id, volume: volume.id });
     } catch (error) {
       this.#job.signal.throwIfAborted();
-      this.failed.set(volume.id, failureText(error));
+      this.failed.set(volume.id, explain(error));
     }
   }
 }

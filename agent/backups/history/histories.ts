@@ -12,7 +12,7 @@ import { buffer } from 'node:stream/consumers';
 import { mustFindApp } from '../../../src/api/app.ts';
 import { mustFindVolume } from '../../../src/api/data/volume.ts';
 import { SERVER_VOLUME } from '../../../src/databases/servers.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { explain, PlatformError } from '../../../src/errors.ts';
 import { mustFitLoad, scratchHosts, scratchMiB } from '../../../src/history/rollback-room.ts';
 import { SKEW_MS_MIN, skewOf } from '../../../src/clock-skew.ts';
 import type { AppId } from '../../../src/ids.ts';
@@ -22,7 +22,7 @@ import type { Duty } from '../../../src/ledger/duty.ts';
 import { keepsHistory, serverOfDuty } from '../../../src/ledger/history/history-duties.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { storageOf } from '../backup-files.ts';
-import { backupDeadline, failureText } from '../parts.ts';
+import { backupDeadline } from '../parts.ts';
 import { spool } from '../temporary-blob.ts';
 import { HistoryDuty } from './history-duty.ts';
 import type { HistoryParts } from './history-parts.ts';
@@ -64,7 +64,7 @@ export class AgentHistories implements Histories {
     const stores = keepsHistory(view, server) ? (view.histories.get(server)?.stores ?? []) : [];
     const faults = new Set<string>();
     const note = (error: unknown): readonly FoundSpan[] => {
-      faults.add(failureText(error));
+      faults.add(explain(error));
       return [];
     };
     const lists = stores.map(async ({ id: store, keeper }): Promise<readonly FoundSpan[]> => {

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { backOffMs, type BackOff } from '../../../src/back-off.ts';
 import { serverVolume } from '../../../src/databases/servers.ts';
+import { explain } from '../../../src/errors.ts';
 import { chooseKeeper } from '../../../src/history/choose-keeper.ts';
 import type { AppId } from '../../../src/ids.ts';
 import { BACKUP_ERROR_LENGTH_MAX } from '../../../src/ledger/backups/backup-bodies.ts';
@@ -15,7 +16,7 @@ import {
   type HistoryStore,
 } from '../../../src/ledger/history/history-types.ts';
 import { dynosByApp } from '../../../src/reports/dynos-by-app.ts';
-import { AS_AGENT, failureText } from '../parts.ts';
+import { AS_AGENT } from '../parts.ts';
 import { type HistoryParts, openPrimary, storeKey } from './history-parts.ts';
 import type { Stores } from './stores.ts';
 
@@ -89,7 +90,7 @@ export class HistoryDuty {
         this.#parts.log.warn({ app: server, err }, 'failed to extend history');
       // Only once, because the text may differ each time.
       if (this.#failures === FAILURES_TOLD)
-        await this.#report({ problem: failureText(err).slice(0, BACKUP_ERROR_LENGTH_MAX) });
+        await this.#report({ problem: explain(err).slice(0, BACKUP_ERROR_LENGTH_MAX) });
       return backOffMs(RETRY, this.#failures, Math.random());
     }
   }

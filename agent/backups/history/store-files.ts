@@ -2,7 +2,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline, Readable, type Transform } from 'node:stream';
 import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
-import { PlatformError } from '../../../src/errors.ts';
+import { explain, PlatformError } from '../../../src/errors.ts';
 import { RESERVE_MIB } from '../../../src/history/rollback-room.ts';
 import type { HistoryStore } from '../../../src/ledger/history/history-types.ts';
 import { freeBytesOf } from '../../lib/files/keep-room.ts';
@@ -10,7 +10,7 @@ import { joined, peek } from '../../../src/collections/peek.ts';
 import { sealStream, unsealStream } from '../age.ts';
 import { storageOf } from '../backup-files.ts';
 import { DirectoryStorage } from '../directory-storage.ts';
-import { type Chunks, failureText } from '../parts.ts';
+import type { Chunks } from '../parts.ts';
 import type { BackupStorage } from '../storage.ts';
 import { LARGE_CHUNKS } from '../../lib/archives/zstd-files.ts';
 import { HISTORY_KEY, type HistoryParts } from './history-parts.ts';
@@ -123,5 +123,5 @@ function unavailable(cause: unknown): never {
   if (cause instanceof SuppressedError) unavailable(cause.suppressed);
   throw cause instanceof PlatformError
     ? cause
-    : new PlatformError('unavailable', `Cannot copy a file of the history: ${failureText(cause)}`, { cause });
+    : new PlatformError('unavailable', `Cannot copy a file of the history: ${explain(cause)}`, { cause });
 }

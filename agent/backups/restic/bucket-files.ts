@@ -1,7 +1,6 @@
 import { basename } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { PlatformError } from '../../../src/errors.ts';
-import { failureText } from '../parts.ts';
+import { explain, PlatformError } from '../../../src/errors.ts';
 import { type Bucket, s3Request } from '../s3-request.ts';
 import { S3Storage } from '../s3-storage.ts';
 import { MARKER_NAME } from '../storage.ts';
@@ -122,7 +121,7 @@ export class BucketFiles implements RepositoryFiles {
           if ((await this.#page(root, known)).includes(`${known}</Key>`)) return root;
         } catch (error) {
           if (!(error instanceof PlatformError) || error.code === 'unavailable') throw error;
-          refusal ||= `: ${failureText(error)}`;
+          refusal ||= `: ${explain(error)}`;
         }
       }
     }

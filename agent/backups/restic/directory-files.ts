@@ -3,10 +3,9 @@ import { createReadStream } from 'node:fs';
 import { mkdir, readdir, rm, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { replaceFile, syncFolder } from '../../../outside/replace.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { explain, PlatformError } from '../../../src/errors.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
 import { within } from '../../lib/waiting/within.ts';
-import { failureText } from '../parts.ts';
 import {
   type ByteRange,
   type Folder,
@@ -111,7 +110,7 @@ export class DirectoryFiles implements RepositoryFiles {
       if (cause instanceof PlatformError) throw cause;
       throw new PlatformError(
         isNoSpace(cause) ? 'disk_full' : 'unavailable',
-        `Cannot use "${this.#path}": ${failureText(cause)}`,
+        `Cannot use "${this.#path}": ${explain(cause)}`,
         { cause },
       );
     }

@@ -4,7 +4,7 @@
  */
 import { Duplex, PassThrough } from 'node:stream';
 import { z } from 'zod';
-import { PlatformError } from '../../../src/errors.ts';
+import { explain, PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { backupFileName } from '../../../src/ledger/backups/backup-bodies.ts';
 import { openStream } from '../../lib/peer-service/ask.ts';
@@ -13,7 +13,7 @@ import { formatReply, parseReply } from '../../lib/peer-service/reply-line.ts';
 import { serveStream } from '../../lib/peer-service/serve.ts';
 import { type PeerService, anyReply } from '../../lib/peer-service/service.ts';
 import { mustReachPeer } from '../backup-service.ts';
-import { type BackupParts, failureText } from '../parts.ts';
+import type { BackupParts } from '../parts.ts';
 import { type RepositoryFiles, FILE_NAME, FOLDERS } from './repository-files.ts';
 
 const OPEN_MS = 30_000;
@@ -92,7 +92,7 @@ export function servePeerFiles({ mesh }: BackupParts, open: (place: PlaceOnHost)
       })
       .catch((cause: unknown) => {
         const error =
-          cause instanceof PlatformError ? cause : new PlatformError('unavailable', failureText(cause));
+          cause instanceof PlatformError ? cause : new PlatformError('unavailable', explain(cause));
         readable.end(formatReply('wrapped', { error: error.toRecord() }));
       });
     return { reply: null, both: Duplex.from({ writable, readable }).on('error', () => undefined) };

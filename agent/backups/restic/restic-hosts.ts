@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { volumesOfSchedule, type AppVolume } from '../../../src/backups/obstacles.ts';
 import { isServerVolume } from '../../../src/backups/restic-rules.ts';
+import { explain } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { formatOfSchedule } from '../../../src/ledger/backups/backup-duties.ts';
 import type { BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
@@ -10,7 +11,7 @@ import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { haveUpgraded, olderMembers } from '../../../src/upgraded.ts';
 import { resticVersion } from '../../lib/processes/restic-version.ts';
 import { askBackupPeer } from '../backup-service.ts';
-import { type BackupParts, failureText, isPeerAlive } from '../parts.ts';
+import { type BackupParts, isPeerAlive } from '../parts.ts';
 import { openFiles } from './open-files.ts';
 import type { Repository } from './repository-files.ts';
 
@@ -75,5 +76,5 @@ export async function whyNoRestic(parts: BackupParts, schedule: BackupSchedule):
       return `The host "${peerRef(view, peer).name}" lacks restic 0.12 or newer. Install it there: \`sudo apt install restic\``;
   return openFiles(parts, repository, AbortSignal.timeout(ANSWER_MS))
     .list('keys')
-    .then(() => null, failureText);
+    .then(() => null, explain);
 }

@@ -1,7 +1,8 @@
 import { isRepositoryInUse, nextCheck, snapshotsIn } from '../../../src/backups/restic-rules.ts';
+import { explain } from '../../../src/errors.ts';
 import { BACKUP_ERROR_LENGTH_MAX } from '../../../src/ledger/backups/backup-bodies.ts';
 import { shortBackupId } from '../../../src/ledger/backups/describe-backup.ts';
-import { type BackupParts, AS_AGENT, failureText, isReadOnly } from '../parts.ts';
+import { type BackupParts, AS_AGENT, isReadOnly } from '../parts.ts';
 import { openFiles } from './open-files.ts';
 import type { Repository, RepositoryFiles } from './repository-files.ts';
 import { type Restic, withRestic } from './restic.ts';
@@ -80,7 +81,7 @@ export async function keepUp(
     if (subset === null) return;
   } catch (cause) {
     if (signal.aborted || cause instanceof RepositoryLocked) return;
-    error = failureText(cause).slice(0, BACKUP_ERROR_LENGTH_MAX);
+    error = explain(cause).slice(0, BACKUP_ERROR_LENGTH_MAX);
   }
   const check = {
     schedule,

@@ -1,10 +1,11 @@
+import { messageOf } from '../../../src/errors.ts';
 import { isCutOver } from '../../../src/ledger/imports/decide-import.ts';
 import { ApiError, CliError } from '../line/cli-error.ts';
 import { onInterrupt } from '../on-interrupt.ts';
 import { copies } from './data-steps.ts';
 import { declaredTypes, describeFormation, finishImport, stopDynos, untilUp } from './formation.ts';
 import type { Activity } from './import-state.ts';
-import { fingerprint, messageOf, runSteps, warn, type Move, type Step } from './move.ts';
+import { fingerprint, runSteps, warn, type Move, type Step } from './move.ts';
 import type { Source, SourceApp } from './source.ts';
 
 export const AFTER_INTERRUPTION =

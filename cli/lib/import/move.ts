@@ -77,10 +77,6 @@ export function changesOf<T>(
   };
 }
 
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
 export function warn({ context, warnings }: Move, text: string): void {
   warnings.push(text);
   context.screen.warn(text);

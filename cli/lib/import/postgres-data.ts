@@ -10,9 +10,9 @@ import { openDump, SCRIPT_START } from '../../../src/databases/postgres-contents
 import { postgresEnvironment } from '../../../src/databases/postgres-environment.ts';
 import { ALLOWED_EXTENSIONS } from '../../../src/databases/postgres-extensions.ts';
 import { databaseStatement, SOURCE_COMMENT } from '../../../src/databases/postgres-locale.ts';
+import { messageOf } from '../../../src/errors.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { World } from '../line/world.ts';
-import { messageOf } from './move.ts';
 import { isPortableEntry, portableScript } from './postgres-script.ts';
 import { programOutput } from './program-output.ts';
 import type { SourceData } from './source.ts';

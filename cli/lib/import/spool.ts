@@ -2,13 +2,13 @@ import { open as openFile, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { messageOf } from '../../../src/errors.ts';
 import type { RequestExtras } from '../api/client.ts';
 import { CliError } from '../line/cli-error.ts';
 import { fileReason } from '../line/file-error.ts';
 import { formatBytes } from '../print/bytes.ts';
 import type { UpdateProgress } from '../print/screen.ts';
 import { scratchFolder } from '../scratch-folder.ts';
-import { messageOf } from './move.ts';
 import type { OpenBytes } from './source.ts';
 
 export type Spooled = AsyncDisposable & NonNullable<RequestExtras['upload']>;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { parseLogDrainUrl } from '../../names/log-drain-url.ts';
-import { PlatformError } from '../../errors.ts';
+import { explain, PlatformError } from '../../errors.ts';
 import { del, get, json, post, put } from '../endpoint.ts';
 import type { LogDrainResource } from '../monitoring/log-drain.ts';
 
@@ -10,7 +10,7 @@ const drainUrl = z.string().check((context) => {
     parseLogDrainUrl(context.value);
   } catch (error) {
     if (!(error instanceof PlatformError)) throw error;
-    const message = `${error.message}. ${error.hint ?? ''}`;
+    const message = explain(error);
     context.issues.push({ code: 'custom', message, input: '' });
   }
 });

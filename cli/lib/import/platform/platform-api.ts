@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
+import { messageOf } from '../../../../src/errors.ts';
 import { portOf } from '../../../../src/outside/ip-address.ts';
 import { KeptLinks } from '../../../../outside/kept-links.ts';
 import { send } from '../../../../outside/send.ts';
@@ -12,7 +13,6 @@ import type { Endpoint } from '../../api/endpoint.ts';
 import { followPages, type Page } from '../../api/follow-pages.ts';
 import { ApiError, CliError } from '../../line/cli-error.ts';
 import type { World } from '../../line/world.ts';
-import { messageOf } from '../move.ts';
 
 export type PlatformAccess = {
   readonly label: string;

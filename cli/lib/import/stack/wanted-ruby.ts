@@ -3,7 +3,7 @@ import { pipeline, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { createGunzip } from 'node:zlib';
 import { readTar } from '../../../../src/builds/read-tar.ts';
-import { messageOf } from '../move.ts';
+import { messageOf } from '../../../../src/errors.ts';
 import type { SourceCode } from '../source.ts';
 
 /** `version` is null if the app names no exact one. */
