@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { buildOf } from '../outside/build.ts';
 import { bundleCli } from './lib/bundle-cli.ts';
 
 /**
@@ -25,7 +26,8 @@ writeFileSync(
   execFileSync(process.execPath, bundler, { maxBuffer: Infinity }),
 );
 
-const { name, version, type } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Record<
+const version = buildOf(root);
+const { name, type } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Record<
   string,
   unknown
 >;

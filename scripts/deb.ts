@@ -1,8 +1,8 @@
 /* Builds a release in the current folder: `npm run deb -- [--arch amd64|arm64|all] [--sign KEY] [--url URL]`. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { buildOf, parseBuild } from '../outside/build.ts';
 import { ROOT } from './lib/agent-process.ts';
 import { buildDebianPackage } from './lib/debian-package.ts';
 import { writeReleaseFiles } from './lib/release-files.ts';
@@ -17,11 +17,13 @@ const key = values.sign === undefined ? undefined : resolve(values.sign);
 if (key !== undefined && !String(spawnSync('ssh-keygen', ['-lf', key]).stdout).includes('(ED25519)'))
   fail(`ssh-keygen finds no Ed25519 key in "${key}". Create one with: ssh-keygen -t ed25519 -f FILE`);
 
-const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string };
+// apt compares the whole name of the build. File names have only the version.
+const build = buildOf(join(ROOT, 'dist'));
+const { version } = parseBuild(build);
 const packages: string[] = [];
 for (const arch of architectures) {
   const name = `kith_${version}_${arch}.deb`;
-  await buildDebianPackage(resolve(name), { arch, version, compression: 'xz' });
+  await buildDebianPackage(resolve(name), { arch, version: build, compression: 'xz' });
   packages.push(name);
   process.stdout.write(`${resolve(name)}\n`);
 }

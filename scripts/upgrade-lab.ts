@@ -1,20 +1,30 @@
-/* Upgrades three agents under constant requests: three broken packages, a power cut, and the real package from a registry. */
+/*
+ * Upgrades three agents under constant requests. `npm run upgrade-lab -- STEP...` runs only some steps:
+ *
+ * - old: from the real package of `OLD_COMMIT`, with its CLI, and on to another build of today's version
+ * - good: the real package from a registry
+ * - broken: three broken packages
+ * - power: a power cut during a host's trial
+ */
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readChoice } from '../agent/upgrades/choice.ts';
+import { buildOf, parseBuild } from '../outside/build.ts';
 import { deploy, formationMet, writeApp } from '../test/cluster/apps.ts';
-import { Cluster } from '../test/cluster/cluster.ts';
+import { Cluster, inviteOf } from '../test/cluster/cluster.ts';
 import type { Peer } from '../test/cluster/peer.ts';
 import { Traffic } from '../test/cluster/traffic.ts';
 import { eventually } from '../test/helpers/eventually.ts';
-import { BROKEN, packAgent, packFiles, serveRegistry } from '../test/upgrades/packages.ts';
-import { ROOT } from './lib/agent-process.ts';
+import { BROKEN, packAgent, packCheckout, packFiles, serveRegistry } from '../test/upgrades/packages.ts';
+import { KITH, ROOT } from './lib/agent-process.ts';
 import { hostProcesses } from './lib/host-processes.ts';
 import { must, run } from './lib/kith.ts';
+import { installOldPackage, packKith } from './lib/old-package.ts';
 
 const APP = 'steady';
 const VERSION = '99.0.0';
+const OLD_COMMIT = '67229edd';
 const LONG = { withinMs: 600_000 };
 
 // A hang must last longer than the 30 s for which peers wait for a restarting agent.
@@ -23,19 +33,49 @@ using cluster = new Cluster(3, {
   KITH_RUNTIME: process.env['KITH_RUNTIME'] ?? 'process',
 });
 const ash = cluster.peer('ash');
-const STEPS: Readonly<Record<string, () => Promise<void>>> = { good, broken, power };
+const STEPS: Readonly<Record<string, () => Promise<void>>> = { old, good, broken, power };
+const steps = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(STEPS);
+const installed = steps.includes('old')
+  ? await installOldPackage(OLD_COMMIT, join(cluster.dir, 'old'))
+  : KITH;
 try {
-  await cluster.start();
+  await ash.start({ program: installed });
+  for (const peer of cluster.peers.slice(1))
+    await peer.start({ program: installed, args: ['--join', await inviteOf(ash)] });
+  await cluster.allAlive();
   await deploy(ash, APP, writeApp(join(cluster.dir, APP)));
   await ash.kith(['ps:scale', 'web=3', '-a', APP]);
   await formationMet(ash, APP, 3);
-  for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(STEPS))
-    await STEPS[name]?.();
+  for (const name of steps) await STEPS[name]?.();
 } catch (error) {
   cluster.reportFailure('the upgrade');
   throw error;
 } finally {
   await Promise.allSettled(cluster.peers.map((peer) => peer.stop()));
+}
+
+async function old(): Promise<void> {
+  const today = await packKith(ROOT, cluster.dir);
+  const build = buildOf(join(ROOT, 'dist'));
+  const versions = async (): Promise<unknown> => new Set((await ash.peers()).map(({ version }) => version));
+  await underTraffic(['upgrade', today], /3 of 3 hosts/, installed);
+  assert.deepEqual(await versions(), new Set([build]));
+  assert.match((await ash.tryKith(['upgrade', today])).stderr, /already run/);
+  await deploy(ash, APP, writeApp(join(cluster.dir, APP), 'upgraded'));
+  await formationMet(ash, APP, 3);
+
+  const later = `${parseBuild(build).version}+99991231000000`;
+  await underTraffic(['upgrade', packCheckout(cluster.dir, later)], /3 of 3 hosts/, installed);
+  assert.deepEqual(await versions(), new Set([later]));
+  assert.match((await ash.tryKith(['upgrade', today])).stderr, /--downgrade/);
+
+  // The supervisor comes from the installed package, and the other steps test today's.
+  for (const peer of cluster.peers) {
+    await peer.stop();
+    await peer.start();
+    await cluster.allAlive();
+  }
+  await formationMet(ash, APP, 3);
 }
 
 async function good(): Promise<void> {
@@ -80,10 +120,11 @@ async function power(): Promise<void> {
   assert.match(stdout, /stopped before the new agent was up/);
 }
 
-async function underTraffic(args: readonly string[], expected: RegExp): Promise<void> {
+async function underTraffic(args: readonly string[], expected: RegExp, cli: string = KITH): Promise<void> {
   const began = performance.now();
   const traffic = new Traffic(cluster.peers, APP);
-  const { stdout, stderr } = await ash.tryKith(args, LONG);
+  const env = { KITH_HOST: `unix:${join(ash.dir, 'kith.sock')}` };
+  const { stdout, stderr } = await run(cli, args, { ...LONG, env });
   await traffic.stop();
   const seconds = Math.round((performance.now() - began) / 1_000);
   console.log(

@@ -3,7 +3,7 @@ import { cpus, totalmem } from 'node:os';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import type { PeerIdentity } from '../../src/peer/state.ts';
 import { isOwnStack, STACKS } from '../../src/stacks.ts';
-import { VERSION } from '../lib/version.ts';
+import { BUILD } from '../lib/own-build.ts';
 import { countGpus } from '../runtimes/docker/gpus.ts';
 
 /** The identity of a peer that has no runtime and no open ports yet. `startLoop` adds both before others hear of it. */
@@ -12,7 +12,7 @@ export function describePeer(
 ): PeerIdentity {
   return {
     ...known,
-    version: VERSION,
+    version: BUILD,
     arch: process.arch,
     labels: {},
     run: randomUUID(),

@@ -27,6 +27,7 @@ const requestShape = z.object({
   invite: z.string(),
   secret: z.string(),
   name: z.string(),
+  format: z.int().exactOptional(),
   canStream: z.boolean().exactOptional(),
 });
 const errorCodes = Object.keys(ERROR_CODES) as [ErrorCode, ...ErrorCode[]];

@@ -274,11 +274,14 @@ export class AgentPeer implements LocalPeer {
     await this.command(command, { user: 'kith', request: null });
   }
 
-  async invite(context: CommandContext, ttlMs: number): Promise<string> {
+  async invite(context: CommandContext, ttlMs: number, allowsOlder: boolean = false): Promise<string> {
     const secret = randomBytes(18).toString('base64url');
     const invite = randomUUID();
     const expiresAt = Date.now() + ttlMs;
-    await this.command({ type: 'invite.create', invite, secretHash: hashSecret(secret), expiresAt }, context);
+    await this.command(
+      { type: 'invite.create', invite, secretHash: hashSecret(secret), expiresAt, allowsOlder },
+      context,
+    );
     const addrs = this.#parts.mesh.addrs().map((addr) => `${addr}/p2p/${this.self}`);
     return formatInvite({ cluster: this.view().cluster ?? '', invite, secret, addrs, expiresAt });
   }

@@ -1,9 +1,9 @@
 /* `versions/choice.json` says which stored version to start. Old and new versions share it, so only add fields. */
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import gte from 'semver/functions/gte.js';
 import valid from 'semver/functions/valid.js';
 import { replaceFileSync } from '../../outside/replace.ts';
+import { isOlderBuild } from '../../src/ledger/upgrades/older-build.ts';
 import { readSecretFile } from '../lib/files/secret-file.ts';
 
 export type StoredVersion = { readonly version: string; readonly blob: string };
@@ -54,7 +54,7 @@ export function chooseVersion(
     typeof stored?.blob === 'string' &&
     !unusable.includes(stored.blob) &&
     valid(stored.version) !== null &&
-    gte(stored.version, installed) &&
+    !isOlderBuild(stored.version, installed) &&
     existsSync(programOf(dir, stored).entry);
   const chosen = [trial?.isStarted === false ? trial : null, current].find(isUsable) ?? null;
   return chosen !== null && isPrivate(dir) ? chosen : null;

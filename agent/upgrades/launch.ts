@@ -1,13 +1,13 @@
 /* What an agent and its supervisor (supervisor.ts) expect of each other. They are of different versions. */
 import { extname, join } from 'node:path';
+import { BUILD } from '../lib/own-build.ts';
 import { SIDE_FLAGS } from '../lib/processes/compile-ahead.ts';
-import { VERSION } from '../lib/version.ts';
 import { chooseVersion } from './choice.ts';
 
 /** The exit status that asks the supervisor to choose a version again. */
 export const SWITCH_STATUS = 75;
-/** The version of the installed package. It differs from `VERSION` in a stored version. */
-export const INSTALLED_VERSION: string = process.env['KITH_INSTALLED_VERSION'] ?? VERSION;
+/** The version of the installed package. It differs from `BUILD` in a stored version. */
+export const INSTALLED_VERSION: string = process.env['KITH_INSTALLED_VERSION'] ?? BUILD;
 /** The bundle that this agent runs from, or null for the installed package. */
 export const OWN_BUNDLE: string | null = process.env['KITH_BUNDLE'] ?? null;
 /** Lists the bundles that the supervisor could not start. It is not on disk, which may be full. */
@@ -26,7 +26,7 @@ export function startChosenVersion(dir: string): void {
   if (OWN_BUNDLE !== null) {
     if (!process.connected) process.exit(1);
     process.once('disconnect', () => process.exit(1));
-  } else if (chooseVersion(dir, VERSION, process.env[UNUSABLE_VARIABLE]?.split(',')) !== null)
+  } else if (chooseVersion(dir, BUILD, process.env[UNUSABLE_VARIABLE]?.split(',')) !== null)
     switchVersion(dir);
 }
 

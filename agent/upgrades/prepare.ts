@@ -1,11 +1,11 @@
-import gt from 'semver/functions/gt.js';
 import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import { messageOf } from '../../src/errors.ts';
 import type { BlobId } from '../../src/ids.ts';
+import { isOlderBuild } from '../../src/ledger/upgrades/older-build.ts';
 import type { Upgrade, UpgradeReport } from '../../src/ledger/upgrades/upgrade-types.ts';
+import { BUILD } from '../lib/own-build.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
-import { VERSION } from '../lib/version.ts';
 import { isPrivate, readChoice } from './choice.ts';
 import { INSTALLED_VERSION } from './launch.ts';
 import { mustLoad, pruneVersions, storeVersion } from './stored-versions.ts';
@@ -20,10 +20,11 @@ const RETRY: BackOff = { firstMs: 5_000, maxMs: 20_000 };
 /** How the upgrade ends on this host, or null if the host still has to switch. */
 export function outcomeHere({ config }: UpgradeParts, upgrade: Upgrade): Outcome | null {
   const { id, version, bundles, mayDowngrade } = upgrade;
-  if (version === VERSION) return { stage: 'done', note: '' };
+  if (version === BUILD) return { stage: 'done', note: '' };
   if (!config.takesUpgrades) return skipped('This host has the setting `upgrades` off');
-  if (gt(INSTALLED_VERSION, version)) return skipped(`The installed package is newer (${INSTALLED_VERSION})`);
-  if (gt(VERSION, version) && !mayDowngrade) return skipped('This host runs a newer version');
+  if (isOlderBuild(version, INSTALLED_VERSION))
+    return skipped(`The installed package is newer (${INSTALLED_VERSION})`);
+  if (isOlderBuild(version, BUILD) && !mayDowngrade) return skipped('This host runs a newer version');
   if (bundles[process.arch] === undefined)
     return skipped(`The upgrade has no package for ${process.arch}. Upgrade again with one`);
   if (!isPrivate(config.dir))
@@ -31,7 +32,7 @@ export function outcomeHere({ config }: UpgradeParts, upgrade: Upgrade): Outcome
       `Another user can change "${config.dir}" or a folder above it. Fix that, then run \`kith upgrade:retry\``,
     );
   const { failure } = readChoice(config.dir);
-  return failure?.upgrade === id ? { stage: 'failed', note: `${failure.reason}. Back on ${VERSION}` } : null;
+  return failure?.upgrade === id ? { stage: 'failed', note: `${failure.reason}. Back on ${BUILD}` } : null;
 }
 
 /** Fetches, unpacks and loads the new version, without disturbing the running one. */

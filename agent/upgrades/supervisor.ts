@@ -3,8 +3,8 @@
  * comes from the installed package, so it can go back however broken the new version is. Keep its imports small.
  */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { BUILD } from '../lib/own-build.ts';
 import { SIDE_FLAGS } from '../lib/processes/compile-ahead.ts';
-import { VERSION } from '../lib/version.ts';
 import {
   chooseVersion,
   programOf,
@@ -30,7 +30,7 @@ for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
 }
 
 for (;;) {
-  const chosen = chooseVersion(dir, VERSION, unusable);
+  const chosen = chooseVersion(dir, BUILD, unusable);
   process.env[UNUSABLE_VARIABLE] = unusable.join(',');
   if (chosen === null) become('../main', args);
   const status = await ('upgrade' in chosen ? runTrial(chosen) : runCurrent(chosen));
@@ -45,7 +45,7 @@ async function runCurrent(stored: StoredVersion): Promise<number> {
   if (status === SWITCH_STATUS) unusable.length = 0;
   if (status === 0 || status === SWITCH_STATUS || isStopping || !isDamaged(stored)) return status;
   console.error(
-    `Kith ${stored.version} no longer loads. Starting the installed version, ${VERSION}. To repair it, run \`kith upgrade:retry\``,
+    `Kith ${stored.version} no longer loads. Starting the installed version, ${BUILD}. To repair it, run \`kith upgrade:retry\``,
   );
   unusable.push(stored.blob);
   return SWITCH_STATUS;
@@ -99,7 +99,7 @@ function run(stored: StoredVersion, onProgress?: () => unknown): Promise<number>
       // In our process group, the agent would receive Ctrl-C twice and skip its handover.
       detached: true,
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-      env: { ...process.env, KITH_INSTALLED_VERSION: VERSION, KITH_BUNDLE: stored.blob },
+      env: { ...process.env, KITH_INSTALLED_VERSION: BUILD, KITH_BUNDLE: stored.blob },
     });
     agent.on('message', (message) => {
       if (message === PROGRESS_MESSAGE) onProgress?.();

@@ -17,6 +17,7 @@ export default defineCommand({
         Object.entries(cluster.safeguards ?? {})
           .map(([name, isOn]) => `${name}=${isOn ? 'on' : 'off'}`)
           .join(' ') || 'none',
+      ...(cluster.needs && { 'Needs format': `${cluster.needs.format} (${cluster.needs.feature})` }),
     });
     screen.line();
     screen.table(

@@ -18,6 +18,8 @@ export type JoinRequest = {
   readonly name: string;
   /** Set by agents that can stream the ledger after their admission. */
   readonly canStream?: boolean;
+  /** Absent before format 13. */
+  readonly format?: number;
 };
 
 /** Everything that a joining peer needs to become a member. Later ops arrive through anti-entropy. */

@@ -14,6 +14,8 @@ export const FORMAT_WITH_PULLS = 5;
 export const FORMAT_WITH_REGISTRY = 5;
 /** The first version that exchanges facts as deltas. */
 export const FORMAT_WITH_DELTAS = 5;
+/** The first version that reads the ledger as a stream when it joins. */
+export const FORMAT_WITH_STREAMED_JOINS = 5;
 /** The first version that gives dynos service names. */
 export const FORMAT_WITH_GROUPS = 5;
 /** The first version that mounts a volume in several process types or apps. */
@@ -49,3 +51,5 @@ export const FORMAT_WITH_VERIFIED_COPIES = 12;
 export const FORMAT_WITH_BUFFERING = 13;
 /** The first version in which `[skip ci]` is a setting. */
 export const FORMAT_WITH_SKIP_SETTING = 13;
+/** The first version that states its format when it joins, and refuses joiners that are too old. */
+export const FORMAT_WITH_CHECKED_JOINS = 13;

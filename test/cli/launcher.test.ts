@@ -16,7 +16,8 @@ test("the launcher uses the checkout's Node, even when called through a symlink"
   await symlink('first', join(dir.path, 'second'));
   for (const path of [kith, join(dir.path, 'second')]) {
     const { status, stdout, stderr } = spawnSync(path, ['version'], { env, cwd: dir.path, encoding: 'utf8' });
-    expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
+    expect(status).toBe(0);
+    expect(stderr).toMatch(/^commit \w+, format \d+, build [\d.]+\+\d{14}\S*\n$/);
     expect(stdout).toMatch(/^kith\/\d+\.\d+\.\d+ \w+-\w+ node-v2[4-9]\.\d+\.\d+\n$/);
   }
 });

@@ -144,6 +144,6 @@ export function useCluster(count: number, env: Readonly<Record<string, string>> 
 }
 
 /** Creates an invite token that admits one peer. */
-export async function inviteOf(peer: Peer): Promise<string> {
-  return (await peer.kith(['invite'])).trim().split('\n').at(-1) ?? '';
+export async function inviteOf(peer: Peer, ...flags: readonly string[]): Promise<string> {
+  return (await peer.kith(['invite', ...flags])).trim().split('\n').at(-1) ?? '';
 }

@@ -25,9 +25,14 @@ test(
     // The others join later, so only facts can tell them who holds the slug.
     await deploy(ash, 'blog', writeApp(join(cluster.dir, 'blog')));
     const old = await unpackAgent(1, join(cluster.dir, 'old'));
-    await birch.start({ args: ['--join', await inviteOf(ash)], program: join(old, 'cli', 'kith') });
+    const program = join(old, 'cli', 'kith');
+    // The old agent would serve the app's private name to everyone. Its refusal leaves the invite unused.
+    const invite = await inviteOf(ash);
+    await expect(birch.start({ args: ['--join', invite], program })).rejects.toThrow(Error);
+    expect(birch.logTail()).toMatch(/uses private names[^]*use the same invite/);
+    await birch.start({ args: ['--join', await inviteOf(ash, '--allow-older')], program });
     await spreadOut(birch, 'blog', { web: 2 }, 2);
-    await cedar.start({ args: ['--join', await inviteOf(ash)] });
+    await cedar.start({ args: ['--join', invite] });
     await cluster.allAlive();
     await spreadOut(cedar, 'blog', { web: 3 }, 3);
     for (const peer of cluster.peers) await answers(peer, 'blog', /^one web/);

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { VERSION } from '../../agent/lib/version.ts';
+import { BUILD } from '../../agent/lib/own-build.ts';
 import type { UpgradeResource } from '../../src/api/hosts/upgrade.ts';
 import { packAgent } from '../upgrades/packages.ts';
 import { createKey, DEBIAN_ARCH, packRelease } from '../upgrades/release.ts';
@@ -40,7 +40,7 @@ test(
         packRelease(dir, '90.0.0', key, DEBIAN_ARCH === 'amd64' ? 'arm64' : 'amd64'),
         'suits none of the hosts',
       ],
-      [packRelease(dir, VERSION, key), 'All hosts already run'],
+      [packRelease(dir, BUILD, key), 'All hosts already run'],
     ] as const)
       expect((await ash.tryKith(['upgrade', file])).stderr).toContain(message);
     const upload = async (file: string): Promise<unknown> => {

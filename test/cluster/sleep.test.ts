@@ -50,7 +50,10 @@ test('the app wakes when an agent joins that could not wake it', { ...SLOW, tags
   const old = await unpackAgent(1, join(cluster.dir, 'old'));
   const elder = cluster.stranger('elder');
   await asleep();
-  await elder.start({ args: ['--join', await inviteOf(ash)], program: join(old, 'cli', 'kith') });
+  await elder.start({
+    args: ['--join', await inviteOf(ash, '--allow-older')],
+    program: join(old, 'cli', 'kith'),
+  });
   await answers(elder, APP, /^one web\.1/);
   await eventually(async () => (await states()) === 'up,up', { withinMs: WAIT_MS });
   await expect

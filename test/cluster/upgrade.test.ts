@@ -2,6 +2,7 @@
 import { existsSync, globSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { VERSION } from '../../agent/lib/version.ts';
 import type { UpgradeResource } from '../../src/api/hosts/upgrade.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { BROKEN, packAgent, packCheckout, packFiles, serveRegistry } from '../upgrades/packages.ts';
@@ -9,6 +10,7 @@ import { answers, deploy, formationMet, writeApp } from './apps.ts';
 import { useCluster, WAIT_MS } from './cluster.ts';
 import { Traffic } from './traffic.ts';
 
+const LATER_BUILD = `${VERSION}+99991231000000`;
 const LONG = { timeout: 480_000 };
 const cluster = useCluster(2, { KITH_UPGRADE_WAIT: '120' });
 const ash = cluster.peer('ash');
@@ -68,9 +70,9 @@ test('goes back from a broken package and takes a good one, without a failed req
     expect(broken.stderr).toContain('exited with status 3');
     await statesAre(['failed', 'skipped']);
     await birch.stop();
-    await using registry = await serveRegistry('99.0.0', packCheckout(cluster.dir, '99.0.0'));
+    await using registry = await serveRegistry(VERSION, packCheckout(cluster.dir, LATER_BUILD));
     const { hosts } = await ash.json<UpgradeResource>(from(registry), npm);
-    expect(hosts).toMatchObject([{ state: 'done', version: '99.0.0' }, { state: 'offline' }]);
+    expect(hosts).toMatchObject([{ state: 'done', version: LATER_BUILD }, { state: 'offline' }]);
   } finally {
     await traffic.stop();
   }
@@ -83,7 +85,7 @@ test('a host that was off catches up, and keeps the version after a restart', LO
   await birch.stop();
   expect(birch.agent.child.exitCode).toBe(0);
   await birch.start();
-  expect((await birch.call<UpgradeResource>('/kith/upgrade')).hosts[1]?.version).toBe('99.0.0');
+  expect((await birch.call<UpgradeResource>('/kith/upgrade')).hosts[1]?.version).toBe(LATER_BUILD);
 });
 
 test('reports a host that fell back from a damaged version', LONG, async () => {

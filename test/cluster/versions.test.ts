@@ -115,7 +115,10 @@ describe.each(VERSIONS)('version %i', (version) => {
 
   test('old and current agents deploy and serve through each other', LONG, async () => {
     const old = await unpackAgent(version, join(cluster.dir, 'old'));
-    await birch.start({ args: ['--join', await inviteOf(ash)], program: join(old, 'cli', 'kith') });
+    await birch.start({
+      args: ['--join', await inviteOf(ash, '--allow-older')],
+      program: join(old, 'cli', 'kith'),
+    });
     await cluster.allAlive();
     if (version < 4) {
       const canary = await ash.tryKith(['ps:canary', 'next=5%', '-a', 'blog']);

@@ -39,6 +39,13 @@ test('a newer installed package wins over a stored version', () => {
   expect(chooseVersion(dir, '99.10.0')).toBeNull();
 });
 
+test('the later of two builds of one version wins', () => {
+  const stored = { ...current, version: '99.9.0+20200102000000.aa' };
+  updateChoice(dir, { current: stored });
+  expect(chooseVersion(dir, '99.9.0+20200101000000.ff')).toEqual(stored);
+  expect(chooseVersion(dir, '99.9.0+20200103000000.00')).toBeNull();
+});
+
 test('does not repeat a trial that a power cut interrupted', () => {
   updateChoice(dir, { trial: { ...trial, isStarted: true } });
   expect(chooseVersion(dir, '1.0.0')).toEqual(current);

@@ -15,6 +15,7 @@ import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import {
+  FORMAT_WITH_CHECKED_JOINS,
   FORMAT_WITH_OUTCOMES,
   FORMAT_WITH_SAFEGUARDS,
   FORMAT_WITH_VERIFIED_COPIES,
@@ -61,6 +62,7 @@ async function update(
   if (safeguards['private-names'] === true) mustHaveUpgraded(peers, FORMAT_WITH_WAYS_IN, 'private names');
   if (safeguards['wait-for-tunnels'] === true)
     mustHaveUpgraded(peers, FORMAT_WITH_OUTCOMES, 'the wait for tunnels');
+  if (safeguards['strict-joins'] === true) mustHaveUpgraded(peers, FORMAT_WITH_CHECKED_JOINS, 'strict joins');
   if (rehearsal === true) mustHaveUpgraded(peers, FORMAT_WITH_VERIFIED_COPIES, 'rehearsals');
   // The ports come first, because only they can be refused.
   if (ports !== undefined) await request.command({ type: 'web.ports', ports });
@@ -85,10 +87,10 @@ function ca({ api, response }: ApiRequest): null {
 
 async function invite(
   request: ApiRequest,
-  { ttl_seconds }: BodyOf<typeof clusterEndpoints.invite>,
+  { ttl_seconds, allow_older }: BodyOf<typeof clusterEndpoints.invite>,
 ): Promise<Reply<InviteResource>> {
   const ttlMs = ttl_seconds * 1_000;
-  const token = await request.api.localPeer.invite(request.context, ttlMs);
+  const token = await request.api.localPeer.invite(request.context, ttlMs, allow_older);
   return created({ token, expires_at: isoTime(Date.now() + ttlMs) });
 }
 

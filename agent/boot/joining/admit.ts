@@ -1,4 +1,5 @@
 import { timingSafeEqual } from 'node:crypto';
+import { mustHaveNeededFormat } from '../../../src/api/hosts/needed-format.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { withoutLoopback } from '../../../src/place.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
@@ -26,6 +27,7 @@ export async function admit(
   if (request.canStream !== true) mustFitOldAgent(opsBeyond(holdingsOf(loop.state.logs)));
   const { peer, invite, name } = request;
   if (localPeer.view().members.get(peer)?.state !== 'member') {
+    mustHaveNeededFormat(localPeer.view(), request);
     await localPeer.command({ type: 'member.admit', peer, invite, name }, { user: 'kith', request: null });
   }
   const ops = await allOps(store, request.canStream === true ? GRANT_BYTES_MAX : Infinity);

@@ -11,6 +11,7 @@ import { decodeOp } from '../../../src/ledger/codec.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { JoinGrant, Mesh } from '../../../src/interfaces/mesh.ts';
 import type { Store } from '../../../src/interfaces/store.ts';
+import { FORMAT } from '../../../src/ledger/format.ts';
 import type { DataKeys } from '../../keys/data-keys.ts';
 import { readSecretFile } from '../../lib/files/secret-file.ts';
 import { openMesh } from '../../mesh/mesh.ts';
@@ -27,7 +28,8 @@ const ANSWER_FIRST_MS = 200;
 export async function askToJoin(mesh: Mesh, token: string, name: string): Promise<JoinGrant> {
   const { addrs, invite, secret } = parseInvite(token);
   try {
-    return await mesh.join(addrs, { invite, secret, name, canStream: true }, AbortSignal.timeout(JOIN_MS));
+    const request = { invite, secret, name, canStream: true, format: FORMAT };
+    return await mesh.join(addrs, request, AbortSignal.timeout(JOIN_MS));
   } catch (cause) {
     if (cause instanceof PlatformError) throw cause;
     throw new PlatformError('unavailable', `Cannot join: no response from ${addrs.join(', ')}`, {

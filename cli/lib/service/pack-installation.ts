@@ -1,5 +1,6 @@
-import { cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { buildOf, SOURCES } from '../../../outside/build.ts';
 import { CliError } from '../line/cli-error.ts';
 import { productionModules, readManifest, searchPaths, type Arch } from './production-modules.ts';
 import { runProgram } from './program.ts';
@@ -13,7 +14,6 @@ export type PackOptions = {
 };
 
 const SHARED = ['package.json', 'LICENSE', 'README.md', 'cli/kith'];
-const SOURCES = ['agent', 'buildpacks', 'cli', 'dashboard', 'outside', 'services', 'src', 'scripts'];
 /** Nested packages are placed separately. Types and source maps are half of all files, and nothing reads them. */
 const UNUSED = /^\/node_modules$|\.d\.[cm]?ts$|\.[cm]?[jt]s\.map$|^\/prebuilds\/(?!linux)/;
 const UNUSED_OF_NODE = /^\/(?:include|share)$/;
@@ -27,6 +27,11 @@ export async function packInstallation(to: string, options: PackOptions = {}): P
   for (const path of [...SHARED, ...(isBuilt ? ['dist'] : SOURCES)]) {
     if (existsSync(join(from, path)))
       cpSync(join(from, path), join(to, path), { recursive: true, verbatimSymlinks: true });
+  }
+  if (!isBuilt) {
+    // The copy has no git history to name its build.
+    const manifest = { ...readManifest(from), version: buildOf(from) };
+    writeFileSync(join(to, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
   }
   for (const [path, source] of productionModules(from, arch)) {
     const unused = ['npm', `node-linux-${arch}`].includes(basename(path)) ? UNUSED_OF_NODE : UNUSED;

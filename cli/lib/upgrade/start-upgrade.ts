@@ -69,7 +69,7 @@ async function findFile(
 }
 
 function warnOfSameVersion({ screen }: Context, version: string): null {
-  screen.warn(`All hosts already run Kith ${version}. A new build needs a new version number.`);
+  screen.warn(`All hosts already run Kith ${version}. Nothing was changed.`);
   return null;
 }
 

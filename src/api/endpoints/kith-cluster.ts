@@ -35,7 +35,10 @@ export const clusterEndpoints = {
   invite: post('/kith/invites', {
     title: 'Invite a host into the cluster',
     needs: 'admin',
-    body: z.object({ ttl_seconds: z.int().min(1).max(INVITE_TTL_SECONDS_MAX).default(3_600) }),
+    body: z.object({
+      ttl_seconds: z.int().min(1).max(INVITE_TTL_SECONDS_MAX).default(3_600),
+      allow_older: z.boolean().optional(),
+    }),
     result: json<InviteResource>(),
   }),
   join: post('/kith/join', {

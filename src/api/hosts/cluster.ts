@@ -4,6 +4,7 @@ import type { PeerId } from '../../ids.ts';
 import { peerRef } from '../peer-names.ts';
 import type { WebPorts } from '../../ledger/web-ports/web-port-types.ts';
 import { SAFEGUARDS } from '../../ledger/safeguards/safeguard-types.ts';
+import { neededFormat, type NeededFormat } from './needed-format.ts';
 
 export type ClusterResource = {
   readonly id: string | null;
@@ -22,6 +23,8 @@ export type ClusterResource = {
   readonly web_ports?: WebPorts | null;
   /** Whether this restored cluster holds back what would harm its original. Older agents omit it. */
   readonly rehearsal?: boolean;
+  /** The lowest format that a new host must have, or null for any. Older agents omit it. */
+  readonly needs?: NeededFormat | null;
 };
 
 export type InviteResource = { readonly token: string; readonly expires_at: string };
@@ -40,5 +43,6 @@ export function clusterResource(view: View, self: PeerId, run: string): ClusterR
     safeguards: Object.fromEntries(SAFEGUARDS.map((name) => [name, view.safeguards.has(name)])),
     web_ports: view.webPorts,
     rehearsal: isRehearsal(view),
+    needs: neededFormat(view),
   };
 }

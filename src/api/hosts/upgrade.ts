@@ -1,7 +1,6 @@
-import lt from 'semver/functions/lt.js';
-import valid from 'semver/functions/valid.js';
 import type { BlobId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import { isOlderBuild } from '../../ledger/upgrades/older-build.ts';
 import { UPGRADE_FORMAT } from '../../ledger/upgrades/plan-upgrade.ts';
 import type { Upgrade, UpgradeStage, UpgradeTarget } from '../../ledger/upgrades/upgrade-types.ts';
 import type { View } from '../../ledger/view.ts';
@@ -73,12 +72,12 @@ export function missingPackages(
 ): readonly string[] {
   const { version, bundles, mayDowngrade } = upgrade;
   const behind = hosts.filter((host) =>
-    mayDowngrade ? host.version !== version : isOlder(host.version ?? '', version),
+    mayDowngrade ? host.version !== version : isOlderBuild(host.version ?? '', version),
   );
   return [...Map.groupBy(behind, ({ arch }) => arch)].flatMap(([arch, group]) => {
     if (arch === null || bundles[arch] !== undefined) return [];
     const names = group.map(({ name }) => `"${name}"`).join(', ');
-    const file = `kith_${version}_${arch === 'x64' ? 'amd64' : arch}.deb`;
+    const file = `kith_${version.split('+')[0]}_${arch === 'x64' ? 'amd64' : arch}.deb`;
     return `The upgrade skips ${names}: it has no package for ${arch}. When it has ended, upgrade again with ${file}`;
   });
 }
@@ -86,8 +85,8 @@ export function missingPackages(
 /** A running version above `version`, unless `version` would still be an upgrade for some host. */
 export function newerVersion(version: string, hosts: readonly UpgradeHostResource[]): string | null {
   const running = hosts.flatMap((host) => host.version ?? []);
-  if (running.some((other) => isOlder(other, version))) return null;
-  return running.find((other) => isOlder(version, other)) ?? null;
+  if (running.some((other) => isOlderBuild(other, version))) return null;
+  return running.find((other) => isOlderBuild(version, other)) ?? null;
 }
 
 function progressOf(
@@ -98,7 +97,7 @@ function progressOf(
   const report = upgrade?.reports.get(peer);
   const isOff = verdict === 'down' || verdict === 'gone';
   if (report?.stage === 'switching' && isOff) return { state: 'switching', note: LOST };
-  if (report?.stage === 'done' && verdict === 'alive' && isOlder(facts?.version, upgrade?.version))
+  if (report?.stage === 'done' && verdict === 'alive' && isOlderBuild(facts?.version, upgrade?.version))
     return { state: 'reverted', note: REVERTED };
   if (report !== undefined && report.stage !== 'ready') return { state: report.stage, note: report.note };
   if (facts !== null && (facts.format ?? 1) < UPGRADE_FORMAT) return { state: 'too_old', note: TOO_OLD };
@@ -107,8 +106,4 @@ function progressOf(
   const lacksPackage = facts?.arch !== undefined && upgrade.bundles[facts.arch] === undefined;
   if (isOff) return { state: 'offline', note: lacksPackage ? '' : 'Upgrades when it is back' };
   return { state: report?.stage ?? 'fetching', note: '' };
-}
-
-function isOlder(running = '', wanted = ''): boolean {
-  return valid(running) !== null && valid(wanted) !== null && lt(running, wanted);
 }

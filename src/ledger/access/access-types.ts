@@ -17,6 +17,7 @@ export type AccessBody =
       readonly invite: string;
       readonly secretHash: string;
       readonly expiresAt: number;
+      readonly allowsOlder?: boolean | undefined;
     }
   /** Selects the data key for sealing new values. The key itself is sent only over connections between peers. */
   | { readonly kind: 'key.rotate'; readonly key: string }
@@ -50,6 +51,7 @@ export type AccessCommand =
       readonly invite: string;
       readonly secretHash: string;
       readonly expiresAt: number;
+      readonly allowsOlder?: boolean | undefined;
     }
   | { readonly type: 'key.rotate'; readonly key: string }
   | {
@@ -79,6 +81,8 @@ export type Invite = {
   readonly invite: string;
   readonly secretHash: string;
   readonly expiresAt: number;
+  /** Admits an agent below the format that the cluster's features need. */
+  readonly allowsOlder?: true;
   readonly usedBy: PeerId | null;
 };
 

@@ -98,8 +98,9 @@ export function toInvites(
 ): ReadonlyMap<string, Invite> {
   const shown = new Map<string, Invite>();
   for (const [id, { body }] of invites) {
-    const { invite, secretHash, expiresAt } = body;
-    shown.set(id, { invite, secretHash, expiresAt, usedBy: invitesUsed.get(id) ?? null });
+    const { invite, secretHash, expiresAt, allowsOlder } = body;
+    const usedBy = invitesUsed.get(id) ?? null;
+    shown.set(id, { invite, secretHash, expiresAt, usedBy, ...(allowsOlder && { allowsOlder }) });
   }
   return shown;
 }

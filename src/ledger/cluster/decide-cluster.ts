@@ -25,11 +25,16 @@ export function foundCluster({ view }: Fold, command: CommandOf<'cluster.found'>
 }
 
 export function createInvite({ view }: Fold, command: CommandOf<'invite.create'>): readonly OpDraft[] {
-  const { invite, secretHash, expiresAt } = command;
+  const { invite, secretHash, expiresAt, allowsOlder } = command;
   if (view.invites.has(invite)) {
     throw new PlatformError('conflict', `Cannot create invite "${invite}": its id is in use`);
   }
-  return [{ parents: [], body: { kind: 'invite.create', invite, secretHash, expiresAt } }];
+  return [
+    {
+      parents: [],
+      body: { kind: 'invite.create', invite, secretHash, expiresAt, ...(allowsOlder && { allowsOlder }) },
+    },
+  ];
 }
 
 /** Admitting a member again changes nothing; admitting a removed peer again makes all its ops count. */

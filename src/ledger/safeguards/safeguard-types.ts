@@ -13,6 +13,7 @@ export const SAFEGUARDS = [
   'restic-backups',
   'newest-stack',
   'wait-for-tunnels',
+  'strict-joins',
 ] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];
 

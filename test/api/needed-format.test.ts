@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest';
+import { mustHaveNeededFormat, neededFormat } from '../../src/api/hosts/needed-format.ts';
+import { FORMAT } from '../../src/ledger/format.ts';
+import type { Safeguard } from '../../src/ledger/safeguards/safeguard-types.ts';
+import { at, startApi } from './harness.ts';
+
+test('a joiner must prove the format of the features in use, until they are removed', async () => {
+  await using api = await startApi();
+  api.localPeer.announce({ format: FORMAT });
+  await api.deployedApp();
+  const join = (says: { format?: number; canStream?: boolean }) => (): void =>
+    mustHaveNeededFormat(api.localPeer.view(), {
+      peer: api.localPeer.self,
+      invite: '',
+      secret: '',
+      name: '',
+      ...says,
+    });
+  const allow = (value: string | null): Promise<unknown> =>
+    api.call('PATCH', '/kith/apps/blog/routing', { rules: { allow: value } });
+  expect(join({})).not.toThrow();
+
+  await api.call('PUT', '/kith/apps/blog/formation/worker/pin', { peer: '~' });
+  expect(join({})).toThrow('need format 4');
+
+  expect(await allow('10.0.0.0/8')).toMatchObject({ status: 200 });
+  expect(at(await api.call('GET', '/kith/cluster'), 'body', 'needs')).toEqual({
+    format: 7,
+    feature: 'routing rules',
+  });
+  expect(join({ canStream: true })).toThrow('runs Kith 0.1.0');
+  expect(join({ format: 6 })).toThrow('has format 6');
+  expect(join({ format: FORMAT })).not.toThrow();
+
+  await allow(null);
+  expect(join({ canStream: true })).not.toThrow();
+});
+
+test('private names count only with strict-joins', async () => {
+  await using api = await startApi();
+  await api.deployedApp();
+  const needs = (...on: Safeguard[]): number | undefined =>
+    neededFormat({ ...api.localPeer.view(), safeguards: new Set(on) })?.format;
+  expect(needs('private-names')).toBeUndefined();
+  expect(needs('private-names', 'strict-joins')).toBe(7);
+});
