@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { mustHaveNeededFormat, neededFormat } from '../../src/api/hosts/needed-format.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import type { Safeguard } from '../../src/ledger/safeguards/safeguard-types.ts';
-import { at, startApi } from './harness.ts';
+import { startApi } from './harness.ts';
 
 test('a joiner must prove the format of the features in use, until they are removed', async () => {
   await using api = await startApi();
@@ -24,7 +24,7 @@ test('a joiner must prove the format of the features in use, until they are remo
   expect(join({})).toThrow('need format 4');
 
   expect(await allow('10.0.0.0/8')).toMatchObject({ status: 200 });
-  expect(at(await api.call('GET', '/kith/cluster'), 'body', 'needs')).toEqual({
+  expect(await api.call('GET', '/kith/cluster')).toHaveProperty('body.needs', {
     format: 7,
     feature: 'routing rules',
   });
