@@ -25,7 +25,7 @@ import { installOldPackage, packKith } from './lib/old-package.ts';
 const APP = 'steady';
 const VERSION = '99.0.0';
 const OLD_COMMIT = '67229edd';
-const LONG = { withinMs: 600_000 };
+const LONG = { withinMs: 1_800_000 };
 
 // A hang must last longer than the 30 s for which peers wait for a restarting agent.
 using cluster = new Cluster(3, {

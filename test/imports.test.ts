@@ -67,6 +67,7 @@ const DIRECT_SPAWNS = {
   'supervises a process of Kith over IPC': [
     'agent/{api/installs/child,router/control/succession,router/workers/worker,upgrades/supervisor}.ts',
   ],
+  'asks git synchronously, while modules load': ['outside/build.ts'],
   'supervises a dyno': ['agent/runtimes/keeper/kept-dyno.ts'],
   'starts a guard that must outlive its parent': [
     'agent/runtimes/{freezing/thaw-guard,keeper/orphan-killer}.ts',

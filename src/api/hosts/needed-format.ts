@@ -101,6 +101,15 @@ const FEATURES: readonly Feature[] = [
   [formats.FORMAT_WITH_OUTCOMES, 'monorepos', inApps(({ layout }) => layout !== null)],
   [formats.FORMAT_WITH_OUTCOMES, 'signed upgrades', ({ upgradeKey }) => upgradeKey !== null],
   [formats.FORMAT_WITH_VERIFIED_COPIES, 'a rehearsal', isRehearsal],
+  [
+    formats.FORMAT_WITH_BUFFERING,
+    'buffered uploads',
+    inApps(({ routing, recent }) =>
+      routing.has('buffering')
+        ? routing.get('buffering') === 'on'
+        : recent.slugs[0]?.slug.wantsBuffering === true,
+    ),
+  ],
 ];
 
 /** The feature in use that needs the highest format, or null if any agent will do. */
