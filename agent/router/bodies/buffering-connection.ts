@@ -10,6 +10,7 @@
  */
 import { once } from 'node:events';
 import { Duplex } from 'node:stream';
+import { callbackify } from 'node:util';
 import type { RequestHead } from '../../../src/routing/http1/request-head.ts';
 import type { RouteTarget } from '../../../src/routing/table.ts';
 import { noRoomReply } from '../clients/reply.ts';
@@ -61,7 +62,7 @@ export class BufferingConnection extends Duplex {
   }
 
   override _write(data: Buffer, _encoding: BufferEncoding, done: Done): void {
-    this.#take(data).then(() => done(), done);
+    callbackify(() => this.#take(data))(done);
   }
 
   override _final(done: Done): void {
