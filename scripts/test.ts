@@ -1,20 +1,20 @@
 /*
- * Sets up what the tests need, and runs the format, lint and type checks and all tests. The last line of the output is
- * `N passed, N failed`.
+ * Runs the format, lint and type checks and the tests. The last line of the output is `N passed, N failed`.
  *
- * - `npm test -- NAME...` runs only the test files whose names contain a NAME.
- * - `--all` fails the tests whose needs are unmet instead of leaving them out, and always builds the stack image.
+ * - `npm test` leaves the host as it is. It leaves out slow files, and tests that need root or a missing program.
+ * - `npm test -- NAME...` runs only the files whose paths contain a NAME, slow or not.
+ * - `--all` installs packages, starts Docker and builds the stack image. A test whose needs stay unmet then fails.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { globSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { tempDir } from '../test/helpers/temp-dir.ts';
 import { ROOT } from './lib/agent-process.ts';
-import { run } from './lib/kith.ts';
 import { failed, outcomesOf, PASSED, summarize, type Outcome, type Report } from './test/outcome.ts';
 import { buildStack, hasStack, installPackages, startEngine, unmetNeeds } from './test/set-up.ts';
+import { slowFiles, testFiles } from './test/slow-files.ts';
+import { returnCaches, useEmptyHome, watchCgroups } from './test/traces.ts';
 
 /** The same as `npm run check`, but in one thread, because each thread would work out the same types again. */
 const CHECKS = {
@@ -24,45 +24,62 @@ const CHECKS = {
   "the dashboard's types": ['tsc', '--project', 'dashboard', '--singleThreaded'],
 } as const;
 
-const isStrict = process.argv.includes('--all');
+const isAll = process.argv.includes('--all');
 const filters = process.argv.slice(2).filter((word) => word !== '--all');
+const slow = isAll || filters.length > 0 ? [] : slowFiles();
 const outcomes: Outcome[] = [];
 
 // Docker starts a dozen Go programs per container, and each would spend a third of its time collecting garbage.
 process.env['GOGC'] ??= '400';
-await runAll();
+await main();
 await returnCaches();
-const { text, isGood } = summarize(outcomes, isStrict);
+const { text, isGood } = summarize(outcomes, isAll, slow);
 process.stdout.write(text);
 process.exitCode = isGood ? 0 : 1;
 
-async function runAll(): Promise<void> {
+async function main(): Promise<void> {
   await using scratch = await tempDir('kith-test-');
-  const checks = filters.length === 0 ? check() : Promise.resolve();
-  await installPackages();
-  const usesDocker = selectsDocker();
-  await using started = new AsyncDisposableStack();
-  if (usesDocker) started.use(await startEngine(scratch.path));
-  // Containers need the stack image, and no network may come or go while the browser runs. See `vitest.config.ts`.
-  const built = usesDocker ? stack(scratch.path) : null;
-  const browsed = vitest(scratch.path, 'browser');
-  const computed = checks.then(() => vitest(scratch.path, 'together'));
+  await using _cgroups = watchCgroups();
+  if (!isAll) await useEmptyHome(scratch.path);
+  if (filters.length > 0) await runNamed(scratch.path);
+  else if (isAll) await runAll(scratch.path);
+  else await runQuick(scratch.path);
+}
+
+async function runQuick(scratch: string): Promise<void> {
   await Promise.all([
-    // The simulator runs at a low priority. It fills the time in which the other tests wait.
-    computed.then(() => vitest(scratch.path, 'sim')),
-    Promise.all([built, browsed]).then(() => vitest(scratch.path, 'docker')),
-    Promise.all([computed, browsed]).then(() => vitest(scratch.path, 'agents', 'mocking', 'parts')),
+    check().then(() => vitest(scratch, 'together', 'sim')),
+    vitest(scratch, 'agents', 'mocking', 'parts'),
   ]);
 }
 
-function selectsDocker(): boolean {
-  const files = globSync('test/docker/*.test.ts', { cwd: ROOT });
-  return filters.length === 0 || files.some((file) => filters.some((filter) => file.includes(filter)));
+async function runNamed(scratch: string): Promise<void> {
+  if (isAll) await installPackages();
+  const usesDocker =
+    isAll && testFiles(['docker/*']).some((file) => filters.some((name) => file.includes(name)));
+  await using _engine = usesDocker ? await startEngine(scratch) : null;
+  if (usesDocker && !(await hasStack())) await stack(scratch);
+  await vitest(scratch);
+}
+
+async function runAll(scratch: string): Promise<void> {
+  const checks = check();
+  await installPackages();
+  await using _engine = await startEngine(scratch);
+  // Containers need the stack image, and no network may come or go while the browser runs. See `vitest.config.ts`.
+  const built = stack(scratch);
+  const browsed = vitest(scratch, 'browser');
+  const computed = checks.then(() => vitest(scratch, 'together'));
+  await Promise.all([
+    // The simulator runs at a low priority. It fills the time in which the other tests wait.
+    computed.then(() => vitest(scratch, 'sim')),
+    Promise.all([built, browsed]).then(() => vitest(scratch, 'docker')),
+    Promise.all([computed, browsed]).then(() => vitest(scratch, 'agents', 'mocking', 'parts')),
+  ]);
 }
 
 async function stack(scratch: string): Promise<void> {
-  if (!isStrict && (await hasStack())) return;
-  if (!(await buildStack(scratch)) && isStrict) outcomes.push(failed('the stack image (see above)'));
+  if (!(await buildStack(scratch))) outcomes.push(failed('the stack image (see above)'));
 }
 
 async function check(): Promise<void> {
@@ -73,14 +90,15 @@ async function check(): Promise<void> {
   }
 }
 
-/** Runs the named projects from `vitest.config.ts`, without the tests whose needs are unmet. */
+/** Runs the named projects from `vitest.config.ts`, or all of them, without the tests whose needs are unmet. */
 async function vitest(scratch: string, ...projects: readonly string[]): Promise<void> {
-  const name = projects.join(', ');
-  const report = join(scratch, `${projects.join('-')}.json`);
-  const unmet = await unmetNeeds();
+  const name = projects.join(', ') || 'vitest';
+  const report = join(scratch, `${name}.json`);
+  const unmet = await unmetNeeds(isAll);
   const isOk = await succeeds('vitest', [
     'run',
     ...filters,
+    ...slow.map((file) => `--exclude=${file}`),
     ...projects.map((project) => `--project=${project}`),
     ...unmet.map((need) => `--tagsFilter=!${need}`),
     // A filter may match no file in these projects.
@@ -104,7 +122,7 @@ async function succeeds(
   args: readonly string[],
   env: NodeJS.ProcessEnv = {},
 ): Promise<boolean> {
-  const niceness = args.includes('--project=sim') ? '5' : '0';
+  const niceness = isAll && args.includes('--project=sim') ? '5' : '0';
   const child = spawn('nice', ['-n', niceness, join(ROOT, 'node_modules', '.bin', tool), ...args], {
     cwd: ROOT,
     stdio: 'inherit',
@@ -112,11 +130,4 @@ async function succeeds(
   });
   const [status] = (await once(child, 'exit')) as [number | null];
   return status === 0;
-}
-
-/** After `sudo`, gives the tools' caches back to the owner of the checkout, who could not update them otherwise. */
-async function returnCaches(): Promise<void> {
-  const { uid, gid } = statSync(ROOT);
-  const caches = globSync(['.cache', 'node_modules/.{cache,vite*}'], { cwd: ROOT });
-  if (process.getuid?.() === 0 && uid !== 0) await run('chown', ['-hR', `${uid}:${gid}`, ...caches]);
 }

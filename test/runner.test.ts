@@ -1,9 +1,12 @@
+import { spawnSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ROOT } from '../scripts/lib/agent-process.ts';
 import { outcomesOf, summarize } from '../scripts/test/outcome.ts';
-import { isMet, missingPackages, type NeedName } from './helpers/needs.ts';
+import { unmetNeeds } from '../scripts/test/set-up.ts';
+import { MAIN_PATHS, SLOW, slowFiles, testFiles } from '../scripts/test/slow-files.ts';
+import { condaProgram, isMet, missingPackages, type NeedName } from './helpers/needs.ts';
 
 /** Text in a test file that reveals a need. CI meets every need, so it cannot notice a missing tag otherwise. */
 const SIGNS: readonly (readonly [NeedName, RegExp])[] = [
@@ -35,6 +38,31 @@ test('passes without the tests whose needs are unmet, and names the command that
       /^Left out 2 tests that need redis, root\.\n.*sudo \.ci\/run\n1 passed, 0 failed\n$/,
     ),
   });
+});
+
+test('says which slow files it left out, and how to run one', () => {
+  const { text } = summarize([], false, ['test/sim/a.test.ts', 'test/git/b.test.ts', 'test/sim/c.test.ts']);
+  expect(text).toContain('slow files in git (1), sim (2).\nTo run one: npm test -- test/sim/a.test.ts\n');
+});
+
+test('the lists of slow files name files that exist, and keep tests of real agents', () => {
+  const names = [...SLOW, ...MAIN_PATHS].flatMap((pattern) => {
+    const [before, choices = '', after = ''] = pattern.split(/[{}]/);
+    return choices.split(',').map((choice) => before + choice + after);
+  });
+  expect(names.filter((name) => testFiles([name]).length === 0)).toEqual([]);
+  expect(slowFiles()).not.toContain('test/cluster/routing.test.ts');
+});
+
+test('without --all, no test may use root or Docker, also as root', async () => {
+  expect(await unmetNeeds(false)).toEqual(expect.arrayContaining(['disks', 'docker', 'netlab', 'root']));
+});
+
+test('the hosted workflow passes actionlint, and calls .ci/run', { tags: ['actionlint'] }, () => {
+  const file = join(ROOT, '.github/workflows/ci.yml');
+  const { status, stdout } = spawnSync(condaProgram('actionlint'), [file], { encoding: 'utf8' });
+  expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
+  expect(readFileSync(file, 'utf8')).toContain('run: .ci/run');
 });
 
 test('fails on an unmet need in CI', () => {

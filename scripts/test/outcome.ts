@@ -56,10 +56,12 @@ export function outcomesOf(report: Report, unmet: readonly string[]): Outcome[] 
 /**
  * The end of the output: the failures, what was left out, and `N passed, N failed` as the last line.
  * @param isStrict count the tests that were left out as failed
+ * @param slow the files that were not run, to save time
  */
 export function summarize(
   outcomes: readonly Outcome[],
   isStrict: boolean,
+  slow: readonly string[] = [],
 ): { text: string; isGood: boolean } {
   const passed = outcomes.reduce((sum, outcome) => sum + outcome.passed, 0);
   const failures = outcomes.flatMap((outcome) => outcome.failures);
@@ -68,14 +70,19 @@ export function summarize(
   const tests = leftOut.length === 1 ? '1 test that needs' : `${leftOut.length} tests that need`;
   const lacking = `${tests} ${[...new Set(leftOut.flat())].toSorted().join(', ')}`;
   if (leftOut.length > 0 && isStrict) lines.push(`FAILED: Cannot run ${lacking}. See test/helpers/needs.ts.`);
-  else if (leftOut.length > 0)
-    lines.push(
-      `Left out ${lacking}.`,
-      'To install what they need and run all tests, on Debian 12: sudo .ci/run',
-    );
+  else if (leftOut.length > 0) lines.push(`Left out ${lacking}.`);
+  if (slow.length > 0)
+    lines.push(`Left out slow files in ${countByFolder(slow)}.`, `To run one: npm test -- ${slow[0]}`);
+  if (!isStrict && leftOut.length + slow.length > 0)
+    lines.push('To install packages, allow root and Docker, and run all tests, on Debian 12: sudo .ci/run');
   const failedCount = failures.length + (isStrict ? leftOut.length : 0);
   lines.push(`${passed} passed, ${failedCount} failed`);
   return { text: `${lines.join('\n')}\n`, isGood: failedCount === 0 && passed + leftOut.length > 0 };
+}
+
+function countByFolder(files: readonly string[]): string {
+  const folders = Map.groupBy(files.toSorted(), (file) => file.split('/')[1]);
+  return [...folders].map(([folder, { length }]) => `${folder} (${length})`).join(', ');
 }
 
 function startOf(text: string): string {

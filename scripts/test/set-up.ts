@@ -8,7 +8,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { readScript } from '../../outside/read-script.ts';
 import { findStackEngine } from '../../agent/lib/docker/stack-engine.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
-import { isMet, missingPackages, NEED_NAMES, NEEDS, type NeedName } from '../../test/helpers/needs.ts';
+import {
+  CONDA_DIR,
+  isMet,
+  missingConda,
+  missingPackages,
+  NEED_NAMES,
+  NEEDS,
+  needsRoot,
+  type NeedName,
+} from '../../test/helpers/needs.ts';
 import { ROOT } from '../lib/agent-process.ts';
 import { run } from '../lib/kith.ts';
 
@@ -19,13 +28,31 @@ const ERROR_LINES = 30;
 
 const MOUNT_CGROUPS = readScript(import.meta.dirname, 'mount-cgroups.sh');
 
-export async function unmetNeeds(): Promise<NeedName[]> {
-  const unmet = NEED_NAMES.filter((name) => !isMet(NEEDS[name]));
+/** @param mayUseRoot allow the tests that mount disks, change networks and start containers */
+export async function unmetNeeds(mayUseRoot: boolean): Promise<NeedName[]> {
+  const unmet = NEED_NAMES.filter((name) => (!mayUseRoot && needsRoot(NEEDS[name])) || !isMet(NEEDS[name]));
   return unmet.includes('docker') || (await hasStack()) ? unmet : [...unmet, 'docker'];
 }
 
-/** Installs the missing packages, as root on a host with apt. */
 export async function installPackages(): Promise<void> {
+  await Promise.all([installDebian(), installConda()]);
+}
+
+async function installConda(): Promise<void> {
+  for (const name of Object.values(NEEDS).flatMap(missingConda)) {
+    say(`Installing ${name} from conda-forge with micromamba`);
+    const flags = [
+      '--yes',
+      '--override-channels',
+      '--channel=conda-forge',
+      `--prefix=${join(CONDA_DIR, name)}`,
+    ];
+    await step(`install ${name}`, 'env', ['micromamba', 'create', ...flags, name]);
+  }
+}
+
+/** Installs the missing packages, as root on a host with apt. */
+async function installDebian(): Promise<void> {
   const missing = [...new Set(Object.values(NEEDS).flatMap(missingPackages))];
   if (missing.length === 0 || process.getuid?.() !== 0 || !existsSync('/usr/bin/apt-get')) return;
   say(`Installing Debian packages for the tests: ${missing.join(' ')}`);

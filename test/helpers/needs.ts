@@ -4,18 +4,22 @@
  * - One test or suite declares its needs in its options: `test('…', { tags: ['redis', 'root'] }, …)`.
  * - A whole file declares them in its first lines, one `// @module-tag redis` for each.
  *
- * `npm test` installs the packages if it can, and leaves out the tests whose needs are still unmet. In CI, they fail.
+ * `npm test` leaves out the tests whose needs are unmet or include root. `npm test -- --all` installs the packages instead.
  */
 import { spawnSync } from 'node:child_process';
-import { globSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
+import { join } from 'node:path';
 
 export type Need = {
   /** Debian packages, each with a pattern for a file that shows it is installed, by apt or otherwise. */
   readonly packages?: Readonly<Record<string, string>>;
+  /** Programs that Debian lacks. Each comes from the conda-forge package of the same name. */
+  readonly conda?: readonly string[];
   /** A shell command that must also succeed. */
   readonly check?: string;
 };
 
+export const CONDA_DIR = join(import.meta.dirname, '..', '..', '.cache', 'conda');
 const CHECK_MS = 30_000;
 /** Root in a container may lack the right to create namespaces and mounts. */
 const IS_ROOT = '[ "$(id -u)" = 0 ] && unshare --mount --net true';
@@ -26,6 +30,7 @@ function program(name: string): string {
 }
 
 export const NEEDS = {
+  actionlint: { conda: ['actionlint'] },
   apt: { packages: { apt: program('apt-get') } },
   bubblewrap: {
     packages: { bubblewrap: program('bwrap') },
@@ -149,8 +154,20 @@ export function missingPackages({ packages = {} }: Need): string[] {
     .map(([name]) => name);
 }
 
+export function condaProgram(name: string): string {
+  return globSync(program(name))[0] ?? join(CONDA_DIR, name, 'bin', name);
+}
+
+export function missingConda({ conda = [] }: Need): string[] {
+  return conda.filter((name) => !existsSync(condaProgram(name)));
+}
+
+export function needsRoot({ check = '' }: Need): boolean {
+  return check.startsWith(IS_ROOT);
+}
+
 export function isMet(need: Need): boolean {
-  if (missingPackages(need).length > 0) return false;
+  if (missingPackages(need).length + missingConda(need).length > 0) return false;
   if (need.check === undefined) return true;
   return spawnSync('sh', ['-c', need.check], { stdio: 'ignore', timeout: CHECK_MS }).status === 0;
 }
