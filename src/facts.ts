@@ -150,6 +150,8 @@ export type PeerFacts = {
   readonly ends?: Readonly<Record<SlotKey, string>>;
   /** Why each dyno that this peer has claimed has no lease yet, by slot. */
   readonly waits?: Readonly<Record<SlotKey, string>>;
+  /** The slots in `waits` that need no help. */
+  readonly normalWaits?: readonly string[];
   /** Dynos that wait for their replacement's slug, and singletons that wait for their own. The text is the latest failure, or empty. */
   readonly slugWaits?: Readonly<Record<DynoId, string>>;
   /** Why a health check of a running dyno does not pass, by dyno. */

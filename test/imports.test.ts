@@ -108,14 +108,21 @@ test('the router process loads nothing from its agent side', () => {
   expect(wrong).toEqual([]);
 });
 
-test('within the core, only src/peer may import all sibling folders', () => {
+test('within the core, only src/peer and src/problems may import all sibling folders', () => {
   const shared = ['collections', 'databases', 'limits', 'mirrors', 'names', 'reports', 'settings', 'text'];
   const isShared = (folder: string): boolean => shared.includes(folder.slice('src/'.length));
-  const open = new Set(['src/ledger', 'src/interfaces', 'src/schedule', 'src/floating', 'src/stack']);
+  const wiring = new Set(['src/peer', 'src/interfaces', 'src/problems']);
+  const open = new Set([
+    'src/problems',
+    'src/ledger',
+    'src/interfaces',
+    'src/schedule',
+    'src/floating',
+    'src/stack',
+  ]);
   const wrong = ownImports('src/**/*.ts').filter(([from, to]) => {
     const [a, b] = [folderOf(from), folderOf(to)];
-    if (a === b || a === 'src/peer' || a === 'src/interfaces' || b.endsWith('.ts') || isShared(b))
-      return false;
+    if (a === b || wiring.has(a) || b.endsWith('.ts') || isShared(b)) return false;
     return a === 'src/ledger' || !open.has(b);
   });
   expect(wrong.filter(([, to]) => !to.endsWith('types.ts') && !to.endsWith('/ip-address.ts'))).toEqual([]);

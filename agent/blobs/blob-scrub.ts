@@ -1,9 +1,10 @@
 import { randomInt } from 'node:crypto';
 import type { Logger } from 'pino';
-import type { Problem } from '../../src/examination.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import type { BlobStore } from './blob-store.ts';
+import type { Problem } from '../../src/problems/problem-types.ts';
+import { problem } from '../../src/problems/problem.ts';
 
 /** A tenth of what an SD card reads, and more than a terabyte in a week. */
 const BYTES_PER_MS = 2_000;
@@ -52,13 +53,5 @@ export async function mendBlobs(
 export function damagedBlobs(blobs: BlobStore, host: string): readonly Problem[] {
   const [first] = blobs.damaged;
   if (first === undefined) return [];
-  const more = blobs.damaged.size > 1 ? ` and ${blobs.damaged.size - 1} more` : '';
-  return [
-    {
-      id: 'blob_damaged',
-      severity: 'warning',
-      message: `"${host}" has a damaged slug or backup that no peer has replaced yet: "${blobs.path(first)}"${more}`,
-      hint: "Check that host's disk. If no other host has a copy, deploy your apps again and make new backups",
-    },
-  ];
+  return [problem('blob_damaged', { host, path: blobs.path(first), more: blobs.damaged.size - 1 })];
 }

@@ -1,5 +1,3 @@
-import { slowStarts } from '../../src/api/doctor/doctor-dynos.ts';
-import { unsentProblems } from '../../src/api/doctor/doctor-messages.ts';
 import { blobsInReach } from '../../src/blobs/reach.ts';
 import { Inside } from '../one-offs/inside.ts';
 import type { OneOffs } from '../one-offs/one-offs.ts';
@@ -19,12 +17,14 @@ import { rejoinWith } from './joining/join.ts';
 import { webPortProblems } from './network/web-ports.ts';
 import { missingRestic } from '../backups/restic/missing-restic.ts';
 import { keptCopies, laterWrites } from '../peer/kept-copies.ts';
-import type { Problem } from '../../src/examination.ts';
 import { damagedTakeovers, unclearFiles } from '../mirrors/unclear-files.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { slugsInUse } from '../../src/peer/dynos/slugs-in-use.ts';
 import { mustBeComplete, storeProblems } from '../store/damage-notes.ts';
 import { damagedBlobs, mendBlobs, scrubBlobs } from '../blobs/blob-scrub.ts';
+import { slowStarts } from '../../src/problems/checks/apps.ts';
+import { unsentProblems } from '../../src/problems/checks/hosts.ts';
+import type { Problem } from '../../src/problems/problem-types.ts';
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
 export type LocalPeerServices = {
@@ -61,6 +61,7 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
   collector.include({ collect: () => mendBlobs(agent, isNeeded) });
   agent.tasks.run('verify blobs', () => scrubBlobs(agent));
   const portHost = { name, router, runtime, forwards: agent.forwards, state: () => loop.state };
+  // Notifications ask only for these checks, so every kind of problem with an alarm belongs here.
   const routine = async (): Promise<readonly Problem[]> => {
     const { fold, own, duties } = loop.state;
     return [
@@ -71,6 +72,11 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
       ...damagedBlobs(agent.blobs, name),
       ...slowStarts(fold.view, own, Date.now()),
       ...agent.setbacks.problems(fold.view, name, duties),
+      ...(await runChecks(name, {
+        'old copies of databases': () => keptCopies(dir.path, name, fold.view),
+        'unclear changes': () => unclearFiles(`${dir.path}/volumes`, name, fold.view),
+        'damaged copies': () => damagedTakeovers(`${dir.path}/volumes`, name, fold.view),
+      })),
     ];
   };
   const examine: Examine = async ({ published, isRoutine }) => {
@@ -88,9 +94,6 @@ export function createLocalPeer(agent: AgentContext & HostServices, oneOffs: One
       ...found,
       ...(await runChecks(name, {
         'the ports': routine,
-        'old copies of databases': () => keptCopies(dir.path, name, fold.view),
-        'unclear changes': () => unclearFiles(`${dir.path}/volumes`, name, fold.view),
-        'damaged copies': () => damagedTakeovers(`${dir.path}/volumes`, name, fold.view),
         'the trash': () => laterWrites(dir.path, name, fold.view),
         restic: () => missingRestic(fold.view, self, name),
       })),

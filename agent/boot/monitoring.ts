@@ -10,6 +10,7 @@ import type { HostServices } from './host-services.ts';
 import type { Addons } from '../../src/interfaces/addons.ts';
 import { every } from '../lib/waiting/timers.ts';
 import { ERROR_LOOK_MS, ErrorWatch } from '../metrics/error-watch.ts';
+import { ownSight } from '../../src/problems/sight.ts';
 
 export type Monitoring = {
   readonly recorder: Recorder;
@@ -27,7 +28,7 @@ export function createMonitoring(agent: AgentContext & HostServices & DynoServic
   });
   const shared = shareMetrics(agent, recorder);
   const errorWatch = new ErrorWatch(agent.localPeer, shared);
-  const metrics: Metrics = { ...shared, problems: () => errorWatch.problems(performance.now()) };
+  const metrics: Metrics = { ...shared, errorRates: () => errorWatch.freshRates(performance.now()) };
   return { recorder, metrics, errorWatch, notifications: new Courier(agent) };
 }
 
@@ -40,13 +41,12 @@ export function startMonitoring(
   every(ERROR_LOOK_MS, agent.closing, () =>
     agent.tasks.run('watch for 5xx', () => agent.errorWatch.look(performance.now())),
   );
+  const sources = { ...agent, hostDomain: agent.config.domain };
   parts.use(
     new Notifier(
       agent.localPeer,
       agent.notifications,
-      agent.jobs.runsOf,
-      agent.addons,
-      () => agent.errorWatch.findings(),
+      () => ownSight(sources, agent.errorWatch.rates, Date.now()),
       agent.setbacks,
       agent.log.child({ component: 'notifications' }),
     ),

@@ -1,4 +1,3 @@
-import { fragileSingletons } from '../../src/api/dynos/placement-rules.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { BlobId, PeerId, ReleaseId } from '../../src/ids.ts';
 import { shortDigest } from '../../src/names/image-name.ts';
@@ -11,6 +10,7 @@ import type { AnyBuildRequest } from '../../src/interfaces/builds.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { releasesOfOps } from '../../src/ledger/releases/release-history.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
+import { fragileSingletons } from '../../src/problems/checks/apps.ts';
 
 export type ReleaseParts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'command'>;

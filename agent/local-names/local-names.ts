@@ -1,9 +1,7 @@
 import { hostname, networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dequal } from 'dequal';
-import type { Problem } from '../../src/examination.ts';
 import { isRehearsal } from '../../src/ledger/safeguards/standing.ts';
-import { silentLink, takenNames } from '../../src/local-names/name-problems.ts';
 import { NO_WISH } from '../../src/local-names/responder-state.ts';
 import { portNamesOfApps, wishOn, type World } from '../../src/peer/local-wish.ts';
 import { isOut } from '../../src/peer/membership-part.ts';
@@ -14,6 +12,9 @@ import { isLoopback } from '../../src/place.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { LinkResponder } from './link-responder.ts';
 import { findLinks } from './links.ts';
+import { takenNames } from '../../src/problems/checks/names.ts';
+import type { Problem } from '../../src/problems/problem-types.ts';
+import { problem } from '../../src/problems/problem.ts';
 
 /** An interface may be created again with the same address, and a socket may have failed to open. */
 const LOOK_EVERY_MS = 10_000;
@@ -51,7 +52,9 @@ export class LocalNames implements AsyncDisposable {
     const { name } = this.#parts.config;
     return this.#responders.flatMap(({ link, sockets, state }) => [
       ...takenNames(state, name),
-      ...(sockets.isOpen || sockets.failure === null ? [] : [silentLink(name, link.name, sockets.failure)]),
+      ...(sockets.isOpen || sockets.failure === null
+        ? []
+        : [problem('local_names_silent', { host: name, link: link.name, why: sockets.failure })]),
     ]);
   }
 

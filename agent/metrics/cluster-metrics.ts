@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import type { MetricsRange } from '../../src/api/monitoring/metrics.ts';
 import { metricsRange } from '../../src/api/endpoints/metrics.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
@@ -10,6 +9,7 @@ import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
 import type { Recorder } from './recorder.ts';
+import type { MetricsRange } from '../../src/metrics/series-types.ts';
 
 /** Well within the 10 s that Prometheus waits by default. */
 const ANSWER_MS = 3_000;
@@ -35,7 +35,7 @@ type Parts = {
 };
 
 /** Offers this peer's measurements to the others, and collects theirs on demand. */
-export function shareMetrics(parts: Parts, recorder: Recorder): Omit<Metrics, 'problems'> {
+export function shareMetrics(parts: Parts, recorder: Recorder): Omit<Metrics, 'errorRates'> {
   const readings = share(parts, readingService, () => recorder.read());
   const history = share(parts, historyService, ({ range, apps }) => samplesIn(recorder.history, range, apps));
   return { readings: () => readings({}), history: (range, apps) => history({ range, apps }) };

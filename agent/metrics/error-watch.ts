@@ -1,19 +1,12 @@
 import { liveApps } from '../../src/api/app.ts';
-import type { Problem } from '../../src/examination.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Metrics } from '../../src/interfaces/metrics.ts';
 import { answersOf, judgeErrors, type Answers, type ErrorRate } from '../../src/metrics/error-rate.ts';
 import type { MetricsRange } from '../../src/metrics/series-types.ts';
-import type { Finding } from '../../src/notifications/finding.ts';
 import { alarmSender } from '../../src/notifications/senders.ts';
-import {
-  errorFindings,
-  errorProblem,
-  errorSubject,
-  nextServing,
-  type Serving,
-} from '../../src/peer/findings/error-findings.ts';
+import { nextServing, type Serving } from '../../src/metrics/serving.ts';
+import { errorSubject } from '../../src/problems/watched-subjects.ts';
 
 /** Shorter than the time that a recovery must last, so that no single look ends an alarm. */
 export const ERROR_LOOK_MS = 15_000;
@@ -50,16 +43,13 @@ export class ErrorWatch {
     this.#rates = new Map(apps.map((app) => [app, rates.get(app) ?? { tag: 'sound' }]));
   }
 
-  findings(): readonly Finding[] {
-    return errorFindings(liveApps(this.#peer.view()), this.#rates);
+  /** As of the latest look. */
+  get rates(): ReadonlyMap<AppId, ErrorRate> {
+    return this.#rates;
   }
 
-  async problems(now: number): Promise<readonly Problem[]> {
-    const rates = await this.#judge([...this.#serving.keys()], now);
-    return liveApps(this.#peer.view()).flatMap((app) => {
-      const rate = rates.get(app.id);
-      return rate?.tag === 'failing' ? errorProblem(app, rate) : [];
-    });
+  freshRates(now: number): Promise<ReadonlyMap<AppId, ErrorRate>> {
+    return this.#judge([...this.#serving.keys()], now);
   }
 
   async #judge(apps: readonly AppId[], now: number): Promise<ReadonlyMap<AppId, ErrorRate>> {

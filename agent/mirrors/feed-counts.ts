@@ -32,6 +32,9 @@ export async function tellCounts(
     throw new PlatformError('unavailable', 'The receiving host does not expect this copy of the volume');
 }
 
+/** The `resource` of a `rollbackError`, which may come from another peer. */
+export const NEWER_COPY = 'newer_copy';
+
 /** The message has the next steps, because a mirror's problem is reported without its hint. */
 export function rollbackError(view: View, writer: PeerId, id: VolumeId): PlatformError {
   const app = view.apps.values().find(({ volumes }) => volumes.has(id));
@@ -40,5 +43,6 @@ export function rollbackError(view: View, writer: PeerId, id: VolumeId): Platfor
   return new PlatformError(
     'conflict',
     `The files on "${host}" are missing or older than their live copy, as after losing a disk or restoring its image. To use the copy, stop Kith on "${host}" and run \`kith volumes:recover ${name} -a ${appName}\`. To delete the copy and lose its newer files, run \`kith volumes:replicate ${name} --off -a ${appName}\``,
+    { resource: NEWER_COPY },
   );
 }

@@ -6,6 +6,7 @@ import type { FeedPlan } from '../../src/mirrors/plan-feeds.ts';
 import { PROBLEM_LENGTH_MAX } from '../../src/reports/replica.ts';
 import type { MirrorFact } from '../../src/reports/mirror.ts';
 import { Changes } from '../lib/waiting/changes.ts';
+import { NEWER_COPY } from './feed-counts.ts';
 
 const AGAIN = { firstMs: 500, maxMs: 15_000 };
 /** A shorter round reports no progress, which keeps a healthy mirror out of the news. */
@@ -27,6 +28,7 @@ export class FeedLoop {
   #sentBytes = 0;
   #failures = 0;
   #problem = '';
+  #isAhead = false;
 
   constructor(plan: FeedPlan, log: Logger) {
     this.plan = plan;
@@ -46,7 +48,10 @@ export class FeedLoop {
   get fact(): Omit<MirrorFact, 'copy'> {
     return {
       ...(performance.now() - this.#startedAt >= LONG_MS && { sentBytes: this.#sentBytes }),
-      ...(this.#failures > FAILURES_QUIET && { problem: this.#problem.slice(0, PROBLEM_LENGTH_MAX) }),
+      ...(this.#failures > FAILURES_QUIET && {
+        problem: this.#problem.slice(0, PROBLEM_LENGTH_MAX),
+        ...(this.#isAhead && { isAhead: true }),
+      }),
     };
   }
 
@@ -95,6 +100,7 @@ export class FeedLoop {
       if (!signal.aborted && (this.#failures === 0 || problem !== this.#problem))
         this.#log.info({ err }, 'mirror round failed');
       [this.#problem, this.#failures] = [problem, this.#failures + 1];
+      this.#isAhead = err instanceof PlatformError && err.resource === NEWER_COPY;
       const error =
         err instanceof PlatformError ? err : new PlatformError('unavailable', problem, { cause: err });
       for (const { reject } of requests) reject(error);

@@ -1,10 +1,11 @@
 import { opendir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import type { Problem } from '../../src/examination.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { shellQuote } from '../lib/processes/shell-quote.ts';
 import { namesOf } from '../lib/volume-files/disk.ts';
+import type { Problem } from '../../src/problems/problem-types.ts';
+import { problem } from '../../src/problems/problem.ts';
 
 type Apps = Pick<View, 'apps'>;
 
@@ -21,19 +22,10 @@ export async function unclearFiles(
   host: string,
   view: Apps,
 ): Promise<readonly Problem[]> {
-  return Array.fromAsync(
-    await entriesOf(join(volumesDir, '.unclear'), view),
-    async ({ path, subject, words }) => {
-      const command = words && (await restoreCommand(path, words));
-      const example = command ? ` To put one back, run on "${host}": \`${command}\`.` : '';
-      return {
-        id: 'volume_change_unclear',
-        severity: 'warning',
-        message: `Files of ${subject} changed or vanished, and the cause may be damage: "${host}" keeps the earlier versions in ${path}`,
-        hint: `Compare them with the volume.${example} Then delete that folder. See "Unclear changes" in docs/verification.md`,
-      } as const;
-    },
-  );
+  return Array.fromAsync(await entriesOf(join(volumesDir, '.unclear'), view), async ({ path, known }) => {
+    const command = known && (await restoreCommand(path, known));
+    return problem('volume_change_unclear', { host, path, known, command });
+  });
 }
 
 /** Reports the damage that this host's mirrors had when they took over, until the user deletes the list. */
@@ -42,26 +34,19 @@ export async function damagedTakeovers(
   host: string,
   view: Apps,
 ): Promise<readonly Problem[]> {
-  return (await entriesOf(join(volumesDir, '.damaged'), view)).map(({ path, subject }) => ({
-    id: 'volume_took_over_damaged',
-    severity: 'warning',
-    message: `The live copy of ${subject} had damaged files when it took over. "${host}" lists them in ${path}`,
-    hint: 'Restore them from a backup, or from the folder that the former host keeps (`kith kept`). Then delete the list. See "Put a file back" in docs/verification.md',
-  }));
+  return (await entriesOf(join(volumesDir, '.damaged'), view)).map((entry) =>
+    problem('volume_took_over_damaged', { host, ...entry }),
+  );
 }
 
 async function entriesOf(
   dir: string,
   { apps }: Apps,
-): Promise<readonly { readonly path: string; readonly subject: string; readonly words: Words | null }[]> {
+): Promise<readonly { readonly path: string; readonly known: Words | null }[]> {
   return ((await namesOf(dir)) as VolumeId[]).slice(0, VOLUMES_MAX).map((id) => {
     const app = apps.values().find(({ volumes }) => volumes.has(id));
     const name = app?.volumes.get(id)?.name;
-    return {
-      path: join(dir, id),
-      subject: app ? `volume "${name}" of "${app.name}"` : 'a destroyed volume',
-      words: app ? { app: app.name, volume: name ?? id } : null,
-    };
+    return { path: join(dir, id), known: app ? { app: app.name, volume: name ?? id } : null };
   });
 }
 

@@ -7,7 +7,6 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { Notifications } from '../../src/interfaces/notifications.ts';
 import { CHANNEL_URL_KEY, parseChannelUrl } from '../../src/names/channel-url.ts';
-import type { Message } from '../../src/notifications/finding.ts';
 import { sendersAmong } from '../../src/notifications/senders.ts';
 import { DELIVERY_MS_MAX } from '../../src/notifications/step-notifier.ts';
 import { plainLine } from '../../src/text/plain-text.ts';
@@ -15,6 +14,7 @@ import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
 import { deliver } from './deliver.ts';
+import type { Message } from '../../src/notifications/alarm.ts';
 
 /** The reply is the reason for a failure, or null. */
 const notifyService: PeerService<{ readonly channel: string; readonly message: Message }, string | null> = {

@@ -1,7 +1,7 @@
 import { send } from '../../outside/send.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import type { HttpTarget, Target } from '../../src/names/channel-url.ts';
-import type { Message } from '../../src/notifications/finding.ts';
+import type { Message } from '../../src/notifications/alarm.ts';
 
 const DISCORD_URL =
   /^https:\/\/(?:\w+\.)?discord(?:app)?\.com\/api\/(?:v\d+\/)?webhooks\/\d+\/[\w-]+\/?(?:\?|$)/;

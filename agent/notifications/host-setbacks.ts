@@ -1,13 +1,13 @@
 import type { Logger } from 'pino';
 import { z } from 'zod';
 import { replaceFileSync } from '../../outside/replace.ts';
-import { setbackProblem } from '../../src/api/unattended/setback-problem.ts';
-import { isForgotten, withFailure, type Setback } from '../../src/api/unattended/setback.ts';
-import type { Problem } from '../../src/examination.ts';
 import { CHORE_KINDS, type Setbacks, type Work } from '../../src/interfaces/setbacks.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { readSecretFile } from '../lib/files/secret-file.ts';
+import { workProblem } from '../../src/problems/checks/failing-work.ts';
+import { isForgotten, withFailure, type FailureStreak } from '../../src/problems/failure-streak.ts';
+import type { Problem } from '../../src/problems/problem-types.ts';
 
 /** A peer may report 100 problems in all. */
 const PROBLEMS_MAX = 30;
@@ -33,7 +33,7 @@ export class HostSetbacks implements Setbacks {
   readonly #path: string;
   readonly #log: Logger;
   readonly #now: () => number;
-  readonly #all = new Map<string, Setback>();
+  readonly #all = new Map<string, FailureStreak>();
 
   constructor(path: string, log: Logger, now: () => number = () => performance.now()) {
     this.#path = path;
@@ -69,7 +69,7 @@ export class HostSetbacks implements Setbacks {
       .filter(
         ({ isLasting, kind, key }) => isLasting && (isChore(kind) || duties.some((duty) => duty.key === key)),
       )
-      .flatMap((each) => setbackProblem(view, host, each) ?? [])
+      .flatMap((each) => workProblem(view, host, each, each.cause) ?? [])
       .slice(0, PROBLEMS_MAX);
   }
 

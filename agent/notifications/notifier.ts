@@ -1,9 +1,7 @@
 import type { Logger } from 'pino';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import type { RunsOf } from '../../src/jobs/run-types.ts';
 import type { ToldRecord } from '../../src/ledger/notifications/notify-types.ts';
 import { isRehearsal } from '../../src/ledger/safeguards/standing.ts';
-import { findingsIn } from '../../src/peer/findings/findings.ts';
 import {
   LOOK_EVERY_MS,
   NEW_NOTIFIER,
@@ -14,19 +12,16 @@ import type { NotifierEffect, NotifierState, Send } from '../../src/notification
 import type { Step } from '../../src/step.ts';
 import { Tasks } from '../lib/waiting/tasks.ts';
 import type { Courier } from './courier.ts';
-import { watchedServers, type ServerApps } from '../../src/api/servers/watched-servers.ts';
-import type { Finding } from '../../src/notifications/finding.ts';
-import { withAlarms } from '../../src/notifications/alarms.ts';
 import { RoutineDoctor } from './routine-doctor.ts';
 import type { Setbacks } from '../../src/interfaces/setbacks.ts';
+import { alarmsIn } from '../../src/problems/alarms.ts';
+import type { OwnSight } from '../../src/problems/sight.ts';
 
 /** Performs what `stepNotifier` decides. Disposing waits for deliveries and their records, so a restart repeats nothing. */
 export class Notifier implements AsyncDisposable {
   readonly #localPeer: LocalPeer;
   readonly #courier: Courier;
-  readonly #runsOf: RunsOf;
-  readonly #addons: ServerApps;
-  readonly #moreFindings: () => readonly Finding[];
+  readonly #sight: () => OwnSight;
   readonly #setbacks: Setbacks;
   readonly #doctor: RoutineDoctor;
   readonly #log: Logger;
@@ -37,19 +32,15 @@ export class Notifier implements AsyncDisposable {
   constructor(
     localPeer: LocalPeer,
     courier: Courier,
-    runsOf: RunsOf,
-    addons: ServerApps,
-    moreFindings: () => readonly Finding[],
+    sight: () => OwnSight,
     setbacks: Setbacks,
     log: Logger,
   ) {
     this.#localPeer = localPeer;
     this.#courier = courier;
-    this.#runsOf = runsOf;
-    this.#addons = addons;
-    this.#moreFindings = moreFindings;
+    this.#sight = sight;
     this.#setbacks = setbacks;
-    this.#doctor = new RoutineDoctor(localPeer);
+    this.#doctor = new RoutineDoctor(localPeer, sight);
     this.#log = log;
     this.#tasks = new Tasks(log);
     this.#timer = setInterval(
@@ -72,26 +63,10 @@ export class Notifier implements AsyncDisposable {
     const { channels } = view;
     const statuses = localPeer.peers();
     if (channels.size === 0 || this.#state.senderSince === null) this.#doctor.forget();
-    else
-      this.#tasks.run('run the doctor', () =>
-        this.#doctor.refreshIfDue(() => watchedServers(view, statuses, this.#addons)),
-      );
-    const watched =
-      channels.size === 0
-        ? []
-        : [
-            ...findingsIn(
-              view,
-              statuses,
-              this.#runsOf,
-              Date.now(),
-              watchedServers(view, statuses, this.#addons),
-            ),
-            ...this.#moreFindings(),
-          ];
-    const findings = withAlarms(watched, this.#doctor.diagnosis, channels);
+    else this.#tasks.run('run the doctor', () => this.#doctor.refreshIfDue());
+    const alarms = channels.size === 0 ? [] : alarmsIn(this.#sight(), this.#doctor.diagnosis);
     this.#perform(
-      stepNotifier(this.#state, { self: localPeer.self, statuses, channels, findings }, performance.now()),
+      stepNotifier(this.#state, { self: localPeer.self, statuses, channels, alarms }, performance.now()),
     );
   }
 

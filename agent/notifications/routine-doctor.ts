@@ -1,12 +1,10 @@
-import { doctorResource } from '../../src/api/doctor/doctor.ts';
-import { scriptProblems } from '../../src/api/servers/doctor-servers.ts';
-import type { WatchedServer } from '../../src/api/servers/watched-servers.ts';
-import type { Examination } from '../../src/examination.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import type { Diagnosis } from '../../src/notifications/alarms.ts';
 import { answersRoutinely } from '../../src/notifications/senders.ts';
-import { damageProblems } from '../../src/api/survival/doctor-damage.ts';
+import type { Diagnosis } from '../../src/problems/alarms.ts';
+import { diagnose } from '../../src/problems/diagnose.ts';
+import type { Examination } from '../../src/problems/problem-types.ts';
+import type { OwnSight } from '../../src/problems/sight.ts';
 
 const EVERY_MS = 10_000;
 /** In a large cluster, this bounds the average rate of requests. */
@@ -16,12 +14,14 @@ const PER_HOST_MS = 1_000;
 export class RoutineDoctor {
   diagnosis: Diagnosis | null = null;
   readonly #localPeer: LocalPeer;
+  readonly #sight: () => OwnSight;
   /** A live host that misses a round keeps its last result, so that its problems do not start anew. */
   readonly #examined = new Map<PeerId, Examination>();
   #dueAt = 0;
 
-  constructor(localPeer: LocalPeer) {
+  constructor(localPeer: LocalPeer, sight: () => OwnSight) {
     this.#localPeer = localPeer;
+    this.#sight = sight;
   }
 
   forget(): void {
@@ -29,7 +29,7 @@ export class RoutineDoctor {
     this.#examined.clear();
   }
 
-  async refreshIfDue(servers: () => readonly WatchedServer[]): Promise<void> {
+  async refreshIfDue(): Promise<void> {
     if (performance.now() < this.#dueAt) return;
     const localPeer = this.#localPeer;
     this.#dueAt = performance.now() + Math.max(EVERY_MS, PER_HOST_MS * localPeer.peers().length);
@@ -42,15 +42,6 @@ export class RoutineDoctor {
       if (isAbsent || (answersRoutinely(facts) && !this.#examined.has(peer))) silent.add(peer);
     }
     const examinations = statuses.flatMap(({ peer }) => this.#examined.get(peer) ?? []);
-    const { problems } = doctorResource(
-      localPeer.view(),
-      statuses,
-      localPeer.unplaced(),
-      examinations,
-      localPeer.self,
-      Date.now(),
-      [...damageProblems(localPeer.view(), statuses, Date.now()), ...servers().flatMap(scriptProblems)],
-    );
-    this.diagnosis = { problems, silent };
+    this.diagnosis = { problems: diagnose(this.#sight(), examinations), silent };
   }
 }

@@ -4,7 +4,7 @@ import { dial } from '../../outside/dial.ts';
 import { trustedContext } from '../../outside/trusted-context.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import type { MailTarget } from '../../src/names/channel-url.ts';
-import type { Message } from '../../src/notifications/finding.ts';
+import type { Message } from '../../src/notifications/alarm.ts';
 
 export async function sendMail(
   target: MailTarget,

@@ -4,12 +4,12 @@ import type { DynoId } from '../../src/ids.ts';
 import type { DynoSpec } from '../../src/interfaces/runtime.ts';
 import { ROUND_MS } from '../../src/leases/lease.ts';
 import { biddersOf, type Mount } from '../../src/leases/volume-lease.ts';
-import { isNormalWait, PROMISE_MS } from '../../src/limits/lease-waits.ts';
 import type { PeerEvent } from '../../src/peer/events.ts';
+import { PROMISE_MS, type LeaseWait } from '../../src/limits/lease-waits.ts';
 
 export type LeaseParts = {
   readonly dispatch: (event: PeerEvent) => void;
-  readonly whyUnleased: (mounts: readonly Mount[]) => string | null;
+  readonly whyUnleased: (mounts: readonly Mount[]) => LeaseWait | null;
   readonly files: {
     path(dyno: DynoId): string;
     read(dyno: DynoId): number;
@@ -40,8 +40,8 @@ export class OneOffLeases {
     const timer = setInterval(() => {
       waitedMs += ROUND_MS;
       const why = whyUnleased(mounts);
-      if (waitedMs <= PROMISE_MS && (why === null || isNormalWait(why, waitedMs))) return;
-      const message = `Cannot run "${command}". ${why ?? 'The lease of its volume was not granted'}`;
+      if (waitedMs <= PROMISE_MS && (why === null || why.isNormal)) return;
+      const message = `Cannot run "${command}". ${why?.text ?? 'The lease of its volume was not granted'}`;
       leased.reject(new PlatformError('conflict', message, { hint: 'See `kith peers`, and try again' }));
     }, ROUND_MS).unref();
     await leased.promise.finally(() => clearInterval(timer));

@@ -1,5 +1,4 @@
 import { randomBytes, randomUUID } from 'node:crypto';
-import type { Examination, Focus } from '../../src/examination.ts';
 import type { Duplex, Readable } from 'node:stream';
 import { PlatformError } from '../../src/errors.ts';
 import { versionOf } from '../../src/deltas/delta.ts';
@@ -58,6 +57,7 @@ import { hasSwitchAhead } from '../../src/peer/roles-world.ts';
 import { isFollowerIndex } from '../../src/ledger/volumes/roles.ts';
 import { hasMoveAhead } from '../../src/peer/mirror-world.ts';
 import { answersRoutinely } from '../../src/notifications/senders.ts';
+import type { Examination, Focus } from '../../src/problems/problem-types.ts';
 
 const STOP_MS = 5_000;
 /** Facts usually arrive within 0.1 s. The dyno runs even if they are lost. */

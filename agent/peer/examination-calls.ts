@@ -1,10 +1,10 @@
 import { z } from 'zod';
-import type { Examination, Focus, Problem } from '../../src/examination.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import { askPeer, type AskingMesh } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
+import type { Examination, Focus, Problem } from '../../src/problems/problem-types.ts';
 
 /** Short because a user is waiting. Slower peers are omitted. */
 const ANSWER_MS = 3_000;
@@ -29,8 +29,11 @@ const replyShape = z.object({
         severity: z.enum(['error', 'warning', 'info']),
         message: text,
         hint: text,
-        about: text.optional(),
-        // A newer agent's remedy must not hide its finding.
+        about: text.exactOptional(),
+        what: text.exactOptional(),
+        why: text.nullable().exactOptional(),
+        detail: text.nullable().exactOptional(),
+        // A newer agent's remedy must not hide its problem.
         remedy: remedyShape.optional().catch(undefined),
       }),
     )

@@ -1,12 +1,13 @@
 import { randomUUID } from 'node:crypto';
 import { access, constants, open, readFile, rm, statfs } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import type { Problem } from '../../src/examination.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { connectEngine } from '../lib/docker/engine.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
 import { hasCode } from '../lib/volume-files/system-calls.ts';
-import { controllerProblem, LIMIT_CONTROLLERS } from '../../src/limits/controller-problems.ts';
+import { controllerProblems } from '../../src/problems/checks/hosts.ts';
+import type { Problem } from '../../src/problems/problem-types.ts';
+import { problem } from '../../src/problems/problem.ts';
 
 /** A healthy disk syncs a small file in milliseconds. A worn SD card takes seconds. */
 const SLOW_MS = 1_000;
@@ -34,7 +35,7 @@ export async function examineHost(host: HostParts, write = writeMs): Promise<rea
 }
 
 /**
- * A check that fails becomes a finding, and the other checks still report theirs.
+ * A check that fails becomes a problem, and the other checks still report theirs.
  * @param checks by their subject, such as "the disk"
  */
 export async function runChecks(
@@ -46,16 +47,11 @@ export async function runChecks(
       check().catch((error: Error) => unchecked(name, subject, error.message)),
     ),
   );
-  return found.flatMap((problem) => problem ?? []);
+  return found.flatMap((each) => each ?? []);
 }
 
-function unchecked(name: string, subject: string, reason: string): Problem {
-  return {
-    id: 'check_failed',
-    severity: 'warning',
-    message: `Cannot check ${subject} on "${name}": ${reason.slice(0, REASON_LENGTH_MAX)}`,
-    hint: 'A problem there may be missing from this list. If this lasts, fix the cause on that host',
-  };
+function unchecked(host: string, name: string, reason: string, isLate: boolean = false): Problem {
+  return problem('check_failed', { host, check: { name, why: reason.slice(0, REASON_LENGTH_MAX) }, isLate });
 }
 
 /** Without a controller, the Engine drops that limit silently. */
@@ -64,32 +60,20 @@ async function engineLimits({ name }: HostParts): Promise<readonly Problem[]> {
   const info = await unlessLate(asked, CHECK_MS_MAX);
   // A busy host is often this slow, so it is not a warning.
   if (info === 'late')
-    return [
-      {
-        ...unchecked(name, "Docker's limits", `no response within ${CHECK_MS_MAX / 1_000} s`),
-        severity: 'info',
-      },
-    ];
+    return [unchecked(name, "Docker's limits", `no response within ${CHECK_MS_MAX / 1_000} s`, true)];
   const fields = { memory: 'MemoryLimit', pids: 'PidsLimit', cpu: 'CPUShares' };
-  return LIMIT_CONTROLLERS.filter((each) => info[fields[each]] === false).map((each) =>
-    controllerProblem(name, 'docker', each),
-  );
+  return controllerProblems(name, 'docker', (each) => info[fields[each]] === false);
 }
 
 async function sandbox({ name, runtime }: HostParts): Promise<Problem | null> {
-  if (!runtime.isolation.includes('no namespaces')) return null;
+  if (runtime.lacksNamespaces !== true) return null;
   const setting = await readSetting('/proc/sys/kernel/apparmor_restrict_unprivileged_userns');
-  const hint = sandboxHint(name, {
+  const steps = sandboxHint(name, {
     isInstalled: await isProgram('bwrap'),
     // Root does not need an unprivileged user namespace.
     isForbidden: setting === '1' && process.getuid?.() !== 0,
   });
-  return {
-    id: 'no_sandbox',
-    severity: 'warning',
-    message: `Dynos on "${name}" can see other processes on the host: bubblewrap does not work there`,
-    hint,
-  };
+  return problem('no_sandbox', { host: name, steps });
 }
 
 /** Lists all remaining steps to get a working sandbox. */
@@ -117,12 +101,7 @@ async function slowDisk({ dir, name }: HostParts, write: typeof writeMs): Promis
   const ms = result === 'late' ? CHECK_MS_MAX : result;
   if (ms === null || ms < SLOW_MS) return null;
   const took = `${ms < CHECK_MS_MAX ? '' : 'more than '}${(Math.min(ms, CHECK_MS_MAX) / 1_000).toFixed(1)} s`;
-  return {
-    id: 'disk_slow',
-    severity: 'warning',
-    message: `The disk of "${name}" is slow: it took ${took} to write a small file`,
-    hint: `This delays every write. If the disk is an SD card, move the agent's data to another disk (--data)`,
-  };
+  return problem('disk_slow', { host: name, took });
 }
 
 async function isProgram(name: string): Promise<boolean> {

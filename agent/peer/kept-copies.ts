@@ -1,11 +1,12 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Problem } from '../../src/examination.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { takeoverOf } from '../../src/api/survival/takeover.ts';
 import { ownedVolumes } from '../../src/api/data/volume.ts';
 import { serverKind } from '../../src/databases/servers.ts';
 import { appOfKept, keptFolders, type KeptFolder } from '../lib/files/kept-folders.ts';
+import type { Given, Problem } from '../../src/problems/problem-types.ts';
+import { problem } from '../../src/problems/problem.ts';
 
 /** A peer may report 100 problems in all. */
 const COPIES_MAX = 10;
@@ -20,24 +21,20 @@ export async function keptCopies(
     const app = appOfKept(view, folder);
     const isMirrored =
       app?.volumes.values().some(({ id, mirror }) => mirror && folder.path.includes(id)) === true;
-    return {
-      id: isMirrored ? 'volume_copy_kept' : 'database_copy_kept',
-      severity: 'warning',
-      message: `"${host}" keeps an earlier copy of the data of ${app ? `"${app.name}"` : 'a volume'}. It may have writes that the current copy lacks: ${folder.path}`,
-      hint: `${howToRead(view, folder)}. To delete it: \`kith kept:destroy ${folder.id}\``,
-    };
+    const given = { ...folder, host, app: app?.name, database: databaseFor(view, folder) };
+    return problem(isMirrored ? 'volume_copy_kept' : 'database_copy_kept', given);
   });
 }
 
-function howToRead({ apps }: Pick<View, 'apps'>, { id, engine }: KeptFolder): string {
+/** A database that the hint can use as its example. */
+function databaseFor({ apps }: Pick<View, 'apps'>, { engine }: KeptFolder): Given<'app' | 'name'> | null {
   for (const { name, addons } of apps.values()) {
     const [oldest] = [...addons.values()]
       .filter(({ service, state }) => state === 'provisioned' && serverKind(service)?.engine === engine)
       .sort((a, b) => a.createdAt - b.createdAt);
-    if (oldest !== undefined)
-      return `Open each app's part as a new database, for example with \`kith kept:open ${id} ${oldest.name} -a ${name}\``;
+    if (oldest !== undefined) return { app: name, name: oldest.name };
   }
-  return 'Copy what you need from that folder';
+  return null;
 }
 
 /** Reports the files that this host had when a mirror took over, until the volume moves again. `keptCopies` goes on. */
@@ -51,8 +48,8 @@ export async function laterWrites(dataDir: string, host: string, view: View): Pr
     if (found === null) return [];
     const path = paths.find((each) => each.endsWith(`-${owned.volume.id}.${found.from.copy}`));
     if (path === undefined) return [];
-    const hint = `Copy what you need from ${path} on "${host}"${trashed.includes(path) ? '. Kith deletes that folder after a week' : ''}`;
-    return [{ id: 'volume_taken_over', severity: 'info', message: `${found.title}. ${found.loss}`, hint }];
+    const kept = { host, path, isTrashed: trashed.includes(path) };
+    return [problem('volume_taken_over', { id: owned.volume.id, takeover: found, isUnlisted: false, kept })];
   });
   return problems.slice(0, COPIES_MAX);
 }

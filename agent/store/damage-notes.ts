@@ -2,7 +2,8 @@
 import { access, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { moveDurably, replaceFile } from '../../outside/replace.ts';
-import type { Problem } from '../../src/examination.ts';
+import type { Problem } from '../../src/problems/problem-types.ts';
+import { problem } from '../../src/problems/problem.ts';
 
 /** While this file exists, the ledger may lack ops that this host has acted on. */
 export function lossNote(dir: string): string {
@@ -44,24 +45,9 @@ export async function inLost(dir: string, name: string): Promise<string> {
 }
 
 export async function storeProblems(dir: string, host: string): Promise<readonly Problem[]> {
-  if (await exists(lossNote(dir)))
-    return [
-      {
-        id: 'store_damaged',
-        severity: 'warning',
-        message: `The ledger on the disk of "${host}" has lost changes`,
-        hint: `Check that host's disk. To copy the changes back, restart its agent while another host is up. If no other host is left, see "The store and the keys" in docs/caches.md`,
-      },
-    ];
-  if (!(await exists(lostFolder(dir)))) return [];
-  return [
-    {
-      id: 'store_repaired',
-      severity: 'info',
-      message: `The store of "${host}" was damaged, and has been repaired`,
-      hint: `Check that host's disk. Then delete "${lostFolder(dir)}"`,
-    },
-  ];
+  if (await exists(lossNote(dir))) return [problem('store_damaged', { host })];
+  const path = lostFolder(dir);
+  return (await exists(path)) ? [problem('store_repaired', { host, path })] : [];
 }
 
 function exists(path: string): Promise<boolean> {

@@ -1,9 +1,10 @@
 import type { VNode } from 'preact';
-import type { AppMetricsResource, MetricsRange } from '../../src/api/monitoring/metrics.ts';
+import type { AppMetricsResource } from '../../src/api/monitoring/metrics.ts';
 import { formatMiB, formatMs, formatNumber } from '../lib/format.ts';
 import { Plot } from '../parts/plot.tsx';
 import { Plots } from '../parts/plots.tsx';
 import type { AppProps } from './props.ts';
+import type { MetricsRange } from '../../src/metrics/series-types.ts';
 
 const perSecond = (value: number): string => `${formatNumber(value)}/s`;
 

@@ -10,13 +10,12 @@ import { lazy } from '../parts/lazy.tsx';
 import { useSteady } from '../lib/steady.ts';
 import { missing } from './first-steps.tsx';
 import { useRoute } from '../lib/route.ts';
-import type { Problem } from '../../src/examination.ts';
+import type { ProblemResource } from '../../src/problems/problem-types.ts';
 
-const SEVERITIES = ['error', 'warning', 'info'] as const;
 const SHOWN_MAX = 2;
 const RemedyButton = lazy(async () => (await import('../remedies/remedy-button.tsx')).RemedyButton);
 
-/** The findings of `kith doctor`, worst first. */
+/** The findings of `kith doctor`, in its order. */
 export function Findings({ overview }: { readonly overview: OverviewResource }): VNode | null {
   const { peers, apps } = overview;
   const isFirstPage = useRoute().page === '';
@@ -34,16 +33,17 @@ export function Findings({ overview }: { readonly overview: OverviewResource }):
   const { data, error } = useSteady(doctor);
   useEffect(() => missing.set(doctor.data?.missing ?? []), [doctor.data]);
   if (!overview.sees_cluster) return null;
-  const problems = SEVERITIES.flatMap((tone) =>
-    (data?.problems ?? []).filter(({ severity }) => severity === tone),
-  ).toSorted((a, b) => Number(endsOutage(b)) - Number(endsOutage(a)));
+  const problems = data?.problems ?? [];
+  const urgent = problems.filter(endsOutage).slice(0, SHOWN_MAX);
   // Deploys wait for the stack, so its progress stays in view.
   const shown = problems.filter(
-    ({ id, severity }, at) =>
-      (at < SHOWN_MAX && (isFirstPage || severity !== 'info')) || (isFirstPage && id === 'stack_pending'),
+    (each, at) =>
+      urgent.includes(each) ||
+      (at < SHOWN_MAX && (isFirstPage || each.severity !== 'info')) ||
+      (isFirstPage && each.id === 'stack_pending'),
   );
   const folded = problems.filter((problem) => !shown.includes(problem));
-  const notice = ({ severity, message, hint, remedy }: Problem): VNode => (
+  const notice = ({ severity, message, hint, remedy }: ProblemResource): VNode => (
     <Notice tone={severity} message={message} hint={hint}>
       {remedy && (
         <div class="remedy">
@@ -68,8 +68,8 @@ export function Findings({ overview }: { readonly overview: OverviewResource }):
   );
 }
 
-/** These come first, so that the symptoms of an outage do not fold its button away. */
-function endsOutage({ severity, remedy }: Problem): boolean {
+/** These stay in view, so that other problems do not fold away the button that ends an outage. */
+function endsOutage({ severity, remedy }: ProblemResource): boolean {
   return severity === 'error' && remedy !== undefined;
 }
 

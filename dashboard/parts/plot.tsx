@@ -1,11 +1,12 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type uPlot from 'uplot';
-import type { MetricsFrame, Series } from '../../src/api/monitoring/metrics.ts';
+import type { MetricsFrame } from '../../src/api/monitoring/metrics.ts';
 import { UNKNOWN } from '../lib/format.ts';
 import { useStore } from '../lib/store.ts';
 import { openChart } from './chart.ts';
 import { theme } from './theme.tsx';
+import type { Series } from '../../src/metrics/series-types.ts';
 
 type Props = {
   readonly title: string;

@@ -1,10 +1,10 @@
 import type { ComponentChildren, VNode } from 'preact';
-import type { MetricsRange } from '../../src/api/monitoring/metrics.ts';
 import type { ResultAt } from '../../src/api/client.ts';
 import { useResource } from '../lib/resource.ts';
 import { Store, useStore } from '../lib/store.ts';
 import { Section } from './basics.tsx';
 import { Loaded } from './notice.tsx';
+import type { MetricsRange } from '../../src/metrics/series-types.ts';
 
 type MetricsPath = `/kith/metrics?${string}` | `/kith/apps/${string}/metrics?${string}`;
 type Props<Path extends MetricsPath> = {

@@ -1,8 +1,8 @@
-import type { ClusterRemedy } from '../../src/reports/remedy.ts';
 import { WHILE_COPYING } from '../data/limits.ts';
 import { api } from '../lib/api.ts';
 import { InputError } from '../parts/form.tsx';
 import { STARTED, type Step } from './step.ts';
+import type { ClusterRemedy } from '../../src/problems/remedy.ts';
 
 const SAFEGUARDS = {
   'private-names': {

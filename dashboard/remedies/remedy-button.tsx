@@ -1,7 +1,6 @@
 import type { VNode } from 'preact';
 import { volumesToRecover } from '../../src/api/hosts/recover-host.ts';
 import type { AppOverview, OverviewResource } from '../../src/api/monitoring/overview.ts';
-import type { ChoiceRemedy, DataRemedy, Remedy } from '../../src/reports/remedy.ts';
 import { LiveCopy } from '../data/live-copy.tsx';
 import { AddFollower, Promote } from '../data/promote.tsx';
 import { Recover } from '../data/recover.tsx';
@@ -19,6 +18,7 @@ import { Field, textOf } from '../parts/fields.tsx';
 import { appStep } from './app-steps.ts';
 import { clusterStep } from './cluster-steps.ts';
 import type { Step } from './step.ts';
+import type { ChoiceRemedy, DataRemedy, Remedy } from '../../src/problems/remedy.ts';
 
 type Props = { readonly remedy: Remedy; readonly overview: OverviewResource };
 

@@ -1,10 +1,12 @@
+import { PlatformError } from '../errors.ts';
+
 /** A reset needs a `pg_restore` that knows `\restrict`. */
-export const RESTORE_TOO_OLD = 'pg_restore on this peer is too old to restore this dump safely';
+export class RestoreTooOld extends PlatformError {}
 
 /** Restores without a reset only if the tools cannot do one, because tables that the dump lacks then stay. */
 export function resetIfSupported(restore: (resets: boolean) => Promise<void>): Promise<void> {
   return restore(true).catch((error: unknown) => {
-    if (error instanceof Error && error.message === RESTORE_TOO_OLD) return restore(false);
+    if (error instanceof RestoreTooOld) return restore(false);
     throw error;
   });
 }

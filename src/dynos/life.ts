@@ -32,6 +32,7 @@ import type { DynoEvent, DynoLife, DynoState } from './types.ts';
 import { withReplica } from './replica-role.ts';
 import { needsLease } from '../limits/needs-lease.ts';
 import { awaitNext, nextAttemptAt, onNextPrepared, withAttemptDue, withoutNext } from './next-slug.ts';
+import type { LeaseWait } from '../limits/lease-waits.ts';
 
 /** Creates a dyno for a slot and fetches its slug. `crashes` counts the consecutive crashes before this start. */
 export function beginLife(
@@ -188,9 +189,9 @@ function onLeased(life: DynoLife, { token, until }: DynoEvent & { tag: 'leased' 
   return { state, effects: [{ tag: 'guard', until }, ...effects] };
 }
 
-function onLeaseDenied(life: DynoLife, why: string): LifeStep {
-  if (life.state.tag !== 'leasing' || life.state.why === why) return stay(life);
-  return stay({ ...life, state: { tag: 'leasing', why } }, [log(why)]);
+function onLeaseDenied(life: DynoLife, why: LeaseWait): LifeStep {
+  if (life.state.tag !== 'leasing' || life.state.why?.text === why.text) return stay(life);
+  return stay({ ...life, state: { tag: 'leasing', why } }, [log(why.text)]);
 }
 
 function onLeaseEnding(life: DynoLife, why: string, now: Now): LifeStep {

@@ -5,6 +5,7 @@ import type { HealthCheck, Outcome } from '../ledger/health-checks/check-types.t
 import type { Now } from '../step.ts';
 import type { WantedSlot } from '../placement/types.ts';
 import type { ReplicaFact, ServerTrouble } from '../reports/replica.ts';
+import type { LeaseWait } from '../limits/lease-waits.ts';
 
 /** The lifecycle state of one dyno on this peer, from claim to `gone`. Times are in mono ms. */
 export type DynoLife = {
@@ -44,7 +45,7 @@ export type NextSlug = { readonly slug: BlobId; readonly failures: number; reado
 export type DynoState =
   | { readonly tag: 'fetching'; readonly deadline: number }
   /** The dyno has its slug and waits for a lease. `why` is null until a request has failed. */
-  | { readonly tag: 'leasing'; readonly why: string | null }
+  | { readonly tag: 'leasing'; readonly why: LeaseWait | null }
   | { readonly tag: 'starting'; readonly deadline: number; readonly isChecking?: true }
   | { readonly tag: 'up'; readonly at: number }
   /** Removed from all route tables, and waiting for open requests to finish. */
@@ -84,7 +85,7 @@ export type DynoEvent =
   /** The dyno could not start, for example because of a missing slug, lack of memory or a runtime error. */
   | { readonly tag: 'failed'; readonly reason: string }
   | LeaseEvent
-  | { readonly tag: 'leaseDenied'; readonly why: string }
+  | { readonly tag: 'leaseDenied'; readonly why: LeaseWait }
   /** The answer to a `probe` effect. `src/peer/dynos/health-part.ts` turns such answers into the next three events. */
   | { readonly tag: 'probed'; readonly index: number; readonly outcome: Outcome }
   | { readonly tag: 'checkProblem'; readonly problem: string | null }

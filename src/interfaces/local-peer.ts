@@ -1,8 +1,7 @@
 import type { Duplex, Readable } from 'node:stream';
-import type { AddonId, AppId, DynoId, OpId, PeerId, PipelineId, ReleaseId, SlotKey } from '../ids.ts';
+import type { AddonId, AppId, DynoId, OpId, PeerId, PipelineId, ReleaseId } from '../ids.ts';
 import type { FactsVersion } from '../deltas/delta.ts';
 import type { DynoUsage } from '../reports/dyno-usage.ts';
-import type { Examination, Focus } from '../examination.ts';
 import type { PeerFacts, Verdict } from '../facts.ts';
 import type { AddressCheck } from '../floating/must-be-free.ts';
 import type { FolderCheck } from './host-folders.ts';
@@ -11,6 +10,8 @@ import type { Op } from '../ledger/op.ts';
 import type { View } from '../ledger/view.ts';
 import type { DynoSpec, ExecSpec } from './runtime.ts';
 import type { When } from './when.ts';
+import type { Unplaced } from '../placement/types.ts';
+import type { Examination, Focus } from '../problems/problem-types.ts';
 
 /** The owner of a sealed value. Unsealing fails with any other owner. */
 export type SealOwner = AppId | AddonId | PipelineId | 'cluster';
@@ -88,7 +89,7 @@ export interface LocalPeer {
   readonly when: When;
   peers(): readonly PeerStatus[];
   /** Slots that no peer can run now, and why. */
-  unplaced(): readonly { readonly slot: SlotKey; readonly reason: string }[];
+  unplaced(): readonly Unplaced[];
   /** Pairs of agents that run as the same peer because a data directory was copied. */
   twins(): Twins;
   /** Throws PlatformError. Resolves with the ops that hold the result. */

@@ -1,13 +1,13 @@
-import type { MetricsRange } from '../api/monitoring/metrics.ts';
 import type { AppId, PeerId } from '../ids.ts';
 import type { Samples } from '../metrics/history.ts';
 import type { Reading } from '../metrics/reading.ts';
-import type { Problem } from '../examination.ts';
+import type { ErrorRate } from '../metrics/error-rate.ts';
+import type { MetricsRange } from '../metrics/series-types.ts';
 
 /** Collects measurements from all live peers. Omits peers that time out. */
 export interface Metrics {
   readings(): Promise<ReadonlyMap<PeerId, Reading>>;
   history(range: MetricsRange, apps: readonly AppId[]): Promise<ReadonlyMap<PeerId, Samples>>;
-  /** The apps that answer mostly 5xx. */
-  problems(): Promise<readonly Problem[]>;
+  /** Whether each app that serves answers mostly 5xx. */
+  errorRates(): Promise<ReadonlyMap<AppId, ErrorRate>>;
 }

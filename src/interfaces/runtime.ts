@@ -2,11 +2,11 @@ import type { Duplex, Readable } from 'node:stream';
 import type { DynoSize } from '../dyno-sizes.ts';
 import type { ContainerRules } from '../ledger/containers/container-of.ts';
 import type { FileAccess } from '../ledger/containers/container-types.ts';
-import type { Problem } from '../examination.ts';
 import type { AppId, DynoId } from '../ids.ts';
 import type { Freezer } from './freezer.ts';
 import type { GroupNetwork } from './group-network.ts';
 import type { SlugFiles } from './slug-files.ts';
+import type { Problem } from '../problems/problem-types.ts';
 
 /** Everything that a runtime needs to run one dyno. */
 export type DynoSpec = {
@@ -162,6 +162,8 @@ export interface Runtime extends AsyncDisposable {
   readonly kind: 'process' | 'docker';
   /** One sentence for `kith peers` on how dynos are actually isolated. A change emits an `isolation` event. */
   readonly isolation: string;
+  /** Dynos can see the host's other processes. */
+  readonly lacksNamespaces?: boolean;
   /** The address at which dynos reach this peer's router. It replaces `kith.internal` in their environment. */
   readonly internalHost: string;
   /** The networks from which dynos connect to this host. Absent if they share the host's addresses. */

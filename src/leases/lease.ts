@@ -12,6 +12,7 @@
  * A lease that has ended is never renewed. All times are the host's uptime in ms, and no time is sent to other peers.
  */
 import type { DynoId, PeerId, SlotKey } from '../ids.ts';
+import type { LeaseWait } from '../limits/lease-waits.ts';
 
 /** The 5 s less than `PROMISE_MS` cover clocks that run up to 5% fast or slow, and 2 s for the kill. */
 export const LEASE_MS = 25_000;
@@ -62,7 +63,7 @@ export type Lease = Bid & {
   /** The highest token that a voter has reported. */
   readonly highest: number;
   /** Why it has not been granted. */
-  readonly why: string | null;
+  readonly why: LeaseWait | null;
 };
 
 /** What the guard of a dyno on leased volumes was last told. `leases` names their bidders. */

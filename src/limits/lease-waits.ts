@@ -1,7 +1,9 @@
 /** How long a voter keeps its promise to a singleton or a volume. See `src/leases/lease.ts`. */
 export const PROMISE_MS = 30_000;
 
-/** Waits that end without help. Other peers recognize them by these texts. */
+/** Why a dyno has no lease yet. A normal wait ends without help. */
+export type LeaseWait = { readonly text: string; readonly isNormal: boolean };
+
 export const NORMAL_WAITS = {
   taken: `The singleton's previous lease has not ended yet, which takes up to ${PROMISE_MS / 1_000} s`,
   abstained: `A singleton waits ${PROMISE_MS / 1_000} s after agents start or hosts join or leave`,
@@ -13,11 +15,5 @@ export const NORMAL_VOLUME_WAITS = {
   abstained: `A volume with automatic failover waits ${PROMISE_MS / 1_000} s after agents start or hosts join or leave`,
 } as const;
 
-const TEXTS: readonly string[] = [...Object.values(NORMAL_WAITS), ...Object.values(NORMAL_VOLUME_WAITS)];
-
 /** The three waits can follow each other. */
-const NORMAL_MS_MAX = 3 * PROMISE_MS;
-
-export function isNormalWait(reason: string, waitedMs: number): boolean {
-  return waitedMs < NORMAL_MS_MAX && TEXTS.includes(reason);
-}
+export const NORMAL_WAIT_MS_MAX = 3 * PROMISE_MS;

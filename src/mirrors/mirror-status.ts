@@ -4,6 +4,7 @@ import { FORMAT_WITH_VERIFIED_COPIES } from '../ledger/format.ts';
 import { mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
 import type { MirrorFact, VerificationFact } from '../reports/mirror.ts';
+import { isOlderCopyAhead } from '../reports/older-texts.ts';
 
 /** An older mirror takes over only by command. */
 export const CURRENT_MS = 60_000;
@@ -17,6 +18,8 @@ export type MirrorStatus = {
   /** The progress of a long round. */
   readonly sentBytes: number | null;
   readonly problem: string | null;
+  /** The problem is that the mirror has newer files than the volume. */
+  readonly isAhead: boolean;
   readonly isDamaged: boolean;
   readonly hasLostRounds: boolean;
   readonly verification: VerificationFact | null;
@@ -60,5 +63,6 @@ export function mirrorStatus(peers: readonly PeerStatus[], volume: Volume): Mirr
         : verification.verifiedAt !== null && verification.damaged.length === 0,
     sentBytes,
     problem,
+    isAhead: factAt(writerOf(volume))?.isAhead ?? isOlderCopyAhead(problem),
   };
 }

@@ -2,8 +2,9 @@ import { digest } from '../ledger/codec.ts';
 import { TOLD_CHARS_MAX } from '../ledger/notifications/notify-bodies.ts';
 import type { Channel, Told, ToldRecord } from '../ledger/notifications/notify-types.ts';
 import { plainLine } from '../text/plain-text.ts';
-import type { Message, Notice } from './finding.ts';
+import type { Message } from './alarm.ts';
 import type { Watch, Watched } from './watch.ts';
+import type { Notice } from '../problems/alarm-rules.ts';
 
 /** A record that is due, and the message to deliver first. */
 type Change = { readonly record: ToldRecord; readonly message: Message | null };
@@ -26,9 +27,10 @@ export function changesFor(
     const told = {
       serial,
       outages: watched?.outages ?? 0,
-      isOpen: watched?.finding.state === 'bad',
+      isOpen: watched?.alarm.state === 'bad',
       title: null,
       error: null,
+      ...(watched?.alarm.occasion !== undefined && { occasion: watched.alarm.occasion }),
     };
     if (news === 'close') return [{ record: { channel, subject, told }, message: null }];
     const title = line(news.title);
@@ -38,7 +40,7 @@ export function changesFor(
       id,
       title,
       text: line(news.text),
-      isProblem: watched?.finding.state === 'bad' || watched?.finding.state === 'once',
+      isProblem: watched?.alarm.state === 'bad' || watched?.alarm.state === 'once',
     };
     return [{ record: { channel, subject, told: { ...told, title } }, message }];
   });
@@ -48,12 +50,12 @@ export function changesFor(
 function newsOf(watched: Watched | undefined, told: Told | undefined): Notice | 'close' | null {
   const isOpen = told?.isOpen === true;
   if (watched === undefined) return null;
-  const { finding, isSteady } = watched;
-  if (!isSteady || finding.state === 'unclear') return null;
-  if (finding.state === 'once') return told === undefined ? finding.notice : null;
-  if (finding.state === 'bad') return isOpen ? null : finding.notice;
+  const { alarm, isSteady } = watched;
+  if (!isSteady || alarm.state === 'unclear') return null;
+  if (alarm.state === 'once') return told === undefined ? alarm.notice : null;
+  if (alarm.state === 'bad') return isOpen ? null : alarm.notice;
   if (!isOpen) return null;
-  return told.error === null ? (finding.notice ?? closingNotice(told)) : 'close';
+  return told.error === null ? (alarm.notice ?? closingNotice(told)) : 'close';
 }
 
 function closingNotice({ title }: Told): Notice {

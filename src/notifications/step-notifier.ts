@@ -15,7 +15,7 @@ import type { Channel, ToldRecord } from '../ledger/notifications/notify-types.t
 import { plainLine } from '../text/plain-text.ts';
 import type { Step } from '../step.ts';
 import { changesFor } from './changes.ts';
-import type { Finding, Message } from './finding.ts';
+import type { Alarm, Message } from './alarm.ts';
 import { alarmSender, sendersAmong } from './senders.ts';
 import { nextWatch, type Watch } from './watch.ts';
 
@@ -67,7 +67,7 @@ export type Sight = {
   readonly self: PeerId;
   readonly statuses: readonly PeerStatus[];
   readonly channels: ReadonlyMap<string, Channel>;
-  readonly findings: readonly Finding[];
+  readonly alarms: readonly Alarm[];
 };
 
 /** Call this every `LOOK_EVERY_MS`. Starts at most one delivery per channel. */
@@ -125,7 +125,7 @@ export function settleSend(
 
 function observe(
   state: NotifierState,
-  { self, statuses, channels, findings }: Sight,
+  { self, statuses, channels, alarms }: Sight,
   isFirst: boolean,
   now: number,
 ): NotifierState {
@@ -133,7 +133,7 @@ function observe(
   return {
     ...state,
     lookedAt: now,
-    watch: nextWatch(watch, findings, [...channels.values()], now),
+    watch: nextWatch(watch, alarms, [...channels.values()], now),
     senderSince: isFirst || alarmSender(statuses) === self ? (senderSince ?? now) : null,
     firstSince: isFirst ? (firstSince ?? now) : null,
     unrecorded: state.unrecorded.filter(

@@ -1,5 +1,5 @@
 import type { Channel } from '../ledger/notifications/notify-types.ts';
-import type { Finding } from './finding.ts';
+import type { Alarm } from './alarm.ts';
 
 /** How long a recovery must last. Each further outage quadruples it, so a flapping subject stays reported as down. */
 const BACK_MS = 30_000;
@@ -8,8 +8,8 @@ const BACK_MS_MAX = 30 * 60_000;
 const FORGIVEN_MS = 60 * 60_000;
 
 export type Watched = {
-  readonly finding: Finding;
-  /** When the finding took its state, in monotonic ms. */
+  readonly alarm: Alarm;
+  /** When the alarm took its state, in monotonic ms. */
   readonly since: number;
   /** Whether the state has lasted long enough to be reported. */
   readonly isSteady: boolean;
@@ -24,11 +24,11 @@ export type Watch = ReadonlyMap<string, Watched>;
 /** Tracks how long each subject has been in its state. */
 export function nextWatch(
   watch: Watch,
-  findings: readonly Finding[],
+  alarms: readonly Alarm[],
   channels: readonly Channel[],
   now: number,
 ): Watch {
-  const recorded = ({ subject }: Finding): number =>
+  const recorded = ({ subject }: Alarm): number =>
     Math.max(
       0,
       ...channels
@@ -36,32 +36,32 @@ export function nextWatch(
         .map((told) => (told?.isOpen === true ? told.outages : 0)),
     );
   return new Map(
-    [...findings, ...goneFindings(findings, channels)].map((finding) => [
-      finding.subject,
-      follow(watch.get(finding.subject), finding, recorded(finding), now),
+    [...alarms, ...goneAlarms(alarms, channels)].map((alarm) => [
+      alarm.subject,
+      follow(watch.get(alarm.subject), alarm, recorded(alarm), now),
     ]),
   );
 }
 
-function goneFindings(findings: readonly Finding[], channels: readonly Channel[]): readonly Finding[] {
+function goneAlarms(alarms: readonly Alarm[], channels: readonly Channel[]): readonly Alarm[] {
   const open = new Set<string>();
   for (const { told } of channels) for (const [subject, { isOpen }] of told) if (isOpen) open.add(subject);
-  for (const { subject } of findings) open.delete(subject);
+  for (const { subject } of alarms) open.delete(subject);
   return [...open].map((subject) => ({ subject, state: 'gone' }));
 }
 
-function follow(before: Watched | undefined, finding: Finding, recorded: number, now: number): Watched {
-  const same = before?.finding.state === finding.state ? before : undefined;
+function follow(before: Watched | undefined, alarm: Alarm, recorded: number, now: number): Watched {
+  const same = before?.alarm.state === alarm.state ? before : undefined;
   const since = same?.since ?? now;
-  const outages = finding.state === 'good' && now - since >= FORGIVEN_MS ? 0 : (before?.outages ?? 0);
+  const outages = alarm.state === 'good' && now - since >= FORGIVEN_MS ? 0 : (before?.outages ?? 0);
   const wasSteady = same?.isSteady === true;
   // A shorter hold applies one look later. That covers the moment between a volume's release and its dyno's start.
-  const waitMs = Math.max(holdMs(finding, outages), holdMs(same?.finding ?? finding, outages));
+  const waitMs = Math.max(holdMs(alarm, outages), holdMs(same?.alarm ?? alarm, outages));
   const isSteady = wasSteady || now - since >= waitMs;
-  const isStillOut = before?.isOut === true && finding.state !== 'good';
-  const isNewOutage = finding.state === 'bad' && isSteady && !isStillOut;
+  const isStillOut = before?.isOut === true && alarm.state !== 'good';
+  const isNewOutage = alarm.state === 'bad' && isSteady && !isStillOut;
   return {
-    finding,
+    alarm,
     since,
     isSteady,
     isOut: isStillOut || isNewOutage,
@@ -69,8 +69,8 @@ function follow(before: Watched | undefined, finding: Finding, recorded: number,
   };
 }
 
-function holdMs(finding: Finding, outages: number): number {
-  if (finding.state === 'bad') return finding.holdMs;
-  if (finding.state === 'gone') return BACK_MS;
-  return finding.state === 'good' ? Math.min(BACK_MS_MAX, BACK_MS * 4 ** Math.max(0, outages - 1)) : 0;
+function holdMs(alarm: Alarm, outages: number): number {
+  if (alarm.state === 'bad') return alarm.holdMs;
+  if (alarm.state === 'gone') return BACK_MS;
+  return alarm.state === 'good' ? Math.min(BACK_MS_MAX, BACK_MS * 4 ** Math.max(0, outages - 1)) : 0;
 }

@@ -5,9 +5,9 @@ import { unmetNeed } from './host-needs.ts';
 import { neededMiB, roomMiB } from './room.ts';
 import { folderObstacle, hasLostFolder } from '../reports/folder-state.ts';
 import { volumeCommand } from './slot-volumes.ts';
-import type { PlacementPeer, SlotPin, SlotVolume, WantedSlot } from './types.ts';
 import { boundTo } from './wanted.ts';
 import { hasPortsTaken, sidecarsOf } from './shared-networks.ts';
+import type { PlacementPeer, SlotPin, SlotVolume, Unplaced, WantedSlot } from './types.ts';
 
 /** Why a peer cannot take a slot. */
 export type Obstacle = 'away' | 'draining' | 'runtime' | Misfit | 'ports' | 'room' | 'space';
@@ -125,6 +125,20 @@ function explainHost(
     default:
       return null;
   }
+}
+
+/** Why no peer can take a slot. */
+export function unplacedSlot(snapshot: ClusterSnapshot, slot: WantedSlot): Unplaced {
+  const bound = boundTo(slot);
+  const blocked = snapshot.peers.filter(
+    (each) => (bound === undefined || bound === each.facts.peer) && obstacleOf(snapshot, each, slot) !== null,
+  );
+  const peers = bound === undefined ? blocked.map(({ facts }) => facts.peer) : [bound];
+  const found = { slot: slot.slot, reason: explainUnplaced(snapshot, slot), peers };
+  if (slot.pin !== undefined) return { ...found, tag: 'pinned' };
+  if (blocked.some((each) => obstacleOf(snapshot, each, slot) === 'folder'))
+    return { ...found, tag: 'folder' };
+  return { ...found, tag: slot.volumes.length > 0 ? 'volume' : 'no-host' };
 }
 
 /** Explains why no peer can take a slot: `No peer can run it: 2 are draining, 1 is not reachable`. */

@@ -1,18 +1,19 @@
-import type { SlotKey } from '../ids.ts';
 import { expectedMiB } from './room.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { assign } from './cluster-snapshot.ts';
-import { explainUnplaced, misfitOf, stoppedVolume } from './eligible.ts';
 import type { Context } from './plan-context.ts';
 import { avoidsSlot } from './plan-context.ts';
 import { rankPeers } from './rank.ts';
 import { brakedSlots } from './takeover.ts';
-import { BRAKED, type PlacementAction, type Unplaced, type WantedSlot } from './types.ts';
+import { type PlacementAction, type Unplaced, type WantedSlot } from './types.ts';
 import { vacancyOf } from './vacancy.ts';
 import { boundTo, stopsFirst } from './wanted.ts';
+import type { PeerId, SlotKey } from '../ids.ts';
+import { misfitOf, stoppedVolume, unplacedSlot } from './eligible.ts';
 
 /** The peer of rank r waits r times this long before claiming, so that it sees claims by better-ranked peers. */
 export const RANK_DELAY_MS = 250;
+const BRAKED = 'At least half of the peers went down at once, so their dynos are being taken over gradually';
 
 /** Assigns each open slot, in order, to the best-ranked peer. Starts it here once this peer's rank delay is over. */
 export function planOpen(
@@ -33,17 +34,23 @@ export function planOpen(
   for (const slot of wanted) {
     const stopped = stoppedVolume(slot);
     if (stopped !== undefined) {
-      unplaced.push({ slot: slot.slot, reason: `Its volume "${stopped.name}" ${stopped.stopped}` });
+      const reason = `Its volume "${stopped.name}" ${stopped.stopped}`;
+      unplaced.push({
+        slot: slot.slot,
+        tag: stopped.isInBackup ? 'backup' : 'volume',
+        reason,
+        peers: [stopped.peer],
+      });
       continue;
     }
     const vacancy = vacancyOf(snapshot, slot, brake, now, (peer) => avoidsSlot(context, peer, slot));
     if (vacancy.tag === 'held') {
       wakeAt = Math.min(wakeAt, vacancy.until);
-      if (vacancy.until < Infinity) unplaced.push({ slot: slot.slot, reason: whyHeld(snapshot, slot) });
+      if (vacancy.until < Infinity) unplaced.push(heldSlot(snapshot, slot));
       continue;
     }
     if (braked.slots.has(slot.slot)) {
-      unplaced.push({ slot: slot.slot, reason: BRAKED });
+      unplaced.push({ slot: slot.slot, tag: 'braked', reason: BRAKED, peers: claimants(snapshot, slot) });
       continue;
     }
     const since = openBefore.get(slot.slot) ?? now;
@@ -54,12 +61,11 @@ export function planOpen(
       (rank) => since + rank * RANK_DELAY_MS <= now,
     );
     if (ranks === null) {
-      if (!vacancy.isServed) unplaced.push({ slot: slot.slot, reason: explainUnplaced(snapshot, slot) });
-      else if (outgrewHost(snapshot, slot))
-        unplaced.push({
-          slot: slot.slot,
-          reason: `The old dyno keeps running. ${explainUnplaced(snapshot, slot)}`,
-        });
+      if (!vacancy.isServed) unplaced.push(unplacedSlot(snapshot, slot));
+      else if (outgrewHost(snapshot, slot)) {
+        const found = unplacedSlot(snapshot, slot);
+        unplaced.push({ ...found, tag: 'outgrown', reason: `The old dyno keeps running. ${found.reason}` });
+      }
       continue;
     }
     openSince.set(slot.slot, since);
@@ -85,8 +91,14 @@ function outgrewHost({ claims, byId }: ClusterSnapshot, slot: WantedSlot): boole
   });
 }
 
-function whyHeld(snapshot: ClusterSnapshot, slot: WantedSlot): string {
-  return boundTo(slot) === undefined ? 'The peer that ran it is down' : explainUnplaced(snapshot, slot);
+function heldSlot(snapshot: ClusterSnapshot, slot: WantedSlot): Unplaced {
+  if (boundTo(slot) !== undefined) return unplacedSlot(snapshot, slot);
+  const peers = claimants(snapshot, slot);
+  return { slot: slot.slot, tag: 'no-host', reason: 'The peer that ran it is down', peers };
+}
+
+function claimants({ claims }: ClusterSnapshot, { slot }: WantedSlot): readonly PeerId[] {
+  return (claims.get(slot) ?? []).map(({ peer }) => peer);
 }
 
 /** Whether a local dyno that is shutting down may still use this slot's volume, device or lease. */

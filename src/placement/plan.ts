@@ -36,6 +36,7 @@ import { nextBrake } from './takeover.ts';
 import type { PlacementAction, PlacementInput, Unplaced } from './types.ts';
 import { compareSlots, compareText } from './wanted.ts';
 import { needsLease } from '../limits/needs-lease.ts';
+import { isOlderNormalWait } from '../reports/older-texts.ts';
 
 /** What this peer remembers between plans. Times are mono ms. */
 export type PlacementState = {
@@ -109,11 +110,15 @@ export function planPlacement(state: PlacementState, input: PlacementInput, now:
 
 /** Slots that a live peer has claimed but cannot start yet. */
 function waitingForLeases({ snapshot, wanted }: Context, known: readonly Unplaced[]): readonly Unplaced[] {
-  return wanted.filter(needsLease).flatMap(({ slot }) => {
+  return wanted.filter(needsLease).flatMap(({ slot }): Unplaced[] => {
     if (known.some((each) => each.slot === slot)) return [];
-    const [reason] = snapshot.peers
-      .filter(({ verdict }) => verdict === 'alive')
-      .flatMap(({ facts }) => facts.waits?.[slot] ?? []);
-    return reason === undefined ? [] : [{ slot, reason }];
+    const facts = snapshot.peers.find(
+      (each) => each.verdict === 'alive' && each.facts.waits?.[slot] !== undefined,
+    )?.facts;
+    const reason = facts?.waits?.[slot];
+    if (reason === undefined) return [];
+    const isNormal = facts?.normalWaits?.includes(slot) ?? isOlderNormalWait(reason);
+    const peers = snapshot.peers.flatMap((each) => (each.verdict === 'alive' ? [] : each.facts.peer));
+    return [{ slot, tag: isNormal ? 'normal-wait' : 'lease', reason, peers }];
   });
 }

@@ -33,6 +33,7 @@ export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolu
           ...(owner.id !== app.id && { owner: owner.name }),
           ...(volume.from !== null && volume.from.peer !== writerOf(volume) && { left: volume.from.peer }),
           ...(failsOver(volume) && { isLeased: true }),
+          ...(volume.hold === 'backup' && lostWith(view, volume) === null && { isInBackup: true }),
           // A job that ran between two tries of the restore would lose its writes.
           stopped: whyStopped(view, owner, volume) ?? (isRestoring(app) ? HOLDS.restore : null),
         },

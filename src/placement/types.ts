@@ -75,6 +75,8 @@ export type SlotVolume = {
   readonly owner?: string;
   /** Why the volume's dynos must not run now, completing `Its volume "data" …`; null if they may run. */
   readonly stopped: string | null;
+  /** It is stopped only until its files are packed. */
+  readonly isInBackup?: true;
   /** The peer that had it before. Whatever a dyno still writes there goes to the trash. */
   readonly left?: PeerId;
 };
@@ -117,10 +119,28 @@ export type PlacementAction =
   | { readonly tag: 'warm'; readonly slot: WantedSlot };
 
 /** Why a slot has no dyno anywhere, for `ps`. */
-export type Unplaced = { readonly slot: SlotKey; readonly reason: string };
+export type Unplaced = {
+  readonly slot: SlotKey;
+  readonly tag: UnplacedTag;
+  /** For people. Code decides by `tag`. */
+  readonly reason: string;
+  /** The peers whose state is in the way. */
+  readonly peers: readonly PeerId[];
+};
+
+/**
+ * - `outgrown`: the old dyno runs on, but no host has what the next one needs
+ * - `normal-wait`: a wait for a lease that ends without help, unlike `lease`
+ */
+export type UnplacedTag =
+  | 'no-host'
+  | 'pinned'
+  | 'volume'
+  | 'backup'
+  | 'folder'
+  | 'braked'
+  | 'outgrown'
+  | 'lease'
+  | 'normal-wait';
 
 export type Claim = { readonly peer: PeerId; readonly fact: DynoFact };
-
-/** A reason why a slot is unplaced, for which `doctor` has a separate hint. */
-export const BRAKED =
-  'At least half of the peers went down at once, so their dynos are being taken over gradually';

@@ -8,6 +8,8 @@ export type MirrorFact = {
   readonly sentBytes?: number;
   /** From the writer: why the last round failed. */
   readonly problem?: string;
+  /** The problem is that the mirror has newer files than the volume. */
+  readonly isAhead?: boolean;
   /** From the writer. */
   readonly verification?: VerificationFact;
   /** From the holder: some files are known to be damaged. */

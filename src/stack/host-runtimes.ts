@@ -1,10 +1,8 @@
 import { PlatformError } from '../errors.ts';
-import type { Problem } from '../examination.ts';
 import type { PeerId } from '../ids.ts';
 import type { View } from '../ledger/view.ts';
 import { STACKS } from '../stacks.ts';
 import { hasImage } from './default-stack.ts';
-import { mergeRuntimes } from './merge-runtimes.ts';
 import type { HostRuntime } from './runtime-types.ts';
 import { needsDefault } from './host-stack.ts';
 import {
@@ -20,12 +18,6 @@ import {
 } from './stack-order.ts';
 
 const WAIT_HINT = 'This takes some minutes. Follow it with `kith stack --wait`';
-const FINDINGS = {
-  pending: { id: 'stack_pending', severity: 'info' },
-  failed: { id: 'stack_failed', severity: 'warning' },
-  unused: { id: 'docker_unused', severity: 'info' },
-  broken: { id: 'docker_unfit', severity: 'warning' },
-} as const;
 
 export function hostRuntimes(view: View, peers: readonly OrderPeer[]): readonly HostRuntime[] {
   return liveHosts(peers).map((host) => hostRuntime(view, peers, host));
@@ -36,22 +28,6 @@ function liveHosts(peers: readonly OrderPeer[]): readonly OrderHost[] {
   return peers
     .flatMap(({ verdict, facts }) => (verdict === 'alive' && facts?.docker !== undefined ? facts : []))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
-}
-
-export function runtimeProblems(view: View, hosts: readonly HostRuntime[]): readonly Problem[] {
-  return mergeRuntimes(hosts).flatMap(({ state, message, hint }): Problem[] => {
-    if (state === 'settled') return [];
-    // Moving deployed apps needs the checks that `kith stack:build` lists.
-    const hasRemedy = (state === 'failed' || state === 'unused') && !needsDefault(view);
-    return [
-      {
-        ...FINDINGS[state],
-        message,
-        hint: hint ?? '',
-        ...(hasRemedy && { remedy: { type: 'build_stack' } }),
-      },
-    ];
-  });
 }
 
 /**
@@ -90,6 +66,7 @@ function hostRuntime(view: View, peers: readonly OrderPeer[], host: OrderHost): 
     runtime,
     state,
     message: `Host "${name}" ${text}`,
+    ...((state === 'pending' || state === 'unused') && { predicate: text }),
     hint,
   });
   const isDocker = runsContainers(host);

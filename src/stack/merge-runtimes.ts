@@ -4,9 +4,7 @@ const NAMED_MAX = 5;
 
 /** Says only once what several hosts wait for. Each fault stays apart, because its host has an alarm. */
 export function mergeRuntimes(hosts: readonly HostRuntime[]): readonly HostRuntime[] {
-  const groups = Map.groupBy(hosts, (host) =>
-    host.state === 'pending' || host.state === 'unused' ? predicateOf(host) : host,
-  );
+  const groups = Map.groupBy(hosts, (host) => host.predicate ?? host);
   return [...groups.values()].flatMap((group) => {
     const [first] = group;
     if (first === undefined || group.length === 1) return group;
@@ -15,10 +13,6 @@ export function mergeRuntimes(hosts: readonly HostRuntime[]): readonly HostRunti
       names.length > NAMED_MAX
         ? `${names.length} hosts`
         : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
-    return { ...first, message: `Each of ${who} ${predicateOf(first)}` };
+    return { ...first, message: `Each of ${who} ${first.predicate}` };
   });
-}
-
-function predicateOf({ name, message }: HostRuntime): string {
-  return message.replace(`Host "${name}" `, '');
 }

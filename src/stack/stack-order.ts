@@ -18,7 +18,10 @@ export type OrderHost = Pick<
 >;
 export type OrderPeer = { readonly verdict: Verdict; readonly facts: OrderHost | null };
 
-/** The `runtimeDown` of a host whose settings require Docker, until it has a stack. */
+/**
+ * The `runtimeDown` of a host whose settings require Docker, until it has a stack.
+ * Agents of all versions compare this value, so it is part of the protocol and must not be reworded.
+ */
 export const NO_STACK = 'Docker has no stack image yet';
 
 export function runsContainers({ runtime, runtimeDown }: OrderHost): boolean {

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { addressResource, leavingAddresses } from '../../src/api/addresses/address.ts';
-import { addressProblems } from '../../src/api/addresses/doctor-addresses.ts';
 import type { FloatingFact, PeerFacts, Verdict } from '../../src/facts.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import { at, startApi } from './harness.ts';
 import { LedgerPeer } from './ledger-peer.ts';
+import { addressProblems } from '../../src/problems/checks/network.ts';
 
 const ADDRESS = '192.168.1.50';
 const PATH = '/kith/addresses';

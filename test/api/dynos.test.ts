@@ -161,7 +161,12 @@ test("an attached one-off dyno gets the client's terminal size", async () => {
 test('dynos that no peer can run are shown with the reason', async () => {
   await using api = await startApi();
   const app = await api.deployedApp('blog');
-  api.localPeer.unplacedSlots.push({ slot: slotKey(app, 'web' as ProcessType, 1), reason: 'no room' });
+  api.localPeer.unplacedSlots.push({
+    slot: slotKey(app, 'web' as ProcessType, 1),
+    tag: 'no-host',
+    peers: [],
+    reason: 'no room',
+  });
   const unplaced = await api.call('GET', '/kith/apps/blog/unplaced');
   expect(unplaced.body).toEqual([{ dyno: 'web.1', reason: 'no room' }]);
   expect((await api.call('GET', '/kith/apps/blog/verify')).body).toMatchObject({ problems: [] });

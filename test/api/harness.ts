@@ -97,7 +97,11 @@ export async function startApi(
     logs,
     blobs,
     builds,
-    metrics: { readings: async () => new Map(), history: async () => new Map(), problems: async () => [] },
+    metrics: {
+      readings: async () => new Map(),
+      history: async () => new Map(),
+      errorRates: async () => new Map(),
+    },
     notifications: { test: async () => null },
     clusterBuilds: builds,
     jobs: {

@@ -3,10 +3,9 @@ import { Readable, type Duplex } from 'node:stream';
 import { Changes } from '../../agent/lib/waiting/changes.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { DynoUsage } from '../../src/reports/dyno-usage.ts';
-import type { Examination } from '../../src/examination.ts';
 import type { PeerFacts } from '../../src/facts.ts';
 import type { AddressCheck } from '../../src/floating/must-be-free.ts';
-import type { AppId, ClusterId, DynoId, Epoch, OpId, PeerId, SlotKey } from '../../src/ids.ts';
+import type { AppId, ClusterId, DynoId, Epoch, OpId, PeerId } from '../../src/ids.ts';
 import { appendDrafts, emptyLogs } from '../../src/ledger/author-logs.ts';
 import type { Command, CommandContext } from '../../src/ledger/command.ts';
 import type { FolderCheck } from '../../src/interfaces/host-folders.ts';
@@ -26,6 +25,8 @@ import type {
 } from '../../src/interfaces/local-peer.ts';
 import type { ExecSpec } from '../../src/interfaces/runtime.ts';
 import { frameEcho } from './frame-echo.ts';
+import type { Unplaced } from '../../src/placement/types.ts';
+import type { Examination } from '../../src/problems/problem-types.ts';
 
 const SEALED = 'sealed ';
 
@@ -43,7 +44,7 @@ export class LedgerPeer implements LocalPeer {
   readonly when = this.changes.when;
   readonly self: PeerId = this.#signer.peer;
   readonly statuses: PeerStatus[] = [];
-  readonly unplacedSlots: { slot: SlotKey; reason: string }[] = [];
+  readonly unplacedSlots: Unplaced[] = [];
   readonly oneOffs: { request: OneOffRequest; attach: Duplex | null }[] = [];
   readonly execs: { place: DynoPlace; spec: ExecSpec; attach: Duplex }[] = [];
   readonly copies: { place: DynoPlace; path: string }[] = [];
@@ -89,7 +90,7 @@ export class LedgerPeer implements LocalPeer {
     return { pairs: [], copyOf: null };
   }
 
-  unplaced(): readonly { slot: SlotKey; reason: string }[] {
+  unplaced(): readonly Unplaced[] {
     return this.unplacedSlots;
   }
 

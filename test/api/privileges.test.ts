@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { mustFindApp } from '../../src/api/app.ts';
-import { privilegeProblems } from '../../src/api/doctor/doctor-privileges.ts';
 import { mustStillDeploy } from '../../src/api/deploys/repository.ts';
 import type { AppId, VolumeId } from '../../src/ids.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
@@ -8,6 +7,7 @@ import { runKith } from '../cli/run-kith.ts';
 import { as, letIn, tokenFor } from './callers.ts';
 import { at, startApi, type Harness } from './harness.ts';
 import { RIGHTS } from './rights-table.ts';
+import { privilegeProblems } from '../../src/problems/checks/access.ts';
 
 const WEB = '/kith/apps/blog/containers/web';
 const BOB = 'bob@example.com';

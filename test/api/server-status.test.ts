@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { serverProblems } from '../../src/api/servers/doctor-servers.ts';
 import { planSwitch } from '../../src/api/servers/plan-switch.ts';
 import { serverStatus } from '../../src/api/servers/server-status.ts';
 import type { WatchedServer } from '../../src/api/servers/watched-servers.ts';
@@ -8,11 +7,13 @@ import { emptyFold } from '../../src/ledger/fold.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { Roles } from '../../src/ledger/volumes/roles-types.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
-import { pastSubjects } from '../../src/peer/findings/findings.ts';
 import { nextWatch, type Watch } from '../../src/notifications/watch.ts';
-import { promotionFindings, serverFindings } from '../../src/peer/findings/server-findings.ts';
 import type { ReplicaFact } from '../../src/reports/replica.ts';
 import { bareApp } from '../helpers/bare-app.ts';
+import { peerFacts } from '../placement/builders.ts';
+import { pastSubjects } from '../../src/problems/alarms.ts';
+import { serverProblems } from '../../src/problems/checks/databases.ts';
+import { alarmsAbout, sightOf } from '../problems/sights.ts';
 
 /** Differences from a healthy server: primary on ash, follower on birch, witness on pi. */
 type Scene = {
@@ -75,10 +76,12 @@ function build({ roles, off = [], ash, birch, quantity = 1, format = 8 }: Scene)
     return {
       peer,
       verdict: off.includes(peer) ? 'down' : 'alive',
-      facts: { format: peer === 'pi' ? format : 8, dynos },
+      facts: peerFacts(peer, { format: peer === 'pi' ? format : 8, dynos } as never),
     } as never;
   });
-  const members = new Map(HOSTS.map((name) => [name, { peer: name, name, state: 'member' }])) as never;
+  const members = new Map(
+    HOSTS.map((name) => [name, { peer: name, name, state: 'member', since: { ms: 0 } }]),
+  ) as never;
   const view = { ...emptyFold().view, members, apps: new Map([[app.id, app]]) };
   const server = { app, volume, engine: 'redis', users: [{ id: 'shop', name: 'shop' }] } as const;
   return { view, peers, server: { ...server, status: serverStatus(view, peers, server) } };
@@ -127,7 +130,7 @@ test.each<[string, Scene, string, RegExp]>([
 ])('doctor describes a server that %s', (_, scene, survives, text) => {
   const { view, peers, server } = build(scene);
   expect(server.status.survives).toBe(survives);
-  const problems = serverProblems(view, peers, [server]);
+  const problems = serverProblems(view, peers, [server]).filter(({ isUnlisted }) => isUnlisted !== true);
   expect(problems.map(({ severity, message, hint }) => `${severity} ${message} ${hint}`).join()).toMatch(
     text,
   );
@@ -162,6 +165,11 @@ test.each<[Scene, string | null, RegExp]>([
   expect(JSON.stringify(planSwitch(build(scene).server.status, asked))).toMatch(plan);
 });
 
+function serverAlarms(scene: Scene) {
+  const { view, peers, server } = build(scene);
+  return alarmsAbout(/^(database|follower|damage|promotion)/, sightOf(view, peers, { servers: [server] }));
+}
+
 test.each<[Scene, string]>([
   [{ roles: { cause: 'switch' } }, 'up protected'],
   [{ roles: TWO }, 'up protected'],
@@ -173,8 +181,7 @@ test.each<[Scene, string]>([
   [{ roles: { ...BEHIND, version: 1 }, ash: { state: 'unknown', isOpen: false } }, 'up unprotected'],
   [{ quantity: 0 }, ''],
 ])('notifications see %j as "%s"', (scene, events) => {
-  const { view, server } = build(scene);
-  const found = [...serverFindings(server), ...promotionFindings(view, server.app)];
+  const found = serverAlarms(scene);
   const names = found.flatMap((each) => (each.state === 'unclear' ? [] : each.notice?.event));
   expect(names.join(' ').replaceAll('database.', '')).toBe(events);
 });
@@ -182,13 +189,13 @@ test.each<[Scene, string]>([
 test('a short outage does not delay the message that a server is unprotected', () => {
   let watch: Watch = new Map();
   for (let minute = 0; minute <= 10; minute += 1) {
-    const { server } = build({ roles: BEHIND, off: minute === 5 ? ['ash'] : [] });
-    watch = nextWatch(watch, serverFindings(server), [], minute * 60_000);
+    const alarms = serverAlarms({ roles: BEHIND, off: minute === 5 ? ['ash'] : [] });
+    watch = nextWatch(watch, alarms, [], minute * 60_000);
   }
-  expect([...watch.values()].at(-1)).toMatchObject({ isSteady: true, finding: { state: 'bad' } });
+  expect([...watch.values()].at(-1)).toMatchObject({ isSteady: true, alarm: { state: 'bad' } });
 });
 
 test('a new channel is not told about an earlier failover', () => {
-  const { view, server } = build({ roles: { cause: 'failover' } });
-  expect(pastSubjects(view)).toEqual([promotionFindings(view, server.app)[0]?.subject]);
+  const scene = { roles: { cause: 'failover' } } as const;
+  expect(pastSubjects(build(scene).view)).toEqual([serverAlarms(scene).at(-1)?.subject]);
 });

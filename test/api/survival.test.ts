@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import type { WatchedServer } from '../../src/api/servers/watched-servers.ts';
 import { describeLoss } from '../../src/api/survival/describe-loss.ts';
-import { copyProblems } from '../../src/api/survival/doctor-copies.ts';
 import { hostLosses } from '../../src/api/survival/host-losses.ts';
 import { planWishes, type WishChange } from '../../src/api/survival/plan-wishes.ts';
 import { volumeResource } from '../../src/api/data/volume.ts';
@@ -11,12 +10,17 @@ import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import { volumeFamilies } from '../../src/metrics/volume-families.ts';
-import { pastSubjects } from '../../src/peer/findings/findings.ts';
-import { liveCopyFindings, takeoverFindings } from '../../src/peer/findings/volume-findings.ts';
 import { clusterWithApp, deploy, type TestPeer } from '../ledger/builders.ts';
 import { peerFacts } from '../placement/builders.ts';
-import { damageProblems } from '../../src/api/survival/doctor-damage.ts';
 import { needOf } from '../../src/mirrors/held-mirrors.ts';
+import { pastSubjects } from '../../src/problems/alarms.ts';
+import {
+  damageProblems,
+  liveCopyProblems,
+  takeoverProblems,
+  uncopiedProblems,
+} from '../../src/problems/checks/volumes.ts';
+import { alarmsAbout, sightOf } from '../problems/sights.ts';
 
 /** Differences from three hosts, with the app and its volume on ash. A live copy is on birch. */
 type Scene = {
@@ -73,7 +77,9 @@ function build(scene: Scene): { view: View; peers: PeerStatus[]; app: App; volum
     verdict: off.includes(peer) ? 'down' : 'alive',
     facts: peerFacts(peer, { format: 9, ...facts[at] } as never),
   })) as PeerStatus[];
-  const members = new Map(names.map((name) => [name, { peer: name, name, state: 'member' }])) as never;
+  const members = new Map(
+    names.map((name) => [name, { peer: name, name, state: 'member', since: { ms: 0 } }]),
+  ) as never;
   return {
     view: { ...ledger.view, members, apps: new Map([[app.id, app]]), ...scene.view },
     peers,
@@ -88,7 +94,11 @@ function examine(scene: Scene, status?: object): { text: string; ids: string } {
     ? [{ app, volume, engine: 'postgresql', users: [], status } as never]
     : [];
   const losses = hostLosses(view, peers, servers, NOW);
-  const problems = copyProblems(view, peers, servers, losses, NOW);
+  const problems = [
+    ...takeoverProblems(view, peers, app).filter(({ isUnlisted }) => isUnlisted !== true),
+    ...liveCopyProblems(view, peers),
+    ...uncopiedProblems(view, peers, servers, NOW),
+  ];
   expect(problems.map(({ severity }) => severity)).not.toContain('error');
   const lines = losses.flatMap((loss) =>
     describeLoss(loss).map(({ subject, text }) => `${loss.peer.name} ${subject}: ${text}`),
@@ -170,13 +180,13 @@ test.each<[Scene, string]>([
   [{ ...MANUAL, off: ['birch'] }, 'bad'],
   [{ ...AUTO, off: ['pi'] }, 'bad'],
 ])('notifications see %j as %s', (scene, state) => {
-  const { view, peers, app } = build(scene);
-  expect(liveCopyFindings(view, peers, app)).toMatchObject([{ state }]);
+  const { view, peers } = build(scene);
+  expect(alarmsAbout(/^mirror/, sightOf(view, peers))).toMatchObject([{ state }]);
 });
 
 test('a failover says what was lost and where it is, except to a later channel', () => {
-  const { view, app } = build({ volume: { from: BIRCH, handover: { cause: 'failover', asOf: NOW } } });
-  const found = takeoverFindings(view, app);
+  const { view, peers } = build({ volume: { from: BIRCH, handover: { cause: 'failover', asOf: NOW } } });
+  const found = alarmsAbout(/^takeover/, sightOf(view, peers));
   expect(JSON.stringify(found)).toMatch(/volume\.failover.*wrote after 1970-01-01T10:00.*\.kept/);
   expect(pastSubjects(view)).toEqual([found[0]?.subject]);
 });
@@ -207,11 +217,7 @@ test.each([
     ...MANUAL,
     verification: { verifiedAt: 0, mended: [], damaged: [], ...found },
   });
-  expect(
-    damageProblems(view, peers, NOW)
-      .map(({ id }) => id)
-      .join(),
-  ).toBe(ids);
+  expect([...damageProblems(view, peers, NOW)].map(({ id }) => id).join()).toBe(ids);
   const instant = { source: 'a', ageMs: 60_000, isMeasured: true };
   expect(needOf(view, peers, peers[2]!.peer, { volume: volume.id, copy: 'c', isFed: false, instant })).toBe(
     need,
@@ -223,6 +229,6 @@ test.each([
   [{ hasLostRounds: true }, /does not take over by itself Start/],
 ])('doctor says what is wrong with the live copy of a dead host: %o', (held, text) => {
   const { view, peers } = build({ ...AUTO, off: ['ash'], held });
-  const [problem] = copyProblems(view, peers, [], [], NOW);
+  const [problem] = liveCopyProblems(view, peers);
   expect(`${problem?.message} ${problem?.hint}`).toMatch(text);
 });

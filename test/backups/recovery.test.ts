@@ -13,7 +13,6 @@ import {
 } from '../ledger/builders.ts';
 import { missingBlobs } from '../../src/backups/obstacles.ts';
 import { restoredLedger } from '../../src/backups/restored-ledger.ts';
-import { resetIfSupported, RESTORE_TOO_OLD } from '../../src/databases/postgres-reset-support.ts';
 import type { AddonId, VolumeId, BackupId } from '../../src/ids.ts';
 import { applyOps, emptyFold } from '../../src/ledger/fold.ts';
 import { emptyLedger, withStoredOps } from '../../src/ledger/ledger.ts';
@@ -33,6 +32,7 @@ import { mustFindVolume } from '../../src/api/data/volume.ts';
 import { planRecovery } from '../../src/backups/plan-recovery.ts';
 import { recoveryObstacle } from '../../src/backups/recovery-notes.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
+import { resetIfSupported, RestoreTooOld } from '../../src/databases/postgres-reset-support.ts';
 
 const REF = { app: appId(1), volume: appId(2) as string as VolumeId };
 const [OLD, NEW] = ['a'.repeat(16), 'b'.repeat(16)];
@@ -243,8 +243,8 @@ test('a recovery from dumps alone needs only one readable dump', async () => {
 });
 
 test('an interrupted load is not repeated without its reset', async () => {
-  const load = (failure: string) =>
-    resetIfSupported((resets) => (resets ? Promise.reject(new Error(failure)) : Promise.resolve()));
-  await expect(load('Lost the connection')).rejects.toThrow('Lost the connection');
-  await expect(load(RESTORE_TOO_OLD)).resolves.toBeUndefined();
+  const load = (failure: Error) =>
+    resetIfSupported((resets) => (resets ? Promise.reject(failure) : Promise.resolve()));
+  await expect(load(new Error('Lost the connection'))).rejects.toThrow('Lost the connection');
+  await expect(load(new RestoreTooOld('unavailable', 'Too old'))).resolves.toBeUndefined();
 });

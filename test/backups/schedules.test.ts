@@ -2,7 +2,6 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { applyOps, emptyFold } from '../../src/ledger/fold.ts';
 import { blobId, cluster, sync, testSigner } from '../ledger/builders.ts';
-import { backupProblems } from '../../src/ledger/backups/failed-backups.ts';
 import { nextBackup, parseBackupTimes } from '../../src/backups/next-backup.ts';
 import { storedBackups } from '../../src/ledger/backups/stored-backups.ts';
 import { expiredRuns } from '../../src/backups/retention.ts';
@@ -10,6 +9,7 @@ import { blobsInReach } from '../../src/blobs/reach.ts';
 import type { OpId } from '../../src/ids.ts';
 import type { BackupRun } from '../../src/ledger/backups/backup-types.ts';
 import { missingSteps } from '../../src/api/hosts/missing-steps.ts';
+import { backupProblems } from '../../src/problems/checks/volumes.ts';
 
 const NIGHTLY = { cron: '0 3 * * *', zone: 'Europe/Berlin' };
 const AT = Date.parse('2026-01-05T02:00:10Z');
@@ -123,7 +123,7 @@ test('peers agree on backups and failures after a split, in any order of ops', (
   sync(a, b);
   const { view } = a.ops.toReversed().reduce((fold, op) => applyOps(fold, [op]), emptyFold());
   expect(view.backups).toEqual(b.view.backups);
-  expect(backupProblems(view)).toHaveLength(1);
+  expect([...backupProblems(view)]).toHaveLength(1);
   expect(blobsInReach(view)).not.toContain(FILE.sha256);
 });
 
@@ -143,11 +143,11 @@ test.each(['peer', 'directory'] as const)(
       isEnded: false,
     } as const;
     a.run({ type: 'backup.schedule', schedule });
-    expect(backupProblems(a.view)).toEqual([]);
+    expect([...backupProblems(a.view)]).toEqual([]);
     a.run({ type: 'member.remove', peer: b.id });
-    expect(backupProblems(a.view)).toMatchObject([{ id: 'backup_target_removed' }]);
+    expect([...backupProblems(a.view)]).toMatchObject([{ id: 'backup_target_removed' }]);
     a.run({ type: 'backup.schedule', schedule: { ...schedule, isEnded: true } });
-    expect(backupProblems(a.view)).toEqual([]);
+    expect([...backupProblems(a.view)]).toEqual([]);
   },
 );
 

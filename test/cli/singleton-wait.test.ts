@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { dynoProblems } from '../../src/api/doctor/doctor-dynos.ts';
 import type { SlotKey } from '../../src/ids.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import { NORMAL_WAITS } from '../../src/limits/lease-waits.ts';
@@ -8,6 +7,8 @@ import { appId } from '../ledger/builders.ts';
 import { appOf, dynoOf } from './resources.ts';
 import { runKith } from './run-kith.ts';
 import { StubApi } from './stub-api.ts';
+import type { UnplacedTag } from '../../src/placement/types.ts';
+import { dynoProblems } from '../../src/problems/checks/apps.ts';
 
 test.each(['ps -a blog', 'ps --all'])('%s lists a waiting singleton once', async (line) => {
   await using stub = await StubApi.start();
@@ -24,9 +25,9 @@ test("doctor reports a singleton's wait as an error only if it lasts or needs he
   const slot = `${appId(1)}/web/1` as SlotKey;
   const dynos = [{ slot, phase: 'fetching', since: 0, crashes: 0 }];
   const status = { verdict: 'alive', facts: { dynos, shy: [] } } as unknown as PeerStatus;
-  const severity = (reason: string, now: number): string | undefined =>
-    dynoProblems(emptyFold().view, [status], [{ slot, reason }], now)[0]?.severity;
-  expect(severity(NORMAL_WAITS.abstained, 29_000)).toBe('info');
-  expect(severity(NORMAL_WAITS.abstained, 120_000)).toBe('error');
-  expect(severity('A singleton needs 2 of the 3 peers', 0)).toBe('error');
+  const severity = (tag: UnplacedTag, now: number): string | undefined =>
+    dynoProblems(emptyFold().view, [status], [{ slot, tag, reason: '', peers: [] }], now)[0]?.severity;
+  expect(severity('normal-wait', 29_000)).toBe('info');
+  expect(severity('normal-wait', 120_000)).toBe('error');
+  expect(severity('lease', 0)).toBe('error');
 });

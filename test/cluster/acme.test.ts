@@ -2,7 +2,6 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { DoctorResource } from '../../src/api/doctor/doctor.ts';
 import type { DomainResource } from '../../src/api/routing/domain.ts';
 import type { SniEndpointResource } from '../../src/api/certificates/sni-endpoint.ts';
 import { Pebble } from '../certificates/pebble.ts';
@@ -11,6 +10,7 @@ import { filesWith } from '../helpers/files-with.ts';
 import { useCluster, WAIT_MS } from './cluster.ts';
 import type { Peer } from './peer.ts';
 import { serialShown } from './serial-shown.ts';
+import type { DoctorResource } from '../../src/problems/doctor.ts';
 
 const LONG = { timeout: 480_000 };
 const APP = 'shop';

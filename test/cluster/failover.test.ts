@@ -2,14 +2,14 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import type { DoctorResource } from '../../src/api/doctor/doctor.ts';
 import type { OverviewResource } from '../../src/api/monitoring/overview.ts';
 import type { ServerStatus } from '../../src/api/servers/status-types.ts';
 import type { TokenResource } from '../../src/api/people/token.ts';
-import type { Problem } from '../../src/examination.ts';
 import { deploy } from './apps.ts';
 import { inviteOf, SOON, useCluster } from './cluster.ts';
 import type { Peer } from './peer.ts';
+import type { DoctorResource } from '../../src/problems/doctor.ts';
+import type { Problem } from '../../src/problems/problem-types.ts';
 
 vi.setConfig({ testTimeout: 300_000 });
 

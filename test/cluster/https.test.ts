@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { DoctorResource } from '../../src/api/doctor/doctor.ts';
 import type { HttpsResource } from '../../src/api/certificates/https.ts';
 import { Pebble } from '../certificates/pebble.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { SOON, useCluster, WAIT_MS } from './cluster.ts';
+import type { DoctorResource } from '../../src/problems/doctor.ts';
 
 const LONG = { timeout: 240_000 };
 const WAIT = { withinMs: WAIT_MS, everyMs: 100 };

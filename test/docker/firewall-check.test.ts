@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import type { Problem } from '../../src/examination.ts';
 import type { DynoId } from '../../src/ids.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { dynoSpec } from '../runtimes/dyno-spec.ts';
 import { makeSlug } from '../runtimes/slug.ts';
 import { EngineStage } from './engine-stage.ts';
+import type { Problem } from '../../src/problems/problem-types.ts';
 
 const [INTERNAL, APPS, API, BOUND] = [61_001, 8_001, 5_001, 8_443];
 const LAN = '192.0.2.10';

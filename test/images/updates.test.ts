@@ -9,13 +9,11 @@ import { AgentImages } from '../../agent/images/images.ts';
 import { recordServed } from '../../agent/images/record-served.ts';
 import { saveTrial, undoFailedUpdate } from '../../agent/images/undo-update.ts';
 import { mustFindApp } from '../../src/api/app.ts';
-import { dynoProblems } from '../../src/api/doctor/doctor-dynos.ts';
 import type { BlobId, OpId, PeerId, ProcessType, ReleaseId, VolumeId } from '../../src/ids.ts';
 import { hasServed, judgeUpdate, TRIAL_MS } from '../../src/peer/judge-update.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { ImageTrial } from '../../src/ledger/images/image-types.ts';
 import { wantedSlots } from '../../src/placement/wanted.ts';
-import { findingsIn, pastSubjects } from '../../src/peer/findings/findings.ts';
 import { mayUpdate } from '../../src/images/may-update.ts';
 import type { AnyBuildRequest, BuildOutcome, ImageBuild } from '../../src/interfaces/builds.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
@@ -31,6 +29,9 @@ import { tempDir } from '../helpers/temp-dir.ts';
 import { HostedRegistry, LOGIN } from './hosted-registry.ts';
 import { volumesOf } from '../../src/placement/slot-volumes.ts';
 import { imageDuties } from '../../src/ledger/images/image-duties.ts';
+import { alarmsIn, pastSubjects } from '../../src/problems/alarms.ts';
+import { ignoredFeatures } from '../../src/problems/checks/older-agents.ts';
+import { sightOf } from '../problems/sights.ts';
 
 const NEVER = new AbortController().signal;
 const ANN = { user: 'ann@example.com', request: null };
@@ -215,7 +216,8 @@ test('rejects a deploy while a Docker host runs an older agent, which the doctor
   await expect(deploy()).rejects.toThrow(/older agent/);
   const view = api.localPeer.view();
   const members = new Map(view.members).set('old' as PeerId, { state: 'member', name: 'old' } as never);
-  expect(dynoProblems({ ...view, members }, api.localPeer.peers(), [], 0)).toMatchObject([
+  const ignored = ignoredFeatures({ ...view, members }, api.localPeer.peers());
+  expect(ignored.filter(({ message }) => !message.includes('routing rules'))).toMatchObject([
     { message: expect.stringContaining('ignores container settings') as string },
     { message: expect.stringContaining('unsized dynos') as string },
   ]);
@@ -358,7 +360,7 @@ test('keeps an update whose worker never passed its check, and reports the app a
     } as PeerStatus;
   };
   expect(['web', 'worker'].map((type) => judge(unhealthy(type))?.state)).toEqual(['undone', 'kept']);
-  const findings = findingsIn(api.localPeer.view(), [unhealthy('web')], () => [], 0);
+  const findings = alarmsIn(sightOf(api.localPeer.view(), [unhealthy('web')]), null);
   expect(JSON.stringify(findings)).toContain('app.down');
 });
 

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { linkProblems } from '../../src/api/doctor/doctor-links.ts';
 import type { PipelineId, ProcessType, VolumeId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { groupsOf } from '../../src/ledger/groups/groups-of.ts';
@@ -7,6 +6,7 @@ import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
 import type { Permission } from '../../src/rights.ts';
 import { attach, createAddon, settleAddon } from './addon-builders.ts';
 import { appId, clusterWithApp, createApp, deploy, sealed, sync, TestPeer } from './builders.ts';
+import { linkProblems } from '../../src/problems/checks/access.ts';
 
 const [ADA, BOB] = ['ada@example.com', 'bob@example.com'];
 const PIPELINE = appId(50) as string as PipelineId;

@@ -2,10 +2,10 @@ import dnsPacket, { type Packet, type RecordType } from 'dns-packet';
 import { expect, test } from 'vitest';
 import type { AppId } from '../../src/ids.ts';
 import { parseMessage } from '../../src/local-names/messages.ts';
-import { takenNames } from '../../src/local-names/name-problems.ts';
 import { nextWakeOf } from '../../src/local-names/responder.ts';
 import type { Responder } from '../../src/local-names/responder-state.ts';
 import { HomeNetwork, type Sent, type SimHost } from './home-network.ts';
+import { takenNames } from '../../src/problems/checks/names.ts';
 
 const BLOG = 'blog.local';
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 25) }, (_, seed) => seed);

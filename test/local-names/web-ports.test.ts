@@ -5,8 +5,8 @@ import type { PeerId } from '../../src/ids.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
 import { STANDARD_PORTS } from '../../src/ledger/web-ports/web-port-types.ts';
-import { differingWebPorts } from '../../src/api/doctor/doctor-web-ports.ts';
 import { startApi } from '../api/harness.ts';
+import { differingWebPorts } from '../../src/problems/checks/network.ts';
 
 const router = (...listening: number[]) => ({
   httpPort: 8001,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
-import { bad, good, type Finding } from '../../src/notifications/finding.ts';
+import { bad, good, type Alarm } from '../../src/notifications/alarm.ts';
 import { sendersAmong } from '../../src/notifications/senders.ts';
 import { NEW_NOTIFIER, settleSend, stepNotifier } from '../../src/notifications/step-notifier.ts';
 import { clusterWithApp, sealed } from '../ledger/builders.ts';
@@ -17,9 +17,9 @@ test('beside an older sender, a newer peer sends only the newer events, once eac
   let state = NEW_NOTIFIER;
   let now = 0;
   const sent: string[] = [];
-  const pass = (...findings: Finding[]): void => {
+  const pass = (...alarms: Alarm[]): void => {
     for (const end = now + 120_000; now < end; now += 2_000) {
-      const step = stepNotifier(state, { self, statuses, channels: peer.view.channels, findings }, now);
+      const step = stepNotifier(state, { self, statuses, channels: peer.view.channels, alarms }, now);
       state = step.state;
       for (const send of step.effects.filter((each) => each.tag === 'send')) {
         sent.push(send.message.event);

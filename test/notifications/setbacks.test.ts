@@ -4,15 +4,14 @@ import { expect, test } from 'vitest';
 import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { HostSetbacks } from '../../agent/notifications/host-setbacks.ts';
 import { examineAll, serveExaminations } from '../../agent/peer/examination-calls.ts';
-import { setbackProblem } from '../../src/api/unattended/setback-problem.ts';
-import { withFailure } from '../../src/api/unattended/setback.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
 import { TOLD_CHARS_MAX } from '../../src/ledger/notifications/notify-bodies.ts';
-import { withHint } from '../../src/notifications/alarms.ts';
 import { MemoryMesh } from '../blobs/memory-mesh.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
+import { withHint } from '../../src/problems/alarms.ts';
+import { workProblem } from '../../src/problems/checks/failing-work.ts';
 
 const log = pino({ level: 'silent' });
 const STACK = { kind: 'stack', key: '' } as const;
@@ -57,9 +56,7 @@ test('reports a duty only while this peer has it', async () => {
 });
 
 test("keeps one alarm for an app's image when its settings change", () => {
-  const about = (key: string) =>
-    setbackProblem(emptyFold().view, 'ash', withFailure(undefined, { kind: 'image', key }, '', true, 0))
-      ?.about;
+  const about = (key: string) => workProblem(emptyFold().view, 'ash', { kind: 'image', key }, '')?.about;
   expect(about('image/blog/1')).toBe(about('image/blog/2'));
   expect(about('image/blog/1')).not.toBe(about('image/shop/1'));
 });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { unattendedProblems } from '../../src/api/unattended/doctor-unattended.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
 import type { View } from '../../src/ledger/view.ts';
-import { withAlarms } from '../../src/notifications/alarms.ts';
 import { bareApp } from '../helpers/bare-app.ts';
+import { alarmsOf } from '../../src/problems/alarms.ts';
+import { unattendedProblems } from '../../src/problems/checks/work.ts';
 
 const WHY = 'Refused by https://me:hunter2@a.example';
 const FINE = { trouble: null, deploy: null };
@@ -34,7 +34,7 @@ test.each([
   const view: View = { ...emptyFold().view, ...fields };
   const problems = unattendedProblems(view, 1);
   expect(JSON.stringify(problems)).not.toContain('hunter2');
-  expect(withAlarms([], { problems, silent: new Set() }, view.channels)).toMatchObject([
+  expect(alarmsOf([], [], { problems, silent: new Set() }, view.channels)).toMatchObject([
     { notice: { event, text: expect.stringMatching(/^Refused by .*`kith /) } },
   ]);
 });

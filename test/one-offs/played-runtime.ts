@@ -94,7 +94,7 @@ export function openStage(): Stage {
     when: new Changes().when,
     leases: new OneOffLeases({
       dispatch() {},
-      whyUnleased: () => 'Too few peers',
+      whyUnleased: () => ({ text: 'Too few peers', isNormal: false }),
       files: { path: (dyno) => dyno, read: () => 0, extend() {}, async remove() {} },
     }),
     onUnmounted() {},

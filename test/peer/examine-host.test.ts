@@ -57,8 +57,12 @@ test('reports each check that fails, with its reason', async () => {
 });
 
 test('reports a process runtime that has no sandbox', async () => {
-  const { isolation } = await openSandbox('off', '/nowhere', false, pino({ enabled: false }));
-  const host = { dir: '/nowhere', name: 'attic', runtime: { kind: 'process', isolation } as Runtime };
+  const { kind } = await openSandbox('off', '/nowhere', false, pino({ enabled: false }));
+  const host = {
+    dir: '/nowhere',
+    name: 'attic',
+    runtime: { kind: 'process', lacksNamespaces: kind === 'none' } as Runtime,
+  };
   expect(await examineHost(host, async () => 20)).toMatchObject([{ id: 'no_sandbox', severity: 'warning' }]);
 });
 

@@ -1,9 +1,10 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { sendMessage } from '../../agent/peer/send-message.ts';
-import { hostProblems } from '../../src/api/doctor/doctor-hosts.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { benches, only, type Bench } from './builders.ts';
+import { vitalProblems } from '../../src/problems/diagnose.ts';
+import { sightOf } from '../problems/sights.ts';
 
 async function failTwice(bytes: number, isConnected: boolean): Promise<Bench> {
   const [a, b] = benches(2) as [Bench, Bench];
@@ -18,7 +19,9 @@ async function failTwice(bytes: number, isConnected: boolean): Promise<Bench> {
 }
 
 function problemsOf({ state }: Bench): readonly string[] {
-  return hostProblems(state.fold.view, peerStatusesIn(state), []).map(({ message }) => message);
+  return vitalProblems(sightOf(state.fold.view, peerStatusesIn(state)))
+    .filter(({ id }) => id !== 'peer_not_alive')
+    .map(({ message }) => message);
 }
 
 test.each([

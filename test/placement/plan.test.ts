@@ -58,6 +58,8 @@ test('explains why no peer can take a slot', () => {
   expect(plan.unplaced).toEqual([
     {
       slot: big.slot,
+      tag: 'no-host',
+      peers: expect.arrayContaining(['pi']),
       reason:
         'No peer can run it: 1 has less than 14336 MiB of free memory (at most 100 MiB is free, on "pi"), 1 is draining, 1 is not reachable',
     },

@@ -4,9 +4,9 @@ import { ReviewRequests } from '../../agent/repositories/review-requests.ts';
 import type { BlobId, PipelineId, RepositoryId } from '../../src/ids.ts';
 import type { PullRequest } from '../../src/api/deploys/git-host.ts';
 import { REVIEW_APPS_MAX } from '../../src/api/pipelines/plan-reviews.ts';
-import { unattendedProblems } from '../../src/api/unattended/doctor-unattended.ts';
 import { abandonedDeploy } from '../../src/ledger/repositories/abandoned-deploy.ts';
 import { appId, clusterWithApp, sealed, unsealed } from '../ledger/builders.ts';
+import { unattendedProblems } from '../../src/problems/checks/work.ts';
 
 const A = 'a'.repeat(40);
 const B = 'b'.repeat(40);

@@ -21,7 +21,7 @@ function hints(rules: Partial<Ruleset>, internal: number[] = []): string[] {
   const ruleset = { ...EMPTY, ipv4: JUMP + NAT, ...rules };
   const blocked = { internal, router: [] };
   const findings = { ruleset, bridge: 'kith0', gateway: '172.18.0.1', failure: null, blocked };
-  return firewallProblems('"attic"', findings).map(({ hint }) => hint);
+  return firewallProblems('attic', findings).map(({ hint }) => hint);
 }
 
 const FIREWALLD = table(

@@ -75,5 +75,6 @@ test('without bubblewrap, the isolation summary says "no namespaces"', async () 
   await using temp = await tempDir('kith-isolation-');
   const runtime = await openProcessRuntime({ dir: `${temp.path}/data`, log, bubblewrap: 'off' });
   expect(runtime.isolation).toMatch(/^own session.*no namespaces.*no disk limit$/);
+  expect(runtime.lacksNamespaces).toBe(true);
   await runtime.shutdown();
 });

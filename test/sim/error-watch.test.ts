@@ -5,6 +5,9 @@ import type { Sample } from '../../src/metrics/history.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { SimNotifications } from './sim-notifications.ts';
 import { Stage } from './stage.ts';
+import { vitalProblems } from '../../src/problems/diagnose.ts';
+import type { OwnSight } from '../../src/problems/sight.ts';
+import { alarmsAbout, sightOf } from '../problems/sights.ts';
 
 test.each([
   ['60/100 60/100 60/100 0/9000', 'failing'],
@@ -31,6 +34,9 @@ test('sums the answers of all routers, and ignores those from maintenance mode',
     { history: async () => new Map(histories.map(({ peer, samples }) => [peer, samples])) },
   );
   let now = 0;
+  const sight = (errorRates: OwnSight['errorRates']) =>
+    sightOf(sender.state.fold.view, peerStatusesIn(sender.state), { errorRates });
+  const listed = async () => vitalProblems(sight(await watch.freshRates(now)));
   /** One router sees only successes, and the other only errors. */
   const pass = async (minutes: number, successes: number, errors: number): Promise<string | undefined> => {
     for (let left = minutes; left > 0; left -= 1) {
@@ -38,17 +44,15 @@ test('sums the answers of all routers, and ignores those from maintenance mode',
       histories[1]?.samples.push({ apps: { [app]: [0, 0, 0, 0, 0, 0, errors] } } as unknown as Sample);
       await watch.look((now += 60_000));
     }
-    return watch.findings()[0]?.state;
+    return alarmsAbout(/^errors/, sight(watch.rates))[0]?.state;
   };
   expect(await pass(4, 90, 10)).toBe('good');
   stage.do(sender, { type: 'app.update', app, maintenance: true });
   expect(await pass(5, 0, 100)).toBe('unclear');
   stage.do(sender, { type: 'app.update', app, maintenance: false });
   await pass(3, 0, 0);
-  expect(await watch.problems(now)).toEqual([]);
+  expect(await listed()).toEqual([]);
   expect(await pass(3, 10, 90)).toBe('bad');
-  expect(await watch.problems(now)).toMatchObject([
-    { message: expect.stringContaining('270 of its last 300') },
-  ]);
+  expect(await listed()).toMatchObject([{ message: expect.stringContaining('270 of its last 300') }]);
   expect(await pass(1, 100, 0)).toBe('good');
 });

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { groupProblems } from '../../src/api/doctor/doctor-groups.ts';
 import type { AppId, DynoId, ProcessType } from '../../src/ids.ts';
 import { groupsOf, serviceAddress } from '../../src/ledger/groups/groups-of.ts';
 import { groupRoutes, localGroups } from '../../src/peer/routes/group-routes.ts';
@@ -7,6 +6,7 @@ import { EMPTY_INDEX, nextIndex } from '../../src/peer/routes/route-index.ts';
 import type { RouteTarget } from '../../src/routing/table.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
+import { groupProblems } from '../../src/problems/checks/ledger.ts';
 
 const SEEDS = Array.from({ length: Number(process.env.KITH_SIM_SEEDS ?? 2) }, (_, at) => at + 1);
 const DB = { type: 'worker' as ProcessType, names: ['db'], ports: [5432] };
@@ -72,6 +72,6 @@ test.each([
   for (const { view } of stage.peers.map(({ state }) => state.fold)) {
     const groups = [...groupsOf(view).values()];
     expect(groups.map((group) => [group.holders.get(serviceAddress('db'))?.app.name])).toEqual(holders);
-    expect(groupProblems(view, [])).toHaveLength(warnings);
+    expect(groupProblems(view)).toHaveLength(warnings);
   }
 });

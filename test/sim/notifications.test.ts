@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { channelProblems } from '../../src/api/monitoring/channel.ts';
 import { ATTEMPTS_MAX } from '../../src/notifications/step-notifier.ts';
 import { SimNotifications } from './sim-notifications.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
+import { channelProblems } from '../../src/problems/checks/work.ts';
 
 const MINUTE = 60_000;
 /** A twentieth of the seeds of the whole simulator. */

@@ -1,5 +1,4 @@
-import type { Message } from '../../src/notifications/finding.ts';
-import { findingsIn } from '../../src/peer/findings/findings.ts';
+import type { Message } from '../../src/notifications/alarm.ts';
 import { sendersAmong } from '../../src/notifications/senders.ts';
 import {
   LOOK_EVERY_MS,
@@ -12,6 +11,8 @@ import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import type { Step } from '../../src/step.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { Stage } from './stage.ts';
+import { alarmsIn } from '../../src/problems/alarms.ts';
+import { sightOf } from '../problems/sights.ts';
 
 const DELIVERY_MS = 300;
 
@@ -46,8 +47,8 @@ export class SimNotifications {
     if (!peer.isRunning() || clock.now < peer.stalledUntil) return;
     const { view } = peer.state.fold;
     const statuses = peerStatusesIn(peer.state);
-    const findings = findingsIn(view, statuses, () => [], peer.now().wall);
-    const sight = { self: peer.peer, statuses, channels: view.channels, findings };
+    const alarms = alarmsIn(sightOf(view, statuses, { self: peer.peer, now: peer.now().wall }), null);
+    const sight = { self: peer.peer, statuses, channels: view.channels, alarms };
     this.#step(peer, (state) => stepNotifier(state, sight, peer.now().mono));
   }
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { fragileSingletons } from '../../src/api/dynos/placement-rules.ts';
 import { singletonRefusal } from '../../src/peer/older-agents.ts';
 import { SLUG } from '../api/slug.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { playSingleton, restartAgents, SingletonStage, WORKER } from './singleton-stage.ts';
+import { fragileSingletons } from '../../src/problems/checks/apps.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 5) }, (_, i) => i + 1);
 

@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest';
 import { listedDynos } from '../../src/api/dynos/autosleep.ts';
 import type { ProcessType } from '../../src/ids.ts';
-import { findingsIn } from '../../src/peer/findings/findings.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
 import type { RouteTarget } from '../../src/routing/table.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { AFTER_MS, SleepStage } from './sleep-stage.ts';
+import { alarmsIn } from '../../src/problems/alarms.ts';
+import { sightOf } from '../problems/sights.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 4) }, (_, i) => i + 1);
 
@@ -126,7 +127,7 @@ test('a sleeping app is listed as idle and causes no notification', () => {
   const [view, peers] = [state.fold.view, peerStatusesIn(state)];
   const dynos = listedDynos(stage.app(stage.peer(0), stage.id), peers);
   expect(dynos.map((dyno) => `${dyno.name} ${dyno.state}`)).toEqual(['web.1 idle', 'worker.1 idle']);
-  expect(findingsIn(view, peers, () => [], 0).filter((each) => each.state === 'bad')).toEqual([]);
+  expect(alarmsIn(sightOf(view, peers), null).filter((each) => each.state === 'bad')).toEqual([]);
   expect(state.unplaced).toEqual([]);
 });
 

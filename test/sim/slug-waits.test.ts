@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { dynoProblems } from '../../src/api/doctor/doctor-dynos.ts';
 import type { ProcessType } from '../../src/ids.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { OutcomeStage } from './outcome-stage.ts';
 import { SingletonStage } from './singleton-stage.ts';
+import { dynoProblems } from '../../src/problems/checks/apps.ts';
 
 /** A dyno that stops first, on a host that cannot download its second release. */
 function awaitSecondRelease() {

@@ -3,12 +3,7 @@ import type { DockerFact, Verdict } from '../../src/facts.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { buildFailure, buildProgress, packProgress } from '../../src/stack/build-output.ts';
-import {
-  awaitedStack,
-  hostRuntimes,
-  mustNotAwaitStack,
-  runtimeProblems,
-} from '../../src/stack/host-runtimes.ts';
+import { awaitedStack, hostRuntimes, mustNotAwaitStack } from '../../src/stack/host-runtimes.ts';
 import {
   builderOf,
   missingStack,
@@ -16,6 +11,7 @@ import {
   NO_STACK,
   type OrderPeer,
 } from '../../src/stack/stack-order.ts';
+import { runtimeProblems } from '../../src/problems/checks/hosts.ts';
 
 const BLOB = 'b' as BlobId;
 const ORDER = { id: 'first', stacks: ['debian-13'], replaces: [], base: 'debian' };

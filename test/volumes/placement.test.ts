@@ -37,6 +37,8 @@ test('no peer takes over a slot whose volume’s peer is down, and the reason na
   expect(summary(plan)).toEqual([]);
   expect(plan.unplaced).toEqual([
     {
+      tag: 'volume',
+      peers: [expect.any(String)],
       slot: pinned.slot,
       reason:
         'Waiting for its volume "data" on "pi", which is not reachable. If that host is dead, run `kith volumes:recover data -a APP`',

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { dynoProblems } from '../../src/api/doctor/doctor-dynos.ts';
 import { mustFindVolume } from '../../src/api/data/volume.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { PeerId, VolumeId } from '../../src/ids.ts';
@@ -21,6 +20,7 @@ import {
   type TestPeer,
 } from '../ledger/builders.ts';
 import { peerAt } from '../placement/builders.ts';
+import { ignoredFeatures } from '../../src/problems/checks/older-agents.ts';
 
 const [BLOG, PROXY] = [appId(1), appId(2)];
 const id = (n: number): VolumeId => `00000000-0000-4000-8000-00000000000${n}` as VolumeId;
@@ -176,7 +176,7 @@ test('a move may not separate the volumes of running dynos, but may join them', 
 test('the doctor reports an older agent once a volume is shared', () => {
   const [a, b] = twoApps();
   const { facts } = peerAt('old', { peer: b.id, format: 4 });
-  const problems = (): unknown => dynoProblems(a.view, [{ peer: b.id, verdict: 'alive', facts }], [], 0);
+  const problems = (): unknown => ignoredFeatures(a.view, [{ peer: b.id, verdict: 'alive', facts }]);
   expect(problems()).toEqual([]);
   a.run(share('/srv'));
   expect(problems()).toMatchObject([{ message: expect.stringContaining('ignores shared volumes') }]);

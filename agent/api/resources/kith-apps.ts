@@ -31,10 +31,14 @@ function unplaced(request: ApiRequest): Reply<readonly UnplacedResource[]> {
   const app = request.app();
   const found = request.api.localPeer
     .unplaced()
-    .map(({ slot, reason }) => ({ ...slotDyno(request.view(), slot), reason }));
+    .map(({ slot, reason, tag }) => ({ ...slotDyno(request.view(), slot), reason, tag }));
   return ok(
     found
       .filter((slot) => slot.app === app.id)
-      .map(({ type, index, reason }) => ({ dyno: `${type}.${index}`, reason: nameApp(reason, app.name) })),
+      .map(({ type, index, reason, tag }) => ({
+        dyno: `${type}.${index}`,
+        reason: nameApp(reason, app.name),
+        ...(tag === 'normal-wait' && { starts_soon: true }),
+      })),
   );
 }

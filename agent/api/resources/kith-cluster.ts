@@ -1,14 +1,9 @@
 import { PlatformError } from '../../../src/errors.ts';
-import { liveApps } from '../../../src/api/app.ts';
 import { clusterResource } from '../../../src/api/hosts/cluster.ts';
 import type { ClusterResource, InviteResource } from '../../../src/api/hosts/cluster.ts';
-import { withTwins } from '../../../src/api/doctor/doctor-members.ts';
-import { doctorResource } from '../../../src/api/doctor/doctor.ts';
-import type { DoctorResource } from '../../../src/api/doctor/doctor.ts';
 import { isoTime } from '../../../src/api/time.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { clusterEndpoints } from '../../../src/api/endpoints/kith-cluster.ts';
-import { jobProblems } from '../../../src/jobs/job-problems.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
@@ -21,18 +16,10 @@ import {
   FORMAT_WITH_VERIFIED_COPIES,
   FORMAT_WITH_WAYS_IN,
 } from '../../../src/ledger/format.ts';
-import { reservedNameProblems } from '../../../src/api/doctor/doctor-names.ts';
-import { unexaminedProblems } from '../../../src/api/doctor/doctor-hosts.ts';
-import { differingWebPorts } from '../../../src/api/doctor/doctor-web-ports.ts';
-import { mustBeFreeOfKith } from '../../../src/local-names/web-port-problems.ts';
-import { routingProblems } from '../../../src/api/routing/doctor-routing.ts';
-import { serverProblems } from '../../../src/api/servers/doctor-servers.ts';
-import { watchedServers } from '../../../src/api/servers/watched-servers.ts';
-import { copyProblems } from '../../../src/api/survival/doctor-copies.ts';
-import { hostLosses } from '../../../src/api/survival/host-losses.ts';
 import { lossesOf } from './live-copies.ts';
-import { missingSteps } from '../../../src/api/hosts/missing-steps.ts';
-import { damageProblems } from '../../../src/api/survival/doctor-damage.ts';
+import { mustBeFreeOfKith } from '../../../src/local-names/agent-ports.ts';
+import { doctorResource, type DoctorResource } from '../../../src/problems/doctor.ts';
+import { ownSight } from '../../../src/problems/sight.ts';
 
 export const clusterRoutes = [
   route(clusterEndpoints.info, show),
@@ -102,41 +89,7 @@ async function join(
   return show(request);
 }
 
-async function doctor({
-  api: { localPeer, addons, jobs, hostDomain, metrics },
-}: ApiRequest): Promise<Reply<DoctorResource>> {
-  const [examinations, failing] = await Promise.all([localPeer.examine(), metrics.problems()]);
-  const servers = watchedServers(localPeer.view(), localPeer.peers(), addons);
-  const losses = hostLosses(localPeer.view(), localPeer.peers(), servers, Date.now());
-  const found = doctorResource(
-    localPeer.view(),
-    localPeer.peers(),
-    localPeer.unplaced(),
-    examinations,
-    localPeer.self,
-    Date.now(),
-    [
-      ...liveApps(localPeer.view()).flatMap((app) => jobProblems(app, jobs.runsOf)),
-      ...failing,
-      ...unexaminedProblems(localPeer.view(), localPeer.peers(), examinations),
-      ...serverProblems(localPeer.view(), localPeer.peers(), servers),
-      ...copyProblems(localPeer.view(), localPeer.peers(), servers, losses, Date.now()),
-      ...damageProblems(localPeer.view(), localPeer.peers(), Date.now()),
-      ...differingWebPorts(localPeer.view(), localPeer.peers()),
-      ...reservedNameProblems(localPeer.view(), localPeer.peers(), hostDomain),
-      ...routingProblems(localPeer.view(), localPeer.peers(), hostDomain),
-    ],
-  );
-  const problems = found.problems.map(({ id, severity, message, hint, remedy }) => ({
-    id,
-    severity,
-    message,
-    hint,
-    remedy,
-  }));
-  const missing = missingSteps(
-    localPeer.view(),
-    servers.map(({ app }) => app.id),
-  );
-  return ok(withTwins({ ...found, problems, losses, missing }, localPeer.twins()));
+async function doctor({ api }: ApiRequest): Promise<Reply<DoctorResource>> {
+  const [examinations, errorRates] = await Promise.all([api.localPeer.examine(), api.metrics.errorRates()]);
+  return ok(doctorResource(ownSight(api, errorRates, Date.now()), examinations));
 }

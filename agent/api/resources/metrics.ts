@@ -1,12 +1,9 @@
 import type { z } from 'zod';
 import { seesAllApps, visibleApps } from '../../../src/api/access.ts';
 import { metricsEndpoints, metricsQuery } from '../../../src/api/endpoints/metrics.ts';
-import { METRICS_RANGES } from '../../../src/api/monitoring/metrics.ts';
 import type {
   AppMetricsResource,
-  AppSeries,
   MetricsFrame,
-  MetricsRange,
   MetricsResource,
 } from '../../../src/api/monitoring/metrics.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
@@ -24,6 +21,7 @@ import { lossesOf } from './live-copies.ts';
 import { volumeResource, volumesOf } from '../../../src/api/data/volume.ts';
 import type { WatchedData } from '../../../src/metrics/volume-families.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
+import { METRICS_RANGES, type AppSeries, type MetricsRange } from '../../../src/metrics/series-types.ts';
 
 /** Keeps a peer's reply for a day of busy apps below its limit of 1 MiB. */
 const APPS_AT_ONCE = 25;

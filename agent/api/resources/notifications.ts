@@ -6,10 +6,10 @@ import { notificationEndpoints } from '../../../src/api/endpoints/notifications.
 import { PlatformError } from '../../../src/errors.ts';
 import type { Channel } from '../../../src/ledger/notifications/notify-types.ts';
 import { CHANNEL_URL_KEY, parseChannelUrl } from '../../../src/names/channel-url.ts';
-import { pastSubjects } from '../../../src/peer/findings/findings.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { pastSubjects } from '../../../src/problems/alarms.ts';
 
 export const notificationRoutes = [
   route(notificationEndpoints.list, (request) => ok(channelsOf(request).map((each) => shown(request, each)))),

@@ -2,7 +2,6 @@ import { visibleApps } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { publishedPortEndpoints } from '../../../src/api/endpoints/published-ports.ts';
 import {
-  agentsWithoutPorts,
   publishedPortResource,
   type PublishedPortResource,
   type PublishResult,
@@ -14,6 +13,8 @@ import { rangeKey } from '../../../src/ledger/published-ports/port-range.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { agentsWithoutPorts } from '../../../src/problems/checks/network.ts';
+import { problemResource } from '../../../src/problems/problem.ts';
 
 export const publishedPortRoutes = [
   route(publishedPortEndpoints.listAll, (request) =>
@@ -47,7 +48,7 @@ async function publish(
         .flatMap(({ problems }) => problems)
         .filter(({ id }) => id.startsWith('published_port_')),
       ...agentsWithoutPorts(request.view(), localPeer.peers()),
-    ],
+    ].map(problemResource),
   };
   return created(result);
 }

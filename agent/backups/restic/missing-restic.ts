@@ -1,12 +1,13 @@
 import { volumesOfSchedule } from '../../../src/backups/obstacles.ts';
 import { isServerVolume } from '../../../src/backups/restic-rules.ts';
-import type { Problem } from '../../../src/examination.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { activeBackupSchedules } from '../../../src/ledger/backups/backup-duties.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { resticVersion } from '../../lib/processes/restic-version.ts';
 import { within } from '../../lib/waiting/within.ts';
+import type { Problem } from '../../../src/problems/problem-types.ts';
+import { problem } from '../../../src/problems/problem.ts';
 
 /** Other peers wait only 3 s for all of a host's findings. */
 const ANSWER_MS = 500;
@@ -28,13 +29,5 @@ export async function missingRestic(view: View, self: PeerId, name: string): Pro
     () => undefined,
   );
   if ((await version.catch(() => 'unknown')) !== null) return null;
-  const effect = hasVolume
-    ? 'its volumes are backed up as whole archives, which stops their dynos'
-    : "it cannot restore restic's backups";
-  return {
-    id: 'no_restic',
-    severity: isUsed ? 'warning' : 'info',
-    message: `"${name}" lacks restic 0.12 or newer, so ${effect}`,
-    hint: `On "${name}": sudo apt install restic${isUsed ? '' : '. Then repeat each schedule with --engine restic'}`,
-  };
+  return problem('no_restic', { host: name, isUsed, hasVolume });
 }

@@ -1,18 +1,16 @@
-import type { Problem } from '../../../src/examination.ts';
 import type { PortTally } from '../../../src/facts.ts';
 import { tallyPorts } from '../../../src/floating/port-tally.ts';
 import type { RouterHandle } from '../../../src/interfaces/router.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { listPorts } from '../../../src/ledger/web-ports/web-port-types.ts';
-import {
-  agentPorts,
-  closedPortProblem,
-  type PortObstacle,
-} from '../../../src/local-names/web-port-problems.ts';
 import { isOut } from '../../../src/peer/membership-part.ts';
 import type { PeerState } from '../../../src/peer/state.ts';
 import type { AgentConfig } from '../../config/config.ts';
 import { listenerOwner } from '../../lib/processes/listener-owner.ts';
+import { agentPorts } from '../../../src/local-names/agent-ports.ts';
+import type { PortObstacle } from '../../../src/problems/kinds/network.ts';
+import type { Problem } from '../../../src/problems/problem-types.ts';
+import { problem } from '../../../src/problems/problem.ts';
 
 type Config = Pick<AgentConfig, 'name' | 'takesWebPorts'>;
 
@@ -50,7 +48,7 @@ export async function webPortProblems(
   const problems: Problem[] = [];
   for (const port of isOut(state) ? [] : listPorts(state.fold.view.webPorts)) {
     const obstacle = listening.includes(port) ? null : await obstacleAt(port);
-    if (obstacle !== null) problems.push(closedPortProblem(config.name, port, obstacle));
+    if (obstacle !== null) problems.push(problem('web_port_closed', { host: config.name, port, obstacle }));
   }
   return problems;
 }

@@ -3,12 +3,12 @@ import { joined, peek } from '../../../src/collections/peek.ts';
 import { afterLoad, ARCHIVE_HEAD_BYTES } from '../../../src/databases/postgres-after-load.ts';
 import { SCRIPT_START } from '../../../src/databases/postgres-contents.ts';
 import { postgresEnvironment } from '../../../src/databases/postgres-environment.ts';
-import { RESTORE_TOO_OLD } from '../../../src/databases/postgres-reset-support.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { readerOf, toolsFor, type PostgresTools } from './postgres-tools.ts';
 import { isWorking, majorAt, mustSeeAllRows } from './postgres-server.ts';
 import { Program, startHere, type IsBusy } from '../program.ts';
 import type { ServerDyno } from '../server-dyno.ts';
+import { RestoreTooOld } from '../../../src/databases/postgres-reset-support.ts';
 
 const DUMP = ['--format=custom', '--no-owner', '--no-privileges', '--no-password', '--lock-wait-timeout=60s'];
 const RESTORE = [
@@ -181,7 +181,7 @@ async function* withoutUnknown(script: AsyncIterable<Uint8Array>, last: string):
   const { head, tail } = await peek(script, PREAMBLE_BYTES_MAX);
   const preamble = head.toString('latin1');
   if (!RESTRICTED.test(preamble)) {
-    throw new PlatformError('unavailable', RESTORE_TOO_OLD, {
+    throw new RestoreTooOld('unavailable', 'pg_restore on this peer is too old to restore this dump safely', {
       hint: 'Update `postgresql-client` on that host, or use another peer',
     });
   }

@@ -20,7 +20,6 @@
 import type { Duplex, Readable } from 'node:stream';
 import { argsOf, hideArgs } from '../../../src/settings/sealed-words.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import type { Problem } from '../../../src/examination.ts';
 import type { DynoId } from '../../../src/ids.ts';
 import type {
   DynoRuntimeEvent,
@@ -65,6 +64,7 @@ import { SlugImages } from './images/slug-images.ts';
 import { measure } from './stats.ts';
 import { tryDyno } from './trial.ts';
 import { Sidecars } from './networks/sidecars.ts';
+import type { Problem } from '../../../src/problems/problem-types.ts';
 
 const START_MS_MAX = 60_000;
 /** Longer than the agent takes to record the lines it received, so a saved position never skips unsaved lines. */

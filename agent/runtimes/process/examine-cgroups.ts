@@ -1,7 +1,8 @@
-import type { Problem } from '../../../src/examination.ts';
-import { controllerProblem, LIMIT_CONTROLLERS } from '../../../src/limits/controller-problems.ts';
 import { mountedControllers } from './cgroup-hierarchies.ts';
 import type { Cgroups } from './cgroups.ts';
+import { controllerProblems } from '../../../src/problems/checks/hosts.ts';
+import type { LimitController } from '../../../src/problems/kinds/runtimes.ts';
+import type { Problem } from '../../../src/problems/problem-types.ts';
 
 /** An agent that may use no cgroups at all, as in a login shell, reports only what the kernel lacks. */
 export async function examineCgroups(
@@ -9,7 +10,6 @@ export async function examineCgroups(
   cgroups: Pick<Cgroups, 'bounds'> | null,
 ): Promise<readonly Problem[]> {
   const mounted = await mountedControllers();
-  return LIMIT_CONTROLLERS.filter((each) => !(cgroups?.bounds(each) ?? mounted.includes(each))).map((each) =>
-    controllerProblem(host, 'process', each, mounted.includes(each)),
-  );
+  const isMissing = (each: LimitController): boolean => !(cgroups?.bounds(each) ?? mounted.includes(each));
+  return controllerProblems(host, 'process', isMissing, mounted);
 }

@@ -45,8 +45,8 @@ import { SlugStore } from './slug-store.ts';
 import { StatsReader } from './stats.ts';
 import { SLUG_UID, Users } from './users.ts';
 import { findDevices } from '../lib/devices.ts';
-import type { Problem } from '../../../src/examination.ts';
 import { examineCgroups } from './examine-cgroups.ts';
+import type { Problem } from '../../../src/problems/problem-types.ts';
 
 export type ProcessRuntimeOptions = {
   /** The peer's data directory. */ readonly dir: string;
@@ -130,6 +130,10 @@ class ProcessRuntime implements Runtime {
     const kept = new Set(records.map((record) => record.dyno));
     runtime.#tasks.run('clean up after exited dynos', await runtime.#places.findLeftovers(kept));
     return runtime;
+  }
+
+  get lacksNamespaces(): boolean {
+    return this.#parts.sandbox.kind === 'none';
   }
 
   get isolation(): string {

@@ -1,8 +1,4 @@
-import {
-  describeFailover,
-  describeLiveCopy,
-  NOT_CONFIRMED,
-} from '../../../src/api/survival/describe-live-copy.ts';
+import { describeFailover, describeLiveCopy } from '../../../src/api/survival/describe-live-copy.ts';
 import type { ReplicatedResource, VolumeResource } from '../../../src/api/data/volume.ts';
 import type { Client } from '../api/client.ts';
 import { poll } from '../api/poll.ts';
@@ -11,6 +7,7 @@ import type { Context } from '../line/context.ts';
 import type { UpdateProgress } from '../print/screen.ts';
 import { COPY_MS, volumesPath } from './volumes.ts';
 import { unchecked } from '../api/unchecked.ts';
+import { isOlderPreparation } from '../../../src/reports/older-texts.ts';
 
 type Wish = {
   readonly enabled: boolean;
@@ -54,12 +51,12 @@ export function awaitLiveCopy(
     const fault = copy.state === 'unreachable' ? `"${copy.peer?.name}" is not reachable` : copy.problem;
     if (fault === null) healthyAt = now;
     if (now - healthyAt > FAULT_MS_MAX) throw new CliError(`Cannot copy "${name}" now: ${fault}`, { hint });
-    const progress =
-      copy.why_no_failover === NOT_CONFIRMED ? 'preparing its failover' : describeLiveCopy(copy);
+    const isPreparing = copy.prepares_failover ?? isOlderPreparation(copy.why_no_failover);
+    const progress = isPreparing ? 'preparing its failover' : describeLiveCopy(copy);
     update(fault ?? progress, { isLogged: true });
     const isPlaced = peer === undefined || peer === copy.peer?.id || peer === volume.peer.id;
     if (isPlaced && copy.age_seconds !== null && fault === null)
-      return copy.why_no_failover !== NOT_CONFIRMED || now - incompleteAt > CONFIRM_MS_MAX ? volume : null;
+      return !isPreparing || now - incompleteAt > CONFIRM_MS_MAX ? volume : null;
     incompleteAt = now;
     return null;
   };

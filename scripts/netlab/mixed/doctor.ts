@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DoctorResource } from '../../../src/api/doctor/doctor.ts';
-import type { Problem } from '../../../src/examination.ts';
 import type { LabHost } from '../host.ts';
 import { monotonicMs } from '../laptop/plan.ts';
 import { until } from '../until.ts';
 import type { Diagnosis } from './checker.ts';
 import type { Cast, MixedLab } from './mixed-lab.ts';
+import type { DoctorResource } from '../../../src/problems/doctor.ts';
+import type { Problem } from '../../../src/problems/problem-types.ts';
 
 const ASK_EVERY_MS = 5_000;
 const ANSWER_MS = 30_000;

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { parseInvite } from '../../../src/peer/invite-token.ts';
 import type { AddressResource } from '../../../src/api/addresses/address.ts';
 import type { ClusterResource } from '../../../src/api/hosts/cluster.ts';
-import type { DoctorResource } from '../../../src/api/doctor/doctor.ts';
 import { KITH } from '../../lib/agent-process.ts';
 import { kith, must, run, type Ran } from '../../lib/kith.ts';
 import { allAlive } from '../check.ts';
@@ -14,6 +13,7 @@ import { FLOATING, LAPTOP } from '../network.ts';
 import { until } from '../until.ts';
 import { WEB_APP } from '../writers.ts';
 import type { Rounds } from './round.ts';
+import type { DoctorResource } from '../../../src/problems/doctor.ts';
 
 const ADDRESS = FLOATING.ipv4;
 const APP = 'follower';

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DoctorResource } from '../../../src/api/doctor/doctor.ts';
 import { allAlive } from '../check.ts';
 import type { LabHost } from '../host.ts';
 import { holders, soleHolder } from '../laptop/floating.ts';
@@ -11,6 +10,7 @@ import { until } from '../until.ts';
 import { WEB_APP } from '../writers.ts';
 import { failures, floating, report, withoutApi, type Scene } from './floating.ts';
 import type { Rounds } from './round.ts';
+import type { DoctorResource } from '../../../src/problems/doctor.ts';
 
 const NOTICED_MS = 8_000;
 /** An address without renewals has expired and moved by then. */

@@ -1,10 +1,8 @@
-import type { Problem } from '../../examination.ts';
-import { stateOn, stateText } from '../../reports/folder-state.ts';
+import { stateOn } from '../../reports/folder-state.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { privilegesOf } from '../../ledger/containers/privileges.ts';
 import type { View } from '../../ledger/view.ts';
 import { peerRef, type PeerRef } from '../peer-names.ts';
-import type { PeerId } from '../../ids.ts';
 
 export type FolderResource = {
   readonly name: string;
@@ -53,20 +51,4 @@ export function hostsLike<Check extends FolderCheckResource>(
   home: Check,
 ): readonly Check[] {
   return checks.filter((check) => check === home || (home.share !== null && check.share === home.share));
-}
-
-/** Folders that apps use and that a running host has lost. */
-export function folderProblems(view: View, peers: readonly PeerStatus[]): readonly Problem[] {
-  return [...view.folders.keys()].flatMap((name) => {
-    const { hosts, apps } = folderResource(view, peers, name);
-    return hosts
-      .filter(({ state }) => apps.length > 0 && !['ready', 'unreachable', 'unchecked'].includes(state))
-      .map(({ peer, state }) => ({
-        id: 'folder_unavailable',
-        host: peer.id as PeerId,
-        severity: hosts.some((host) => host.state === 'ready') ? 'warning' : 'error',
-        message: `The folder "${name}" ${stateText(state)} on "${peer.name}", so its dynos cannot run there`,
-        hint: `Check its disk or server. If it has moved, run \`kith folders:add ${name} PATH --peer ${peer.name}\``,
-      }));
-  });
 }

@@ -67,7 +67,12 @@ export type RunningDyno = {
   readonly replica?: ReplicaFact | undefined;
 };
 
-export type UnplacedResource = { readonly dyno: string; readonly reason: string };
+export type UnplacedResource = {
+  readonly dyno: string;
+  readonly reason: string;
+  /** Present while the dyno waits for a lease, and needs no help. */
+  readonly starts_soon?: true;
+};
 
 // Heroku's clients know `starting`, `up`, `crashed`, `idle` and `down`. They print other states verbatim.
 const STATES: Readonly<Record<DynoPhase, string>> = {

@@ -6,6 +6,9 @@ import type { PeerResource } from './peer.ts';
 const JOIN_MS = 2 * 60_000;
 
 /** Whether a host was just admitted and has not reported yet. The failure detector takes it for lost. */
-export function isJoining({ state, version, since }: PeerResource, wallMs: number): boolean {
+export function isJoining(
+  { state, version, since }: Pick<PeerResource, 'state' | 'version' | 'since'>,
+  wallMs: number,
+): boolean {
   return state !== 'alive' && version === null && Math.abs(wallMs - Date.parse(since)) < JOIN_MS;
 }

@@ -140,7 +140,7 @@ function peerResource(
   const leaving = current?.draining === true ? leavingVolumes(view, statuses, volumes) : 0;
   return {
     id: member.peer,
-    name: facts === null || facts.name === member.name ? peerRef(view, member.peer).name : facts.name,
+    name: currentName(view, member.peer, facts),
     self: member.peer === self,
     state: stateOf(view, member, status, self),
     version: facts?.version ?? null,
@@ -207,6 +207,13 @@ function runningAt(view: View, { dynos, oneOffs }: PeerFacts): PeerResource['run
     ...dynos.map(({ app, type, index }) => ({ app: nameOf(app), dyno: `${type}.${index}` })),
     ...oneOffs.map(({ app, name }) => ({ app: nameOf(app), dyno: name })),
   ].sort((a, b) => (a.app === b.app ? (a.dyno < b.dyno ? -1 : 1) : a.app < b.app ? -1 : 1));
+}
+
+/** A host may have been renamed since it joined. */
+export function currentName(view: View, peer: PeerId, facts: PeerFacts | null): string {
+  return facts === null || facts.name === view.members.get(peer)?.name
+    ? peerRef(view, peer).name
+    : facts.name;
 }
 
 function stateOf(

@@ -1,6 +1,4 @@
-import type { Problem } from '../../examination.ts';
 import type { Channel } from '../../ledger/notifications/notify-types.ts';
-import type { View } from '../../ledger/view.ts';
 import { describeTarget, type Target } from '../../names/channel-url.ts';
 import { isoTime } from '../time.ts';
 
@@ -36,20 +34,7 @@ export function channelResource(channel: Channel, target: Target): ChannelResour
   };
 }
 
-export function channelProblems({ channels }: View): readonly Problem[] {
-  return [...channels.values()]
-    .filter((channel) => lastMessage(channel)?.error != null)
-    .map((channel) => ({
-      id: 'notification_failed',
-      about: `channel ${channel.id}`,
-      severity: 'warning',
-      message: `The last notification to the channel "${channelName(channel)}" was not delivered`,
-      hint: `See why with \`kith notify\`, and check the channel with \`kith notify:test ${channelName(channel)}\``,
-      remedy: { type: 'test_channel', channel: channel.id },
-    }));
-}
-
-function lastMessage({ told }: Channel): ChannelResource['last_message'] {
+export function lastMessage({ told }: Channel): ChannelResource['last_message'] {
   const last = [...told.values()].sort((a, b) => b.at - a.at).find(({ title }) => title !== null);
   return last?.title == null ? null : { title: last.title, at: isoTime(last.at), error: last.error };
 }

@@ -1,14 +1,11 @@
-import type { Problem } from '../../examination.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { FORMAT_WITH_WAYS_IN } from '../../ledger/format.ts';
 import { insideOf } from '../../ledger/published-ports/inside-port.ts';
-import { portClaims, type PortClaim } from '../../ledger/published-ports/port-claims.ts';
-import { rangeText } from '../../ledger/published-ports/port-range.ts';
+import { type PortClaim } from '../../ledger/published-ports/port-claims.ts';
 import type { Protocol } from '../../ledger/published-ports/published-types.ts';
-import type { View } from '../../ledger/view.ts';
 import { appRef, type AppRef } from '../app.ts';
-import { olderAgents, withDrainHint } from '../dynos/placement-rules.ts';
 import { isoTime } from '../time.ts';
+import type { ProblemResource } from '../../problems/problem-types.ts';
 
 /** A range of ports that every host accepts for a process type. */
 export type PublishedPortResource = {
@@ -28,7 +25,7 @@ export type PublishedPortResource = {
 };
 
 /** The response to publishing, with what the hosts found when they tried to listen. */
-export type PublishResult = PublishedPortResource & { readonly problems: readonly Problem[] };
+export type PublishResult = PublishedPortResource & { readonly problems: readonly ProblemResource[] };
 
 export function publishedPortResource(
   { app, port, lostTo }: PortClaim,
@@ -54,32 +51,4 @@ export function publishedPortResource(
     dynos: { up: up.length, wanted: app.formation.get(type)?.quantity ?? 0 },
     created_at: isoTime(port.since),
   };
-}
-
-/** The problems of published ports that need no look at the hosts. */
-export function publishedPortProblems(view: View, peers: readonly PeerStatus[]): readonly Problem[] {
-  const claims = portClaims(view);
-  const conflicts = claims.flatMap(({ app, port, lostTo }): Problem[] =>
-    lostTo === null
-      ? []
-      : [
-          {
-            id: 'port_published_twice',
-            severity: 'warning',
-            message: `Port ${rangeText(port)} of "${app.name}" has no effect: "${lostTo.app.name}" published ${rangeText(lostTo.port)} first, during a network partition`,
-            hint: `Run \`kith ports:unpublish ${rangeText(port)} -a ${app.name}\`, or unpublish the other`,
-            remedy: { type: 'unpublish_port', app: app.name, protocol: port.protocol, port: port.first },
-          },
-        ],
-  );
-  return claims.length === 0 ? [] : [...conflicts, ...agentsWithoutPorts(view, peers)];
-}
-
-export function agentsWithoutPorts(view: View, peers: readonly PeerStatus[]): readonly Problem[] {
-  return olderAgents(
-    view,
-    peers,
-    'published ports: it accepts none, and its dynos get no traffic from them',
-    FORMAT_WITH_WAYS_IN,
-  ).map(withDrainHint);
 }

@@ -2,9 +2,6 @@ import { formatDuration } from '../../text/duration.ts';
 import type { LiveCopyResource } from './live-copy-types.ts';
 import type { DamagedFile } from '../../reports/mirror.ts';
 
-/** The one reason against a failover that passes by itself. */
-export const NOT_CONFIRMED = 'the other hosts have not confirmed its lease and its copy yet';
-
 /** `on attic, 10s old` */
 export function describeLiveCopy({
   state,

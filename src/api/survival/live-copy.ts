@@ -6,7 +6,6 @@ import { whyNoFailover, whyNoMirror, whyNotMirrorOn, whyNotRunOn } from '../../m
 import { mirrorStatus, type MirrorStatus } from '../../mirrors/mirror-status.ts';
 import { peerRef } from '../peer-names.ts';
 import type { PeerId } from '../../ids.ts';
-import { NOT_CONFIRMED } from './describe-live-copy.ts';
 import type { LiveCopyResource, VerificationResource } from './live-copy-types.ts';
 import type { VerificationFact } from '../../reports/mirror.ts';
 import { isoTime } from '../time.ts';
@@ -24,7 +23,9 @@ export function liveCopyOf(
   const { volume } = owned;
   if (volume.mirror?.isOn !== true) return null;
   const status = mirrorStatus(peers, volume);
-  const why = failsOver(volume) ? whyStays(view, peers, owned, status) : null;
+  const obstacle = failsOver(volume) ? whyStays(view, peers, owned, status) : null;
+  const isPreparing = failsOver(volume) && obstacle === null && !hasWitness(peers, owned);
+  const why = isPreparing ? 'the other hosts have not confirmed its lease and its copy yet' : obstacle;
   return {
     state: stateOf(status),
     peer: status && peerRef(view, status.peer),
@@ -34,6 +35,7 @@ export function liveCopyOf(
     problem: status === null ? whyWaiting(view, peers, owned) : status.problem,
     fails_over: failsOver(volume) && why === null,
     why_no_failover: why,
+    ...(isPreparing && { prepares_failover: true }),
     ...(status?.verification && { verification: verificationResource(status.verification) }),
   };
 }
@@ -85,8 +87,10 @@ function whyStays(
   const trouble = diskTrouble(peers.find(({ peer }) => peer === status.peer)?.facts?.disk);
   if (trouble !== null) return `the disk of its copy ${trouble}`;
   const others = peers.filter(({ peer, verdict }) => verdict === 'alive' && peer !== writerOf(owned.volume));
-  if (others.length <= hosts / 2) return 'the other reachable hosts are not a majority';
-  const roles = owned.volume.mirror?.roles;
-  const hasWitness = roles?.isInSync === true && others.some(({ peer }) => peer === roles.witness);
-  return hasWitness ? null : NOT_CONFIRMED;
+  return others.length <= hosts / 2 ? 'the other reachable hosts are not a majority' : null;
+}
+
+function hasWitness(peers: readonly PeerStatus[], { volume }: OwnedVolume): boolean {
+  const { isInSync = false, witness = null } = volume.mirror?.roles ?? {};
+  return isInSync && witness !== null && witness !== writerOf(volume) && isAlive(peers, witness);
 }

@@ -7,9 +7,9 @@ import { failsOver } from '../../ledger/volumes/holders.ts';
 import type { MirrorWish } from '../../ledger/volumes/mirror-types.ts';
 import { tiedVolumes, type OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { whyNotMirrorOn } from '../../mirrors/mirror-hosts.ts';
-import { olderAgents } from '../dynos/placement-rules.ts';
 import { mustNotBeLost } from '../data/volume.ts';
 import { FAILOVER_HOSTS_MIN, hostCount } from './live-copy.ts';
+import { mustHaveUpgraded } from '../../upgraded.ts';
 
 /** Null keeps the earlier setting. */
 export type WishChange = {
@@ -50,9 +50,7 @@ export function planWishes(
   const startsFailover = wish.failover === 'auto' && !volumes.every(({ volume }) => failsOver(volume));
 
   for (const { app, volume } of added) mustNotBeLost(view, app, volume);
-  const [older] = olderAgents(view, peers, 'live copies', FORMAT_WITH_MIRRORS);
-  if (older !== undefined && (added.length > 0 || startsFailover))
-    throw new PlatformError('conflict', older.message, { hint: older.hint });
+  if (added.length > 0 || startsFailover) mustHaveUpgraded(peers, FORMAT_WITH_MIRRORS, 'live copies');
   if (startsFailover) mustHaveWitness(view, owned);
   const why =
     wish.peer === null || wish.peer === named ? null : whyNotMirrorOn(view, peers, owned, wish.peer);

@@ -1,4 +1,3 @@
-import type { Problem } from '../../examination.ts';
 import type { AppId } from '../../ids.ts';
 import type { Duty } from '../duty.ts';
 import { FORMAT_WITH_FOLLOWERS } from '../format.ts';
@@ -20,12 +19,4 @@ export function serverOfDuty({ key }: Duty): AppId {
 export function keepsHistory({ histories, apps }: View, app: AppId): boolean {
   const server = apps.get(app);
   return histories.get(app)?.isOn === true && server !== undefined && !server.destroyed;
-}
-
-export function historyProblems(view: View): readonly Problem[] {
-  return [...view.histories].flatMap(([app, { problem }]): Problem[] => {
-    if (problem === null || !keepsHistory(view, app)) return [];
-    const message = `The rollback history of "${view.apps.get(app)?.name}" is incomplete: ${problem}`;
-    return [{ id: 'history_incomplete', severity: 'warning', message, hint: 'See `kith pg:history`' }];
-  });
 }

@@ -12,6 +12,13 @@ export const notifyBodies: BodySchemas<NotifyBody> = {
   'notify.told': z.object({
     channel: name,
     subject: name,
-    told: z.object({ serial: count, outages: count, isOpen: z.boolean(), title: line, error: line }),
+    told: z.object({
+      serial: count,
+      outages: count,
+      isOpen: z.boolean(),
+      title: line,
+      error: line,
+      occasion: name.exactOptional(),
+    }),
   }),
 };

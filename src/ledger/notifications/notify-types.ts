@@ -10,6 +10,8 @@ export type Told = {
   readonly outages: number;
   /** Null if the trouble ended without a message. */
   readonly title: string | null;
+  /** Which of the subject's failures the message was about, such as the release `v7`. */
+  readonly occasion?: string;
   /** Why the sender gave up. */
   readonly error: string | null;
 };

@@ -8,18 +8,17 @@
  * The ledger stores the first two as switches beside the safeguards.
  */
 import { PlatformError } from '../../errors.ts';
-import type { Problem } from '../../examination.ts';
 import type { DutyKind } from '../area-types.ts';
 import type { View } from '../view.ts';
 import type { ClusterStanding } from './safeguard-types.ts';
 
 /** After this time, an old host that someone switches on must not displace the restored cluster. */
 const PROVISIONAL_MS = 7 * 24 * 3_600_000;
-const MAKE_REAL = '`kith cluster:set rehearsal=off`';
-const HINT = `To make it the real cluster, stop the original for good, then run ${MAKE_REAL}`;
-const HELD_BACK =
+export const MAKE_REAL = '`kith cluster:set rehearsal=off`';
+export const REHEARSAL_HINT = `To make it the real cluster, stop the original for good, then run ${MAKE_REAL}`;
+export const HELD_BACK =
   'floating addresses, local names, certificate orders and DNS hooks, jobs, notifications, log drains, git hosts, outside add-on providers, and writes to backup targets';
-const MAY_YIELD = 'It becomes a rehearsal if the original hosts return within a week of the restore';
+export const MAY_YIELD = 'It becomes a rehearsal if the original hosts return within a week of the restore';
 
 export const ORIGINAL_UNKNOWN =
   'This backup is too old to say where the original hosts are. If they still run, run `kith cluster:set rehearsal=on` here now';
@@ -47,7 +46,9 @@ export function isRehearsal({ standing }: Pick<View, 'standing'>): boolean {
 
 export function mustBeReal(view: View, action: string): void {
   if (isRehearsal(view))
-    throw new PlatformError('conflict', `Cannot ${action}: this cluster is a rehearsal`, { hint: HINT });
+    throw new PlatformError('conflict', `Cannot ${action}: this cluster is a rehearsal`, {
+      hint: REHEARSAL_HINT,
+    });
 }
 
 /** @param wantsRehearsal null if the user did not say */
@@ -73,25 +74,6 @@ export function standingNotes(standing: ClusterStanding, sign: string | null): r
     return [`This cluster has replaced the original. ${MAY_YIELD}, unless you run ${MAKE_REAL}`];
   return [
     `This cluster is a rehearsal${sign === null ? '' : `, because ${sign}`}. It holds back ${HELD_BACK}. Apps still have their real config vars`,
-    HINT,
-  ];
-}
-
-export function standingProblems({ standing }: View): readonly Problem[] {
-  if (standing === undefined) return [];
-  return [
-    standing === 'rehearsal'
-      ? {
-          id: 'rehearsal',
-          severity: 'warning',
-          message: `This cluster is a rehearsal, so it holds back ${HELD_BACK}`,
-          hint: HINT,
-        }
-      : {
-          id: 'restore_provisional',
-          severity: 'info',
-          message: `This cluster was restored from a backup. ${MAY_YIELD}`,
-          hint: `If they are gone for good, run ${MAKE_REAL}`,
-        },
+    REHEARSAL_HINT,
   ];
 }

@@ -11,7 +11,10 @@ import { awaitingSlugs, busyIn } from '../dynos/busy-dynos.ts';
 /** After this many consecutive crashes, a peer avoids the slot so that another peer can take it. */
 const AVOID_AFTER_CRASHES = 3;
 
-type DynoFacts = Pick<PeerFacts, 'dynos' | 'shy' | 'ends' | 'waits' | 'checkProblems' | 'slugWaits'>;
+type DynoFacts = Pick<
+  PeerFacts,
+  'dynos' | 'shy' | 'ends' | 'waits' | 'normalWaits' | 'checkProblems' | 'slugWaits'
+>;
 
 const factOf = remembered(dynoFact);
 const allFacts = fromValues((life: DynoLife) => (life.state.tag === 'gone' ? [] : [factOf(life)]));
@@ -42,11 +45,15 @@ function endsOf(lives: Iterable<DynoLife>): Pick<PeerFacts, 'ends'> {
   return ends.length === 0 ? {} : { ends: Object.fromEntries(ends) };
 }
 
-function waitsOf(lives: Iterable<DynoLife>): Pick<PeerFacts, 'waits'> {
+function waitsOf(lives: Iterable<DynoLife>): Pick<PeerFacts, 'waits' | 'normalWaits'> {
   const waits = [...lives].flatMap(({ slot, state }) =>
-    state.tag === 'leasing' && state.why !== null ? [[slot.slot, state.why]] : [],
+    state.tag === 'leasing' && state.why !== null ? [{ slot: slot.slot, ...state.why }] : [],
   );
-  return waits.length === 0 ? {} : { waits: Object.fromEntries(waits) };
+  if (waits.length === 0) return {};
+  return {
+    waits: Object.fromEntries(waits.map(({ slot, text }) => [slot, text])),
+    normalWaits: waits.filter(({ isNormal }) => isNormal).map(({ slot }) => slot),
+  };
 }
 
 function slugWaitsOf(lives: readonly DynoLife[]): Pick<PeerFacts, 'slugWaits'> {

@@ -6,7 +6,6 @@ import type { LeaseEvent } from '../../dynos/types.ts';
 import type { DynoId } from '../../ids.ts';
 import { LEASE_MS, newLease, WARNING_MS } from '../../leases/lease.ts';
 import { biddersOf, isReplaced, type Bidder, type Mount } from '../../leases/volume-lease.ts';
-import { PROMISE_MS } from '../../limits/lease-waits.ts';
 import { uptimeOf } from '../../step.ts';
 import { busyDynos } from '../dynos/busy-dynos.ts';
 import { onDyno } from '../dynos/dynos-part.ts';
@@ -14,6 +13,7 @@ import type { PeerEvent } from '../events.ts';
 import { explainEnd } from './lease-obstacle.ts';
 import type { PeerState } from '../state.ts';
 import { withEntry, withoutEntry, type Work } from '../work.ts';
+import { PROMISE_MS, type LeaseWait } from '../../limits/lease-waits.ts';
 
 /** A local dyno that runs on leased volumes, or is ready to. */
 export type Writer = { readonly dyno: DynoId; readonly bidders: readonly Bidder[] };
@@ -102,7 +102,7 @@ function tendGuard(work: Work, writer: Writer): void {
 }
 
 /** Why the last bid for one of these leases failed. */
-export function whyUnleased({ leases }: PeerState, bidders: readonly Bidder[]): string | null {
+export function whyUnleased({ leases }: PeerState, bidders: readonly Bidder[]): LeaseWait | null {
   return bidders.flatMap(({ dyno }) => leases.get(dyno)?.why ?? [])[0] ?? null;
 }
 

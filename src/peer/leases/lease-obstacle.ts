@@ -3,13 +3,13 @@ import type { DynoPhase } from '../../facts.ts';
 import { hasRival } from '../../leases/electorate.ts';
 import type { Bid, Round } from '../../leases/lease.ts';
 import { isTaken } from '../../leases/voter.ts';
-import { NORMAL_VOLUME_WAITS, NORMAL_WAITS } from '../../limits/lease-waits.ts';
 import { verdictOf } from '../../membership/membership.ts';
 import type { WantedSlot } from '../../placement/types.ts';
 import { uptimeOf } from '../../step.ts';
 import type { PeerState } from '../state.ts';
 import type { Work } from '../work.ts';
 import { isReplaced, isVolumeBid, leasableVolumes, type Bidder } from '../../leases/volume-lease.ts';
+import { NORMAL_VOLUME_WAITS, NORMAL_WAITS, type LeaseWait } from '../../limits/lease-waits.ts';
 
 type Words = {
   readonly subject: string;
@@ -22,7 +22,7 @@ type Words = {
  * Why it is useless or unsafe to ask for a new lease now; null if the peer may ask.
  * @param slot the singleton's slot; null for a volume
  */
-export function leaseObstacle({ state, now }: Work, bid: Bid, slot: WantedSlot | null): string | null {
+export function leaseObstacle({ state, now }: Work, bid: Bid, slot: WantedSlot | null): LeaseWait | null {
   const { peers, majority } = state.electorate;
   const reached = peers.filter(
     (peer) =>
@@ -30,21 +30,25 @@ export function leaseObstacle({ state, now }: Work, bid: Bid, slot: WantedSlot |
   );
   const { subject, wayOut, waits } = wordsFor(state, bid);
   if (reached.length < majority) {
-    return `${subject} needs ${majority} of the ${peers.length} peers, but "${state.identity.name}" reaches only ${reached.length}${wayOut}`;
+    return stuck(
+      `${subject} needs ${majority} of the ${peers.length} peers, but "${state.identity.name}" reaches only ${reached.length}${wayOut}`,
+    );
   }
   if (hasRival(state.electorate, state.facts)) {
-    return `${subject} cannot start until more peers have learned which hosts joined or left${wayOut}`;
+    return stuck(`${subject} cannot start until more peers have learned which hosts joined or left${wayOut}`);
   }
-  if (slot !== null && hasPredecessor(state, slot)) return NORMAL_WAITS.stopping;
-  return isTaken(state.voter, bid, uptimeOf(now)) ? waits.taken : null;
+  if (slot !== null && hasPredecessor(state, slot)) return normal(NORMAL_WAITS.stopping);
+  return isTaken(state.voter, bid, uptimeOf(now)) ? normal(waits.taken) : null;
 }
 
 /** Explains a round that found no majority. */
-export function explainDefeat(state: PeerState, bid: Bid, { votes }: Round): string {
+export function explainDefeat(state: PeerState, bid: Bid, { votes }: Round): LeaseWait {
   const { lease, wayOut, waits } = wordsFor(state, bid);
   const cast = new Set(votes.values());
-  if (cast.has('taken')) return waits.taken;
-  return cast.has('abstain') ? waits.abstained : `Too few peers have voted for ${lease}${wayOut}`;
+  if (cast.has('taken')) return normal(waits.taken);
+  return cast.has('abstain')
+    ? normal(waits.abstained)
+    : stuck(`Too few peers have voted for ${lease}${wayOut}`);
 }
 
 export function explainEnd(state: PeerState, bidder: Bidder): string {
@@ -52,6 +56,14 @@ export function explainEnd(state: PeerState, bidder: Bidder): string {
   return isReplaced(state.fold, bidder)
     ? `Another copy takes over ${lease}`
     : `Too few peers renewed ${lease}`;
+}
+
+function normal(text: string): LeaseWait {
+  return { text, isNormal: true };
+}
+
+function stuck(text: string): LeaseWait {
+  return { text, isNormal: false };
 }
 
 function wordsFor({ fold }: PeerState, bidder: Bidder): Words {

@@ -17,6 +17,7 @@ import { explainDefeat, explainEnd, leaseObstacle } from './lease-obstacle.ts';
 import { COUNT_MAX } from '../parsing/read-fields.ts';
 import { answerAsk, followElectorate, releaseBid, tellVoters } from './voter-part.ts';
 import { random, withEntry, withoutEntry, type Work } from '../work.ts';
+import type { LeaseWait } from '../../limits/lease-waits.ts';
 
 /** Obtains and renews the leases of this peer's singleton dynos and volumes; see `src/leases/lease.ts`. */
 export function tendLeases(work: Work): void {
@@ -154,7 +155,7 @@ function lose(work: Work, lease: Lease, round: Round): void {
   wait(work, lease, explainDefeat(work.state, lease, round));
 }
 
-function wait(work: Work, lease: Lease, why: string): void {
+function wait(work: Work, lease: Lease, why: LeaseWait): void {
   keep(work, { ...lease, why, round: null, dueAt: uptimeOf(work.now) + RETRY_MS * (0.5 + 2 * random(work)) });
   onDyno(work, lease.dyno, { tag: 'leaseDenied', why });
 }

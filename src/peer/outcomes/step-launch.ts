@@ -13,11 +13,11 @@ import { wantedFormation } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Failure } from '../../ledger/releases/outcomes/outcome-types.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { DOWN_MS, EXPECTED_MS } from '../../notifications/finding.ts';
 import { knownSlots } from '../../placement/wanted.ts';
 import type { Step } from '../../step.ts';
 import { nameApp } from '../../text/name-app.ts';
 import { shownDynos } from './shown-dynos.ts';
+import { DOWN_MS, EXPECTED_MS } from '../../problems/alarm-rules.ts';
 
 /** After a longer gap between two looks, this agent has stalled, and its facts are stale. */
 const GAP_MS_MAX = 5_000;

@@ -88,6 +88,7 @@ const verification = z.object({
 const mirror = z.object({
   verification: verification.exactOptional(),
   hasLostRounds: z.boolean().exactOptional(),
+  isAhead: z.boolean().exactOptional(),
   isDamaged: z.boolean().exactOptional(),
   copy: z.string().max(64),
   ageSeconds: z.number().min(0).exactOptional(),
@@ -135,6 +136,7 @@ const facts = z.looseObject({
   ends: z.record(z.string().max(300), z.string().max(END_LENGTH_MAX)).exactOptional(),
   waits: z.record(z.string().max(300), z.string().max(1_000)).exactOptional(),
   slugWaits: z.record(z.string().max(64), z.string().max(1_000)).exactOptional(),
+  normalWaits: z.array(z.string().max(300)).exactOptional(),
   checkProblems: z.record(z.string().max(64), z.string().max(1_000)).exactOptional(),
   sleep: z.record(z.string().max(64), nap).exactOptional(),
   portTally: z.object({ tried: z.number().int().min(0), closed: z.number().int().min(0) }).exactOptional(),

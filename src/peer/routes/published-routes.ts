@@ -3,13 +3,13 @@ import { insideOf } from '../../ledger/published-ports/inside-port.ts';
 import { servedClaims, type PortClaim } from '../../ledger/published-ports/port-claims.ts';
 import { overlaps, rangeKey } from '../../ledger/published-ports/port-range.ts';
 import type { PortRange } from '../../ledger/published-ports/published-types.ts';
-import { agentPorts } from '../../local-names/web-port-problems.ts';
 import { isOut } from '../membership-part.ts';
 import { candidatesOf, type RouteIndex } from './route-index.ts';
 import { routePort } from './route-table.ts';
 import type { RouteCandidate } from './route-targets.ts';
 import type { PeerState } from '../state.ts';
 import type { PublishedRoute, RouteTable } from '../../routing/table.ts';
+import { agentPorts } from '../../local-names/agent-ports.ts';
 
 /**
  * The routes of published ports. A removed host has none.

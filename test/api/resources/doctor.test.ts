@@ -1,15 +1,17 @@
 import { expect, test } from 'vitest';
-import type { Examination, Problem } from '../../../src/examination.ts';
 import type { PeerFacts } from '../../../src/facts.ts';
 import type { PeerId, SlotKey } from '../../../src/ids.ts';
 import { emptyFold } from '../../../src/ledger/fold.ts';
 import type { View } from '../../../src/ledger/view.ts';
-import { doctorResource } from '../../../src/api/doctor/doctor.ts';
-import { reuseProblems } from '../../../src/api/doctor/doctor-reuse.ts';
 import { STOPPED_REUSE } from '../../../src/ledger/traffic/stopped-reuse.ts';
 import { routePolicy } from '../../../src/peer/routes/route-policy.ts';
 import { APP_ID, app } from './builders.ts';
 import { dynoFact, peerFacts, wantedSlot } from '../../placement/builders.ts';
+import type { Unplaced } from '../../../src/placement/types.ts';
+import { brokenRules } from '../../../src/problems/checks/network.ts';
+import { diagnose } from '../../../src/problems/diagnose.ts';
+import type { Examination, Problem } from '../../../src/problems/problem-types.ts';
+import { sightOf } from '../../problems/sights.ts';
 
 const [attic, barn, cellar] = ['attic', 'barn', 'cellar'] as PeerId[] as [PeerId, PeerId, PeerId];
 const blog = app();
@@ -24,7 +26,7 @@ const view = {
 function found(
   patches: Partial<Record<string, Partial<PeerFacts>>> = {},
   examinations: readonly Examination[] = [],
-  unplaced: Parameters<typeof doctorResource>[2] = [],
+  unplaced: readonly Unplaced[] = [],
 ): readonly Problem[] {
   const statuses = [attic, barn, cellar].map((peer) => ({
     peer,
@@ -36,7 +38,7 @@ function found(
       ...patches[peer],
     }),
   }));
-  return doctorResource(view, statuses, unplaced, examinations, attic, 0).problems;
+  return diagnose(sightOf(view, statuses, { self: attic, unplaced }), examinations);
 }
 
 const examined = (peer: PeerId, aheadMs = 0, problems: readonly Problem[] = []): Examination => ({
@@ -67,7 +69,7 @@ test('reports a crashing dyno with its last exit, and not also as unplaced', () 
       } as Partial<PeerFacts>,
     },
     [],
-    [{ slot, reason: 'It keeps crashing' }],
+    [{ slot, tag: 'no-host', peers: [], reason: 'It keeps crashing' }],
   );
   expect(problems.map(({ message }) => message)).toEqual([
     'web.1 of "blog" is crashing on "barn": it exited with status 1, 7 times in a row',
@@ -141,7 +143,9 @@ test('reports the clock that differs from the others', () => {
 
 test('includes problems that hosts report about themselves', () => {
   const slow: Problem = { id: 'disk_slow', severity: 'warning', message: 'slow', hint: 'another disk' };
-  expect(found({}, [examined(barn, 0, [slow])])).toEqual([{ ...slow, host: barn }]);
+  expect(found({}, [examined(barn, 0, [slow])])).toEqual([
+    { ...slow, host: barn, involves: { hosts: ['barn'] } },
+  ]);
 });
 
 test('reports an unsent message once, from facts or from an examination', () => {
@@ -154,8 +158,32 @@ test('reports an unsent message once, from facts or from an examination', () => 
 test('names an app whose stray bytes have turned off reuse, until its owner sets the rule', () => {
   const withRule = (value: string) => ({ ...blog, routing: new Map([['keepalive', value]]) });
   expect(routePolicy(withRule(STOPPED_REUSE), [], null).policy?.keepalive).toBe('off');
-  expect(reuseProblems(withRule(STOPPED_REUSE))).toMatchObject([
+  expect([...brokenRules(view, withRule(STOPPED_REUSE))]).toMatchObject([
     { id: 'stray_bytes', hint: expect.stringContaining(`routing:set keepalive=safe -a ${blog.name}`) },
   ]);
-  expect(reuseProblems(withRule('off'))).toEqual([]);
+  expect([...brokenRules(view, withRule('off'))]).toEqual([]);
+});
+
+test('lists a cause before its graver effect, but not a problem of another host', () => {
+  const slot = `${APP_ID}/web.1` as SlotKey;
+  const problems = found(
+    { attic: { draining: true }, barn: { draining: true } },
+    [],
+    [{ slot, tag: 'no-host', reason: '', peers: [barn] }],
+  );
+  expect(problems).toMatchObject([
+    { remedy: { peer: barn } },
+    { id: 'dyno_unplaced' },
+    { remedy: { peer: attic } },
+  ]);
+});
+
+test.each([
+  ['pinned', 'error', 'unpin'],
+  ['backup', 'info', undefined],
+  ['no-host', 'error', undefined],
+] as const)('judges an unplaced dyno by the tag %s, whatever its reason says', (tag, severity, button) => {
+  const slot = `${APP_ID}/web.1` as SlotKey;
+  const [first] = found({}, [], [{ slot, tag, reason: 'Pinned, and is being backed up', peers: [] }]);
+  expect([first?.severity, first?.remedy?.type]).toEqual([severity, button]);
 });

@@ -5,11 +5,13 @@ import type { Member } from '../../../src/ledger/cluster/cluster-types.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
 import { clusterResource } from '../../../src/api/hosts/cluster.ts';
-import { doctorResource } from '../../../src/api/doctor/doctor.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { mustFindPeer, peerResources } from '../../../src/api/hosts/peer.ts';
 import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import { app, APP_ID } from './builders.ts';
+import { doctorResource } from '../../../src/problems/doctor.ts';
+import type { OwnSight } from '../../../src/problems/sight.ts';
+import { sightOf } from '../../problems/sights.ts';
 
 const ids = ['12D3KooWaaaaaa1', '12D3KooWbbbbbb2', '12D3KooWcccccc3'] as PeerId[];
 const [self, other, gone] = ids as [PeerId, PeerId, PeerId];
@@ -143,11 +145,15 @@ test('finds a peer by name, id, unique id prefix or suffix, or ~', () => {
   expect(() => mustFindPeer(peers, 'moon')).toThrow(expect.objectContaining({ code: 'not_found' }));
 });
 
+function doctorAt(ledger: View, statuses: readonly PeerStatus[], more: Partial<OwnSight> = {}) {
+  return doctorResource(sightOf(ledger, statuses, { self, ...more }), []);
+}
+
 test('doctor reports internal port numbers assigned twice during a partition', () => {
   const type = 'db' as ProcessType;
   const port = { type, number: 61_501, wantedNumber: 61_500, openedAt: 0 };
   const blog = app([], { ports: new Map([[type, port]]) });
-  const { problems } = doctorResource({ ...view, apps: new Map([[APP_ID, blog]]) }, [], [], [], self, 0);
+  const { problems } = doctorAt({ ...view, apps: new Map([[APP_ID, blog]]) }, []);
   expect(problems.find(({ id }) => id === 'port_number_taken_twice')?.message).toBe(
     'Internal port 61500 was assigned twice during a network partition: "db" of "blog" now has 61501',
   );
@@ -156,7 +162,7 @@ test('doctor reports internal port numbers assigned twice during a partition', (
 test('doctor reports add-ons that did not get the requested name', () => {
   const addon = { name: 'cache-1a2b', wantedName: 'cache', state: 'provisioned' } as unknown as Addon;
   const blog = app([], { addons: new Map([['a' as AddonId, addon]]) });
-  const { problems } = doctorResource({ ...view, apps: new Map([[APP_ID, blog]]) }, [], [], [], self, 0);
+  const { problems } = doctorAt({ ...view, apps: new Map([[APP_ID, blog]]) }, []);
   expect(problems.find(({ id }) => id === 'addon_name_taken_twice')?.message).toBe(
     'Two add-ons were named "cache" at the same time: the newer one, on "blog", is shown as "cache-1a2b"',
   );
@@ -175,14 +181,9 @@ test('doctor says how to end the drain of a live peer', () => {
     version: '0.1.0',
   };
   const found = (verdict: string) =>
-    doctorResource(
-      view,
-      [{ peer: other, verdict, facts }] as unknown as PeerStatus[],
-      [],
-      [],
-      self,
-      0,
-    ).problems.filter(({ id }) => id === 'peer_drained');
+    doctorAt(view, [{ peer: other, verdict, facts }] as unknown as PeerStatus[]).problems.filter(
+      ({ id }) => id === 'peer_drained',
+    );
   expect(found('alive')).toMatchObject([
     { severity: 'warning', hint: expect.stringContaining('`kith peers:drain cellar --off`') as unknown },
   ]);
@@ -191,8 +192,10 @@ test('doctor says how to end the drain of a live peer', () => {
 
 test('doctor reports dead peers, unplaced dynos and quarantined ops, most severe first', () => {
   const statuses = [{ peer: other, verdict: 'unreachable' as const, facts: null }];
-  const unplaced = [{ slot: `${APP_ID}/web.1` as SlotKey, reason: 'no room' }];
-  const { problems, quarantined, waiting } = doctorResource(view, statuses, unplaced, [], self, 3_600_000);
+  const unplaced = [
+    { slot: `${APP_ID}/web.1` as SlotKey, reason: 'no room', tag: 'no-host', peers: [] },
+  ] as const;
+  const { problems, quarantined, waiting } = doctorAt(view, statuses, { unplaced, now: 3_600_000 });
   expect(problems.map((problem) => [problem.id, problem.severity])).toEqual([
     ['dyno_unplaced', 'error'],
     ['ops_quarantined', 'error'],
@@ -206,12 +209,12 @@ test('doctor reports dead peers, unplaced dynos and quarantined ops, most severe
 
 test('doctor warns about missing ops if no other host can send them', () => {
   const members = new Map([...view.members].filter(([peer]) => peer === self));
-  const { problems } = doctorResource({ ...view, members }, [], [], [], self, 0);
+  const { problems } = doctorAt({ ...view, members }, []);
   expect(problems.find(({ id }) => id === 'ops_waiting')?.severity).toBe('warning');
 });
 
 test('doctor on a removed peer reports the removal first', () => {
-  const [first] = doctorResource(view, [], [], [], gone, 0).problems;
+  const [first] = doctorAt(view, [], { self: gone }).problems;
   expect(first).toMatchObject({ id: 'peer_removed', severity: 'error' });
 });
 
@@ -235,9 +238,7 @@ test('doctor explains failed certificate orders, and allows short-lived certific
   };
   const served = { ...view, apps: new Map([[APP_ID, { ...app(), ...ordering }]]) };
   const found = (now: number) =>
-    doctorResource(served, [], [], [], self, now).problems.filter((each) =>
-      each.id.startsWith('certificate'),
-    );
+    doctorAt(served, [], { now }).problems.filter((each) => each.id.startsWith('certificate'));
   expect(found(900)).toMatchObject([
     { id: 'certificate_not_ordered', severity: 'info', message: expect.stringContaining('wildcard') },
   ]);
@@ -255,7 +256,7 @@ test('doctor reports a certificate that has expired or expires within three week
   const certs = new Map([[id, { id, ...fields, createdAt: 0, updatedAt: 0 }]]);
   const served = { ...view, apps: new Map([[APP_ID, { ...app(), certs }]]) };
   const idsAt = (now: number): readonly string[] =>
-    doctorResource(served, [], [], [], self, now).problems.map((problem) => problem.id);
+    doctorAt(served, [], { now }).problems.map((problem) => problem.id);
   expect(idsAt(78 * day)).not.toContain('certificate_expires');
   expect(idsAt(80 * day)).toContain('certificate_expires');
   expect(idsAt(100 * day)).toContain('certificate_expired');
@@ -265,7 +266,7 @@ test('doctor gives a new host two minutes to report', () => {
   const statuses = [{ peer: other, verdict: 'down' as const, facts: null }];
   const admittedAt = view.members.get(other)?.since.ms ?? 0;
   const found = (afterMs: number): readonly string[] =>
-    doctorResource(view, statuses, [], [], self, admittedAt + afterMs).problems.flatMap(({ id }) =>
+    doctorAt(view, statuses, { now: admittedAt + afterMs }).problems.flatMap(({ id }) =>
       id.startsWith('peer_') ? id : [],
     );
   expect([found(10_000), found(120_000)]).toEqual([['peer_joining'], ['peer_not_alive']]);

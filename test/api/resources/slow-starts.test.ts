@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { slowStarts } from '../../../src/api/doctor/doctor-dynos.ts';
 import { emptyFold } from '../../../src/ledger/fold.ts';
 import { dynoFact, peerAt, wantedSlot } from '../../placement/builders.ts';
+import { slowStarts } from '../../../src/problems/checks/apps.ts';
 
 test('doctor reports only dynos that have not come up for over a minute', () => {
   const dynos = [

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { publishedPortProblems } from '../../../src/api/routing/published-port.ts';
 import type { ProcessType } from '../../../src/ids.ts';
 import { generationOf, listens } from '../../../src/ledger/apps/generation.ts';
 import type { CommandOf } from '../../../src/ledger/command.ts';
@@ -9,6 +8,7 @@ import { parsePortSpec } from '../../../src/routing/published/port-spec.ts';
 import { isLoop } from '../../../src/peer/routes/published-routes.ts';
 import { parsePortKey, writePortKey } from '../../../src/routing/ports/port-key.ts';
 import { appId, clusterWithApp, createApp, deploy, sync, type TestPeer } from '../../ledger/builders.ts';
+import { publishedPortProblems } from '../../../src/problems/checks/network.ts';
 
 const DNS = 'dns' as ProcessType;
 

@@ -5,8 +5,10 @@
  * https://docs.docker.com/engine/network/firewall-nftables/
  */
 import { BlockList, isIPv4 } from 'node:net';
-import type { Problem } from '../../../../src/examination.ts';
 import { nftChains, rulesIn, type NftChain, type Ruleset } from './ruleset.ts';
+import { andMore } from '../../../../src/problems/kinds/shared.ts';
+import type { Problem } from '../../../../src/problems/problem-types.ts';
+import { problem } from '../../../../src/problems/problem.ts';
 
 export type FirewallFindings = {
   readonly ruleset: Ruleset;
@@ -21,23 +23,16 @@ export type FirewallFindings = {
 const PORTS_SHOWN = 3;
 const KEEP_IN_NFT = 'To keep this after a reboot, add the same to /etc/nftables.conf';
 
-/** @param host how messages name the host */
 export function firewallProblems(host: string, findings: FirewallFindings): readonly Problem[] {
   return [unguarded(host, findings), blockedInput(host, findings), noWayOut(host, findings)].filter(
-    (problem) => problem !== null,
+    (each) => each !== null,
   );
 }
 
 function unguarded(host: string, { failure }: FirewallFindings): Problem | null {
   if (failure === null) return null;
-  return {
-    id: 'firewall_rules_missing',
-    severity: 'error',
-    message: `Dynos on ${host} may not be isolated: Kith cannot restore its firewall rules. ${failure}`,
-    hint: failure.includes('incompatible')
-      ? `On ${host}, rename the tables "ip filter" and "ip nat" in /etc/nftables.conf, because iptables needs these names. Then run: sudo systemctl restart nftables docker`
-      : `On ${host}, install iptables and run: sudo modprobe br_netfilter && sudo sysctl -w net.bridge.bridge-nf-call-iptables=1 net.bridge.bridge-nf-call-ip6tables=1`,
-  };
+  // iptables calls a table "incompatible" if nft has written to it.
+  return problem('firewall_rules_missing', { host, failure, hasNameClash: failure.includes('incompatible') });
 }
 
 function blockedInput(host: string, findings: FirewallFindings): Problem | null {
@@ -47,12 +42,8 @@ function blockedInput(host: string, findings: FirewallFindings): Problem | null 
     ...(router.length === 0 ? [] : [`the router (${listOf(router)})`]),
   ];
   if (what.length === 0) return null;
-  return {
-    id: 'firewall_blocks_dynos',
-    severity: internal.length === 0 ? 'warning' : 'error',
-    message: `Dynos on ${host} cannot reach ${what.join(' or ')}`,
-    hint: `On ${host}, ${inputRemedy(findings)}`,
-  };
+  const [ports, steps] = [what.join(' or '), inputRemedy(findings)];
+  return problem('firewall_blocks_dynos', { host, ports, steps, blocksInternal: internal.length > 0 });
 }
 
 function inputRemedy({ ruleset, bridge }: FirewallFindings): string {
@@ -82,22 +73,10 @@ function noWayOut(host: string, findings: FirewallFindings): Problem | null {
   const closed = [ruleset.ipv4, ruleset.other].find((saved) => dropsForwarded(saved, bridge, gateway));
   const isDockerInNft = ruleset.nft.includes('table ip docker-bridges ');
   const isDockers = closed !== undefined && !isDockerInNft && hasSourceNat(closed, gateway);
-  if (isDockers || !hasSourceNat([ruleset.ipv4, ruleset.other, ruleset.nft].join('\n'), gateway)) {
-    return {
-      id: 'docker_rules_missing',
-      severity: 'error',
-      message: `Dynos and builds on ${host} cannot reach the internet: Docker's firewall rules are gone`,
-      hint: `On ${host}, run: sudo systemctl restart docker. This restarts its dynos. If /etc/nftables.conf has "flush ruleset", make it flush only its own tables`,
-    };
-  }
-  const remedy = forwardRemedy(findings, closed);
-  if (remedy === null) return null;
-  return {
-    id: 'firewall_blocks_outbound',
-    severity: 'error',
-    message: `Dynos and builds on ${host} cannot reach the internet: the firewall forwards nothing from ${bridge}`,
-    hint: `On ${host}, run: ${remedy}`,
-  };
+  if (isDockers || !hasSourceNat([ruleset.ipv4, ruleset.other, ruleset.nft].join('\n'), gateway))
+    return problem('docker_rules_missing', { host });
+  const steps = forwardRemedy(findings, closed);
+  return steps === null ? null : problem('firewall_blocks_outbound', { host, bridge, steps });
 }
 
 /** @param closed the rules of the iptables backend that drops forwarded packets, if any */
@@ -159,6 +138,5 @@ function nftInsert({ table, name }: NftChain, rule: string): string {
 }
 
 function listOf(ports: readonly number[]): string {
-  const more = ports.length > PORTS_SHOWN ? ` and ${ports.length - PORTS_SHOWN} more` : '';
-  return `${ports.slice(0, PORTS_SHOWN).join(', ')}${more}`;
+  return `${ports.slice(0, PORTS_SHOWN).join(', ')}${andMore(ports.length - PORTS_SHOWN)}`;
 }

@@ -1,6 +1,6 @@
+import { hostname } from 'node:os';
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import type { Problem } from '../../../../src/examination.ts';
 import type { Place } from '../../../../src/place.ts';
 import { isAway, reasonOf } from '../../../lib/docker/engine.ts';
 import type { Tasks } from '../../../lib/waiting/tasks.ts';
@@ -12,6 +12,8 @@ import { firewallProblems, type FirewallFindings } from './firewall-problems.ts'
 import { blockedPlaces } from './probe-ports.ts';
 import { RulesetReader } from './ruleset-reader.ts';
 import { missingRules, type ExpectedRule, type Ruleset } from './ruleset.ts';
+import type { Problem } from '../../../../src/problems/problem-types.ts';
+import { problem } from '../../../../src/problems/problem.ts';
 
 const CHECK_EVERY_MS = 60_000;
 /** `doctor` waits 2 s for a host's problems. */
@@ -64,17 +66,9 @@ export class FirewallWatch {
   }
 
   knownProblems(host: string): readonly Problem[] {
-    const known = this.#findings === null ? [] : firewallProblems(`"${host}"`, this.#findings);
+    const known = this.#findings === null ? [] : firewallProblems(host, this.#findings);
     if (this.#failuresInRow < QUIET_FAILURES) return known;
-    return [
-      ...known,
-      {
-        id: 'firewall_not_checked',
-        severity: 'warning',
-        message: `Host "${host}" cannot check its firewall, so it would not restore removed rules`,
-        hint: `Search the agent's log there for "could not check the firewall"`,
-      },
-    ];
+    return [...known, problem('firewall_not_checked', { host })];
   }
 
   close(): void {
@@ -125,7 +119,7 @@ export class FirewallWatch {
       this.#findings = { ...findings, blocked: { internal: portsOf(internal), router: portsOf(router) } };
     // A port also fails while the router restarts, so a failure is tested again.
     this.#goodHash = failure === null && blocked?.length === 0 ? hash : '';
-    this.#log(firewallProblems('this host', this.#findings));
+    this.#log(firewallProblems(hostname(), this.#findings));
   }
 
   async #readAndRestore(): Promise<Pick<FirewallFindings, 'ruleset' | 'failure'>> {

@@ -1,0 +1,35 @@
+import type { Notice } from '../problems/alarm-rules.ts';
+
+/** `id` is the same on every peer and in every attempt, so that a receiver can drop a repeat. */
+export type Message = Notice & { readonly id: string; readonly isProblem: boolean };
+
+/**
+ * The state of one subject, such as a host, as this peer sees it now. A subject without an alarm is `gone`.
+ * - `bad`, `good`: a lasting state, reported when it changes
+ * - `once`: an event that has no recovery
+ * - `gone`: the subject no longer exists, which ends its trouble. Without a notice, the message quotes the last one
+ * - `unclear`: the last message stands
+ */
+export type Alarm = {
+  readonly subject: string;
+  /** Recorded with the message. See `Told`. */
+  readonly occasion?: string;
+} & (
+  | { readonly state: 'bad'; readonly notice: Notice; readonly holdMs: number }
+  | { readonly state: 'good' | 'once'; readonly notice: Notice }
+  | { readonly state: 'gone'; readonly notice?: Notice }
+  | { readonly state: 'unclear' }
+);
+
+/** @param holdMs how long the trouble must last before it is reported */
+export function bad(subject: string, holdMs: number, notice: Notice): Alarm {
+  return { subject, state: 'bad', holdMs, notice };
+}
+
+export function good(subject: string, event: string, title: string): Alarm {
+  return { subject, state: 'good', notice: { event, title, text: '' } };
+}
+
+export function unclear(subject: string): Alarm {
+  return { subject, state: 'unclear' };
+}

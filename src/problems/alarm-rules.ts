@@ -1,0 +1,66 @@
+/** What a person reads. `event` is for programs, such as `host.down`. */
+export type Notice = { readonly event: string; readonly title: string; readonly text: string };
+
+/** Each event, and the event that ends it. Null marks a single event. */
+export const RECOVERIES = {
+  'addon.failed': null,
+  'address.down': 'address.up',
+  'app.degraded': 'app.healthy',
+  'app.down': 'app.up',
+  'app.errors': 'app.ok',
+  'backup.failed': 'backup.ok',
+  'build.failed': null,
+  'certificate.expired': null,
+  'certificate.expires': null,
+  'certificate.failed': 'certificate.ok',
+  'channel.failed': 'channel.ok',
+  'cluster.degraded': 'cluster.healthy',
+  'commit.failed': null,
+  'database.damaged': null,
+  'database.down': 'database.up',
+  'database.failover': null,
+  'database.unprotected': 'database.protected',
+  'disk.full': 'disk.ok',
+  'drain.failed': 'drain.ok',
+  'host.degraded': 'host.healthy',
+  'host.down': 'host.up',
+  'job.failed': 'job.ok',
+  'message.unsent': 'message.ok',
+  'release.failed': 'release.ok',
+  'repository.failed': 'repository.ok',
+  'setup.failed': null,
+  'status.failed': 'status.ok',
+  'update.failed': 'update.ok',
+  'update.undone': null,
+  'upgrade.failed': null,
+  'volume.failover': null,
+  'volume.unprotected': 'volume.protected',
+  'work.failed': 'work.ok',
+} as const;
+
+export type AlarmEvent = keyof typeof RECOVERIES;
+
+/** When a kind of problem causes a notification. */
+export type AlarmRule = {
+  readonly event: AlarmEvent;
+  /** How long the problem must last. One that is recorded only after repeated failures needs no hold. */
+  readonly holdMs: number;
+  /** Marks the kinds that `vitalProblems` finds. Their alarm's subject is `TOPIC/ABOUT`. */
+  readonly topic?: string;
+  /** Several hosts may report the same problem. */
+  readonly isShared?: true;
+  /** Facts may give `why` as "CAUSE: OUTPUT". A program's output can hold a secret, so it is not sent. */
+  readonly hidesOutput?: true;
+};
+
+/** Longer than an agent's restart, and than a takeover of dynos. */
+export const DOWN_MS = 60_000;
+
+/** For dynos that are expected to come up: a first start on a slow host, or a volume that is being copied. */
+export const EXPECTED_MS = 15 * 60_000;
+
+/** Longer than a restart, and than the repairs that a host makes by itself. */
+export const REPAIR_MS = 2 * DOWN_MS;
+
+export const HOST_ALARM: AlarmRule = { event: 'host.degraded', holdMs: REPAIR_MS };
+export const CLUSTER_ALARM: AlarmRule = { event: 'cluster.degraded', holdMs: EXPECTED_MS };

@@ -1,0 +1,113 @@
+import { peerRef } from '../../api/peer-names.ts';
+import { ENGINE_NAMES } from '../../api/servers/engines.ts';
+import { mayReturnUnaided, planSwitch } from '../../api/servers/plan-switch.ts';
+import { isScaledToZero } from '../../api/servers/server-status.ts';
+import type { WatchedServer } from '../../api/servers/watched-servers.ts';
+import { hostCount } from '../../api/survival/live-copy.ts';
+import { serverSlug } from '../../databases/servers.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { FORMAT_WITH_FOLLOWERS } from '../../ledger/format.ts';
+import type { View } from '../../ledger/view.ts';
+import { olderAgents } from './older-agents.ts';
+import type { NamedServer, WayOut } from '../kinds/databases.ts';
+import type { Problem } from '../problem-types.ts';
+import { problem } from '../problem.ts';
+
+/** The versions of `services/redis` (see `outside/server-scripts.ts`) that give Redis no right to replay transactions. */
+const LOSSY_SCRIPTS = /^(fe540eba|4819c98b|43969641|b29514df|04f7255f|fab18f09|d65437d8)/;
+
+/** Reports database servers that are down, or would not survive the loss of a host. */
+export function serverProblems(
+  view: View,
+  peers: readonly PeerStatus[],
+  servers: readonly WatchedServer[],
+): readonly Problem[] {
+  const found = servers.flatMap((server) => [
+    ...flawsOf(server),
+    ...outageOf(server, peers),
+    ...gapsOf(server, hostCount(view) <= 1),
+  ]);
+  if (servers.every(({ volume }) => volume.roles === undefined)) return found;
+  const ignored = 'database followers, and may send apps to the wrong copy';
+  return [...found, ...olderAgents(view, peers, ignored, FORMAT_WITH_FOLLOWERS)];
+}
+
+/** The latest change of primary, unless it was planned. */
+export function* promotedServers(view: View, app: App): Generator<Problem> {
+  for (const { roles, replication } of app.volumes.values()) {
+    if (replication === undefined || (roles?.cause !== 'failover' && roles?.cause !== 'forced')) continue;
+    yield problem('database_promoted', {
+      ...ENGINE_NAMES[replication.engine],
+      app: app.name,
+      host: peerRef(view, roles.primary.peer).name,
+      id: `${roles.founder}/${roles.term}/${roles.epoch}`,
+      isForced: roles.cause === 'forced',
+    });
+  }
+}
+
+function* flawsOf(server: WatchedServer): Generator<Problem> {
+  const { primary, follower, epoch } = server.status;
+  if (primary.fault === 'damaged') {
+    const isWhole = follower !== null && follower.state !== 'empty' && follower.fault !== 'damaged';
+    const whole = isWhole ? { host: follower.peer.name, isInSync: follower.in_sync } : null;
+    const copy = `${server.volume.place.copy}/${epoch}`;
+    yield problem('database_damaged', { ...named(server), copy, why: primary.problem, whole });
+  }
+  // An update restarts the server, so an admin chooses the time.
+  if (LOSSY_SCRIPTS.test(serverSlug(server.app)?.commit ?? ''))
+    yield problem('database_scripts_unsafe', named(server));
+}
+
+/** A restart, a switch or a deliberate stop is not an error, because scripts rely on the exit status of `doctor`. */
+function* outageOf(server: WatchedServer, peers: readonly PeerStatus[]): Generator<Problem> {
+  const { app, volume, status, users } = server;
+  const { primary, follower } = status;
+  const isStopped = isScaledToZero(server);
+  if (status.accepts_writes || (isStopped && users.length === 0)) return;
+  const verdict = peers.find(({ peer }) => peer === primary.peer.id)?.verdict ?? 'gone';
+  const isStuck = follower === null ? verdict === 'down' || verdict === 'gone' : !mayReturnUnaided(status);
+  const isBroken = primary.problem !== null && primary.fault !== 'too_many_clients';
+  yield problem('database_down', {
+    ...named(server),
+    volume: volume.name,
+    why: status.why_down,
+    users: users.map(({ name }) => name),
+    fault: primary.fault ?? '',
+    wayOut: isStopped ? { tag: 'scale' } : wayOutOf(server),
+    rejectsWrites: status.rejects_writes === true,
+    needsHelp: !isStopped && (isStuck || isBroken),
+    isCopied: (volume.hold !== null || !volume.ready) && primary.state !== 'unreachable',
+    isMuted: app.maintenance,
+  });
+}
+
+function wayOutOf({ status }: WatchedServer): WayOut {
+  const plan = planSwitch(status, null);
+  if (plan.tag === 'force') return { tag: 'force', to: plan.to.name, mayReturn: mayReturnUnaided(status) };
+  return { tag: status.primary.state === 'unreachable' ? 'recover' : 'wait' };
+}
+
+/** What keeps the server from surviving the loss of its host. */
+function* gapsOf(server: WatchedServer, isAlone: boolean): Generator<Problem> {
+  const { volume, status } = server;
+  const { primary, follower, witness, survives, follows, reason: why } = status;
+  const isDown = !status.accepts_writes;
+  if (volume.replication?.isOn === false || (isDown && follower?.in_sync === true)) return;
+  const given = { ...named(server), why, isDown, isAlone, hosts: follower ? [follower.peer.name] : [] };
+  if (follower === null)
+    yield problem('database_no_follower', { ...given, follows, hasRoles: volume.roles !== undefined });
+  else if (survives === 'no') yield problem('database_follower_behind', given);
+  else if (!isDown && !isAlone) {
+    for (const copy of primary.fault === 'damaged' ? [follower] : [primary, follower])
+      if (copy.problem !== null)
+        yield problem('database_problem', { ...named(server), host: copy.peer.name, why: copy.problem });
+    if (survives !== 'automatic')
+      yield problem('database_no_witness', { ...given, hosts: witness ? [witness.peer.name] : [] });
+  }
+}
+
+function named({ app, engine, status }: WatchedServer): NamedServer {
+  return { ...ENGINE_NAMES[engine], app: app.name, id: app.id, host: status.primary.peer.name };
+}

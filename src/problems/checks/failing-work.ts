@@ -1,0 +1,114 @@
+import { liveApps } from '../../api/app.ts';
+import { channelName } from '../../api/monitoring/channel.ts';
+import type { AddonId, AppId, LogDrainId, VolumeId } from '../../ids.ts';
+import type { Work } from '../../interfaces/setbacks.ts';
+import { findAddonById } from '../../ledger/addons/attachments.ts';
+import { activeBackupSchedules } from '../../ledger/backups/backup-duties.ts';
+import { backupSubjectText } from '../../ledger/backups/describe-backup.ts';
+import { findLogDrain } from '../../ledger/log-drains/drain-duties.ts';
+import type { View } from '../../ledger/view.ts';
+import type { WorkText } from '../kinds/work.ts';
+import type { Given, Problem } from '../problem-types.ts';
+import { problem } from '../problem.ts';
+
+/** Turns a lasting failure of a host's work into a problem. Undefined if the work's subject no longer exists. */
+export function workProblem(view: View, host: string, { kind, key }: Work, why: string): Problem | undefined {
+  // Keys with slashes have the form KIND/SUBJECT/DETAIL.
+  const [, subject = '', detail = ''] = key.split('/');
+  const app = view.apps.get(subject as AppId)?.name ?? subject;
+  const failure = { host, work: `${kind} ${key}`, why };
+  const failing = (text: WorkText | undefined): Problem | undefined =>
+    text && problem('work_failing', { ...failure, text });
+  switch (kind) {
+    case 'addon':
+    case 'provision':
+      return addonProblem(view, key as AddonId, failure, kind === 'provision');
+    case 'channel': {
+      const channel = view.channels.get(key);
+      return channel && problem('notification_failed', { host, id: key, name: channelName(channel) });
+    }
+    case 'drain': {
+      const owner = findLogDrain(view, subject as LogDrainId)?.app;
+      return owner && problem('drain_failing', { ...failure, app: owner.name });
+    }
+    case 'image':
+      // New settings for updates make a new duty. The end of the old one must not read as a recovery.
+      return problem('update_failing', { ...failure, work: `image ${subject}`, app });
+    case 'page':
+      return problem('page_failing', { ...failure, app, page: detail });
+    case 'port':
+      return problem('internal_port_closed', { ...failure, port: key });
+    case 'restore':
+      return problem('restore_unfinished', failure);
+    case 'backup':
+      return failing(backupWording(view, subject, 'start the backup'));
+    case 'prune':
+      return failing(backupWording(view, subject, `delete old ${detail}`));
+    case 'volume':
+      return failing(volumeWording(view, subject as VolumeId, detail));
+    case 'router':
+      return failing({
+        action: key === 'exits' ? 'keep its router running' : 'restart its router',
+        hint: 'Requests to that host fail while its router is down. See router.log in its data directory',
+      });
+    case 'stack':
+      return failing({ action: 'install the stack', hint: 'Check its disk and its Docker Engine' });
+    default: {
+      const actions = {
+        certificate: `renew the certificate for "${subject}"`,
+        wildcard: 'renew the certificate of the cluster domain',
+        collect: `remove unused ${key}`,
+        history: `extend the rollback history of "${app}"`,
+        trial: `finish or undo the update of "${app}"`,
+        launch: `record the outcome of a release of "${app}"`,
+        promotion: 'finish a promotion',
+        repository: `follow the repository of "${app}"`,
+        review: `destroy the stale review app "${app}"`,
+        setup: `set up "${app}"`,
+        task: `finish the task "${key}"`,
+      };
+      return failing({ action: actions[kind] });
+    }
+  }
+}
+
+function addonProblem(
+  view: View,
+  id: AddonId,
+  failure: Given<'host' | 'work' | 'why'>,
+  isGivenUp: boolean,
+): Problem | undefined {
+  const addon = findAddonById(view, id);
+  if (addon === null) return undefined;
+  const { name, service, state } = addon;
+  const app = view.apps.get(addon.app)?.name ?? addon.app;
+  // After a failed restore, a new add-on would lack the data.
+  const again =
+    addon.from === null ? { plan: `${service}:${addon.plan}`, prefix: addon.attachment.name } : null;
+  if (isGivenUp) return problem('addon_given_up', { ...failure, app, name, service, again });
+  const verb = state === 'provisioning' ? 'create' : state === 'provisioned' ? 'change' : 'destroy';
+  const action = `${verb} the add-on "${name}" of "${app}"`;
+  // This also ends when Kith gives up, and its end must not read as a success.
+  const text = { lead: 'keeps trying to', action, hint: 'Check the provider: `kith providers`' };
+  return problem('work_failing', { ...failure, text });
+}
+
+function backupWording(view: View, id: string, action: string): WorkText | undefined {
+  const schedule = activeBackupSchedules(view).find((each) => each.id === id);
+  return (
+    schedule && {
+      action: `${action} of ${backupSubjectText(view, schedule.subject)}`,
+      hint: `Fix the cause, then run \`kith backups:run ${id}\``,
+      remedy: { type: 'run_backup', schedule: id },
+    }
+  );
+}
+
+function volumeWording(view: View, id: VolumeId, verb: string): WorkText {
+  const app = liveApps(view).find(({ volumes }) => volumes.has(id));
+  if (app === undefined) return { action: 'delete the files of a destroyed volume' };
+  return {
+    action: `${verb} the volume "${app.volumes.get(id)?.name}" of "${app.name}"`,
+    hint: `See \`kith volumes -a ${app.name}\``,
+  };
+}

@@ -1,0 +1,165 @@
+import { isStuck } from '../../api/addons/addon-trash.ts';
+import { ownedVolumes } from '../../api/data/volume.ts';
+import { peerRef } from '../../api/peer-names.ts';
+import { ENGINE_NAMES } from '../../api/servers/engines.ts';
+import type { WatchedServer } from '../../api/servers/watched-servers.ts';
+import { describeFiles, describeLiveCopy } from '../../api/survival/describe-live-copy.ts';
+import { listNames } from '../../api/survival/describe-loss.ts';
+import { hostLosses } from '../../api/survival/host-losses.ts';
+import { hostCount, isAlive, liveCopyOf } from '../../api/survival/live-copy.ts';
+import { takeoverOf } from '../../api/survival/takeover.ts';
+import { followCommand, PROVIDER_VAR } from '../../databases/servers.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import { findAddonById } from '../../ledger/addons/attachments.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { activeBackupSchedules, backupRunsOf } from '../../ledger/backups/backup-duties.ts';
+import type { BackupSchedule } from '../../ledger/backups/backup-types.ts';
+import { backupSubjectText, backupTargetText } from '../../ledger/backups/describe-backup.ts';
+import { failedCheck } from '../../ledger/backups/failed-backups.ts';
+import { keepsHistory } from '../../ledger/history/history-duties.ts';
+import { isRehearsal } from '../../ledger/safeguards/standing.ts';
+import type { View } from '../../ledger/view.ts';
+import { writerOf } from '../../ledger/volumes/holders.ts';
+import { lostWith, mirrorHostName } from '../../ledger/volumes/lost-volume.ts';
+import { recoverCommand, unfinishedRecoveries } from '../../ledger/volumes/recovery.ts';
+import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
+import { mirrorStatus } from '../../mirrors/mirror-status.ts';
+import { mirroredIn } from '../../mirrors/plan-feeds.ts';
+import type { Problem } from '../problem-types.ts';
+import { problem } from '../problem.ts';
+
+/** A server that no provider uses after this time may hold data from elsewhere. */
+const SETUP_MS = 30 * 60_000;
+
+const MENDED_SHOWN_MS = 7 * 24 * 3_600_000;
+
+export function* lostDataProblems(view: View): Generator<Problem> {
+  for (const { app, volume } of ownedVolumes(view)) {
+    const [host, holder] = [lostWith(view, volume), mirrorHostName(view, volume)];
+    if (host !== null) yield problem('volume_lost', { app: app.name, volume: volume.name, host, holder });
+  }
+  for (const { app, volume, recovery } of unfinishedRecoveries(view)) {
+    const closed = recovery.databases.filter(({ stage }) => stage !== 'open');
+    const names = closed.map(({ addon }) => findAddonById(view, addon)?.name ?? addon);
+    const command = recoverCommand(app, volume);
+    yield problem('recovery_unfinished', { app: app.name, volume: volume.name, command, names });
+  }
+  // This includes destroyed apps, whose add-ons are destroyed with them.
+  for (const app of view.apps.values())
+    for (const { id, name, dump } of app.addons.values().filter(isStuck))
+      yield problem('addon_not_stored', { app: app.name, id, name, why: dump?.fault ?? '' });
+}
+
+/** Reports data that depends on one host. This is not an error, because scripts rely on the exit status of `doctor`. */
+export function* uncopiedProblems(
+  view: View,
+  peers: readonly PeerStatus[],
+  servers: readonly WatchedServer[],
+  now: number,
+): Generator<Problem> {
+  const uncopied = Map.groupBy(
+    hostLosses(view, peers, servers, now).flatMap(({ data }) => data.filter(({ copy }) => copy === null)),
+    ({ volume }) => volume,
+  );
+  const hasOtherHosts = hostCount(view) > 1;
+  for (const { app, volume } of ownedVolumes(view)) {
+    const data = uncopied.get(volume.id);
+    if (data === undefined || volume.isSilenced === true || !isAlive(peers, writerOf(volume))) continue;
+    // A follower or live copy that is behind has its own warning.
+    if (volume.roles?.follower != null || (volume.mirror?.isOn === true && hasOtherHosts)) continue;
+    const server = servers.find((each) => each.volume.id === volume.id);
+    const given = {
+      app: app.name,
+      volume: volume.name,
+      host: peerRef(view, writerOf(volume)).name,
+      canCopy: hasOtherHosts && server?.status.obstacle == null,
+      isRehearsal: isRehearsal(view),
+    };
+    if (server !== undefined) {
+      const databases = listNames(data.map(({ name }) => `"${name}"`));
+      const command = followCommand(server.engine);
+      yield problem('database_no_copy', { ...ENGINE_NAMES[server.engine], ...given, databases, command });
+    } else if (!isNewServer({ app, volume }, now)) yield problem('volume_no_copy', given);
+  }
+}
+
+/** A server's setup creates the volume early, and tells the provider last. Until then, it holds no database. */
+function isNewServer({ app, volume }: OwnedVolume, now: number): boolean {
+  return app.config.has(PROVIDER_VAR) && now - volume.createdAt < SETUP_MS;
+}
+
+/** Live copies that do not do what the user asked for, or that could take over. */
+export function liveCopyProblems(view: View, peers: readonly PeerStatus[]): readonly Problem[] {
+  return ownedVolumes(view).flatMap(({ app, volume }) => {
+    const copy = liveCopyOf(view, peers, { app, volume });
+    if (copy === null) return [];
+    const { isDamaged = false, hasLostRounds = false, isAhead = false } = mirrorStatus(peers, volume) ?? {};
+    const [host, holder] = [peerRef(view, writerOf(volume)).name, copy.peer?.name ?? ''];
+    const given = {
+      app: app.name,
+      volume: volume.name,
+      id: volume.id,
+      host,
+      hosts: [holder],
+      state: describeLiveCopy(copy),
+    };
+    if (!isAlive(peers, writerOf(volume))) {
+      if (copy.age_seconds === null) return [];
+      const [ageMs, failsOver] = [copy.age_seconds * 1_000, copy.fails_over];
+      return problem('live_copy_available', { ...given, holder, ageMs, isDamaged, hasLostRounds, failsOver });
+    }
+    // On a single host, the wish for a live copy only waits.
+    if (hostCount(view) <= 1) return [];
+    if (copy.problem !== null) return problem('live_copy_failing', { ...given, why: copy.problem, isAhead });
+    if (copy.state === 'stale' || copy.state === 'unreachable') return problem('live_copy_stale', given);
+    if (copy.state !== 'current')
+      return problem('live_copy_incomplete', { ...given, isCopying: copy.state === 'copying' });
+    const why = copy.why_no_failover;
+    return why === null ? [] : problem('live_copy_no_failover', { ...given, why });
+  });
+}
+
+/** The latest move of each volume, if it may have lost writes. */
+export function* takeoverProblems(view: View, peers: readonly PeerStatus[], app: App): Generator<Problem> {
+  for (const volume of app.volumes.values()) {
+    const takeover = takeoverOf(view, { app, volume });
+    if (takeover === null) continue;
+    const { peer } = takeover.from;
+    // Once the previous host is back, it lists the takeover itself, with the path of its files.
+    const isUnlisted = isAlive(peers, peer) || view.members.get(peer)?.state !== 'member';
+    yield problem('volume_taken_over', { id: `${volume.id}/${volume.place.copy}`, takeover, isUnlisted });
+  }
+}
+
+/** Reports what the verification of live copies has found. */
+export function* damageProblems(view: View, peers: readonly PeerStatus[], now: number): Generator<Problem> {
+  for (const { app, volume } of mirroredIn(view.apps)) {
+    const { mended = [], damaged = [] } = mirrorStatus(peers, volume)?.verification ?? {};
+    const recent = mended.filter(({ at }) => now - at < MENDED_SHOWN_MS);
+    const names = { app: app.name, volume: volume.name };
+    if (damaged.length > 0) yield problem('volume_damaged', { ...names, files: describeFiles(damaged) });
+    if (recent.length > 0) yield problem('volume_mended', { ...names, files: describeFiles(recent) });
+  }
+}
+
+/** Judges each schedule by its latest backup and check, and each rollback history. */
+export function* backupProblems(view: View): Generator<Problem> {
+  for (const schedule of activeBackupSchedules(view)) {
+    const { id, target } = schedule;
+    const [last] = backupRunsOf(view, id);
+    const holder = target.type === 's3' ? undefined : view.members.get(target.peer);
+    const given = { id, backup: scheduleText(view, schedule), hosts: holder ? [holder.name] : [] };
+    const damage = failedCheck(view, schedule);
+    if (holder?.state === 'removed') yield problem('backup_target_removed', given);
+    if (last?.error != null) yield problem('backup_failed', { ...given, why: last.error });
+    if (damage !== null) yield problem('backup_check_failed', { ...given, why: damage });
+    if (last?.file?.isVersioned === true) yield problem('bucket_versioned', given);
+  }
+  for (const [id, { problem: why }] of view.histories)
+    if (why !== null && keepsHistory(view, id))
+      yield problem('history_incomplete', { app: view.apps.get(id)?.name ?? id, id, why });
+}
+
+export function scheduleText(view: View, { subject, target }: BackupSchedule): string {
+  return `The backup of ${backupSubjectText(view, subject)} to ${backupTargetText(view, target)}`;
+}

@@ -1,0 +1,40 @@
+import { missingSteps, type MissingStep } from '../api/hosts/missing-steps.ts';
+import { hostLosses } from '../api/survival/host-losses.ts';
+import type { HostLoss } from '../api/survival/loss-types.ts';
+import { diagnose } from './diagnose.ts';
+import type { Examination, ProblemResource } from './problem-types.ts';
+import { problemResource } from './problem.ts';
+import type { OwnSight } from './sight.ts';
+import { hostRuntimes } from '../stack/host-runtimes.ts';
+import type { HostRuntime } from '../stack/runtime-types.ts';
+
+export type DoctorResource = {
+  readonly problems: readonly ProblemResource[];
+  /** Ops that threw when applied. They are stored and forwarded, but skipped. */
+  readonly quarantined: readonly { readonly op: string; readonly reason: string }[];
+  /** The number of ops whose parents have not arrived yet. */
+  readonly waiting: number;
+  /** Older agents leave it out. */
+  readonly losses?: readonly HostLoss[];
+  /** What is not set up yet. Older agents leave it out. */
+  readonly missing?: readonly MissingStep[];
+  /** Which runtime each host uses, and why. Older agents leave it out. */
+  readonly runtimes?: readonly HostRuntime[];
+};
+
+export function doctorResource(sight: OwnSight, examinations: readonly Examination[]): DoctorResource {
+  const { self, view, statuses, servers, now } = sight;
+  const isRemoved = view.members.get(self)?.state === 'removed';
+  const runtimes = isRemoved ? [] : hostRuntimes(view, statuses);
+  return {
+    problems: diagnose(sight, examinations).map(problemResource),
+    quarantined: isRemoved ? [] : [...view.quarantined].map(([op, reason]) => ({ op, reason })),
+    waiting: isRemoved ? 0 : view.waiting,
+    ...(runtimes.length > 0 && { runtimes }),
+    losses: hostLosses(view, statuses, servers, now),
+    missing: missingSteps(
+      view,
+      servers.map(({ app }) => app.id),
+    ),
+  };
+}

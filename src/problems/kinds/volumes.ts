@@ -1,0 +1,293 @@
+import type { Takeover } from '../../api/survival/takeover.ts';
+import { VERSIONS_HINT } from '../../ledger/backups/failed-backups.ts';
+import { lostVolumeText } from '../../ledger/volumes/lost-volume.ts';
+import { CLUSTER_ALARM, EXPECTED_MS, HOST_ALARM, type AlarmRule } from '../alarm-rules.ts';
+import { HOST_FAULTS } from './shared.ts';
+import type { Description, Given, Kinds } from '../problem-types.ts';
+import type { Remedy } from '../remedy.ts';
+import { formatDuration } from '../../text/duration.ts';
+
+/** `id` is the volume's, and `hosts` has the holder of its live copy. */
+type LiveCopy<More = unknown> = Given<'app' | 'volume' | 'id' | 'state', { hosts: readonly string[] } & More>;
+type Uncopied<More = unknown> = Given<
+  'app' | 'volume' | 'host',
+  { canCopy: boolean; isRehearsal: boolean } & More
+>;
+/** Null if the volume was destroyed. */
+type KnownVolume = Given<'app' | 'volume'> | null;
+type VolumeLost = Given<'app' | 'volume' | 'host', { holder: string | null }>;
+type VolumeTakenOver = Given<
+  'id',
+  {
+    takeover: Omit<Takeover, 'from'>;
+    isUnlisted: boolean;
+    kept?: Given<'host' | 'path', { isTrashed: boolean }>;
+  }
+>;
+type VolumeChangeUnclear = Given<'host' | 'path', { known: KnownVolume; command: string | null }>;
+
+/** The hold outlasts the replacement of a lost holder. */
+const UNPROTECTED: AlarmRule = { event: 'volume.unprotected', topic: 'mirror', holdMs: EXPECTED_MS };
+const BACKUP: AlarmRule = { event: 'backup.failed', topic: 'backup', holdMs: 0 };
+
+export const VOLUME_KINDS = {
+  volume_lost: {
+    subject: 'app',
+    severity: 'error',
+    alarm: CLUSTER_ALARM,
+    describe: ({ app, volume, host, holder }: VolumeLost) => {
+      const { found, hint } = lostVolumeText(app, volume, host, holder);
+      return {
+        about: [volume, app, host, ...(holder === null ? [] : [holder])],
+        what: `The volume "${volume}" of "${app}" ${found}`,
+        hint,
+        remedy: { type: 'recover_volume', app, volume },
+      };
+    },
+  },
+  volume_no_copy: {
+    subject: 'app',
+    severity: 'warning',
+    describe: ({ app, volume, ...given }: Uncopied) => ({
+      what: `The volume "${volume}" of "${app}" has no copy outside "${given.host}"`,
+      ...copyAdvice({ app, volume, ...given }, `kith volumes:replicate ${volume} -a ${app}`, {
+        type: 'replicate_volume',
+        app,
+        volume,
+      }),
+    }),
+  },
+  database_no_copy: {
+    subject: 'app',
+    severity: 'warning',
+    describe: (given: Uncopied<Given<'databases' | 'command' | 'provider'>>) => ({
+      what: `The data in ${given.databases} has no copy outside "${given.host}"`,
+      ...copyAdvice(given, given.command, { type: 'add_follower', provider: given.provider }),
+    }),
+  },
+  live_copy_failing: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: UNPROTECTED,
+    explainedBy: HOST_FAULTS,
+    describe: (given: LiveCopy<{ why: string; isAhead: boolean }>) => ({
+      ...liveCopyText(given, 'is failing'),
+      why: given.why,
+      // A change of host would delete the copy's newer files.
+      ...(given.isAhead && { hint: `See ${infoCommand(given)}`, remedy: undefined }),
+    }),
+  },
+  live_copy_stale: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: UNPROTECTED,
+    explainedBy: HOST_FAULTS,
+    describe: (given: LiveCopy) => liveCopyText(given, 'is not current'),
+  },
+  live_copy_incomplete: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: UNPROTECTED,
+    describe: (given: LiveCopy<{ isCopying: boolean }>) => ({
+      ...liveCopyText(given, 'is not complete yet'),
+      // A first copy can take days.
+      isMuted: given.isCopying,
+      hint: `Follow it with ${infoCommand(given)}`,
+      remedy: undefined,
+    }),
+  },
+  live_copy_no_failover: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: UNPROTECTED,
+    describe: ({ app, volume, id, why }: Given<'app' | 'volume' | 'id' | 'why'>) => ({
+      about: id,
+      what: `The volume "${volume}" of "${app}" would not fail over, because ${why}`,
+      hint: `See "Automatic failover" in docs/live-copies.md. To do without it, run \`kith volumes:replicate ${volume} --failover manual -a ${app}\``,
+      remedy: { type: 'replicate_volume', app, volume },
+    }),
+  },
+  live_copy_available: {
+    subject: 'app',
+    severity: 'warning',
+    explainedBy: ['peer_not_alive'],
+    describe: strandedText,
+  },
+  volume_taken_over: {
+    subject: 'app',
+    severity: 'info',
+    alarm: { event: 'volume.failover', topic: 'takeover', holdMs: 0 },
+    describe: ({ id, takeover, isUnlisted, kept }: VolumeTakenOver) => ({
+      about: id,
+      isUnlisted,
+      what: takeover.title,
+      detail: takeover.loss,
+      hint:
+        kept === undefined
+          ? takeover.whereabouts
+          : `Copy what you need from ${kept.path} on "${kept.host}"${kept.isTrashed ? '. Kith deletes that folder after a week' : ''}`,
+      notice: { event: `volume.${takeover.cause}` },
+    }),
+  },
+  volume_copy_kept: { subject: 'host', severity: 'warning', alarm: HOST_ALARM, describe: keptText },
+  database_copy_kept: { subject: 'host', severity: 'warning', alarm: HOST_ALARM, describe: keptText },
+  volume_damaged: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: CLUSTER_ALARM,
+    describe: ({ app, volume, files }: Given<'app' | 'volume' | 'files'>) => ({
+      about: [volume, app],
+      what: `Kith cannot mend damaged files of ${volumeText({ app, volume })}`,
+      why: files,
+      hint: `See "Damage that remains" in docs/verification.md. Afterwards, run \`kith volumes:replicate ${volume} --verify -a ${app}\``,
+    }),
+  },
+  volume_mended: {
+    subject: 'app',
+    severity: 'info',
+    describe: ({ app, volume, files }: Given<'app' | 'volume' | 'files'>) => ({
+      what: `Kith mended damaged files of ${volumeText({ app, volume })} from the other host`,
+      why: files,
+      hint: 'If this happens again, replace the disk that had the damage',
+    }),
+  },
+  volume_change_unclear: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: HOST_ALARM,
+    describe: ({ host, path, known, command }: VolumeChangeUnclear) => ({
+      about: known === null ? [] : [known.volume, known.app],
+      what: `Files of ${volumeText(known)} changed or vanished, and the cause may be damage`,
+      why: `"${host}" keeps the earlier versions in ${path}`,
+      hint: `Compare them with the volume.${command === null ? '' : ` To put one back, run on "${host}": \`${command}\`.`} Then delete that folder. See "Unclear changes" in docs/verification.md`,
+    }),
+  },
+  volume_took_over_damaged: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: HOST_ALARM,
+    describe: ({ host, path, known }: Given<'host' | 'path', { known: KnownVolume }>) => ({
+      about: known === null ? [host] : [known.volume, known.app, host],
+      what: `The live copy of ${volumeText(known)} had damaged files when it took over. "${host}" lists them in ${path}`,
+      hint: 'Restore them from a backup, or from the folder that the former host keeps (`kith kept`). Then delete the list. See "Put a file back" in docs/verification.md',
+    }),
+  },
+  backup_target_removed: {
+    subject: 'host',
+    severity: 'warning',
+    describe: ({ id, backup }: Given<'id' | 'backup', { hosts: readonly string[] }>) => ({
+      what: `${backup} has lost its target, because that host was removed`,
+      hint: `Schedule it to another target, then run \`kith backups:unschedule ${id}\``,
+      remedy: { type: 'end_schedule', schedule: id },
+    }),
+  },
+  backup_failed: {
+    subject: 'cluster',
+    severity: 'warning',
+    alarm: BACKUP,
+    explainedBy: [...HOST_FAULTS, 'backup_target_removed'],
+    describe: ({ id, backup, why }: Given<'id' | 'backup' | 'why', { hosts: readonly string[] }>) => ({
+      about: id,
+      what: `${backup} failed`,
+      why,
+      hint: `Fix the cause, then run \`kith backups:run ${id}\``,
+      remedy: { type: 'run_backup', schedule: id },
+    }),
+  },
+  backup_check_failed: {
+    subject: 'cluster',
+    severity: 'warning',
+    alarm: BACKUP,
+    describe: ({ id, backup, why }: Given<'id' | 'backup' | 'why'>) => ({
+      about: id,
+      what: `${backup} failed its check`,
+      why,
+      hint: `Check again with \`kith backups:run ${id}\`. To start a new repository, run \`kith backups:unschedule ${id}\` and schedule it again`,
+      remedy: { type: 'run_backup', schedule: id },
+    }),
+  },
+  bucket_versioned: {
+    subject: 'cluster',
+    severity: 'info',
+    describe: ({ backup }: Given<'backup'>) => ({
+      what: `${backup} is in a bucket that keeps deleted files, so --keep frees no space`,
+      hint: VERSIONS_HINT,
+    }),
+  },
+  no_restic: {
+    subject: 'host',
+    severity: 'info',
+    describe: ({ host, isUsed, hasVolume }: Given<'host', { isUsed: boolean; hasVolume: boolean }>) => ({
+      ...(isUsed && { severity: 'warning' }),
+      what: `"${host}" lacks restic 0.12 or newer, so ${hasVolume ? 'its volumes are backed up as whole archives, which stops their dynos' : "it cannot restore restic's backups"}`,
+      hint: `On "${host}": sudo apt install restic${isUsed ? '' : '. Then repeat each schedule with --engine restic'}`,
+    }),
+  },
+} as const satisfies Kinds;
+
+function volumeText(known: KnownVolume): string {
+  return known === null ? 'a destroyed volume' : `volume "${known.volume}" of "${known.app}"`;
+}
+
+function infoCommand({ app, volume }: LiveCopy): string {
+  return `\`kith volumes:info ${volume} -a ${app}\``;
+}
+
+function liveCopyText(given: LiveCopy, verdict: string): Description {
+  const { app, volume, id, state } = given;
+  return {
+    about: id,
+    what: `The live copy of "${volume}" of "${app}" ${verdict} (${state})`,
+    hint: `Kith keeps trying. See ${infoCommand(given)}, or choose another host with \`kith volumes:replicate ${volume} --peer HOST -a ${app}\``,
+    remedy: { type: 'replicate_volume', app, volume },
+  };
+}
+
+/** `command` and `remedy` make a copy on another host. */
+function copyAdvice(given: Uncopied, command: string, remedy: Remedy): Omit<Description, 'what'> {
+  const { app, volume, canCopy } = given;
+  if (!canCopy && given.isRehearsal)
+    return { hint: 'A rehearsal cannot write to backup targets, so keep no new data in it' };
+  const mend = canCopy
+    ? `Keep a copy on another host with \`${command}\``
+    : `Back it up elsewhere with \`kith backups:schedule volume ${volume} --to https://HOST/BUCKET -a ${app}\``;
+  return {
+    hint: `${mend}. To accept the risk, run \`kith volumes:set ${volume} warn=off -a ${app}\``,
+    remedy: canCopy ? remedy : { type: 'schedule_backups', app, volume },
+  };
+}
+
+function strandedText(
+  given: Given<
+    'app' | 'volume' | 'host' | 'holder',
+    { ageMs: number; isDamaged: boolean; hasLostRounds: boolean; failsOver: boolean }
+  >,
+): Description {
+  const { app, volume, host, holder, isDamaged } = given;
+  const flaws = [
+    isDamaged ? '. The copy has damaged files' : '',
+    given.hasLostRounds ? ". The copy's disk has lost writes, so it does not take over by itself" : '',
+  ].join('');
+  const wait = isDamaged ? 'four minutes' : 'a minute (four after a power cut of all hosts)';
+  return {
+    what: `The volume "${volume}" of "${app}" is on "${host}", which is not reachable. Its live copy on "${holder}" is ${formatDuration(given.ageMs)} old${flaws}`,
+    hint: `${given.failsOver ? `Unless the copy takes over within ${wait}, start` : 'Start'} "${host}", which loses nothing. To go on with the copy, run \`kith volumes:recover ${volume} -a ${app}\``,
+    remedy: { type: 'recover_volume', app, volume },
+  };
+}
+
+function keptText(
+  given: Given<'host' | 'id' | 'path', { app: string | undefined; database: Given<'app' | 'name'> | null }>,
+): Description {
+  const { host, app, id, database } = given;
+  const howToRead =
+    database === null
+      ? 'Copy what you need from that folder'
+      : `Open each app's part as a new database, for example with \`kith kept:open ${id} ${database.name} -a ${database.app}\``;
+  return {
+    about: app === undefined ? [host] : [host, app],
+    what: `"${host}" keeps an earlier copy of the data of ${app === undefined ? 'a volume' : `"${app}"`}`,
+    detail: `It may have writes that the current copy lacks: ${given.path}`,
+    hint: `${howToRead}. To delete it: \`kith kept:destroy ${id}\``,
+  };
+}

@@ -1,0 +1,231 @@
+import { CLUSTER_ALARM, DOWN_MS, HOST_ALARM, REPAIR_MS, type AlarmRule } from '../alarm-rules.ts';
+import { DISK_FAULTS } from './shared.ts';
+import type { Description, Given, Kinds } from '../problem-types.ts';
+import type { Remedy } from '../remedy.ts';
+
+/** A host's lasting failure at unattended work. `work` identifies that work. */
+type Failure<Names extends string = never, More = unknown> = Given<
+  'host' | 'work' | Names,
+  { why: string | null } & More
+>;
+type Commit = Given<'app' | 'id' | 'commit', { why: string | null }>;
+type ReleaseFailed = Given<
+  'app' | 'id' | 'release' | 'label' | 'why',
+  { isCommand: boolean; slug: string | null }
+>;
+type SetupFailed = Given<'app' | 'id', { why: string | null; review: Given<'branch' | 'pipeline'> | null }>;
+type AddonGivenUp = Failure<'app' | 'name' | 'service', { again: Given<'plan' | 'prefix'> | null }>;
+
+const WORK: AlarmRule = { event: 'work.failed', holdMs: 0 };
+
+export const WORK_KINDS = {
+  build_failed: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { event: 'build.failed', topic: 'build', holdMs: 0 },
+    describe: ({ app, id, user }: Given<'app' | 'id' | 'user'>) => ({
+      about: id,
+      isUnlisted: true,
+      what: `A build of "${app}" failed`,
+      hint: `${user} started it. See \`kith builds:output ${id} -a ${app}\``,
+    }),
+  },
+  release_failed: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { event: 'release.failed', topic: 'release', holdMs: 0 },
+    describe: ({ app, id, release, label, why, isCommand, slug }: ReleaseFailed) => ({
+      about: id,
+      occasion: { id: release, name: label },
+      // After a failed release command, the earlier release's dynos still run.
+      explainsNothing: isCommand,
+      what: `Release ${label} of "${app}" failed`,
+      why,
+      hint: isCommand
+        ? `See \`kith releases:output ${label} -a ${app}\`. Deploy a fix, or run \`kith releases:retry -a ${app}\``
+        : `See \`kith ps -a ${app}\` and \`kith logs -a ${app}\`. Deploy a fix, or roll back`,
+      remedy:
+        isCommand && slug !== null
+          ? { type: 'retry_release', app, release: label, slug }
+          : { type: 'choose', app, what: 'release' },
+    }),
+  },
+  repository_failing: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { event: 'repository.failed', holdMs: DOWN_MS },
+    describe: ({ app, id, why }: Given<'app' | 'id', { why: string | null }>) => ({
+      about: id,
+      what: `"${app}" cannot deploy from its git host`,
+      why,
+      ...repositoryAdvice(app),
+    }),
+  },
+  repository_status_failing: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { event: 'status.failed', holdMs: REPAIR_MS },
+    describe: ({ app, id, why }: Given<'app' | 'id', { why: string | null }>) => ({
+      about: id,
+      what: `Commit statuses or review apps of "${app}" fail`,
+      why,
+      ...repositoryAdvice(app),
+    }),
+  },
+  commit_build_failed: { subject: 'app', severity: 'warning', describe: commitText },
+  commit_not_fetched: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { event: 'commit.failed', holdMs: 0 },
+    explainedBy: ['repository_failing'],
+    describe: commitText,
+  },
+  setup_failed: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { event: 'setup.failed', holdMs: 0 },
+    describe: ({ app, id, why, review }: SetupFailed) => ({
+      about: id,
+      what: `The ${review === null ? 'app' : 'review app'} "${app}" could not be set up`,
+      why,
+      hint:
+        review === null
+          ? 'No app was left behind. Fix the cause, then run `kith apps:setup` again'
+          : `No app was left behind. Push a fix to "${review.branch}". To see the output, run \`kith review-apps:create -p ${review.pipeline}\` on that branch`,
+    }),
+  },
+  update_undone: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { event: 'update.undone', topic: 'update', holdMs: 0 },
+    describe: ({ app, id, why, isPast }: Given<'app' | 'id', { why: string | null; isPast: boolean }>) => ({
+      about: id,
+      isUnlisted: isPast,
+      what: `An automatic update of "${app}" was undone`,
+      why,
+      hint: `The old image runs. See \`kith logs -a ${app}\``,
+      notice: { title: `An automatic update of "${app}" failed and was undone` },
+    }),
+  },
+  work_failing: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: WORK,
+    explainedBy: DISK_FAULTS,
+    describe: (given: Failure<never, { text: WorkText }>) => workText(given, given.text),
+  },
+  update_failing: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { event: 'update.failed', holdMs: 0 },
+    explainedBy: DISK_FAULTS,
+    describe: ({ app, ...failure }: Failure<'app'>) =>
+      workText(failure, {
+        action: `update the image of "${app}"`,
+        hint: `Kith tries again within a day. To update now, run \`kith deploy IMAGE -a ${app}\``,
+        remedy: { type: 'update_image', app },
+      }),
+  },
+  page_failing: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { ...WORK, isShared: true },
+    describe: ({ app, page, ...failure }: Failure<'app' | 'page'>) =>
+      workText(failure, {
+        action: `fetch the ${page} of "${app}"`,
+        hint: `Check \`kith config:get ${page} -a ${app}\``,
+      }),
+  },
+  internal_port_closed: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: HOST_ALARM,
+    describe: (given: Failure<'port'>) =>
+      workText(given, {
+        action: `listen on internal port ${given.port}`,
+        hint: 'Stop the program that has the port on that host',
+      }),
+  },
+  restore_unfinished: {
+    subject: 'cluster',
+    severity: 'warning',
+    alarm: CLUSTER_ALARM,
+    describe: (given: Failure) =>
+      workText(given, {
+        action: 'finish the restore of the cluster',
+        hint: 'Fix the cause. Then repeat the restore on that host, or restart its agent',
+      }),
+  },
+  addon_given_up: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { event: 'addon.failed', holdMs: 0 },
+    describe: ({ app, name, service, again, ...failure }: AddonGivenUp) =>
+      workText(failure, {
+        action: `create the add-on "${name}" of "${app}"`,
+        hint: `Kith has given up. Fix the cause, then run \`kith addons:create ${service} -a ${app}\``,
+        ...(again && { remedy: { type: 'create_addon', app, ...again } }),
+      }),
+  },
+  drain_failing: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { event: 'drain.failed', holdMs: DOWN_MS / 2 },
+    describe: ({ app, ...failure }: Failure<'app'>) =>
+      workText(failure, {
+        action: `deliver the log of "${app}" to a log drain`,
+        hint: `Check the receiver, and its URL in \`kith drains -a ${app}\``,
+      }),
+  },
+  notification_failed: {
+    subject: 'cluster',
+    severity: 'warning',
+    alarm: { event: 'channel.failed', holdMs: 0, isShared: true },
+    describe: ({ id, name, host }: Given<'id' | 'name', { host?: string }>) => ({
+      about: `channel ${id}`,
+      remedy: { type: 'test_channel', channel: id },
+      ...(host === undefined
+        ? {
+            what: `The last notification to the channel "${name}" was not delivered`,
+            hint: `See why with \`kith notify\`, and check the channel with \`kith notify:test ${name}\``,
+          }
+        : {
+            what: `Host "${host}" cannot deliver notifications to the channel "${name}"`,
+            hint: `See why with \`kith notify:test ${name}\``,
+          }),
+    }),
+  },
+} as const satisfies Kinds;
+
+/** `action` follows `lead`, which is "cannot" by default. */
+export type WorkText = Given<'action', { lead?: string; hint?: string; remedy?: Remedy }>;
+
+function workText(
+  { host, work, why }: Failure,
+  { lead = 'cannot', action, ...advice }: WorkText,
+): Description {
+  return {
+    about: work,
+    what: `Host "${host}" ${lead} ${action}`,
+    why,
+    hint: `See the agent's log on "${host}"`,
+    ...advice,
+  };
+}
+
+function repositoryAdvice(app: string): Omit<Description, 'what'> {
+  return {
+    hint: `See \`kith repo -a ${app}\`. After a fix, retry with \`kith repo:deploy -a ${app}\``,
+    remedy: { type: 'deploy_repository', app },
+  };
+}
+
+function commitText({ app, id, commit, why }: Commit): Description {
+  return {
+    about: `${id} ${commit}`,
+    what: `Commit ${commit.slice(0, 8)} of "${app}" was not deployed`,
+    why,
+    hint: `See \`kith repo -a ${app}\`. Push a fix, or retry with \`kith repo:deploy -a ${app}\``,
+    remedy: { type: 'deploy_repository', app },
+  };
+}

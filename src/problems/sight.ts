@@ -1,0 +1,58 @@
+import { watchedServers, type ServerApps, type WatchedServer } from '../api/servers/watched-servers.ts';
+import type { PeerFacts } from '../facts.ts';
+import type { AppId, PeerId } from '../ids.ts';
+import type { LocalPeer, PeerStatus, Twins } from '../interfaces/local-peer.ts';
+import type { RunsOf } from '../jobs/run-types.ts';
+import type { View } from '../ledger/view.ts';
+import type { ErrorRate } from '../metrics/error-rate.ts';
+import type { Unplaced } from '../placement/types.ts';
+
+/** What every peer knows without asking the others. */
+export type OwnSight = {
+  readonly self: PeerId;
+  readonly view: View;
+  readonly statuses: readonly PeerStatus[];
+  readonly unplaced: readonly Unplaced[];
+  readonly twins: Twins;
+  readonly servers: readonly WatchedServer[];
+  readonly runsOf: RunsOf;
+  readonly hostDomain: string | null;
+  /** The latest that this peer has collected. */
+  readonly errorRates: ReadonlyMap<AppId, ErrorRate>;
+  /** Wall-clock ms. */
+  readonly now: number;
+};
+
+/** The parts of an agent that `kith doctor` and notifications both read. */
+export type SightSources = {
+  readonly localPeer: LocalPeer;
+  readonly addons: ServerApps;
+  readonly jobs: { readonly runsOf: RunsOf };
+  readonly hostDomain: string | null;
+};
+
+export function ownSight(
+  { localPeer, addons, jobs: { runsOf }, hostDomain }: SightSources,
+  errorRates: OwnSight['errorRates'],
+  now: number,
+): OwnSight {
+  const [view, statuses] = [localPeer.view(), localPeer.peers()];
+  const servers = watchedServers(view, statuses, addons);
+  const [unplaced, twins] = [localPeer.unplaced(), localPeer.twins()];
+  return {
+    self: localPeer.self,
+    view,
+    statuses,
+    unplaced,
+    twins,
+    servers,
+    runsOf,
+    hostDomain,
+    errorRates,
+    now,
+  };
+}
+
+export function liveFacts(statuses: readonly PeerStatus[]): readonly PeerFacts[] {
+  return statuses.flatMap(({ verdict, facts }) => (verdict === 'alive' ? (facts ?? []) : []));
+}
