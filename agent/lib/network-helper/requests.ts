@@ -53,7 +53,7 @@ export const REQUESTS = {
   exit: z.strictObject({}),
 } as const;
 
-/** A result of `forward`. */
+/** A result of `forward`. A helper can be older than its agent, so this value must not be reworded. */
 export const DOCKER_DROPS_FORWARDS = "Docker's nftables backend drops packets that are forwarded to a dyno";
 
 export type Results = {
