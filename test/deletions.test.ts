@@ -57,7 +57,7 @@ const RAW_RENAMES = {
   'arranges a work folder or a download, which is made again after a crash': [
     'agent/backups/{cluster/deleted-files,copies/unpack-copy,restic/restore-snapshot}.ts',
     'agent/builds/{app-tree,layout/place-app}.ts',
-    'agent/still-trees/{file-copier,private-tree}.ts',
+    'agent/still-trees/{file-copier,new-files,private-tree}.ts',
     'cli/lib/{deploy/unpack,upgrade/kith-package}.ts',
   ],
   'fills a cache with a checksum, where a sync would delay builds and starts': [

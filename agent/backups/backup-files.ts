@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { repositoryOfFile } from '../../src/ledger/backups/snapshots.ts';
 import { type StoredBackup, keeperOfBackup } from '../../src/ledger/backups/stored-backups.ts';
+import { allSnapshots } from '../../src/ledger/backups/snapshots.ts';
 import { explain, PlatformError } from '../../src/errors.ts';
 import { BACKUP_SECRETS } from '../../src/interfaces/backups.ts';
 import type { BackupTarget } from '../../src/ledger/backups/backup-types.ts';
@@ -110,5 +111,5 @@ async function removeSnapshots(
   const isLost = target.type !== 's3' && parts.localPeer.view().members.get(target.peer)?.state === 'removed';
   if (snapshots === undefined || isLost) return;
   const files = openFiles(parts, { target, name: snapshots.repository, passphrase }, parts.closing);
-  for (const { id } of snapshots.list) await files.remove(`snapshots/${id}`);
+  for (const { id } of allSnapshots(snapshots)) await files.remove(`snapshots/${id}`);
 }

@@ -13,6 +13,7 @@ import { Semaphore } from '../lib/waiting/semaphore.ts';
 import { removeExpired, tidyRepository } from './after-backup.ts';
 import { storageOf } from './backup-files.ts';
 import { blobGaps } from './cluster-archive.ts';
+import { FileWatches } from './cluster/file-watches.ts';
 import { ClusterSnapshots, type RunSchedule } from './cluster/snapshot-cluster.ts';
 import { makeBackup, type MadeBackup } from './make-backup.ts';
 import {
@@ -48,6 +49,7 @@ type Order = {
 /** Runs backups on this host, and records their outcomes. */
 export class BackupRunner {
   readonly running: RunningBackups;
+  readonly watches: FileWatches;
   readonly #parts: BackupParts;
   readonly #runOther: RunSchedule;
   readonly #targets: TargetChecks;
@@ -63,6 +65,7 @@ export class BackupRunner {
     this.#parts = parts;
     this.#targets = new TargetChecks(parts);
     this.running = new RunningBackups(parts);
+    this.watches = new FileWatches(parts, this.running);
   }
 
   /** @returns the op that records the outcome, or null if there was nothing to do */
@@ -145,7 +148,7 @@ export class BackupRunner {
     }
     if (repository !== null) {
       await using snapshots = new ClusterSnapshots(parts, schedule, repository, job);
-      const taken = await snapshots.take(this.#runOther);
+      const taken = await snapshots.take(this.#runOther, (order) => this.watches.answer(order, repository));
       return await makeBackup(parts, schedule, storageOf(parts, target, job.signal), job, taken);
     }
     if (!hasTarget || target.type !== 's3')

@@ -25,6 +25,14 @@ const request = z.discriminatedUnion('do', [
     volume: idShape<VolumeId>(),
     parent: snapshotShape.nullable(),
   }),
+  z.object({
+    do: z.literal('watch'),
+    schedule: z.string(),
+    repository: z.string(),
+    id: z.string(),
+    volumes: z.array(z.object({ app: idShape<AppId>(), volume: idShape<VolumeId>() })),
+    step: z.enum(['before', 'during', 'after', 'save', 'renew', 'end']),
+  }),
   z.object({ do: z.literal('restic') }),
   z.object({ do: z.literal('running') }),
   z.object({ do: z.literal('cancel'), schedule: z.string() }),
@@ -49,6 +57,7 @@ const request = z.discriminatedUnion('do', [
 ]);
 
 export type BackupRequest = z.infer<typeof request>;
+export type WatchOrder = Extract<BackupRequest, { do: 'watch' }>;
 
 export const backupService: PeerService<BackupRequest> = { name: 'backup', request, reply: anyReply };
 

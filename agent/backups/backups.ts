@@ -188,12 +188,14 @@ export class AgentBackups implements Backups {
       return {
         reply: await this.#runner.run(await this.#schedule(asked.schedule), asked.isManual, asked.usesRestic),
       };
-    if (asked.do === 'snapshot') {
-      const { schedule, app, volume, parent } = asked;
+    if (asked.do === 'snapshot' || asked.do === 'watch') {
+      const { schedule } = asked;
       const repository = await this.#arrived(() => {
         const found = parts.localPeer.view().backups.schedules.get(schedule);
         return found?.repository === asked.repository ? (repositoryOf(found) ?? undefined) : undefined;
       });
+      if (asked.do === 'watch') return { reply: await this.#runner.watches.answer(asked, repository) };
+      const { app, volume, parent } = asked;
       using job = this.#runner.running.start(schedule);
       return { reply: await snapshotHere(parts, repository, { app, volume }, parent, job) };
     }

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -6,15 +7,16 @@ import type { PeerId, VolumeId } from '../../src/ids.ts';
 import type { Freezer } from '../../src/interfaces/freezer.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { MirrorEngine, Mirrors } from '../../src/interfaces/mirrors.ts';
-import type { StillReading, StillTrees } from '../../src/interfaces/still-trees.ts';
+import type { FileWatch, StillReading, StillTrees } from '../../src/interfaces/still-trees.ts';
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import { mirrorOf, writerOf } from '../../src/ledger/volumes/holders.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import { mirrorStatus } from '../../src/mirrors/mirror-status.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
+import { DELETED, type WatchRequest, type WatchState } from './protocol.ts';
 import { readInUse } from './read-in-use.ts';
-import { removeTree } from './tree-thread.ts';
+import { removeTree, TreeThread } from './tree-thread.ts';
 
 export type StillTreeParts = {
   /** On the volumes' file system. */
@@ -62,6 +64,26 @@ export class AgentStillTrees implements StillTrees {
         ? this.#readOwn(ref, reading)
         : this.#readMirror(ref, reading),
     );
+  }
+
+  async watch(refs: readonly VolumeRef[], signal: AbortSignal): Promise<FileWatch> {
+    await this.#swept;
+    const dir = join(this.#parts.dir, `watch-${randomUUID()}`);
+    const sources = new Map(
+      refs.map((ref) => [ref.volume, this.#parts.folders.path(ref.volume, this.#mustFind(ref).place.copy)]),
+    );
+    const thread = new TreeThread<WatchRequest, WatchState>({ dir, sources }, signal, 'watch-main');
+    return {
+      async enter(tag) {
+        await thread.ask({ tag });
+      },
+      async save() {
+        const { saved, gap } = await thread.ask({ tag: 'save' });
+        const volumes = sources.keys().filter((id) => saved.includes(id));
+        return { folders: new Map(volumes.map((id) => [id, join(dir, DELETED + id)])), gap };
+      },
+      [Symbol.asyncDispose]: () => thread[Symbol.asyncDispose](),
+    };
   }
 
   async #readOwn<T>(ref: VolumeRef, reading: StillReading<T>): Promise<T> {

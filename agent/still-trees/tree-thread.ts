@@ -4,25 +4,23 @@ import { extname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { run, UNTIL_STUCK } from '../../outside/run.ts';
 import { PlatformError } from '../../src/errors.ts';
-import type { ThreadData, TreeFailure, TreeRequest, TreeSetup, TreeState } from './protocol.ts';
+import type { ThreadData, TreeFailure, TreeRequest, TreeSetup, TreeState, WatchSetup } from './protocol.ts';
 
-const MAIN = join(import.meta.dirname, `main${extname(import.meta.filename)}`);
-
-/** The agent's end of main.ts. Disposing of it deletes the tree. */
-export class TreeThread implements AsyncDisposable {
+/** The agent's end of main.ts or watch-main.ts. Disposing of it deletes the tree. */
+export class TreeThread<Request = TreeRequest, State extends object = TreeState> implements AsyncDisposable {
   readonly #dir: string;
   readonly #signal: AbortSignal;
   readonly #worker: Worker;
   readonly #listener: Disposable;
   readonly #exited: Promise<TreeFailure>;
 
-  constructor(setup: TreeSetup, signal: AbortSignal) {
+  constructor(setup: TreeSetup | WatchSetup, signal: AbortSignal, main: 'main' | 'watch-main' = 'main') {
     const stop = new Int32Array(new SharedArrayBuffer(4));
     this.#dir = setup.dir;
     this.#signal = signal;
     this.#listener = addAbortListener(signal, () => Atomics.store(stop, 0, 1));
-    this.#worker = new Worker(MAIN, {
-      workerData: { ...setup, stop } satisfies ThreadData,
+    this.#worker = new Worker(join(import.meta.dirname, main + extname(import.meta.filename)), {
+      workerData: { ...setup, stop } satisfies ThreadData<typeof setup>,
       // Early versions of Node 24 warn about node:sqlite.
       execArgv: ['--disable-warning=ExperimentalWarning'],
       resourceLimits: { maxYoungGenerationSizeMb: 8 },
@@ -32,11 +30,11 @@ export class TreeThread implements AsyncDisposable {
     this.#exited = once(this.#worker, 'exit').then(failure, failure);
   }
 
-  async ask(request: TreeRequest): Promise<TreeState> {
+  async ask(request: Request): Promise<State> {
     this.#worker.postMessage(request, []);
-    const answered = once(this.#worker, 'message').then(([answer]) => answer as TreeState | TreeFailure);
-    const answer = await Promise.race([answered, this.#exited]);
-    if (!('code' in answer)) return answer;
+    const answered = once(this.#worker, 'message').then(([answer]) => answer as State | TreeFailure);
+    const answer: State | TreeFailure = await Promise.race([answered, this.#exited]);
+    if (!isFailure(answer)) return answer;
     this.#signal.throwIfAborted();
     throw new PlatformError(answer.code, answer.message, answer.hint ? { hint: answer.hint } : {});
   }
@@ -47,6 +45,10 @@ export class TreeThread implements AsyncDisposable {
     await this.#exited;
     await removeTree(this.#dir);
   }
+}
+
+function isFailure(answer: object): answer is TreeFailure {
+  return 'code' in answer;
 }
 
 /** Node's `rm` keeps whole folders in memory. Only folders may be made writable, because the files are the volume's own. */

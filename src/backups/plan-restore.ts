@@ -3,7 +3,7 @@
  *
  * 1. Files come from their newest backup.
  * 2. A database comes from its newest source that is not newer than the files that it may name.
- * 3. Files that were deleted after that time come back from the backups just before and after it.
+ * 3. Files that were deleted after that time come back from the backups just before and after it, and from between them.
  */
 import type { Period } from '../history/span-types.ts';
 import type { VolumeId } from '../ids.ts';
@@ -205,7 +205,21 @@ function earlierBackups(
       if (isOwn && (files.isOwn || together.length > 0)) return together;
       return [older.findLast((each) => each.at >= at), older.find((each) => each.at < at)];
     });
-  return older.filter((each) => needed.includes(each)).map(({ backup }) => backup);
+  return older
+    .filter((each) => needed.includes(each))
+    .flatMap(({ backup }) => [...shortLivedAfter(sources, owned.volume.id, backup), backup]);
+}
+
+/** The partial snapshot that follows the first reading in a backup of the cluster. */
+function shortLivedAfter(
+  { backups, unusable }: RestoreSources,
+  volume: VolumeId,
+  { run, file }: StoredBackup,
+): readonly StoredBackup[] {
+  return backups
+    .filter((whole) => whole.run.id === run.id && snapshotsOf(whole, volume)[1]?.file.sha256 === file.sha256)
+    .flatMap((whole) => snapshotsOf(whole, volume, 'between'))
+    .filter((each) => !unusable.has(sourceKey(volume, each)));
 }
 
 /** The time of the oldest of these volumes. */

@@ -1,7 +1,7 @@
 import { PROVIDER_VAR, serverVolume } from '../databases/servers.ts';
 import { activeBackupSchedules } from '../ledger/backups/backup-duties.ts';
 import type { BackupRun, BackupSchedule } from '../ledger/backups/backup-types.ts';
-import { fileOfSnapshot, repositoryOfFile } from '../ledger/backups/snapshots.ts';
+import { allSnapshots, fileOfSnapshot, repositoryOfFile } from '../ledger/backups/snapshots.ts';
 import type { View } from '../ledger/view.ts';
 import { type AppVolume, isAmong, volumesOfSchedule } from './obstacles.ts';
 
@@ -17,12 +17,11 @@ export function snapshotsIn({ backups }: Pick<View, 'backups'>, repository: stri
   return backups.runs.flatMap((run) => {
     const { file } = run;
     if (file === null || repositoryOfFile(file) !== repository) return [];
-    return (
-      file.snapshots?.list.map((each) => ({
-        ...run,
-        file: fileOfSnapshot({ ...file, name: repository }, each),
-      })) ?? run
-    );
+    if (file.snapshots === undefined) return run;
+    return allSnapshots(file.snapshots).map((each) => ({
+      ...run,
+      file: fileOfSnapshot({ ...file, name: repository }, each),
+    }));
   });
 }
 

@@ -53,3 +53,5 @@ export const FORMAT_WITH_BUFFERING = 13;
 export const FORMAT_WITH_SKIP_SETTING = 13;
 /** The first version that states its format when it joins, and refuses joiners that are too old. */
 export const FORMAT_WITH_CHECKED_JOINS = 13;
+/** The first version that backs up the files that exist only between two readings of a volume. */
+export const FORMAT_WITH_FILE_WATCHES = 13;

@@ -8,6 +8,7 @@ import { restoredLedger } from '../../src/backups/restored-ledger.ts';
 import type { FoundBackup } from '../../src/backups/inherit-target.ts';
 import type { BlobId, VolumeId } from '../../src/ids.ts';
 import { dutiesIn } from '../../src/ledger/areas.ts';
+import type { Snapshot } from '../../src/ledger/backups/backup-types.ts';
 import { storedBackups } from '../../src/ledger/backups/stored-backups.ts';
 import { DEFAULT_HISTORY } from '../../src/ledger/history/history-types.ts';
 import { emptyLedger, withStoredOps } from '../../src/ledger/ledger.ts';
@@ -40,7 +41,11 @@ function backup(volume: string | null, at: number): FoundBackup {
   return { subject: volume === null ? { type: 'cluster' } : { type: 'volume', app, name: volume }, at, file };
 }
 
-function restore(all: readonly FoundBackup[], wantsNewest = true): RestorePlan {
+function restore(
+  all: readonly FoundBackup[],
+  wantsNewest = true,
+  unusable: readonly string[] = [],
+): RestorePlan {
   const [peer, heir] = [gallery(), testSigner(7)];
   const saved = withStoredOps(emptyLedger(), peer.ops, NOON);
   const common = {
@@ -66,7 +71,7 @@ function restore(all: readonly FoundBackup[], wantsNewest = true): RestorePlan {
     servers: new Map(),
     history: [],
     wantsNewest,
-    unusable: new Set(),
+    unusable: new Set(unusable),
   });
 }
 
@@ -78,6 +83,29 @@ test('takes no rows from just before a snapshot whose instant is unknown', () =>
       ?.run.at;
   };
   expect([rowsAt({}), rowsAt({ treeAt: 60_000 })]).toEqual([30_000, 59_000]);
+});
+
+test('adds a partial snapshot to the files, and never takes it for the volume', () => {
+  const idAt = (at: number): BlobId => hash('sha256', `${at}`) as BlobId;
+  const snapshot = (volume: VolumeId, at: number): Snapshot => {
+    const restic = { folder: 'a', sentBytes: 0, treeAt: at };
+    return { id: idAt(at), volume, peer: testSigner(7).peer, at, bytes: 1, restic };
+  };
+  const list = [snapshot(VOLUMES.files, 4), snapshot(VOLUMES.rows, 2), snapshot(VOLUMES.files, 1)];
+  const snapshots = { repository: 'kith-a', list, between: [snapshot(VOLUMES.files, 3)] };
+  const whole = { ...backup(null, 3), file: { ...backup(null, 3).file, snapshots } };
+  const readWithout = (...times: number[]): unknown => {
+    const unusable = times.map((at) => `${VOLUMES.files} ${idAt(at)}`);
+    return restore([whole], true, unusable)
+      .volumes.filter(({ volume }) => volume.id === VOLUMES.files)
+      .flatMap(({ files, earlier }) => [files, ...earlier].map((each) => each?.run.at));
+  };
+  expect([readWithout(), readWithout(3), readWithout(4), readWithout(4, 1)]).toEqual([
+    [4, 3, 1],
+    [4, 1],
+    [1],
+    [],
+  ]);
 });
 
 test('restores the newest files, and the newest rows that two readings of the files enclose', () => {

@@ -1,8 +1,19 @@
 // @module-tag postgresql
 // @module-tag restic
-import { globSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import type { BackupResource, BackupScheduleResource, RecoveryResource } from '../../src/api/data/backup.ts';
 import { useCluster } from './cluster.ts';
 import type { Peer } from './peer.ts';
@@ -13,7 +24,9 @@ const SEALED = { env: { KITH_BACKUP_PASSPHRASE: 'twelve green apples' } };
 /** Twelve hours away, so that no scheduled time falls into the test. */
 const LATER = ['--at', `0 ${(new Date().getUTCHours() + 12) % 24} * * *`, '--time-zone', 'UTC'];
 
-const cluster = useCluster(1);
+const programs = mkdtempSync(join(tmpdir(), 'kith-programs-'));
+afterAll(() => rmSync(programs, { recursive: true }));
+const cluster = useCluster(1, { PATH: `${programs}:${process.env['PATH']}` });
 const ash = cluster.peer('ash');
 const [spare, fresh] = [cluster.stranger('spare'), cluster.stranger('fresh')];
 const nas = join(cluster.dir, 'nas');
@@ -61,6 +74,22 @@ async function addPhoto(name: string): Promise<void> {
   await sql(ash, `CREATE TABLE IF NOT EXISTS photos (name text); INSERT INTO photos VALUES ('${name}')`);
 }
 
+/**
+ * Acts as an app, at exact points of the next backup. An upload arrives while restic reads the first instant. It is
+ * deleted once the database is packed, when the agent asks for restic's version ahead of the second instant.
+ */
+function uploadBetweenReadings(): void {
+  const script = `#!/bin/sh
+inbox='${folderOn(ash)}/inbox'
+case "$*" in
+  backup*./tree*) mkdir '${programs}/once' 2>/dev/null && mkdir "$inbox" && echo fox >"$inbox/fox.jpg" ;;
+  version) [ -n "$(ls '${ash.dir}/sending' 2>/dev/null)" ] && rm -rf "$inbox" ;;
+esac
+PATH='${process.env['PATH']}' exec restic "$@"
+`;
+  writeFileSync(join(programs, 'restic'), script, { mode: 0o755 });
+}
+
 async function clusterBackups(peer: Peer): Promise<readonly string[]> {
   const all = await peer.call<BackupResource[]>('/kith/backups');
   return all.filter(({ type }) => type === 'cluster').map(({ status, bytes }) => `${status} ${bytes}`);
@@ -79,7 +108,9 @@ test(
     await Promise.all([addDatabase(), deployWithVolume(), spare.start(), fresh.start()]);
     await addPhoto('cat.jpg');
     writeFileSync(join(folderOn(ash), 'index.db-wal'), 'outdated soon');
+    uploadBetweenReadings();
     made.cluster = await backUp('cluster');
+    expect(readdirSync(folderOn(ash))).not.toContain('inbox');
     expect(statSync(globSync(join(nas, 'kith-cluster-*.age')).join()).size).toBeLessThan(100_000);
 
     const single = await ash.tryKith(['backups:restore', made.cluster, '--into', 'pics/DATABASE']);
@@ -90,6 +121,7 @@ test(
     await spare.kith(['cluster:restore', file], SEALED);
     expect(await spare.call('/apps/kith-postgresql/dynos')).toMatchObject([{ state: 'up' }]);
     expect(readdirSync(folderOn(spare))).toContain('cat.jpg');
+    expect(readFileSync(join(folderOn(spare), 'inbox/fox.jpg'), 'utf8')).toBe('fox\n');
     const advice = JSON.stringify(await spare.call('/kith/doctor'));
     expect(advice).toContain('cluster:set rehearsal=off');
     expect(advice).not.toContain('backups:schedule');

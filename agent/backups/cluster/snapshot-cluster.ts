@@ -4,6 +4,7 @@
  *
  * Rows may name files, and no instant is common to all hosts. Such files are therefore read both before and after the
  * databases. A restore takes the later files, and adds those that were deleted in between (src/backups/plan-restore.ts).
+ * A file that comes and goes between the readings is in neither, so its writer keeps it for a third, partial snapshot.
  */
 import { copyFile, link } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -29,6 +30,7 @@ import { resticReader } from '../restic/restic-hosts.ts';
 import { pendingNotes } from '../restic/upkeep.ts';
 import type { BackupJob } from '../running-backups.ts';
 import { type TemporaryBlob, packedVolume } from '../temporary-blob.ts';
+import { type WatchHere, WatchingHosts } from './watching-hosts.ts';
 
 /** A first pass that took longer is repeated, to bring it close to the databases. */
 const QUICK_PASS_MS = 60_000;
@@ -55,7 +57,7 @@ export class ClusterSnapshots implements AsyncDisposable {
   }
 
   /** @param runOther runs the schedule of a volume that this one leaves out */
-  async take(runOther: RunSchedule): Promise<TakenSnapshots> {
+  async take(runOther: RunSchedule, watchHere: WatchHere): Promise<TakenSnapshots> {
     const parts = this.#parts;
     const view = parts.localPeer.view();
     const named = allVolumes(view).flatMap((rows) => filesNamedIn(view, serversIn(parts, view), rows));
@@ -66,9 +68,16 @@ export class ClusterSnapshots implements AsyncDisposable {
     // This also creates the repository, so a bad target fails before any volume is read.
     const blobs = await this.#storeBlobs(view);
     await this.#readAll(all.filter((each) => !holdsRows(each) && !isNamed(each)));
+    const backup = { schedule: this.#schedule.id, repository: this.#repository.name };
+    await using watching = new WatchingHosts(parts, backup, watchHere);
+    await watching.start(all.filter(isNamed));
     const began = performance.now();
     await this.#readAll(all.filter(isNamed));
-    if (performance.now() - began > QUICK_PASS_MS) await this.#readAll(all.filter(isNamed));
+    if (performance.now() - began > QUICK_PASS_MS) {
+      await watching.start(all.filter(isNamed));
+      await this.#readAll(all.filter(isNamed));
+    }
+    await watching.step('during');
     const packedAt = new Map<VolumeId, number>();
     for (const owned of all.filter(isServerVolume))
       await this.#orLeftOut(owned, async (ref) => {
@@ -77,11 +86,19 @@ export class ClusterSnapshots implements AsyncDisposable {
       });
     await this.#readAll(all.filter((each) => holdsRows(each) && !isServerVolume(each)));
     const at = Date.now();
+    await watching.step('after');
     await this.#readAll(all.filter(isNamed));
+    const between = (await watching.step('save')).map((each) => ({ ...each, at }));
+    for (const each of between) await this.#notePending(each);
+    await watching[Symbol.asyncDispose]();
     for (const other of schedulesToFollow(view, this.#schedule, named)) await runOther(other);
     for (const [volume, packed] of this.packed)
       await this.#storeServer(volume, packed, packedAt.get(volume) ?? at);
-    const snapshots = { repository: this.#repository.name, list: this.#made };
+    const snapshots = {
+      repository: this.#repository.name,
+      list: this.#made,
+      ...(between.length > 0 && { between }),
+    };
     return { at, snapshots, blobs, packed: this.packed, failed: this.failed };
   }
 
@@ -149,8 +166,12 @@ export class ClusterSnapshots implements AsyncDisposable {
     }
   }
 
-  async #keep(snapshot: Snapshot): Promise<void> {
+  async #notePending(snapshot: Snapshot): Promise<void> {
     await this.#parts.resticWorkspace.note(pendingNotes(this.#repository.name), `snapshots/${snapshot.id}`);
+  }
+
+  async #keep(snapshot: Snapshot): Promise<void> {
+    await this.#notePending(snapshot);
     const surplus = this.#made.filter(({ volume }) => volume === snapshot.volume).slice(1);
     this.#made = [snapshot, ...this.#made.filter((each) => !surplus.includes(each))];
   }

@@ -47,7 +47,8 @@ async function* entries(parts: BackupParts, backup: StoredBackup): AsyncGenerato
     }
     await using folder = await parts.volumes.restores.scratch();
     await restoreSnapshot(parts, latest, { into: folder.path, path: null });
-    for (const each of earlier) await addDeletedFiles(parts, each, volume, folder.path);
+    for (const each of [...snapshotsOf(backup, volume, 'between'), ...earlier])
+      await addDeletedFiles(parts, each, volume, folder.path);
     await using packed = await spool(parts, packedFolder(folder.path));
     yield { name: volumeEntry(volume), size: packed.bytes, chunks: packed.read() };
   }

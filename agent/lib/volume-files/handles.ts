@@ -3,7 +3,7 @@
  * it, so it never follows a link or waits for a FIFO. Each step resolves one name, so depth has no limit.
  * Names are latin1 strings, with one character for each byte.
  */
-import { constants, opendirSync, openSync } from 'node:fs';
+import { constants, type Dirent, opendirSync, openSync } from 'node:fs';
 import { systemCall, unless } from './system-calls.ts';
 
 const O_PATH = 0o10000000;
@@ -39,12 +39,12 @@ export function openToRead(handle: number): number {
   return unless(['EPERM'], () => openSync(path, flags | constants.O_NOATIME)) ?? openSync(path, flags);
 }
 
-export function* namesIn(folder: number): Generator<string> {
+export function* namesIn(folder: number, isWanted?: (entry: Dirent) => boolean): Generator<string> {
   // If a listing has no file types, Node calls `lstat` with each name, and would encode a string as UTF-8.
   const dir = opendirSync(pathOf(folder), { encoding: 'buffer' as BufferEncoding, bufferSize: 256 });
   try {
     for (let entry = dir.readSync(); entry !== null; entry = dir.readSync())
-      yield Buffer.from(entry.name).toString('latin1');
+      if (isWanted?.(entry) !== false) yield Buffer.from(entry.name).toString('latin1');
   } finally {
     dir.closeSync();
   }

@@ -1,4 +1,4 @@
-import { constants, readSync } from 'node:fs';
+import { constants, readFileSync, readSync } from 'node:fs';
 import { pathOf } from './handles.ts';
 import { systemCall, unless } from './system-calls.ts';
 
@@ -21,7 +21,11 @@ export const IN = {
   NAMES: 0x3c0,
   OVERFLOW: 0x4000,
   IGNORED: 0x8000,
+  IS_FOLDER: 0x40000000,
 } as const;
+export const USER_WATCHES = Number(
+  unless(['ENOENT'], () => readFileSync('/proc/sys/fs/inotify/max_user_watches', 'utf8')),
+);
 const O_CLOEXEC = 0o2000000;
 const FIONREAD = 0x541b;
 const HEAD_BYTES = 16;
@@ -33,10 +37,9 @@ export class Inotify implements Disposable {
   );
 
   /** Returns null if the user has no watches left. */
-  add(handle: number): number | null {
+  add(handle: number, mask: number = IN.MODIFY | IN.ATTRIB | IN.CLOSE_WRITE | IN.NAMES): number | null {
     const fd = this.#fd;
     if (fd === null) return null;
-    const mask = IN.MODIFY | IN.ATTRIB | IN.CLOSE_WRITE | IN.NAMES;
     return unless(['ENOSPC', 'ENOMEM', 'EACCES'], () => systemCall('inotifyAdd', fd, pathOf(handle), mask));
   }
 

@@ -1,6 +1,4 @@
-import { readFileSync } from 'node:fs';
-import { IN, Inotify, type InotifyEvent } from '../../lib/volume-files/inotify.ts';
-import { unless } from '../../lib/volume-files/system-calls.ts';
+import { IN, Inotify, type InotifyEvent, USER_WATCHES } from '../../lib/volume-files/inotify.ts';
 import type { FileIndex, Node } from './file-index.ts';
 
 /** Reasons to look at a node, as bits. */
@@ -19,9 +17,6 @@ export const WHY = {
 /** Beyond this, a walk of the whole tree replaces the lists. */
 const SUSPECTS_MAX = 100_000;
 const POLLED_MAX = 1000;
-const USER_WATCHES = Number(
-  unless(['ENOENT'], () => readFileSync('/proc/sys/fs/inotify/max_user_watches', 'utf8')),
-);
 /** Only a watch on the file reports a write through a name that is gone. Each takes 1 KiB of kernel memory. */
 const FILE_WATCHES_MAX = Math.min(32_768, USER_WATCHES / 4);
 /** Of all volumes, so that folders get the rest. */

@@ -44,7 +44,11 @@ export const snapshotShape = z.object({
   bytes: count,
   restic,
 });
-export const snapshotsShape = z.object({ repository: backupFileName, list: z.array(snapshotShape) });
+export const snapshotsShape = z.object({
+  repository: backupFileName,
+  list: z.array(snapshotShape),
+  between: z.array(snapshotShape).optional(),
+});
 const file = z.object({
   name: backupFileName.nullable(),
   sha256: blob,

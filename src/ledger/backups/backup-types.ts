@@ -75,7 +75,12 @@ export type Snapshot = {
 };
 
 /** `list` has the newest first. */
-export type Snapshots = { readonly repository: string; readonly list: readonly Snapshot[] };
+export type Snapshots = {
+  readonly repository: string;
+  readonly list: readonly Snapshot[];
+  /** Only the files that came and went between a volume's two readings. Never a whole volume. */
+  readonly between?: readonly Snapshot[] | undefined;
+};
 
 /** One attempt at a backup. With both a file and an error, the file is incomplete or did not reach the target. */
 export type BackupOutcome = {

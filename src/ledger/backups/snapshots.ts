@@ -1,5 +1,5 @@
 import type { VolumeId } from '../../ids.ts';
-import type { BackupFile, Snapshot } from './backup-types.ts';
+import type { BackupFile, Snapshot, Snapshots } from './backup-types.ts';
 import type { StoredBackup } from './stored-backups.ts';
 
 /**
@@ -9,8 +9,9 @@ import type { StoredBackup } from './stored-backups.ts';
 export function snapshotsOf(
   { schedule, run, file }: StoredBackup,
   volume: VolumeId | null,
+  kind: 'list' | 'between' = 'list',
 ): readonly StoredBackup[] {
-  const { repository: name = '', list = [] } = file.snapshots ?? {};
+  const { repository: name = '', [kind]: list = [] } = file.snapshots ?? {};
   return list
     .filter((each) => each.volume === volume)
     .map((each) => ({
@@ -18,6 +19,11 @@ export function snapshotsOf(
       run: { ...run, at: each.at },
       file: fileOfSnapshot({ name, passphrase: file.passphrase }, each),
     }));
+}
+
+/** All that a backup keeps in its repository, whole or partial. */
+export function allSnapshots({ list, between = [] }: Snapshots): readonly Snapshot[] {
+  return [...list, ...between];
 }
 
 export function fileOfSnapshot(
