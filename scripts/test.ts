@@ -39,10 +39,11 @@ process.exitCode = isGood ? 0 : 1;
 
 async function main(): Promise<void> {
   await using scratch = await tempDir('kith-test-');
-  await using _cgroups = watchCgroups();
+  await using started = new AsyncDisposableStack();
+  started.use(watchCgroups());
   if (!isAll) await useEmptyHome(scratch.path);
-  if (filters.length > 0) await runNamed(scratch.path);
-  else if (isAll) await runAll(scratch.path);
+  if (filters.length > 0) await runNamed(scratch.path, started);
+  else if (isAll) await runAll(scratch.path, started);
   else await runQuick(scratch.path);
 }
 
@@ -53,19 +54,19 @@ async function runQuick(scratch: string): Promise<void> {
   ]);
 }
 
-async function runNamed(scratch: string): Promise<void> {
+async function runNamed(scratch: string, started: AsyncDisposableStack): Promise<void> {
   if (isAll) await installPackages();
   const usesDocker =
     isAll && testFiles(['docker/*']).some((file) => filters.some((name) => file.includes(name)));
-  await using _engine = usesDocker ? await startEngine(scratch) : null;
+  if (usesDocker) started.use(await startEngine(scratch));
   if (usesDocker && !(await hasStack())) await stack(scratch);
   await vitest(scratch);
 }
 
-async function runAll(scratch: string): Promise<void> {
+async function runAll(scratch: string, started: AsyncDisposableStack): Promise<void> {
   const checks = check();
   await installPackages();
-  await using _engine = await startEngine(scratch);
+  started.use(await startEngine(scratch));
   // Containers need the stack image, and no network may come or go while the browser runs. See `vitest.config.ts`.
   const built = stack(scratch);
   const browsed = vitest(scratch, 'browser');

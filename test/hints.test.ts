@@ -47,26 +47,22 @@ async function faultOf(line: string, isQuoted: boolean): Promise<string | null> 
   }
 }
 
-test(
-  'every command in a message runs as printed, and none confirms a loss',
-  { timeout: 60_000 },
-  async () => {
-    const faults: string[] = [];
-    let count = 0;
-    for (const file of globSync('{agent,cli,dashboard,outside,src}/**/*.{ts,tsx}', { cwd: root })) {
-      const source = readFileSync(join(root, file), 'utf8');
-      if (!source.includes('kith ')) continue;
-      const texts = textsIn(parseAst(source, { lang: file.endsWith('x') ? 'tsx' : 'ts' }));
-      for (const [whole, quoted, bare = ''] of texts.flatMap((text) => text.matchAll(COMMAND))) {
-        const fault = await faultOf(quoted ?? bare, quoted !== undefined);
-        if (fault !== null) faults.push(`${file}: ${whole} ${fault}`);
-        count += 1;
-      }
+test('every command in a message runs as printed, and none confirms a loss', async () => {
+  const faults: string[] = [];
+  let count = 0;
+  for (const file of globSync('{agent,cli,dashboard,outside,src}/**/*.{ts,tsx}', { cwd: root })) {
+    const source = readFileSync(join(root, file), 'utf8');
+    if (!source.includes('kith ')) continue;
+    const texts = textsIn(parseAst(source, { lang: file.endsWith('x') ? 'tsx' : 'ts' }));
+    for (const [whole, quoted, bare = ''] of texts.flatMap((text) => text.matchAll(COMMAND))) {
+      const fault = await faultOf(quoted ?? bare, quoted !== undefined);
+      if (fault !== null) faults.push(`${file}: ${whole} ${fault}`);
+      count += 1;
     }
-    expect(count).toBeGreaterThan(400);
-    expect(faults).toEqual([]);
-  },
-);
+  }
+  expect(count).toBeGreaterThan(400);
+  expect(faults).toEqual([]);
+});
 
 test('fills in only the placeholder of our own commands', () => {
   expect(nameApp('`kith ps -a APP`, or: kith run -a APP bash', 'blog')).toBe(

@@ -122,7 +122,7 @@ export function removeTree(path: string) {
 }
 
 /** Everything that a copy must keep, by path. A second name of a file shows the first. */
-export function treeOf(folder: string, sharesInode = (_: BigIntStats) => true) {
+export function treeOf(folder: string, sharesInode: (stats: BigIntStats) => boolean = () => true) {
   const tree: Record<string, string> = {};
   const firstNames = new Map<bigint, string>();
   const visit = (handle: number, path: string) => {
