@@ -94,6 +94,11 @@ wheels = [{ url = "https://example.com/django.whl", hash = "sha256:${hash}" }]
       config,
     );
     expect((await run(file, args, { cwd, env })).stdout).toBe('1.2 from the wheel 3\n');
+    for (const KITH_OWN_BUFFERING of ['', '1']) {
+      const [bash, words] = inDyno(slug, 'ls "${PYTHONPATH##*:}"', {});
+      const { stdout } = await run(bash, words, { cwd, env: { ...env, KITH_OWN_BUFFERING } });
+      expect(stdout.includes('sitecustomize.py')).toBe(KITH_OWN_BUFFERING === '1');
+    }
   },
 );
 

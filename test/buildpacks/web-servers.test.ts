@@ -17,8 +17,9 @@ import { inDyno } from './in-dyno.ts';
 type WebServer = {
   readonly tags: NeedName[];
   readonly command: string;
-  /** A folder of buildpacks/, which becomes `.kith/server`. */
+  /** A folder of buildpacks/, which becomes `.kith/FOLDER`. */
   readonly bundled?: string;
+  readonly folder?: string;
   readonly files: Files;
   /** Targets by path, besides that of `/docs`. */
   readonly redirects?: Readonly<Record<string, string>>;
@@ -82,9 +83,9 @@ RewriteRule ^ self.php [L]
 });`,
     },
   },
-  'Django with gunicorn behind an older router': {
+  'Django with gunicorn and no buffering router': {
     tags: ['django'],
-    command: `PYTHONPATH=.kith/server:.kith/server/older-routers gunicorn 'kith_wsgi:load("shop")'`,
+    command: `PYTHONPATH=.kith/server:.kith/server/own-buffering gunicorn 'kith_wsgi:load("shop")'`,
     bundled: 'python/lib',
     files: {
       'shop.py': `import hashlib, os, time
@@ -111,8 +112,9 @@ application = get_wsgi_application()
   'Rack with WEBrick': {
     tags: ['puma'],
     command:
-      'RUBYLIB=.kith/server RUBYOPT=-rkith_webrick_events rackup -q -s webrick -E production -o 127.0.0.1 -p $PORT 2>/dev/null',
+      '. .kith/rubylib/webrick-profile.sh; RUBYLIB=lib rackup -q -s webrick -E production -o 127.0.0.1 -p $PORT 2>/dev/null',
     bundled: 'ruby/lib',
+    folder: 'rubylib',
     files: {
       'config.ru': `${RACK}map('/old') { run ->(_) { [301, { 'location' => '/new' }, []] } }
 `,
@@ -125,13 +127,13 @@ application = get_wsgi_application()
 const BODIES = [randomBytes(10), randomBytes(12 * 2 ** 20)];
 
 async function startServer(
-  { command, bundled, files }: WebServer,
+  { command, bundled, folder = 'server', files }: WebServer,
   root: string,
   port: number,
 ): Promise<AsyncDisposable> {
   await writeFiles(root, files);
   if (bundled !== undefined)
-    await cp(join(import.meta.dirname, '../../buildpacks', bundled), join(root, '.kith/server'), {
+    await cp(join(import.meta.dirname, '../../buildpacks', bundled), join(root, '.kith', folder), {
       recursive: true,
     });
   await chmod(root, 0o1777);

@@ -71,6 +71,7 @@ async function processesOf(slug: SlugRef, images: ExportImages): Promise<readonl
       type,
       command,
       isPulled: slugFor(slug, type).origin !== undefined,
+      wantsBuffering: slug.wantsBuffering === true,
       ...(await images.ofType(type)),
     });
   return processes;

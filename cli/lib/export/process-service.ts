@@ -25,6 +25,7 @@ export type Process = TypeImage & {
   readonly type: string;
   readonly command: string;
   readonly isPulled: boolean;
+  readonly wantsBuffering?: boolean;
 };
 
 export const DYNO_USER = `${DYNO_UID}:${DYNO_UID}`;
@@ -97,6 +98,8 @@ function environmentOf(app: ExportedApp, process: Process): object {
   return {
     PORT: listens && !keepsOwn ? String(portOfProcess(app, process)) : undefined,
     HOME: process.defaults === null ? '/app' : undefined,
+    // An export has no router to give chunked uploads a length.
+    KITH_OWN_BUFFERING: process.wantsBuffering && app.rules['buffering'] !== 'off' ? '1' : undefined,
     // Makes Docker's init signal all processes, as Kith does.
     TINI_KILL_PROCESS_GROUP: process.isPulled || settingsOf(app, process).stop_signal ? undefined : '1',
   };

@@ -1,4 +1,4 @@
-"""Makes gunicorn give chunked bodies a length. A slug gets this only while some router is too old to do that itself."""
+"""Makes gunicorn give chunked bodies a length. It is loaded only in exports, and where a router is too old to do that."""
 import pathlib
 import shutil
 import tempfile
