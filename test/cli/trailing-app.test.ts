@@ -50,3 +50,15 @@ test(
     }
   },
 );
+
+test('a collaborator, who gets 403 for unknown apps, can pass on a group of short flags', async () => {
+  await using stub = await StubApi.start();
+  stub
+    .refuse('GET /apps/lht', 403, { id: 'forbidden', message: 'You do not have access to the app lht.' })
+    .on('POST /apps/live/dynos', { name: 'run.1' });
+  const env = { KITH_HOST: stub.host, KITH_TOKEN: 'secret', KITH_APP: 'live' };
+  await runKith(['run:detached', 'task', '--app', 'lht', '--trace'], { env });
+  expect(stub.asked).not.toContain('POST /apps/live/dynos');
+  expect(await runKith(['run:detached', 'ls', '-alht'], { env })).toMatchObject({ status: 0 });
+  expect(stub.sent('POST /apps/live/dynos').body).toMatchObject({ command: 'ls -alht' });
+});

@@ -64,6 +64,9 @@ test('lists published ports as Compose writes them, and gives their process its 
     ),
   ]);
   expect(processService(project.app, project.processes[0]!)).toMatchObject({ environment: { PORT: '5000' } });
+  expect(processService(project.app, { ...project.processes[0]!, wantsBuffering: true })).toMatchObject({
+    environment: { KITH_OWN_BUFFERING: '1' },
+  });
 });
 
 test("opens an image's published ports, and moves its web ports out of their way", () => {

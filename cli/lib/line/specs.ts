@@ -84,6 +84,8 @@ export type Parsed = {
 export type AppMention = {
   readonly flag: 'app' | 'remote';
   readonly value: string;
+  /** It may be a group of the command's own short flags, as in `ls -alh`. */
+  readonly mayBeGroup: boolean;
   /** The command line without this flag. */
   readonly others: readonly string[];
 };

@@ -21,19 +21,21 @@ export async function findTrailingApp(
   return null;
 }
 
-async function appOf(context: Context, { flag, value }: AppMention): Promise<string | null> {
-  if (flag === 'app') return (await exists(context, value)) ? value : null;
+async function appOf(context: Context, { flag, value, mayBeGroup }: AppMention): Promise<string | null> {
+  if (flag === 'app') return (await exists(context, value, mayBeGroup)) ? value : null;
   const remote = (await listRemotes(context.world)).find(({ name }) => name === value);
   return KITH_REMOTE.test(remote?.url ?? '') ? await remoteApp(context.world, value) : null;
 }
 
-async function exists(context: Context, app: string): Promise<boolean> {
+async function exists(context: Context, app: string, mayBeGroup: boolean): Promise<boolean> {
   if (!/^[a-z\d][a-z\d-]*$/.test(app)) return false;
   try {
     await context.api.get(`/apps/${app}`);
     return true;
   } catch (error) {
-    if (error instanceof ApiError && error.status === 404) return false;
+    // A collaborator gets 403 for an unknown name too.
+    if (error instanceof ApiError && (error.status === 404 || (error.status === 403 && mayBeGroup)))
+      return false;
     throw error;
   }
 }

@@ -61,7 +61,10 @@ export function appMentions(line: readonly string[], from: number): readonly App
     const length = inline === undefined ? 2 : 1;
     const isTrailing = at >= from && (line[at + length]?.startsWith('-') ?? true);
     if (name === undefined || value === undefined || !isTrailing) return [];
-    return [{ flag: name.startsWith('a') ? 'app' : 'remote', value, others: line.toSpliced(at, length) }];
+    const flag = name.startsWith('a') ? 'app' : 'remote';
+    return [
+      { flag, value, mayBeGroup: length === 1 && /^-\w{2,}$/.test(word), others: line.toSpliced(at, length) },
+    ];
   });
 }
 
