@@ -39,7 +39,11 @@ export type ErrorRecord = {
   readonly resource?: string;
 };
 
-export type PlatformErrorOptions = { hint?: string; resource?: string; cause?: unknown };
+export type PlatformErrorOptions = {
+  hint?: string | undefined;
+  resource?: string | undefined;
+  cause?: unknown;
+};
 
 /** An expected error that callers may handle. The message states what failed, with names in quotes, and then why. */
 export class PlatformError extends Error {
@@ -69,11 +73,13 @@ export class PlatformError extends Error {
   }
 
   static fromRecord(record: ErrorRecord): PlatformError {
-    return new PlatformError(record.code, record.message, {
-      ...(record.hint === undefined ? {} : { hint: record.hint }),
-      ...(record.resource === undefined ? {} : { resource: record.resource }),
-    });
+    return new PlatformError(record.code, record.message, { hint: record.hint, resource: record.resource });
   }
+}
+
+/** A 404. Heroku's clients read `resource` to tell what kind of thing is missing. */
+export function notFound(resource: string, message: string, hint?: string): PlatformError {
+  return new PlatformError('not_found', message, { resource, hint });
 }
 
 /** The text of anything that was thrown. */

@@ -26,21 +26,3 @@ export function seedOf(text: string, prefix = 0x811c9dc5): number {
 export function unitOf(text: string): number {
   return nextRandom(seedOf(text)).value;
 }
-
-/** A copy of `items` in random order (Fisher-Yates). */
-export function shuffled<T>(
-  items: readonly T[],
-  state: number,
-): { readonly items: readonly T[]; readonly state: number } {
-  const copy = [...items];
-  let random = state;
-  for (let at = copy.length - 1; at > 0; at -= 1) {
-    const draw = nextRandom(random);
-    random = draw.state;
-    const other = Math.floor(draw.value * (at + 1));
-    const held = copy[at] as T;
-    copy[at] = copy[other] as T;
-    copy[other] = held;
-  }
-  return { items: copy, state: random };
-}

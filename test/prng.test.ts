@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { nextRandom, shuffled, unitOf } from '../src/prng.ts';
+import { nextRandom, unitOf } from '../src/prng.ts';
 
 test('a seed always gives the same draws, all in [0, 1)', () => {
   fc.assert(
@@ -23,15 +23,6 @@ test('draws spread evenly over ten buckets', () => {
     boxes[box] = (boxes[box] ?? 0) + 1;
   }
   for (const count of boxes) expect(Math.abs(count - 1_000)).toBeLessThan(150);
-});
-
-test('a shuffle keeps every item', () => {
-  fc.assert(
-    fc.property(fc.array(fc.nat()), fc.integer(), (items, seed) => {
-      const inOrder = (numbers: readonly number[]) => numbers.toSorted((a, b) => a - b);
-      expect(inOrder(shuffled(items, seed).items)).toEqual(inOrder(items));
-    }),
-  );
 });
 
 test('strings that differ in one character hash far apart', () => {

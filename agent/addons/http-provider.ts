@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { readAtMost, send } from '../../outside/send.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { configKey, envValue } from '../../src/api/fields.ts';
+import { jsonOrNull } from '../../src/text/json-or-null.ts';
 import { plainText } from '../../src/text/plain-text.ts';
 import type {
   AddonProvider,
@@ -178,7 +179,7 @@ export class HttpProvider implements AddonProvider {
   }
 
   #read(text: string): z.infer<typeof reply> {
-    const parsed = reply.safeParse(parseJson(text));
+    const parsed = reply.safeParse(jsonOrNull(text));
     if (parsed.success) {
       this.#mustBeDeclared(Object.keys(parsed.data.config ?? {}));
       return parsed.data;
@@ -192,17 +193,9 @@ export class HttpProvider implements AddonProvider {
 }
 
 function refusalOf(text: string, id: string): string {
-  const parsed = z.object({ message: z.string().min(1) }).safeParse(parseJson(text));
+  const parsed = z.object({ message: z.string().min(1) }).safeParse(jsonOrNull(text));
   const message = parsed.success
     ? parsed.data.message
     : `The provider "${id}" rejected the request without giving a reason.`;
   return plainText(message, MESSAGE_LENGTH_MAX);
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null; // The caller's schema rejects null.
-  }
 }

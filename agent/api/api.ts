@@ -51,8 +51,8 @@ import type { Replicas } from '../../src/interfaces/replicas.ts';
 import type { PackageUpgrades } from './installs/package-upgrades.ts';
 import type { Mirrors } from '../../src/interfaces/mirrors.ts';
 
-/** The dependencies of all handlers: the local peer, and the short-lived sessions that this server issues URLs for. */
-export type Api = {
+/** The parts of the agent that handlers call. */
+export type ApiServices = {
   readonly localPeer: LocalPeer;
   readonly logs: Logs;
   readonly metrics: Metrics;
@@ -73,8 +73,13 @@ export type Api = {
   readonly replicas: Replicas;
   readonly mirrors: Pick<Mirrors, 'verify'>;
   readonly log: Logger;
-  readonly tasks: Tasks;
+  /** Where the cluster serves an app. */
   readonly webUrl: (app: App) => string;
+};
+
+/** The dependencies of all handlers: the local peer, and the short-lived sessions that this server issues URLs for. */
+export type Api = ApiServices & {
+  readonly tasks: Tasks;
   /** The app's URL in multicast DNS, or null if this host does not answer for it. */
   readonly localUrl: (app: App) => string | null;
   /** The setting `--domain` of this peer. */

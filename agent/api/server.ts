@@ -9,29 +9,13 @@ import type { RequestListener, Server, ServerOptions } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
-import type { Logger } from 'pino';
-import type { Images } from '../../src/interfaces/images.ts';
-import type { Backups } from '../../src/interfaces/backups.ts';
-import type { Histories } from '../../src/interfaces/history.ts';
-import type { KeptData } from '../../src/interfaces/kept-data.ts';
-import type { Metrics } from '../../src/interfaces/metrics.ts';
-import type { Notifications } from '../../src/interfaces/notifications.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { localUser } from '../../src/api/access.ts';
-import type { Addons } from '../../src/interfaces/addons.ts';
-import type { Blobs } from '../../src/interfaces/blobs.ts';
-import type { Builds, ClusterBuilds, GitServer } from '../../src/interfaces/builds.ts';
-import type { Jobs } from '../../src/interfaces/jobs.ts';
-import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import type { Releases } from '../../src/interfaces/releases.ts';
-import type { Logs } from '../../src/interfaces/logs.ts';
-import type { Servers } from '../../src/interfaces/servers.ts';
-import type { LocalStack } from '../../src/interfaces/stack.ts';
-import type { Volumes } from '../../src/interfaces/volumes.ts';
+import type { GitServer } from '../../src/interfaces/builds.ts';
 import { DISTRIBUTION_ROUTES } from './registry/distribution.ts';
 import { Pushes } from './registry/pushes.ts';
 import { Tasks } from '../lib/waiting/tasks.ts';
-import type { Api } from './api.ts';
+import type { Api, ApiServices } from './api.ts';
 import { AttachSessions } from './attach-sessions.ts';
 import { isAttachUpgrade } from './attach-upgrade.ts';
 import { BuildJobs } from './build-jobs.ts';
@@ -52,43 +36,19 @@ import { UserPasswords } from './sign-in/user-passwords.ts';
 import { SlugUploads } from './slug-uploads.ts';
 import { Sources } from './sources.ts';
 import { TrackedServer } from './tracked-server.ts';
-import type { Replicas } from '../../src/interfaces/replicas.ts';
 import { PackageUpgrades } from './installs/package-upgrades.ts';
-import type { Mirrors } from '../../src/interfaces/mirrors.ts';
 
-export type ApiOptions = {
-  readonly localPeer: LocalPeer;
+export type ApiOptions = ApiServices & {
   /** Requests wait for this. The port opens earlier, because the peer announces it when it starts. */
   readonly started?: Promise<void>;
-  readonly logs: Logs;
-  readonly metrics: Metrics;
-  readonly notifications: Notifications;
-  readonly images: Images;
-  readonly backups: Backups;
-  readonly histories: Histories;
-  readonly keptData: KeptData;
-  readonly blobs: Blobs;
-  readonly addons: Addons;
-  readonly servers: Servers;
-  readonly builds: Builds;
-  readonly clusterBuilds: ClusterBuilds;
-  readonly jobs: Jobs;
-  readonly releases: Releases;
   readonly git: GitServer;
-  readonly stack: LocalStack;
-  readonly volumes: Volumes;
-  readonly replicas: Replicas;
-  readonly mirrors: Pick<Mirrors, 'verify'>;
   /** For finding source archives on other peers, and reporting wrong passwords. Omit it if there are no other peers. */
   readonly peerSources?: PeerSourcesParts;
-  readonly log: Logger;
   readonly listen: { readonly host: string; readonly port: number };
   /** `DIR/kith.sock`. Requests on this socket need no token. */
   readonly socketPath: string;
   /** The peer's certificate, as PEM. TLS is refused while this returns null. */
   readonly tls: (serverName?: string) => TlsPair | null;
-  /** Where the cluster serves an app. */
-  readonly webUrl: (app: App) => string;
   readonly localUrl?: (app: App) => string | null;
   readonly hostDomain?: string | null;
   readonly takesUpgrades?: boolean;
@@ -123,31 +83,11 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
   const pushes = new Pushes(blobs);
   const tasks = new Tasks(log);
   const api: Api = {
-    localPeer,
-    logs: options.logs,
-    metrics: options.metrics,
-    notifications: options.notifications,
-    blobs,
-    addons: options.addons,
-    servers: options.servers,
-    builds,
-    clusterBuilds: options.clusterBuilds,
-    jobs: options.jobs,
-    stack: options.stack,
-    images: options.images,
-    backups: options.backups,
-    histories: options.histories,
-    keptData: options.keptData,
-    volumes: options.volumes,
-    replicas: options.replicas,
-    mirrors: options.mirrors,
-    log,
+    ...options,
     tasks,
-    webUrl: options.webUrl,
     localUrl: options.localUrl ?? (() => null),
     hostDomain: options.hostDomain ?? null,
     attachSessions,
-    releases: options.releases,
     buildJobs: new BuildJobs(builds, options.releases, closing.signal),
     installs: new Installs({
       dir: resolve(options.socketPath, '..', 'installs'),

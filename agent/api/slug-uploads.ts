@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { PlatformError } from '../../src/errors.ts';
+import { notFound, PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { UserEmail } from '../../src/ledger/values.ts';
 import type { Grant } from '../../src/api/people/grant.ts';
@@ -47,10 +47,11 @@ export class SlugUploads implements Disposable {
   mustFind(secret: string): SlugUpload {
     const held = this.#held.get(secret);
     if (held !== undefined) return held.upload;
-    throw new PlatformError('not_found', "Couldn't find that slug.", {
-      resource: 'slug',
-      hint: 'An upload URL expires after an hour. Create the slug again',
-    });
+    throw notFound(
+      'slug',
+      "Couldn't find that slug.",
+      'An upload URL expires after an hour. Create the slug again',
+    );
   }
 
   /** Finds an upload and its secret by slug id. */

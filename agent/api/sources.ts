@@ -6,7 +6,7 @@ import { closedKind } from '../../src/outside/address-kind.ts';
 import { portOf } from '../../src/outside/ip-address.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { blobsInReach } from '../../src/blobs/reach.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { notFound, PlatformError } from '../../src/errors.ts';
 import type { BlobId } from '../../src/ids.ts';
 import type { UserEmail } from '../../src/ledger/values.ts';
 import { whyEnded } from '../../src/api/people/grant.ts';
@@ -91,10 +91,11 @@ export class Sources implements Disposable {
   read(secret: string): Readable {
     const { blob } = this.#mustFind(secret);
     if (blob !== null) return createReadStream(this.#blobs.path(blob));
-    throw new PlatformError('not_found', 'Cannot read the source: it has not been uploaded yet', {
-      resource: 'source',
-      hint: 'PUT a .tar.gz to its put_url first',
-    });
+    throw notFound(
+      'source',
+      'Cannot read the source: it has not been uploaded yet',
+      'PUT a .tar.gz to its put_url first',
+    );
   }
 
   /** Streams the archive at one of our source URLs, or at an external URL. The stream fails on a checksum mismatch. */
@@ -163,10 +164,11 @@ export class Sources implements Disposable {
   #mustFind(secret: string): Held {
     const held = this.#held.get(secret);
     if (held === undefined) {
-      throw new PlatformError('not_found', "Couldn't find that source.", {
-        resource: 'source',
-        hint: 'A source URL expires after an hour. Create a new one with POST /sources',
-      });
+      throw notFound(
+        'source',
+        "Couldn't find that source.",
+        'A source URL expires after an hour. Create a new one with POST /sources',
+      );
     }
     const why = whyEnded(this.#localPeer.view(), held.entry, Date.now());
     if (why === null) return held;

@@ -4,7 +4,7 @@ import { isoTime } from '../../src/api/time.ts';
 import { mustFindVolume } from '../../src/api/data/volume.ts';
 import type { AppVolume } from '../../src/backups/obstacles.ts';
 import { databaseBackups } from '../../src/ledger/backups/stored-backups.ts';
-import { explain, PlatformError } from '../../src/errors.ts';
+import { explain, notFound, PlatformError } from '../../src/errors.ts';
 import type { VolumeRecovery } from '../../src/interfaces/backups.ts';
 import { type RecoveryPlan, FROM_HISTORY } from '../../src/ledger/volumes/recovery-types.ts';
 import { restoredNote } from '../../src/backups/recovery-notes.ts';
@@ -165,12 +165,9 @@ function mustBeDead(parts: BackupParts, { app, volume: { name, place, from, read
 
 function noBackup({ app, volume }: AppVolume, id: string | null, skipped: readonly string[]): PlatformError {
   const found = id === null ? 'no reachable backup has it' : `no reachable backup "${id}" has it`;
-  return new PlatformError(
-    'not_found',
+  return notFound(
+    'backup',
     `Cannot recover volume "${volume.name}" of "${app.name}": ${[found, ...skipped].join('. ')}`,
-    {
-      resource: 'backup',
-      hint: `See \`kith backups\`. To start empty, remove its host with \`kith peers:remove HOST --force\`, then run \`kith volumes:create ${volume.name} -a ${app.name}\``,
-    },
+    `See \`kith backups\`. To start empty, remove its host with \`kith peers:remove HOST --force\`, then run \`kith volumes:create ${volume.name} -a ${app.name}\``,
   );
 }

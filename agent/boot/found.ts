@@ -1,6 +1,7 @@
-import { createHash, randomBytes, randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { replaceFileSync } from '../../outside/replace.ts';
 import { roleOf } from '../../src/api/access.ts';
+import { tokenHash } from '../../src/api/people/token.ts';
 import type { Token } from '../../src/ledger/access/access-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
@@ -36,11 +37,11 @@ export async function foundCluster(localPeer: LocalPeer, keys: DataKeys, name: s
 export async function ensureToken(localPeer: LocalPeer, path: string, name: string): Promise<void> {
   let token = readSecretFile(path)?.trim() ?? '';
   // An emptied or zeroed file must not become an admin's password.
-  if (!/^[ -~]+$/.test(token) || findToken(localPeer.view(), hashOf(token))?.revoked === true) {
+  if (!/^[ -~]+$/.test(token) || findToken(localPeer.view(), tokenHash(token))?.revoked === true) {
     token = `kith-${randomBytes(32).toString('base64url')}`;
     replaceFileSync(path, `${token}\n`);
   }
-  const hash = hashOf(token);
+  const hash = tokenHash(token);
   if (findToken(localPeer.view(), hash) !== undefined) return;
   const user = `admin@${name}`;
   const description = `made by ${name} at its first start`;
@@ -57,10 +58,6 @@ export async function ensureToken(localPeer: LocalPeer, path: string, name: stri
     },
     { user: 'kith', request: null },
   );
-}
-
-function hashOf(token: string): string {
-  return createHash('sha256').update(token).digest('hex');
 }
 
 function findToken(view: View, hash: string): Token | undefined {

@@ -2,10 +2,9 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import type { Logger } from 'pino';
 import type { ClusterId } from '../../src/ids.ts';
-import { multiaddrOfPlace } from '../../src/place.ts';
+import { isEveryAddress, multiaddrOfPlace } from '../../src/place.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { Store } from '../../src/interfaces/store.ts';
-import { isEverywhere } from '../config/addresses.ts';
 import type { AgentConfig } from '../config/config.ts';
 import type { DataKeys } from '../keys/data-keys.ts';
 import { openMesh, type MeshOptions } from '../mesh/mesh.ts';
@@ -110,7 +109,7 @@ export async function openStoreAndMesh(
   const cluster = (isFresh ? null : past.cluster) ?? ((invited ?? randomId(26)) as ClusterId);
   const picked = await pickPort(config.host, config.mesh, past.ports.mesh);
   // IPv4 and IPv6 must use the same port.
-  let port = picked === 0 && isEverywhere(config.host) ? await freePort(config.host) : picked;
+  let port = picked === 0 && isEveryAddress(config.host) ? await freePort(config.host) : picked;
   const mesh = parts.use(
     await openMesh({
       seed,

@@ -1,6 +1,7 @@
 import { access, chmod, chown, mkdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { readScript } from '../../outside/read-script.ts';
+import { resolves } from '../../outside/resolves.ts';
 import { run as runProgram, UNTIL_STUCK } from '../../outside/run.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import { aptfileMiBMax, readsAptfile } from '../../src/builds/aptfile.ts';
@@ -322,10 +323,5 @@ function run(
 }
 
 async function exists(path: string): Promise<boolean> {
-  try {
-    await access(path);
-    return true;
-  } catch {
-    return false;
-  }
+  return await resolves(access(path));
 }

@@ -1,6 +1,6 @@
 import { mkdir, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
-import { PlatformError } from '../../src/errors.ts';
+import { notFound, PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { buildStartedText } from '../../src/logs/api-lines.ts';
@@ -155,5 +155,5 @@ function explain(site: BuildSite, error: unknown, deadline: AbortSignal, { reque
 export function mustFindApp(site: BuildSite, id: AppId): App {
   const app = site.localPeer.view().apps.get(id);
   if (app !== undefined && !app.destroyed) return app;
-  throw new PlatformError('not_found', `Cannot build app "${id}": it does not exist`, { resource: 'app' });
+  throw notFound('app', `Cannot build app "${id}": it does not exist`);
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { isLoopback } from '../../src/place.ts';
+import { isEveryAddress, isLoopback } from '../../src/place.ts';
 import { isInside } from '../lib/outside/inside-networks.ts';
 import type { Advertised } from './advertise.ts';
 
@@ -32,7 +32,7 @@ export function announcedAddresses(
   interfaces: Interfaces = networkInterfaces(),
   passing: ReadonlySet<string> = passingAddresses(),
 ): readonly Announced[] {
-  const outward = isEverywhere(host) ? outwardAddresses(interfaces, host === '::', passing) : [host];
+  const outward = isEveryAddress(host) ? outwardAddresses(interfaces, host === '::', passing) : [host];
   const own = outward.slice(0, OWN_MAX);
   const all = advertise.length === 0 ? (['auto'] as const) : advertise;
   const told = all.flatMap((one) =>
@@ -70,11 +70,7 @@ export function outwardAddresses(
 
 /** The address at which local programs reach a server listening on `host`. */
 export function localHost(host: string): string {
-  return isEverywhere(host) ? '127.0.0.1' : host;
-}
-
-export function isEverywhere(host: string): boolean {
-  return host === '0.0.0.0' || host === '::';
+  return isEveryAddress(host) ? '127.0.0.1' : host;
 }
 
 /** This host's transient IPv6 addresses, in Node's notation. */

@@ -12,6 +12,7 @@ import {
 } from '../../src/api/dynos/attach-frames.ts';
 import { primaryDyno, serverAt } from '../../src/databases/servers.ts';
 import type { LocalPeer, OneOffRequest } from '../../src/interfaces/local-peer.ts';
+import { shellQuote } from '../lib/processes/shell-quote.ts';
 import type { Running } from './program.ts';
 
 /** The primary dyno of a database server that Kith runs. */
@@ -51,7 +52,7 @@ export async function startInServer(
   const place = { app: id, dyno: dyno.dyno, name: `${dyno.type}.${dyno.index}`, peer: dyno.peer };
   // Inside the dyno, the server listens on $PORT, not on the internal port that clients use.
   const here = { PGHOST: '127.0.0.1', LC_ALL: 'C.UTF-8' };
-  const words = [program, ...args].map(quoted).join(' ');
+  const words = [program, ...args].map(shellQuote).join(' ');
   const command = `export PGPORT=$PORT; set -- ${words}\n${RUN}`;
   const { PGPORT: _port, ...others } = env;
   const spec = { command, env: { ...others, ...here }, tty: null };
@@ -66,7 +67,11 @@ export async function startBesideServer(
   size: string | null = null,
 ): Promise<Running> {
   // The command itself appears in the log and in `kith ps`.
-  const env = { ...request.env, LC_ALL: 'C.UTF-8', KITH_SCRIPT: `set -- bash -c ${quoted(script)}\n${RUN}` };
+  const env = {
+    ...request.env,
+    LC_ALL: 'C.UTF-8',
+    KITH_SCRIPT: `set -- bash -c ${shellQuote(script)}\n${RUN}`,
+  };
   const oneOff = { ...request, env, command: 'bash -c "$KITH_SCRIPT"', size, attach: { tty: null } };
   const { attach } = await localPeer.runOneOff(oneOff, { user: 'kith', request: null });
   if (attach === null) throw new Error('An attached one-off dyno has no stream');
@@ -132,8 +137,4 @@ function saidIn(output: Buffer): string {
   const text = output.toString('utf8');
   const at = text.lastIndexOf(SAID);
   return at < 0 ? '' : text.slice(at + SAID.length).trim();
-}
-
-function quoted(word: string): string {
-  return `'${word.replaceAll("'", `'\\''`)}'`;
 }

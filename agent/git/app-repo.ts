@@ -3,6 +3,7 @@ import { access, mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { replaceFile } from '../../outside/replace.ts';
+import { resolves } from '../../outside/resolves.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { latestPush } from '../../src/ledger/releases/latest-push.ts';
 import { loadHistory, type FetchBundle, type HistoryStore } from './bundles.ts';
@@ -82,10 +83,7 @@ async function forgetTornRefs(repo: string): Promise<void> {
 
 /** Whether a push from a shallow clone has left commits without their parents. */
 export async function isShallow(repo: string): Promise<boolean> {
-  return access(join(repo, 'shallow')).then(
-    () => true,
-    () => false,
-  );
+  return resolves(access(join(repo, 'shallow')));
 }
 
 /**

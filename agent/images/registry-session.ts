@@ -5,6 +5,7 @@ import { backOffMs } from '../../src/back-off.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { DOCKER_HUB } from '../../src/names/image-name.ts';
 import type { RegistryWay } from '../../src/interfaces/images.ts';
+import { jsonOrNull } from '../../src/text/json-or-null.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { connectionError, readSmall, refusal } from './registry-errors.ts';
 
@@ -135,12 +136,8 @@ export class RegistrySession {
 }
 
 function parseToken(bytes: Buffer): string | null {
-  try {
-    const found = tokenBody.parse(JSON.parse(bytes.toString()));
-    return found.token || found.access_token || null;
-  } catch {
-    return null;
-  }
+  const found = tokenBody.safeParse(jsonOrNull(bytes.toString())).data;
+  return found?.token || found?.access_token || null;
 }
 
 /** Where a Bearer challenge sends the client for a token. Null for other challenges. */

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { LogLine } from '../../src/logs/line.ts';
 import { parseNumberedLine, toNumberedLine } from '../../src/logs/wire.ts';
 import type { AppId, PeerId } from '../../src/ids.ts';
+import { unlessMissing } from '../lib/volume-files/disk.ts';
 import { RING_BYTES_MAX, RING_LINES, type LogRing } from './ring.ts';
 
 /**
@@ -100,10 +101,5 @@ function inOrder(lines: readonly LogLine[]): readonly LogLine[] {
 }
 
 async function readOrEmpty(path: string): Promise<string> {
-  try {
-    return await readFile(path, 'utf8');
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return '';
-    throw error;
-  }
+  return (await unlessMissing(readFile(path, 'utf8'))) ?? '';
 }

@@ -5,7 +5,7 @@
  */
 import { peerRef } from '../../src/api/peer-names.ts';
 import { backOffMs } from '../../src/back-off.ts';
-import { messageOf, PlatformError } from '../../src/errors.ts';
+import { messageOf, notFound, PlatformError } from '../../src/errors.ts';
 import type { OpId, PeerId, VolumeId } from '../../src/ids.ts';
 import type {
   HeldMirror,
@@ -301,7 +301,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     const app = this.#parts.localPeer.view().apps.get(ref.app);
     const volume = app?.volumes.get(ref.volume);
     if (app !== undefined && volume !== undefined) return { app, volume };
-    throw new PlatformError('not_found', "Couldn't find that volume.", { resource: 'volume' });
+    throw notFound('volume', "Couldn't find that volume.");
   }
 
   #failure(ref: VolumeRef, reason: string): PlatformError {

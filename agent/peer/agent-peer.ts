@@ -1,6 +1,6 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { Duplex, Readable } from 'node:stream';
-import { PlatformError } from '../../src/errors.ts';
+import { notFound, PlatformError } from '../../src/errors.ts';
 import { versionOf } from '../../src/deltas/delta.ts';
 import type { DynoUsage } from '../../src/reports/dyno-usage.ts';
 import type { AddressCheck } from '../../src/floating/must-be-free.ts';
@@ -260,10 +260,7 @@ export class AgentPeer implements LocalPeer {
     const isExtra =
       isCanaryIndex(index) || (app !== undefined && isFollowerIndex(app, match?.[1] ?? '', index));
     if (entry === undefined || index < 1 || (index > entry.quantity && !isExtra)) {
-      throw new PlatformError('not_found', `Couldn't find dyno "${name}".`, {
-        resource: 'dyno',
-        hint: 'See `kith ps -a APP`',
-      });
+      throw notFound('dyno', `Couldn't find dyno "${name}".`, 'See `kith ps -a APP`');
     }
     const command = {
       type: 'formation.restart',
@@ -363,5 +360,5 @@ function parseSizeName(size: string | null): string {
 }
 
 function noApp(): PlatformError {
-  return new PlatformError('not_found', "Couldn't find that app.", { resource: 'app' });
+  return notFound('app', "Couldn't find that app.");
 }

@@ -1,6 +1,7 @@
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { resolves } from '../../outside/resolves.ts';
 
 /**
  * A server keeps this file in its volume while its port is open but it is not ready. PostgreSQL, for example, opens its
@@ -16,15 +17,8 @@ const WAIT_MS_MAX = 30_000;
 export async function untilStarted(folders: readonly string[]): Promise<void> {
   const deadline = performance.now() + WAIT_MS_MAX;
   for (const folder of folders) {
-    while (performance.now() < deadline && (await exists(join(folder, STARTING_FILE)))) {
+    while (performance.now() < deadline && (await resolves(lstat(join(folder, STARTING_FILE))))) {
       await sleep(LOOK_EVERY_MS);
     }
   }
-}
-
-async function exists(path: string): Promise<boolean> {
-  return await lstat(path).then(
-    () => true,
-    () => false,
-  );
 }

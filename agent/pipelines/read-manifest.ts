@@ -5,7 +5,7 @@ import { PlatformError } from '../../src/errors.ts';
 import { SOURCE_BYTES_MAX, SOURCE_ENTRIES_MAX } from '../../src/builds/source-limits.ts';
 import { IncompleteTarError, readTar } from '../../src/builds/read-tar.ts';
 import { gunzipped } from '../lib/archives/gunzipped.ts';
-import { inFolder } from '../../src/builds/layout/paths.ts';
+import { inFolder, partsOf } from '../../src/builds/layout/paths.ts';
 
 const NAME = 'app.json';
 const BYTES_MAX = 1024 * 1024;
@@ -84,8 +84,4 @@ async function* readUnpacked(
 function depthOf(path: string, folder: string): number | null {
   const parts = partsOf(path);
   return [0, 1].find((depth) => parts.slice(depth).join('/') === inFolder(folder, NAME)) ?? null;
-}
-
-function partsOf(path: string): readonly string[] {
-  return path.split('/').filter((part) => part !== '' && part !== '.');
 }

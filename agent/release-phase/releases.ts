@@ -3,7 +3,7 @@ import { addAbortSignal } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { z } from 'zod';
-import { PlatformError } from '../../src/errors.ts';
+import { notFound, PlatformError } from '../../src/errors.ts';
 import type { AppId, BlobId, PeerId, ReleaseId } from '../../src/ids.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { Release } from '../../src/ledger/releases/release-types.ts';
@@ -187,7 +187,7 @@ function mustFind({ localPeer }: ReleasesParts, appId: AppId, id: ReleaseId): { 
   const app = localPeer.view().apps.get(appId);
   const release = app?.releases.get(id);
   if (app === undefined || app.destroyed || release === undefined) {
-    throw new PlatformError('not_found', "Couldn't find that release.", { resource: 'release' });
+    throw notFound('release', "Couldn't find that release.");
   }
   return { app, release };
 }

@@ -2,16 +2,12 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '../../outside/replace.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
+import { unlessMissing } from '../lib/volume-files/disk.ts';
 
 /** The runtime last used with this data directory. Null if none was, or if an older version did not record it. */
 export async function lastRuntime(dir: string): Promise<Runtime['kind'] | null> {
-  try {
-    const text = (await readFile(pathIn(dir), 'utf8')).trim();
-    return text === 'docker' || text === 'process' ? text : null;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
-  }
+  const text = (await unlessMissing(readFile(pathIn(dir), 'utf8')))?.trim();
+  return text === 'docker' || text === 'process' ? text : null;
 }
 
 export async function noteRuntime(dir: string, kind: Runtime['kind']): Promise<void> {

@@ -2,6 +2,7 @@
 import { access, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { moveDurably, replaceFile } from '../../outside/replace.ts';
+import { resolves } from '../../outside/resolves.ts';
 import type { Problem } from '../../src/problems/problem-types.ts';
 import { problem } from '../../src/problems/problem.ts';
 
@@ -51,8 +52,5 @@ export async function storeProblems(dir: string, host: string): Promise<readonly
 }
 
 function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  );
+  return resolves(access(path));
 }

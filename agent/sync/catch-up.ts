@@ -5,6 +5,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { z } from 'zod';
+import { resolves } from '../../outside/resolves.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { Vector } from '../../src/ledger/author-logs.ts';
@@ -35,10 +36,7 @@ export type CatchUpParts = {
 
 /** Returns false if the peer did not take the offer, usually because its agent is too old. */
 export function offerOps(mesh: AskingMesh, peer: PeerId, ops: number): Promise<boolean> {
-  return askPeer(mesh, peer, offerService, { ops }, { withinMs: OFFER_MS }).then(
-    () => true,
-    () => false,
-  );
+  return resolves(askPeer(mesh, peer, offerService, { ops }, { withinMs: OFFER_MS }));
 }
 
 export function takeOffers({ mesh, held, take, tasks, closing, log }: CatchUpParts): void {

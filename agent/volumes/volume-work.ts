@@ -1,4 +1,4 @@
-import { PlatformError } from '../../src/errors.ts';
+import { notFound, PlatformError } from '../../src/errors.ts';
 import type { AppId, OpId, PeerId, VolumeId } from '../../src/ids.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { VolumeHold, Volume } from '../../src/ledger/volumes/volume-types.ts';
@@ -175,7 +175,7 @@ export class VolumeWork {
     const app = this.#parts.localPeer.view().apps.get(appId);
     const volume = app?.volumes.get(id);
     if (app !== undefined && volume !== undefined) return { app, volume };
-    throw new PlatformError('not_found', "Couldn't find that volume.", { resource: 'volume' });
+    throw notFound('volume', "Couldn't find that volume.");
   }
 
   /** Waits until `peer` is known to be alive, which takes a moment after this agent starts. */

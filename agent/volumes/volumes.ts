@@ -28,7 +28,7 @@
 import { addAbortListener } from 'node:events';
 import { z } from 'zod';
 import { peerRef } from '../../src/api/peer-names.ts';
-import { PlatformError } from '../../src/errors.ts';
+import { notFound } from '../../src/errors.ts';
 import type { AppId, BackupId, BlobId, PeerId, VolumeId } from '../../src/ids.ts';
 import { assertNever } from '../../src/step.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
@@ -242,7 +242,7 @@ export class AgentVolumes implements Volumes {
   #owner({ app, volume }: VolumeRef): PeerId | null {
     const found = this.#parts.localPeer.view().apps.get(app)?.volumes.get(volume);
     if (found === undefined) {
-      throw new PlatformError('not_found', "Couldn't find that volume.", { resource: 'volume' });
+      throw notFound('volume', "Couldn't find that volume.");
     }
     return writerOf(found) === this.#parts.mesh.self ? null : writerOf(found);
   }

@@ -1,16 +1,11 @@
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   ofApp: true,
   args: { addon: { is: 'required', summary: 'add-on name; the add-on may belong to another app' } },
   flags: {
     as: { kind: 'string', value: 'NAME', summary: "prefix for the add-on's config vars in this app" },
-    confirm: {
-      kind: 'string',
-      short: 'c',
-      value: 'APP',
-      summary: 'app name, to confirm overwriting its config vars',
-    },
+    confirm: confirmFlag('APP', 'app name, to confirm overwriting its config vars'),
   },
   examples: ['kith addons:attach acme-redis-flat-12345 --as CACHE --app shop'],
   async run(context) {

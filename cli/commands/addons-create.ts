@@ -1,7 +1,7 @@
 import { formatPrice, parseOptions, untilProvisioned } from '../lib/data/addons.ts';
 import { missingServer } from '../lib/databases/missing-server.ts';
 import { CliError } from '../lib/line/cli-error.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -13,12 +13,7 @@ export default defineCommand({
     name: { kind: 'string', value: 'NAME', summary: 'add-on name (default: a generated name)' },
     as: { kind: 'string', value: 'NAME', summary: "prefix for the add-on's config vars" },
     wait: { kind: 'boolean', summary: 'wait until the add-on is provisioned' },
-    confirm: {
-      kind: 'string',
-      short: 'c',
-      value: 'APP',
-      summary: 'app name, to confirm overwriting its config vars',
-    },
+    confirm: confirmFlag('APP', 'app name, to confirm overwriting its config vars'),
   },
   examples: [
     'kith addons:create kith-postgresql',

@@ -1,6 +1,6 @@
 import { listTrash } from '../lib/data/addon-trash.ts';
 import { addonPath, namedAddon } from '../lib/data/addons.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { confirm } from '../lib/line/confirm.ts';
 
@@ -13,12 +13,7 @@ export default defineCommand({
       short: 'f',
       summary: 'destroy the add-on even if it is attached to other apps',
     },
-    confirm: {
-      kind: 'string',
-      short: 'c',
-      value: 'APP',
-      summary: 'name of the app that owns the add-on, to confirm',
-    },
+    confirm: confirmFlag('APP', 'name of the app that owns the add-on, to confirm'),
   },
   async run(context) {
     const { api, screen, args, flags, world } = context;

@@ -1,10 +1,10 @@
 import { trashPath } from '../lib/data/addon-trash.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 
 export default defineCommand({
   args: { addon: { is: 'required', summary: 'add-on name from `kith addons:trash`' } },
-  flags: { confirm: { kind: 'string', short: 'c', value: 'NAME', summary: 'add-on name, to confirm' } },
+  flags: { confirm: confirmFlag('NAME', 'add-on name, to confirm') },
   details:
     'Deletes the copy in the trash. Its file is removed from disk within a day. If the database could not be copied to the trash, the database itself is dropped.',
   async run({ api, screen, args, flags, world }) {

@@ -1,5 +1,5 @@
 import { restoreTrashed } from '../lib/data/addon-trash.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 
 export default defineCommand({
@@ -7,12 +7,7 @@ export default defineCommand({
   flags: {
     ...APP_FLAGS,
     as: { kind: 'string', value: 'NAME', summary: "prefix for the add-on's config vars" },
-    confirm: {
-      kind: 'string',
-      short: 'c',
-      value: 'APP',
-      summary: 'app name, to confirm overwriting its config vars',
-    },
+    confirm: confirmFlag('APP', 'app name, to confirm overwriting its config vars'),
   },
   details:
     'Recreates the destroyed add-on with all its data. The add-on belongs to its original app unless you choose another with --app.',

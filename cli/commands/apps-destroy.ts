@@ -1,4 +1,4 @@
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { appRemotes } from '../lib/deploy/git-setup.ts';
@@ -8,7 +8,7 @@ export default defineCommand({
   args: { name: { is: 'optional' } },
   flags: {
     ...APP_FLAGS,
-    confirm: { kind: 'string', short: 'c', value: 'NAME', summary: 'app name, to confirm' },
+    confirm: confirmFlag('NAME', 'app name, to confirm'),
   },
   details:
     "Data from the app's PostgreSQL and Redis add-ons is kept for a week (see `kith addons:trash`). Files from its volumes are also kept for a week, in the trash on their host.",

@@ -1,4 +1,4 @@
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { findCopy, type ListedCopy } from '../lib/data/copies.ts';
 import { backupsPath } from '../lib/data/volumes.ts';
@@ -6,7 +6,7 @@ import { trashPath } from '../lib/data/addon-trash.ts';
 
 export default defineCommand({
   args: { backup: { is: 'required', summary: 'id from `kith backups`' } },
-  flags: { confirm: { kind: 'string', short: 'c', value: 'BACKUP', summary: 'backup id, to confirm' } },
+  flags: { confirm: confirmFlag('BACKUP', 'backup id, to confirm') },
   async run({ api, screen, args, flags, world }) {
     const backup = await findCopy(api, args.backup);
     await confirm(world, backup.id, flags.confirm, `This permanently deletes a backup of ${backup.subject}`);

@@ -2,7 +2,7 @@ import { parseAppAndName } from '../lib/data/backups.ts';
 import type { Client } from '../lib/api/client.ts';
 import { orAbsent } from '../lib/api/or-absent.ts';
 import { ApiError, UsageError } from '../lib/line/cli-error.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { COPY_MS, volumesPath } from '../lib/data/volumes.ts';
 import { copyPath, findCopy, type ListedCopy, PATH_FLAG, wrongCopy } from '../lib/data/copies.ts';
@@ -18,12 +18,7 @@ export default defineCommand({
     },
     path: PATH_FLAG,
     reset: { kind: 'boolean', summary: 'also drop tables and other objects that the backup lacks' },
-    confirm: {
-      kind: 'string',
-      short: 'c',
-      value: 'NAME',
-      summary: 'name of the database or volume, to confirm',
-    },
+    confirm: confirmFlag('NAME', 'name of the database or volume, to confirm'),
   },
   details:
     'The backup is fetched and verified first, so a damaged one changes nothing. Replaced files stay in the trash on their host for a week. A destroyed add-on is created again. From a backup of the cluster, --into restores one volume, but not a single database. If the host with the data is dead, use `kith volumes:recover`.',

@@ -1,9 +1,9 @@
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 
 export default defineCommand({
   ofApp: true,
-  flags: { confirm: { kind: 'string', short: 'c', value: 'APP', summary: 'app name, to confirm' } },
+  flags: { confirm: confirmFlag('APP', 'app name, to confirm') },
   details:
     "Removes the automatic certificates immediately. Browsers will show warnings for the app's domains until you add other certificates.",
   async run(context) {

@@ -1,12 +1,12 @@
 import { certsPath, findCert } from '../lib/network/certs.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 
 export default defineCommand({
   ofApp: true,
   flags: {
     name: { kind: 'string', value: 'NAME', summary: 'certificate name (required if the app has several)' },
-    confirm: { kind: 'string', short: 'c', value: 'APP', summary: 'app name, to confirm' },
+    confirm: confirmFlag('APP', 'app name, to confirm'),
   },
   async run(context) {
     const { api, screen, flags, world } = context;

@@ -8,7 +8,7 @@ import {
   servedBy,
   warnOfCert,
 } from '../lib/network/certs.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 
 export default defineCommand({
@@ -20,7 +20,7 @@ export default defineCommand({
       value: 'NAME',
       summary: 'certificate to replace (required if the app has several)',
     },
-    confirm: { kind: 'string', short: 'c', value: 'APP', summary: 'app name, to confirm' },
+    confirm: confirmFlag('APP', 'app name, to confirm'),
   },
   details: 'New connections use the new certificate. Open connections are not affected.',
   async run(context) {

@@ -5,7 +5,7 @@ import { stopApp } from '../lib/compose/apply/wait.ts';
 import { chosenProject, PROJECT_FLAGS, projectName } from '../lib/compose/file/project.ts';
 import { foreignApps } from '../lib/foreign-apps.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { readShares, sharesPath } from '../lib/data/volumes.ts';
 
@@ -14,7 +14,7 @@ export default defineCommand({
   flags: {
     ...PROJECT_FLAGS,
     volumes: { kind: 'boolean', short: 'v', summary: 'also destroy the apps and their volumes' },
-    confirm: { kind: 'string', short: 'c', value: 'NAME', summary: 'project name, to confirm' },
+    confirm: confirmFlag('NAME', 'project name, to confirm'),
   },
   details:
     'Stops each service before those that it depends on. Apps and data stay, unless you add --volumes.',

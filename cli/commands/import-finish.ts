@@ -2,12 +2,12 @@ import { missingCopies } from '../lib/import/data-steps.ts';
 import { dnsRecords, printDnsRecords } from '../lib/import/dns-records.ts';
 import { finishImport } from '../lib/import/formation.ts';
 import { ImportState } from '../lib/import/import-state.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 
 export default defineCommand({
   ofApp: true,
-  flags: { confirm: { kind: 'string', short: 'c', value: 'APP', summary: 'app name, to confirm' } },
+  flags: { confirm: confirmFlag('APP', 'app name, to confirm') },
   details:
     'Starts all dynos and scheduled jobs with the data that is here, and blocks later imports. Use it instead of `kith import --cutover` if the old app is gone or should keep running.',
   async run(context) {

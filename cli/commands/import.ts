@@ -5,7 +5,7 @@ import { chooseSource } from '../lib/import/choose-source.ts';
 import { ImportRun } from '../lib/import/import-apps.ts';
 import { type ImportOptions } from '../lib/import/move.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { orAbsent } from '../lib/api/or-absent.ts';
 
@@ -37,12 +37,7 @@ export default defineCommand({
     stopped: { kind: 'boolean', summary: 'run no web dynos before the cutover' },
     cutover: { kind: 'boolean', summary: 'stop the old app, copy its data, and start all dynos here' },
     abort: { kind: 'boolean', summary: 'restart the old app after an interrupted cutover' },
-    confirm: {
-      kind: 'string',
-      short: 'c',
-      value: 'APP',
-      summary: 'app name, or "all" for several, to confirm a cutover',
-    },
+    confirm: confirmFlag('APP', 'app name, or "all" for several, to confirm a cutover'),
   },
   details:
     "Only --cutover and --abort change the source. Until then, workers and scheduled jobs do not run here. Repeat the command to continue after a failure, or to bring changes over. Heroku's token comes from HEROKU_API_KEY or ~/.netrc, and another cluster's from KITH_FROM_TOKEN or a saved login.",

@@ -1,10 +1,10 @@
 import { DUMP_MS } from '../lib/databases/databases.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 
 export default defineCommand({
   args: { id: { is: 'required', summary: 'id from `kith kept`' } },
-  flags: { confirm: { kind: 'string', short: 'c', value: 'ID', summary: 'the id again, to confirm' } },
+  flags: { confirm: confirmFlag('ID', 'the id again, to confirm') },
   async run({ api, screen, args, flags, world }) {
     const path = `/kith/kept-copies/${encodeURIComponent(args.id)}` as const;
     const copy = await api.get(path);

@@ -1,4 +1,4 @@
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { PEER_AS_FLAG } from '../lib/line/specs.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { peerPath } from '../lib/peers.ts';
@@ -8,7 +8,7 @@ export default defineCommand({
   args: { peer: { is: 'required', summary: 'name or id' } },
   flags: {
     peer: PEER_AS_FLAG,
-    confirm: { kind: 'string', short: 'c', value: 'NAME', summary: 'peer name, to confirm' },
+    confirm: confirmFlag('NAME', 'peer name, to confirm'),
     force: { kind: 'boolean', summary: 'remove the peer even if its volumes will be lost' },
   },
   details:

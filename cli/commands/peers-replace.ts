@@ -1,7 +1,7 @@
 import type { PeerResource } from '../../src/api/hosts/peer.ts';
 import { requestRecovery, warnOfLosses } from '../lib/data/backups.ts';
 import { CliError, ApiError } from '../lib/line/cli-error.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { peerPath } from '../lib/peers.ts';
 import { serversOf } from '../lib/databases/followers/read-status.ts';
@@ -21,7 +21,7 @@ export default defineCommand({
       value: 'PEER',
       summary: 'host for the volumes that come from backups (default: Kith chooses)',
     },
-    confirm: { kind: 'string', short: 'c', value: 'NAME', summary: 'name of the dead peer, to confirm' },
+    confirm: confirmFlag('NAME', 'name of the dead peer, to confirm'),
   },
   details:
     "Recovers the peer's volumes and databases from their live copies or newest backups, then removes the peer. A database server with a follower goes on with that instead. If a volume cannot be recovered, the peer stays a member, and you can repeat the command.",

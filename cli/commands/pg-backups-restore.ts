@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { CliError } from '../lib/line/cli-error.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { DUMP_MS, dumpPath, findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
 import { fileError } from '../lib/line/file-error.ts';
@@ -20,7 +20,7 @@ export default defineCommand({
   },
   flags: {
     reset: { kind: 'boolean', summary: 'also drop tables and other objects that the dump lacks' },
-    confirm: { kind: 'string', short: 'c', value: 'APP', summary: 'app name, to confirm' },
+    confirm: confirmFlag('APP', 'app name, to confirm'),
   },
   details:
     'The peer runs `pg_restore` in a single transaction. Objects in the dump replace those with the same name. If the restore fails, nothing changes.',

@@ -1,11 +1,11 @@
 import { POSTGRESQL } from '../lib/databases/databases.ts';
 import { HISTORY_PATH, showHistory } from '../lib/databases/history.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 
 export default defineCommand({
   flags: {
-    confirm: { kind: 'string', short: 'c', value: 'NAME', summary: `${POSTGRESQL.service}, to confirm` },
+    confirm: confirmFlag('NAME', `${POSTGRESQL.service}, to confirm`),
   },
   async run({ api, screen, flags, world }) {
     await confirm(

@@ -3,7 +3,7 @@ import { formatTime } from '../../src/text/zoned-time.ts';
 import { createBeside } from '../lib/databases/create-beside.ts';
 import { DUMP_MS, findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { localZone } from '../lib/local-zone.ts';
 
@@ -14,7 +14,7 @@ export default defineCommand({
     to: { kind: 'string', value: 'TIME', summary: '"2026-12-26 14:03[:SS] [ZONE]" or "10 minutes ago"' },
     as: { kind: 'string', value: 'NAME', summary: "prefix for the new add-on's config var" },
     'in-place': { kind: 'boolean', summary: "replace the database's contents instead of creating an add-on" },
-    confirm: { kind: 'string', short: 'c', value: 'NAME', summary: 'add-on name, to confirm --in-place' },
+    confirm: confirmFlag('NAME', 'add-on name, to confirm --in-place'),
   },
   details:
     "A time without a zone is in this computer's. `kith pg:info` shows the available times. The data is loaded in one transaction, and other databases stay as they are.",

@@ -1,4 +1,4 @@
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { PIPELINE_FLAG, findPipeline, mustPipelineFlag } from '../lib/pipelines.ts';
 
@@ -6,7 +6,7 @@ export default defineCommand({
   args: { owner: { is: 'required', summary: 'e-mail address of the new owner' } },
   flags: {
     pipeline: PIPELINE_FLAG,
-    confirm: { kind: 'string', short: 'c', value: 'NAME', summary: 'pipeline name, to confirm' },
+    confirm: confirmFlag('NAME', 'pipeline name, to confirm'),
   },
   details: "The pipeline's apps keep their owners. To transfer them, use `kith apps:transfer`.",
   async run({ api, screen, args, flags, world }) {

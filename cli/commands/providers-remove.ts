@@ -1,9 +1,9 @@
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 
 export default defineCommand({
   args: { provider: { is: 'required' } },
-  flags: { confirm: { kind: 'string', short: 'c', value: 'ID', summary: 'provider id, to confirm' } },
+  flags: { confirm: confirmFlag('ID', 'provider id, to confirm') },
   async run({ api, screen, args, flags, world }) {
     await confirm(world, args.provider, flags.confirm, `This removes the add-on provider ${args.provider}`);
     const provider = await screen.progress(`Removing ${args.provider}`, () =>

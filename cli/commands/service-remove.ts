@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { DATA_DIR, PACKAGE_MARK } from '../lib/service/paths.ts';
 import { removeProgram } from '../lib/service/program-files.ts';
@@ -16,7 +16,7 @@ export default defineCommand({
       kind: 'boolean',
       summary: `also delete ${DATA_DIR}, with its volumes, and the user kith`,
     },
-    confirm: { kind: 'string', short: 'c', value: 'HOSTNAME', summary: 'hostname, to confirm --delete-data' },
+    confirm: confirmFlag('HOSTNAME', 'hostname, to confirm --delete-data'),
   },
   details:
     'Requires root. Hands the dynos over to other hosts, stops the agent, and removes the unit and the program. Also removes the Docker network and firewall chains, unless another agent uses them. The images named kith/* stay in Docker. The data is kept by default, so a later installation continues as the same peer. The host remains a member until you run `kith peers:remove` on another one.',

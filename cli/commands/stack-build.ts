@@ -1,5 +1,5 @@
 import { printRuntimes } from '../lib/host-runtimes.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 
 export default defineCommand({
@@ -12,12 +12,7 @@ export default defineCommand({
       value: 'REPOSITORY',
       summary: "where Debian's base image comes from (default: debian, or the last one given)",
     },
-    confirm: {
-      kind: 'string',
-      short: 'c',
-      value: 'STACK',
-      summary: "the stack's name, to confirm that deployed apps move",
-    },
+    confirm: confirmFlag('STACK', "the stack's name, to confirm that deployed apps move"),
   },
   details:
     'One host of each architecture builds the stack in Docker, in the background. It needs internet access and 4 GB of disk. Hosts with Docker then move their dynos into containers, one host at a time.',

@@ -1,4 +1,4 @@
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { backupsPath } from '../lib/data/volumes.ts';
 
@@ -6,7 +6,7 @@ export default defineCommand({
   ofApp: true,
   args: { backup: { is: 'required', summary: 'backup id from `kith volumes:backups`' } },
   flags: {
-    confirm: { kind: 'string', short: 'c', value: 'ID', summary: 'backup id, to confirm' },
+    confirm: confirmFlag('ID', 'backup id, to confirm'),
   },
   details: 'The peer that stores the backup frees the disk space within a day.',
   async run(context) {

@@ -1,4 +1,4 @@
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { volumesPath } from '../lib/data/volumes.ts';
 
@@ -6,7 +6,7 @@ export default defineCommand({
   ofApp: true,
   args: { name: { is: 'required', summary: 'name or id' } },
   flags: {
-    confirm: { kind: 'string', short: 'c', value: 'NAME', summary: 'volume name, to confirm' },
+    confirm: confirmFlag('NAME', 'volume name, to confirm'),
   },
   details: 'Unmount the volume first. Its files are kept for a week in the trash on its host.',
   async run(context) {

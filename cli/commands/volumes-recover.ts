@@ -1,5 +1,5 @@
 import { requestRecovery, warnOfLosses } from '../lib/data/backups.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { serversOf } from '../lib/databases/followers/read-status.ts';
 import { warnOfPromotion } from '../lib/databases/followers/show-status.ts';
 import { confirm } from '../lib/line/confirm.ts';
@@ -14,12 +14,7 @@ export default defineCommand({
       summary: 'new host (default: that of the live copy, or Kith chooses)',
     },
     from: { kind: 'string', value: 'BACKUP', summary: 'backup to use (default: the newest reachable copy)' },
-    confirm: {
-      kind: 'string',
-      short: 'c',
-      value: 'NAME',
-      summary: 'volume name, to skip the question at a terminal',
-    },
+    confirm: confirmFlag('NAME', 'volume name, to skip the question at a terminal'),
   },
   details:
     'Recreates a volume whose host is dead from its live copy or its newest backup, and starts its dynos on the new host. The PostgreSQL server also gets any newer backups of its databases, which stay closed until then. Repeat the command to finish an interrupted recovery, or add `--from none` to open them without those backups. Later writes are lost. If the old host returns, it keeps its copy for at least a week. A database server with a follower goes on with that instead, unless you name a backup.',

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { UsageError } from '../lib/line/cli-error.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { COPY_MS, volumesPath, whileTold } from '../lib/data/volumes.ts';
 import { copyInsteadOfFile, copyPath, findCopy, PATH_FLAG } from '../lib/data/copies.ts';
@@ -17,7 +17,7 @@ export default defineCommand({
   flags: {
     from: { kind: 'string', value: 'BACKUP', summary: 'an id from `kith backups`, instead of a file' },
     path: PATH_FLAG,
-    confirm: { kind: 'string', short: 'c', value: 'NAME', summary: 'volume name, to confirm' },
+    confirm: confirmFlag('NAME', 'volume name, to confirm'),
   },
   details:
     "Unpacks the archive, then stops the dynos that mount the volume and restarts them with the restored files. The volume's previous contents are kept for a week in the trash on its host.",

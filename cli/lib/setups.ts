@@ -1,6 +1,7 @@
 import type { AppSetupResource } from '../../src/api/pipelines/app-setup.ts';
 import { colouredText } from '../../src/text/visible-text.ts';
-import { ApiError, CliError } from './line/cli-error.ts';
+import { orAbsent } from './api/or-absent.ts';
+import { CliError } from './line/cli-error.ts';
 import type { Context } from './line/context.ts';
 import { poll } from './api/poll.ts';
 import type { World } from './line/world.ts';
@@ -55,12 +56,7 @@ export async function followSetup(context: Context, id: string): Promise<AppSetu
     async () => {
       const setup = await api.get(path);
       if (ended(setup)) return 'none';
-      try {
-        return await api.stream(`${path}/output`, { timeoutMs: SILENCE_MS });
-      } catch (error) {
-        if (error instanceof ApiError && error.status === 404) return null;
-        throw error;
-      }
+      return await orAbsent(api.stream(`${path}/output`, { timeoutMs: SILENCE_MS }));
     },
     { everyMs: world.pollMs, withinMs: SETUP_MS_MAX, lateMessage: 'The build has not been started' },
   );

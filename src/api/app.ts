@@ -1,6 +1,6 @@
 import type { App } from '../ledger/apps/app-types.ts';
 import type { View } from '../ledger/view.ts';
-import { PlatformError } from '../errors.ts';
+import { notFound } from '../errors.ts';
 import type { AppId } from '../ids.ts';
 import { userResource } from './people/account.ts';
 import type { UserResource } from './people/account.ts';
@@ -93,10 +93,7 @@ export function findApp(view: View, idOrName: string): App | null {
 export function mustFindApp(view: View, idOrName: string): App {
   const app = findApp(view, idOrName);
   if (app !== null) return app;
-  throw new PlatformError('not_found', `Couldn't find the app "${idOrName}".`, {
-    resource: 'app',
-    hint: 'List apps with `kith apps`',
-  });
+  throw notFound('app', `Couldn't find the app "${idOrName}".`, 'List apps with `kith apps`');
 }
 
 /** Apps that are not destroyed, sorted by name. */

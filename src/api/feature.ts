@@ -1,4 +1,4 @@
-import { PlatformError } from '../errors.ts';
+import { notFound } from '../errors.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import { uuidOf } from './ids.ts';
 import { isoTime } from './time.ts';
@@ -16,8 +16,6 @@ export const FEATURES = [
     description: "Send each browser's requests to the same web dyno",
   },
 ] as const;
-
-export type FeatureName = (typeof FEATURES)[number]['name'];
 
 export type FeatureResource = ReturnType<typeof featureResource>;
 
@@ -38,8 +36,9 @@ export function featureResource(app: App, feature: (typeof FEATURES)[number]) {
 export function mustFindFeature(app: App, idOrName: string): (typeof FEATURES)[number] {
   const found = FEATURES.find(({ name }) => name === idOrName || uuidOf('app-feature', name) === idOrName);
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', `Couldn't find the feature "${idOrName}" of "${app.name}".`, {
-    resource: 'app_feature',
-    hint: `Available features: ${FEATURES.map(({ name }) => `"${name}"`).join(', ')}`,
-  });
+  throw notFound(
+    'app_feature',
+    `Couldn't find the feature "${idOrName}" of "${app.name}".`,
+    `Available features: ${FEATURES.map(({ name }) => `"${name}"`).join(', ')}`,
+  );
 }

@@ -1,5 +1,6 @@
 import { PlatformError } from '../errors.ts';
 import { fillWords, isSealed, markSealed, SEALED_MARK, type Args } from '../settings/sealed-words.ts';
+import { jsonOrNull } from '../text/json-or-null.ts';
 
 /** `[ -f x ] && run` starts like a JSON array, but does not go on with a list of strings. */
 const SHELL_TEST = /^\s*\[\[?\s(?!\s*"(?:[^"\\]|\\.)*"\s*(?:,|\]\s*$)|\s*\])/;
@@ -24,10 +25,6 @@ export function fillCommand(command: string, args: Args): string {
 
 /** Null unless the command is a JSON array of strings. */
 export function listedWords(command: string): string[] | null {
-  try {
-    const words: unknown = JSON.parse(command);
-    return Array.isArray(words) && words.every((word) => typeof word === 'string') ? words : null;
-  } catch {
-    return null;
-  }
+  const words = jsonOrNull(command);
+  return Array.isArray(words) && words.every((word) => typeof word === 'string') ? words : null;
 }

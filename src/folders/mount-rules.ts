@@ -1,4 +1,4 @@
-import { PlatformError } from '../errors.ts';
+import { notFound, PlatformError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import { privilegesOf, type Privilege } from '../ledger/containers/privileges.ts';
 import type { FolderPlace } from '../ledger/folders/folder-types.ts';
@@ -8,10 +8,11 @@ import { mayBeFolder } from './folder-paths.ts';
 export function mustFindFolder({ folders }: View, name: string): ReadonlyMap<PeerId, FolderPlace> {
   const hosts = folders.get(name);
   if (hosts !== undefined) return hosts;
-  throw new PlatformError('not_found', `The cluster has no folder ${JSON.stringify(name)}`, {
-    resource: 'folder',
-    hint: 'Add it with `kith folders:add NAME PATH`',
-  });
+  throw notFound(
+    'folder',
+    `The cluster has no folder ${JSON.stringify(name)}`,
+    'Add it with `kith folders:add NAME PATH`',
+  );
 }
 
 /** Rejects mounts of unknown folders, and those that could change the system. */

@@ -1,6 +1,6 @@
 import type { DynoFact } from '../facts.ts';
 import type { PeerId } from '../ids.ts';
-import type { Hlc } from '../ledger/hlc.ts';
+import { compareHlc, type Hlc } from '../ledger/hlc.ts';
 import { isLeaving, type ClusterSnapshot } from './cluster-snapshot.ts';
 import { isWilling, runsAsWanted } from './cluster-snapshot.ts';
 import { misfitOf } from './eligible.ts';
@@ -84,8 +84,4 @@ function compareHolds(a: Hold, b: Hold): number {
 function standingOf(fact: DynoFact, slot: WantedSlot): number {
   if (fact.phase === 'up') return runsAsWanted(fact, slot) ? UP_AS_WANTED : UP;
   return fact.phase === 'crashed' ? CRASHED : BOOTING;
-}
-
-function compareHlc(a: Hlc, b: Hlc): number {
-  return a.ms - b.ms || a.n - b.n;
 }

@@ -5,7 +5,7 @@ import type { DownloadResource } from '../../../src/api/data/download.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import type { downloadEndpoints } from '../../../src/api/endpoints/downloads.ts';
 import { errorResource } from '../../../src/api/error.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 
 const LINK_PATH = /^\/kith\/downloads\/([\w-]+)\/file$/;
 const VALID_MS = 60_000;
@@ -70,8 +70,9 @@ export class DownloadLinks {
 }
 
 export function expiredLink(): PlatformError {
-  return new PlatformError('not_found', 'This download link has expired or was already used', {
-    resource: 'download',
-    hint: 'Start the download again',
-  });
+  return notFound(
+    'download',
+    'This download link has expired or was already used',
+    'Start the download again',
+  );
 }

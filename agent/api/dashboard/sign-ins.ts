@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { SignInResource } from '../../../src/api/monitoring/overview.ts';
 import { isoTime } from '../../../src/api/time.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound } from '../../../src/errors.ts';
 
 const VALID_MS = 5 * 60_000;
 const LINKS_PER_USER_MAX = 10;
@@ -29,10 +29,11 @@ export class SignIns {
     const found = this.#bySecret.get(secret);
     this.#bySecret.delete(secret);
     if (found !== undefined) return found.token;
-    throw new PlatformError('not_found', 'This sign-in link has expired or was already used', {
-      resource: 'sign_in',
-      hint: 'Run `kith dashboard` again',
-    });
+    throw notFound(
+      'sign_in',
+      'This sign-in link has expired or was already used',
+      'Run `kith dashboard` again',
+    );
   }
 
   #expire(now: number): void {

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound } from '../../../src/errors.ts';
 import { absentEndpoints } from '../../../src/api/endpoints/absent.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
@@ -33,8 +33,9 @@ function accountFeature(
 ): Reply<{ readonly name: string; readonly enabled: boolean; readonly state: string }> {
   const name = request.param('feature');
   if (name === REPOSITORIES_API) return ok({ name, enabled: true, state: 'general' });
-  throw new PlatformError('not_found', `Couldn't find the account feature "${name}".`, {
-    resource: 'account_feature',
-    hint: 'Features are set per app. Specify an app',
-  });
+  throw notFound(
+    'account_feature',
+    `Couldn't find the account feature "${name}".`,
+    'Features are set per app. Specify an app',
+  );
 }

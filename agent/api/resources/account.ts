@@ -1,4 +1,4 @@
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import { accountResource, userResource } from '../../../src/api/people/account.ts';
 import type { AccountResource, UserResource } from '../../../src/api/people/account.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
@@ -50,5 +50,5 @@ function user(request: ApiRequest): Reply<UserResource> {
   const isInside = caller.role !== null && caller.role !== 'collaborator';
   const found = isInside ? findMember(request.view(), asked) : null;
   if (found !== null) return ok(userResource(found.user));
-  throw new PlatformError('not_found', `Couldn't find the user "${asked}".`, { resource: 'user' });
+  throw notFound('user', `Couldn't find the user "${asked}".`);
 }

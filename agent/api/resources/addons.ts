@@ -1,4 +1,4 @@
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AddonId, AttachmentId, OpId } from '../../../src/ids.ts';
 import { ADDON_OPTIONS_KEY } from '../../../src/ledger/addons/addon-types.ts';
 import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
@@ -189,7 +189,7 @@ function sso(
   mustOperate(request, addon);
   const url = request.api.addons.ssoUrl(addon, request.context.user);
   if (url !== null) return ok({ method: 'get', action: url, params: null });
-  throw new PlatformError('not_found', `"${addon.name}" has no dashboard.`, { resource: 'add_on' });
+  throw notFound('add_on', `"${addon.name}" has no dashboard.`);
 }
 
 function resolve(

@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { mustBeOpenToAll } from '../../../src/builds/buildpack-choice.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AppId, BlobId, SetupId } from '../../../src/ids.ts';
 import type { ReviewOf } from '../../../src/ledger/pipelines/pipeline-types.ts';
 import { isAllowed } from '../../../src/api/access.ts';
@@ -19,6 +19,7 @@ import type { Reply } from '../reply.ts';
 import { streamOutput } from '../output-stream.ts';
 import { route } from '../router.ts';
 import { mustNotTakeName } from './apps.ts';
+import { others } from './slugs.ts';
 
 export const appSetupRoutes = [
   route(appSetupEndpoints.create, create),
@@ -100,12 +101,8 @@ export async function startSetup(
   return mustFindSetup(request.view(), setup, 'app_setup');
 }
 
-async function replicate({ localPeer, blobs }: Api, id: BlobId): Promise<void> {
-  const others = localPeer
-    .peers()
-    .filter(({ peer, verdict }) => peer !== localPeer.self && verdict === 'alive')
-    .map(({ peer }) => peer);
-  await blobs.replicate(id, others, COPIES, AbortSignal.timeout(REPLICATE_MS));
+async function replicate(api: Api, id: BlobId): Promise<void> {
+  await api.blobs.replicate(id, others(api), COPIES, AbortSignal.timeout(REPLICATE_MS));
 }
 
 async function output(request: ApiRequest): Promise<null> {
@@ -116,10 +113,7 @@ async function output(request: ApiRequest): Promise<null> {
   response.once('close', () => left.abort());
   const found = await api.clusterBuilds.read(setup.build, AbortSignal.any([api.closing, left.signal]));
   if (found === null) {
-    throw new PlatformError('not_found', 'The build for this app setup has not started yet.', {
-      resource: 'build',
-      hint: 'Try again in a moment',
-    });
+    throw notFound('build', 'The build for this app setup has not started yet.', 'Try again in a moment');
   }
   await streamOutput(found, response, { closing: api.closing, ended: watch.signal });
   return null;

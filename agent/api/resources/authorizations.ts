@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { Token } from '../../../src/ledger/access/access-types.ts';
 import { roleOf } from '../../../src/api/access.ts';
 import { authorizationResource } from '../../../src/api/people/authorization.ts';
@@ -27,10 +27,11 @@ export const authorizationRoutes = [
   route(authorizationEndpoints.regenerate, regenerate),
   route(authorizationEndpoints.sessions, () => ok([])),
   route(authorizationEndpoints.endSession, () => {
-    throw new PlatformError('not_found', 'Kith has no OAuth sessions, only tokens', {
-      resource: 'session',
-      hint: 'Revoke a token with `kith tokens:revoke --mine ID`',
-    });
+    throw notFound(
+      'session',
+      'Kith has no OAuth sessions, only tokens',
+      'Revoke a token with `kith tokens:revoke --mine ID`',
+    );
   }),
   route(authorizationEndpoints.clients, () => ok([])),
 ];
@@ -90,7 +91,7 @@ function earlier(a: number | null, b: number | null): number | null {
  */
 function info(request: ApiRequest): Reply<AuthorizationResource> {
   const token = mustFind(request);
-  if (request.param('authorization') === '~' && token.expiresAt !== null) throw notFound('~');
+  if (request.param('authorization') === '~' && token.expiresAt !== null) throw noSuchToken('~');
   return ok(show(request, token));
 }
 
@@ -130,15 +131,16 @@ function ownTokens({ api, caller }: ApiRequest): readonly Token[] {
 function mustFind(request: ApiRequest, asked = request.param('authorization')): Token {
   const id = asked === '~' ? request.caller.token : asked;
   const found = ownTokens(request).find(({ token }) => token === id);
-  if (found === undefined) throw notFound(asked);
+  if (found === undefined) throw noSuchToken(asked);
   return found;
 }
 
-function notFound(asked: string): PlatformError {
-  return new PlatformError('not_found', `Couldn't find the authorization "${asked}".`, {
-    resource: 'authorization',
-    hint: 'List your tokens with `kith tokens --mine`',
-  });
+function noSuchToken(asked: string): PlatformError {
+  return notFound(
+    'authorization',
+    `Couldn't find the authorization "${asked}".`,
+    'List your tokens with `kith tokens --mine`',
+  );
 }
 
 /** @param text the secret of a newly created token; the caller's own is taken from the request */

@@ -9,7 +9,7 @@ import { backupEndpoints } from '../../../src/api/endpoints/backups.ts';
 import { mustFindAddon } from '../../../src/api/addons/find-addon.ts';
 import { mustFindPeer, peerResources } from '../../../src/api/hosts/peer.ts';
 import { mustFindVolume } from '../../../src/api/data/volume.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { BACKUP_SECRETS } from '../../../src/interfaces/backups.ts';
 import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
@@ -47,10 +47,7 @@ export function mustBackupSchedule(request: ApiRequest): BackupSchedule {
   const asked = request.param('schedule');
   const found = activeBackupSchedules(request.view()).find(({ id }) => id === asked);
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', `Couldn't find the backup schedule "${asked}".`, {
-    resource: 'schedule',
-    hint: 'See `kith backups`',
-  });
+  throw notFound('schedule', `Couldn't find the backup schedule "${asked}".`, 'See `kith backups`');
 }
 
 /** Defaults to this peer. */

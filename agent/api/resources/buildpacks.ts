@@ -4,7 +4,7 @@ import {
   mustBeOpenToAll,
   parseBuildpack,
 } from '../../../src/builds/buildpack-choice.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import { buildpackInstallations } from '../../../src/api/deploys/buildpack-installation.ts';
 import type { BuildpackInstallationResource } from '../../../src/api/deploys/buildpack-installation.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
@@ -85,10 +85,7 @@ function mustMean(buildpack: string): string {
 function lookUp(request: ApiRequest): Reply<{ readonly name: string; readonly blob_url: string }> {
   const name = request.param('name');
   if (!isBuildpackName(name)) {
-    throw new PlatformError('not_found', `Couldn't find the buildpack "${name}".`, {
-      resource: 'buildpack',
-      hint: BUILDPACK_NAMES,
-    });
+    throw notFound('buildpack', `Couldn't find the buildpack "${name}".`, BUILDPACK_NAMES);
   }
   return ok({ name, blob_url: `urn:buildpack:${name}` });
 }

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { mustBeOpenToAll } from '../../../src/builds/buildpack-choice.ts';
 import { engineOfOlderScripts } from '../../../src/databases/setup/older-scripts.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { buildResource } from '../../../src/api/deploys/build.ts';
@@ -79,7 +79,7 @@ export function startBuild(request: ApiRequest, wanted: AnyBuildRequest): Reply<
   const app = request.app();
   api.tasks.run('build', () => api.buildJobs.run(wanted));
   const found = api.buildJobs.find(app, wanted.build);
-  if (found === undefined) throw notFound(app, wanted.build);
+  if (found === undefined) throw noSuchBuild(app, wanted.build);
   return created(present(request, app, found));
 }
 
@@ -91,13 +91,10 @@ async function output(request: ApiRequest): Promise<null> {
   const asked = { app: request.param('app') as AppId, permission: 'view' } as const;
   const grant = readOutputSecret(request.view(), request.param('build'), request.param('secret'), asked);
   if (grant === null || app === undefined) {
-    throw new PlatformError(
-      'not_found',
+    throw notFound(
+      'build',
       `Couldn't find the output of the build "${request.param('build')}".`,
-      {
-        resource: 'build',
-        hint: 'Request the build again to get its current output URL',
-      },
+      'Request the build again to get its current output URL',
     );
   }
   using watch = api.openStreams.watch(grant);
@@ -117,10 +114,10 @@ async function openOutput(api: Api, app: App, build: AnyBuild, signal: AbortSign
   if (known !== null) return known;
   const reason = api.buildJobs.reason(build.build);
   if (reason !== null) return Readable.from([` !     ${reason}\n`]);
-  throw new PlatformError(
-    'not_found',
+  throw notFound(
+    'build',
     `Couldn't find the output of the build "${build.build}" of "${app.name}".`,
-    { resource: 'build', hint: 'Build output is kept only for a limited time' },
+    'Build output is kept only for a limited time',
   );
 }
 
@@ -161,7 +158,7 @@ async function mustFindBuild(request: ApiRequest, app: App): Promise<AnyBuild> {
   const found =
     request.api.buildJobs.find(app, request.param('build')) ?? (await buildsOf(request, app)).find(isIt);
   if (found !== undefined) return found;
-  throw notFound(app, request.param('build'));
+  throw noSuchBuild(app, request.param('build'));
 }
 
 function buildpackNamed({
@@ -176,11 +173,12 @@ function buildpackNamed({
   throw new PlatformError('invalid_params', 'Invalid parameter "buildpacks": each needs a url or a name');
 }
 
-function notFound(app: App, build: string): PlatformError {
-  return new PlatformError('not_found', `Couldn't find the build "${build}" of "${app.name}".`, {
-    resource: 'build',
-    hint: 'List builds with `kith builds -a APP`',
-  });
+function noSuchBuild(app: App, build: string): PlatformError {
+  return notFound(
+    'build',
+    `Couldn't find the build "${build}" of "${app.name}".`,
+    'List builds with `kith builds -a APP`',
+  );
 }
 
 function present(request: ApiRequest, app: App, build: AnyBuild): BuildResource {

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { mustBeAllowed, roleOf } from '../../../src/api/access.ts';
 import { userResource } from '../../../src/api/people/account.ts';
@@ -79,10 +79,11 @@ async function remove(request: ApiRequest): Promise<Reply<CollaboratorResource>>
 function mustFind(request: ApiRequest, app: App, asked = request.param('user')): CollaboratorResource {
   const found = findCollaborator(request.view(), app, asked);
   if (found !== null) return found;
-  throw new PlatformError('not_found', `Couldn't find the collaborator "${asked}" of "${app.name}".`, {
-    resource: 'collaborator',
-    hint: 'List collaborators with `kith access -a APP`',
-  });
+  throw notFound(
+    'collaborator',
+    `Couldn't find the collaborator "${asked}" of "${app.name}".`,
+    'List collaborators with `kith access -a APP`',
+  );
 }
 
 async function transfer(

@@ -8,7 +8,7 @@ import { entryOf, grantOf } from '../../../src/api/people/grant.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import { mustFindVolume, mustNotBeLost } from '../../../src/api/data/volume.ts';
 import { PROVIDER_VAR } from '../../../src/databases/servers.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { DataSource } from '../../../src/interfaces/backups.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { isSaved, type Present } from '../../../src/ledger/backups/copies.ts';
@@ -103,10 +103,7 @@ export function findCopy(request: ApiRequest, id: string): Copy | undefined {
 export function mustFindCopy(request: ApiRequest, id: string = request.param('backup')): Copy {
   const found = findCopy(request, id);
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', `Couldn't find the backup "${id}".`, {
-    resource: 'backup',
-    hint: 'See `kith backups`',
-  });
+  throw notFound('backup', `Couldn't find the backup "${id}".`, 'See `kith backups`');
 }
 
 /** A server's files are consistent only as a whole, and its follower would miss the change. */

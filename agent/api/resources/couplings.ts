@@ -1,4 +1,4 @@
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import { isAllowed, mustBeAllowed, visibleApps } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { couplingEndpoints } from '../../../src/api/endpoints/pipelines.ts';
@@ -60,10 +60,11 @@ function ofApp(request: ApiRequest): Reply<CouplingResource> {
   const app = request.app();
   const coupled = coupledOf(request.view(), app);
   if (coupled !== null) return ok(couplingResource(coupled));
-  throw new PlatformError('not_found', `The app "${app.name}" is not in a pipeline.`, {
-    resource: 'pipeline_coupling',
-    hint: `Add it to one: kith pipelines:add PIPELINE -a ${app.name} --stage staging`,
-  });
+  throw notFound(
+    'pipeline_coupling',
+    `The app "${app.name}" is not in a pipeline.`,
+    `Add it to one: kith pipelines:add PIPELINE -a ${app.name} --stage staging`,
+  );
 }
 
 async function create(
@@ -122,9 +123,7 @@ function mustFind(request: ApiRequest): Coupled {
   const id = request.param('coupling');
   const found = visible(request).find(({ app }) => couplingUuid(app) === id.toLowerCase());
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', `Couldn't find the coupling "${id}".`, {
-    resource: 'pipeline_coupling',
-  });
+  throw notFound('pipeline_coupling', `Couldn't find the coupling "${id}".`);
 }
 
 function mustFindOf(request: ApiRequest, app: string): Coupled {

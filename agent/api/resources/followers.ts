@@ -4,7 +4,7 @@ import { peerRef } from '../../../src/api/peer-names.ts';
 import { ENGINE_NAMES } from '../../../src/api/servers/engines.ts';
 import { isOpen, planSwitch } from '../../../src/api/servers/plan-switch.ts';
 import { concerns, watchedServers, type WatchedServer } from '../../../src/api/servers/watched-servers.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { settledStatus } from '../../lib/settled-status.ts';
 import { ok, type ApiRequest } from '../api.ts';
@@ -118,8 +118,5 @@ function mustSuit({ api: { localPeer } }: ApiRequest, server: WatchedServer, ask
 function mustServer(request: ApiRequest, provider: string = request.param('provider')): WatchedServer {
   const server = serversOf(request).find(({ engine }) => ENGINE_NAMES[engine].provider === provider);
   if (server !== undefined) return server;
-  throw new PlatformError('not_found', `Kith does not run a server for "${provider}".`, {
-    resource: 'server',
-    hint: 'See `kith providers`',
-  });
+  throw notFound('server', `Kith does not run a server for "${provider}".`, 'See `kith providers`');
 }

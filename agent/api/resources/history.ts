@@ -6,7 +6,7 @@ import { mustFindApp } from '../../../src/api/app.ts';
 import { grantOf } from '../../../src/api/people/grant.ts';
 import type { HistoryResource, RollbackResource } from '../../../src/api/data/history.ts';
 import { serverKind } from '../../../src/databases/servers.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import { mergePeriods, outOfReach, periodWith } from '../../../src/history/periods.ts';
 import { limitsOf, storedBytes } from '../../../src/history/retention.ts';
 import { SKEW_MS_MIN } from '../../../src/clock-skew.ts';
@@ -118,10 +118,10 @@ function destination(request: ApiRequest, from: Addon, name: string): Addon {
 function serverOf(request: ApiRequest, provider: string): App {
   const id = serverKind(provider)?.engine === 'postgresql' ? request.api.addons.serverApp(provider) : null;
   if (id !== null) return mustFindApp(request.view(), id);
-  throw new PlatformError(
-    'not_found',
+  throw notFound(
+    'server',
     `Kith runs no PostgreSQL server for "${provider}", so there is no history`,
-    { resource: 'server', hint: 'See `kith providers`' },
+    'See `kith providers`',
   );
 }
 

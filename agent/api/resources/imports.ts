@@ -4,7 +4,7 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { importEndpoints } from '../../../src/api/endpoints/imports.ts';
 import { importResource } from '../../../src/api/import.ts';
 import type { ImportResource } from '../../../src/api/import.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { importedReleasesOf } from '../../../src/ledger/imports/decide-import.ts';
 import type { ImportRecord } from '../../../src/ledger/imports/import-types.ts';
@@ -57,8 +57,5 @@ async function set(
 
 function mustImport({ name, imported }: App): ImportRecord {
   if (imported !== null) return imported;
-  throw new PlatformError('not_found', `"${name}" was not imported`, {
-    resource: 'import',
-    hint: 'See `kith help import`',
-  });
+  throw notFound('import', `"${name}" was not imported`, 'See `kith help import`');
 }

@@ -2,7 +2,7 @@ import { mustBeInScope, mustHaveRole } from '../../../src/api/access.ts';
 import { installEndpoints, type InstallBody } from '../../../src/api/endpoints/installs.ts';
 import { entryOf } from '../../../src/api/people/grant.ts';
 import type { InstallResource } from '../../../src/api/install.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import { mustNotAwaitStack } from '../../../src/stack/host-runtimes.ts';
 import { accepted, ok, type ApiRequest } from '../api.ts';
 import { tokenOf } from '../auth.ts';
@@ -55,8 +55,9 @@ function mustFind(request: ApiRequest): Install {
     .of(request.caller.user)
     .find(({ id }) => id === request.param('install'));
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', "Couldn't find that install.", {
-    resource: 'install',
-    hint: 'An install ends when its agent restarts. Repeat it with the same name to continue',
-  });
+  throw notFound(
+    'install',
+    "Couldn't find that install.",
+    'An install ends when its agent restarts. Repeat it with the same name to continue',
+  );
 }

@@ -2,7 +2,7 @@ import { mustFindAddon } from '../../../src/api/addons/find-addon.ts';
 import type { KeptCopyResource } from '../../../src/api/data/kept-copy.ts';
 import { keptDataEndpoints } from '../../../src/api/endpoints/kept-data.ts';
 import { grantOf } from '../../../src/api/people/grant.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import { route } from '../router.ts';
 import { ownAddon } from './addon-data.ts';
@@ -36,8 +36,5 @@ async function mustFindCopy(request: ApiRequest): Promise<KeptCopyResource> {
   const id = request.param('copy');
   const copy = (await request.api.keptData.list()).copies.find((each) => each.id === id);
   if (copy !== undefined) return copy;
-  throw new PlatformError('not_found', `No running host has a kept copy "${id}"`, {
-    resource: 'copy',
-    hint: 'See `kith kept`',
-  });
+  throw notFound('copy', `No running host has a kept copy "${id}"`, 'See `kith kept`');
 }

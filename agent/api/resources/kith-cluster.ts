@@ -1,4 +1,4 @@
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound } from '../../../src/errors.ts';
 import { clusterResource } from '../../../src/api/hosts/cluster.ts';
 import type { ClusterResource, InviteResource } from '../../../src/api/hosts/cluster.ts';
 import { isoTime } from '../../../src/api/time.ts';
@@ -62,10 +62,7 @@ async function update(
 function ca({ api, response }: ApiRequest): null {
   const pem = api.localPeer.view().ca?.cert;
   if (pem === undefined) {
-    throw new PlatformError('not_found', "This peer has not received the cluster's CA yet", {
-      resource: 'ca',
-      hint: 'Try again in a moment',
-    });
+    throw notFound('ca', "This peer has not received the cluster's CA yet", 'Try again in a moment');
   }
   response.writeHead(200, { 'Content-Type': 'application/x-pem-file', 'Cache-Control': 'no-cache' });
   response.end(pem.endsWith('\n') ? pem : `${pem}\n`);

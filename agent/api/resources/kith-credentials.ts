@@ -14,7 +14,7 @@ import type {
 import { whyNoPasskeys } from '../../../src/api/sign-in/passkey-origin.ts';
 import { isoTime } from '../../../src/api/time.ts';
 import { tokenHash } from '../../../src/api/people/token.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type {
   Credential,
   CredentialCommand,
@@ -50,7 +50,7 @@ export async function writeUnmarked(
 export function mustFindCredential(request: ApiRequest, user: UserEmail, id: string): Credential {
   const found = usable(request).find((each) => each.user === user && each.id === id);
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', "Couldn't find that password or passkey.", { resource: 'credential' });
+  throw notFound('credential', "Couldn't find that password or passkey.");
 }
 
 async function invite(

@@ -3,8 +3,7 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { folderEndpoints } from '../../../src/api/endpoints/kith-folders.ts';
 import { folderResource, type FolderResource } from '../../../src/api/data/folder.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
-import { mustFindPeer, peerResources } from '../../../src/api/hosts/peer.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import { emptyWarnings, mustAllHave, onlyHosts, type HostCheck } from '../../../src/api/data/folder-hosts.ts';
 import { mustFindFolder } from '../../../src/folders/mount-rules.ts';
 import type { PeerId } from '../../../src/ids.ts';
@@ -13,6 +12,7 @@ import { FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { peerNamed } from './backup-schedules.ts';
 
 /** How long a response waits for the hosts to report a new folder. */
 const SETTLE_MS = 10_000;
@@ -25,7 +25,7 @@ export const folderRoutes = [
   }),
   route(folderEndpoints.add, add),
   route(folderEndpoints.remove, (request) => remove(request, null)),
-  route(folderEndpoints.removeHost, (request) => remove(request, idOf(request, request.param('peer')))),
+  route(folderEndpoints.removeHost, (request) => remove(request, peerNamed(request, request.param('peer')))),
 ];
 
 function list(request: ApiRequest): Reply<readonly FolderResource[]> {
@@ -41,7 +41,7 @@ async function add(
   { name, path, peers = [] }: BodyOf<typeof folderEndpoints.add>,
 ): Promise<Reply<FolderResource>> {
   const able = ableHosts(request);
-  const unable = peers.find((peer) => !able.includes(idOf(request, peer)));
+  const unable = peers.find((peer) => !able.includes(peerNamed(request, peer)));
   if (unable !== undefined || able.length === 0) {
     const found = unable === undefined ? 'there is none' : `"${unable}" is not one`;
     throw new PlatformError(
@@ -52,7 +52,7 @@ async function add(
       },
     );
   }
-  const named = peers.map((peer) => idOf(request, peer));
+  const named = peers.map((peer) => peerNamed(request, peer));
   const checks =
     named.length > 0
       ? await checkOn(request, named, path)
@@ -82,10 +82,7 @@ async function remove(request: ApiRequest, only: PeerId | null): Promise<Reply<F
   );
   const before = present(request, name);
   if (hosts.length === 0)
-    throw new PlatformError('not_found', `That host does not have the folder "${name}"`, {
-      resource: 'folder',
-      hint: 'See `kith folders`',
-    });
+    throw notFound('folder', `That host does not have the folder "${name}"`, 'See `kith folders`');
   const [app] = before.apps;
   if (app !== undefined && before.hosts.every(({ peer }) => hosts.includes(peer.id as PeerId))) {
     throw new PlatformError(
@@ -123,10 +120,6 @@ function ableHosts({ api }: ApiRequest): readonly PeerId[] {
         verdict === 'alive' && facts?.runtime === 'docker' && (facts.format ?? 1) >= FORMAT_WITH_PRIVILEGES,
     )
     .map(({ peer }) => peer);
-}
-
-function idOf({ api: { localPeer } }: ApiRequest, name: string): PeerId {
-  return mustFindPeer(peerResources(localPeer.view(), localPeer.peers(), localPeer.self), name).id as PeerId;
 }
 
 function present(request: ApiRequest, name: string): FolderResource {

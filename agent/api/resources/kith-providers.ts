@@ -3,7 +3,7 @@ import { findApp } from '../../../src/api/app.ts';
 import { serverKind } from '../../../src/databases/servers.ts';
 import { SETUP_STEPS } from '../../../src/databases/setup/setup-types.ts';
 import type { SetupProgress } from '../../../src/databases/setup/setup-types.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AddonService } from '../../../src/interfaces/addon-provider.ts';
 import { mustFindService } from '../../../src/api/addons/addon-service.ts';
 import type { BodyOf, Empty } from '../../../src/api/endpoint.ts';
@@ -52,10 +52,7 @@ async function set(
   const id = request.param('provider');
   const known = addons.settingsOf(id);
   if (known === null) {
-    throw new PlatformError('not_found', `There is no built-in provider "${id}".`, {
-      resource: 'addon_service',
-      hint: 'See `kith providers`',
-    });
+    throw notFound('addon_service', `There is no built-in provider "${id}".`, 'See `kith providers`');
   }
   const wrong = Object.keys(settings).find((name) => !Object.hasOwn(known, name));
   if (wrong !== undefined) {
@@ -82,10 +79,11 @@ async function setUp(
 ): Promise<Reply<SetupProgress>> {
   const kind = serverKind(request.param('provider'));
   if (kind === null) {
-    throw new PlatformError('not_found', `Kith cannot run a server for "${request.param('provider')}".`, {
-      resource: 'addon_service',
-      hint: 'See `kith providers`',
-    });
+    throw notFound(
+      'addon_service',
+      `Kith cannot run a server for "${request.param('provider')}".`,
+      'See `kith providers`',
+    );
   }
   const { steps = SETUP_STEPS, app: name = kind.provider, ...wish } = body;
   const app = findApp(request.view(), name);

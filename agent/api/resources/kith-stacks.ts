@@ -26,6 +26,7 @@ import type { StackOrder } from '../../../src/ledger/cluster/cluster-types.ts';
 import { hostRuntimes } from '../../../src/stack/host-runtimes.ts';
 import { needsDefault } from '../../../src/stack/host-stack.ts';
 import { canUseDocker, hasGivenUp, neededStack } from '../../../src/stack/stack-order.ts';
+import { others } from './slugs.ts';
 
 export const stackRoutes = [
   route(stackEndpoints.list, async (request) => ok(await resource(request))),
@@ -101,13 +102,10 @@ async function mustFit(stack: LocalStack, path: string, asked: string): Promise<
 }
 
 /** Copies the stack to other peers, so that it survives the loss of this one. */
-async function replicate({ localPeer, blobs }: Api, id: BlobId): Promise<void> {
-  const others = localPeer
-    .peers()
-    .filter(({ peer, verdict }) => peer !== localPeer.self && verdict === 'alive');
-  if (others.length === 0) return;
-  const to = others.map(({ peer }) => peer);
-  await blobs.replicate(id, to, COPIES, AbortSignal.timeout(REPLICATE_MS));
+async function replicate(api: Api, id: BlobId): Promise<void> {
+  const to = others(api);
+  if (to.length === 0) return;
+  await api.blobs.replicate(id, to, COPIES, AbortSignal.timeout(REPLICATE_MS));
 }
 
 async function resource({ api: { localPeer, stack } }: ApiRequest): Promise<StacksResource> {

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound } from '../../../src/errors.ts';
 import type { Token } from '../../../src/ledger/access/access-types.ts';
 import { roleOf } from '../../../src/api/access.ts';
 import { tokenHash, tokenResource, tokenText } from '../../../src/api/people/token.ts';
@@ -47,7 +47,7 @@ async function revoke(request: ApiRequest): Promise<Reply<TokenResource>> {
   const id = request.param('token');
   const token = liveTokens(request).find((each) => each.token === id);
   if (token === undefined) {
-    throw new PlatformError('not_found', `Couldn't find the token "${id}".`, { resource: 'token' });
+    throw notFound('token', `Couldn't find the token "${id}".`);
   }
   await request.command({ type: 'token.revoke', token: id });
   return ok(tokenResource(token));

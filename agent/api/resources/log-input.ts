@@ -1,4 +1,4 @@
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AddonId } from '../../../src/ids.ts';
 import { findAddonById } from '../../../src/ledger/addons/attachments.ts';
 import { parseLogplex } from '../../../src/logs/logplex.ts';
@@ -20,7 +20,7 @@ async function input(request: ApiRequest): Promise<Reply<{ readonly lines: numbe
   const id = request.param('addon') as AddonId;
   const addon = findAddonById(request.view(), id);
   if (addon === null || addon.state === 'deprovisioned') {
-    throw new PlatformError('not_found', "Couldn't find that add on.", { resource: 'add_on' });
+    throw notFound('add_on', "Couldn't find that add on.");
   }
   if (!mayInputLogs(localPeer, id, request.message.headers.authorization)) {
     throw new PlatformError('unauthorized', 'There were no credentials in your `Authorization` header.', {

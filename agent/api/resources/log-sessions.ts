@@ -1,4 +1,4 @@
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { isoTime } from '../../../src/api/time.ts';
@@ -49,10 +49,11 @@ function filterOf(source: string | undefined, process: string | undefined): LogF
 async function read({ api, params, message, response }: ApiRequest): Promise<null> {
   const reading = api.logSessions.read(params.secret ?? '');
   if (reading === null) {
-    throw new PlatformError('not_found', 'Cannot read the log: this session has expired', {
-      resource: 'log_session',
-      hint: 'A session expires six minutes after its last use. Request the logs again',
-    });
+    throw notFound(
+      'log_session',
+      'Cannot read the log: this session has expired',
+      'A session expires six minutes after its last use. Request the logs again',
+    );
   }
   const lastEventId = message.headers['last-event-id'];
   const nameOf = (peer: PeerId): string => peerRef(api.localPeer.view(), peer).name;

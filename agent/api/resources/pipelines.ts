@@ -1,4 +1,4 @@
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound } from '../../../src/errors.ts';
 import type { PipelineId } from '../../../src/ids.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
 import type { Pipeline } from '../../../src/ledger/pipelines/pipeline-types.ts';
@@ -108,10 +108,11 @@ function ownerNamed(
   if (type != null && type !== 'user') return request.caller.user;
   const found = findUser(request.view(), id, request.caller.user);
   if (found !== null) return found;
-  throw new PlatformError('not_found', `Couldn't find the user "${id}".`, {
-    resource: 'user',
-    hint: 'Specify a user who has a token. See `kith members`',
-  });
+  throw notFound(
+    'user',
+    `Couldn't find the user "${id}".`,
+    'Specify a user who has a token. See `kith members`',
+  );
 }
 
 function configOf(request: ApiRequest): Readonly<Record<string, string>> {

@@ -6,7 +6,7 @@ import {
   type PublishedPortResource,
   type PublishResult,
 } from '../../../src/api/routing/published-port.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { portClaims, type PortClaim } from '../../../src/ledger/published-ports/port-claims.ts';
 import { rangeKey } from '../../../src/ledger/published-ports/port-range.ts';
@@ -64,10 +64,11 @@ function mustFind(request: ApiRequest, key: string): PortClaim {
   const { id, name } = request.app();
   const claim = portClaims(request.view()).find(({ app, port }) => app.id === id && rangeKey(port) === key);
   if (claim !== undefined) return claim;
-  throw new PlatformError('not_found', `"${name}" has no published port or range that starts at ${key}.`, {
-    resource: 'port',
-    hint: `See \`kith ports -a ${name}\``,
-  });
+  throw notFound(
+    'port',
+    `"${name}" has no published port or range that starts at ${key}.`,
+    `See \`kith ports -a ${name}\``,
+  );
 }
 
 function allOf(request: ApiRequest, apps: readonly App[]): readonly PublishedPortResource[] {

@@ -3,7 +3,7 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { registryAccessEndpoints as endpoints } from '../../../src/api/endpoints/images.ts';
 import { registriesOf, registryAccessResource, registryOwner } from '../../../src/api/deploys/image.ts';
 import type { RegistryAccessResource } from '../../../src/api/deploys/image.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import { parseRegistryHost } from '../../../src/names/image-name.ts';
 import { registryKey } from '../../../src/ledger/images/registries.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
@@ -63,13 +63,10 @@ async function remove(request: ApiRequest, owner: UserEmail | null): Promise<Rep
   const host = parseRegistryHost(request.param('host'));
   const found = request.view().registries.find((known) => known.host === host && known.owner === owner);
   if (found === undefined) {
-    throw new PlatformError(
-      'not_found',
+    throw notFound(
+      'registry',
       `Couldn't find ${owner === null ? 'the shared' : 'your'} registry "${host}".`,
-      {
-        resource: 'registry',
-        hint: 'See `kith registries`. Use --shared only for a shared one',
-      },
+      'See `kith registries`. Use --shared only for a shared one',
     );
   }
   await request.command({ type: 'image.registry', host, owner, access: null });

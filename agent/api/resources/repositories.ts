@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { resolveOutside } from '../../../outside/resolve-outside.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { RepositoryId } from '../../../src/ids.ts';
 import type { Repository } from '../../../src/ledger/repositories/repository-types.ts';
 import { isAllowed } from '../../../src/api/access.ts';
@@ -106,10 +106,11 @@ async function deploy(request: ApiRequest): Promise<Reply<RepositoryResource>> {
 function mustBeConnected(request: ApiRequest): Repository {
   const { name, repository } = request.app();
   if (repository !== null) return repository;
-  throw new PlatformError('not_found', `The app "${name}" is not connected to a repository.`, {
-    resource: 'repository',
-    hint: `Connect one: kith repo:connect URL -a ${name}`,
-  });
+  throw notFound(
+    'repository',
+    `The app "${name}" is not connected to a repository.`,
+    `Connect one: kith repo:connect URL -a ${name}`,
+  );
 }
 
 /**

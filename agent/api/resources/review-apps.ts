@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { ReviewSettings, Pipeline } from '../../../src/ledger/pipelines/pipeline-types.ts';
 import { isAllowed, mustBeAllowed } from '../../../src/api/access.ts';
 import { mustFindSetup, reviewAppResource } from '../../../src/api/pipelines/app-setup.ts';
@@ -75,10 +75,11 @@ async function disable(request: ApiRequest): Promise<Reply<ReviewConfigResource>
 function mustBeOn(pipeline: Pipeline): ReviewConfigResource {
   const resource = reviewConfigResource(pipeline);
   if (resource !== null) return resource;
-  throw new PlatformError('not_found', `Review apps are disabled for the pipeline "${pipeline.name}".`, {
-    resource: 'review_app_config',
-    hint: `Enable them: kith review-apps:enable -p ${pipeline.name}`,
-  });
+  throw notFound(
+    'review_app_config',
+    `Review apps are disabled for the pipeline "${pipeline.name}".`,
+    `Enable them: kith review-apps:enable -p ${pipeline.name}`,
+  );
 }
 
 /** The Heroku CLI requests this before enabling review apps. Without it, the CLI would contact Heroku. */
@@ -134,9 +135,7 @@ function ofApp(request: ApiRequest): Reply<ReviewAppResource> {
   const app = request.app();
   const resource = app.setup === null ? null : reviewAppResource({ app, setup: app.setup });
   if (resource !== null) return ok(resource);
-  throw new PlatformError('not_found', `The app "${app.name}" is not a review app.`, {
-    resource: 'review_app',
-  });
+  throw notFound('review_app', `The app "${app.name}" is not a review app.`);
 }
 
 async function destroy(request: ApiRequest): Promise<Reply<ReviewAppResource>> {
@@ -154,9 +153,7 @@ function mustFind(request: ApiRequest): SetUp & { readonly resource: ReviewAppRe
   const found = mustFindSetup(request.view(), request.param('review'), 'review_app');
   const resource = reviewAppResource(found);
   if (resource !== null && isAllowed(request.caller, 'view', found.app)) return { ...found, resource };
-  throw new PlatformError('not_found', `Couldn't find the review app "${request.param('review')}".`, {
-    resource: 'review_app',
-  });
+  throw notFound('review_app', `Couldn't find the review app "${request.param('review')}".`);
 }
 
 function needsSources(what: string): PlatformError {

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { stackEndpoints } from '../../../src/api/endpoints/kith-stacks.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound } from '../../../src/errors.ts';
 import { DEFAULT_STACK, findStack, stackKey, type StackSpec } from '../../../src/stacks.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import { download } from '../download.ts';
@@ -17,10 +17,11 @@ async function archive(request: ApiRequest): Promise<null> {
   const stack = findStack(name);
   const files = stack === undefined ? null : await openStack(api, stack, arch, watch.signal);
   if (files === null) {
-    throw new PlatformError('not_found', `The cluster has no image of the stack "${name}" for ${arch}`, {
-      resource: 'stack',
-      hint: 'An admin can add it with `kith stack:import FILE`',
-    });
+    throw notFound(
+      'stack',
+      `The cluster has no image of the stack "${name}" for ${arch}`,
+      'An admin can add it with `kith stack:import FILE`',
+    );
   }
   await download(request, files, { what: 'stack', type: 'application/zstd', ended: watch.signal });
   return null;

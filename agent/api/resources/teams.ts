@@ -1,4 +1,4 @@
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { User } from '../../../src/ledger/access/access-types.ts';
 import { visibleApps } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
@@ -68,10 +68,11 @@ function ofTeam<Body, Result>(handler: Handler<Body, Result>): Handler<Body, Res
 function mustBeTeam(request: ApiRequest, asked: string): void {
   const { id, name } = teamRef(request.view());
   if (asked === name || asked === id) return;
-  throw new PlatformError('not_found', `Couldn't find the team "${asked}".`, {
-    resource: 'team',
-    hint: `The only team is the cluster itself: "${name}"`,
-  });
+  throw notFound(
+    'team',
+    `Couldn't find the team "${asked}".`,
+    `The only team is the cluster itself: "${name}"`,
+  );
 }
 
 function apps(request: ApiRequest): Reply<readonly AppResource[]> {
@@ -142,8 +143,5 @@ async function removeMember(request: ApiRequest): Promise<Reply<MemberResource>>
 function mustFindMember(request: ApiRequest, asked: string): User {
   const found = findMember(request.view(), asked);
   if (found !== null) return found;
-  throw new PlatformError('not_found', `Couldn't find the member "${asked}".`, {
-    resource: 'member',
-    hint: 'List members with `kith members`',
-  });
+  throw notFound('member', `Couldn't find the member "${asked}".`, 'List members with `kith members`');
 }

@@ -4,7 +4,7 @@ import { volumeEndpoints } from '../../../src/api/endpoints/volumes.ts';
 import { shareId, sharesAround, volumeShareResource } from '../../../src/api/data/volume-share.ts';
 import type { VolumeShareResource } from '../../../src/api/data/volume-share.ts';
 import { mustFindVolume, mustNotBeLost } from '../../../src/api/data/volume.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { FORMAT_WITH_SHARES } from '../../../src/ledger/format.ts';
 import type { AppShare } from '../../../src/ledger/volumes/shares.ts';
@@ -65,8 +65,9 @@ async function unshare(request: ApiRequest): Promise<Reply<VolumeShareResource>>
 function mustFindShare(request: ApiRequest, id: string): AppShare {
   const found = sharesAround(request.view(), request.app()).find((each) => shareId(each) === id);
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', "Couldn't find that shared volume.", {
-    resource: 'volume_share',
-    hint: 'List shared volumes with `kith volumes -a APP`',
-  });
+  throw notFound(
+    'volume_share',
+    "Couldn't find that shared volume.",
+    'List shared volumes with `kith volumes -a APP`',
+  );
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { z } from 'zod';
 import { run, UNTIL_STUCK } from '../../../outside/run.ts';
-import { messageOf, PlatformError } from '../../../src/errors.ts';
+import { messageOf, notFound, PlatformError } from '../../../src/errors.ts';
 import { tarOutput } from '../../lib/archives/folder-tar.ts';
 import { keptFolders } from '../../lib/files/kept-folders.ts';
 import type { StreamReply } from '../../lib/peer-service/serve.ts';
@@ -26,8 +26,7 @@ export async function answerKept(dataDir: string, asked: KeptRequest): Promise<S
   const folders = await keptFolders(dataDir);
   if (asked.do === 'list') return { reply: folders };
   const folder = folders.find(({ id }) => id === asked.id);
-  if (folder === undefined)
-    throw new PlatformError('not_found', `The kept copy "${asked.id}" is gone`, { resource: 'copy' });
+  if (folder === undefined) throw notFound('copy', `The kept copy "${asked.id}" is gone`);
   try {
     if (asked.do === 'destroy') return { reply: await rm(folder.path, { recursive: true }).then(() => null) };
     const data = join(folder.path, folder.engine ?? '');

@@ -7,6 +7,7 @@ import type { BlobId } from '../../../src/ids.ts';
 import type { StillTree } from '../../../src/interfaces/still-trees.ts';
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
 import type { BackupFile, BackupRun } from '../../../src/ledger/backups/backup-types.ts';
+import { jsonOrNull } from '../../../src/text/json-or-null.ts';
 import type { BackupParts } from '../parts.ts';
 import type { BackupJob } from '../running-backups.ts';
 import { mustFit } from '../target-room.ts';
@@ -133,9 +134,5 @@ async function backUp(
 }
 
 function parseReport(line: string): z.infer<typeof report> | null {
-  try {
-    return report.parse(JSON.parse(line));
-  } catch {
-    return null;
-  }
+  return report.safeParse(jsonOrNull(line)).data ?? null;
 }

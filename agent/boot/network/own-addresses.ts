@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import type { Logger } from 'pino';
 import type { Reach } from '../../../src/facts.ts';
-import { formatPlace, isLoopback, multiaddrOfPlace } from '../../../src/place.ts';
-import { type Announced, announcedAddresses, isEverywhere } from '../../config/addresses.ts';
+import { formatPlace, isEveryAddress, isLoopback, multiaddrOfPlace } from '../../../src/place.ts';
+import { type Announced, announcedAddresses } from '../../config/addresses.ts';
 import { ROUTER_PORT_ABOVE } from '../../config/advertise.ts';
 import type { AgentConfig } from '../../config/config.ts';
 import { every } from '../../lib/waiting/timers.ts';
@@ -86,7 +86,7 @@ export class OwnAddresses {
     );
     const at = (port: number): string => formatPlace({ host: main.host, port });
     // Loopback lets agents on one host find each other while the network is down. Other hosts ignore it.
-    const loopback = isEverywhere(this.#config.host) && this.#announced.length > 0 ? [SELF.host] : [];
+    const loopback = isEveryAddress(this.#config.host) && this.#announced.length > 0 ? [SELF.host] : [];
     return {
       addrs: {
         mesh: [

@@ -1,3 +1,4 @@
+import { resolves } from '../../../outside/resolves.ts';
 import { countKeys, type Counts } from '../../../src/databases/data-counts.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AddonId } from '../../../src/ids.ts';
@@ -254,10 +255,7 @@ async function keepUsers(admin: RedisAdmin): Promise<boolean> {
     ['ACL', 'SAVE'],
     ['CONFIG', 'REWRITE'],
   ]) {
-    const isDone = await admin.send(...words).then(
-      () => true,
-      () => false,
-    );
+    const isDone = await resolves(admin.send(...words));
     if (!isDone) continue;
     await sendUsersToFollower(admin);
     return true;

@@ -1,4 +1,5 @@
 import { utimes } from 'node:fs/promises';
+import { resolves } from '../../../outside/resolves.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 
@@ -8,8 +9,5 @@ import type { Blobs } from '../../../src/interfaces/blobs.ts';
  */
 export async function renewBlob(blobs: Pick<Blobs, 'has' | 'path'>, id: BlobId): Promise<boolean> {
   if (!blobs.has(id)) return false;
-  return await utimes(blobs.path(id), new Date(), new Date()).then(
-    () => true,
-    () => false,
-  );
+  return await resolves(utimes(blobs.path(id), new Date(), new Date()));
 }

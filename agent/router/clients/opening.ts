@@ -4,7 +4,7 @@ import type { ClientTls } from './client-tls.ts';
 import type { Timed } from '../io/deadlines.ts';
 import { isPreface } from '../http2/client-session.ts';
 import type { Connection, RouterCore } from '../router-core.ts';
-import { keep, type Receiver, type Wire } from '../io/wire.ts';
+import { ignore, keep, type Receiver, type Wire } from '../io/wire.ts';
 
 /** The first byte of a TLS handshake record. No HTTP method starts with it. */
 const TLS_HANDSHAKE = 0x16;
@@ -115,8 +115,4 @@ export class Opening implements Timed, Connection, Receiver {
     this.#secure?.off('close', this.#onGone).off('end', this.#onGone);
     this.#onOpen(opened, isHttp2);
   }
-}
-
-function ignore(): void {
-  // Errors are handled by the `close` event that follows.
 }

@@ -142,7 +142,3 @@ function skipNextStackTrace(): void {
 function setStackTraceLimit(frames: number): void {
   Error.stackTraceLimit = frames;
 }
-
-export function ignore(): void {
-  // Errors are handled by the `close` event that follows.
-}

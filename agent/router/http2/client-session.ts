@@ -12,9 +12,9 @@ import { authorityOf } from '../../../src/routing/http2/to-http1.ts';
 import { hostName, matchHostname } from '../../../src/routing/match-hostname.ts';
 import { closeWhenReset } from '../../lib/close-when-reset.ts';
 import type { Timed } from '../io/deadlines.ts';
+import { ignore } from '../io/wire.ts';
 import type { Connection, RouterCore } from '../router-core.ts';
 import { AssetQueue, isAsset } from './asset-queue.ts';
-import { ignore } from './bridge.ts';
 import { ClientBridge } from './client-bridge.ts';
 import { CLIENT_OPTIONS, CONNECTION_WINDOW_BYTES, RESETS } from './limits.ts';
 

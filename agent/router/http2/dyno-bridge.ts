@@ -3,7 +3,8 @@ import { RequestHeadParser } from '../../../src/routing/http1/head-parser.ts';
 import { fieldOf, responseToHttp1 } from '../../../src/routing/http2/to-http1.ts';
 import { requestToHttp2 } from '../../../src/routing/http2/to-http2.ts';
 import { hasNoBody } from '../../../src/routing/http1/response-head.ts';
-import { Bridge, ignore, sendFields } from './bridge.ts';
+import { ignore } from '../io/wire.ts';
+import { Bridge, sendFields } from './bridge.ts';
 
 // An `import` would also load Node's fetch and WebSocket client, which cost every router several MB.
 const { STATUS_CODES } = process.getBuiltinModule('node:http');

@@ -5,8 +5,8 @@ import type { DynoId } from '../../../src/ids.ts';
 import type { RouteTarget } from '../../../src/routing/table.ts';
 import { closeWhenReset } from '../../lib/close-when-reset.ts';
 import { connectDyno } from '../dynos/dyno-connect.ts';
+import { ignore } from '../io/wire.ts';
 import type { Failure } from '../requests/failures.ts';
-import { ignore } from './bridge.ts';
 import { DynoBridge, type LentSession } from './dyno-bridge.ts';
 import { CONNECTION_WINDOW_BYTES, DYNO_OPTIONS } from './limits.ts';
 

@@ -302,6 +302,6 @@ function onDrain(this: Duplex): void {
   wireOf(this).receiver?.onDrain();
 }
 
-function ignore(): void {
+export function ignore(): void {
   // Errors are handled by the `close` event that follows.
 }

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { readScript } from '../../../outside/read-script.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { engineError, statusOf, within } from '../../lib/docker/engine.ts';
 import { runIn, type EnteredDyno } from './exec.ts';
@@ -45,7 +45,5 @@ async function throughEngine(dyno: EnteredDyno, path: string): Promise<Readable>
 }
 
 function missing(dyno: EnteredDyno, path: string): PlatformError {
-  return new PlatformError('not_found', `Cannot copy "${path}" from "${dyno.name}": there is no such file`, {
-    resource: 'file',
-  });
+  return notFound('file', `Cannot copy "${path}" from "${dyno.name}": there is no such file`);
 }

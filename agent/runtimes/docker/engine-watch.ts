@@ -3,6 +3,7 @@ import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { backOffMs, type BackOff } from '../../../src/back-off.ts';
+import { jsonOrNull } from '../../../src/text/json-or-null.ts';
 import { agreeOnApi, reasonOf, within, type Engine } from '../../lib/docker/engine.ts';
 import { LABEL } from './labels.ts';
 
@@ -152,9 +153,5 @@ export class EngineWatch {
 
 /** Ignores the partial line that a killed Engine leaves just before the stream ends. */
 function parseEvent(line: string): EngineEvent {
-  try {
-    return JSON.parse(line) as EngineEvent;
-  } catch {
-    return {};
-  }
+  return (jsonOrNull(line) ?? {}) as EngineEvent;
 }

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { DynoId } from '../../../src/ids.ts';
 import type { DockerDyno } from './docker-dyno.ts';
 import type { LaunchFiles } from './launch-files.ts';
@@ -72,9 +72,7 @@ export class KnownDynos {
   mustRun(id: DynoId): DockerDyno {
     const dyno = this.running(id);
     if (dyno !== null) return dyno;
-    throw new PlatformError('not_found', `Dyno "${id}" is not running on this peer`, {
-      resource: 'dyno',
-    });
+    throw notFound('dyno', `Dyno "${id}" is not running on this peer`);
   }
 
   /** @throws PlatformError `conflict` if the dyno does not accept a client or already had one */

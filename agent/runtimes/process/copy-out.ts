@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { readScript } from '../../../outside/read-script.ts';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { ExecSession } from '../../../src/interfaces/runtime.ts';
 
 /** The path is passed in this environment variable, so the shell never parses it as code. */
@@ -37,13 +37,7 @@ export async function tarStream(session: ExecSession, dyno: string, path: string
 async function failure(ended: ExecSession['ended'], dyno: string, path: string): Promise<PlatformError> {
   const { status, signal } = await ended;
   if (status === MISSING) {
-    return new PlatformError(
-      'not_found',
-      `Cannot copy "${path}" from dyno "${dyno}": there is no such file`,
-      {
-        resource: 'file',
-      },
-    );
+    return notFound('file', `Cannot copy "${path}" from dyno "${dyno}": there is no such file`);
   }
   const how = signal ?? `status ${status}`;
   return new PlatformError('internal', `Cannot copy "${path}" from dyno "${dyno}": tar exited with ${how}`);

@@ -1,6 +1,7 @@
 import { chmod, lstat, mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PlatformError } from '../../../src/errors.ts';
+import { unlessMissing } from '../../lib/volume-files/disk.ts';
 
 /**
  * Creates the parent of the dynos' directories. Normally this is the private DIR/keeper/dynos, from which bubblewrap
@@ -49,13 +50,8 @@ export async function removeDynosDirs(dir: string, owner: string): Promise<void>
 
 /** /var/tmp is world-writable, so never trust or empty a symlink or another user's directory there. */
 async function isOurs(path: string): Promise<boolean> {
-  try {
-    const found = await lstat(path);
-    return found.isDirectory() && found.uid === process.getuid?.();
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
-    throw error;
-  }
+  const found = await unlessMissing(lstat(path));
+  return found !== null && found.isDirectory() && found.uid === process.getuid?.();
 }
 
 function insideDir(dir: string): string {

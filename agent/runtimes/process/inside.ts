@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Duplex, Readable } from 'node:stream';
-import { messageOf, PlatformError } from '../../../src/errors.ts';
+import { messageOf, notFound, PlatformError } from '../../../src/errors.ts';
 import type { ExecSession, ExecSpec } from '../../../src/interfaces/runtime.ts';
 import { splitsOutput } from '../../lib/processes/splits-output.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
@@ -145,9 +145,7 @@ export class Inside {
 }
 
 export function notRunning(dyno: string): PlatformError {
-  return new PlatformError('not_found', `Dyno "${dyno}" is not running on this peer`, {
-    resource: 'dyno',
-  });
+  return notFound('dyno', `Dyno "${dyno}" is not running on this peer`);
 }
 
 /** The process limit that the dyno was started with, or null for none. */

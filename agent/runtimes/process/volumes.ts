@@ -1,7 +1,7 @@
 import type { Stats } from 'node:fs';
 import { lstat, mkdir, rm, stat, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { VolumeMount } from '../../../src/interfaces/runtime.ts';
 import { mustBeMountable, unmountable } from '../lib/volumes.ts';
 import type { Sandbox } from './sandbox.ts';
@@ -21,13 +21,7 @@ export async function volumeUid(volumes: readonly VolumeMount[]): Promise<number
 async function mustBeHere({ source, path }: VolumeMount): Promise<Stats> {
   const found = await stat(source).catch(() => null);
   if (found?.isDirectory() === true) return found;
-  throw new PlatformError(
-    'not_found',
-    `Cannot mount a volume at "${path}": its directory is missing on this peer`,
-    {
-      resource: 'volume',
-    },
-  );
+  throw notFound('volume', `Cannot mount a volume at "${path}": its directory is missing on this peer`);
 }
 
 /** Creates mount points for volumes in the dyno's copy of the slug, or symlinks if there is no bubblewrap. */

@@ -1,8 +1,9 @@
 import { parseRegistryHost } from '../../../src/names/image-name.ts';
+import { orAbsent } from '../api/or-absent.ts';
 import { changeIf, type Change, type UpOptions } from '../compose/apply/change.ts';
 import { comparePlan, type ServiceChanges } from '../compose/apply/compare.ts';
 import type { Installation } from '../compose/apply/marker.ts';
-import { projectApps, unlessAbsent } from '../compose/apply/project-apps.ts';
+import { projectApps } from '../compose/apply/project-apps.ts';
 import type { Plan } from '../compose/plan/plan-types.ts';
 import { OWNER_FLAGS } from '../foreign-apps.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
@@ -68,7 +69,7 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
     mirror: asked.mirror === undefined ? (before?.mirror ?? null) : parseMirror(asked.mirror),
   };
   const app = main?.app ?? project;
-  const usualUrl = (await unlessAbsent(api.get(`/apps/${app}`)))?.web_url;
+  const usualUrl = (await orAbsent(api.get(`/apps/${app}`)))?.web_url;
   const known = Object.fromEntries(apps.flatMap(({ config }) => Object.entries(config)));
   const settings = {
     project,

@@ -1,6 +1,7 @@
 import type { TrashedAddonResource } from '../../../src/api/addons/addon-trash.ts';
 import type { Client } from '../api/client.ts';
-import { ApiError, CliError } from '../line/cli-error.ts';
+import { orAbsent } from '../api/or-absent.ts';
+import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { untilProvisioned } from './addons.ts';
 
@@ -12,12 +13,7 @@ export function trashPath(addon: string): `/kith/addon-trash/${string}` {
 
 /** Lists destroyed add-ons whose data is still kept. Empty for older agents, which lack this endpoint. */
 export async function listTrash(api: Client): Promise<readonly TrashedAddonResource[]> {
-  try {
-    return await api.get(PATH);
-  } catch (error) {
-    if (error instanceof ApiError && error.status === 404) return [];
-    throw error;
-  }
+  return (await orAbsent(api.get(PATH))) ?? [];
 }
 
 /** Creates a destroyed add-on again, and waits until it has its data. */

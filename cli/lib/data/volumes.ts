@@ -2,7 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { VolumeResource } from '../../../src/api/data/volume.ts';
 import type { VolumeShareResource } from '../../../src/api/data/volume-share.ts';
 import type { Client } from '../api/client.ts';
-import { ApiError, UsageError } from '../line/cli-error.ts';
+import { orAbsent } from '../api/or-absent.ts';
+import { UsageError } from '../line/cli-error.ts';
 import type { Paint } from '../print/paint.ts';
 
 export type VolumePath = `/kith/apps/${string}/volumes/${string}`;
@@ -36,12 +37,7 @@ export function sharesPath(app: string, share = ''): string {
 
 /** Agents before format 5 lack this endpoint, and have no shares. */
 export async function readShares(api: Client, app: string): Promise<readonly VolumeShareResource[]> {
-  try {
-    return await api.get(sharesPath(app));
-  } catch (error) {
-    if (error instanceof ApiError && error.status === 404) return [];
-    throw error;
-  }
+  return (await orAbsent(api.get(sharesPath(app)))) ?? [];
 }
 
 export function paintVolumeState({ state }: VolumeResource, paint: Paint): string {

@@ -12,8 +12,8 @@ import type { ServerAppState, ServerWish } from '../../../src/databases/setup/se
 import type { SetupActions, SetupSite } from '../../../src/databases/setup/take-steps.ts';
 import type { AppPath } from '../../../src/api/client.ts';
 import { teamPath } from '../access.ts';
+import { orAbsent } from '../api/or-absent.ts';
 import { foreignApps } from '../foreign-apps.ts';
-import { ApiError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { newestReleases } from '../releases.ts';
 import { volumesPath } from '../data/volumes.ts';
@@ -61,10 +61,7 @@ export function olderAgentSite(
 }
 
 async function readApp({ api }: Context, path: AppPath, build: ServerBuild): Promise<ServerAppState | null> {
-  const app = await api.get(path).catch((error: unknown) => {
-    if (error instanceof ApiError && error.status === 404) return null;
-    throw error;
-  });
+  const app = await orAbsent(api.get(path));
   if (app === null) return null;
   const members = await api.get(await teamPath(api, '/members'));
   // An owner who is not a member used an agent's Unix socket, which grants admin rights.

@@ -1,8 +1,5 @@
-import type { BuildpackInstallationResource } from '../../../src/api/deploys/buildpack-installation.ts';
 import { shownUrl } from '../../../src/names/secret-url.ts';
 import type { Context } from '../line/context.ts';
-
-export type Installations = readonly BuildpackInstallationResource[];
 
 export async function readBuildpacks(context: Context): Promise<readonly string[]> {
   const path = await context.appPath('/buildpack-installations');

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { createZstdDecompress } from 'node:zlib';
 import type { ImageDefaults } from '../../../src/containers/image-defaults.ts';
 import { DYNO_UID } from '../../../src/containers/users.ts';
+import { dockerArch } from '../../../src/images/manifest.ts';
 import { slugFor } from '../../../src/ledger/releases/type-images.ts';
 import { DEFAULT_STACK, findStack, NEWEST_STACK, type StackSpec } from '../../../src/stacks.ts';
 import { failOnStall } from '../api/stall.ts';
@@ -11,7 +12,7 @@ import type { Context } from '../line/context.ts';
 import { COPY_MS } from '../data/volumes.ts';
 import { mustHave, ownStackOf, type Code } from './download-code.ts';
 import type { ExportFolder } from './export-folder.ts';
-import { dockerArch, ZLIB_CHUNKS, type ImageFolder, type Layer } from './image-folder.ts';
+import { ZLIB_CHUNKS, type ImageFolder, type Layer } from './image-folder.ts';
 import type { ExportedApp } from './read-app.ts';
 
 /** The fields of a Compose service that choose its image, and the image's settings. A slug has none. */

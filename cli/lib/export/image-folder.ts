@@ -5,6 +5,7 @@
 import { createHash, hash, type Hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { createGzip } from 'node:zlib';
+import { dockerArch } from '../../../src/images/manifest.ts';
 import type { ExportFolder } from './export-folder.ts';
 
 /** `diffId` is the digest of the uncompressed tar. */
@@ -64,10 +65,6 @@ export class ImageFolder {
     if (!this.isEmpty)
       await this.#folder.write('images/manifest.json', JSON.stringify([...this.#entries.values()]));
   }
-}
-
-export function dockerArch(arch: string): string {
-  return arch === 'x64' ? 'amd64' : arch;
 }
 
 export function gzipped(bytes: AsyncIterable<Buffer>): Readable {

@@ -1,8 +1,8 @@
 import type { PublishedPortResource } from '../../../src/api/routing/published-port.ts';
+import { dockerArch } from '../../../src/images/manifest.ts';
 import { INTERNAL_HOST } from '../../../src/names/internal-host.ts';
 import { folderPaths } from './host-folders.ts';
 import { configOf, type Project } from './compose-files.ts';
-import { dockerArch } from './image-folder.ts';
 import { portOfProcess } from './process-service.ts';
 import { firstWebPort, isOpened, publishedEntry } from './service-ports.ts';
 import { IMAGE_TIMEOUTS } from '../../../src/ledger/traffic/image-timeouts.ts';

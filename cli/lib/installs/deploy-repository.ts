@@ -1,7 +1,7 @@
 import type { InstallSource } from '../../../src/api/endpoints/installs.ts';
 import type { RepositoryResource } from '../../../src/api/deploys/repository.ts';
+import { orAbsent } from '../api/or-absent.ts';
 import { poll } from '../api/poll.ts';
-import { unlessAbsent } from '../compose/apply/project-apps.ts';
 import { printBuildOutput } from '../deploy/build-output.ts';
 import { changeFolder } from '../deploy/layout.ts';
 import { DEPLOY_MS, describeStatus } from '../deploy/repository.ts';
@@ -33,7 +33,7 @@ export async function deployRepository(
     for (const build of await api.get(`/apps/${app}/builds`)) {
       if (shown.has(build.id)) continue;
       // A build that has just ended is absent until the ledger records it.
-      await unlessAbsent(printBuildOutput(context, build).then(() => shown.add(build.id)));
+      await orAbsent(printBuildOutput(context, build).then(() => shown.add(build.id)));
     }
     return now.status === 'waiting' || now.status === 'building' ? null : now;
   };

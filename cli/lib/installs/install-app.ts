@@ -2,7 +2,7 @@ import type { InstallSource } from '../../../src/api/endpoints/installs.ts';
 import type { InstallResult } from '../../../src/api/install.ts';
 import { parseImageName } from '../../../src/names/image-name.ts';
 import { endpointLabel } from '../api/endpoint.ts';
-import { unlessAbsent } from '../compose/apply/project-apps.ts';
+import { orAbsent } from '../api/or-absent.ts';
 import { deployImage } from '../deploy/deploy-image.ts';
 import { deploySource } from '../deploy/deploy-source.ts';
 import { waitForDynos } from '../deploy/wait-for-dynos.ts';
@@ -23,7 +23,7 @@ export async function installApp(
   // A typo in these leaves no empty app behind.
   const config = parseEnvFile(source.variables ?? '', 'the config vars');
   if (source.type === 'image') parseImageName(source.image);
-  const known = mayExist ? await unlessAbsent(api.get(`/apps/${name}`)) : null;
+  const known = mayExist ? await orAbsent(api.get(`/apps/${name}`)) : null;
   const app =
     known ?? (await screen.progress(`Creating ${screen.app(name)}`, () => api.post('/apps', { name })));
   if (Object.keys(config).length > 0)

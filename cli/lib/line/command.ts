@@ -38,3 +38,8 @@ export function defineCommand<const F extends FlagSpecs, const A extends ArgSpec
   const run = spec.run as unknown as NonNullable<Command['run']>;
   return { ...spec, run };
 }
+
+/** `--confirm`, which lets a script answer the question before a step that loses data. */
+export function confirmFlag(value: string, summary: string): FlagSpecs[string] & { readonly kind: 'string' } {
+  return { kind: 'string', short: 'c', value, summary };
+}

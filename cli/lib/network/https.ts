@@ -1,9 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import type { HttpsResource } from '../../../src/api/certificates/https.ts';
+import { confirmFlag } from '../line/command.ts';
 import type { Context } from '../line/context.ts';
 
 export const CONFIRM_DOMAIN = {
-  confirm: { kind: 'string', short: 'c', value: 'DOMAIN', summary: 'the current domain, to confirm' },
+  confirm: confirmFlag('DOMAIN', 'the current domain, to confirm'),
 } as const;
 
 /** Prints the cluster domain, and what the network and each device need. */

@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { resolves } from '../../../outside/resolves.ts';
 import { run, RunError } from '../../../outside/run.ts';
 import { CliError } from '../line/cli-error.ts';
 
@@ -31,10 +32,7 @@ export async function runProgram(
 }
 
 export function succeeds(file: string, args: readonly string[], options?: Options): Promise<boolean> {
-  return runProgram(file, args, options).then(
-    () => true,
-    () => false,
-  );
+  return resolves(runProgram(file, args, options));
 }
 
 export function hasProgram(name: string): Promise<boolean> {

@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { readScript } from '../../../outside/read-script.ts';
 import { moveDurably, syncFileSystem } from '../../../outside/replace.ts';
+import { resolves } from '../../../outside/resolves.ts';
 import { CliError } from '../line/cli-error.ts';
 import { DATA_DIR, SERVICE_USER } from './paths.ts';
 import { runProgram, succeeds } from './program.ts';
@@ -18,10 +19,7 @@ export function hasPeer(dir: string): boolean {
 export async function mustBeUnused(dir: string): Promise<void> {
   for (const name of SOCKETS) {
     const socket = connect(join(dir, name));
-    const isLive = await once(socket, 'connect').then(
-      () => true,
-      () => false,
-    );
+    const isLive = await resolves(once(socket, 'connect'));
     socket.destroy();
     if (!isLive) continue;
     throw new CliError(`An agent that was started by hand still uses "${dir}"`, {

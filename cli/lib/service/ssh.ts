@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { resolves } from '../../../outside/resolves.ts';
 import { NO_DEADLINE, run } from '../../../outside/run.ts';
 import { UsageError } from '../line/cli-error.ts';
 import { shellQuote } from '../print/quote.ts';
@@ -45,10 +46,7 @@ export class Ssh implements AsyncDisposable {
   /** Shows the script's output on stderr, and returns whether it succeeded. A terminal lets it ask for a password. */
   async show(script: string, hasTerminal: boolean): Promise<boolean> {
     const args = ['-q', hasTerminal ? '-t' : '-T', ...this.#args, inShell(script)];
-    return await run('ssh', args, { ...NO_DEADLINE, stdio: [hasTerminal ? 0 : 'ignore', 2, 2] }).then(
-      () => true,
-      () => false,
-    );
+    return await resolves(run('ssh', args, { ...NO_DEADLINE, stdio: [hasTerminal ? 0 : 'ignore', 2, 2] }));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,5 +1,5 @@
 import { planForHeroku, serviceForHeroku } from '../../databases/heroku-names.ts';
-import { PlatformError } from '../../errors.ts';
+import { notFound } from '../../errors.ts';
 import type { ProviderManifest } from '../../ledger/addons/provider-types.ts';
 import type { AddonPlan, AddonService } from '../../interfaces/addon-provider.ts';
 import { uuidOf } from '../ids.ts';
@@ -99,10 +99,11 @@ export function mustFindService(services: readonly AddonService[], idOrName: str
     services.find(({ id }) => id === idOrName || uuidOf('addon-service', id) === idOrName) ??
     services.find(({ id }) => id === serviceForHeroku(idOrName));
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', `Couldn't find the add-on service "${idOrName}".`, {
-    resource: 'add_on_service',
-    hint: 'List services with `kith addons:services`',
-  });
+  throw notFound(
+    'add_on_service',
+    `Couldn't find the add-on service "${idOrName}".`,
+    'List services with `kith addons:services`',
+  );
 }
 
 /**
@@ -126,8 +127,9 @@ export function mustFindPlan(
       ? service.plans[0]
       : (named(planName) ?? named(planForHeroku(service.id, planName)));
   if (plan !== undefined) return { service, plan };
-  throw new PlatformError('not_found', `Couldn't find the plan "${planName}" of "${service.id}".`, {
-    resource: 'plan',
-    hint: `Available plans: ${service.plans.map((each) => each.name).join(', ')}`,
-  });
+  throw notFound(
+    'plan',
+    `Couldn't find the plan "${planName}" of "${service.id}".`,
+    `Available plans: ${service.plans.map((each) => each.name).join(', ')}`,
+  );
 }

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound } from '../../errors.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';
 import { isGoing } from '../../ledger/addons/attachments.ts';
 import { DUMP_KEPT_MS, dumpsInReach } from '../../ledger/reach.ts';
@@ -44,10 +44,11 @@ export function mustFindTrashed(addons: readonly Addon[], name: string): Addon {
   const found =
     addons.find(({ id }) => id === name.toLowerCase()) ?? addons.find((each) => each.name === name);
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', `Couldn't find the add-on "${name}" in the trash.`, {
-    resource: 'add_on',
-    hint: 'List the trash with `kith addons:trash`. Data of destroyed add-ons is kept for a week',
-  });
+  throw notFound(
+    'add_on',
+    `Couldn't find the add-on "${name}" in the trash.`,
+    'List the trash with `kith addons:trash`. Data of destroyed add-ons is kept for a week',
+  );
 }
 
 export function trashedAddonResource(view: View, addon: Addon): TrashedAddonResource {

@@ -1,5 +1,5 @@
 import { serviceForHeroku } from '../../databases/heroku-names.ts';
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { AddonId } from '../../ids.ts';
 import type { Addon, Attachment } from '../../ledger/addons/addon-types.ts';
 import { liveAddons } from '../../ledger/addons/attachments.ts';
@@ -53,10 +53,7 @@ export function mustFindAddon(view: View, app: App | null, name: string): Addon 
 }
 
 export function noAddon(name: string): PlatformError {
-  return new PlatformError('not_found', `Couldn't find the add-on "${name}".`, {
-    resource: 'add_on',
-    hint: 'List add-ons with `kith addons --all`',
-  });
+  return notFound('add_on', `Couldn't find the add-on "${name}".`, 'List add-ons with `kith addons --all`');
 }
 
 /** Finds attachments by id, by name within `app`, or by the add-on they attach. */

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound } from '../../errors.ts';
 import type { CertId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Cert } from '../../ledger/domains/cert-types.ts';
@@ -75,8 +75,9 @@ export function mustFindCert(app: App, idOrName: string): Cert {
   const all = [...app.certs.values()];
   const found = all.find(({ id }) => id === idOrName) ?? all.find(({ name }) => name === idOrName);
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', `Couldn't find the SNI endpoint "${idOrName}" of "${app.name}".`, {
-    resource: 'sni_endpoint',
-    hint: 'List certificates with `kith certs -a APP`',
-  });
+  throw notFound(
+    'sni_endpoint',
+    `Couldn't find the SNI endpoint "${idOrName}" of "${app.name}".`,
+    'List certificates with `kith certs -a APP`',
+  );
 }

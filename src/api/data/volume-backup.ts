@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound } from '../../errors.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { backupsInReach } from '../../ledger/reach.ts';
 import type { View } from '../../ledger/view.ts';
@@ -46,8 +46,9 @@ export function volumeBackupResource(
 export function mustFindBackup(app: App, id: string): Backup {
   const found = backupsInReach(app).find((backup) => backup.id === id.toLowerCase());
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', `Couldn't find the backup "${id}" of "${app.name}".`, {
-    resource: 'backup',
-    hint: 'List all copies with `kith backups`, and delete one with `kith backups:destroy BACKUP`',
-  });
+  throw notFound(
+    'backup',
+    `Couldn't find the backup "${id}" of "${app.name}".`,
+    'List all copies with `kith backups`, and delete one with `kith backups:destroy BACKUP`',
+  );
 }

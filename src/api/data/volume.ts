@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { lostVolumeText, lostWith, mirrorHostName } from '../../ledger/volumes/lost-volume.ts';
@@ -96,10 +96,11 @@ export function mustFindVolume(app: App, idOrName: string): Volume {
   if (found === undefined) {
     const borrows = [...app.shares.values()].some(({ owner }) => owner !== app.id);
     const shared = borrows ? '. For a shared volume, name the app that owns it' : '';
-    throw new PlatformError('not_found', `Couldn't find the volume "${idOrName}" of "${app.name}".`, {
-      resource: 'volume',
-      hint: `List volumes with \`kith volumes -a APP\`${shared}`,
-    });
+    throw notFound(
+      'volume',
+      `Couldn't find the volume "${idOrName}" of "${app.name}".`,
+      `List volumes with \`kith volumes -a APP\`${shared}`,
+    );
   }
   if (byName.length > 1) {
     throw new PlatformError('conflict', `"${app.name}" has ${byName.length} volumes called "${idOrName}"`, {

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { RepositoryPlace } from '../../names/repository-url.ts';
+import { jsonOrNull } from '../../text/json-or-null.ts';
 
 /** The supported git host APIs. `forgejo` also covers Gitea, and `github` covers GitHub Enterprise Server. */
 export type GitHostKind = 'github' | 'forgejo' | 'gitlab';
@@ -168,17 +169,9 @@ const request = z.union([
 
 /** Parses a page of pull requests. Throws if the body is anything else. */
 export function readRequests(body: string): readonly PullRequest[] {
-  const read = z.array(request).safeParse(parseJson(body));
+  const read = z.array(request).safeParse(jsonOrNull(body));
   if (read.success) return read.data;
   throw new Error("The git host's response is not a list of pull requests");
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text) as unknown;
-  } catch {
-    return null;
-  }
 }
 
 function headersFor(kind: GitHostKind, token: string): Readonly<Record<string, string>> {

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { ImageName } from '../../names/image-name.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { ImageUpdates, KnownRegistry } from '../../ledger/images/image-types.ts';
@@ -41,10 +41,11 @@ export type RegistryAccessResource = {
 export function mustRunImage(app: App): PulledSlug {
   const slug = runningImage(app);
   if (slug !== null) return slug;
-  throw new PlatformError('not_found', `The app "${app.name}" does not run an image from a registry.`, {
-    resource: 'image',
-    hint: `Deploy one: kith deploy IMAGE -a ${app.name}`,
-  });
+  throw notFound(
+    'image',
+    `The app "${app.name}" does not run an image from a registry.`,
+    `Deploy one: kith deploy IMAGE -a ${app.name}`,
+  );
 }
 
 export function imageResource(app: App): ImageResource {

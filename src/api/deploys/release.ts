@@ -1,6 +1,6 @@
 import { hasSameAttachments, planNames } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import { isInReach } from '../../ledger/reach.ts';
 import { releaseCommandOf } from '../../ledger/releases/release-status.ts';
 import type { Release, SlugRef } from '../../ledger/releases/release-types.ts';
@@ -99,9 +99,7 @@ export function mustFindRelease(app: App, name: string): Release {
   const [only] = numbered;
   if (only !== undefined && numbered.length === 1) return only;
   if (only === undefined) {
-    throw new PlatformError('not_found', `Couldn't find the release "${name}" of "${app.name}".`, {
-      resource: 'release',
-    });
+    throw notFound('release', `Couldn't find the release "${name}" of "${app.name}".`);
   }
   const labels = numbered.map((release) => release.label).join(', ');
   throw new PlatformError('invalid_params', `"${name}" of "${app.name}" could be ${labels}`, {
@@ -120,7 +118,5 @@ export function mustFindSlug(app: App, id: string): SlugRef {
     newestReleases(app).find(({ slug }) => isWanted(slug))?.slug ??
     undefined;
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', `Couldn't find the slug "${id}" of "${app.name}".`, {
-    resource: 'slug',
-  });
+  throw notFound('slug', `Couldn't find the slug "${id}" of "${app.name}".`);
 }

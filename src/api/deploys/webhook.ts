@@ -1,4 +1,5 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
+import { jsonOrNull } from '../../text/json-or-null.ts';
 
 /** The parts of a git host's webhook event that Kith uses. */
 export type GitHostEvent =
@@ -83,12 +84,8 @@ function payloadOf(body: string): string | null {
 }
 
 function parse(text: string): Readonly<Record<string, unknown>> | null {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isRecord(value) ? value : null;
-  } catch {
-    return null;
-  }
+  const value = jsonOrNull(text);
+  return isRecord(value) ? value : null;
 }
 
 function field(value: unknown, name: string): unknown {

@@ -1,5 +1,5 @@
 import { dynosByApp } from '../../reports/dynos-by-app.ts';
-import { PlatformError } from '../../errors.ts';
+import { notFound, type PlatformError } from '../../errors.ts';
 import type { DynoFact, DynoPhase, OneOffFact } from '../../facts.ts';
 import type { DynoId, PeerId, ReleaseId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -145,10 +145,11 @@ export function findDynos(dynos: readonly RunningDyno[], idOrName: string): read
 }
 
 export function dynoNotFound(app: App, idOrName: string): PlatformError {
-  return new PlatformError('not_found', `Couldn't find the dyno "${idOrName}" of "${app.name}".`, {
-    resource: 'dyno',
-    hint: 'List running dynos with `kith ps -a APP`',
-  });
+  return notFound(
+    'dyno',
+    `Couldn't find the dyno "${idOrName}" of "${app.name}".`,
+    'List running dynos with `kith ps -a APP`',
+  );
 }
 
 function fromDyno(peer: PeerId, fact: DynoFact, lastEnd: string | null = null): RunningDyno {

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import { reservedBy, unreservedIn } from '../../limits/memory-use.ts';
 import type { PeerFacts, Verdict } from '../../facts.ts';
 import type { AppId, PeerId } from '../../ids.ts';
@@ -113,10 +113,7 @@ export function mustFindPeer(peers: readonly PeerResource[], name: string): Peer
   const [only] = fitting;
   if (only !== undefined && fitting.length === 1) return only;
   if (only === undefined) {
-    throw new PlatformError('not_found', `Couldn't find the peer "${name}".`, {
-      resource: 'peer',
-      hint: 'List peers with `kith peers`',
-    });
+    throw notFound('peer', `Couldn't find the peer "${name}".`, 'List peers with `kith peers`');
   }
   throw new PlatformError('invalid_params', `"${name}" matches ${fitting.length} peers`, {
     hint: `Specify one by id: ${fitting.map((peer) => peer.id).join(', ')}`,

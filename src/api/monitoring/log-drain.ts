@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound } from '../../errors.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { LogDrain } from '../../ledger/log-drains/drain-types.ts';
 import { appRef } from '../app.ts';
@@ -44,8 +44,5 @@ export function logDrainResource(
 export function mustFindLogDrain(drains: readonly OpenLogDrain[], wanted: string): OpenLogDrain {
   const found = drains.find(({ drain, url }) => [drain.id, drain.token, url].includes(wanted));
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', "Couldn't find that drain.", {
-    resource: 'log_drain',
-    hint: 'List log drains with `kith drains -a APP`',
-  });
+  throw notFound('log_drain', "Couldn't find that drain.", 'List log drains with `kith drains -a APP`');
 }

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { PipelineId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { STAGES } from '../../ledger/pipelines/pipeline-types.ts';
@@ -107,10 +107,11 @@ export function mustFindPipeline(view: View, idOrName: string, caller: Caller): 
     view.pipelines.get(idOrName.toLowerCase() as PipelineId) ??
     [...view.pipelines.values()].find(({ name }) => name === idOrName);
   if (found !== undefined && isVisible(found, couplingsIn(view), caller)) return found;
-  throw new PlatformError('not_found', `Couldn't find the pipeline "${idOrName}".`, {
-    resource: 'pipeline',
-    hint: 'List pipelines with `kith pipelines`',
-  });
+  throw notFound(
+    'pipeline',
+    `Couldn't find the pipeline "${idOrName}".`,
+    'List pipelines with `kith pipelines`',
+  );
 }
 
 /** @throws PlatformError `forbidden` unless the caller owns the pipeline or is an admin */
@@ -136,10 +137,7 @@ export function mustWorkWithPipeline(view: View, pipeline: Pipeline, caller: Cal
 export function mustBeStage(name: string): Stage {
   const stage = STAGES.find((each) => each === name);
   if (stage !== undefined) return stage;
-  throw new PlatformError('not_found', `Couldn't find the stage "${name}".`, {
-    resource: 'stage',
-    hint: `Available stages: ${STAGES.join(', ')}`,
-  });
+  throw notFound('stage', `Couldn't find the stage "${name}".`, `Available stages: ${STAGES.join(', ')}`);
 }
 
 function isVisible(pipeline: Pipeline, coupled: readonly Coupled[], caller: Caller): boolean {

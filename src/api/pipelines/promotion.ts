@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound } from '../../errors.ts';
 import type { PromotionId, ReleaseId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { promotionRequest } from '../../ledger/pipelines/pipeline-types.ts';
@@ -76,9 +76,7 @@ export function promotionTargets(
 export function mustFindPromotion(view: View, id: string): Promotion {
   const found = view.promotions.get(id.toLowerCase() as PromotionId);
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', `Couldn't find the promotion "${id}".`, {
-    resource: 'pipeline_promotion',
-  });
+  throw notFound('pipeline_promotion', `Couldn't find the promotion "${id}".`);
 }
 
 /** The release that a promotion created on a target. If both sides of a partition created one, returns the earliest. */

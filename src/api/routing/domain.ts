@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound } from '../../errors.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Domain } from '../../ledger/domains/domain-types.ts';
 import type { View } from '../../ledger/view.ts';
@@ -48,7 +48,7 @@ export function mustFindDomain(domains: readonly DomainResource[], idOrHostname:
   const wanted = idOrHostname.toLowerCase();
   const found = domains.find((each) => each.id === wanted || each.hostname === wanted);
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', `Couldn't find the domain "${idOrHostname}".`, { resource: 'domain' });
+  throw notFound('domain', `Couldn't find the domain "${idOrHostname}".`);
 }
 
 function domain(app: App, each: Domain, cname: string | null, view: View | null): DomainResource {

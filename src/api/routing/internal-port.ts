@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import { INTERNAL_HOST } from '../../names/internal-host.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { InternalPort } from '../../ledger/internal-ports/port-types.ts';
@@ -47,10 +47,11 @@ export function portsOf(app: App): readonly InternalPort[] {
 export function mustFindInternalPort(app: App, type: string): InternalPort {
   const found = portsOf(app).find((port) => port.type === type);
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', `Process type "${type}" of "${app.name}" has no internal port.`, {
-    resource: 'port',
-    hint: 'List internal ports with `kith ports`',
-  });
+  throw notFound(
+    'port',
+    `Process type "${type}" of "${app.name}" has no internal port.`,
+    'List internal ports with `kith ports`',
+  );
 }
 
 /** @throws PlatformError `conflict` if a follower depends on the port */

@@ -58,6 +58,6 @@ export function ancestorsOf(path: string): readonly string[] {
   return path === '' ? [] : [parentOf(path), ...ancestorsOf(parentOf(path))];
 }
 
-function partsOf(path: string): string[] {
+export function partsOf(path: string): string[] {
   return path.split('/').filter((part) => part !== '' && part !== '.');
 }

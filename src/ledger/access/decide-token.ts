@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
@@ -55,5 +55,5 @@ export function revokeToken(fold: Fold, { token }: CommandOf<'token.revoke'>): r
 function mustToken({ view }: Fold, id: string): Token {
   const token = view.tokens.get(id);
   if (token !== undefined && !token.revoked) return token;
-  throw new PlatformError('not_found', "Couldn't find that authorization.", { resource: 'authorization' });
+  throw notFound('authorization', "Couldn't find that authorization.");
 }

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
@@ -29,10 +29,7 @@ export function removeProvider(
   { provider }: CommandOf<'provider.remove'>,
 ): readonly OpDraft[] {
   if (!view.providers.has(provider)) {
-    throw new PlatformError('not_found', `Couldn't find the provider "${provider}".`, {
-      resource: 'addon_service',
-      hint: 'See `kith providers`',
-    });
+    throw notFound('addon_service', `Couldn't find the provider "${provider}".`, 'See `kith providers`');
   }
   const left = liveAddons(view).filter(({ service }) => service === provider);
   if (left.length > 0) {

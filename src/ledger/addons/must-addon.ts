@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { AddonId, AppId } from '../../ids.ts';
 import type { AppState } from '../apps/app-state.ts';
 import type { App } from '../apps/app-types.ts';
@@ -39,7 +39,7 @@ export function mustAttachable(fold: Fold, id: AddonId): Addon {
 }
 
 function noAddon(): PlatformError {
-  return new PlatformError('not_found', "Couldn't find that add-on.", { resource: 'add_on' });
+  return notFound('add_on', "Couldn't find that add-on.");
 }
 
 export function mustFreeName(fold: Fold, name: string): void {

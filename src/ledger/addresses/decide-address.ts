@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import { mustApp } from '../apps/decide-app.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
@@ -11,10 +11,7 @@ export function setAddress(fold: Fold, { address, follows, isSet }: AddressComma
   const { view, state } = fold;
   const known = view.addresses.get(address);
   if (!isSet && known === undefined) {
-    throw new PlatformError('not_found', `${address} is not a floating address of this cluster`, {
-      resource: 'address',
-      hint: 'See `kith addresses`',
-    });
+    throw notFound('address', `${address} is not a floating address of this cluster`, 'See `kith addresses`');
   }
   if (isSet && follows !== null) mustApp(fold, follows);
   if (isSet && known !== undefined) {

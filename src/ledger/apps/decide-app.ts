@@ -1,5 +1,5 @@
 import { dequal } from 'dequal';
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import { APP_NAME_PATTERN } from '../../ids.ts';
 import type { AppId, AppName, ReleaseId } from '../../ids.ts';
 import { attachmentsOf, isGoing } from '../addons/attachments.ts';
@@ -26,7 +26,7 @@ export function mustApp(fold: Fold, id: AppId): { state: AppState; app: App } {
   const state = fold.state.apps.get(id);
   const app = fold.view.apps.get(id);
   if (state === undefined || app === undefined || app.destroyed) {
-    throw new PlatformError('not_found', "Couldn't find that app.", { resource: 'app' });
+    throw notFound('app', "Couldn't find that app.");
   }
   return { state, app };
 }
@@ -34,7 +34,7 @@ export function mustApp(fold: Fold, id: AppId): { state: AppState; app: App } {
 export function mustRelease(app: App, id: ReleaseId): Release {
   const release = app.releases.get(id);
   if (release === undefined) {
-    throw new PlatformError('not_found', "Couldn't find that release.", { resource: 'release' });
+    throw notFound('release', "Couldn't find that release.");
   }
   return release;
 }

@@ -1,5 +1,5 @@
 import { DEFAULT_SIZE, DYNO_SIZES, parseSize } from '../../dyno-sizes.ts';
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { ProcessType } from '../../ids.ts';
 import type { CommandContext, CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
@@ -113,7 +113,7 @@ export function restartFormation(
     !canaryIndexes(app, type ?? '').includes(index) &&
     !isFollowerIndex(app, type ?? '', index)
   ) {
-    throw new PlatformError('not_found', "Couldn't find that dyno.", { resource: 'dyno' });
+    throw notFound('dyno', "Couldn't find that dyno.");
   }
   const parents = headsOf(state.restarts.get(restartScope(type, index)));
   return [{ parents, body: { kind: 'formation.restart', app: app.id, type, index, user } }];
@@ -156,10 +156,11 @@ function mustDeclaredType(app: App, type: string): ProcessType {
 }
 
 function noSuchType(type: string): PlatformError {
-  return new PlatformError('not_found', `Couldn't find that process type (${type}).`, {
-    resource: 'process_type',
-    hint: 'Process types are declared in the Procfile of the deployed code',
-  });
+  return notFound(
+    'process_type',
+    `Couldn't find that process type (${type}).`,
+    'Process types are declared in the Procfile of the deployed code',
+  );
 }
 
 function mustSize(name: string): string {

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { PeerId } from '../../ids.ts';
 import { heightsOf } from '../author-logs.ts';
 import type { AuthorLogs } from '../author-logs.ts';
@@ -55,10 +55,7 @@ export function removeMember(
 ): readonly OpDraft[] {
   const known = view.members.get(peer);
   if (known?.state !== 'member') {
-    throw new PlatformError('not_found', "Couldn't find that peer.", {
-      resource: 'peer',
-      hint: 'Run `kith peers` to list the members',
-    });
+    throw notFound('peer', "Couldn't find that peer.", 'Run `kith peers` to list the members');
   }
   const others = [...view.members.values()].filter(
     (member) => member.state === 'member' && member.peer !== peer,

@@ -1,5 +1,5 @@
 import { coversName } from '../../names/covers-name.ts';
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { CertId } from '../../ids.ts';
 import type { AppState } from '../apps/app-state.ts';
 import type { App } from '../apps/app-types.ts';
@@ -79,5 +79,5 @@ export function removeCertDraft(state: AppState, app: App, cert: CertId): OpDraf
 export function mustCert(app: App, id: CertId): Cert {
   const cert = app.certs.get(id);
   if (cert !== undefined) return cert;
-  throw new PlatformError('not_found', "Couldn't find that SNI endpoint.", { resource: 'sni_endpoint' });
+  throw notFound('sni_endpoint', "Couldn't find that SNI endpoint.");
 }

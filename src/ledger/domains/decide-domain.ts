@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { CertId } from '../../ids.ts';
 import type { AppState } from '../apps/app-state.ts';
 import type { App } from '../apps/app-types.ts';
@@ -110,5 +110,5 @@ function certOfDomainDraft(
 function mustDomain(app: App, hostname: string): Domain {
   const domain = app.domains.get(hostname);
   if (domain !== undefined) return domain;
-  throw new PlatformError('not_found', "Couldn't find that domain name.", { resource: 'domain' });
+  throw notFound('domain', "Couldn't find that domain name.");
 }

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import { PROCESS_TYPE_PATTERN } from '../../ids.ts';
 import type { ProcessType } from '../../ids.ts';
 import { mustApp } from '../apps/decide-app.ts';
@@ -72,10 +72,11 @@ export function closeInternalPort(fold: Fold, command: CommandOf<'port.close'>):
   const { state, app } = mustApp(fold, command.app);
   const type = mustType(command.process);
   if (!app.ports.has(type)) {
-    throw new PlatformError('not_found', `Process type "${type}" of "${app.name}" has no internal port.`, {
-      resource: 'port',
-      hint: 'See `kith ports`',
-    });
+    throw notFound(
+      'port',
+      `Process type "${type}" of "${app.name}" has no internal port.`,
+      'See `kith ports`',
+    );
   }
   const parents = headsOf(state.ports.get(type)?.number);
   return [{ parents, body: { kind: 'port.set', app: app.id, type, number: null, ...seenIn(fold) } }];

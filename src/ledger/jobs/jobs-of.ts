@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound } from '../../errors.ts';
 import type { AppId, JobId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import { digest } from '../codec.ts';
@@ -30,10 +30,11 @@ export function jobsIn(view: { readonly apps: ReadonlyMap<AppId, App> }): readon
 export function mustFindJob(app: App, id: string): Job {
   const found = jobsOf(app).find((job) => job.id === id);
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', `App "${app.name}" has no job "${id}"`, {
-    resource: 'job',
-    hint: 'List jobs and their ids with `kith schedule -a APP`',
-  });
+  throw notFound(
+    'job',
+    `App "${app.name}" has no job "${id}"`,
+    'List jobs and their ids with `kith schedule -a APP`',
+  );
 }
 
 export function jobIdOf(seed: string): JobId {

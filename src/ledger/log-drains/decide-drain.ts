@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { AddonId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import { mustApp } from '../apps/decide-app.ts';
@@ -58,7 +58,7 @@ export function removeLogDrain(fold: Fold, command: CommandOf<'drain.remove'>): 
 function mustLogDrain(app: App, id: LogDrain['id']): LogDrain {
   const found = app.drains.get(id);
   if (found !== undefined) return found;
-  throw new PlatformError('not_found', "Couldn't find that drain.", { resource: 'log_drain' });
+  throw notFound('log_drain', "Couldn't find that drain.");
 }
 
 /**

@@ -1,5 +1,5 @@
 import { mustSuitData } from '../../databases/setup/must-suit-data.ts';
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { AppId, PipelineId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import { mustApp } from '../apps/decide-app.ts';
@@ -23,7 +23,7 @@ export function mustPipeline(fold: Fold, id: PipelineId): { state: PipelineState
   const state = fold.state.pipelines.pipelines.get(id);
   const pipeline = fold.view.pipelines.get(id);
   if (state !== undefined && pipeline !== undefined) return { state, pipeline };
-  throw new PlatformError('not_found', "Couldn't find that pipeline.", { resource: 'pipeline' });
+  throw notFound('pipeline', "Couldn't find that pipeline.");
 }
 
 export function setPipeline(
@@ -132,7 +132,7 @@ export function createPromotion(
 export function promote(fold: Fold, command: CommandOf<'release.promote'>): readonly OpDraft[] {
   const promotion = fold.view.promotions.get(command.promotion);
   if (promotion === undefined || !promotion.targets.includes(command.app)) {
-    throw new PlatformError('not_found', "Couldn't find that promotion.", { resource: 'pipeline_promotion' });
+    throw notFound('pipeline_promotion', "Couldn't find that promotion.");
   }
   const on = mustApp(fold, command.app);
   const request = promotionRequest(promotion.promotion, command.app);

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound } from '../../errors.ts';
 import { createApp, layoutDrafts, mustApp } from '../apps/decide-app.ts';
 import type { CommandContext, CommandOf } from '../command.ts';
 import { draftRef } from '../draft-ref.ts';
@@ -54,7 +54,7 @@ export function settleSetup(fold: Fold, { app: id, settled }: CommandOf<'setup.s
   const { state, app } = mustApp(fold, id);
   const { created } = state.setup;
   if (created === null || created.body.setup !== settled.setup) {
-    throw new PlatformError('not_found', "Couldn't find that app setup.", { resource: 'app_setup' });
+    throw notFound('app_setup', "Couldn't find that app setup.");
   }
   if (app.setup?.settled != null) return [];
   const end: OpDraft = { parents: [created.id], body: { kind: 'setup.settle', app: id, ...settled } };

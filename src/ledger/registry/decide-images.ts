@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import { mustApp } from '../apps/decide-app.ts';
 import type { CommandContext, CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
@@ -96,10 +96,11 @@ function describe(changes: readonly ImageChange[]): string {
 }
 
 function noImage(app: string, type: string): PlatformError {
-  return new PlatformError('not_found', `"${app}" has no process type "${type}" that runs an image`, {
-    resource: 'process_type',
-    hint: 'List the process types with `kith ps:scale -a APP`',
-  });
+  return notFound(
+    'process_type',
+    `"${app}" has no process type "${type}" that runs an image`,
+    'List the process types with `kith ps:scale -a APP`',
+  );
 }
 
 function tooOld(peer: string): PlatformError {

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound } from '../../errors.ts';
 import type { App } from '../apps/app-types.ts';
 import { mustApp } from '../apps/decide-app.ts';
 import type { CommandOf } from '../command.ts';
@@ -52,10 +52,11 @@ export function askRepository(fold: Fold, command: CommandOf<'repository.ask'>):
   const { repository, by, commit } = command;
   const known = app.repository;
   if (known?.repository !== repository) {
-    throw new PlatformError('not_found', `The app "${app.name}" is not connected to that repository.`, {
-      resource: 'repository',
-      hint: `Connect it: kith repo:connect URL -a ${app.name}`,
-    });
+    throw notFound(
+      'repository',
+      `The app "${app.name}" is not connected to that repository.`,
+      `Connect it: kith repo:connect URL -a ${app.name}`,
+    );
   }
   if (by === 'webhook' && commit !== null && known.asked?.commit === commit) return [];
   // A user's request must not turn into a check that may skip the commit.

@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { AppId, OpId, PeerId, ProcessType, VolumeId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import { mustApp } from '../apps/decide-app.ts';
@@ -217,7 +217,7 @@ export function mustVolume(
   const state = found.state.volumes.get(id);
   const volume = found.app.volumes.get(id);
   if (state === undefined || volume === undefined) {
-    throw new PlatformError('not_found', "Couldn't find that volume.", { resource: 'volume' });
+    throw notFound('volume', "Couldn't find that volume.");
   }
   return { app: found.app, state, volume };
 }
@@ -235,8 +235,5 @@ function mustBeAt(volume: Volume, peer: PeerId): void {
 
 export function mustMember(fold: Fold, peer: PeerId, what: string): void {
   if (fold.view.members.get(peer)?.state === 'member') return;
-  throw new PlatformError('not_found', `${what}: there is no such peer`, {
-    resource: 'peer',
-    hint: 'See `kith peers`',
-  });
+  throw notFound('peer', `${what}: there is no such peer`, 'See `kith peers`');
 }

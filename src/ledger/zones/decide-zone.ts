@@ -1,4 +1,4 @@
-import { PlatformError } from '../../errors.ts';
+import { notFound, PlatformError } from '../../errors.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
@@ -17,10 +17,7 @@ export function setZone(fold: Fold, { zone, user: named, isSet }: ZoneCommand): 
     if (drafts.length > 0) return drafts;
     const found =
       user === null ? 'was not added with `kith zones:add ZONE`' : `is not delegated to "${user}"`;
-    throw new PlatformError('not_found', `The zone "${zone}" ${found}.`, {
-      resource: 'zone',
-      hint: 'See `kith zones`',
-    });
+    throw notFound('zone', `The zone "${zone}" ${found}.`, 'See `kith zones`');
   }
   if (user !== null && !view.users.has(user)) {
     throw new PlatformError('invalid_params', `Cannot delegate "${zone}" to "${user}": no such user`, {

@@ -3,6 +3,7 @@
  * never reach the router. The router keeps listening, so it takes over whenever a forward is missing.
  */
 import type { PortRange } from '../../ledger/published-ports/published-types.ts';
+import { isEveryAddress } from '../../place.ts';
 import type { PublishedRoute, RouteTable, RouteTarget } from '../table.ts';
 import type { PublishedReport, RangeReport } from './report-types.ts';
 import { isWildcard, type BoundSocket } from './socket-table.ts';
@@ -53,7 +54,7 @@ export function planForwards(routes: Routes, report: PublishedReport, host: Host
     if (opened?.count !== route.count) continue;
     const { protocol, first, count } = route;
     const served = all.filter((address) => isOpenAt(opened, address));
-    const places = opened.open.some(isAny) ? [null] : served;
+    const places = opened.open.some(isEveryAddress) ? [null] : served;
     openings.push(...places.map((address) => ({ protocol, first, count, address })));
     // Only the router can add the PROXY header, and tell the agent that an app must stay awake.
     const isDirect = !route.hasProxyProtocol && routes.sleepers?.includes(route.app) !== true;
@@ -68,10 +69,6 @@ export function planForwards(routes: Routes, report: PublishedReport, host: Host
     }
   }
   return { forwards: forwards.slice(0, FORWARDS_MAX), openings: openings.slice(0, FORWARDS_MAX) };
-}
-
-function isAny(address: string): boolean {
-  return address === '::' || address === '0.0.0.0';
 }
 
 function isOpenAt({ open }: RangeReport, address: string): boolean {

@@ -8,7 +8,7 @@ import { randomAppName } from '../../../src/api/app-names.ts';
 import { buildpackInstallations } from '../../../src/api/deploys/buildpack-installation.ts';
 import { checkConfigSize, configVars } from '../../../src/api/config-vars.ts';
 import { domainResources, mustFindDomain } from '../../../src/api/routing/domain.ts';
-import { errorResource, parseErrorResource } from '../../../src/api/error.ts';
+import { errorResource } from '../../../src/api/error.ts';
 import { formationResource, processTypes, quantityUpdate } from '../../../src/api/dynos/formation.ts';
 import { uuidOf } from '../../../src/api/ids.ts';
 import { isoTime } from '../../../src/api/time.ts';
@@ -108,8 +108,12 @@ test('strips the URN prefix from the names of registry buildpacks', () => {
   ]);
 });
 
-test('an error survives a round trip through its JSON resource', () => {
+test('the JSON of an error has its id, message, resource and hint', () => {
   const error = new PlatformError('not_found', 'Not there.', { resource: 'app', hint: 'Look' });
-  expect(parseErrorResource(404, errorResource(error))).toEqual(error);
-  expect(parseErrorResource(502, '<html>').code).toBe('internal');
+  expect(errorResource(error)).toEqual({
+    id: 'not_found',
+    message: 'Not there.',
+    resource: 'app',
+    hint: 'Look',
+  });
 });

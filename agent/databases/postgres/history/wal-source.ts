@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import type { Client } from 'pg';
-import { PlatformError } from '../../../../src/errors.ts';
+import { notFound } from '../../../../src/errors.ts';
 import type { WalHead } from '../../../../src/history/span-types.ts';
 import { SEGMENT_BYTES, segmentName, segmentStart } from '../../../../src/history/wal.ts';
 import type { WalSource } from '../../../../src/interfaces/history.ts';
@@ -74,10 +74,7 @@ export class PostgresWal implements WalSource {
         at,
         Math.min(PIECE_BYTES, end - at, segmentStart(at) + SEGMENT_BYTES - at),
       );
-      if (piece === null)
-        throw new PlatformError('not_found', 'The server deleted WAL before it was copied', {
-          resource: 'wal',
-        });
+      if (piece === null) throw notFound('wal', 'The server deleted WAL before it was copied');
       at += piece.length;
       yield piece;
     }

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Container } from 'dockerode';
 import { readScript } from '../../../../outside/read-script.ts';
 import { unlessGone, within, type Engine } from '../../../lib/docker/engine.ts';
+import { unlessMissing } from '../../../lib/volume-files/disk.ts';
 import { ownedBy } from '../labels.ts';
 
 const ASK_MS_MAX = 10_000;
@@ -71,10 +72,6 @@ async function statusWithin(container: Container, ms: number): Promise<number | 
  * 6.1 do not report this state and keep enforcing limits.
  */
 export async function hasLostCount(uuid: string): Promise<boolean> {
-  try {
-    return (await readFile(`/sys/fs/btrfs/${uuid}/qgroups/inconsistent`, 'utf8')).trim() === '1';
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
-    throw error;
-  }
+  const flag = await unlessMissing(readFile(`/sys/fs/btrfs/${uuid}/qgroups/inconsistent`, 'utf8'));
+  return flag?.trim() === '1';
 }

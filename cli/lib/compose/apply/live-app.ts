@@ -3,8 +3,9 @@ import type { ImageResource } from '../../../../src/api/deploys/image.ts';
 import type { VolumeShareResource } from '../../../../src/api/data/volume-share.ts';
 import type { VolumeResource } from '../../../../src/api/data/volume.ts';
 import type { Client } from '../../api/client.ts';
+import { orAbsent } from '../../api/or-absent.ts';
 import { readShares, volumesPath } from '../../data/volumes.ts';
-import { unlessAbsent, type ProjectApp } from './project-apps.ts';
+import type { ProjectApp } from './project-apps.ts';
 
 /** What the cluster has of a service. */
 export type LiveApp = ProjectApp & {
@@ -19,7 +20,7 @@ export type LiveApp = ProjectApp & {
 export async function readLiveApp(api: Client, found: ProjectApp): Promise<LiveApp> {
   const { app } = found;
   const [image, formation, volumes, shares] = await Promise.all([
-    unlessAbsent(api.get(`/kith/apps/${app}/image`)),
+    orAbsent(api.get(`/kith/apps/${app}/image`)),
     api.get(`/apps/${app}/formation`),
     api.get(volumesPath(app)),
     readShares(api, app),

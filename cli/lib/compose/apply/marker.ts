@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { jsonOrNull } from '../../../../src/text/json-or-null.ts';
 import type { ConfigVars } from '../../config-vars.ts';
 
 /** The config var that makes an app a service of a project. */
@@ -71,9 +72,5 @@ export function newMarker(fields: z.input<typeof marker>): Marker {
 }
 
 export function markerOf(config: ConfigVars): Marker | null {
-  try {
-    return marker.parse(JSON.parse(config[MARKER_VAR] ?? ''));
-  } catch {
-    return null;
-  }
+  return marker.safeParse(jsonOrNull(config[MARKER_VAR] ?? '')).data ?? null;
 }

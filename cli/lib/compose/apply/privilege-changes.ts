@@ -6,6 +6,7 @@ import {
 import { privilegesOf, type Privilege } from '../../../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../../../../src/ledger/format.ts';
 import type { Client } from '../../api/client.ts';
+import { orAbsent } from '../../api/or-absent.ts';
 import { withAppNames } from '../../dynos/network-setting.ts';
 import { showPrivilege } from '../../dynos/privilege-settings.ts';
 import { mustKeepFolders } from './folder-consent.ts';
@@ -13,7 +14,6 @@ import { fingerprint } from '../plan/names.ts';
 import type { Plan, Wish } from '../plan/plan-types.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 import type { Marker } from './marker.ts';
-import { unlessAbsent } from './project-apps.ts';
 
 /** Privileges that the file never set are kept. */
 export async function privilegeChanges(comparison: Comparison): Promise<readonly Change[]> {
@@ -82,7 +82,7 @@ async function withAppId(privilege: Privilege, { context, plan, apps }: Comparis
   const known = [...plan.services, ...apps.map(({ app, marker }) => ({ ...marker, app }))];
   const other = known.find(({ service }) => service === privilege.app);
   if (other === undefined) return privilege;
-  const app = await unlessAbsent(context.api.get(`/apps/${other.app}`));
+  const app = await orAbsent(context.api.get(`/apps/${other.app}`));
   return { ...privilege, app: app?.id ?? privilege.app, type: other.type };
 }
 

@@ -1,8 +1,9 @@
 import type { AppResource } from '../../../../src/api/app.ts';
 import type { Client } from '../../api/client.ts';
+import { orAbsent } from '../../api/or-absent.ts';
 import type { ConfigVars } from '../../config-vars.ts';
 import { foreignApps } from '../../foreign-apps.ts';
-import { ApiError, CliError } from '../../line/cli-error.ts';
+import { CliError } from '../../line/cli-error.ts';
 import { fingerprint } from '../plan/names.ts';
 import { MARKER_VAR, markerOf, type Marker } from './marker.ts';
 
@@ -38,7 +39,7 @@ export async function mustFindProjectApps(api: Client, project: string): Promise
  * @throws CliError if the app is not this service
  */
 export async function findOwnApp(api: Client, app: string, wanted: Marker): Promise<ProjectApp | null> {
-  const config = await unlessAbsent(api.get(`/apps/${app}/config-vars`));
+  const config = await orAbsent(api.get(`/apps/${app}/config-vars`));
   if (config === null) return null;
   const marker = markerOf(config);
   const { project, service, catalogue } = wanted;
@@ -60,7 +61,7 @@ export async function findOwnApp(api: Client, app: string, wanted: Marker): Prom
 export async function createOwnApp(api: Client, app: string, marker: Marker): Promise<AppResource> {
   const { email } = await api.get('/account');
   const name = `compose-${fingerprint([app, email])}`;
-  const draft = (await unlessAbsent(api.get(`/apps/${name}`))) ?? (await api.post('/apps', { name }));
+  const draft = (await orAbsent(api.get(`/apps/${name}`))) ?? (await api.post('/apps', { name }));
   const [foreign] = await foreignApps(api, [name]);
   const reason = draft.owner.email === email ? foreign?.reason : `belongs to ${draft.owner.email}`;
   if (reason !== undefined)
@@ -69,13 +70,4 @@ export async function createOwnApp(api: Client, app: string, marker: Marker): Pr
     });
   await api.patch(`/apps/${name}/config-vars`, { [MARKER_VAR]: JSON.stringify(marker) });
   return api.patch(`/apps/${name}`, { name: app });
-}
-
-export async function unlessAbsent<T>(request: Promise<T>): Promise<T | null> {
-  try {
-    return await request;
-  } catch (error) {
-    if (error instanceof ApiError && error.status === 404) return null;
-    throw error;
-  }
 }

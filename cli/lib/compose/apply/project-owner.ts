@@ -1,9 +1,10 @@
+import { orAbsent } from '../../api/or-absent.ts';
 import { foreignApps } from '../../foreign-apps.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import type { Plan } from '../plan/plan-types.ts';
 import type { UpOptions } from './change.ts';
-import { groupApps, projectApps, unlessAbsent } from './project-apps.ts';
+import { groupApps, projectApps } from './project-apps.ts';
 
 /**
  * Checks the apps that a run would change, or share a group with.
@@ -22,7 +23,7 @@ export async function mustOwnProject(
   const apps = new Set(isOwnGroup ? known.map(({ app }) => app) : grouped);
   for (const { service, app } of services) {
     if (known.some(({ marker }) => marker.service === service)) continue;
-    if ((await unlessAbsent(api.get(`/apps/${app}`))) !== null) apps.add(app);
+    if ((await orAbsent(api.get(`/apps/${app}`))) !== null) apps.add(app);
   }
   const found = await foreignApps(api, [...apps], options.owners);
   const refused = found.find(({ isInvited }) => !isInvited);

@@ -2,7 +2,7 @@ import { ENGINE_NAMES } from '../../../../src/api/servers/engines.ts';
 import { planSwitch } from '../../../../src/api/servers/plan-switch.ts';
 import type { Engine } from '../../../../src/ledger/volumes/roles-types.ts';
 import { CliError } from '../../line/cli-error.ts';
-import { defineCommand, type Command } from '../../line/command.ts';
+import { confirmFlag, defineCommand, type Command } from '../../line/command.ts';
 import { confirm } from '../../line/confirm.ts';
 import { peerPath } from '../../peers.ts';
 import { COPY_MS } from '../../data/volumes.ts';
@@ -15,12 +15,7 @@ export function switchCommand(engine: Engine): Command {
   return defineCommand({
     flags: {
       peer: { kind: 'string', value: 'NAME', summary: "host of the new primary (default: the follower's)" },
-      confirm: {
-        kind: 'string',
-        short: 'c',
-        value: 'APP',
-        summary: 'name of the server app, to accept a loss of writes',
-      },
+      confirm: confirmFlag('APP', 'name of the server app, to accept a loss of writes'),
     },
     details:
       'While the server is up, primary and follower swap roles, and nothing is lost. While it is down, the remaining copy becomes the primary: the command first says what may be lost, and asks you to confirm. Add-ons keep their URLs. Requires an admin.',
