@@ -4,10 +4,11 @@ import type { Readable } from 'node:stream';
 import { PlatformError } from '../../src/errors.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { PackedSlug } from '../../src/interfaces/builds.ts';
+import { bufferingWish } from './app-tree.ts';
 import { removeTree } from './build-folders.ts';
+import { appDirIn } from './layout/place-app.ts';
 import { packSlug, slugArch } from './slug-pack.ts';
 import { unpackSource } from './source.ts';
-import { bufferingWish } from './app-tree.ts';
 
 /** The same limit as for slugs built here. */
 const UNPACKED_BYTES_MAX = 4 * 1024 ** 3;
@@ -31,7 +32,7 @@ export async function packUpload(
     // The dyno's user needs access regardless of the agent's umask.
     await chmod(root, 0o755);
     const [{ id, bytes }, needs] = await Promise.all([packSlug(root, blobs, signal), slugArch(root, arch)]);
-    return { id, bytes, arch: needs, ...(await bufferingWish(root)) };
+    return { id, bytes, arch: needs, ...(await bufferingWish(await appDirIn(root))) };
   } finally {
     await removeTree(dir);
   }

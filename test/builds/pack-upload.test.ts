@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { packUpload } from '../../agent/builds/pack-upload.ts';
 import { liftOnlyFolder } from '../../agent/builds/app-tree.ts';
+import { placeApp } from '../../agent/builds/layout/place-app.ts';
 import { FileBlobs } from '../api/file-blobs.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
@@ -62,3 +63,16 @@ test('unwraps a single top-level folder', async () => {
   await liftOnlyFolder(root);
   expect(readdirSync(root).sort()).toEqual(['Procfile', 'lib']);
 });
+
+test.each(['apps/shop', "Bo's shop"])(
+  'an uploaded slug keeps the buffering of its app in %s',
+  async (folder) => {
+    await using dir = await tempDir('kith-upload-');
+    archiveOf(dir.path, 'slug', { [`${folder}/.kith/buffering`]: '' });
+    const layout = { folder, context: 'root' } as Parameters<typeof placeApp>[1]['layout'];
+    await placeApp(join(dir.path, 'slug'), { layout, volumes: new Map() }, () => {});
+    const source = createReadStream(archiveOf(dir.path, 'slug', {}));
+    const packed = await packUpload(source, join(dir.path, 'scratch'), new FileBlobs(dir.path), 'x64', NEVER);
+    expect(packed.wantsBuffering).toBe(true);
+  },
+);

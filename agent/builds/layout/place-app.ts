@@ -5,7 +5,7 @@
  */
 import { mkdir, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import { quote } from 'shlex';
+import { quote, split } from 'shlex';
 import { readScript } from '../../../outside/read-script.ts';
 import { folderAdvice } from '../../../src/builds/layout/app-folders.ts';
 import { inFolder, isWithin, parentOf, resolvePath } from '../../../src/builds/layout/paths.ts';
@@ -14,6 +14,7 @@ import { findSurroundings, VERSION_FILES } from '../../../src/builds/layout/surr
 import type { Workspace } from '../../../src/builds/layout/workspace.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
+import { readAppFile } from '../app-tree.ts';
 import { diskTree } from './disk-tree.ts';
 import { replaceFile } from './open-source.ts';
 
@@ -105,6 +106,13 @@ async function inherit(tree: SourceTree, workspace: Workspace, root: string, fol
     (path) => posix.relative(`/${folder}`, `/${workspace.root}/${path}`) || '.',
   );
   await replaceFile(join(root, folder, 'uv.lock'), lock);
+}
+
+/** The app's folder in an unpacked slug, as `writeProfile` recorded it. */
+export async function appDirIn(root: string): Promise<string> {
+  const profile = (await readAppFile(root, '.profile.d/folder.sh')) ?? '';
+  const quoted = /^export HOME="\$HOME"\/((?:[^\s'"\\$]|'[^']*'|"'+")+)\n/.exec(profile)?.[1] ?? '';
+  return join(root, resolvePath('', split(quoted)[0] ?? '') ?? '');
 }
 
 /** The root's own profile belongs to another app. */
