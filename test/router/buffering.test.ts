@@ -4,6 +4,8 @@ import { readdir, readlink } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { BodyRoom, StoredBody } from '../../agent/router/bodies/stored-body.ts';
+import { DEFAULT_SETTINGS } from '../../agent/router/settings.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { send } from './helpers/client.ts';
 import { httpDyno } from './helpers/dynos.ts';
@@ -138,4 +140,11 @@ test('serves small bodies while the disk is full', async () => {
     send(router.handle.httpPort, { method: 'POST', headers: { 'transfer-encoding': 'chunked' }, body });
   expect((await post('x'.repeat(2 * MIB))).status).toBe(507);
   expect((await post('small')).body).toBe(answerTo('small'));
+});
+
+test('needs no disk for a small body that arrives in many pieces', async () => {
+  const body = new StoredBody(new BodyRoom('/absent', DEFAULT_SETTINGS), target({ port: dynoPort }).dyno);
+  const lines = Array.from({ length: 1_000 }, (_, index) => `${index}\n`);
+  for (const line of lines) await body.add(Buffer.from(line));
+  expect(await text(body.read())).toBe(lines.join(''));
 });

@@ -6,8 +6,9 @@ import { freeBytesOf } from '../../lib/files/keep-room.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import type { RouterSettings } from '../settings.ts';
 
-/** A body's pieces move to its file at either limit. Each piece costs memory besides its bytes. */
-const IN_MEMORY = { bytesMax: 1024 ** 2, piecesMax: 256 } as const;
+/** More pieces are joined, because each costs memory besides its bytes. */
+const PIECES_MAX = 256;
+const IN_MEMORY_BYTES_MAX = 1024 ** 2;
 const ALL_IN_MEMORY_BYTES_MAX = 32 * 1024 ** 2;
 const READ_BYTES = 256 * 1024;
 
@@ -50,8 +51,8 @@ export class StoredBody {
     this.#pieces.push(piece);
     this.#piecesBytes += piece.length;
     room.memoryBytes += piece.length;
-    const isSmall = this.#piecesBytes <= IN_MEMORY.bytesMax && this.#pieces.length <= IN_MEMORY.piecesMax;
-    if (isSmall && room.memoryBytes <= ALL_IN_MEMORY_BYTES_MAX) return;
+    if (this.#pieces.length > PIECES_MAX) this.#pieces = [Buffer.concat(this.#pieces)];
+    if (this.#piecesBytes <= IN_MEMORY_BYTES_MAX && room.memoryBytes <= ALL_IN_MEMORY_BYTES_MAX) return;
     try {
       await room.writes.run(this.#dropped.signal, () => this.#write());
     } finally {
