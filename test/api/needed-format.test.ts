@@ -2,6 +2,8 @@ import { expect, test } from 'vitest';
 import { mustHaveNeededFormat, neededFormat } from '../../src/api/hosts/needed-format.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import type { Safeguard } from '../../src/ledger/safeguards/safeguard-types.ts';
+import type { View } from '../../src/ledger/view.ts';
+import { ignoredFeatures } from '../../src/problems/checks/older-agents.ts';
 import { startApi } from './harness.ts';
 
 test('a joiner must prove the format of the features in use, until they are removed', async () => {
@@ -43,4 +45,20 @@ test('private names count only with strict-joins', async () => {
     neededFormat({ ...api.localPeer.view(), safeguards: new Set(on) })?.format;
   expect(needs('private-names')).toBeUndefined();
   expect(needs('private-names', 'strict-joins')).toBe(7);
+});
+
+test('the doctor reports what a member ignores that was admitted anyway', async () => {
+  await using api = await startApi();
+  api.localPeer.announce({ format: FORMAT });
+  await api.deployedApp();
+  await api.call('PATCH', '/kith/apps/blog/routing', { rules: { buffering: 'on' } });
+  const ignored = (format: number, more: Partial<View> = {}): string => {
+    api.localPeer.announce({ format });
+    const found = ignoredFeatures({ ...api.localPeer.view(), ...more }, api.localPeer.peers());
+    return found.map(({ message }) => message).join();
+  };
+  expect(ignored(FORMAT)).toBe('');
+  expect(ignored(12)).toContain('buffering');
+  expect(ignored(11, { standing: 'rehearsal' })).toContain('rehearsal');
+  expect(ignored(10, { upgradeKey: 'key' })).toContain('signatures');
 });

@@ -6,6 +6,7 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import { isSingleton, RULES_FORMAT } from '../../ledger/apps/placement-rules.ts';
 import { hasSealedWords } from '../../ledger/containers/sealed-settings.ts';
 import {
+  FORMAT_WITH_BUFFERING,
   FORMAT_WITH_CONTAINERS,
   FORMAT_WITH_GROUPS,
   FORMAT_WITH_HEALTH_CHECKS,
@@ -14,10 +15,12 @@ import {
   FORMAT_WITH_REGISTRY,
   FORMAT_WITH_SEALED_WORDS,
   FORMAT_WITH_SHARES,
+  FORMAT_WITH_VERIFIED_COPIES,
   FORMAT_WITH_WAYS_IN,
 } from '../../ledger/format.ts';
 import { runningImage } from '../../ledger/images/running-image.ts';
 import { PER_TYPE_ARCH } from '../../ledger/releases/type-images.ts';
+import { isRehearsal } from '../../ledger/safeguards/standing.ts';
 import { isPortRule } from '../../ledger/traffic/web-ports-of.ts';
 import type { View } from '../../ledger/view.ts';
 import { hasLimitSettings } from '../../limits/own-limits.ts';
@@ -119,6 +122,13 @@ const FEATURES: readonly Feature[] = [
     isUsed: ({ routing }) => routing.keys().some(isPortRule),
     harm: 'own-dynos',
   },
+  {
+    rules: 'the rule buffering, so chunked uploads may reach its dynos empty',
+    format: FORMAT_WITH_BUFFERING,
+    // A slug that asks for buffering may have its own fallback.
+    isUsed: ({ routing }) => routing.get('buffering') === 'on',
+    harm: 'own-dynos',
+  },
 ];
 
 /** The features in use that a member's agent does not know. */
@@ -128,8 +138,13 @@ export function ignoredFeatures(view: View, statuses: readonly PeerStatus[]): re
     const older = olderAgents(view, needsDocker ? withDocker : statuses, rules, format, harm);
     return older.length > 0 && liveApps(view).some(isUsed) ? older : [];
   });
-  if (!view.safeguards.has('private-names')) return found;
-  return [...found, ...olderAgents(view, statuses, 'private names', FORMAT_WITH_WAYS_IN, 'minor')];
+  if (view.upgradeKey !== null)
+    found.push(...olderAgents(view, statuses, 'the signatures of upgrades', FORMAT_WITH_OUTCOMES));
+  if (isRehearsal(view))
+    found.push(...olderAgents(view, statuses, 'the rehearsal', FORMAT_WITH_VERIFIED_COPIES));
+  if (view.safeguards.has('private-names'))
+    found.push(...olderAgents(view, statuses, 'private names', FORMAT_WITH_WAYS_IN, 'minor'));
+  return found;
 }
 
 export function olderAgents(
