@@ -104,7 +104,11 @@ export class Installs {
       const { code, message, hint } = toPlatformError(err);
       if (code !== 'internal') return { status: 'failed', message, hint };
       log.warn({ app: body.name, err }, 'install ended early');
-      return { status: 'failed', message: 'The install ended early', hint: "The agent's log has the cause" };
+      return {
+        status: 'failed',
+        message: 'The install ended early',
+        hint: "The agent's log has the cause. To continue, repeat the install and choose to update the app",
+      };
     } finally {
       await this.#remove(workDir);
     }
