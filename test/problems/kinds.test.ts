@@ -77,3 +77,11 @@ test.each([
 ])('knows whether an older agent\'s wait "%s" is normal', (reason, isNormal) => {
   expect(isOlderNormalWait(reason)).toBe(isNormal);
 });
+
+test.each([
+  ['own-dynos', 'bad'],
+  ['minor', 'unclear'],
+] as const)('an older agent with the harm %s has the alarm state %s', (harm, state) => {
+  const problems = [problem('placement_rules_ignored', { host: 'ash', rules: 'routing rules', harm })];
+  expect(alarmsOf([], [], { problems, silent: new Set() }, new Map())).toMatchObject([{ state }]);
+});

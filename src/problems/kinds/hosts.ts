@@ -122,10 +122,12 @@ export const HOST_KINDS = {
   placement_rules_ignored: {
     subject: 'host',
     severity: 'error',
+    alarm: HOST_ALARM,
     explainedBy: ['version_old'],
     describe: ({ host, rules, harm }: Given<'host' | 'rules', { harm: Harm }>) => ({
       ...olderAgentText(host, rules),
-      ...(harm === 'minor' && { severity: 'warning' }),
+      about: [host, harm],
+      ...(harm === 'minor' && { severity: 'warning', isMuted: true }),
       ...(harm === 'own-dynos' && {
         hint: 'Upgrade Kith on that host. Until then, move its dynos away with `kith peers:drain`',
       }),
