@@ -1,6 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { NEED_NAMES } from './test/helpers/needs.ts';
 
 /** Tests that start whole agents, with their routers, keepers and dynos. */
@@ -54,9 +55,11 @@ const ENGINE = ['test/docker/**/*.test.ts'];
 const BROWSER = ['test/cluster/dashboard.test.ts', 'test/browser/**/*.test.ts'];
 
 /** Tests that call `vi.mock`, which requires Vite's module runner. */
-const MOCKING = globSync('test/**/*.test.ts', { cwd: import.meta.dirname }).filter((file) =>
-  readFileSync(join(import.meta.dirname, file), 'utf8').includes('vi.mock('),
-);
+const MOCKING = filesWith('vi.mock(', ['test/**/*.test.ts']);
+
+/** Files that take turns on one cluster. See `test/cluster/shared-cluster.ts`. */
+const SHARING_PEERS = filesWith('/shared-cluster.ts', WHOLE_PEERS);
+const SHARING_ENGINE = filesWith('/shared-cluster.ts', ENGINE);
 
 const COMMON = {
   // Some tests need 30 s of CPU on an idle host, and the host may be busy.
@@ -73,10 +76,11 @@ const COMMON = {
 };
 
 const WITH_AGENTS = { ...COMMON, testTimeout: 400_000, globalSetup: 'test/cluster/bundle-agent.ts' };
+const SHARING = { ...WITH_AGENTS, isolate: false, maxWorkers: 1 };
 
 /** `scripts/test.ts` decides which projects overlap. Within one run, they start in the order of their names. */
 const PROJECTS = [
-  { ...WITH_AGENTS, name: 'agents', include: WHOLE_PEERS, exclude: BROWSER },
+  { ...WITH_AGENTS, name: 'agents', include: WHOLE_PEERS, exclude: [...BROWSER, ...SHARING_PEERS] },
   { ...COMMON, name: 'mocking', include: MOCKING, experimental: { viteModuleRunner: true } },
   {
     ...COMMON,
@@ -93,7 +97,14 @@ const PROJECTS = [
     maxWorkers: 2,
     sequence: { groupOrder: 1 },
   },
-  { ...WITH_AGENTS, name: 'docker', include: ENGINE, maxWorkers: 1, sequence: { groupOrder: 2 } },
+  {
+    ...WITH_AGENTS,
+    name: 'docker',
+    include: ENGINE,
+    exclude: SHARING_ENGINE,
+    maxWorkers: 1,
+    sequence: { groupOrder: 2 },
+  },
   // The files of a worker share Chromium and an agent. See `test/browser/dashboard.ts`.
   {
     ...WITH_AGENTS,
@@ -116,11 +127,29 @@ const PROJECTS = [
     execArgv: ['--min-semi-space-size=64', '--initial-old-space-size=1024', '--single-threaded-gc'],
     sequence: { groupOrder: 4 },
   },
+  { ...SHARING, name: 'agents-shared', include: SHARING_PEERS, sequence: { groupOrder: 5 } },
+  { ...SHARING, name: 'docker-shared', include: SHARING_ENGINE, sequence: { groupOrder: 6 } },
 ];
+
+/** Vitest orders files by their last results. Files that share a cluster must always run in the same order. */
+class Sequencer extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const sharing = files.filter(({ project }) => project.name.endsWith('-shared'));
+    const others = await super.sort(files.filter((file) => !sharing.includes(file)));
+    return [...others, ...sharing.toSorted((a, b) => (a.moduleId < b.moduleId ? -1 : 1))];
+  }
+}
+
+function filesWith(text: string, patterns: readonly string[]): string[] {
+  return globSync(patterns, { cwd: import.meta.dirname }).filter((file) =>
+    readFileSync(join(import.meta.dirname, file), 'utf8').includes(text),
+  );
+}
 
 export default defineConfig({
   test: {
     pool: 'forks',
+    sequence: { sequencer: Sequencer },
     tags: NEED_NAMES.map((name) => ({ name })),
     projects: PROJECTS.map((test) => ({ test })),
   },

@@ -50,7 +50,7 @@ async function main(): Promise<void> {
 async function runQuick(scratch: string): Promise<void> {
   await Promise.all([
     check().then(() => vitest(scratch, 'together', 'sim')),
-    vitest(scratch, 'agents', 'mocking', 'parts'),
+    vitest(scratch, 'agents', 'agents-shared', 'mocking', 'parts'),
   ]);
 }
 
@@ -74,7 +74,8 @@ async function runAll(scratch: string, started: AsyncDisposableStack): Promise<v
   await Promise.all([
     // The simulator runs at a low priority. It fills the time in which the other tests wait.
     computed.then(() => vitest(scratch, 'sim')),
-    Promise.all([built, browsed]).then(() => vitest(scratch, 'docker')),
+    Promise.all([built, browsed]).then(() => vitest(scratch, 'docker', 'docker-shared')),
+    Promise.all([computed, browsed]).then(() => vitest(scratch, 'agents-shared')),
     Promise.all([computed, browsed]).then(() => vitest(scratch, 'agents', 'mocking', 'parts')),
   ]);
 }

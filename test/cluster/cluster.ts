@@ -11,7 +11,7 @@ const NAMES = ['ash', 'birch', 'cedar', 'dogwood', 'elm', 'fir'] as const;
 export const WAIT_MS = 90_000;
 /** Options for `expect.poll`, which waits only a second by default. */
 export const SOON = { timeout: WAIT_MS };
-const START_MS = 300_000;
+export const START_MS = 300_000;
 
 /** A cluster of real agents on loopback, with all their files under one folder. */
 export class Cluster {
@@ -122,25 +122,39 @@ export async function startCluster(count: number): Promise<Cluster> {
   }
 }
 
-/** Shares one cluster among all tests in a file. Call it at the top level. */
+/** Shares one cluster among all tests in a file. Call it at the top level. See also `useSharedCluster`. */
 export function useCluster(count: number, env: Readonly<Record<string, string>> = {}): Cluster {
   const cluster = new Cluster(count, env);
-  beforeAll(async () => {
-    try {
-      await cluster.start();
-      // The tests' receivers and servers listen on loopback.
-      const body = JSON.stringify({ network: '127.0.0.1', allowed: true });
-      await cluster.peer('ash').call('/kith/networks', { method: 'PUT', body });
-    } catch (error) {
-      cluster.reportFailure('starting the cluster');
-      throw error;
-    }
-  }, START_MS);
+  beforeAll(() => startForTests(cluster), START_MS);
+  reportFailures(cluster);
+  afterAll(() => cluster[Symbol.dispose]());
+  return cluster;
+}
+
+/** Starts the cluster and lets it reach the tests' receivers and servers, which listen on loopback. */
+export async function startForTests(cluster: Cluster): Promise<void> {
+  try {
+    await cluster.start();
+    const body = JSON.stringify({ network: '127.0.0.1', allowed: true });
+    await cluster.peer('ash').call('/kith/networks', { method: 'PUT', body });
+  } catch (error) {
+    cluster.reportFailure('starting the cluster');
+    throw error;
+  }
+}
+
+/** Prints the agents' logs after each test of this file that fails. */
+export function reportFailures(cluster: Cluster): void {
   afterEach(({ task }) => {
     if (task.result?.state === 'fail') cluster.reportFailure(task.name);
   });
-  afterAll(() => cluster[Symbol.dispose]());
-  return cluster;
+}
+
+/** Waits until all peers have caught up with each other. */
+export async function replicated({ peers }: Cluster): Promise<void> {
+  const nothing = (): Promise<void> => Promise.resolve();
+  for (const peer of peers) await peer.inStep(nothing);
+  for (const peer of peers) await peer.inStep(nothing);
 }
 
 /** Creates an invite token that admits one peer. */

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { ERROR_CODES } from '../../src/errors.ts';
 import { eventually } from '../helpers/eventually.ts';
-import { useCluster, WAIT_MS } from './cluster.ts';
+import { WAIT_MS } from './cluster.ts';
+import { useSharedCluster } from './shared-cluster.ts';
 import type { Peer } from './peer.ts';
 
 /** These tests send conflicting requests to all peers at once. One wins, the others get an error, and all converge. */
-const cluster = useCluster(3);
+const cluster = useSharedCluster();
 const LONG = { timeout: 480_000 };
 const WITHIN = { withinMs: WAIT_MS };
 

@@ -1,18 +1,18 @@
 // @module-tag docker
 import { readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { connectEngine } from '../../agent/lib/docker/engine.ts';
-import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { answers, formationMet } from '../cluster/apps.ts';
-import { useCluster, WAIT_MS } from '../cluster/cluster.ts';
+import { WAIT_MS } from '../cluster/cluster.ts';
+import { useSharedCluster } from '../cluster/shared-cluster.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { startRegistry, type ImageSpec } from '../helpers/images.ts';
 
 const SLOW = { timeout: 300_000 };
 const APP = 'wiki';
 const DATA = '/var/lib/wiki/data';
-const cluster = useCluster(1, { KITH_RUNTIME: 'docker' });
+const cluster = useSharedCluster('docker');
 const ash = cluster.peer('ash');
 
 /** Must be process 1 like s6-overlay, and prepares its data as root like PostgreSQL. */
@@ -41,11 +41,6 @@ const IMAGE: ImageSpec = {
     Labels: { 'kith.attached': 'yes' },
   },
 };
-
-afterAll(async () => {
-  cluster.killAll();
-  for (const { dir } of cluster.peers) await removeFromEngine(dir);
-}, SLOW.timeout);
 
 const kith = (command: string, ...words: string[]) => ash.kith([command, '-a', APP, ...words]);
 const until = (holds: () => Promise<boolean>) => eventually(holds, { withinMs: WAIT_MS, everyMs: 500 });

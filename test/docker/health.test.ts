@@ -1,17 +1,17 @@
 // @module-tag docker
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { connectEngine } from '../../agent/lib/docker/engine.ts';
 import { LABEL } from '../../agent/runtimes/docker/labels.ts';
-import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
-import { SOON, useCluster, WAIT_MS } from '../cluster/cluster.ts';
+import { SOON } from '../cluster/cluster.ts';
+import { useSharedCluster } from '../cluster/shared-cluster.ts';
 import { Repo } from '../cluster/repo.ts';
 import { startRegistry, webImage } from '../helpers/images.ts';
 
 const APP = 'checked';
 const SLOW = { timeout: 300_000 };
-const cluster = useCluster(1, { KITH_RUNTIME: 'docker' });
+const cluster = useSharedCluster('docker');
 const ash = cluster.peer('ash');
 const kith = (command: string, ...args: readonly string[]): Promise<string> =>
   ash.kith([command, '-a', APP, ...args]);
@@ -21,11 +21,6 @@ COPY busybox /busybox
 HEALTHCHECK CMD ["/busybox", "true"]
 CMD ["/busybox", "sh", "-c", "exec /busybox httpd -f -p $PORT"]
 `;
-
-afterAll(async () => {
-  cluster.killAll();
-  await removeFromEngine(ash.dir);
-}, WAIT_MS);
 
 test('the agent, not the Engine, runs HEALTHCHECK in an image without /bin/sh', SLOW, async () => {
   const dir = join(cluster.dir, APP);

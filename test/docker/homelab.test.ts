@@ -3,24 +3,18 @@
 import { Resolver } from 'node:dns/promises';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
-import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
+import { expect, test } from 'vitest';
 import { must, run } from '../../scripts/lib/kith.ts';
 import { writeProgramImage } from '../../scripts/lib/program-image.ts';
 import { PROJECTS, type Program } from '../../scripts/netlab/homelab/home.ts';
 import { dns } from '../../scripts/netlab/homelab/programs/dns.ts';
 import { mqtt } from '../../scripts/netlab/homelab/programs/mqtt.ts';
-import { useCluster } from '../cluster/cluster.ts';
+import { useSharedCluster } from '../cluster/shared-cluster.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { freePort } from '../helpers/free-port.ts';
 
-const cluster = useCluster(1, { KITH_RUNTIME: 'docker' });
+const cluster = useSharedCluster('docker');
 const ash = cluster.peer('ash');
-
-afterAll(async () => {
-  cluster.killAll();
-  await removeFromEngine(ash.dir);
-});
 
 /** @returns the published port */
 async function install(name: string, { programs }: Program): Promise<string> {

@@ -3,17 +3,16 @@ import { afterAll, expect, test } from 'vitest';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { answers } from '../cluster/apps.ts';
 import { useCluster } from '../cluster/cluster.ts';
+import { useSharedCluster } from '../cluster/shared-cluster.ts';
 import { startRegistry, webImage } from '../helpers/images.ts';
 import { PeerCli } from '../import/peer-cli.ts';
 
-const from = useCluster(1, { KITH_RUNTIME: 'docker' }).peer('ash');
+const from = useSharedCluster('docker').peer('ash');
 const to = useCluster(1, { KITH_RUNTIME: 'docker' }).peer('ash');
 
 afterAll(async () => {
-  for (const peer of [from, to]) {
-    peer.kill();
-    await removeFromEngine(peer.dir);
-  }
+  to.kill();
+  await removeFromEngine(to.dir);
 });
 
 test('an image moves with its container settings, without its registry', async () => {

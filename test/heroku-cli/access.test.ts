@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { must, run } from '../../scripts/lib/kith.ts';
-import { useCluster } from '../cluster/cluster.ts';
-import { Heroku, PROGRAM } from './heroku.ts';
+import { useSharedCluster } from '../cluster/shared-cluster.ts';
+import { Heroku, PROGRAM, useHeroku } from './heroku.ts';
 import { openTerminal } from '../helpers/terminal.ts';
 
-const cluster = useCluster(3);
-const heroku = new Heroku(cluster);
+const cluster = useSharedCluster();
+const heroku = useHeroku(cluster);
 const APP = 'vault';
 const BOB = 'bob@example.com';
 let bobToken = '';

@@ -1,20 +1,20 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Acme } from '../addons/acme.ts';
-import { useCluster, WAIT_MS } from '../cluster/cluster.ts';
+import { beforeAll, expect, test } from 'vitest';
+import { replicated, WAIT_MS } from '../cluster/cluster.ts';
+import { useSharedCluster } from '../cluster/shared-cluster.ts';
 import { eventually } from '../helpers/eventually.ts';
-import { Heroku, replicated } from './heroku.ts';
+import { useHeroku } from './heroku.ts';
+import { useProvider } from './provider.ts';
 
 const TEST_MS = 600_000;
-const cluster = useCluster(3);
-const heroku = new Heroku(cluster);
-const acme = new Acme();
+const cluster = useSharedCluster();
+const heroku = useHeroku(cluster);
+const acme = useProvider(cluster);
 const [APP, OTHER] = ['till', 'office'];
 
 beforeAll(async () => {
   await acme.start();
   await cluster.peer('ash').call('/kith/providers', { method: 'POST', body: JSON.stringify(acme.manifest) });
 });
-afterAll(() => acme[Symbol.asyncDispose]());
 
 test('lists the services and plans of external and built-in providers', { timeout: TEST_MS }, async () => {
   await heroku.shows(

@@ -2,11 +2,11 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { must, run } from '../../scripts/lib/kith.ts';
-import { useCluster } from '../cluster/cluster.ts';
-import { Heroku } from './heroku.ts';
+import { useSharedCluster } from '../cluster/shared-cluster.ts';
+import { Heroku, useHeroku } from './heroku.ts';
 
-const cluster = useCluster(3);
-const heroku = new Heroku(cluster);
+const cluster = useSharedCluster();
+const heroku = useHeroku(cluster);
 const APP = 'alpha';
 
 test('whoami names the owner of the token', async () => {

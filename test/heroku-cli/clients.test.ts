@@ -7,13 +7,13 @@ import { pack } from 'tar-stream';
 import { createGzip } from 'node:zlib';
 import { buffer } from 'node:stream/consumers';
 import { readdirSync, readFileSync } from 'node:fs';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Acme } from '../addons/acme.ts';
+import { beforeAll, expect, test } from 'vitest';
 import { formationMet, writeApp } from '../cluster/apps.ts';
-import { useCluster } from '../cluster/cluster.ts';
+import { replicated } from '../cluster/cluster.ts';
+import { useSharedCluster } from '../cluster/shared-cluster.ts';
 import type { Peer } from '../cluster/peer.ts';
 import { eventually } from '../helpers/eventually.ts';
-import { replicated } from './heroku.ts';
+import { useProvider } from './provider.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 type Body = { readonly body: unknown };
@@ -36,8 +36,8 @@ const HerokuClient = createRequire(import.meta.url)('heroku-client') as new (opt
 const TEST_MS = 400_000;
 const WAIT_MS = 60_000;
 const APP = 'infra';
-const cluster = useCluster(3);
-const acme = new Acme();
+const cluster = useSharedCluster();
+const acme = useProvider(cluster);
 let turn = 0;
 
 function clientOf(peer: Peer): Client {
@@ -55,7 +55,6 @@ beforeAll(async () => {
   await acme.start();
   await client().post('/kith/providers', { body: acme.manifest });
 });
-afterAll(() => acme[Symbol.asyncDispose]());
 
 test('errors have the status and fields that heroku-client exposes', async () => {
   await expect(client().get('/apps/nothing')).rejects.toMatchObject({

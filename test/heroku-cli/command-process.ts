@@ -23,6 +23,12 @@ export class CommandProcess {
     return ran;
   }
 
+  /** The next command starts a new process. */
+  end(): void {
+    this.#child?.kill('SIGKILL');
+    this.#child = null;
+  }
+
   async #run(command: Command, withinMs: number): Promise<Ran> {
     const child = this.#running(command.env);
     const { promise, resolve, reject } = Promise.withResolvers<Ran>();

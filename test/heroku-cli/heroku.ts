@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { afterAll } from 'vitest';
 import { herokuEnv } from '../../cli/lib/heroku/heroku-env.ts';
 import { ROOT } from '../../scripts/lib/agent-process.ts';
 import { must, run, type Ran } from '../../scripts/lib/kith.ts';
@@ -163,9 +164,8 @@ export class Heroku {
   }
 }
 
-/** Waits until all peers have caught up with each other. */
-export async function replicated({ peers }: Cluster): Promise<void> {
-  const nothing = (): Promise<void> => Promise.resolve();
-  for (const peer of peers) await peer.inStep(nothing);
-  for (const peer of peers) await peer.inStep(nothing);
+/** The admin of a shared cluster. The CLI's process grows with each command, so it ends with the test file. */
+export function useHeroku(cluster: Cluster): Heroku {
+  afterAll(() => shared.end());
+  return new Heroku(cluster);
 }

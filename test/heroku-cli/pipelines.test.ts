@@ -2,12 +2,12 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { answers, deploy, formationMet, writeApp } from '../cluster/apps.ts';
-import { useCluster } from '../cluster/cluster.ts';
-import { Heroku } from './heroku.ts';
+import { useSharedCluster } from '../cluster/shared-cluster.ts';
+import { useHeroku } from './heroku.ts';
 
 const TEST_MS = 600_000;
-const cluster = useCluster(3);
-const heroku = new Heroku(cluster);
+const cluster = useSharedCluster();
+const heroku = useHeroku(cluster);
 const birch = cluster.peer('birch');
 const [PIPE, STAGING, LIVE] = ['shop', 'shop-staging', 'shop-live'];
 
