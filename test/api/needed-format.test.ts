@@ -10,14 +10,19 @@ test('a joiner must prove the format of the features in use, until they are remo
   await using api = await startApi();
   api.localPeer.announce({ format: FORMAT });
   await api.deployedApp();
-  const join = (says: { format?: number; canStream?: boolean }) => (): void =>
-    mustHaveNeededFormat(api.localPeer.view(), {
-      peer: api.localPeer.self,
-      invite: '',
-      secret: '',
-      name: '',
-      ...says,
-    });
+  const join =
+    (says: { format?: number; canStream?: boolean }, on: Safeguard[] = ['strict-joins']) =>
+    (): void =>
+      mustHaveNeededFormat(
+        { ...api.localPeer.view(), safeguards: new Set(on) },
+        {
+          peer: api.localPeer.self,
+          invite: '',
+          secret: '',
+          name: '',
+          ...says,
+        },
+      );
   const allow = (value: string | null): Promise<unknown> =>
     api.call('PATCH', '/kith/apps/blog/routing', { rules: { allow: value } });
   expect(join({})).not.toThrow();
@@ -33,6 +38,9 @@ test('a joiner must prove the format of the features in use, until they are remo
   expect(join({ canStream: true })).toThrow('runs Kith 0.1.0');
   expect(join({ format: 6 })).toThrow('has format 6');
   expect(join({ format: FORMAT })).not.toThrow();
+  // An upgraded cluster refuses only a host that certainly lacks the feature.
+  expect(join({ canStream: true }, [])).not.toThrow();
+  expect(join({}, [])).toThrow('need format 7');
 
   await allow(null);
   expect(join({ canStream: true })).not.toThrow();

@@ -116,7 +116,7 @@ describe.each(VERSIONS)('version %i', (version) => {
   test('old and current agents deploy and serve through each other', LONG, async () => {
     const old = await unpackAgent(version, join(cluster.dir, 'old'));
     await birch.start({
-      args: ['--join', await inviteOf(ash, '--allow-older')],
+      args: ['--join', await inviteOf(ash)],
       program: join(old, 'cli', 'kith'),
     });
     await cluster.allAlive();

@@ -119,11 +119,11 @@ export function neededFormat(view: View): NeededFormat | null {
 }
 
 /** Old agents print this refusal, so its code must be one that format 1 knows. */
-export function mustHaveNeededFormat(view: View, { invite, format, canStream }: JoinRequest): void {
+export function mustHaveNeededFormat(view: View, request: JoinRequest): void {
+  const { invite, format } = request;
   const needed = neededFormat(view);
-  // An agent that states no format may be the oldest that sends such a request.
-  const proven = format ?? (canStream === true ? formats.FORMAT_WITH_STREAMED_JOINS : 1);
-  if (needed === null || proven >= needed.format || view.invites.get(invite)?.allowsOlder === true) return;
+  const assumed = format ?? assumedFormat(view, request);
+  if (needed === null || assumed >= needed.format || view.invites.get(invite)?.allowsOlder === true) return;
   const found = format === undefined ? 'runs Kith 0.1.0, which may be too old' : `has format ${format}`;
   throw new PlatformError(
     'conflict',
@@ -132,6 +132,15 @@ export function mustHaveNeededFormat(view: View, { invite, format, canStream }: 
       hint: "Install the cluster's version of Kith on this host, then use the same invite. To admit this agent even though it may ignore that feature, run `kith invite --allow-older` on a member",
     },
   );
+}
+
+/** Kith 0.1.0 states no format, and its request only shows a range. Without `strict-joins`, a doubt admits the host. */
+function assumedFormat({ safeguards }: View, { canStream }: JoinRequest): number {
+  const [lowest, highest] =
+    canStream === true
+      ? [formats.FORMAT_WITH_STREAMED_JOINS, formats.FORMAT_WITH_CHECKED_JOINS - 1]
+      : [1, formats.FORMAT_WITH_STREAMED_JOINS - 1];
+  return safeguards.has('strict-joins') ? lowest : highest;
 }
 
 /** Nearly every cluster has private names, so without the safeguard, no upgraded cluster could add a host of 0.1.0. */
