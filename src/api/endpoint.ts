@@ -30,6 +30,8 @@ export type Endpoint<Body = unknown, Result = unknown, Input = unknown, M = Meth
   readonly status: 200 | 201 | 202;
   /** The status is 202 instead if the work goes on after the response. */
   readonly mayBePending: boolean;
+  /** It answers 200, although `status` was published as 201. Generated clients may name that response, so both are listed. */
+  readonly answersOk: boolean;
   /** The endpoint exposes config vars, directly or indirectly, so the scopes `read` and `write` are not enough. */
   readonly isProtected: boolean;
   /** Overrides the scope implied by `method` and `isProtected`. See the table in `src/api/people/scopes.ts`. */
@@ -61,6 +63,7 @@ type Fields<Body, Result, Input> = {
   readonly result?: Json<Result>;
   readonly status?: Endpoint['status'];
   readonly mayBePending?: boolean;
+  readonly answersOk?: boolean;
   readonly isProtected?: boolean;
   readonly scope?: NonNullable<Endpoint['scope']>;
   readonly isForProviders?: boolean;
@@ -94,6 +97,7 @@ function endpoint<Body, Result, Input, M, Path>(
     body,
     status,
     mayBePending,
+    answersOk: fields.answersOk ?? false,
     isProtected,
     scope,
     isForProviders,

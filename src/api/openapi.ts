@@ -78,6 +78,10 @@ function operation(endpoint: Endpoint, result: Json | undefined): Json {
       : { requestBody: { required: true, content: { 'application/json': { schema: body } } } }),
     responses: {
       [endpoint.status]: { description: endpoint.title, ...success },
+      ...(endpoint.answersOk && {
+        200: { description: endpoint.title, ...success },
+        201: { description: 'Never sent. Listed for clients that were generated earlier', ...success },
+      }),
       ...(endpoint.mayBePending && { 202: { description: 'The work has begun, and goes on', ...success } }),
       ...(isList && { 206: { description: 'One page. The header `Next-Range` names the next', ...success } }),
       default: { description: 'An error', ...failure },

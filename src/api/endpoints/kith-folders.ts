@@ -17,7 +17,7 @@ export const folderEndpoints = {
     title: 'Show what each Docker host has at a path',
     needs: 'admin',
     body: z.object({ path }),
-    status: 200,
+    answersOk: true,
     result: json<readonly FolderCheckResource[]>(),
   }),
   add: post('/kith/folders', {

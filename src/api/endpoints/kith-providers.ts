@@ -91,7 +91,7 @@ export const providerEndpoints = {
       rebuild: z.boolean().optional(),
       steps: z.array(z.enum(SETUP_STEPS)).min(1).max(SETUP_STEPS.length).optional(),
     }),
-    status: 200,
+    answersOk: true,
     mayBePending: true,
     result: json<SetupProgress>(),
   }),

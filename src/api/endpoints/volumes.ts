@@ -76,7 +76,7 @@ export const volumeEndpoints = {
   verify: post('/kith/apps/:app/volumes/:volume/live-copy/verifications', {
     title: 'Start to verify and mend a volume and its live copy',
     needs: 'operate',
-    status: 200,
+    answersOk: true,
     result: json<{ readonly started_at: string }>(),
   }),
   settings: patch('/kith/apps/:app/volumes/:volume/settings', {
