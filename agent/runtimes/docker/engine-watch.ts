@@ -153,5 +153,5 @@ export class EngineWatch {
 
 /** Ignores the partial line that a killed Engine leaves just before the stream ends. */
 function parseEvent(line: string): EngineEvent {
-  return (jsonOrNull(line) ?? {}) as EngineEvent;
+  return jsonOrNull(line) ?? {};
 }
