@@ -13,7 +13,7 @@ import { tempDir } from '../test/helpers/temp-dir.ts';
 import { ROOT } from './lib/agent-process.ts';
 import { failed, outcomesOf, PASSED, summarize, type Outcome, type Report } from './test/outcome.ts';
 import { buildStack, hasStack, installPackages, startEngine, unmetNeeds } from './test/set-up.ts';
-import { slowFiles, testFiles } from './test/slow-files.ts';
+import { quickFiles, slowFiles, testFiles } from './test/slow-files.ts';
 import { returnCaches, useEmptyHome, watchCgroups } from './test/traces.ts';
 
 /** The same as `npm run check`, but in one thread, because each thread would work out the same types again. */
@@ -100,7 +100,7 @@ async function vitest(scratch: string, ...projects: readonly string[]): Promise<
   const isOk = await succeeds('vitest', [
     'run',
     ...filters,
-    ...slow.map((file) => `--exclude=${file}`),
+    ...(slow.length > 0 ? quickFiles() : []),
     ...projects.map((project) => `--project=${project}`),
     ...unmet.map((need) => `--tagsFilter=!${need}`),
     // A filter may match no file in these projects.

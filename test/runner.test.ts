@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { ROOT } from '../scripts/lib/agent-process.ts';
 import { outcomesOf, summarize } from '../scripts/test/outcome.ts';
 import { unmetNeeds } from '../scripts/test/set-up.ts';
-import { MAIN_PATHS, SLOW, slowFiles, testFiles } from '../scripts/test/slow-files.ts';
+import { MAIN_PATHS, quickFiles, SLOW, slowFiles, testFiles } from '../scripts/test/slow-files.ts';
 import { condaProgram, isMet, missingPackages, type NeedName } from './helpers/needs.ts';
 
 /** Text in a test file that reveals a need. CI meets every need, so it cannot notice a missing tag otherwise. */
@@ -52,6 +52,16 @@ test('the lists of slow files name files that exist, and keep tests of real agen
   });
   expect(names.filter((name) => testFiles([name]).length === 0)).toEqual([]);
   expect(slowFiles()).not.toContain('test/cluster/routing.test.ts');
+});
+
+test('vitest selects no slow file when it gets the quick ones', () => {
+  const vitest = join(ROOT, 'node_modules/.bin/vitest');
+  const { stdout } = spawnSync(vitest, ['list', ...quickFiles(), '--filesOnly'], {
+    cwd: ROOT,
+    encoding: 'utf8',
+  });
+  expect(stdout).toContain('test/cluster/routing.test.ts');
+  expect(slowFiles().filter((file) => stdout.includes(file))).toEqual([]);
 });
 
 test('without --all, no test may use root or Docker, also as root', async () => {

@@ -34,3 +34,9 @@ export function slowFiles(): readonly string[] {
   const kept = testFiles(MAIN_PATHS);
   return testFiles(SLOW).filter((file) => !kept.includes(file));
 }
+
+/** All other files. vitest gets these by name, because projects ignore its flag `--exclude`. */
+export function quickFiles(): readonly string[] {
+  const slow = slowFiles();
+  return testFiles(['**/*']).filter((file) => !slow.includes(file));
+}
