@@ -47,7 +47,7 @@ beforeAll(async () => {
   await engine.docker('commit', `--change=ENTRYPOINT ["sh","-c","${STAND_IN}"]`, 'base', 'debian:trixie');
   const launcher = `#!/bin/sh\nexec nsenter ${engine.namespace().join(' ')} '${AGENT_LAUNCHER}' "$@"\n`;
   await writeFile(join(dir, 'kith'), launcher, { mode: 0o755 });
-  ash = new Peer(join(dir, 'ash'), 'ash', { AGENT_LAUNCHER_RUNTIME: 'auto', DOCKER_HOST: engine.host });
+  ash = new Peer(join(dir, 'ash'), 'ash', { KITH_RUNTIME: 'auto', DOCKER_HOST: engine.host });
   parts.defer(() => ash.kill());
   await start();
   const opened = parts.move();
@@ -124,7 +124,7 @@ test('removes network, bridge and chains only when no other agent uses them', as
 
 test('dynos that ran as processes move into containers after a confirmation', async () => {
   const [oak, source] = [
-    new Peer(join(dir, 'oak'), 'oak', { AGENT_LAUNCHER_RUNTIME: 'auto', DOCKER_HOST: engine.host }),
+    new Peer(join(dir, 'oak'), 'oak', { KITH_RUNTIME: 'auto', DOCKER_HOST: engine.host }),
     join(dir, 'app'),
   ];
   onTestFinished(() => oak.kill());
