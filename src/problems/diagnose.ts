@@ -54,7 +54,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...ignoredFeatures(view, statuses),
     ...splitProblems(view),
     ...groupProblems(view),
-    ...publishedPortProblems(view, statuses),
+    ...publishedPortProblems(view),
     ...orderProblems(view),
     ...lostDataProblems(view),
     ...uncopiedProblems(view, statuses, servers, now),

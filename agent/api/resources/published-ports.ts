@@ -13,7 +13,8 @@ import { rangeKey } from '../../../src/ledger/published-ports/port-range.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { agentsWithoutPorts } from '../../../src/problems/checks/network.ts';
+import { PUBLISHED_PORTS } from '../../../src/api/hosts/versioned-features.ts';
+import { ignoredFeatures } from '../../../src/problems/checks/older-agents.ts';
 import { problemResource } from '../../../src/problems/problem.ts';
 
 export const publishedPortRoutes = [
@@ -47,7 +48,7 @@ async function publish(
       ...examinations
         .flatMap(({ problems }) => problems)
         .filter(({ id }) => id.startsWith('published_port_')),
-      ...agentsWithoutPorts(request.view(), localPeer.peers()),
+      ...ignoredFeatures(request.view(), localPeer.peers(), [PUBLISHED_PORTS]),
     ].map(problemResource),
   };
   return created(result);

@@ -7,9 +7,7 @@ import { hostCount } from '../../api/survival/live-copy.ts';
 import { serverSlug } from '../../databases/servers.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { FORMAT_WITH_FOLLOWERS } from '../../ledger/format.ts';
 import type { View } from '../../ledger/view.ts';
-import { olderAgents } from './older-agents.ts';
 import type { NamedServer, WayOut } from '../kinds/databases.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
@@ -23,14 +21,11 @@ export function serverProblems(
   peers: readonly PeerStatus[],
   servers: readonly WatchedServer[],
 ): readonly Problem[] {
-  const found = servers.flatMap((server) => [
+  return servers.flatMap((server) => [
     ...flawsOf(server),
     ...outageOf(server, peers),
     ...gapsOf(server, hostCount(view) <= 1),
   ]);
-  if (servers.every(({ volume }) => volume.roles === undefined)) return found;
-  const ignored = 'database followers, and may send apps to the wrong copy';
-  return [...found, ...olderAgents(view, peers, ignored, FORMAT_WITH_FOLLOWERS)];
 }
 
 /** The latest change of primary, unless it was planned. */

@@ -15,7 +15,7 @@ import type { View } from '../../ledger/view.ts';
 import { listPorts } from '../../ledger/web-ports/web-port-types.ts';
 import { wantsWeb } from '../../metrics/serving.ts';
 import { parsePlace } from '../../place.ts';
-import { olderAgents, olderHosts } from './older-agents.ts';
+import { olderHosts } from './older-agents.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
 
@@ -62,9 +62,8 @@ export function differingWebPorts(view: View, statuses: readonly PeerStatus[]): 
 }
 
 /** The problems of published ports that need no look at the hosts. */
-export function publishedPortProblems(view: View, peers: readonly PeerStatus[]): readonly Problem[] {
-  const claims = portClaims(view);
-  const conflicts = claims.flatMap(({ app, port, lostTo }): Problem[] =>
+export function publishedPortProblems(view: View): readonly Problem[] {
+  return portClaims(view).flatMap(({ app, port, lostTo }): Problem[] =>
     lostTo === null
       ? []
       : [
@@ -78,12 +77,6 @@ export function publishedPortProblems(view: View, peers: readonly PeerStatus[]):
           }),
         ],
   );
-  return claims.length === 0 ? [] : [...conflicts, ...agentsWithoutPorts(view, peers)];
-}
-
-export function agentsWithoutPorts(view: View, peers: readonly PeerStatus[]): readonly Problem[] {
-  const rules = 'published ports: it accepts none, and its dynos get no traffic from them';
-  return olderAgents(view, peers, rules, FORMAT_WITH_WAYS_IN, 'own-dynos');
 }
 
 /** Apps that more visitors can reach than their owners may expect, and rules that cannot work. */

@@ -1,3 +1,4 @@
+import type { Harm } from '../../api/hosts/versioned-features.ts';
 import type { UnsentFact } from '../../facts.ts';
 import { HELD_BACK, MAKE_REAL, MAY_YIELD, REHEARSAL_HINT } from '../../ledger/safeguards/standing.ts';
 import { CLUSTER_ALARM, DOWN_MS, EXPECTED_MS, HOST_ALARM, type AlarmRule } from '../alarm-rules.ts';
@@ -284,12 +285,6 @@ export const HOST_KINDS = {
     }),
   },
 } as const satisfies Kinds;
-
-/**
- * What follows if an older agent ignores a feature. With `own-dynos`, only that host's dynos lack it. An agent claims
- * dynos by itself, so only a drain keeps them away.
- */
-export type Harm = 'major' | 'minor' | 'own-dynos';
 
 export function olderAgentText(host: string, rules: string): Description {
   return { what: `"${host}" runs an older agent, which ignores ${rules}`, hint: 'Upgrade Kith on that host' };

@@ -60,7 +60,7 @@ test('after a split the older claim keeps the port, even when changed, until its
   right.run(publish('53/udp', 1, true));
   sync(left, right);
   for (const peer of [left, right]) expect(served(peer)).toEqual(['blog 53/udp']);
-  expect(publishedPortProblems(left.view, [])).toMatchObject([{ id: 'port_published_twice' }]);
+  expect(publishedPortProblems(left.view)).toMatchObject([{ id: 'port_published_twice' }]);
   left.run({ type: 'app.destroy', app: appId(1) });
   expect(served(left)).toEqual(['shop 50-59/udp']);
 });

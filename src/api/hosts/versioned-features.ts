@@ -1,0 +1,207 @@
+/* List a feature here if an agent that ignores it does harm. Work that is only given to newer peers needs no entry. */
+import type { App } from '../../ledger/apps/app-types.ts';
+import { isSingleton } from '../../ledger/apps/placement-rules.ts';
+import type { ContainerSettings } from '../../ledger/containers/container-types.ts';
+import { hasSealedWords } from '../../ledger/containers/sealed-settings.ts';
+import * as formats from '../../ledger/format.ts';
+import { runningImage } from '../../ledger/images/running-image.ts';
+import { PER_TYPE_ARCH } from '../../ledger/releases/type-images.ts';
+import { isRehearsal } from '../../ledger/safeguards/standing.ts';
+import { routingRules } from '../../ledger/traffic/routing-rules.ts';
+import { isPortRule } from '../../ledger/traffic/web-ports-of.ts';
+import type { View } from '../../ledger/view.ts';
+import { hasLimitSettings } from '../../limits/own-limits.ts';
+import { isDotted } from '../../settings/dotted-names.ts';
+import { liveApps } from '../app.ts';
+import { healthChecksOf } from '../dynos/health-check.ts';
+
+/**
+ * What follows if an older agent ignores a feature. With `own-dynos`, only that host's dynos lack it. An agent claims
+ * dynos by itself, so only a drain keeps them away.
+ */
+export type Harm = 'major' | 'minor' | 'own-dynos';
+
+type Feature = {
+  readonly format: number;
+  readonly name: string;
+  /** Follows "runs an older agent, which ignores NAME". */
+  readonly effect?: string;
+  /** Whether `doctor` reports older members. */
+  readonly isUsed: (view: View) => boolean;
+  /** Whether the cluster refuses older joiners, if that differs from `isUsed`. */
+  readonly isNeeded?: (view: View) => boolean;
+  readonly needsDocker?: true;
+  readonly harm?: Harm;
+};
+
+export const PUBLISHED_PORTS: Feature = {
+  format: formats.FORMAT_WITH_WAYS_IN,
+  name: 'published ports',
+  effect: ': it accepts none, and its dynos get no traffic from them',
+  isUsed: inApps(({ published }) => published.size > 0),
+  harm: 'own-dynos',
+};
+
+export const VERSIONED_FEATURES: readonly Feature[] = [
+  {
+    format: formats.FORMAT_WITH_UPKEEP,
+    name: 'singletons and pins',
+    isUsed: inApps((app) => app.pins.size > 0 || app.formation.keys().some((type) => isSingleton(app, type))),
+  },
+  {
+    format: formats.FORMAT_WITH_UPKEEP,
+    name: 'canaries, HTTPS redirects and HSTS',
+    isUsed: inApps(({ canary, redirect, hsts }) => (canary ?? redirect ?? hsts) !== null),
+  },
+  {
+    format: formats.FORMAT_WITH_UPKEEP,
+    name: 'session affinity',
+    isUsed: inApps(({ features }) => features.has('http-session-affinity')),
+  },
+  {
+    format: formats.FORMAT_WITH_CONTAINERS,
+    name: 'container settings',
+    effect: ', and runs pulled images wrongly',
+    isUsed: inApps((app) => app.containers.size > 0 || runningImage(app) !== null),
+    needsDocker: true,
+  },
+  {
+    format: formats.FORMAT_WITH_REGISTRY,
+    name: 'apps with several images',
+    isUsed: inApps(({ recent }) => recent.slugs[0]?.slug.arch === PER_TYPE_ARCH),
+  },
+  { format: formats.FORMAT_WITH_GROUPS, name: 'service names', isUsed: inApps((app) => app.group !== null) },
+  {
+    format: formats.FORMAT_WITH_SHARES,
+    name: 'shared volumes',
+    effect: ', and runs their dynos without them',
+    isUsed: inApps(({ shares }) => shares.size > 0),
+  },
+  {
+    format: formats.FORMAT_WITH_HEALTH_CHECKS,
+    name: 'health checks',
+    isUsed: inApps((app) => healthChecksOf(app).some(({ checks }) => checks.length > 0)),
+  },
+  {
+    format: formats.FORMAT_WITH_JOB_PAUSES,
+    name: 'paused jobs',
+    isUsed: inApps(({ jobPause }) => jobPause?.isPaused === true),
+    harm: 'minor',
+  },
+  {
+    format: formats.FORMAT_WITH_SEALED_WORDS,
+    name: 'the sealed values in Compose commands',
+    effect: ', and cannot start those services',
+    isUsed: inApps(hasSealedWords),
+    needsDocker: true,
+  },
+  {
+    format: formats.FORMAT_WITH_WAYS_IN,
+    name: 'routing rules',
+    effect: ', and serves its own dynos without them',
+    // The router sets `keepalive` by itself.
+    isUsed: inApps(({ routing }) => routing.keys().some((key) => key !== 'keepalive')),
+    isNeeded: inApps(({ routing }) => 'gate' in routingRules(routing)),
+    harm: 'own-dynos',
+  },
+  PUBLISHED_PORTS,
+  {
+    format: formats.FORMAT_WITH_WAYS_IN,
+    name: 'private names',
+    isUsed: ({ safeguards }) => safeguards.has('private-names'),
+    // Nearly every cluster has them, so without `strict-joins`, no upgraded cluster could add a host of 0.1.0.
+    isNeeded: ({ safeguards, names }) =>
+      safeguards.has('private-names') && safeguards.has('strict-joins') && names.size > 0,
+    harm: 'minor',
+  },
+  {
+    format: formats.FORMAT_WITH_FOLLOWERS,
+    name: 'database followers',
+    effect: ', and may send apps to the wrong copy',
+    isUsed: inApps(({ volumes }) => volumes.values().some(({ roles }) => roles !== undefined)),
+  },
+  {
+    format: formats.FORMAT_WITH_MIRRORS,
+    name: 'live copies',
+    isUsed: inApps(({ volumes }) => volumes.values().some(({ mirror }) => mirror !== undefined)),
+    harm: 'minor',
+  },
+  {
+    format: formats.FORMAT_WITH_PRIVILEGES,
+    name: 'privileges',
+    effect: ', and lets users other than admins change apps that have them',
+    isUsed: inApps(({ containers }) => containers.values().some((one) => one.privileges !== undefined)),
+  },
+  {
+    format: formats.FORMAT_WITH_PRIVILEGES,
+    name: 'offline dynos and dropped capabilities',
+    isUsed: inSettings(({ isOffline, capDrop }) => isOffline === true || capDrop !== undefined),
+    needsDocker: true,
+    harm: 'minor',
+  },
+  {
+    format: formats.FORMAT_WITH_PRIVILEGES,
+    name: 'the limits of unsized dynos',
+    effect: ', and runs them as Basic',
+    isUsed: inSettings(hasLimitSettings),
+  },
+  {
+    format: formats.FORMAT_WITH_PRIVILEGES,
+    name: 'open apps and shared networks',
+    isUsed: inApps(({ group }) => group?.isOpen === true || group?.networks !== undefined),
+  },
+  {
+    format: formats.FORMAT_WITH_PRIVILEGES,
+    name: 'rules for web ports',
+    isUsed: inApps(({ routing }) => routing.keys().some(isPortRule)),
+    harm: 'own-dynos',
+  },
+  {
+    format: formats.FORMAT_WITH_PRIVILEGES,
+    name: 'config vars with dots',
+    effect: ', and runs dynos without them',
+    isUsed: inApps(({ config }) =>
+      config.entries().some(([key, { value }]) => isDotted(key) && value !== null),
+    ),
+  },
+  {
+    format: formats.FORMAT_WITH_OUTCOMES,
+    name: 'the wait for tunnels',
+    isUsed: inSettings(({ needsTunnel }) => needsTunnel === true),
+    needsDocker: true,
+    harm: 'minor',
+  },
+  {
+    format: formats.FORMAT_WITH_OUTCOMES,
+    name: 'the settings for monorepos',
+    effect: ', and cannot build those apps',
+    isUsed: inApps(({ layout }) => layout !== null),
+  },
+  {
+    format: formats.FORMAT_WITH_OUTCOMES,
+    name: 'the signatures of upgrades',
+    isUsed: ({ upgradeKey }) => upgradeKey !== null,
+  },
+  { format: formats.FORMAT_WITH_VERIFIED_COPIES, name: 'the rehearsal', isUsed: isRehearsal },
+  {
+    format: formats.FORMAT_WITH_BUFFERING,
+    name: 'the rule buffering',
+    effect: ', so chunked uploads may reach its dynos empty',
+    // A slug that asks for buffering has its own fallback if it was built while an older agent was a member.
+    isUsed: inApps(({ routing }) => routing.get('buffering') === 'on'),
+    isNeeded: inApps(({ routing, recent }) =>
+      routing.has('buffering')
+        ? routing.get('buffering') === 'on'
+        : recent.slugs[0]?.slug.wantsBuffering === true,
+    ),
+    harm: 'own-dynos',
+  },
+];
+
+function inApps(isUsed: (app: App) => boolean): Feature['isUsed'] {
+  return (view) => liveApps(view).some(isUsed);
+}
+
+function inSettings(isUsed: (settings: ContainerSettings) => boolean): Feature['isUsed'] {
+  return inApps(({ containers }) => containers.values().some(({ settings }) => isUsed(settings)));
+}
