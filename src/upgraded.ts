@@ -2,14 +2,17 @@
 import { PlatformError } from './errors.ts';
 import type { PeerFacts } from './facts.ts';
 
-type Member = { readonly facts: PeerFacts | null };
+type Announced = Pick<PeerFacts, 'peer' | 'name' | 'format'>;
+type Member = { readonly facts: Announced | null; readonly remembered?: Announced };
 
 /**
  * The members whose agents are older than `format`, whether they are up or down.
- * A member without facts is left out, so that a host that is gone for good does not block every feature.
+ * A member that this peer has never heard of is left out.
  */
-export function olderMembers(members: readonly Member[], format: number): readonly PeerFacts[] {
-  return members.flatMap(({ facts }) => (facts !== null && (facts.format ?? 1) < format ? [facts] : []));
+export function olderMembers(members: readonly Member[], format: number): readonly Announced[] {
+  return members
+    .flatMap(({ facts, remembered }) => facts ?? remembered ?? [])
+    .filter((known) => (known.format ?? 1) < format);
 }
 
 export function haveUpgraded(members: readonly Member[], format: number): boolean {
@@ -21,6 +24,6 @@ export function mustHaveUpgraded(members: readonly Member[], format: number, fea
   const [older] = olderMembers(members, format);
   if (older === undefined) return;
   throw new PlatformError('conflict', `"${older.name}" runs an older agent, which ignores ${feature}`, {
-    hint: 'Upgrade Kith on that host first: see `kith help upgrade`',
+    hint: 'Upgrade Kith on that host first: see `kith help upgrade`. If it is gone for good, see `kith help peers:remove`',
   });
 }

@@ -24,6 +24,7 @@ export type Past = {
   readonly epoch: Epoch;
   readonly incarnation: number;
   readonly addresses: AddressBook;
+  readonly formats: Readonly<Record<string, number>>;
   readonly ports: Partial<ListenPorts>;
   /** The original agent, if this host runs on a copy of its data directory. */
   readonly copyOf: TwinEnd | null;
@@ -42,6 +43,7 @@ export async function readPast(store: Store): Promise<Past> {
     epoch,
     incarnation,
     addresses: readAddressRecords(await store.getRecord('addresses'), await store.getRecord('addressDates')),
+    formats: ((await store.getRecord('formats')) ?? {}) as Past['formats'],
     ports: (await store.getRecord('ports')) ?? {},
     copyOf: ((await store.getRecord('copyOf')) ?? null) as TwinEnd | null,
     draining: (await store.getRecord('draining')) === true,

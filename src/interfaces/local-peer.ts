@@ -23,6 +23,8 @@ export type PeerStatus = {
   readonly peer: PeerId;
   readonly verdict: Verdict;
   readonly facts: PeerFacts | null;
+  /** What a member without facts announced before this agent started. */
+  readonly remembered?: Pick<PeerFacts, 'peer' | 'name' | 'format'>;
 };
 
 /** The details that a user needs to find an agent's host. */

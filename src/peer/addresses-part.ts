@@ -28,8 +28,12 @@ const DATE_EVERY_MS = 3_600_000;
 /** After a power cut, every link brings a new date. They share one write. */
 const DATES_WAIT_MS = 2_000;
 
-/** Saves a peer's announced addresses, so that we can find it again after a restart. */
-export function noteAnnounced(work: Work, { peer, addrs }: PeerFacts): void {
+/** Saves a peer's announced addresses and format, so that we still know them after a restart. */
+export function noteAnnounced(work: Work, { peer, addrs, format = 1 }: PeerFacts): void {
+  if (work.state.formats[peer] !== format) {
+    work.state.formats = { ...work.state.formats, [peer]: format };
+    work.state.saveDatesAt ??= work.now.mono + DATES_WAIT_MS;
+  }
   const known = work.state.addresses.get(peer) ?? [];
   const announced = addrs.mesh.filter((addr) => isUsable(work.state, peer, placeOfMultiaddr(addr)?.host));
   remember(work, peer, withAnnounced(known, announced));
@@ -79,5 +83,9 @@ export function saveDatesIfDue(work: Work): void {
 
 function save({ state, effects }: Work): void {
   state.saveDatesAt = null;
-  effects.push({ tag: 'persist', ops: [], records: addressRecords(state.addresses) });
+  effects.push({
+    tag: 'persist',
+    ops: [],
+    records: { ...addressRecords(state.addresses), formats: state.formats },
+  });
 }

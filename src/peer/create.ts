@@ -45,6 +45,7 @@ export type PeerBoot = {
   /** Ops to skip because they crashed an earlier agent, each with its reason. */
   readonly shunned?: ReadonlyMap<OpId, string>;
   readonly addresses: AddressBook;
+  readonly formats?: PeerState['formats'];
   readonly adopted: readonly AdoptedDyno[];
   /** Saved by an earlier run; see `PeerState.copyOf`. */
   readonly copyOf?: TwinEnd | null;
@@ -90,6 +91,7 @@ export function restorePeer(
     exchange: createExchange(boot.seed),
     unsent: null,
     addresses: boot.addresses,
+    formats: boot.formats ?? {},
     saveDatesAt: null,
     linkEnds: new Map(),
     placement: createPlacement(),

@@ -7,11 +7,13 @@ import type { PeerState } from './state.ts';
 export function peerStatusesIn(state: PeerState): readonly PeerStatus[] {
   return [...state.fold.view.members.values()]
     .filter((member) => member.state === 'member')
-    .map(({ peer, name }) =>
-      peer === state.self
-        ? { peer, verdict: 'alive', facts: { ...state.own, load: state.load } }
-        : { peer, name, verdict: verdictOf(state.membership, peer), facts: state.facts.get(peer) ?? null },
-    );
+    .map(({ peer, name }) => {
+      if (peer === state.self) return { peer, verdict: 'alive', facts: { ...state.own, load: state.load } };
+      const facts = state.facts.get(peer) ?? null;
+      const status = { peer, name, verdict: verdictOf(state.membership, peer), facts };
+      const format = facts === null ? state.formats[peer] : undefined;
+      return format === undefined ? status : { ...status, remembered: { peer, name, format } };
+    });
 }
 
 /** Other members that are alive. */

@@ -173,7 +173,9 @@ export type PeerState = {
   readonly unsent: { readonly fact: UnsentFact; readonly until: number; readonly loggedAt: number } | null;
   /** Also stored on disk. */
   readonly addresses: AddressBook;
-  /** When to store the address book's new dates, in mono ms. Null if there are none. */
+  /** The format that each peer announced last. Stored with the addresses, so that a host that is off still counts. */
+  readonly formats: Readonly<Record<PeerId, number>>;
+  /** When to store new formats and the address book's new dates, in mono ms. Null if there are none. */
   readonly saveDatesAt: number | null;
   /** The remote end of the latest link to each member, even if that link has closed. */
   readonly linkEnds: ReadonlyMap<PeerId, LinkEnd>;

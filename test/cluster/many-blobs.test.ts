@@ -37,5 +37,10 @@ test(
     await spreadOut(cedar, 'blog', { web: 3 }, 3);
     for (const peer of cluster.peers) await answers(peer, 'blog', /^one web/);
     expect((await cedar.tryKith(['doctor'])).stdout).not.toContain('could not send');
+    // The old agent still holds back a rule while it is off and no peer has its facts.
+    for (const peer of cluster.peers) await peer.stop();
+    await ash.start();
+    const refused = await ash.tryKith(['routing:set', 'allow=10.0.0.0/8', '-a', 'blog']);
+    expect(refused.stderr).toContain('"birch" runs an older agent');
   },
 );

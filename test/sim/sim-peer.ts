@@ -214,6 +214,7 @@ export class SimPeer implements Endpoint {
         this.disk.records.get('addresses'),
         this.disk.records.get('addressDates'),
       ),
+      formats: (this.disk.records.get('formats') ?? {}) as PeerState['formats'],
       adopted,
       fences: (this.disk.records.get('fences') ?? {}) as Fences,
       naps: (this.disk.records.get('naps') ?? {}) as Naps,
