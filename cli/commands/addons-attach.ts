@@ -4,7 +4,7 @@ export default defineCommand({
   ofApp: true,
   args: { addon: { is: 'required', summary: 'add-on name; the add-on may belong to another app' } },
   flags: {
-    as: { kind: 'string', value: 'NAME', summary: "prefix for the add-on's config vars in this app" },
+    as: { value: 'NAME', summary: "prefix for the add-on's config vars in this app" },
     confirm: confirmFlag('APP', 'app name, to confirm overwriting its config vars'),
   },
   examples: ['kith addons:attach acme-redis-flat-12345 --as CACHE --app shop'],

@@ -10,8 +10,8 @@ export default defineCommand({
     options: { is: 'rest', summary: 'options for the provider, after --' },
   },
   flags: {
-    name: { kind: 'string', value: 'NAME', summary: 'add-on name (default: a generated name)' },
-    as: { kind: 'string', value: 'NAME', summary: "prefix for the add-on's config vars" },
+    name: { value: 'NAME', summary: 'add-on name (default: a generated name)' },
+    as: { value: 'NAME', summary: "prefix for the add-on's config vars" },
     wait: { kind: 'boolean', summary: 'wait until the add-on is provisioned' },
     confirm: confirmFlag('APP', 'app name, to confirm overwriting its config vars'),
   },

@@ -6,7 +6,7 @@ export default defineCommand({
   args: { addon: { is: 'required', summary: 'add-on name from `kith addons:trash`' } },
   flags: {
     ...APP_FLAGS,
-    as: { kind: 'string', value: 'NAME', summary: "prefix for the add-on's config vars" },
+    as: { value: 'NAME', summary: "prefix for the add-on's config vars" },
     confirm: confirmFlag('APP', 'app name, to confirm overwriting its config vars'),
   },
   details:

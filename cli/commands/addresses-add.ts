@@ -5,7 +5,7 @@ import { defineCommand } from '../lib/line/command.ts';
 export default defineCommand({
   args: { address: { is: 'required', summary: "unused IPv4 or IPv6 address of the hosts' network" } },
   flags: {
-    app: { kind: 'string', short: 'a', value: 'APP', summary: "make the address follow this app's dyno" },
+    app: { short: 'a', value: 'APP', summary: "make the address follow this app's dyno" },
   },
   details:
     "One host of that network holds the address, and another takes over when it fails. Point DNS names and port forwards at it. Choose an address outside your DHCP server's range.",

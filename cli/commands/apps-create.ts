@@ -8,18 +8,8 @@ export default defineCommand({
   flags: {
     app: APP_FLAGS.app,
     remote: { ...APP_FLAGS.remote, summary: 'name of the git remote to add (default: kith)' },
-    buildpack: {
-      kind: 'string',
-      short: 'b',
-      value: 'BUILDPACK',
-      summary: 'buildpack to use instead of a detected one',
-    },
-    stack: {
-      kind: 'string',
-      short: 's',
-      value: 'STACK',
-      summary: 'stack to build on (default: see `kith stack`)',
-    },
+    buildpack: { short: 'b', value: 'BUILDPACK', summary: 'buildpack to use instead of a detected one' },
+    stack: { short: 's', value: 'STACK', summary: 'stack to build on (default: see `kith stack`)' },
     'no-remote': { kind: 'boolean', short: 'n', summary: 'do not add a git remote' },
   },
   details: 'In a git repository, also adds a remote so that `git push kith main` deploys the app.',

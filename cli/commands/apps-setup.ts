@@ -7,12 +7,7 @@ import { uploadSource } from '../lib/deploy/upload-source.ts';
 export default defineCommand({
   args: SETUP_ARGS,
   flags: {
-    app: {
-      kind: 'string',
-      short: 'a',
-      value: 'APP',
-      summary: 'app name (default: a generated name)',
-    },
+    app: { short: 'a', value: 'APP', summary: 'app name (default: a generated name)' },
     ...SETUP_FLAGS,
   },
   details: 'Creates an app with everything its app.json specifies. If the setup fails, the app is removed.',

@@ -9,9 +9,9 @@ export default defineCommand({
     file: { is: 'optional', summary: 'the same as --output' },
   },
   flags: {
-    output: { kind: 'string', short: 'o', value: 'FILE', summary: 'file to write' },
+    output: { short: 'o', value: 'FILE', summary: 'file to write' },
     path: PATH_FLAG,
-    volume: { kind: 'string', value: 'APP/NAME', summary: 'only this volume of a backup of the cluster' },
+    volume: { value: 'APP/NAME', summary: 'only this volume of a backup of the cluster' },
   },
   details:
     'A volume or folder comes as a .tar.zst, also from restic or a live copy. A single file comes as it is. A sealed backup stays sealed unless you download only a part: open it with `kith cluster:restore FILE` or `age -d`.',

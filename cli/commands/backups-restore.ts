@@ -11,11 +11,7 @@ import { restoreTrashed } from '../lib/data/addon-trash.ts';
 export default defineCommand({
   args: { backup: { is: 'required', summary: 'id from `kith backups`' } },
   flags: {
-    into: {
-      kind: 'string',
-      value: 'APP/NAME',
-      summary: 'database or volume to overwrite (default: the original)',
-    },
+    into: { value: 'APP/NAME', summary: 'database or volume to overwrite (default: the original)' },
     path: PATH_FLAG,
     reset: { kind: 'boolean', summary: 'also drop tables and other objects that the backup lacks' },
     confirm: confirmFlag('NAME', 'name of the database or volume, to confirm'),

@@ -8,7 +8,7 @@ import { type ListedCopy, readCopies } from '../lib/data/copies.ts';
 
 export default defineCommand({
   flags: {
-    app: { kind: 'string', short: 'a', value: 'APP', summary: 'leave out the backups of other apps' },
+    app: { short: 'a', value: 'APP', summary: 'leave out the backups of other apps' },
   },
   details:
     'A partial backup can be restored, but it lacks some data or did not reach its target. The list also has live copies, followers, rollback histories and the data of destroyed add-ons.',

@@ -10,12 +10,7 @@ export default defineCommand({
     buildpack: { is: 'required', summary: 'name (heroku/nodejs), or URL of a git repository or archive' },
   },
   flags: {
-    index: {
-      kind: 'string',
-      short: 'i',
-      value: 'INDEX',
-      summary: 'position in the list, starting at 1 (default: last)',
-    },
+    index: { short: 'i', value: 'INDEX', summary: 'position in the list, starting at 1 (default: last)' },
   },
   async run(context) {
     const { args, flags } = context;

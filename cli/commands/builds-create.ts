@@ -8,16 +8,8 @@ import { readLayout, repositoryAround } from '../lib/deploy/layout.ts';
 export default defineCommand({
   ofApp: true,
   flags: {
-    source: {
-      kind: 'string',
-      value: 'PATH',
-      summary: 'folder or .tar.gz archive to build (default: current folder)',
-    },
-    version: {
-      kind: 'string',
-      value: 'VERSION',
-      summary: 'source version to show in the release (default: current commit)',
-    },
+    source: { value: 'PATH', summary: 'folder or .tar.gz archive to build (default: current folder)' },
+    version: { value: 'VERSION', summary: 'source version to show in the release (default: current commit)' },
   },
   details: 'Deploys without git push: packs and uploads the source code, then streams the build output.',
   examples: ['kith builds:create', 'kith builds:create --source site.tar.gz --version 1.2'],

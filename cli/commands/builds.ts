@@ -6,12 +6,7 @@ import { layoutFacts, readLayout } from '../lib/deploy/layout.ts';
 export default defineCommand({
   ofApp: true,
   flags: {
-    num: {
-      kind: 'string',
-      short: 'n',
-      value: 'NUM',
-      summary: 'number of builds to show, newest first (default: 10)',
-    },
+    num: { short: 'n', value: 'NUM', summary: 'number of builds to show, newest first (default: 10)' },
   },
   async run(context) {
     const { api, screen, flags, world } = context;

@@ -7,9 +7,9 @@ import { defineCommand } from '../lib/line/command.ts';
 export default defineCommand({
   args: { service: { is: 'required', summary: 'name from `kith catalogue`' } },
   flags: {
-    name: { kind: 'string', value: 'NAME', summary: "name of the app and project (default: the service's)" },
+    name: { value: 'NAME', summary: "name of the app and project (default: the service's)" },
     ...INSTALLATION_FLAGS,
-    peer: { kind: 'string', value: 'PEER', summary: 'host for the volumes' },
+    peer: { value: 'PEER', summary: 'host for the volumes' },
     ...REPLICATE_FLAGS,
     'no-replicate': { kind: 'boolean', summary: 'make no live copies, even with several hosts' },
     'no-backup': { kind: 'boolean', summary: 'do not schedule backups' },

@@ -13,7 +13,7 @@ export default defineCommand({
   ofApp: true,
   args: PAIR_ARGS,
   flags: {
-    'display-name': { kind: 'string', value: 'TEXT', summary: 'descriptive name for the certificate' },
+    'display-name': { value: 'TEXT', summary: 'descriptive name for the certificate' },
   },
   details: "Every peer then serves the certificate for the app's matching domains.",
   async run(context) {

@@ -5,16 +5,12 @@ import { defineCommand } from '../lib/line/command.ts';
 export default defineCommand({
   args: { zones: { is: 'required', summary: 'domains that the hook manages, separated by commas' } },
   flags: {
-    webhook: { kind: 'string', value: 'URL', summary: 'post each record to URL/present and URL/cleanup' },
+    webhook: { value: 'URL', summary: 'post each record to URL/present and URL/cleanup' },
     command: {
       kind: 'boolean',
       summary: 'run the program dns-hook, which every host needs in its data directory',
     },
-    delay: {
-      kind: 'string',
-      value: 'SECONDS',
-      summary: 'time for a record to reach all name servers (default: 60)',
-    },
+    delay: { value: 'SECONDS', summary: 'time for a record to reach all name servers (default: 60)' },
   },
   details:
     'Certificates for these domains and their subdomains are then verified with DNS-01, which allows wildcards and needs no open port. Replaces the previous hook.',

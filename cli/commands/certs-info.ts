@@ -4,7 +4,7 @@ import { defineCommand } from '../lib/line/command.ts';
 export default defineCommand({
   ofApp: true,
   flags: {
-    name: { kind: 'string', value: 'NAME', summary: 'certificate name (required if the app has several)' },
+    name: { value: 'NAME', summary: 'certificate name (required if the app has several)' },
   },
   async run(context) {
     const { api, screen, flags, world } = context;

@@ -9,16 +9,8 @@ export default defineCommand({
   args: { email: { is: 'optional', summary: 'contact address to give to the certificate authority' } },
   flags: {
     agree: { kind: 'boolean', summary: "agree to the authority's terms of service" },
-    directory: {
-      kind: 'string',
-      value: 'URL',
-      summary: "the authority's ACME directory (default: Let's Encrypt)",
-    },
-    ca: {
-      kind: 'string',
-      value: 'FILE',
-      summary: 'CA certificate (PEM) to trust for a private ACME directory',
-    },
+    directory: { value: 'URL', summary: "the authority's ACME directory (default: Let's Encrypt)" },
+    ca: { value: 'FILE', summary: 'CA certificate (PEM) to trust for a private ACME directory' },
   },
   examples: [
     'kith certs:issuer:set ops@example.com --agree',

@@ -5,7 +5,7 @@ import { confirm } from '../lib/line/confirm.ts';
 export default defineCommand({
   ofApp: true,
   flags: {
-    name: { kind: 'string', value: 'NAME', summary: 'certificate name (required if the app has several)' },
+    name: { value: 'NAME', summary: 'certificate name (required if the app has several)' },
     confirm: confirmFlag('APP', 'app name, to confirm'),
   },
   async run(context) {

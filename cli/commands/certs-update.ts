@@ -15,11 +15,7 @@ export default defineCommand({
   ofApp: true,
   args: PAIR_ARGS,
   flags: {
-    name: {
-      kind: 'string',
-      value: 'NAME',
-      summary: 'certificate to replace (required if the app has several)',
-    },
+    name: { value: 'NAME', summary: 'certificate to replace (required if the app has several)' },
     confirm: confirmFlag('APP', 'app name, to confirm'),
   },
   details: 'New connections use the new certificate. Open connections are not affected.',

@@ -10,12 +10,7 @@ import { defineCommand } from '../lib/line/command.ts';
 export default defineCommand({
   args: { file: { is: 'optional', summary: 'the same as --output' } },
   flags: {
-    output: {
-      kind: 'string',
-      short: 'o',
-      value: 'FILE',
-      summary: 'file to write (default: kith-cluster-DATE.tar.age)',
-    },
+    output: { short: 'o', value: 'FILE', summary: 'file to write (default: kith-cluster-DATE.tar.age)' },
     partial: { kind: 'boolean', summary: 'leave out data that is not reachable' },
   },
   details: `The file has all apps with their config, releases, domains and volumes, including the database servers that Kith runs, which keep serving. Other dynos that mount a volume stop while it is packed. ${PASSPHRASE_HELP} Without it, nobody can open the file.`,

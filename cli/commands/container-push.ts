@@ -16,14 +16,9 @@ export default defineCommand({
       summary: 'build each Dockerfile.TYPE in this folder and below',
     },
     arg: { kind: 'list', value: 'KEY=value', summary: 'build arguments, separated by commas' },
-    'context-path': {
-      kind: 'string',
-      value: 'DIR',
-      summary: "build context (default: the Dockerfile's folder)",
-    },
+    'context-path': { value: 'DIR', summary: "build context (default: the Dockerfile's folder)" },
     'no-cache': { kind: 'boolean', summary: "build without Docker's cache" },
     platform: {
-      kind: 'string',
       value: 'PLATFORM',
       summary: "such as linux/arm64 (default: one that the cluster's hosts run)",
     },

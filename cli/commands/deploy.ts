@@ -21,16 +21,11 @@ export default defineCommand({
       summary: 'process type, optionally with a shell command; repeatable',
     },
     port: {
-      kind: 'string',
       value: 'PORT',
       summary: 'port that the program listens on (default: one that the image exposes)',
     },
-    size: { kind: 'string', value: 'SIZE', summary: "dyno size, on an app's first deploy" },
-    arch: {
-      kind: 'string',
-      value: 'ARCH',
-      summary: "amd64 or arm64 (default: the best fit for the app's hosts)",
-    },
+    size: { value: 'SIZE', summary: "dyno size, on an app's first deploy" },
+    arch: { value: 'ARCH', summary: "amd64 or arm64 (default: the best fit for the app's hosts)" },
     root: {
       kind: 'boolean',
       summary: "let the image run as root (default when an admin deploys an app's first image)",

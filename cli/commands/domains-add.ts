@@ -4,7 +4,7 @@ export default defineCommand({
   ofApp: true,
   args: { hostname: { is: 'required', summary: 'www.example.com, or *.example.com for all subdomains' } },
   flags: {
-    cert: { kind: 'string', value: 'NAME', summary: 'certificate to use (default: any that matches)' },
+    cert: { value: 'NAME', summary: 'certificate to use (default: any that matches)' },
   },
   async run(context) {
     const { api, screen, args, flags } = context;

@@ -6,11 +6,7 @@ export default defineCommand({
   ofApp: true,
   args: { hostname: { is: 'required', summary: 'www.example.com' } },
   flags: {
-    cert: {
-      kind: 'string',
-      value: 'NAME',
-      summary: 'certificate to use, or `any` to pick a matching one automatically',
-    },
+    cert: { value: 'NAME', summary: 'certificate to use, or `any` to pick a matching one automatically' },
   },
   async run(context) {
     const { api, screen, args, flags } = context;

@@ -10,17 +10,8 @@ export default defineCommand({
   ofApp: true,
   args: { app: { is: 'optional', summary: 'name of the app; omit it if you use --app' } },
   flags: {
-    output: {
-      kind: 'string',
-      short: 'o',
-      value: 'FOLDER',
-      summary: 'folder to create (default: APP-export)',
-    },
-    skip: {
-      kind: 'string',
-      value: 'NAMES',
-      summary: 'volumes and databases to leave out, separated by commas',
-    },
+    output: { short: 'o', value: 'FOLDER', summary: 'folder to create (default: APP-export)' },
+    skip: { value: 'NAMES', summary: 'volumes and databases to leave out, separated by commas' },
   },
   details:
     'The folder has the source, slug or image, config vars, databases and volumes, and a compose.yaml that runs them without Kith. It is not encrypted. Dynos that mount a volume stop while its files are packed.',

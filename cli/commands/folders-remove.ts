@@ -2,7 +2,7 @@ import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   args: { name: { is: 'required', summary: 'folder that `kith folders` lists' } },
-  flags: { peer: { kind: 'string', value: 'PEER', summary: 'only on this host, whose dynos then move' } },
+  flags: { peer: { value: 'PEER', summary: 'only on this host, whose dynos then move' } },
   details: 'The files stay where they are.',
   async run({ api, args, flags, screen }) {
     const host = flags.peer === undefined ? '' : (`/peers/${encodeURIComponent(flags.peer)}` as const);

@@ -12,25 +12,16 @@ import { orAbsent } from '../lib/api/or-absent.ts';
 export default defineCommand({
   args: { apps: { is: 'rest', summary: 'names of the apps at the source' } },
   flags: {
-    from: {
-      kind: 'string',
-      value: 'SOURCE',
-      summary: "heroku, dokku USER@HOST, or the URL of another cluster's API",
-    },
-    'from-ca': { kind: 'string', value: 'FILE', summary: "certificate of the other cluster's CA" },
+    from: { value: 'SOURCE', summary: "heroku, dokku USER@HOST, or the URL of another cluster's API" },
+    'from-ca': { value: 'FILE', summary: "certificate of the other cluster's CA" },
     all: { kind: 'boolean', summary: 'import every app that you can access' },
-    team: { kind: 'string', value: 'TEAM', summary: "with --all, import only this team's apps" },
-    as: { kind: 'string', value: 'NAME', summary: 'give the app another name here' },
+    team: { value: 'TEAM', summary: "with --all, import only this team's apps" },
+    as: { value: 'NAME', summary: 'give the app another name here' },
     ...OWNER_FLAGS,
     'dry-run': { kind: 'boolean', summary: 'print the plan and change nothing' },
     'with-data': { kind: 'boolean', summary: 'copy databases and volumes, replacing earlier copies' },
-    code: {
-      kind: 'string',
-      value: 'FORM',
-      summary: 'source, slug or none (default: the first form that works)',
-    },
+    code: { value: 'FORM', summary: 'source, slug or none (default: the first form that works)' },
     stack: {
-      kind: 'string',
       value: 'STACK',
       summary: `stack to run on (default: ${NEWEST_STACK.name} if every host can run it)`,
     },

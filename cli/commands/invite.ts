@@ -4,11 +4,7 @@ import { parseDuration } from '../../src/text/duration.ts';
 
 export default defineCommand({
   flags: {
-    ttl: {
-      kind: 'string',
-      value: 'TIME',
-      summary: 'how long the invite is valid: 30m, 12h, 2d (default: 1h)',
-    },
+    ttl: { value: 'TIME', summary: 'how long the invite is valid: 30m, 12h, 2d (default: 1h)' },
     'allow-older': {
       kind: 'boolean',
       summary: 'admit an agent that may ignore features in use, such as access rules',

@@ -9,7 +9,7 @@ export default defineCommand({
     id: { is: 'required', summary: 'id from `kith kept`' },
     addon: { is: 'optional', summary: 'add-on name or attachment name' },
   },
-  flags: { as: { kind: 'string', value: 'NAME', summary: "prefix for the new add-on's config var" } },
+  flags: { as: { value: 'NAME', summary: "prefix for the new add-on's config var" } },
   details:
     "Loads what the copy has of the app's PostgreSQL or Redis database into a new add-on. The copy and the database stay as they are.",
   examples: ['kith kept:open 3f9a1c07be -a blog'],

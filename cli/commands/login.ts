@@ -13,11 +13,7 @@ const TOKEN_HINT = 'To get a token, run `kith tokens:create USER` on a host in t
 export default defineCommand({
   args: { host: { is: 'optional', summary: 'API address of a peer, such as 10.0.0.2:5001' } },
   flags: {
-    fingerprint: {
-      kind: 'string',
-      value: 'SHA256',
-      summary: "log in only if the cluster's CA has this fingerprint",
-    },
+    fingerprint: { value: 'SHA256', summary: "log in only if the cluster's CA has this fingerprint" },
   },
   details:
     "Prompts for a token (or reads it from stdin), verifies it and saves it. The login uses TLS and pins the cluster's CA, unless the address begins with http:// or the peer offers no TLS. Later commands use that peer, and fall back to other peers in the cluster if it does not respond. To get a token, run `kith tokens:create` on any host in the cluster.",

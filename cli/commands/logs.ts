@@ -8,25 +8,14 @@ export default defineCommand({
   ofApp: true,
   flags: {
     num: {
-      kind: 'string',
       short: 'n',
       value: 'NUM',
       summary: 'number of recent lines to show (default: 100, maximum: 1500)',
     },
     tail: { kind: 'boolean', short: 't', summary: 'keep streaming new lines' },
-    source: { kind: 'string', short: 's', value: 'SOURCE', summary: 'filter by source: app or heroku' },
-    dyno: {
-      kind: 'string',
-      short: 'd',
-      value: 'DYNO',
-      summary: 'filter by dyno, such as web.1, router or api',
-    },
-    'process-type': {
-      kind: 'string',
-      short: 'p',
-      value: 'TYPE',
-      summary: 'filter by process type, such as web',
-    },
+    source: { short: 's', value: 'SOURCE', summary: 'filter by source: app or heroku' },
+    dyno: { short: 'd', value: 'DYNO', summary: 'filter by dyno, such as web.1, router or api' },
+    'process-type': { short: 'p', value: 'TYPE', summary: 'filter by process type, such as web' },
   },
   examples: ['kith logs --tail', 'kith logs -n 1500 --dyno router'],
   async run(context) {

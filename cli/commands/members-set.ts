@@ -6,7 +6,7 @@ import { unchecked } from '../lib/api/unchecked.ts';
 export default defineCommand({
   args: { user: { is: 'required', summary: 'e-mail address' } },
   flags: {
-    role: { kind: 'string', short: 'r', value: 'ROLE', summary: 'admin, member, viewer or collaborator' },
+    role: { short: 'r', value: 'ROLE', summary: 'admin, member, viewer or collaborator' },
   },
   examples: ['kith members:set ada@example.com --role member'],
   async run({ api, screen, args, flags }) {

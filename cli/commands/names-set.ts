@@ -9,13 +9,8 @@ export default defineCommand({
     names: { is: 'rest', summary: 'hostnames; without any, the process type only connects to others' },
   },
   flags: {
-    group: {
-      kind: 'string',
-      short: 'g',
-      value: 'GROUP',
-      summary: "group to join (default: the app's group)",
-    },
-    type: { kind: 'string', value: 'TYPE', summary: 'process type (default: the only one, or web)' },
+    group: { short: 'g', value: 'GROUP', summary: "group to join (default: the app's group)" },
+    type: { value: 'TYPE', summary: 'process type (default: the only one, or web)' },
     port: { kind: 'list', value: 'PORT', summary: 'TCP port that the image does not expose; repeatable' },
     open: {
       kind: 'boolean',

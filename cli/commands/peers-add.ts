@@ -19,8 +19,8 @@ const UPLOAD = '.kith-upload';
 export default defineCommand({
   args: { destination: { is: 'required', summary: 'USER@HOST, or a host from ~/.ssh/config' } },
   flags: {
-    port: { kind: 'string', short: 'p', value: 'PORT', summary: 'SSH port' },
-    identity: { kind: 'string', short: 'i', value: 'FILE', summary: 'SSH private key' },
+    port: { short: 'p', value: 'PORT', summary: 'SSH port' },
+    identity: { short: 'i', value: 'FILE', summary: 'SSH private key' },
     ...SETTING_FLAGS,
   },
   details:

@@ -12,7 +12,7 @@ export default defineCommand({
   flags: {
     peer: PEER_AS_FLAG,
     off: { kind: 'boolean', summary: 'stop draining and accept dynos again' },
-    timeout: { kind: 'string', value: 'TIME', summary: 'stop waiting after this long (default: 10m)' },
+    timeout: { value: 'TIME', summary: 'stop waiting after this long (default: 10m)' },
   },
   details:
     'Each dyno starts on another peer before it stops on this one, so no request fails. Singletons stop first. A database server switches to its follower, and a volume to its current live copy, which restarts its dynos. Other dynos that mount a volume or are pinned stay. The peer remains drained until you use `--off`, even if the agent or host restarts.',

@@ -15,12 +15,8 @@ import { recoverHost } from '../../src/api/hosts/recover-host.ts';
 export default defineCommand({
   args: { dead: { is: 'required', summary: 'name or id of the dead peer' } },
   flags: {
-    with: { kind: 'string', isOld: true, summary: 'the same as --peer' },
-    peer: {
-      kind: 'string',
-      value: 'PEER',
-      summary: 'host for the volumes that come from backups (default: Kith chooses)',
-    },
+    with: { isOld: true, summary: 'the same as --peer' },
+    peer: { value: 'PEER', summary: 'host for the volumes that come from backups (default: Kith chooses)' },
     confirm: confirmFlag('NAME', 'name of the dead peer, to confirm'),
   },
   details:

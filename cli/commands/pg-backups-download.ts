@@ -11,7 +11,7 @@ export default defineCommand({
   ofApp: true,
   args: { addon: { is: 'optional', summary: 'add-on name or attachment name' } },
   flags: {
-    output: { kind: 'string', short: 'o', value: 'FILE', summary: 'file to write (default: NAME.dump)' },
+    output: { short: 'o', value: 'FILE', summary: 'file to write (default: NAME.dump)' },
   },
   details:
     'The peer runs `pg_dump` and sends the dump in custom format, which the standard `pg_restore` can read. The file is not encrypted.',

@@ -6,7 +6,7 @@ import { runDatabaseClient } from '../lib/databases/database-client.ts';
 export default defineCommand({
   ofApp: true,
   args: { addon: { is: 'optional', summary: 'add-on name or attachment name' } },
-  flags: { command: { kind: 'string', short: 'c', value: 'SQL', summary: 'run this SQL and exit' } },
+  flags: { command: { short: 'c', value: 'SQL', summary: 'run this SQL and exit' } },
   details:
     'If Kith runs the server, `psql` runs in a one-off dyno. Otherwise your local `psql` is used and must be able to reach the server.',
   examples: ['kith pg:psql -a blog', "kith pg:psql -a blog -c 'SELECT count(*) FROM posts'"],

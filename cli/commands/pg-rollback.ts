@@ -11,8 +11,8 @@ export default defineCommand({
   ofApp: true,
   args: { addon: { is: 'optional', summary: 'add-on name or attachment name' } },
   flags: {
-    to: { kind: 'string', value: 'TIME', summary: '"2026-12-26 14:03[:SS] [ZONE]" or "10 minutes ago"' },
-    as: { kind: 'string', value: 'NAME', summary: "prefix for the new add-on's config var" },
+    to: { value: 'TIME', summary: '"2026-12-26 14:03[:SS] [ZONE]" or "10 minutes ago"' },
+    as: { value: 'NAME', summary: "prefix for the new add-on's config var" },
     'in-place': { kind: 'boolean', summary: "replace the database's contents instead of creating an add-on" },
     confirm: confirmFlag('NAME', 'add-on name, to confirm --in-place'),
   },

@@ -7,12 +7,7 @@ import { confirm } from '../lib/line/confirm.ts';
 
 export default defineCommand({
   flags: {
-    confirm: {
-      kind: 'string',
-      short: 'c',
-      value: 'APP',
-      summary: 'name of the server app, to skip the prompt',
-    },
+    confirm: { short: 'c', value: 'APP', summary: 'name of the server app, to skip the prompt' },
   },
   details:
     `Moves the server that Kith runs to the stack ${NEWEST_STACK.name}. All its databases are unavailable while the data is copied. ` +

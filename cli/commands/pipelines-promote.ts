@@ -13,7 +13,6 @@ export default defineCommand({
   ofApp: true,
   flags: {
     to: {
-      kind: 'string',
       short: 't',
       value: 'APPS',
       summary: 'comma-separated target apps (default: all apps in the next stage)',

@@ -6,11 +6,7 @@ export default defineCommand({
   ofApp: true,
   args: { type: { is: 'required', summary: 'a process type, as in the Procfile' } },
   flags: {
-    number: {
-      kind: 'string',
-      value: 'PORT',
-      summary: 'port number from 61001 to 64999 (default: any free one)',
-    },
+    number: { value: 'PORT', summary: 'port number from 61001 to 64999 (default: any free one)' },
   },
   details:
     'The dynos of the process type restart with $PORT set, and count as up once they listen on it. Connections to the printed address are routed to one of them. Any dyno of any app on any host can connect, so protect the service with a password.',

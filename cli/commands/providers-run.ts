@@ -6,20 +6,10 @@ import { defineCommand } from '../lib/line/command.ts';
 export default defineCommand({
   args: { provider: { is: 'required', summary: 'kith-postgresql or kith-redis' } },
   flags: {
-    app: {
-      kind: 'string',
-      short: 'a',
-      value: 'APP',
-      summary: 'name of the server app (default: the provider id)',
-    },
-    peer: {
-      kind: 'string',
-      value: 'PEER',
-      summary: 'peer that stores the data (default: the peer you are connected to)',
-    },
-    size: { kind: 'string', short: 's', value: 'SIZE', summary: 'dyno size' },
+    app: { short: 'a', value: 'APP', summary: 'name of the server app (default: the provider id)' },
+    peer: { value: 'PEER', summary: 'peer that stores the data (default: the peer you are connected to)' },
+    size: { short: 's', value: 'SIZE', summary: 'dyno size' },
     stack: {
-      kind: 'string',
       value: 'STACK',
       summary: 'stack for a new server, which determines its version (default: see `kith stack`)',
     },

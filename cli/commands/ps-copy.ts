@@ -13,8 +13,8 @@ export default defineCommand({
   ofApp: true,
   args: { file: { is: 'required', summary: "file or folder, relative to the app's folder" } },
   flags: {
-    dyno: { kind: 'string', short: 'd', value: 'DYNO', summary: `dyno name (default: ${DYNO_DEFAULT})` },
-    output: { kind: 'string', short: 'o', value: 'PATH', summary: 'local path for the copy' },
+    dyno: { short: 'd', value: 'DYNO', summary: `dyno name (default: ${DYNO_DEFAULT})` },
+    output: { short: 'o', value: 'PATH', summary: 'local path for the copy' },
   },
   details: 'Copies a file or folder out of a running dyno. Never overwrites local files.',
   examples: [

@@ -10,7 +10,7 @@ export default defineCommand({
   endsFlags: true,
   args: { command: { is: 'rest', summary: 'shell command to run inside the dyno (default: bash)' } },
   flags: {
-    dyno: { kind: 'string', short: 'd', value: 'DYNO', summary: `dyno name (default: ${DYNO_DEFAULT})` },
+    dyno: { short: 'd', value: 'DYNO', summary: `dyno name (default: ${DYNO_DEFAULT})` },
     env: ENV_FLAG,
     'no-tty': { kind: 'boolean', summary: 'run without a terminal' },
   },

@@ -16,8 +16,8 @@ export default defineCommand({
     path: { is: 'required', summary: 'absolute path in the container' },
   },
   flags: {
-    mode: { kind: 'string', value: 'OCTAL', summary: 'permissions (default: 444, or 555 for a program)' },
-    owner: { kind: 'string', value: 'UID:GID', summary: 'owner in the container (default: 0:0)' },
+    mode: { value: 'OCTAL', summary: 'permissions (default: 444, or 555 for a program)' },
+    owner: { value: 'UID:GID', summary: 'owner in the container (default: 0:0)' },
   },
   details: 'Stores an encrypted copy and mounts it read-only. Run the command again after editing the file.',
   examples: ['kith ps:file web nginx.conf /etc/nginx/nginx.conf'],

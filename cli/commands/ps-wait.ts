@@ -6,12 +6,8 @@ export default defineCommand({
   details:
     'If a dyno keeps crashing, fails and prints the reason. Idle dynos count as ready. During a canary, waits for the dynos of both releases.',
   flags: {
-    type: { kind: 'string', short: 't', value: 'TYPE', summary: 'wait for one process type only' },
-    timeout: {
-      kind: 'string',
-      value: 'TIME',
-      summary: 'give up after this long, such as 90s (default: 10m)',
-    },
+    type: { short: 't', value: 'TYPE', summary: 'wait for one process type only' },
+    timeout: { value: 'TIME', summary: 'give up after this long, such as 90s (default: 10m)' },
   },
   async run(context) {
     const { screen, flags } = context;

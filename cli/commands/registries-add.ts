@@ -9,12 +9,11 @@ export default defineCommand({
   args: { registry: { is: 'required', summary: 'HOST or HOST:PORT; docker.io for Docker Hub' } },
   flags: {
     username: {
-      kind: 'string',
       short: 'u',
       value: 'NAME',
       summary: 'log in; the password or token comes from a prompt or stdin',
     },
-    ca: { kind: 'string', value: 'FILE', summary: 'also trust this PEM certificate' },
+    ca: { value: 'FILE', summary: 'also trust this PEM certificate' },
     'plain-http': { kind: 'boolean', summary: 'connect without encryption' },
     shared: { kind: 'boolean', summary: 'let all users pull with these settings (admins only)' },
   },

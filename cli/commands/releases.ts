@@ -8,12 +8,7 @@ import { formatMoment } from '../lib/print/time.ts';
 export default defineCommand({
   ofApp: true,
   flags: {
-    num: {
-      kind: 'string',
-      short: 'n',
-      value: 'NUM',
-      summary: 'number of releases to show, newest first (default: 15)',
-    },
+    num: { short: 'n', value: 'NUM', summary: 'number of releases to show, newest first (default: 15)' },
   },
   async run(context) {
     const { api, screen, flags, world } = context;

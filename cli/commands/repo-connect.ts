@@ -10,14 +10,12 @@ export default defineCommand({
   args: { url: { is: 'required', summary: 'https://…, ssh://… or git@HOST:PATH' } },
   flags: {
     branch: {
-      kind: 'string',
       short: 'b',
       value: 'BRANCH',
       summary: "branch to deploy (default: the repository's default branch)",
     },
-    folder: { kind: 'string', value: 'PATH', summary: "the app's folder in a monorepo, as with builds:set" },
+    folder: { value: 'PATH', summary: "the app's folder in a monorepo, as with builds:set" },
     token: {
-      kind: 'string',
       value: 'TOKEN',
       summary: 'git host access token, used for private HTTPS repositories and commit statuses',
     },

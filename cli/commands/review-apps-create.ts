@@ -14,17 +14,8 @@ export default defineCommand({
   args: SETUP_ARGS,
   flags: {
     pipeline: PIPELINE_FLAG,
-    branch: {
-      kind: 'string',
-      short: 'b',
-      value: 'BRANCH',
-      summary: 'branch under review (default: current branch)',
-    },
-    pr: {
-      kind: 'string',
-      value: 'NUMBER',
-      summary: 'pull request number, used in the app name: `shop-pr-12`',
-    },
+    branch: { short: 'b', value: 'BRANCH', summary: 'branch under review (default: current branch)' },
+    pr: { value: 'NUMBER', summary: 'pull request number, used in the app name: `shop-pr-12`' },
     ...SETUP_FLAGS,
   },
   details:

@@ -11,16 +11,8 @@ export default defineCommand({
         'create a review app for each pull request in the connected repository (see `kith repo:connect`)',
     },
     'no-auto': { kind: 'boolean', summary: 'do not create review apps automatically' },
-    'stale-days': {
-      kind: 'string',
-      value: 'DAYS',
-      summary: 'destroy review apps after this many days without a release',
-    },
-    'base-name': {
-      kind: 'string',
-      value: 'NAME',
-      summary: 'prefix for review app names (default: the pipeline name)',
-    },
+    'stale-days': { value: 'DAYS', summary: 'destroy review apps after this many days without a release' },
+    'base-name': { value: 'NAME', summary: 'prefix for review app names (default: the pipeline name)' },
   },
   examples: ['kith review-apps:enable -p shop --stale-days 5', 'kith review-apps:enable -p shop --auto'],
   async run({ api, screen, flags }) {

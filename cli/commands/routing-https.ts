@@ -7,7 +7,7 @@ export default defineCommand({
   args: { state: { is: 'optional', summary: 'on or off; omit it to show the setting' } },
   flags: {
     off: { kind: 'boolean', fills: 'state', summary: 'serve plain HTTP again' },
-    port: { kind: 'string', value: 'PORT', summary: 'the HTTPS port that visitors use, if Kith cannot tell' },
+    port: { value: 'PORT', summary: 'the HTTPS port that visitors use, if Kith cannot tell' },
   },
   examples: ['kith routing:https on'],
   async run(context) {

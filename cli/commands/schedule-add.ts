@@ -14,24 +14,18 @@ export default defineCommand({
     command: { is: 'required', summary: 'command in quotes, or a process type of the Procfile' },
   },
   flags: {
-    'time-zone': {
-      kind: 'string',
-      value: 'ZONE',
-      summary: "such as Europe/Berlin (default: this computer's zone)",
-    },
+    'time-zone': { value: 'ZONE', summary: "such as Europe/Berlin (default: this computer's zone)" },
     'at-most-once': { kind: 'boolean', summary: 'run only if a majority of the peers agrees' },
     overlap: {
-      kind: 'string',
       value: 'POLICY',
       summary: 'if the previous run has not ended: forbid (default), allow or replace',
     },
     timeout: {
-      kind: 'string',
       value: 'DURATION',
       summary: 'stop a run after this long, such as 15m (default and maximum: 1d)',
     },
-    size: { kind: 'string', short: 's', value: 'SIZE', summary: 'dyno size' },
-    type: { kind: 'string', value: 'TYPE', summary: 'run with the volumes of this process type' },
+    size: { short: 's', value: 'SIZE', summary: 'dyno size' },
+    type: { value: 'TYPE', summary: 'run with the volumes of this process type' },
   },
   details:
     "One peer runs the command in a one-off dyno, and the output goes to the app's log. If the cluster splits, each side runs the job, unless you give --at-most-once.",

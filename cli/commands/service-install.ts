@@ -27,12 +27,8 @@ import { prepareWelcome, printWelcome } from '../lib/service/welcome.ts';
 
 export default defineCommand({
   flags: {
-    join: { kind: 'string', value: 'TOKEN', summary: 'token from `kith invite`, or - to read it from stdin' },
-    from: {
-      kind: 'string',
-      value: 'DIR',
-      summary: 'data directory to take over (default: ~/.local/share/kith, if present)',
-    },
+    join: { value: 'TOKEN', summary: 'token from `kith invite`, or - to read it from stdin' },
+    from: { value: 'DIR', summary: 'data directory to take over (default: ~/.local/share/kith, if present)' },
     ...SETTING_FLAGS,
   },
   details: `Requires root and systemd. Copies Kith to ${PROGRAM_DIR}, creates the user kith and ${DATA_DIR}, starts the agent now and at every boot, and logs you in. A new cluster also serves apps on ports 80 and 443, if they are free, and builds its stack if the host has Docker. You can run it again at any time. Dynos keep running unless a setting or the unit changes.`,

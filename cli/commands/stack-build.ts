@@ -8,7 +8,6 @@ export default defineCommand({
   },
   flags: {
     base: {
-      kind: 'string',
       value: 'REPOSITORY',
       summary: "where Debian's base image comes from (default: debian, or the last one given)",
     },

@@ -17,7 +17,6 @@ export default defineCommand({
   args: { file: { is: 'required', summary: '.tar.zst file built by scripts/stack' } },
   flags: {
     arch: {
-      kind: 'string',
       value: 'ARCH',
       summary: 'require this architecture: amd64 or arm64 (default: detect from the file)',
     },

@@ -10,24 +10,17 @@ export default defineCommand({
   flags: {
     mine: { kind: 'boolean', summary: 'create a token for yourself' },
     role: {
-      kind: 'string',
       short: 'r',
       value: 'ROLE',
       summary: 'admin, member, viewer or collaborator (default for new users: member)',
     },
-    description: { kind: 'string', short: 'd', value: 'TEXT', summary: 'what the token is for' },
+    description: { short: 'd', value: 'TEXT', summary: 'what the token is for' },
     scope: {
-      kind: 'string',
       short: 's',
       value: 'LIST',
       summary: 'global (default), identity, read, write, read-protected, write-protected',
     },
-    'expires-in': {
-      kind: 'string',
-      short: 'e',
-      value: 'TIME',
-      summary: 'lifetime in seconds, or with a unit: 15m, 1h, 30d',
-    },
+    'expires-in': { short: 'e', value: 'TIME', summary: 'lifetime in seconds, or with a unit: 15m, 1h, 30d' },
     short: { kind: 'boolean', short: 'S', summary: 'print only the token' },
   },
   details:

@@ -3,7 +3,7 @@ import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   args: { id: { is: 'required', summary: 'token id from `kith tokens --mine`' } },
-  flags: { description: { kind: 'string', short: 'd', value: 'TEXT', summary: 'what the token is for' } },
+  flags: { description: { short: 'd', value: 'TEXT', summary: 'what the token is for' } },
   async run({ api, screen, args, flags, world }) {
     const body = { description: flags.description };
     const found = await api.patch(authorizationPath(args.id), body);

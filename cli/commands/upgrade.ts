@@ -5,13 +5,9 @@ import { startUpgrade } from '../lib/upgrade/start-upgrade.ts';
 export default defineCommand({
   args: { source: { is: 'required', summary: 'package file (.tgz or .deb), or a version or tag on npm' } },
   flags: {
-    package: { kind: 'string', value: 'NAME', summary: 'name of the npm package (KITH_UPGRADE_PACKAGE)' },
-    registry: {
-      kind: 'string',
-      value: 'URL',
-      summary: "registry of that package (KITH_UPGRADE_REGISTRY; default: npm's)",
-    },
-    integrity: { kind: 'string', value: 'HASH', summary: 'require this hash: sha512-… or a SHA-256 in hex' },
+    package: { value: 'NAME', summary: 'name of the npm package (KITH_UPGRADE_PACKAGE)' },
+    registry: { value: 'URL', summary: "registry of that package (KITH_UPGRADE_REGISTRY; default: npm's)" },
+    integrity: { value: 'HASH', summary: 'require this hash: sha512-… or a SHA-256 in hex' },
     downgrade: { kind: 'boolean', summary: 'also switch hosts that run a newer version' },
     'no-wait': NO_WAIT,
   },

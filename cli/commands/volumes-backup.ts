@@ -15,13 +15,9 @@ export default defineCommand({
   ofApp: true,
   args: { name: { is: 'required', summary: 'name or id' } },
   flags: {
-    output: { kind: 'string', short: 'o', value: 'FILE', summary: 'file to write (default: NAME.tar.zst)' },
-    peer: {
-      kind: 'string',
-      value: 'PEER',
-      summary: 'store the backup on this peer instead of in a local file',
-    },
-    to: { kind: 'string', isOld: true, value: 'FILE', summary: 'the same as --output' },
+    output: { short: 'o', value: 'FILE', summary: 'file to write (default: NAME.tar.zst)' },
+    peer: { value: 'PEER', summary: 'store the backup on this peer instead of in a local file' },
+    to: { isOld: true, value: 'FILE', summary: 'the same as --output' },
   },
   details:
     'Dynos that mount the volume stop while its files are packed, and run again during the transfer. A database server that Kith runs keeps serving. The archive is not encrypted, and you can unpack it with `tar --zstd -xf FILE`. To list backups stored on peers, use `kith backups`.',

@@ -5,11 +5,7 @@ export default defineCommand({
   ofApp: true,
   args: { name: { is: 'required', summary: 'volume name within the app' } },
   flags: {
-    peer: {
-      kind: 'string',
-      value: 'PEER',
-      summary: 'peer that stores the volume (default: the peer you are connected to)',
-    },
+    peer: { value: 'PEER', summary: 'peer that stores the volume (default: the peer you are connected to)' },
   },
   details:
     'A volume is a folder that outlives dynos and releases. It is stored on one host, and dynos that mount it run on that host.',

@@ -8,12 +8,8 @@ export default defineCommand({
   ofApp: true,
   args: { name: { is: 'required', summary: 'name or id' } },
   flags: {
-    peer: {
-      kind: 'string',
-      value: 'PEER',
-      summary: 'new host (default: that of the live copy, or Kith chooses)',
-    },
-    from: { kind: 'string', value: 'BACKUP', summary: 'backup to use (default: the newest reachable copy)' },
+    peer: { value: 'PEER', summary: 'new host (default: that of the live copy, or Kith chooses)' },
+    from: { value: 'BACKUP', summary: 'backup to use (default: the newest reachable copy)' },
     confirm: confirmFlag('NAME', 'volume name, to skip the question at a terminal'),
   },
   details:

@@ -11,12 +11,8 @@ export default defineCommand({
   ofApp: true,
   args: { name: { is: 'required', summary: 'name or id' } },
   flags: {
-    peer: { kind: 'string', value: 'NAME', summary: 'host for the copy (default: Kith chooses)' },
-    failover: {
-      kind: 'string',
-      value: 'MODE',
-      summary: 'manual (the default), or auto, which needs three hosts',
-    },
+    peer: { value: 'NAME', summary: 'host for the copy (default: Kith chooses)' },
+    failover: { value: 'MODE', summary: 'manual (the default), or auto, which needs three hosts' },
     off: { kind: 'boolean', summary: 'stop copying and delete the copy' },
     verify: { kind: 'boolean', summary: 'read the volume and its copy now, and mend damaged files' },
     'no-wait': { kind: 'boolean', summary: 'return before the first copy or the verification is complete' },

@@ -15,7 +15,7 @@ export default defineCommand({
     file: { is: 'optional', summary: 'a .tar, .tar.gz or .tar.zst' },
   },
   flags: {
-    from: { kind: 'string', value: 'BACKUP', summary: 'an id from `kith backups`, instead of a file' },
+    from: { value: 'BACKUP', summary: 'an id from `kith backups`, instead of a file' },
     path: PATH_FLAG,
     confirm: confirmFlag('NAME', 'volume name, to confirm'),
   },

@@ -8,7 +8,7 @@ export default defineCommand({
     place: { is: 'required', summary: 'TYPE:/PATH, as in worker:/app/data' },
   },
   flags: {
-    with: { kind: 'string', value: 'APP', summary: 'app whose dynos mount it (default: the same app)' },
+    with: { value: 'APP', summary: 'app whose dynos mount it (default: the same app)' },
     'read-only': { kind: 'boolean', summary: 'do not let these dynos write to it' },
   },
   details:

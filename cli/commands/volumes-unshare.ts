@@ -5,7 +5,7 @@ import { parseMount, sharesPath } from '../lib/data/volumes.ts';
 export default defineCommand({
   ofApp: true,
   args: { place: { is: 'required', summary: 'TYPE:/PATH, as in worker:/app/data' } },
-  flags: { with: { kind: 'string', value: 'APP', summary: "app that mounts this app's volume" } },
+  flags: { with: { value: 'APP', summary: "app that mounts this app's volume" } },
   details: 'The volume keeps its files, and the dynos restart without it. Either app can end a share.',
   examples: ['kith volumes:unshare web:/srv -a proxy', 'kith volumes:unshare web:/srv --with proxy -a blog'],
   async run(context) {

@@ -4,7 +4,7 @@ import { printZones } from '../lib/network/zones.ts';
 export default defineCommand({
   args: { zone: { is: 'required', summary: 'zone that `kith zones:add` added' } },
   flags: {
-    user: { kind: 'string', value: 'EMAIL', summary: 'remove only this user, and keep the zone reserved' },
+    user: { value: 'EMAIL', summary: 'remove only this user, and keep the zone reserved' },
   },
   details:
     'Apps keep the domains that they have, but the DNS hook stops renewing certificates for users who lose a zone. `kith doctor` lists those domains.',

@@ -4,7 +4,6 @@ import { CliError } from './line/cli-error.ts';
 import type { FlagSpec } from './line/specs.ts';
 
 export const PERMISSIONS_FLAG = {
-  kind: 'string',
   short: 'p',
   value: 'LIST',
   summary: 'comma-separated list of view, deploy, operate, manage',

@@ -13,7 +13,7 @@ export const BACKUP_FLAGS = {
 } as const satisfies FlagSpecs;
 
 export const ONE_APP_FLAGS = {
-  app: { kind: 'string', short: 'a', value: 'APP', summary: 'only this app (default: all apps)' },
+  app: { short: 'a', value: 'APP', summary: 'only this app (default: all apps)' },
 } as const satisfies FlagSpecs;
 
 export const NO_IMAGES = 'No app runs an image from a registry. Deploy one with `kith deploy IMAGE -a APP`.';

@@ -8,15 +8,9 @@ import { CliError, UsageError } from './line/cli-error.ts';
 /** The stages in promotion order. */
 const PROMOTED: readonly Stage[] = ['development', 'staging', 'production'];
 
-export const STAGE_FLAG = {
-  kind: 'string',
-  short: 's',
-  value: 'STAGE',
-  summary: `one of ${STAGES.join(', ')}`,
-} as const;
+export const STAGE_FLAG = { short: 's', value: 'STAGE', summary: `one of ${STAGES.join(', ')}` } as const;
 
 export const PIPELINE_FLAG = {
-  kind: 'string',
   short: 'p',
   value: 'PIPELINE',
   summary: 'name or id of the pipeline',

@@ -24,11 +24,7 @@ export const SETUP_FLAGS = {
     value: 'KEY=VALUE',
     summary: 'config var to set; may be given more than once',
   },
-  version: {
-    kind: 'string',
-    value: 'VERSION',
-    summary: 'source version to show in the release (default: current commit)',
-  },
+  version: { value: 'VERSION', summary: 'source version to show in the release (default: current commit)' },
 } as const;
 
 /** A `World` for running git in the source folder. */

@@ -9,7 +9,7 @@ const command = defineCommand({
   ofApp: true,
   args: { first: { is: 'required' }, others: { is: 'rest' } },
   flags: {
-    num: { kind: 'string', short: 'n', summary: '' },
+    num: { short: 'n', summary: '' },
     tail: { kind: 'boolean', short: 't', summary: '' },
     env: { kind: 'list', short: 'e', summary: '' },
   },

@@ -14,8 +14,8 @@ import { CONSENT_FLAGS, parseKinds, planWithConsent, type ConsentOptions } from 
 import { answerQuestions, parseAnswer, type Answers } from './questions.ts';
 
 export const INSTALLATION_FLAGS = {
-  url: { kind: 'string', value: 'URL', summary: "address that users open (default: the app's URL)" },
-  mirror: { kind: 'string', value: 'REGISTRY', summary: 'pull all images from this registry' },
+  url: { value: 'URL', summary: "address that users open (default: the app's URL)" },
+  mirror: { value: 'REGISTRY', summary: 'pull all images from this registry' },
   set: { kind: 'list', value: 'KEY=VALUE', summary: 'answer a question that `kith catalogue:info` lists' },
   ...CONSENT_FLAGS,
   ...OWNER_FLAGS,

@@ -9,7 +9,6 @@ import { fileError } from '../line/file-error.ts';
 export type ListedCopy = CopyResource | (BackupResource & { readonly kind?: undefined });
 
 export const PATH_FLAG = {
-  kind: 'string',
   value: 'PATH',
   summary: "only this file or folder, from the volume's root",
 } as const;

@@ -1,6 +1,6 @@
 import type { CommandList } from './command-list.ts';
 import type { Context } from './context.ts';
-import type { ArgSpecs, ArgValues, FlagSpecs, FlagValues } from './specs.ts';
+import type { ArgSpecs, ArgValues, FlagSpec, FlagSpecs, FlagValues } from './specs.ts';
 import type { World } from './world.ts';
 
 export type CommandContext<F extends FlagSpecs = FlagSpecs, A extends ArgSpecs = ArgSpecs> = Context & {
@@ -40,6 +40,6 @@ export function defineCommand<const F extends FlagSpecs, const A extends ArgSpec
 }
 
 /** `--confirm`, which lets a script answer the question before a step that loses data. */
-export function confirmFlag(value: string, summary: string): FlagSpecs[string] & { readonly kind: 'string' } {
-  return { kind: 'string', short: 'c', value, summary };
+export function confirmFlag(value: string, summary: string): FlagSpec {
+  return { short: 'c', value, summary };
 }

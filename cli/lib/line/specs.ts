@@ -1,5 +1,6 @@
 export type FlagSpec = {
-  readonly kind: 'boolean' | 'string' | 'list';
+  /** Without a kind, the flag takes one value. A `list` may be repeated. */
+  readonly kind?: 'boolean' | 'list';
   readonly short?: string;
   /** Placeholder for the value in help, such as `NAME`. */
   readonly value?: string;
@@ -21,9 +22,9 @@ export type ArgSpec = { readonly is: 'required' | 'optional' | 'rest'; readonly 
 export type ArgSpecs = Readonly<Record<string, ArgSpec>>;
 
 export type FlagValues<F extends FlagSpecs> = {
-  readonly [Name in keyof F]: F[Name]['kind'] extends 'boolean'
+  readonly [Name in keyof F]: F[Name] extends { readonly kind: 'boolean' }
     ? boolean
-    : F[Name]['kind'] extends 'list'
+    : F[Name] extends { readonly kind: 'list' }
       ? readonly string[]
       : string | undefined;
 };
@@ -38,34 +39,18 @@ export type ArgValues<A extends ArgSpecs> = {
 
 /** Flags that every command has. */
 export const GLOBAL_FLAGS = {
-  host: {
-    kind: 'string',
-    value: 'HOST',
-    summary: 'API address of a peer: 10.0.0.2:5001, http://…, unix:/path (KITH_HOST)',
-  },
-  data: { kind: 'string', value: 'DIR', summary: 'data directory of the local agent (KITH_DATA)' },
+  host: { value: 'HOST', summary: 'API address of a peer: 10.0.0.2:5001, http://…, unix:/path (KITH_HOST)' },
+  data: { value: 'DIR', summary: 'data directory of the local agent (KITH_DATA)' },
   json: { kind: 'boolean', summary: 'print the API resource as JSON' },
   help: { kind: 'boolean', short: 'h', summary: 'show this help' },
 } as const satisfies FlagSpecs;
 
 export const APP_FLAGS = {
-  app: {
-    kind: 'string',
-    short: 'a',
-    value: 'APP',
-    summary: 'app to run the command on (KITH_APP)',
-    takes: () => true,
-  },
-  remote: {
-    kind: 'string',
-    short: 'r',
-    value: 'REMOTE',
-    summary: 'git remote of the app (default: kith)',
-  },
+  app: { short: 'a', value: 'APP', summary: 'app to run the command on (KITH_APP)', takes: () => true },
+  remote: { short: 'r', value: 'REMOTE', summary: 'git remote of the app (default: kith)' },
 } as const satisfies FlagSpecs;
 
 export const PEER_AS_FLAG = {
-  kind: 'string',
   value: 'PEER',
   fills: 'peer',
   summary: 'the same as the argument PEER',

@@ -19,19 +19,14 @@ export const ENV_FLAG = {
 
 export const ONE_OFF_FLAGS = {
   size: {
-    kind: 'string',
     short: 's',
     value: 'SIZE',
     summary: 'dyno size',
     takes: (value: string) => parseSize(value) !== null,
   },
-  type: { kind: 'string', value: 'TYPE', summary: 'prefix of the dyno name (default: run)' },
+  type: { value: 'TYPE', summary: 'prefix of the dyno name (default: run)' },
   env: ENV_FLAG,
-  'time-to-live': {
-    kind: 'string',
-    value: 'SECONDS',
-    summary: 'stop the dyno after this long (maximum: one day)',
-  },
+  'time-to-live': { value: 'SECONDS', summary: 'stop the dyno after this long (maximum: one day)' },
 } as const satisfies FlagSpecs;
 
 /** Flags shared by `run` and `run:detached`. */

@@ -18,38 +18,27 @@ export type Settings = Readonly<Record<string, string | number>>;
 
 /** The agent settings that can be given when installing. */
 export const SETTING_FLAGS = {
-  name: {
-    kind: 'string',
-    value: 'NAME',
-    summary: 'name of the host in `kith peers` (default: its hostname)',
-  },
-  domain: { kind: 'string', value: 'DOMAIN', summary: 'also serve every app as APP.DOMAIN' },
-  http: { kind: 'string', value: 'PORT', summary: "this host's own port for apps (default: 8001)" },
-  https: { kind: 'string', value: 'PORT', summary: 'second port for apps, such as 443' },
+  name: { value: 'NAME', summary: 'name of the host in `kith peers` (default: its hostname)' },
+  domain: { value: 'DOMAIN', summary: 'also serve every app as APP.DOMAIN' },
+  http: { value: 'PORT', summary: "this host's own port for apps (default: 8001)" },
+  https: { value: 'PORT', summary: 'second port for apps, such as 443' },
   'web-ports': {
-    kind: 'string',
     value: 'MODE',
     summary: "on, or off to leave the cluster's ports for apps to another program (default: on)",
   },
-  api: { kind: 'string', value: 'PORT', summary: 'port for the API (default: 5001)' },
-  mesh: { kind: 'string', value: 'PORT', summary: 'port for other peers (default: 6001)' },
-  advertise: { kind: 'string', value: 'ADDRESSES', summary: 'addresses at which other peers reach the host' },
-  runtime: { kind: 'string', value: 'RUNTIME', summary: 'auto, docker or process (default: auto)' },
+  api: { value: 'PORT', summary: 'port for the API (default: 5001)' },
+  mesh: { value: 'PORT', summary: 'port for other peers (default: 6001)' },
+  advertise: { value: 'ADDRESSES', summary: 'addresses at which other peers reach the host' },
+  runtime: { value: 'RUNTIME', summary: 'auto, docker or process (default: auto)' },
   'trust-proxy': {
-    kind: 'string',
     value: 'RANGES',
     summary: 'addresses and ranges of proxies in front of the host, or "none"',
   },
   'router-processes': {
-    kind: 'string',
     value: 'NUM',
     summary: 'number of processes that serve requests, from 1 to 16 (default: 1)',
   },
-  upgrades: {
-    kind: 'string',
-    value: 'MODE',
-    summary: 'on, or off to keep the host out of `kith upgrade` (default: on)',
-  },
+  upgrades: { value: 'MODE', summary: 'on, or off to keep the host out of `kith upgrade` (default: on)' },
 } as const satisfies FlagSpecs;
 
 export function parseSettings(flags: Partial<FlagValues<typeof SETTING_FLAGS>>): Settings {

@@ -15,12 +15,7 @@ import { existsLocally, isConfined } from './confinement.ts';
 
 export const PROJECT_FLAGS = {
   file: { kind: 'list', short: 'f', value: 'FILE', summary: 'Compose file; repeat to merge several' },
-  'project-name': {
-    kind: 'string',
-    short: 'p',
-    value: 'NAME',
-    summary: "project (default: the folder's name)",
-  },
+  'project-name': { short: 'p', value: 'NAME', summary: "project (default: the folder's name)" },
   'env-file': { kind: 'list', value: 'FILE', summary: 'file with variables (default: .env)' },
 } as const satisfies FlagSpecs;
 

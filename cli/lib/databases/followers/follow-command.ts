@@ -20,9 +20,9 @@ export function followCommand(engine: Engine): Command {
   const { topic } = ENGINE_NAMES[engine];
   return defineCommand({
     flags: {
-      peer: { kind: 'string', value: 'NAME', summary: 'host for the follower (default: Kith chooses)' },
+      peer: { value: 'NAME', summary: 'host for the follower (default: Kith chooses)' },
       off: { kind: 'boolean', summary: 'remove the follower' },
-      timeout: { kind: 'string', value: 'TIME', summary: 'stop waiting after this long (default: 1h)' },
+      timeout: { value: 'TIME', summary: 'stop waiting after this long (default: 1h)' },
       ...SERVER_FLAGS,
     },
     details:

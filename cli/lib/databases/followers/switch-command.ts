@@ -14,7 +14,7 @@ export function switchCommand(engine: Engine): Command {
   const { topic, provider } = ENGINE_NAMES[engine];
   return defineCommand({
     flags: {
-      peer: { kind: 'string', value: 'NAME', summary: "host of the new primary (default: the follower's)" },
+      peer: { value: 'NAME', summary: "host of the new primary (default: the follower's)" },
       confirm: confirmFlag('APP', 'name of the server app, to accept a loss of writes'),
     },
     details:
