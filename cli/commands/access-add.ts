@@ -16,11 +16,10 @@ export default defineCommand({
       user: args.user,
       ...(flags.permissions === undefined ? {} : { permissions: parseList(flags.permissions) }),
     };
-    const added = await screen.progress(
+    await screen.finalStep(
       `Adding ${screen.paintErr.green(args.user)} to ${screen.app(await context.app())}`,
       () => api.post(path, { ...body, permissions: unchecked(body.permissions) }),
       (row) => `done, ${namesOf(row)}`,
     );
-    if (screen.isJson) screen.json(added);
   },
 });

@@ -8,10 +8,9 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args } = context;
     const path = await context.appPath(`/collaborators/${encodeURIComponent(args.user)}`);
-    const removed = await screen.progress(
+    await screen.finalStep(
       `Removing ${screen.paintErr.green(args.user)} from ${screen.app(await context.app())}`,
       () => api.delete(path),
     );
-    if (screen.isJson) screen.json(removed);
   },
 });

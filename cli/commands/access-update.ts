@@ -17,11 +17,10 @@ export default defineCommand({
     }
     const permissions = parseList(flags.permissions);
     const path = await context.appPath(`/collaborators/${encodeURIComponent(args.user)}`);
-    const updated = await screen.progress(
+    await screen.finalStep(
       `Updating ${screen.paintErr.green(args.user)} on ${screen.app(await context.app())}`,
       () => api.patch(path, { permissions: unchecked(permissions) }),
       (row) => `done, ${namesOf(row)}`,
     );
-    if (screen.isJson) screen.json(updated);
   },
 });

@@ -12,7 +12,7 @@ export default defineCommand({
     const { api, screen, args, flags } = context;
     const app = await context.app();
     const addon = await api.get(`/addons/${encodeURIComponent(args.addon)}`);
-    const attachment = await screen.progress(
+    await screen.finalStep(
       `Attaching ${screen.paintErr.cyan(addon.name)} to ${screen.app(app)}`,
       () =>
         api.post('/addon-attachments', {
@@ -23,6 +23,5 @@ export default defineCommand({
         }),
       ({ name }) => `done, as ${name}`,
     );
-    if (screen.isJson) screen.json(attachment);
   },
 });

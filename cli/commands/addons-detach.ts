@@ -14,10 +14,9 @@ export default defineCommand({
       () => api.get('/addon-attachments'),
       (each) => each.app.name === app && each.name === args.attachment.toUpperCase(),
     );
-    const detached = await screen.progress(
+    await screen.finalStep(
       `Detaching ${screen.paintErr.cyan(name)} (${addon.name}) from ${screen.app(app)}`,
       () => api.delete(`/addon-attachments/${id}`),
     );
-    if (screen.isJson) screen.json(detached);
   },
 });

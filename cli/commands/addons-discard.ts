@@ -9,9 +9,8 @@ export default defineCommand({
     'Deletes the copy in the trash. Its file is removed from disk within a day. If the database could not be copied to the trash, the database itself is dropped.',
   async run({ api, screen, args, flags, world }) {
     await confirm(world, args.addon, flags.confirm, `This permanently deletes all data of ${args.addon}`);
-    const gone = await screen.progress(`Removing the data of ${screen.paintErr.cyan(args.addon)}`, () =>
+    await screen.finalStep(`Removing the data of ${screen.paintErr.cyan(args.addon)}`, () =>
       api.delete(trashPath(args.addon)),
     );
-    if (screen.isJson) screen.json(gone);
   },
 });

@@ -8,10 +8,8 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args } = context;
     const app = await context.app();
-    const transfer = await screen.progress(
-      `Transferring ${screen.app(app)} to ${screen.paintErr.green(args.user)}`,
-      () => api.post('/account/app-transfers', { app, recipient: args.user }),
+    await screen.finalStep(`Transferring ${screen.app(app)} to ${screen.paintErr.green(args.user)}`, () =>
+      api.post('/account/app-transfers', { app, recipient: args.user }),
     );
-    if (screen.isJson) screen.json(transfer);
   },
 });

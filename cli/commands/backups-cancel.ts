@@ -5,11 +5,10 @@ export default defineCommand({
   args: { schedule: { is: 'required', summary: 'id of the schedule, from `kith backups`' } },
   details: 'The backup counts as failed. The next one starts at its scheduled time.',
   async run({ api, screen, args }) {
-    const result = await screen.progress(
+    await screen.finalStep(
       'Cancelling the backup',
       () => api.post(`${backupSchedulePath(args.schedule)}/cancel`),
       ({ cancelled }) => (cancelled ? 'done' : 'no reachable host reports one'),
     );
-    if (screen.isJson) screen.json(result);
   },
 });

@@ -5,9 +5,8 @@ export default defineCommand({
   args: { schedule: { is: 'required', summary: 'id from `kith backups`' } },
   details: 'Existing backups stay until you delete them with `kith backups:destroy`.',
   async run({ api, screen, args }) {
-    const ended = await screen.progress(`Ending the schedule ${args.schedule}`, () =>
+    await screen.finalStep(`Ending the schedule ${args.schedule}`, () =>
       api.delete(backupSchedulePath(args.schedule)),
     );
-    if (screen.isJson) screen.json(ended);
   },
 });

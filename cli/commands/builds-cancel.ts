@@ -9,10 +9,9 @@ export default defineCommand({
     const { api, screen, args } = context;
     const path = await context.appPath('/builds');
     const id = args.build ?? underWay(await api.get(path));
-    const build = await screen.progress(`Cancelling the build ${id}`, () =>
+    await screen.finalStep(`Cancelling the build ${id}`, () =>
       api.delete(`${path}/${encodeURIComponent(id)}`),
     );
-    if (screen.isJson) screen.json(build);
   },
 });
 

@@ -6,9 +6,8 @@ export default defineCommand({
   async run(context) {
     const { api, screen } = context;
     const path = await context.appPath('/build-cache');
-    const gone = await screen.progress(`Clearing the build cache of ${screen.app(await context.app())}`, () =>
+    await screen.finalStep(`Clearing the build cache of ${screen.app(await context.app())}`, () =>
       api.delete(path),
     );
-    if (screen.isJson) screen.json(gone);
   },
 });

@@ -3,7 +3,6 @@ import { defineCommand } from '../lib/line/command.ts';
 export default defineCommand({
   details: 'Wildcard certificates are no longer renewed. Other domains return to HTTP-01.',
   async run({ api, screen }) {
-    const acme = await screen.progress('Removing the DNS hook', () => api.delete('/kith/acme/dns'));
-    if (screen.isJson) screen.json(acme);
+    await screen.finalStep('Removing the DNS hook', () => api.delete('/kith/acme/dns'));
   },
 });

@@ -13,9 +13,6 @@ export default defineCommand({
     const app = await context.app();
     const { id, name } = await findCert(api, app, flags.name);
     await confirm(world, [app, name], flags.confirm, `This removes the certificate ${name} of ⬢ ${app}`);
-    const removed = await screen.progress(`Removing ${name} from ${screen.app(app)}`, () =>
-      api.delete(certsPath(app, id)),
-    );
-    if (screen.isJson) screen.json(removed);
+    await screen.finalStep(`Removing ${name} from ${screen.app(app)}`, () => api.delete(certsPath(app, id)));
   },
 });

@@ -63,10 +63,9 @@ export default defineCommand({
 async function turnOff(context: Context, type: string): Promise<void> {
   const { api, screen } = context;
   const app = await context.app();
-  const reply = await screen.progress(`Turning off health checks for ${type} of ${screen.app(app)}`, () =>
+  await screen.finalStep(`Turning off health checks for ${type} of ${screen.app(app)}`, () =>
     api.put(checkPath(app, type), { enabled: false }),
   );
-  if (screen.isJson) screen.json(reply);
 }
 
 function parseHeader(text: string): readonly [string, string] {

@@ -10,7 +10,6 @@ export default defineCommand({
     const { api, args, screen } = context;
     const { type, tag } = parseTypeTag(args.image);
     const path = `/kith${await context.appPath(`/registry/tags/${type}:${tag}`)}` as const;
-    const removed = await screen.progress(`Removing the tag ${type}:${tag}`, () => api.delete(path));
-    if (screen.isJson) screen.json(removed);
+    await screen.finalStep(`Removing the tag ${type}:${tag}`, () => api.delete(path));
   },
 });

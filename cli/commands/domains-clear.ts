@@ -7,15 +7,11 @@ export default defineCommand({
   async run(context) {
     const { api, screen } = context;
     const appPath = await context.appPath();
-    const removed = await screen.progress(
-      `Removing all domains from ${screen.app(await context.app())}`,
-      async () => {
-        const custom = (await listDomains(api, appPath)).filter(({ kind }) => kind === 'custom');
-        const gone: DomainResource[] = [];
-        for (const { id } of custom) gone.push(await api.delete(`${appPath}/domains/${id}`));
-        return gone;
-      },
-    );
-    if (screen.isJson) screen.json(removed);
+    await screen.finalStep(`Removing all domains from ${screen.app(await context.app())}`, async () => {
+      const custom = (await listDomains(api, appPath)).filter(({ kind }) => kind === 'custom');
+      const gone: DomainResource[] = [];
+      for (const { id } of custom) gone.push(await api.delete(`${appPath}/domains/${id}`));
+      return gone;
+    });
   },
 });

@@ -6,10 +6,9 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args } = context;
     const path = await context.appPath(`/domains/${encodeURIComponent(args.hostname)}`);
-    const domain = await screen.progress(
+    await screen.finalStep(
       `Removing ${screen.paintErr.green(args.hostname)} from ${screen.app(await context.app())}`,
       () => api.delete(path),
     );
-    if (screen.isJson) screen.json(domain);
   },
 });

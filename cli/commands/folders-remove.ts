@@ -6,9 +6,8 @@ export default defineCommand({
   details: 'The files stay where they are.',
   async run({ api, args, flags, screen }) {
     const host = flags.peer === undefined ? '' : (`/peers/${encodeURIComponent(flags.peer)}` as const);
-    const removed = await screen.progress(`Removing ${args.name}`, () =>
+    await screen.finalStep(`Removing ${args.name}`, () =>
       api.delete(`/kith/folders/${encodeURIComponent(args.name)}${host}`),
     );
-    if (screen.isJson) screen.json(removed);
   },
 });

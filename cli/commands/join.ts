@@ -8,11 +8,10 @@ export default defineCommand({
   examples: ['kith join TOKEN', 'ssh pi kith invite | kith join -'],
   async run({ api, screen, args, world }) {
     const token = await readInvite(args.token, world);
-    const cluster = await screen.progress(
+    await screen.finalStep(
       'Joining',
       (update) => joinCluster(api, token, world, update),
       ({ name, members }) => `done, ${name} has ${members.length} peers`,
     );
-    if (screen.isJson) screen.json(cluster);
   },
 });

@@ -15,9 +15,8 @@ export default defineCommand({
       throw new UsageError('No role specified', 'Use --role admin, member, viewer or collaborator');
     }
     const path = await teamPath(api, '/members');
-    const member = await screen.progress(`Adding ${screen.paintErr.green(args.user)} as ${role}`, () =>
+    await screen.finalStep(`Adding ${screen.paintErr.green(args.user)} as ${role}`, () =>
       api.put(path, { email: args.user, role: unchecked(role) }),
     );
-    if (screen.isJson) screen.json(member);
   },
 });

@@ -15,10 +15,8 @@ export default defineCommand({
       throw new UsageError('No role specified', 'Use --role admin, member, viewer or collaborator');
     }
     const path = await teamPath(api, '/members');
-    const member = await screen.progress(
-      `Setting the role of ${screen.paintErr.green(args.user)} to ${role}`,
-      () => api.patch(path, { email: args.user, role: unchecked(role) }),
+    await screen.finalStep(`Setting the role of ${screen.paintErr.green(args.user)} to ${role}`, () =>
+      api.patch(path, { email: args.user, role: unchecked(role) }),
     );
-    if (screen.isJson) screen.json(member);
   },
 });

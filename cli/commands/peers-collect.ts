@@ -7,13 +7,12 @@ export default defineCommand({
   details:
     'Deletes slugs, layers and build output that are no longer needed by any release you can roll back to. Agents also do this automatically every ten minutes.',
   async run({ api, screen, args }) {
-    const collected = await screen.progress(
+    await screen.finalStep(
       'Collecting garbage',
       () => api.post('/kith/collections', args.peer === undefined ? undefined : { peer: args.peer }),
       ({ removed_bytes, kept_bytes, kept_blobs }) =>
         `done, ${mebibytes(removed_bytes)} freed; ${kept_blobs} blobs kept (${mebibytes(kept_bytes)})`,
     );
-    if (screen.isJson) screen.json(collected);
   },
 });
 

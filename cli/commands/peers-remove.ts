@@ -24,9 +24,8 @@ export default defineCommand({
         `To continue with the live copy of ${name} afterwards, run \`kith volumes:recover ${name} -a ${app}\``,
       );
     await confirm(world, peer.name, flags.confirm, what);
-    const removed = await screen.progress(`Removing ${peer.name}`, () =>
+    await screen.finalStep(`Removing ${peer.name}`, () =>
       api.delete(peerPath(peer.id), flags.force ? { force: true } : undefined),
     );
-    if (screen.isJson) screen.json(removed);
   },
 });

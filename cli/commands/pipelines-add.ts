@@ -11,9 +11,8 @@ export default defineCommand({
     const { api, screen, args, flags } = context;
     const app = await context.app();
     const stage = stageFor(flags.stage, app);
-    const made = await screen.progress(`Adding ${screen.app(app)} to ${args.pipeline} as ${stage}`, () =>
+    await screen.finalStep(`Adding ${screen.app(app)} to ${args.pipeline} as ${stage}`, () =>
       api.post('/pipeline-couplings', { app, pipeline: args.pipeline, stage }),
     );
-    if (screen.isJson) screen.json(made);
   },
 });

@@ -5,9 +5,8 @@ export default defineCommand({
   args: { pipeline: { is: 'required', summary: 'name or id' } },
   details: "The pipeline's apps are not affected.",
   async run({ api, screen, args }) {
-    const gone = await screen.progress(`Destroying the pipeline ${args.pipeline}`, () =>
+    await screen.finalStep(`Destroying the pipeline ${args.pipeline}`, () =>
       api.delete(pipelinePath(args.pipeline)),
     );
-    if (screen.isJson) screen.json(gone);
   },
 });

@@ -12,9 +12,8 @@ export default defineCommand({
       () => api.get('/pipeline-couplings'),
       (each) => each.app.name === app,
     );
-    const gone = await screen.progress(`Removing ${screen.app(app)} from ${pipeline.name}`, () =>
+    await screen.finalStep(`Removing ${screen.app(app)} from ${pipeline.name}`, () =>
       api.delete(`/pipeline-couplings/${id}`),
     );
-    if (screen.isJson) screen.json(gone);
   },
 });

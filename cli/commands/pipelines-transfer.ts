@@ -12,9 +12,8 @@ export default defineCommand({
   async run({ api, screen, args, flags, world }) {
     const { id, name } = await findPipeline(api, mustPipelineFlag(flags.pipeline));
     await confirm(world, name, flags.confirm, `This transfers the pipeline ${name} to ${args.owner}`);
-    const done = await screen.progress(`Transferring ${name} to ${args.owner}`, () =>
+    await screen.finalStep(`Transferring ${name} to ${args.owner}`, () =>
       api.post('/pipeline-transfers', { pipeline: { id }, new_owner: { id: args.owner, type: 'user' } }),
     );
-    if (screen.isJson) screen.json(done);
   },
 });

@@ -12,9 +12,8 @@ export default defineCommand({
     const app = await context.app();
     const stage = stageFor(flags.stage, app);
     const { id } = await couplingOf(api, app);
-    const made = await screen.progress(`Changing ${screen.app(app)} to ${stage}`, () =>
+    await screen.finalStep(`Changing ${screen.app(app)} to ${stage}`, () =>
       api.patch(`/pipeline-couplings/${id}`, { stage }),
     );
-    if (screen.isJson) screen.json(made);
   },
 });

@@ -6,9 +6,8 @@ export default defineCommand({
   flags: { confirm: confirmFlag('ID', 'provider id, to confirm') },
   async run({ api, screen, args, flags, world }) {
     await confirm(world, args.provider, flags.confirm, `This removes the add-on provider ${args.provider}`);
-    const provider = await screen.progress(`Removing ${args.provider}`, () =>
+    await screen.finalStep(`Removing ${args.provider}`, () =>
       api.delete(`/kith/providers/${encodeURIComponent(args.provider)}`),
     );
-    if (screen.isJson) screen.json(provider);
   },
 });

@@ -22,9 +22,8 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags } = context;
     const app = await context.app();
-    const reply = await screen.progress(`Pinning ${args.type} of ${screen.app(app)} to ${args.peer}`, () =>
+    await screen.finalStep(`Pinning ${args.type} of ${screen.app(app)} to ${args.peer}`, () =>
       api.put(rulePath(app, args.type, 'pin'), { peer: args.peer, devices: flags.device }),
     );
-    if (screen.isJson) screen.json(reply);
   },
 });

@@ -10,8 +10,7 @@ export default defineCommand({
     const app = screen.app(await context.app());
     const path = await context.appPath(pathOf(target));
     const what = target === undefined ? 'dynos' : `${target}${target.includes('.') ? ' dyno' : ' dynos'}`;
-    const reply = await screen.progress(`Restarting ${what} on ${app}`, () => api.delete(path));
-    if (screen.isJson) screen.json(reply);
+    await screen.finalStep(`Restarting ${what} on ${app}`, () => api.delete(path));
   },
 });
 

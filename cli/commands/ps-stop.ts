@@ -13,9 +13,8 @@ export default defineCommand({
     const { api, screen, args } = context;
     const kind = args.dyno.includes('.') ? 'dynos' : 'formations';
     const path = await context.appPath(`/${kind}/${encodeURIComponent(args.dyno)}/actions/stop`);
-    const reply = await screen.progress(`Stopping ${args.dyno} on ${screen.app(await context.app())}`, () =>
+    await screen.finalStep(`Stopping ${args.dyno} on ${screen.app(await context.app())}`, () =>
       api.post(path),
     );
-    if (screen.isJson) screen.json(reply);
   },
 });

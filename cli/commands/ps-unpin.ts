@@ -8,9 +8,8 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args } = context;
     const app = await context.app();
-    const reply = await screen.progress(`Unpinning ${args.type} of ${screen.app(app)}`, () =>
+    await screen.finalStep(`Unpinning ${args.type} of ${screen.app(app)}`, () =>
       api.delete(rulePath(app, args.type, 'pin')),
     );
-    if (screen.isJson) screen.json(reply);
   },
 });

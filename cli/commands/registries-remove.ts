@@ -8,7 +8,6 @@ export default defineCommand({
     'Deployed images keep running. The sealed password stays in the history of the ledger, so revoke it at the registry too.',
   async run({ api, screen, args, flags }) {
     const path = registryPath(args.registry, flags.shared);
-    const removed = await screen.progress(`Removing ${args.registry}`, () => api.delete(path));
-    if (screen.isJson) screen.json(removed);
+    await screen.finalStep(`Removing ${args.registry}`, () => api.delete(path));
   },
 });

@@ -13,9 +13,6 @@ export default defineCommand({
       throw new UsageError(`Expected skip-ci=on or skip-ci=off, got "${args.setting}"`);
     const path = `/kith${await context.appPath('/repository')}` as const;
     const label = `Setting ${args.setting} for ${screen.app(await context.app())}`;
-    const repository = await screen.progress(label, () =>
-      api.patch(path, { skip_ci: args.setting === 'skip-ci=on' }),
-    );
-    if (screen.isJson) screen.json(repository);
+    await screen.finalStep(label, () => api.patch(path, { skip_ci: args.setting === 'skip-ci=on' }));
   },
 });

@@ -6,9 +6,8 @@ export default defineCommand({
     const { api, screen } = context;
     const app = await context.app();
     const { id } = await api.get(await context.appPath('/review-app'));
-    const gone = await screen.progress(`Destroying the review app ${screen.app(app)}`, () =>
+    await screen.finalStep(`Destroying the review app ${screen.app(app)}`, () =>
       api.delete(`/review-apps/${id}`),
     );
-    if (screen.isJson) screen.json(gone);
   },
 });

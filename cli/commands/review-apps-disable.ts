@@ -6,9 +6,8 @@ export default defineCommand({
   details: 'Existing review apps are kept.',
   async run({ api, screen, flags }) {
     const pipeline = mustPipelineFlag(flags.pipeline);
-    const config = await screen.progress(`Disabling review apps for ${pipeline}`, () =>
+    await screen.finalStep(`Disabling review apps for ${pipeline}`, () =>
       api.delete(pipelinePath(pipeline, '/review-app-config')),
     );
-    if (screen.isJson) screen.json(config);
   },
 });

@@ -20,13 +20,12 @@ export default defineCommand({
     const days = flags['stale-days'];
     if (days !== undefined && !/^[1-9]\d{0,2}$/.test(days))
       throw new UsageError(`Expected 1 to 999 days, got "${days}"`, 'Example: --stale-days 5');
-    const config = await screen.progress(`Enabling review apps for ${pipeline}`, () =>
+    await screen.finalStep(`Enabling review apps for ${pipeline}`, () =>
       api.post(pipelinePath(pipeline, '/review-app-config'), {
         ...(days === undefined ? {} : { destroy_stale_apps: true, stale_days: Number(days) }),
         ...(flags.auto || flags['no-auto'] ? { automatic_review_apps: flags.auto } : {}),
         ...(flags['base-name'] === undefined ? {} : { base_name: flags['base-name'] }),
       }),
     );
-    if (screen.isJson) screen.json(config);
   },
 });

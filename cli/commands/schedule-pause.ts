@@ -7,7 +7,6 @@ export default defineCommand({
     const { api, screen } = context;
     const path = `/kith${await context.appPath('/job-pause')}` as const;
     const label = `Pausing the scheduled jobs of ${screen.app(await context.app())}`;
-    const result = await screen.progress(label, () => api.put(path, { paused: true }));
-    if (screen.isJson) screen.json(result);
+    await screen.finalStep(label, () => api.put(path, { paused: true }));
   },
 });

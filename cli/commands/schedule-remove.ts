@@ -9,11 +9,10 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args } = context;
     const path = await jobsPath(context, args.job);
-    const job = await screen.progress(
+    await screen.finalStep(
       `Removing a job from ${screen.app(await context.app())}`,
       () => api.delete(path),
       (removed) => `done, ${jobName(removed)}`,
     );
-    if (screen.isJson) screen.json(job);
   },
 });

@@ -16,7 +16,6 @@ export default defineCommand({
       return;
     }
     const path = `/kith/tokens/${encodeURIComponent(args.id)}` as const;
-    const token = await screen.progress(`Revoking ${args.id}`, () => api.delete(path));
-    if (screen.isJson) screen.json(token);
+    await screen.finalStep(`Revoking ${args.id}`, () => api.delete(path));
   },
 });

@@ -14,9 +14,6 @@ export default defineCommand({
     if (file === undefined) throw new UsageError(`Expected key=FILE, got "${args.setting}"`);
     // Parsing here keeps a private key that was named by mistake on this computer.
     const key = parseSigningKey(readWhole(resolve(world.cwd, file)).toString());
-    const upgrade = await screen.progress(`Pinning ${keyFingerprint(key)}`, () =>
-      api.put('/kith/upgrade/key', { key }),
-    );
-    if (screen.isJson) screen.json(upgrade);
+    await screen.finalStep(`Pinning ${keyFingerprint(key)}`, () => api.put('/kith/upgrade/key', { key }));
   },
 });

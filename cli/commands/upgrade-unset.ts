@@ -6,7 +6,6 @@ export default defineCommand({
   examples: ['kith upgrade:unset key'],
   async run({ api, args, screen }) {
     if (args.name !== 'key') throw new UsageError(`Unknown setting "${args.name}". Available settings: key`);
-    const upgrade = await screen.progress('Removing the pinned key', () => api.delete('/kith/upgrade/key'));
-    if (screen.isJson) screen.json(upgrade);
+    await screen.finalStep('Removing the pinned key', () => api.delete('/kith/upgrade/key'));
   },
 });

@@ -13,9 +13,8 @@ export default defineCommand({
     const { api, screen, args, flags, world } = context;
     const app = await context.app();
     await confirm(world, args.backup, flags.confirm, `This deletes the backup ${args.backup} of ⬢ ${app}`);
-    const given = await screen.progress(`Destroying backup ${args.backup} of ${screen.app(app)}`, () =>
+    await screen.finalStep(`Destroying backup ${args.backup} of ${screen.app(app)}`, () =>
       api.delete(backupsPath(app, args.backup)),
     );
-    if (screen.isJson) screen.json(given);
   },
 });

@@ -13,7 +13,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags } = context;
     const app = await context.app();
-    const volume = await screen.progress(
+    await screen.finalStep(
       `Creating volume ${screen.paintErr.cyan(args.name)} on ${screen.app(app)}`,
       () =>
         api.post(volumesPath(app), {
@@ -22,6 +22,5 @@ export default defineCommand({
         }),
       ({ peer }) => `done, on ${peer.name}`,
     );
-    if (screen.isJson) screen.json(volume);
   },
 });

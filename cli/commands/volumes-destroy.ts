@@ -14,9 +14,8 @@ export default defineCommand({
     const app = await context.app();
     const { id, name } = await api.get(volumesPath(app, args.name));
     await confirm(world, name, flags.confirm, `This destroys the volume ${name} of ⬢ ${app}`);
-    const destroyed = await screen.progress(`Destroying ${name} of ${screen.app(app)}`, () =>
+    await screen.finalStep(`Destroying ${name} of ${screen.app(app)}`, () =>
       api.delete(volumesPath(app, id)),
     );
-    if (screen.isJson) screen.json(destroyed);
   },
 });

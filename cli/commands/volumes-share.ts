@@ -21,10 +21,9 @@ export default defineCommand({
     const { api, screen, args, flags } = context;
     const app = await context.app();
     const body = { ...parseMount(args.place), app: flags.with, read_only: flags['read-only'] };
-    const share = await screen.progress(
+    await screen.finalStep(
       `Mounting ${screen.paintErr.cyan(args.name)} at ${args.place} on ${screen.app(flags.with ?? app)}`,
       () => api.post(`${volumesPath(app, args.name)}/shares`, body),
     );
-    if (screen.isJson) screen.json(share);
   },
 });

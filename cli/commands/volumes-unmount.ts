@@ -8,10 +8,8 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args } = context;
     const app = await context.app();
-    const volume = await screen.progress(
-      `Unmounting ${screen.paintErr.cyan(args.name)} on ${screen.app(app)}`,
-      () => api.patch(volumesPath(app, args.name), { mount: null }),
+    await screen.finalStep(`Unmounting ${screen.paintErr.cyan(args.name)} on ${screen.app(app)}`, () =>
+      api.patch(volumesPath(app, args.name), { mount: null }),
     );
-    if (screen.isJson) screen.json(volume);
   },
 });

@@ -4,9 +4,8 @@ export async function setMaintenance(context: Context, maintenance: boolean): Pr
   const { api, screen } = context;
   const app = await context.app();
   const path = await context.appPath();
-  const changed = await screen.progress(
+  await screen.finalStep(
     `${maintenance ? 'Enabling' : 'Disabling'} maintenance mode for ${screen.app(app)}`,
     () => api.patch(path, { maintenance }),
   );
-  if (screen.isJson) screen.json(changed);
 }

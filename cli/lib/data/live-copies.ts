@@ -87,9 +87,8 @@ export async function setWarning(
 ): Promise<void> {
   const { api, screen } = context;
   const app = await context.app();
-  const volume = await screen.progress(
+  await screen.finalStep(
     `Turning ${warn ? 'on' : 'off'} the warning that ${name} of ${screen.app(app)} has no copy on another host`,
     () => api.patch(`${volumesPath(app, name)}/settings`, { warn }),
   );
-  if (screen.isJson) screen.json(volume);
 }

@@ -12,9 +12,8 @@ export async function changeSetting(
   { provider, name }: ArgValues<typeof SETTING_ARGS>,
   value: string | null,
 ): Promise<void> {
-  const changed = await screen.progress(
+  await screen.finalStep(
     `${value === null ? 'Unsetting' : 'Setting'} ${name} of ${screen.paintErr.cyan(provider)}`,
     () => api.patch(`/kith/providers/${encodeURIComponent(provider)}`, { settings: { [name]: value } }),
   );
-  if (screen.isJson) screen.json(changed);
 }

@@ -53,11 +53,9 @@ export function rotateCommand(kind: typeof POSTGRESQL): Command {
     async run(context) {
       const { api, screen, args } = context;
       const addon = await findDatabase(api, kind, args.addon, () => context.app());
-      const rotated = await screen.progress(
-        `Rotating the credentials of ${screen.paintErr.cyan(addon.name)}`,
-        () => api.post(`/kith/addons/${addon.id}/actions/rotate`),
+      await screen.finalStep(`Rotating the credentials of ${screen.paintErr.cyan(addon.name)}`, () =>
+        api.post(`/kith/addons/${addon.id}/actions/rotate`),
       );
-      if (screen.isJson) screen.json(rotated);
     },
   });
 }

@@ -120,6 +120,16 @@ export class Screen {
       throw error;
     }
   }
+
+  /** Like `progress`, for the step that ends a command. With `--json`, prints the result of `work`. */
+  async finalStep<T>(
+    label: string,
+    work: (update: UpdateProgress) => Promise<T>,
+    done?: (result: T) => string,
+  ): Promise<void> {
+    const result = await this.progress(label, work, done);
+    if (this.isJson) this.json(result);
+  }
 }
 
 class ProgressLine {
