@@ -12,13 +12,10 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags } = context;
     const path = await context.appPath('/collaborators');
-    const body = {
-      user: args.user,
-      ...(flags.permissions === undefined ? {} : { permissions: parseList(flags.permissions) }),
-    };
+    const permissions = flags.permissions === undefined ? undefined : parseList(flags.permissions);
     await screen.finalStep(
       `Adding ${screen.paintErr.green(args.user)} to ${screen.app(await context.app())}`,
-      () => api.post(path, { ...body, permissions: unchecked(body.permissions) }),
+      () => api.post(path, { user: args.user, permissions: unchecked(permissions) }),
       (row) => `done, ${namesOf(row)}`,
     );
   },

@@ -18,8 +18,8 @@ export default defineCommand({
         api.post('/addon-attachments', {
           addon: { name: addon.name },
           app: { name: app },
-          ...(flags.as === undefined ? {} : { name: flags.as }),
-          ...(flags.confirm === undefined ? {} : { confirm: flags.confirm }),
+          name: flags.as,
+          confirm: flags.confirm,
         }),
       ({ name }) => `done, as ${name}`,
     );

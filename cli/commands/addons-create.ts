@@ -31,8 +31,8 @@ export default defineCommand({
           plan: { name: args.plan },
           config: parseOptions(args.options),
           ...(flags.as === undefined ? {} : { attachment: { name: flags.as } }),
-          ...(flags.name === undefined ? {} : { name: flags.name }),
-          ...(flags.confirm === undefined ? {} : { confirm: flags.confirm }),
+          name: flags.name,
+          confirm: flags.confirm,
         });
         const waits = flags.wait || server !== null;
         return waits && addon.state === 'provisioning' ? untilProvisioned(api, world, addon) : addon;

@@ -19,9 +19,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags, world } = context;
     const app = await context.app();
-    const pair = readPair(args.crt, args.key);
-    const title = flags['display-name'];
-    const body = title === undefined ? pair : { ...pair, display_name: title };
+    const body = { ...readPair(args.crt, args.key), display_name: flags['display-name'] };
     const cert = await screen.progress(`Adding a certificate to ${screen.app(app)}`, () =>
       api.post(certsPath(app), body),
     );

@@ -24,7 +24,7 @@ export default defineCommand({
       api.post(pipelinePath(pipeline, '/review-app-config'), {
         ...(days === undefined ? {} : { destroy_stale_apps: true, stale_days: Number(days) }),
         ...(flags.auto || flags['no-auto'] ? { automatic_review_apps: flags.auto } : {}),
-        ...(flags['base-name'] === undefined ? {} : { base_name: flags['base-name'] }),
+        base_name: flags['base-name'],
       }),
     );
   },

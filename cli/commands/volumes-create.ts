@@ -18,7 +18,7 @@ export default defineCommand({
       () =>
         api.post(volumesPath(app), {
           name: args.name,
-          ...(flags.peer === undefined ? {} : { peer: flags.peer }),
+          peer: flags.peer,
         }),
       ({ peer }) => `done, on ${peer.name}`,
     );
