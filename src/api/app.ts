@@ -8,6 +8,7 @@ import { regionRef, STACK_NAME, stackRef } from './stack.ts';
 import type { NamedResource } from './stack.ts';
 import { uuidOf } from './ids.ts';
 import { isoTime } from './time.ts';
+import { currentRelease } from '../ledger/releases/current-release.ts';
 
 export type AppRef = { readonly id: string; readonly name: string };
 
@@ -104,8 +105,4 @@ export function liveApps(view: View): readonly App[] {
 /** The stack of the app's current release. */
 export function runningStack(app: App): string {
   return currentRelease(app)?.slug?.stack ?? STACK_NAME;
-}
-
-function currentRelease(app: App) {
-  return app.current === null ? undefined : app.releases.get(app.current);
 }

@@ -6,7 +6,6 @@ import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import { isSingleton } from '../ledger/apps/placement-rules.ts';
 import { FORMAT_WITH_FOLLOWERS } from '../ledger/format.ts';
-import type { Release } from '../ledger/releases/release-types.ts';
 import type { View } from '../ledger/view.ts';
 import { mountedBy, sharesFrom } from '../ledger/volumes/shares.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
@@ -15,6 +14,7 @@ import { runsStack } from '../stacks.ts';
 import { olderMembers } from '../upgraded.ts';
 import { SERVER_COMMAND } from './takes-orders.ts';
 import { writerOf } from '../ledger/volumes/holders.ts';
+import { currentSlug } from '../ledger/releases/current-release.ts';
 
 /** A follower whose data does not fit reports a problem, and is replaced. */
 const DISK_MIB_MIN = 512;
@@ -22,7 +22,7 @@ const DISK_MIB_MIN = 512;
 /** Why the server cannot have a follower on any host. Completes "It has no follower because …". */
 export function whyUnfit(view: View, app: App, { id, mount, recovery }: Volume): string | null {
   if (mount === null) return 'its volume is not mounted';
-  if (slugOf(app)?.processTypes[mount.type] !== SERVER_COMMAND)
+  if (currentSlug(app)?.processTypes[mount.type] !== SERVER_COMMAND)
     return 'its scripts are older or were changed';
   if (recovery !== undefined) return 'its recovery is not finished';
   if (app.pins.has(mount.type)) return `"${mount.type}" is pinned to a host`;
@@ -91,7 +91,7 @@ export function witnessHosts(peers: readonly PeerStatus[]): readonly PeerId[] {
 }
 
 function obstacle(host: PeerFacts, primary: PeerFacts, app: App, { mount }: Volume): string | null {
-  const stack = slugOf(app)?.stack;
+  const stack = currentSlug(app)?.stack;
   const size = mount === null ? undefined : app.formation.get(mount.type)?.size;
   const needMiB = size === undefined ? 0 : sizeOf(size).memoryMiB;
   if (host.arch !== primary.arch) return `is ${host.arch}, not ${primary.arch}`;
@@ -115,8 +115,4 @@ function unusedMiB(host: PeerFacts, app: App): number {
 
 function knowsFollowers({ format = 1 }: PeerFacts): boolean {
   return format >= FORMAT_WITH_FOLLOWERS;
-}
-
-function slugOf(app: App): Release['slug'] | undefined {
-  return app.current === null ? undefined : app.releases.get(app.current)?.slug;
 }

@@ -55,10 +55,6 @@ export function mayServeRedis(app: App, type: ProcessType): boolean {
   return serverVolume(app)?.replication?.engine !== 'postgresql';
 }
 
-export function serverSlug({ current, releases }: App): SlugRef | null {
-  return current === null ? null : (releases.get(current)?.slug ?? null);
-}
-
 export function takesOrders(slug: SlugRef | null): boolean {
   return slug?.processTypes[SERVER_TYPE] === SERVER_COMMAND;
 }

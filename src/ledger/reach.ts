@@ -7,6 +7,7 @@ import { slugKey } from './releases/type-images.ts';
 import type { Backup } from './volumes/volume-types.ts';
 import { canaryRelease } from './traffic/canary-dynos.ts';
 import { SLUGS_IN_REACH } from './releases/recent.ts';
+import { currentRelease } from './releases/current-release.ts';
 
 /** Backups kept per volume name: a week of daily backups. A recreated volume continues its predecessor's series. */
 export const BACKUPS_IN_REACH = 7;
@@ -15,7 +16,7 @@ export const DUMP_KEPT_MS = 7 * 24 * 3_600_000;
 
 /** The slugs kept for rollback, including the current one and the canary's. */
 export function slugsInReach(app: App): readonly SlugRef[] {
-  const current = app.current === null ? undefined : app.releases.get(app.current);
+  const current = currentRelease(app);
   const slugs = new Map<string, SlugRef>();
   // Many failed releases may follow the current one, so add its slug first.
   if (current?.slug) slugs.set(slugKey(current.slug), current.slug);

@@ -5,6 +5,7 @@ import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import { isCanaryIndex } from '../ledger/traffic/canary-dynos.ts';
 import { reportedSleep } from '../reports/reported-sleep.ts';
+import { currentSlug } from '../ledger/releases/current-release.ts';
 
 export type ProcessHealth = {
   readonly type: ProcessType;
@@ -18,7 +19,7 @@ export type ProcessHealth = {
 
 /** Compares an app's formation with what runs. Dynos keep serving while their agent restarts. */
 export function processHealth(app: App, statuses: readonly PeerStatus[]): readonly ProcessHealth[] {
-  const slug = app.current === null ? null : app.releases.get(app.current)?.slug;
+  const slug = currentSlug(app);
   const isAsleep = reportedSleep(app, statuses) !== null;
   const running = statuses
     .filter(

@@ -16,6 +16,7 @@ import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts
 import { diskTrouble, volumeRoomMiB } from '../limits/disk-need.ts';
 import { runsStack } from '../stacks.ts';
 import { mirrorStatus } from './mirror-status.ts';
+import { currentSlug } from '../ledger/releases/current-release.ts';
 
 type Peers = readonly PeerStatus[];
 type User = { readonly app: App; readonly type: ProcessType };
@@ -119,7 +120,7 @@ export function misfitFor(users: readonly User[], host: PeerFacts, isShared: boo
   if (host.runtimeDown !== undefined) return 'cannot start dynos';
   let needMiB = 0;
   for (const { app, type } of users) {
-    const whole = app.current === null ? null : app.releases.get(app.current)?.slug;
+    const whole = currentSlug(app);
     if (whole == null) continue;
     const { arch, format, stack } = slugFor(whole, type);
     if (arch !== 'any' && arch !== host.arch)

@@ -23,6 +23,7 @@ import { replicatedFor } from '../ledger/volumes/roles.ts';
 import { seatSlots } from './seat-slots.ts';
 import { sidecarsOf, withNetwork } from './shared-networks.ts';
 import { sidecarTypes } from '../ledger/containers/network-mode.ts';
+import { currentRelease } from '../ledger/releases/current-release.ts';
 
 type Made = { readonly members: View['members']; readonly slots: readonly WantedSlot[] };
 type Chunk = { readonly apps: readonly App[]; readonly ids: ReadonlySet<AppId>; made?: Made };
@@ -91,7 +92,7 @@ function isSameList(a: readonly unknown[], b: readonly unknown[]): boolean {
 }
 
 function slotsOfApp(view: View, app: App): readonly WantedSlot[] {
-  const release = app.current === null ? undefined : app.releases.get(app.current);
+  const release = currentRelease(app);
   if (app.destroyed || release === undefined || isRestoring(app)) return [];
   const canary = canaryRelease(app);
   const slots: WantedSlot[] = [];

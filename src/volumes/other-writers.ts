@@ -5,6 +5,7 @@ import type { SlugRef } from '../ledger/releases/release-types.ts';
 import { slugFor } from '../ledger/releases/type-images.ts';
 import type { View } from '../ledger/view.ts';
 import { mountedBy, sharesFrom } from '../ledger/volumes/shares.ts';
+import { currentSlug } from '../ledger/releases/current-release.ts';
 
 /** A dyno that is about to start, with the slug of its release. */
 export type Starter = { readonly app: App; readonly type: string; readonly slug: SlugRef | null };
@@ -30,8 +31,4 @@ function userOf({ app, type, slug }: Starter): string {
   if (slug === null) return 'unknown';
   const rules = containerRulesOf(app, type, slug);
   return rules === null ? 'dyno' : JSON.stringify([slugFor(slug, type).id, rules.user, rules.mayBeRoot]);
-}
-
-function currentSlug({ current, releases }: App): SlugRef | null {
-  return current === null ? null : (releases.get(current)?.slug ?? null);
 }

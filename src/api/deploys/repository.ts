@@ -14,6 +14,7 @@ import { nameApp } from '../../text/name-app.ts';
 import type { Outcome } from '../../ledger/releases/outcomes/outcome-types.ts';
 import { shownDeploy, type ShownDeploy } from '../../ledger/repositories/shown-deploy.ts';
 import type { FoundRepository } from '../../ledger/repositories/repository-duties.ts';
+import { currentRelease } from '../../ledger/releases/current-release.ts';
 
 /** The names that a repository's secrets are sealed under. */
 export const REPOSITORY_TOKEN = 'repository token';
@@ -93,7 +94,7 @@ export function repositoryResource(
 }
 
 function replacement(app: App, deploy: ShownDeploy | null): Pick<RepositoryResource, 'replaced_by'> {
-  const current = app.current === null ? undefined : app.releases.get(app.current);
+  const current = currentRelease(app);
   if (deploy?.status !== 'deployed' || current === undefined) return {};
   const commit = current.slug?.commit ?? null;
   const canary = canaryRelease(app);

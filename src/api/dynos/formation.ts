@@ -9,6 +9,7 @@ import { isoTime } from '../time.ts';
 import { quantityOf } from '../../ledger/apps/placement-rules.ts';
 import type { PlacementRules } from './placement-rules.ts';
 import type { CanaryResource } from '../deploys/traffic.ts';
+import { currentRelease } from '../../ledger/releases/current-release.ts';
 
 export type FormationResource = PlacementRules & {
   readonly id: string;
@@ -64,7 +65,7 @@ export function quantityUpdate(quantity: number | string | undefined): {
 }
 
 function commands(app: App): ReadonlyMap<ProcessType, string> {
-  const release = app.current === null ? undefined : app.releases.get(app.current);
+  const release = currentRelease(app);
   // A map, because a process type may be called `constructor`.
   return new Map(Object.entries(release?.slug?.processTypes ?? {}) as [ProcessType, string][]);
 }

@@ -3,7 +3,7 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import type { HealthCheck, Probe } from '../../ledger/health-checks/check-types.ts';
 import { checksOf, type TypeChecks } from '../../ledger/health-checks/checks-of.ts';
 import { RELEASE_TYPE } from '../../ledger/releases/release-status.ts';
-import type { SlugRef } from '../../ledger/releases/release-types.ts';
+import { currentSlug } from '../../ledger/releases/current-release.ts';
 
 /** Has one of `path`, `command` and `uptime`. */
 type ProbeFields = {
@@ -34,18 +34,14 @@ export type HealthChecksResource = {
 
 /** One entry for each process type that is deployed or has a setting. */
 export function healthChecksOf(app: App): readonly HealthChecksResource[] {
-  const types = new Set([...Object.keys(slugOf(app)?.processTypes ?? {}), ...app.checks.keys()]);
+  const types = new Set([...Object.keys(currentSlug(app)?.processTypes ?? {}), ...app.checks.keys()]);
   types.delete(RELEASE_TYPE);
   return [...types].sort().map((type) => healthChecksResource(app, type as ProcessType));
 }
 
 export function healthChecksResource(app: App, type: ProcessType): HealthChecksResource {
-  const { source, checks } = checksOf(app, slugOf(app), type);
+  const { source, checks } = checksOf(app, currentSlug(app), type);
   return { type, source, has_setting: app.checks.has(type), checks: checks.map(checkResource) };
-}
-
-function slugOf({ current, releases }: App): SlugRef | null {
-  return current === null ? null : (releases.get(current)?.slug ?? null);
 }
 
 function checkResource(check: HealthCheck): CheckResource {

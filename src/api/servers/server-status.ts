@@ -10,8 +10,9 @@ import { dynosByApp } from '../../reports/dynos-by-app.ts';
 import { diskTrouble } from '../../limits/disk-need.ts';
 import { peerRef } from '../peer-names.ts';
 import type { CopyStatus, ServerStatus } from './status-types.ts';
-import { serverSlug, takesOrders } from '../../databases/servers.ts';
+import { takesOrders } from '../../databases/servers.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
+import { currentSlug } from '../../ledger/releases/current-release.ts';
 
 export type Server = { readonly engine: Engine; readonly app: App; readonly volume: Volume };
 
@@ -52,7 +53,7 @@ export function serverStatus(view: View, peers: readonly PeerStatus[], server: S
     ...(rejects && { rejects_writes: true }),
     why_down: isOpen ? whyRejects : whyDown(server, hosts),
     follows,
-    needs_update: !takesOrders(serverSlug(app)),
+    needs_update: !takesOrders(currentSlug(app)),
     epoch: roles?.epoch ?? null,
     cause: roles?.cause ?? null,
     ...hosts,

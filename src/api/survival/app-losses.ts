@@ -10,6 +10,7 @@ import { misfitFor } from '../../mirrors/mirror-hosts.ts';
 import { dynosByApp } from '../../reports/dynos-by-app.ts';
 import type { WatchedServer } from '../servers/watched-servers.ts';
 import { liveCopyOf } from './live-copy.ts';
+import { currentSlug } from '../../ledger/releases/current-release.ts';
 
 export type Scene = {
   readonly view: View;
@@ -26,7 +27,7 @@ type Need = readonly [host: PeerId, whyStops: string | null];
 
 /** The hosts whose death would interrupt the app, each with the worst outcome. */
 export function appLosses(scene: Scene, app: App): ReadonlyMap<PeerId, string | null> {
-  const slug = app.current === null ? null : app.releases.get(app.current)?.slug;
+  const slug = currentSlug(app);
   const types = [...app.formation.values()].filter(
     ({ type, quantity }) => quantity > 0 && slug?.processTypes[type] !== undefined,
   );

@@ -7,17 +7,10 @@ import type { Sealed, UserEmail } from '../../ledger/values.ts';
 import type { View } from '../../ledger/view.ts';
 import { lostWith } from '../../ledger/volumes/lost-volume.ts';
 import { sameUser } from '../../rights.ts';
-import {
-  isOpen,
-  PASSWORD_VAR,
-  primaryDyno,
-  PROVIDER_VAR,
-  SERVER_TYPE,
-  serverSlug,
-  serverVolume,
-} from '../servers.ts';
+import { isOpen, PASSWORD_VAR, primaryDyno, PROVIDER_VAR, SERVER_TYPE, serverVolume } from '../servers.ts';
 import type { ServerAppState } from './setup-types.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
+import { currentSlug } from '../../ledger/releases/current-release.ts';
 
 export type Outlook = {
   readonly view: View;
@@ -36,7 +29,7 @@ export function serverAppState(
   app: App,
   { view, peers, user, version, nameOf, open }: Outlook,
 ): ServerAppState {
-  const [volume, slug] = [serverVolume(app), serverSlug(app)];
+  const [volume, slug] = [serverVolume(app), currentSlug(app)];
   const formation = app.formation.get(SERVER_TYPE) ?? null;
   const configVar = (key: string): string | null => {
     const value = app.config.get(key)?.value ?? null;

@@ -3,9 +3,10 @@ import { liveAddons } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { SlugRef } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { followCommand, SERVER_TYPE, serverSlug, serverVolume, takesOrders } from '../servers.ts';
+import { followCommand, SERVER_TYPE, serverVolume, takesOrders } from '../servers.ts';
 import { SERVER_COMMAND } from '../takes-orders.ts';
 import { engineOfOlderScripts } from './older-scripts.ts';
+import { currentSlug } from '../../ledger/releases/current-release.ts';
 
 /** Rejects a slug that could damage a database server's data. Other apps may release any slug. */
 export function mustSuitData(view: View, app: App, slug: SlugRef): void {
@@ -27,7 +28,7 @@ export function mustSuitData(view: View, app: App, slug: SlugRef): void {
 /** Scripts that take orders also let new databases sort with ICU. */
 function mayUseIcu(view: View, app: App): boolean {
   const first = app.recent.slugs.findLast(({ slug }) => takesOrders(slug));
-  if (first === undefined || !takesOrders(serverSlug(app))) return false;
+  if (first === undefined || !takesOrders(currentSlug(app))) return false;
   return liveAddons(view).some(
     ({ service, createdAt }) => service === 'kith-postgresql' && createdAt >= first.hlc.ms,
   );

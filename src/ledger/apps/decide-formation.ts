@@ -16,6 +16,7 @@ import { SLEEPING_SIZE } from './autosleep.ts';
 import { isSingleton, QUANTITY_MAX } from './placement-rules.ts';
 import { canaryIndexes } from '../traffic/canary-dynos.ts';
 import { isFollowerIndex } from '../volumes/roles.ts';
+import { currentSlug } from '../releases/current-release.ts';
 
 /** Writes one op for each process type that changes. */
 export function scaleFormation(
@@ -150,7 +151,7 @@ function entryOf(app: App, type: ProcessType): { quantity: number; size: string 
 }
 
 function mustDeclaredType(app: App, type: string): ProcessType {
-  const slug = app.current === null ? null : (app.releases.get(app.current)?.slug ?? null);
+  const slug = currentSlug(app);
   if (slug === null || !Object.hasOwn(slug.processTypes, type)) throw noSuchType(type);
   return type as ProcessType;
 }

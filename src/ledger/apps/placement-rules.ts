@@ -1,6 +1,7 @@
 import type { ProcessType } from '../../ids.ts';
 import type { SlugRef } from '../releases/release-types.ts';
 import type { App } from './app-types.ts';
+import { currentRelease } from '../releases/current-release.ts';
 
 /** Agents of earlier formats ignore pins and singletons. */
 export const RULES_FORMAT = 4;
@@ -12,7 +13,7 @@ export const DEVICE_PATTERN = /^\/dev(\/[\w#+:=@-][\w#+.:=@,-]*)+$/;
 
 /** A user's explicit choice overrides the app.json of the current release. */
 export function isSingleton(app: App, type: ProcessType): boolean {
-  const release = app.current === null ? undefined : app.releases.get(app.current);
+  const release = currentRelease(app);
   return app.singletons.get(type) ?? release?.slug?.setup?.formation[type]?.singleton === true;
 }
 

@@ -3,6 +3,7 @@ import type { App } from '../apps/app-types.ts';
 import { slugFor } from '../releases/type-images.ts';
 import { listens } from '../apps/generation.ts';
 import { ANY_PORT } from './group-types.ts';
+import { currentSlug } from '../releases/current-release.ts';
 
 const HTTP_PORT = 80;
 
@@ -32,7 +33,7 @@ export function anyPortOf(app: App, type: ProcessType): readonly ServicePort[] {
 }
 
 function imagePorts(app: App, type: ProcessType): readonly number[] {
-  const slug = app.current === null ? null : app.releases.get(app.current)?.slug;
+  const slug = currentSlug(app);
   if (slug?.format !== 'image') return [];
   const main = app.containers.get(type)?.settings.port;
   return [...(slugFor(slug, type).exposed ?? []), ...(main === undefined ? [] : [main])];

@@ -5,6 +5,7 @@ import { digest } from '../codec.ts';
 import type { Job, JobSpec } from './job-types.ts';
 import type { Release } from '../releases/release-types.ts';
 import { fromValues } from '../../collections/from-values.ts';
+import { currentRelease } from '../releases/current-release.ts';
 
 /** Apps are immutable, and the scheduler asks every second. */
 const known = new WeakMap<App, readonly Job[]>();
@@ -60,7 +61,7 @@ export function jobsSince(
 
 /** An entry keeps its id, and so its history, for as long as successive releases have it. */
 function deployedJobs(app: App): readonly Job[] {
-  const current = app.current === null ? undefined : app.releases.get(app.current);
+  const current = currentRelease(app);
   if (current?.slug?.jobs === undefined) return [];
   return current.slug.jobs.map((spec) => {
     const key = jobKey(spec);

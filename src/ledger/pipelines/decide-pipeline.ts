@@ -13,6 +13,7 @@ import { configKeyOf } from './fold-pipelines.ts';
 import type { PipelineState } from './fold-pipelines.ts';
 import { promotionRequest } from './pipeline-types.ts';
 import type { Pipeline } from './pipeline-types.ts';
+import { currentRelease } from '../releases/current-release.ts';
 
 const NAME_PATTERN = /^[a-z][a-z0-9-]{2,29}$/;
 const TARGETS_MAX = 100;
@@ -99,7 +100,7 @@ export function createPromotion(
   if (fold.view.promotions.has(promotion)) return [];
   const { pipeline } = mustPipeline(fold, id);
   const app = mustMemberOf(fold, pipeline, source);
-  const release = app.current === null ? undefined : app.releases.get(app.current);
+  const release = currentRelease(app);
   if (release === undefined || release.slug === null) {
     throw refused(app, 'it has no code yet', 'Deploy it first: git push kith main');
   }

@@ -1,6 +1,7 @@
 import type { ProcessType } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Protocol, Publication } from './published-types.ts';
+import { currentSlug } from '../releases/current-release.ts';
 
 /**
  * The dyno's port for the first outside port, or null for its $PORT. By default, a single port goes to the $PORT of a
@@ -8,7 +9,7 @@ import type { Protocol, Publication } from './published-types.ts';
  */
 export function insideOf(app: App, { inside, first, count }: Publication): number | null {
   if (inside !== null) return inside;
-  const slug = app.current === null ? null : app.releases.get(app.current)?.slug;
+  const slug = currentSlug(app);
   return count > 1 || slug?.format === 'image' ? first : null;
 }
 

@@ -4,13 +4,13 @@ import { mayReturnUnaided, planSwitch } from '../../api/servers/plan-switch.ts';
 import { isScaledToZero } from '../../api/servers/server-status.ts';
 import type { WatchedServer } from '../../api/servers/watched-servers.ts';
 import { hostCount } from '../../api/survival/live-copy.ts';
-import { serverSlug } from '../../databases/servers.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { View } from '../../ledger/view.ts';
 import type { NamedServer, WayOut } from '../kinds/databases.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
+import { currentSlug } from '../../ledger/releases/current-release.ts';
 
 /** The versions of `services/redis` (see `outside/server-scripts.ts`) that give Redis no right to replay transactions. */
 const LOSSY_SCRIPTS = /^(fe540eba|4819c98b|43969641|b29514df|04f7255f|fab18f09|d65437d8)/;
@@ -51,7 +51,7 @@ function* flawsOf(server: WatchedServer): Generator<Problem> {
     yield problem('database_damaged', { ...named(server), copy, why: primary.problem, whole });
   }
   // An update restarts the server, so an admin chooses the time.
-  if (LOSSY_SCRIPTS.test(serverSlug(server.app)?.commit ?? ''))
+  if (LOSSY_SCRIPTS.test(currentSlug(server.app)?.commit ?? ''))
     yield problem('database_scripts_unsafe', named(server));
 }
 

@@ -1,5 +1,4 @@
 import { mustFindApp } from '../../../../src/api/app.ts';
-import { serverSlug } from '../../../../src/databases/servers.ts';
 import { RESERVE_MIB, scratchMiB } from '../../../../src/history/rollback-room.ts';
 import { SEGMENT_BYTES } from '../../../../src/history/wal.ts';
 import type { Replay } from '../../../../src/interfaces/history.ts';
@@ -9,6 +8,7 @@ import type { Running } from '../../program.ts';
 import { dumpInScratch } from '../../scratch-dyno.ts';
 import { startBesideServer } from '../../server-dyno.ts';
 import { rolesOf } from '../postgres-roles.ts';
+import { currentSlug } from '../../../../src/ledger/releases/current-release.ts';
 
 /** Runs `services/backups/rollback`. */
 export async function* replayInScratch(
@@ -21,7 +21,7 @@ export async function* replayInScratch(
   const then = span.release === null ? undefined : app.releases.get(span.release);
   // Only the stack from before an upgrade has the old major version.
   const release =
-    then === undefined || then.slug?.stack === serverSlug(app)?.stack ? {} : { release: then.id };
+    then === undefined || then.slug?.stack === currentSlug(app)?.stack ? {} : { release: then.id };
   const request = {
     app: server,
     type: 'rollback',
