@@ -6,7 +6,7 @@ import { compareStamps } from '../hlc.ts';
 import type { FoldOp, OpOf } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
 import type { UserEmail } from '../values.ts';
-import { writeRegister } from '../register.ts';
+import { writtenBy } from '../register.ts';
 import type { Register } from '../register.ts';
 import type { AccessBody, Invite, Token } from './access-types.ts';
 
@@ -60,8 +60,7 @@ export function applyAccess(state: AccessState, op: FoldOp, body: TokenBody): Ac
       return { ...state, changes: new Map(state.changes).set(body.token, changes) };
     }
     case 'user.set': {
-      const write = { id: op.id, hlc: op.hlc, value: body.role };
-      const register = writeRegister(state.users.get(body.user), write, op.parents);
+      const register = writtenBy(op, state.users.get(body.user), body.role);
       const users = new Map(state.users).set(body.user, register);
       if (body.role !== null) return { ...state, users };
       const count = (state.removals.get(body.user) ?? 0) + 1;
@@ -69,10 +68,8 @@ export function applyAccess(state: AccessState, op: FoldOp, body: TokenBody): Ac
     }
     case 'token.revoke':
       return { ...state, revoked: new Set([...state.revoked, body.token]) };
-    case 'key.rotate': {
-      const write = { id: op.id, hlc: op.hlc, value: body.key };
-      return { ...state, dataKey: writeRegister(state.dataKey, write, op.parents) };
-    }
+    case 'key.rotate':
+      return { ...state, dataKey: writtenBy(op, state.dataKey, body.key) };
     default:
       return assertNever(body);
   }
@@ -80,11 +77,11 @@ export function applyAccess(state: AccessState, op: FoldOp, body: TokenBody): Ac
 
 function changeToken(
   changes: TokenChanges,
-  { id, hlc, parents }: FoldOp,
+  op: FoldOp,
   { description, hash, expiresAt }: OpOf<'token.update'>['body'],
 ): TokenChanges {
   const written = <T>(register: Register<T>, value: T | undefined): Register<T> =>
-    value === undefined ? register : writeRegister(register, { id, hlc, value }, parents);
+    value === undefined ? register : writtenBy(op, register, value);
   return {
     description: written(changes.description, description),
     hash: written(changes.hash, hash),

@@ -1,7 +1,7 @@
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
 import type { UserEmail } from '../values.ts';
-import { writeRegister } from '../register.ts';
+import { writtenBy } from '../register.ts';
 import type { Register } from '../register.ts';
 import type { Collaborator } from './access-types.ts';
 
@@ -14,8 +14,7 @@ export function applyCollaborator(
   op: FoldOp,
   { user, permissions }: CollaboratorBody,
 ): CollaboratorsState {
-  const write = { id: op.id, hlc: op.hlc, value: permissions };
-  return new Map(state).set(user, writeRegister(state.get(user), write, op.parents));
+  return new Map(state).set(user, writtenBy(op, state.get(user), permissions));
 }
 
 /** The current collaborators, without removed ones. */

@@ -5,7 +5,7 @@ import { digest } from '../codec.ts';
 import { compareStamps } from '../hlc.ts';
 import type { FoldOp, OpOf } from '../fold-op.ts';
 import type { Sealed } from '../values.ts';
-import { writeRegister } from '../register.ts';
+import { writtenBy } from '../register.ts';
 import type { Register, Write } from '../register.ts';
 import type { Addon, AddonBody, AddonSettlement, AddonState, StoredDump } from './addon-types.ts';
 import { rotationOf } from './rotation.ts';
@@ -51,8 +51,7 @@ const NEW: AddonRegisters = {
 
 export function applyAddon(before: AddonRegisters = NEW, op: FoldOp, body: AddonBody): AddonRegisters {
   const state = { ...before, updatedAt: Math.max(before.updatedAt, op.hlc.ms) };
-  const write = <T>(register: Register<T>, value: T): Register<T> =>
-    writeRegister(register, { id: op.id, hlc: op.hlc, value }, op.parents);
+  const write = <T>(register: Register<T>, value: T): Register<T> => writtenBy(op, register, value);
   switch (body.kind) {
     case 'addon.create': {
       const { created } = state;

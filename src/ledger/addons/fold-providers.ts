@@ -1,5 +1,5 @@
 import type { FoldOp } from '../fold-op.ts';
-import { writeRegister } from '../register.ts';
+import { writtenBy } from '../register.ts';
 import type { Register } from '../register.ts';
 import type { Provider, ProviderBody } from './provider-types.ts';
 
@@ -10,8 +10,8 @@ export type ProvidersState = ReadonlyMap<
 >;
 
 export function applyProvider(state: ProvidersState, op: FoldOp, body: ProviderBody): ProvidersState {
-  const write = { id: op.id, hlc: op.hlc, value: body.kind === 'provider.set' ? body : null };
-  return new Map(state).set(body.provider, writeRegister(state.get(body.provider), write, op.parents));
+  const value = body.kind === 'provider.set' ? body : null;
+  return new Map(state).set(body.provider, writtenBy(op, state.get(body.provider), value));
 }
 
 export function toProviders(state: ProvidersState): ReadonlyMap<string, Provider> {

@@ -2,7 +2,7 @@ import type { PeerId } from '../../ids.ts';
 import { compareStamps } from '../hlc.ts';
 import { parentsFirst } from '../fold-op.ts';
 import type { FoldOp, OpOf } from '../fold-op.ts';
-import { headsOf, writeRegister } from '../register.ts';
+import { headsOf, writtenBy } from '../register.ts';
 import type { Register } from '../register.ts';
 import type { Member } from './cluster-types.ts';
 
@@ -90,11 +90,7 @@ class Court {
   }
 
   #write(peer: PeerId, op: MemberOp): void {
-    const register = writeRegister(
-      this.#registers.get(peer),
-      { id: op.id, hlc: op.hlc, value: op.body },
-      op.parents,
-    );
+    const register = writtenBy(op, this.#registers.get(peer), op.body);
     this.#registers.set(peer, register);
     const winner = register[0];
     if (winner === undefined) return;

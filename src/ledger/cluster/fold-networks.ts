@@ -1,6 +1,6 @@
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
-import { writeRegister } from '../register.ts';
+import { writtenBy } from '../register.ts';
 import type { Register } from '../register.ts';
 
 /** Whether user-supplied URLs may point to a network: one register for each network that was ever allowed. */
@@ -8,11 +8,10 @@ export type NetworksState = ReadonlyMap<string, Register<boolean>>;
 
 export function applyNetwork(
   state: NetworksState,
-  { id, hlc, parents }: FoldOp,
+  op: FoldOp,
   { network, isAllowed }: OpBodyOf<'network.allow'>,
 ): NetworksState {
-  const write = { id, hlc, value: isAllowed };
-  return new Map(state).set(network, writeRegister(state.get(network), write, parents));
+  return new Map(state).set(network, writtenBy(op, state.get(network), isAllowed));
 }
 
 /** The currently allowed networks, sorted. */

@@ -1,6 +1,6 @@
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
-import { writeRegister } from '../register.ts';
+import { writtenBy } from '../register.ts';
 import type { Register } from '../register.ts';
 import type { Stack, StackOrder } from './cluster-types.ts';
 
@@ -10,8 +10,7 @@ export type StackOrderState = Register<StackOrder | null>;
 type StackBody = OpBodyOf<'stack.set'>;
 
 export function applyStack(state: StacksState, op: FoldOp, body: StackBody): StacksState {
-  const write = { id: op.id, hlc: op.hlc, value: body };
-  return new Map(state).set(body.arch, writeRegister(state.get(body.arch), write, op.parents));
+  return new Map(state).set(body.arch, writtenBy(op, state.get(body.arch), body));
 }
 
 export function toStacks(state: StacksState): ReadonlyMap<string, Stack> {

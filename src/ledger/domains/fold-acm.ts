@@ -2,7 +2,7 @@ import type { OpId } from '../../ids.ts';
 import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
-import { writeRegister } from '../register.ts';
+import { writtenBy } from '../register.ts';
 import type { Register } from '../register.ts';
 import type { Acm, AcmBody, AcmDomain, AcmFailure, Acme, AcmeChallenge, AcmeSettings } from './acm-types.ts';
 
@@ -24,29 +24,28 @@ export type AcmAppBody = Exclude<AcmBody, AcmeBody>;
 export const NO_ACM: AcmState = { on: [], domains: new Map() };
 const NEW_DOMAIN: AcmDomainState = { challenges: [], failure: [] };
 
-export function applyAcme(state: AcmeState, { id, hlc, parents }: FoldOp, body: AcmeBody): AcmeState {
+export function applyAcme(state: AcmeState, op: FoldOp, body: AcmeBody): AcmeState {
   const { kind: _, ...value } = body;
-  return writeRegister(state, { id, hlc, value }, parents);
+  return writtenBy(op, state, value);
 }
 
 export function toAcme([latest]: AcmeState): Acme | null {
   return latest === undefined ? null : { ...latest.value, by: latest.id, setAt: latest.hlc.ms };
 }
 
-export function applyAcm(state: AcmState, { id, hlc, parents }: FoldOp, body: AcmAppBody): AcmState {
-  const write = <T>(value: T) => ({ id, hlc, value });
+export function applyAcm(state: AcmState, op: FoldOp, body: AcmAppBody): AcmState {
   switch (body.kind) {
     case 'acm.set':
-      return { ...state, on: writeRegister(state.on, write(body.on), parents) };
+      return { ...state, on: writtenBy(op, state.on, body.on) };
     case 'acme.challenge':
       return change(state, body.domain, ({ challenges, ...rest }) => ({
         ...rest,
-        challenges: writeRegister(challenges, write(body.challenges), parents),
+        challenges: writtenBy(op, challenges, body.challenges),
       }));
     case 'acm.fail':
       return change(state, body.domain, ({ failure, ...rest }) => ({
         ...rest,
-        failure: writeRegister(failure, write(body.failure), parents),
+        failure: writtenBy(op, failure, body.failure),
       }));
     default:
       return assertNever(body);

@@ -2,7 +2,7 @@ import type { CertId } from '../../ids.ts';
 import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
-import { writeRegister } from '../register.ts';
+import { writtenBy } from '../register.ts';
 import type { Register } from '../register.ts';
 import type { Cert, CertBody, CertContent } from './cert-types.ts';
 import { withEntries } from '../../collections/bucket-map.ts';
@@ -30,7 +30,6 @@ export function applyCert(
   op: FoldOp,
   body: CertBody | OpBodyOf<'domain.update'>,
 ): CertsState {
-  const { id, hlc, parents } = op;
   switch (body.kind) {
     case 'cert.set': {
       const { name, displayName, chain, key, facts, acm = null } = body;
@@ -39,11 +38,7 @@ export function applyCert(
     case 'cert.remove':
       return write(state, body.cert, op, null);
     case 'domain.update': {
-      const register = writeRegister(
-        state.ofDomains.get(body.domain),
-        { id, hlc, value: body.cert },
-        parents,
-      );
+      const register = writtenBy(op, state.ofDomains.get(body.domain), body.cert);
       return { ...state, ofDomains: withEntries(state.ofDomains, [[body.domain, register]]) };
     }
     default:
@@ -51,15 +46,10 @@ export function applyCert(
   }
 }
 
-function write(
-  state: CertsState,
-  cert: CertId,
-  { id, hlc, parents }: FoldOp,
-  value: CertWrite | null,
-): CertsState {
+function write(state: CertsState, cert: CertId, op: FoldOp, value: CertWrite | null): CertsState {
   const known = state.certs.get(cert);
-  const writes = writeRegister(known?.writes, { id, hlc, value }, parents);
-  const createdAt = Math.min(known?.createdAt ?? Infinity, hlc.ms);
+  const writes = writtenBy(op, known?.writes, value);
+  const createdAt = Math.min(known?.createdAt ?? Infinity, op.hlc.ms);
   return { ...state, certs: new Map(state.certs).set(cert, { createdAt, writes }) };
 }
 

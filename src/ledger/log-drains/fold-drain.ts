@@ -2,7 +2,7 @@ import type { AddonId, LogDrainId } from '../../ids.ts';
 import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
 import type { Sealed } from '../values.ts';
-import { writeRegister } from '../register.ts';
+import { writtenBy } from '../register.ts';
 import type { Register } from '../register.ts';
 import type { LogDrain, LogDrainBody } from './drain-types.ts';
 
@@ -22,13 +22,12 @@ export type LogDrainState = {
 const NEW: LogDrainState = { added: [], createdAt: Infinity, removed: false };
 
 export function applyLogDrain(state: LogDrainState = NEW, op: FoldOp, body: LogDrainBody): LogDrainState {
-  const { id, hlc, parents } = op;
   switch (body.kind) {
     case 'drain.add': {
       const { token, url, addon, hasRules = false } = body;
       const value = { token, url, addon, hasRules };
-      const added = writeRegister(state.added, { id, hlc, value }, parents);
-      return { ...state, added, createdAt: Math.min(state.createdAt, hlc.ms) };
+      const added = writtenBy(op, state.added, value);
+      return { ...state, added, createdAt: Math.min(state.createdAt, op.hlc.ms) };
     }
     case 'drain.remove':
       return { ...state, removed: true };

@@ -4,7 +4,7 @@ import { assignNames } from '../names.ts';
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
 import type { Sealed, UserEmail } from '../values.ts';
-import { writeRegister } from '../register.ts';
+import { writtenBy } from '../register.ts';
 import type { Register } from '../register.ts';
 import type { Pipeline, PipelineBody, Promotion, ReviewSettings, Stage } from './pipeline-types.ts';
 
@@ -67,24 +67,24 @@ export function applyPipeline(state: PipelinesState, op: FoldOp, body: OwnBody):
 
 function changed(
   before: PipelineState,
-  { id, hlc, parents }: FoldOp,
+  op: FoldOp,
   body: Exclude<OwnBody, OpBodyOf<'promotion.create'>>,
 ): Partial<PipelineState> {
   switch (body.kind) {
     case 'pipeline.set': {
       const { name, owner } = body;
-      return { set: writeRegister(before.set, { id, hlc, value: { name, owner } }, parents) };
+      return { set: writtenBy(op, before.set, { name, owner }) };
     }
     case 'pipeline.config': {
       const config = new Map(before.config);
       for (const [key, value] of Object.entries(body.config)) {
         const at = configKeyOf(body.stage, key);
-        config.set(at, writeRegister(config.get(at), { id, hlc, value }, parents));
+        config.set(at, writtenBy(op, config.get(at), value));
       }
       return { config };
     }
     case 'pipeline.review':
-      return { review: writeRegister(before.review, { id, hlc, value: body.review }, parents) };
+      return { review: writtenBy(op, before.review, body.review) };
     case 'pipeline.remove':
       return { removed: true };
     default:

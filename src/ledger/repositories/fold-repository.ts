@@ -1,7 +1,7 @@
 import type { RepositoryId } from '../../ids.ts';
 import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
-import { writeRegister } from '../register.ts';
+import { writtenBy } from '../register.ts';
 import type { Register } from '../register.ts';
 import type {
   Ask,
@@ -28,28 +28,21 @@ export const NO_REPOSITORY: RepositoryState = { settings: [], asked: [], report:
 
 const NO_REPORT: RepositoryReport = { deploy: null, trouble: null, answered: null, hostKeys: null };
 
-export function applyRepository(
-  state: RepositoryState,
-  { id, hlc, parents }: FoldOp,
-  body: RepositoryBody,
-): RepositoryState {
+export function applyRepository(state: RepositoryState, op: FoldOp, body: RepositoryBody): RepositoryState {
   switch (body.kind) {
     case 'repository.set':
-      return {
-        ...state,
-        settings: writeRegister(state.settings, { id, hlc, value: body.settings }, parents),
-      };
+      return { ...state, settings: writtenBy(op, state.settings, body.settings) };
     case 'repository.ask': {
       const { repository, by, commit } = body;
-      const value = { repository, op: id, by, commit };
-      return { ...state, asked: writeRegister(state.asked, { id, hlc, value }, parents) };
+      const value = { repository, op: op.id, by, commit };
+      return { ...state, asked: writtenBy(op, state.asked, value) };
     }
     case 'repository.report': {
       const { repository, deploy, trouble, answered, hostKeys, statusTrouble = null, skipped = null } = body;
       const value = { repository, deploy, trouble, answered, hostKeys, statusTrouble, skipped };
       return {
         ...state,
-        report: writeRegister(state.report, { id, hlc, value }, parents),
+        report: writtenBy(op, state.report, value),
         // Since format 11, every report has this field.
         ...(body.skipped === undefined && { older: including(state.older, repository) }),
         ...(skipped !== null &&

@@ -3,7 +3,7 @@ import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
 import { compareStamps } from '../hlc.ts';
 import type { OpBodyOf } from '../op.ts';
-import { writeRegister } from '../register.ts';
+import { writtenBy } from '../register.ts';
 import type { Register } from '../register.ts';
 import type { Backup, KeptBackup, Volume, VolumeBody, VolumeHold, VolumePlace } from './volume-types.ts';
 import type { Recovery, RecoveryProgress } from './recovery-types.ts';
@@ -61,62 +61,51 @@ const NEW: VolumeState = {
 export type OwnVolumeBody = Exclude<VolumeBody, { kind: 'volume.share' }>;
 
 export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolumeBody): VolumeState {
-  const { id, hlc, parents } = op;
   switch (body.kind) {
     case 'volume.create': {
       const { name, place } = body;
-      return {
-        ...state,
-        created: writeRegister(state.created, { id, hlc, value: { name, place } }, parents),
-      };
+      return { ...state, created: writtenBy(op, state.created, { name, place }) };
     }
     case 'volume.mount':
-      return { ...state, mount: writeRegister(state.mount, { id, hlc, value: body.mount }, parents) };
+      return { ...state, mount: writtenBy(op, state.mount, body.mount) };
     case 'volume.hold':
-      return { ...state, hold: writeRegister(state.hold, { id, hlc, value: body.why }, parents) };
+      return { ...state, hold: writtenBy(op, state.hold, body.why) };
     case 'volume.move': {
       const { to, from, recovery, handover, isEcho } = body;
-      if (isEcho === true)
-        return { ...state, echoes: writeRegister(state.echoes, { id, hlc, value: null }, parents) };
+      if (isEcho === true) return { ...state, echoes: writtenBy(op, state.echoes, null) };
       const value = { to, from, ...(recovery && { recovery }), ...(handover && { handover }) };
       const left = handover && handover.cause !== 'switch' && [...new Set(state.left).add(from.copy)].sort();
       return {
         ...state,
         ...(left && { left }),
-        moved: writeRegister(state.moved, { id, hlc, value }, parents),
+        moved: writtenBy(op, state.moved, value),
       };
     }
     case 'volume.ready': {
       const ready = new Set([...state.ready, body.copy]);
       if (body.progress === undefined) return { ...state, ready };
       const key = progressKey(body.copy, body.progress);
-      const register = writeRegister(state.progress.get(key), { id, hlc, value: body.progress }, parents);
+      const register = writtenBy(op, state.progress.get(key), body.progress);
       return { ...state, ready, progress: new Map(state.progress).set(key, register) };
     }
     case 'volume.backup': {
       const { backup, kept } = body;
-      const register = writeRegister(state.backups.get(backup), { id, hlc, value: kept }, parents);
+      const register = writtenBy(op, state.backups.get(backup), kept);
       return { ...state, backups: new Map(state.backups).set(backup, register) };
     }
     case 'volume.replicate':
-      return {
-        ...state,
-        replication: writeRegister(state.replication, { id, hlc, value: body.wish }, parents),
-      };
+      return { ...state, replication: writtenBy(op, state.replication, body.wish) };
     case 'volume.roles':
-      return { ...state, roles: withRoles(state.roles, { base: body.base, roles: body.roles, by: id }) };
+      return { ...state, roles: withRoles(state.roles, { base: body.base, roles: body.roles, by: op.id }) };
     case 'volume.mirror':
-      return { ...state, mirror: writeRegister(state.mirror, { id, hlc, value: body.wish }, parents) };
+      return { ...state, mirror: writtenBy(op, state.mirror, body.wish) };
     case 'volume.mirror-roles':
       return {
         ...state,
-        mirrorRoles: withRoles(state.mirrorRoles, { base: body.base, roles: body.roles, by: id }),
+        mirrorRoles: withRoles(state.mirrorRoles, { base: body.base, roles: body.roles, by: op.id }),
       };
     case 'volume.silence':
-      return {
-        ...state,
-        silence: writeRegister(state.silence, { id, hlc, value: body.isSilenced }, parents),
-      };
+      return { ...state, silence: writtenBy(op, state.silence, body.isSilenced) };
     case 'volume.destroy':
       return { ...state, destroyed: true };
     default:
