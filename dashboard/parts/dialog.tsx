@@ -8,20 +8,14 @@ type Content<T> = {
   readonly action?: Action<T> | undefined;
   readonly children?: ComponentChildren;
 };
-type ButtonProps<T> = Content<T> & { readonly label: string; readonly isPrimary?: boolean };
+type ButtonProps<T> = Content<T> & { readonly label: string };
 
 /** A button that opens a dialog. Every change goes through one, so that a stray tap changes nothing. */
-export function DialogButton<T>({ label, isPrimary = false, ...content }: ButtonProps<T>): VNode {
+export function DialogButton<T>({ label, ...content }: ButtonProps<T>): VNode {
   const [isOpen, setOpen] = useState(false);
   return (
     <>
-      <button
-        type="button"
-        class={isPrimary ? 'primary' : undefined}
-        aria-label={content.title}
-        aria-haspopup="dialog"
-        onClick={() => setOpen(true)}
-      >
+      <button type="button" aria-label={content.title} aria-haspopup="dialog" onClick={() => setOpen(true)}>
         {label}
       </button>
       {isOpen && <Dialog {...content} onClose={() => setOpen(false)} />}

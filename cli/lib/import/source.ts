@@ -1,4 +1,5 @@
 import type { Counts } from '../../../src/databases/data-counts.ts';
+import type { ImportedRelease } from '../../../src/ledger/imports/import-types.ts';
 
 /**
  * A platform that `kith import` reads apps from. A source only describes and streams: `plan.ts` decides what to do,
@@ -53,7 +54,7 @@ export type SourceApp = {
   /** The forms in which the running code is available, best first. The next is tried if one fails. */
   readonly code: readonly SourceCode[];
   /** Oldest first. */
-  readonly releases: readonly SourceRelease[];
+  readonly releases: readonly ImportedRelease[];
   /** Other settings, as API requests that are safe to repeat. They are sent before the first release. */
   readonly settings: readonly SourceSetting[];
   /** One sentence for each thing that cannot be imported. */
@@ -151,11 +152,3 @@ export type SourceShare = {
 
 /** The body of `POST /kith/apps/:app/jobs`. */
 export type SourceJob = { readonly command: string; readonly [field: string]: unknown };
-
-export type SourceRelease = {
-  readonly version: number;
-  /** ISO 8601. */
-  readonly at: string;
-  readonly user: string;
-  readonly description: string;
-};

@@ -13,6 +13,7 @@ import type { Endpoint } from '../../api/endpoint.ts';
 import { followPages, type Page } from '../../api/follow-pages.ts';
 import { ApiError, CliError } from '../../line/cli-error.ts';
 import type { World } from '../../line/world.ts';
+import { jsonOrNull } from '../../../../src/text/json-or-null.ts';
 
 export type PlatformAccess = {
   readonly label: string;
@@ -80,7 +81,7 @@ export class PlatformApi {
     return this.#retried(async () => {
       const response = await this.#send(call);
       return {
-        body: parseJson(await text(response)),
+        body: jsonOrNull(await text(response)),
         nextRange: response.headers['next-range']?.toString() ?? null,
       };
     });
@@ -140,7 +141,7 @@ export class PlatformApi {
       id = 'unknown',
       message = `status ${status}`,
       hint: given,
-    } = refusalBody.safeParse(parseJson(await text(response))).data ?? {};
+    } = refusalBody.safeParse(jsonOrNull(await text(response))).data ?? {};
     const hint = hints?.[id] ?? (status === 401 || status === 403 ? loginHint : (given ?? undefined));
     throw new ApiError(status, id, `${label} rejected ${method} ${path}: ${message}`, hint);
   }
@@ -162,13 +163,4 @@ function retriesAfter(error: unknown): number {
 
 function isUntrusted(error: unknown): boolean {
   return messageOf(error).includes('certificate');
-}
-
-/** A parser's error would quote the text, which may hold config vars. */
-function parseJson(body: string): unknown {
-  try {
-    return JSON.parse(body);
-  } catch {
-    return undefined;
-  }
 }
