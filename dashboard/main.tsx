@@ -3,8 +3,7 @@
  * components, and the other folders hold the pages that `pages.ts` and `app/tabs.ts` list. It may import those modules
  * of `src/` that need nothing from Node.
  */
-import { options, render } from 'preact';
-import type { VNode } from 'preact';
+import { options, render, type VNode } from 'preact';
 import { inWrittenOrder } from '../src/text/visible-text.ts';
 import { useRoute } from './lib/route.ts';
 import { session } from './lib/session.ts';

@@ -2,8 +2,7 @@ import type { PromotionTargetResource } from '../../src/api/pipelines/promotion.
 import { CliError } from '../lib/line/cli-error.ts';
 import type { Context } from '../lib/line/context.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { couplingOf, downstreamOf, placesIn } from '../lib/pipelines.ts';
-import type { Place } from '../lib/pipelines.ts';
+import { couplingOf, downstreamOf, placesIn, type Place } from '../lib/pipelines.ts';
 import { poll } from '../lib/api/poll.ts';
 
 /** A release command can run for an hour, and may first have to wait for those of earlier releases. */

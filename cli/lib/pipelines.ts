@@ -1,5 +1,4 @@
-import { STAGES } from '../../src/ledger/pipelines/pipeline-types.ts';
-import type { Stage } from '../../src/ledger/pipelines/pipeline-types.ts';
+import { STAGES, type Stage } from '../../src/ledger/pipelines/pipeline-types.ts';
 import type { AppResource } from '../../src/api/app.ts';
 import type { CouplingResource, PipelineResource } from '../../src/api/pipelines/pipeline.ts';
 import type { Client } from './api/client.ts';

@@ -1,9 +1,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { pathOf, request } from '../lib/api.ts';
-import type { ApiError } from '../lib/api.ts';
-import { filterLines, LogBuffer } from '../lib/log-buffer.ts';
-import type { Line } from '../lib/log-buffer.ts';
+import { pathOf, request, type ApiError } from '../lib/api.ts';
+import { filterLines, LogBuffer, type Line } from '../lib/log-buffer.ts';
 import { useRepeat } from '../lib/repeat.ts';
 import { readStream } from '../lib/stream.ts';
 import { Badge, Section } from '../parts/basics.tsx';

@@ -1,7 +1,6 @@
 import { useEffect } from 'preact/hooks';
 import { backOffMs, type BackOff } from '../../src/back-off.ts';
-import { toApiError } from './api.ts';
-import type { ApiError } from './api.ts';
+import { toApiError, type ApiError } from './api.ts';
 import { Store, useStore } from './store.ts';
 
 type Work = {

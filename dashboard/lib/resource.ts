@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
-import { PAGES_MAX, read } from './api.ts';
-import type { ApiError } from './api.ts';
+import { PAGES_MAX, read, type ApiError } from './api.ts';
 import { useRepeat } from './repeat.ts';
 import { Store, useStore } from './store.ts';
 import type { ItemAt, Known, ResultAt } from '../../src/api/client.ts';

@@ -1,8 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { ApiError } from '../lib/api.ts';
 import type { Resource } from '../lib/resource.ts';
-import { Empty, Prose } from './basics.tsx';
-import type { Tone } from './basics.tsx';
+import { Empty, Prose, type Tone } from './basics.tsx';
 
 type Props = {
   readonly tone: Tone;

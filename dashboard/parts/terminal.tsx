@@ -1,7 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { pathOf } from '../lib/api.ts';
-import type { ApiError } from '../lib/api.ts';
+import { pathOf, type ApiError } from '../lib/api.ts';
 import { withoutCodes } from '../lib/format.ts';
 import { useRepeat } from '../lib/repeat.ts';
 import { readStream } from '../lib/stream.ts';

@@ -16,16 +16,14 @@
 import type { DynoPhase } from '../facts.ts';
 import { killedLines, onMeasured } from './memory.ts';
 import type { DynoAddress, FoundDyno } from '../interfaces/runtime.ts';
-import type { Now } from '../step.ts';
-import { assertNever } from '../step.ts';
+import { assertNever, type Now } from '../step.ts';
 import { bootMs, bootTimeout } from './boot-limit.ts';
 import { exitTimeoutLine } from './container-times.ts';
 import { exitStatus } from './exit-status.ts';
 import { R99 } from './error-lines.ts';
 import { CHECKING, onCheckProblem, onHealthy, onUnhealthy } from './health.ts';
 import { leaveRoutes, makeWayFor, onDrained } from './leave-routes.ts';
-import type { LifeStep } from './life-step.ts';
-import { enter, log, signal, stay } from './life-step.ts';
+import { enter, log, signal, stay, type LifeStep } from './life-step.ts';
 import { FETCH_TIMEOUT_MS, KILL_AGAIN_MS } from './timeouts.ts';
 import { backOff, crash, terminate, toUp } from './transitions.ts';
 import type { DynoEvent, DynoLife, DynoState } from './types.ts';

@@ -1,13 +1,10 @@
 import { PlatformError } from '../errors.ts';
 import type { ClusterId, Epoch, OpId, PeerId } from '../ids.ts';
-import { emptyLog, extendLog, holds } from './author-log.ts';
-import type { AuthorLog } from './author-log.ts';
+import { emptyLog, extendLog, holds, type AuthorLog } from './author-log.ts';
 import { resolveDraftRefs } from './draft-ref.ts';
-import { nextHlc } from './hlc.ts';
+import { nextHlc, type Hlc } from './hlc.ts';
 import type { OpDraft, StoredOp } from './op.ts';
-import type { Hlc } from './hlc.ts';
-import { signOp, verifyOp } from './signing.ts';
-import type { Signer } from './signing.ts';
+import { signOp, verifyOp, type Signer } from './signing.ts';
 
 /** Every author's log that this peer holds, by `author/epoch`. Immutable to readers. */
 export type AuthorLogs = ReadonlyMap<string, AuthorLog>;

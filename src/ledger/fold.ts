@@ -13,8 +13,7 @@ import { asMemberOp, isInGoodStanding, judgeMembers, nobody } from './cluster/fo
 import type { Membership } from './cluster/fold-members.ts';
 import { FoldBatch } from './fold-batch.ts';
 import type { FoldOp } from './fold-op.ts';
-import { emptyState, toView } from './fold-state.ts';
-import type { Fold, Standing } from './fold-state.ts';
+import { emptyState, toView, type Fold, type Standing } from './fold-state.ts';
 import { addToGraph, emptyGraph } from './op-graph.ts';
 import type { StoredOp } from './op.ts';
 

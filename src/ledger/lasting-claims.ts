@@ -1,5 +1,4 @@
-import { compareHlc, compareStamps } from './hlc.ts';
-import type { Hlc } from './hlc.ts';
+import { compareHlc, compareStamps, type Hlc } from './hlc.ts';
 import type { Write } from './register.ts';
 
 /** A holder's claim to a value that must be unique. `until` is when the claim ended, or null if it is still active. */

@@ -1,6 +1,5 @@
 import type { AppId } from '../ids.ts';
-import { compareStamps } from './hlc.ts';
-import type { Hlc } from './hlc.ts';
+import { compareStamps, type Hlc } from './hlc.ts';
 
 /** A claim to a name or hostname, e.g. by an app or a pipeline. `hlc` is when the claim was made. */
 export type Claim<Name extends string, Id extends string = AppId> = {

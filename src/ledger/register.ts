@@ -1,6 +1,5 @@
 import type { OpId } from '../ids.ts';
-import { compareStamps } from './hlc.ts';
-import type { Hlc } from './hlc.ts';
+import { compareStamps, type Hlc } from './hlc.ts';
 
 export type Write<T> = { readonly id: OpId; readonly hlc: Hlc; readonly value: T };
 

@@ -1,6 +1,5 @@
 import { base58btc } from 'multiformats/bases/base58';
-import { createPrivateKey, createPublicKey, sign, verify } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
+import { createPrivateKey, createPublicKey, sign, verify, type KeyObject } from 'node:crypto';
 import { PlatformError } from '../errors.ts';
 import type { OpId, PeerId } from '../ids.ts';
 import { encodeSigned } from './codec.ts';

@@ -3,8 +3,7 @@ import type { PeerId } from '../ids.ts';
 import { judge } from './evidence.ts';
 import { silence, silenceEvidence } from './gossip.ts';
 import { startProbe } from './probe.ts';
-import type { Draft } from './state.ts';
-import { change, newMember } from './state.ts';
+import { change, newMember, type Draft } from './state.ts';
 import { revive } from './suspicion.ts';
 
 // Frames can arrive after their connection has closed. For this long, a message does not prove that the peer is back.

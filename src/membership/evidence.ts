@@ -1,7 +1,6 @@
 import type { PeerId } from '../ids.ts';
 import { silenceEvidence, spreadEvidence } from './gossip.ts';
-import type { Draft, Member } from './state.ts';
-import { change, watchedMembers } from './state.ts';
+import { change, watchedMembers, type Draft, type Member } from './state.ts';
 import { bury } from './suspicion.ts';
 import { RESTART_MS, portsBackOffMs } from './timing.ts';
 import type { Evidence, MembershipEvent } from './types.ts';

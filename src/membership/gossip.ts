@@ -1,7 +1,6 @@
 import type { PeerId } from '../ids.ts';
 import { rosterOf } from './roster.ts';
-import type { Draft, Outgoing } from './state.ts';
-import { clusterSize, draw } from './state.ts';
+import { clusterSize, draw, type Draft, type Outgoing } from './state.ts';
 import { GOSSIP_FANOUT, GOSSIP_MS, RUMOURS_PER_MESSAGE_MAX, retransmits } from './timing.ts';
 import type { Evidence, Rumour } from './types.ts';
 

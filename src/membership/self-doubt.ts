@@ -1,5 +1,4 @@
-import type { Draft, MembershipState } from './state.ts';
-import { clusterSize } from './state.ts';
+import { clusterSize, type Draft, type MembershipState } from './state.ts';
 import { HEALTH_MAX, suspicionMsMin } from './timing.ts';
 
 const SEVERE_LAG_MS = 1_000;

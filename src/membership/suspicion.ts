@@ -1,8 +1,7 @@
 import type { PeerId } from '../ids.ts';
 import { silenceEvidence, spreadRumour } from './gossip.ts';
 import { rosterOf } from './roster.ts';
-import type { Draft, Member } from './state.ts';
-import { change, clusterSize, watchedMembers } from './state.ts';
+import { change, clusterSize, watchedMembers, type Draft, type Member } from './state.ts';
 import { CONFIRMATIONS, suspicionMs } from './timing.ts';
 
 /** Suspects a peer after our probe failed. Does nothing just after a local stall, when a failure proves nothing. */

@@ -1,6 +1,5 @@
 import type { Verdict } from '../facts.ts';
-import type { Draft, Member } from './state.ts';
-import { change, watchedMembers } from './state.ts';
+import { change, watchedMembers, type Draft, type Member } from './state.ts';
 
 /** Announces every verdict that this step has changed. */
 export function announceVerdicts(draft: Draft): void {

@@ -1,8 +1,7 @@
 import type { DynoFact } from '../facts.ts';
 import type { PeerId } from '../ids.ts';
 import { compareHlc, type Hlc } from '../ledger/hlc.ts';
-import { isLeaving, type ClusterSnapshot } from './cluster-snapshot.ts';
-import { isWilling, runsAsWanted } from './cluster-snapshot.ts';
+import { isLeaving, type ClusterSnapshot, isWilling, runsAsWanted } from './cluster-snapshot.ts';
 import { misfitOf } from './eligible.ts';
 import type { Claim, WantedSlot } from './types.ts';
 import { compareText } from './wanted.ts';

@@ -1,6 +1,5 @@
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
-import type { Resting } from './resting.ts';
-import { isResting } from './resting.ts';
+import { isResting, type Resting } from './resting.ts';
 import type { Brake } from './takeover.ts';
 import type { PlacementPeer, WantedSlot } from './types.ts';
 

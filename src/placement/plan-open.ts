@@ -1,8 +1,6 @@
 import { expectedMiB } from './room.ts';
-import type { ClusterSnapshot } from './cluster-snapshot.ts';
-import { assign } from './cluster-snapshot.ts';
-import type { Context } from './plan-context.ts';
-import { avoidsSlot } from './plan-context.ts';
+import { assign, type ClusterSnapshot } from './cluster-snapshot.ts';
+import { avoidsSlot, type Context } from './plan-context.ts';
 import { rankPeers } from './rank.ts';
 import { brakedSlots } from './takeover.ts';
 import { type PlacementAction, type Unplaced, type WantedSlot } from './types.ts';

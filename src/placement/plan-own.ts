@@ -1,7 +1,6 @@
 import type { DynoFact } from '../facts.ts';
 import type { SlotKey } from '../ids.ts';
-import type { ClusterSnapshot } from './cluster-snapshot.ts';
-import { isClaim, isLeaving, isWilling } from './cluster-snapshot.ts';
+import { isClaim, isLeaving, isWilling, type ClusterSnapshot } from './cluster-snapshot.ts';
 import { settleDuplicate } from './duplicates.ts';
 import { misfitOf, stoppedVolume } from './eligible.ts';
 import { hasLostFolder } from '../reports/folder-state.ts';

@@ -20,19 +20,15 @@
 
 import type { SlotKey } from '../ids.ts';
 import type { Now } from '../step.ts';
-import type { Lapsed } from './lapse.ts';
-import { believed, nextLapseWake, nextLapsed } from './lapse.ts';
+import { believed, nextLapseWake, nextLapsed, type Lapsed } from './lapse.ts';
 import type { Context } from './plan-context.ts';
 import { planOpen } from './plan-open.ts';
 import { planOwn } from './plan-own.ts';
 import { NO_WARMTH, planWarm, type Warmth } from './plan-warm.ts';
-import type { Balance } from './rebalance.ts';
-import { BALANCED, nextBalance, nextBalanceWake } from './rebalance.ts';
-import type { Resting } from './resting.ts';
-import { nextResting, restingSlots } from './resting.ts';
+import { BALANCED, nextBalance, nextBalanceWake, type Balance } from './rebalance.ts';
+import { nextResting, restingSlots, type Resting } from './resting.ts';
 import { SlotIndex } from './slot-index.ts';
-import type { Brake } from './takeover.ts';
-import { nextBrake } from './takeover.ts';
+import { nextBrake, type Brake } from './takeover.ts';
 import type { PlacementAction, PlacementInput, Unplaced } from './types.ts';
 import { compareSlots, compareText } from './wanted.ts';
 import { needsLease } from '../limits/needs-lease.ts';

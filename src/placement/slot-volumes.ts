@@ -2,12 +2,11 @@ import type { PeerId } from '../ids.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import { digest } from '../ledger/codec.ts';
 import type { View } from '../ledger/view.ts';
-import { failsOver } from '../ledger/volumes/holders.ts';
+import { failsOver, writerOf } from '../ledger/volumes/holders.ts';
 import { lostVolumeText, lostWith, mirrorHostName } from '../ledger/volumes/lost-volume.ts';
 import { mountedBy, shareKey, sharesFrom } from '../ledger/volumes/shares.ts';
 import type { Volume, VolumeShare } from '../ledger/volumes/volume-types.ts';
 import type { SlotVolume } from './types.ts';
-import { writerOf } from '../ledger/volumes/holders.ts';
 import { isRestoring } from '../ledger/images/image-trial.ts';
 
 type Apps = Pick<View, 'members' | 'apps'>;

@@ -1,9 +1,7 @@
-import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { isTight } from './room.ts';
-import { isLeaving, isWilling, loadAt } from './cluster-snapshot.ts';
+import { isLeaving, isWilling, loadAt, type ClusterSnapshot } from './cluster-snapshot.ts';
 import { misfitOf, obstacleOf } from './eligible.ts';
-import type { Brake } from './takeover.ts';
-import { heldUntil } from './takeover.ts';
+import { heldUntil, type Brake } from './takeover.ts';
 import type { Claim, PlacementPeer, WantedSlot } from './types.ts';
 import { boundTo } from './wanted.ts';
 

@@ -1,5 +1,4 @@
-import type { ReplicaFact } from '../reports/replica.ts';
-import { PROBLEM_LENGTH_MAX } from '../reports/replica.ts';
+import { PROBLEM_LENGTH_MAX, type ReplicaFact } from '../reports/replica.ts';
 import { restartsInPlace, soundLink } from './as-primary.ts';
 import { ownDoubt } from './doubt.ts';
 import { leads, type Server, type Turn } from './roles-state.ts';

@@ -3,8 +3,7 @@ import { delimiter, join, resolve } from 'node:path';
 import { askHealth } from '../api/peer-finder.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
-import { git, isGitRepository, listRemotes, setRemote } from './git.ts';
-import type { Remote } from './git.ts';
+import { git, isGitRepository, listRemotes, setRemote, type Remote } from './git.ts';
 import { shellQuote } from '../print/quote.ts';
 
 /**

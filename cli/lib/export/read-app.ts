@@ -13,8 +13,7 @@ import type { ServiceNamesResource } from '../../../src/api/routing/service-name
 import type { Client } from '../api/client.ts';
 import { POSTGRESQL, REDIS } from '../databases/databases.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
-import { readShares, volumesPath } from '../data/volumes.ts';
-import type { VolumePath } from '../data/volumes.ts';
+import { readShares, volumesPath, type VolumePath } from '../data/volumes.ts';
 import type { RoutingResource } from '../../../src/api/routing/routing.ts';
 import { orAbsent } from '../api/or-absent.ts';
 

@@ -1,6 +1,5 @@
 import { colouredText, hasControls } from '../../../src/text/visible-text.ts';
-import { toTerminal } from './paint.ts';
-import type { Paint } from './paint.ts';
+import { toTerminal, type Paint } from './paint.ts';
 
 const PREFIX = /^\S+ (\w+)\[([^\]]+)\]:/;
 

@@ -5,8 +5,7 @@ import type { View } from '../../ledger/view.ts';
 import type { AddonService } from '../../interfaces/addon-provider.ts';
 import { planResource, priceOf, serviceResource } from './addon-service.ts';
 import type { AddonServiceRef, AddonServiceResource, PlanResource, PriceResource } from './addon-service.ts';
-import { appRef } from '../app.ts';
-import type { AppRef } from '../app.ts';
+import { appRef, type AppRef } from '../app.ts';
 import { isoTime } from '../time.ts';
 
 export type AddonResource = {

@@ -2,8 +2,7 @@ import { notFound } from '../../errors.ts';
 import type { CertId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Cert } from '../../ledger/domains/cert-types.ts';
-import { appRef } from '../app.ts';
-import type { AppRef } from '../app.ts';
+import { appRef, type AppRef } from '../app.ts';
 import { uuidOf } from '../ids.ts';
 import { isoTime } from '../time.ts';
 

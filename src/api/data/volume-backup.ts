@@ -4,10 +4,8 @@ import { backupsInReach } from '../../ledger/reach.ts';
 import type { View } from '../../ledger/view.ts';
 import type { Backup } from '../../ledger/volumes/volume-types.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { appRef } from '../app.ts';
-import type { AppRef } from '../app.ts';
-import { peerRef } from '../peer-names.ts';
-import type { PeerRef } from '../peer-names.ts';
+import { appRef, type AppRef } from '../app.ts';
+import { peerRef, type PeerRef } from '../peer-names.ts';
 import { isoTime } from '../time.ts';
 
 /** A backup stored on a peer. Its volume may no longer exist. */

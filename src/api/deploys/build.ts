@@ -1,9 +1,7 @@
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Build } from '../../ledger/releases/release-types.ts';
-import { userResource } from '../people/account.ts';
-import type { UserResource } from '../people/account.ts';
-import { appRef } from '../app.ts';
-import type { AppRef } from '../app.ts';
+import { userResource, type UserResource } from '../people/account.ts';
+import { appRef, type AppRef } from '../app.ts';
 import { buildpackRef } from './buildpack-installation.ts';
 import { releaseUuid } from '../ids.ts';
 import { slugIdOf } from './slug.ts';

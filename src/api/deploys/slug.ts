@@ -1,8 +1,7 @@
 import type { SlugRef } from '../../ledger/releases/release-types.ts';
 import { slugUuid } from '../ids.ts';
-import { stackRef } from '../stack.ts';
+import { stackRef, type NamedResource } from '../stack.ts';
 import { slugKey } from '../../ledger/releases/type-images.ts';
-import type { NamedResource } from '../stack.ts';
 import { isoTime } from '../time.ts';
 
 export type SlugResource = {

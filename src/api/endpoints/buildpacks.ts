@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import { get, json, patch, put } from '../endpoint.ts';
 import { label } from '../fields.ts';
-import { layoutFields } from '../../ledger/apps/layout.ts';
-import type { Layout } from '../../ledger/apps/layout.ts';
+import { layoutFields, type Layout } from '../../ledger/apps/layout.ts';
 import type { BuildpackInstallationResource } from '../deploys/buildpack-installation.ts';
 
 // The Heroku CLI omits the value if it cannot find the name in the registry.

@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { del, get, json, post, put } from '../endpoint.ts';
-import type { Empty } from '../endpoint.ts';
+import { del, get, json, post, put, type Empty } from '../endpoint.ts';
 import { label } from '../fields.ts';
 import type { AppId } from '../../ids.ts';
 import type { BuildResource, SourceResource } from '../deploys/build.ts';

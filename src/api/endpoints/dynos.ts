@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { del, get, json, post } from '../endpoint.ts';
-import type { Empty } from '../endpoint.ts';
+import { del, get, json, post, type Empty } from '../endpoint.ts';
 import { configKey, dynoSize, envValue, processType } from '../fields.ts';
 import type { DynoResource, UnplacedResource } from '../dynos/dyno.ts';
 import type { DynoUsageResource } from '../dynos/dyno-usage.ts';

@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { importedReleases, importFields } from '../../ledger/imports/import-bodies.ts';
-import { get, json, post, put } from '../endpoint.ts';
-import type { Empty } from '../endpoint.ts';
+import { get, json, post, put, type Empty } from '../endpoint.ts';
 import type { ImportResource } from '../import.ts';
 import type { ImportedRelease } from '../../ledger/imports/import-types.ts';
 import type { ReleaseResource } from '../deploys/release.ts';

@@ -2,12 +2,12 @@ import { z } from 'zod';
 import { del, get, json, post, put } from '../endpoint.ts';
 import { label, userName } from '../fields.ts';
 import type { SignInResource } from '../monitoring/overview.ts';
-import { PASSWORD_LENGTH_MIN } from '../sign-in/credential.ts';
-import type {
-  CredentialResource,
-  DeviceResource,
-  PasskeyOptionsResource,
-  SessionResource,
+import {
+  PASSWORD_LENGTH_MIN,
+  type CredentialResource,
+  type DeviceResource,
+  type PasskeyOptionsResource,
+  type SessionResource,
 } from '../sign-in/credential.ts';
 
 const password = z.string().max(1_000);

@@ -1,8 +1,6 @@
 import { z } from 'zod';
-import { SETUP_STEPS } from '../../databases/setup/setup-types.ts';
-import type { SetupProgress } from '../../databases/setup/setup-types.ts';
-import { del, get, json, patch, post } from '../endpoint.ts';
-import type { Empty } from '../endpoint.ts';
+import { SETUP_STEPS, type SetupProgress } from '../../databases/setup/setup-types.ts';
+import { del, get, json, patch, post, type Empty } from '../endpoint.ts';
 import { configKey, envValue, label } from '../fields.ts';
 import type { ProviderResource } from '../addons/provider.ts';
 

@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { get, json, post, put } from '../endpoint.ts';
-import type { Empty } from '../endpoint.ts';
+import { get, json, post, put, type Empty } from '../endpoint.ts';
 import { label, processType } from '../fields.ts';
 import { ref } from './pipelines.ts';
 import type { SlugResource } from '../deploys/slug.ts';

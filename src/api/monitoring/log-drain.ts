@@ -1,8 +1,7 @@
 import { notFound } from '../../errors.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { LogDrain } from '../../ledger/log-drains/drain-types.ts';
-import { appRef } from '../app.ts';
-import type { AppRef } from '../app.ts';
+import { appRef, type AppRef } from '../app.ts';
 import { isoTime } from '../time.ts';
 
 export type LogDrainResource = {

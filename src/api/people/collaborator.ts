@@ -1,14 +1,11 @@
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { UserEmail } from '../../ledger/values.ts';
 import type { View } from '../../ledger/view.ts';
-import { sameUser } from '../../rights.ts';
-import type { Permission } from '../../rights.ts';
+import { sameUser, type Permission } from '../../rights.ts';
 import { roleOf } from '../access.ts';
 import { permissionsOn } from '../../ledger/access/permissions.ts';
-import { userResource } from './account.ts';
-import type { UserResource } from './account.ts';
-import { appRef } from '../app.ts';
-import type { AppRef } from '../app.ts';
+import { userResource, type UserResource } from './account.ts';
+import { appRef, type AppRef } from '../app.ts';
 import { userUuid, uuidOf } from '../ids.ts';
 import { permissionResource } from './team.ts';
 import { isoTime } from '../time.ts';

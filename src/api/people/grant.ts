@@ -1,8 +1,7 @@
 import type { AppId } from '../../ids.ts';
 import type { View } from '../../ledger/view.ts';
 import type { Permission } from '../../rights.ts';
-import { callerOf, isAllowed } from '../access.ts';
-import type { Caller } from '../access.ts';
+import { callerOf, isAllowed, type Caller } from '../access.ts';
 import { whyFenced, type ImportFence } from '../import-fence.ts';
 import { isExpired } from './token.ts';
 

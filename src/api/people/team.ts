@@ -1,7 +1,6 @@
 import type { User } from '../../ledger/access/access-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { PERMISSIONS, PERMISSION_DESCRIPTIONS, sameUser } from '../../rights.ts';
-import type { Permission, Role } from '../../rights.ts';
+import { PERMISSIONS, PERMISSION_DESCRIPTIONS, sameUser, type Permission, type Role } from '../../rights.ts';
 import { userResource } from './account.ts';
 import { userUuid, uuidOf } from '../ids.ts';
 import { isoTime } from '../time.ts';

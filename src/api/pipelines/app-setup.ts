@@ -2,8 +2,7 @@ import { PlatformError } from '../../errors.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Setup } from '../../ledger/pipelines/setup-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { appRef } from '../app.ts';
-import type { AppRef } from '../app.ts';
+import { appRef, type AppRef } from '../app.ts';
 import { userUuid } from '../ids.ts';
 import { isoTime } from '../time.ts';
 

@@ -1,13 +1,10 @@
 import { notFound, PlatformError } from '../../errors.ts';
 import type { PipelineId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { STAGES } from '../../ledger/pipelines/pipeline-types.ts';
-import type { Stage, Coupling, Pipeline } from '../../ledger/pipelines/pipeline-types.ts';
+import { STAGES, type Stage, type Coupling, type Pipeline } from '../../ledger/pipelines/pipeline-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { isAllowed, seesAllApps } from '../access.ts';
-import type { Caller } from '../access.ts';
-import { appRef, liveApps } from '../app.ts';
-import type { AppRef } from '../app.ts';
+import { isAllowed, seesAllApps, type Caller } from '../access.ts';
+import { appRef, liveApps, type AppRef } from '../app.ts';
 import { sameUser } from '../../rights.ts';
 import { userUuid, uuidOf } from '../ids.ts';
 import { isoTime } from '../time.ts';

@@ -1,13 +1,11 @@
-import type { Area, ClusterFold } from '../area.ts';
-import { anywhere, atApp } from '../area.ts';
+import { anywhere, atApp, type Area, type ClusterFold } from '../area.ts';
 import { createInvite, rotateKey } from '../cluster/decide-cluster.ts';
 import { accessBodies } from './access-bodies.ts';
 import type { AccessBody, AccessCommand } from './access-types.ts';
 import { setCollaborator } from './decide-collaborator.ts';
 import { createToken, revokeToken, updateToken } from './decide-token.ts';
 import { setUser } from './decide-user.ts';
-import { applyAccess } from './fold-access.ts';
-import type { TokenBody } from './fold-access.ts';
+import { applyAccess, type TokenBody } from './fold-access.ts';
 import { applyCollaborator } from './fold-collaborator.ts';
 
 const foldAccess: ClusterFold<TokenBody> = (state, op, body) => ({

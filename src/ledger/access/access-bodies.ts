@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { ROLES, completePermissions } from '../../rights.ts';
-import { app, name, text, user } from '../body-fields.ts';
-import type { BodySchemas } from '../body-fields.ts';
+import { app, name, text, user, type BodySchemas } from '../body-fields.ts';
 import type { AccessBody } from './access-types.ts';
 
 export const accessBodies: BodySchemas<AccessBody> = {

@@ -1,6 +1,5 @@
 import { PlatformError } from '../../errors.ts';
-import { PERMISSIONS_DEFAULT, completePermissions, sameUser } from '../../rights.ts';
-import type { Permission } from '../../rights.ts';
+import { PERMISSIONS_DEFAULT, completePermissions, sameUser, type Permission } from '../../rights.ts';
 import type { AppState } from '../apps/app-state.ts';
 import { mustApp } from '../apps/decide-app.ts';
 import type { CommandContext, CommandOf } from '../command.ts';

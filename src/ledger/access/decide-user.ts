@@ -1,6 +1,5 @@
 import { PlatformError } from '../../errors.ts';
-import { sameUser } from '../../rights.ts';
-import type { Role } from '../../rights.ts';
+import { sameUser, type Role } from '../../rights.ts';
 import type { Command, CommandContext } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';

@@ -1,13 +1,11 @@
-import { SCOPES } from '../../rights.ts';
-import type { Role } from '../../rights.ts';
+import { SCOPES, type Role } from '../../rights.ts';
 import { assertNever } from '../../step.ts';
 import type { Membership } from '../cluster/fold-members.ts';
 import { compareStamps } from '../hlc.ts';
 import type { FoldOp, OpOf } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
 import type { UserEmail } from '../values.ts';
-import { writtenBy } from '../register.ts';
-import type { Register } from '../register.ts';
+import { writtenBy, type Register } from '../register.ts';
 import type { AccessBody, Invite, Token } from './access-types.ts';
 
 /** Invites, API tokens, user roles, and the data key for sealing new values. */

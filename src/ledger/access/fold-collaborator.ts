@@ -1,8 +1,7 @@
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
 import type { UserEmail } from '../values.ts';
-import { writtenBy } from '../register.ts';
-import type { Register } from '../register.ts';
+import { writtenBy, type Register } from '../register.ts';
 import type { Collaborator } from './access-types.ts';
 
 type CollaboratorBody = OpBodyOf<'collaborator.set'>;

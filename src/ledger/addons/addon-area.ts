@@ -1,5 +1,4 @@
-import type { AppFold, Area, ClusterFold } from '../area.ts';
-import { anywhere, atApp } from '../area.ts';
+import { anywhere, atApp, type AppFold, type Area, type ClusterFold } from '../area.ts';
 import { addonBodies } from './addon-bodies.ts';
 import type { AddonBody, AddonCommand } from './addon-types.ts';
 import { addonDuties } from './addon-work.ts';

@@ -13,8 +13,8 @@ import {
   opId,
   text,
   user,
+  type BodySchemas,
 } from '../body-fields.ts';
-import type { BodySchemas } from '../body-fields.ts';
 import type { AddonBody, Attached } from './addon-types.ts';
 
 const attachmentId = matching<AttachmentId>(UUID);

@@ -1,10 +1,8 @@
 import type { AddonId } from '../../ids.ts';
 import type { AppState } from '../apps/app-state.ts';
-import { oneAfterAnother, settleClaims } from '../lasting-claims.ts';
-import type { LastingClaim } from '../lasting-claims.ts';
+import { oneAfterAnother, settleClaims, type LastingClaim } from '../lasting-claims.ts';
 import { freeName } from '../names.ts';
-import { isGone } from './fold-addon.ts';
-import type { AddonRegisters } from './fold-addon.ts';
+import { isGone, type AddonRegisters } from './fold-addon.ts';
 
 const NAME_LENGTH_MAX = 100;
 

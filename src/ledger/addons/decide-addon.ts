@@ -13,8 +13,7 @@ import { isSameSealed } from '../same-sealed.ts';
 import type { Addon, SealedConfig } from './addon-types.ts';
 import { attachedHere, attachmentsOf, isGoing, varName } from './attachments.ts';
 import { attachedTo, detachDraft } from './decide-attachment.ts';
-import { isEnd } from './fold-addon.ts';
-import type { AddonRegisters } from './fold-addon.ts';
+import { isEnd, type AddonRegisters } from './fold-addon.ts';
 import {
   mustAddon,
   mustAttachmentName,

@@ -5,11 +5,9 @@ import { digest } from '../codec.ts';
 import { compareStamps } from '../hlc.ts';
 import type { FoldOp, OpOf } from '../fold-op.ts';
 import type { Sealed } from '../values.ts';
-import { writtenBy } from '../register.ts';
-import type { Register, Write } from '../register.ts';
+import { writtenBy, type Register, type Write } from '../register.ts';
 import type { Addon, AddonBody, AddonSettlement, AddonState, StoredDump } from './addon-types.ts';
-import { rotationOf } from './rotation.ts';
-import type { RotationStage } from './rotation.ts';
+import { rotationOf, type RotationStage } from './rotation.ts';
 
 type Dump = { readonly stored: StoredDump | null; readonly fault: string | null };
 type Answer = { readonly done: boolean; readonly message: string | null };

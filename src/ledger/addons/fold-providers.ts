@@ -1,6 +1,5 @@
 import type { FoldOp } from '../fold-op.ts';
-import { writtenBy } from '../register.ts';
-import type { Register } from '../register.ts';
+import { writtenBy, type Register } from '../register.ts';
 import type { Provider, ProviderBody } from './provider-types.ts';
 
 /** Add-on providers: one register per id. Null marks a removed provider. */

@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { bytes, configKey, count, name, text } from '../body-fields.ts';
-import type { BodySchemas } from '../body-fields.ts';
+import { bytes, configKey, count, name, text, type BodySchemas } from '../body-fields.ts';
 import type { ProviderBody } from './provider-types.ts';
 
 const plan = z.object({

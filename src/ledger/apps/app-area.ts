@@ -1,6 +1,5 @@
 import { transferApp } from '../access/decide-collaborator.ts';
-import type { Area } from '../area.ts';
-import { atApp } from '../area.ts';
+import { atApp, type Area } from '../area.ts';
 import { appBodies } from './app-bodies.ts';
 import type { AppBody, AppCommand } from './app-types.ts';
 import { createApp, destroyApp, setBuildpacks, setLayout, updateApp } from './decide-app.ts';

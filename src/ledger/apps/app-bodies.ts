@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { APP_NAME_PATTERN } from '../../ids.ts';
-import type { AppName } from '../../ids.ts';
+import { APP_NAME_PATTERN, type AppName } from '../../ids.ts';
 import { app, count, matching, name, peer, processType, request, text, user } from '../body-fields.ts';
 import type { BodySchemas } from '../body-fields.ts';
 import type { AppBody } from './app-types.ts';

@@ -1,7 +1,6 @@
 import { dequal } from 'dequal';
 import { notFound, PlatformError } from '../../errors.ts';
-import { APP_NAME_PATTERN } from '../../ids.ts';
-import type { AppId, AppName, ReleaseId } from '../../ids.ts';
+import { APP_NAME_PATTERN, type AppId, type AppName, type ReleaseId } from '../../ids.ts';
 import { attachmentsOf, isGoing } from '../addons/attachments.ts';
 import type { CommandContext, CommandOf } from '../command.ts';
 import { draftRef } from '../draft-ref.ts';

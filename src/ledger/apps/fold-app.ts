@@ -1,8 +1,7 @@
 import type { AppName, ProcessType } from '../../ids.ts';
 import type { Folds } from '../area.ts';
 import type { FoldOp } from '../fold-op.ts';
-import { compareHlc, compareStamps } from '../hlc.ts';
-import type { Hlc } from '../hlc.ts';
+import { compareHlc, compareStamps, type Hlc } from '../hlc.ts';
 import { writtenBy } from '../register.ts';
 import type { AppEdit } from './app-edit.ts';
 import type { AppBody } from './app-types.ts';

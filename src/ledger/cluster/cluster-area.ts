@@ -1,5 +1,4 @@
-import type { Area } from '../area.ts';
-import { anywhere } from '../area.ts';
+import { anywhere, type Area } from '../area.ts';
 import { clusterBodies } from './cluster-bodies.ts';
 import type { ClusterBody, ClusterCommand } from './cluster-types.ts';
 import { admitMember, foundCluster, removeMember } from './decide-cluster.ts';

@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { blob, bytes, count, name, peer, text } from '../body-fields.ts';
-import type { BodySchemas } from '../body-fields.ts';
+import { blob, bytes, count, name, peer, text, type BodySchemas } from '../body-fields.ts';
 import type { ClusterBody } from './cluster-types.ts';
 
 export const clusterBodies: BodySchemas<ClusterBody> = {

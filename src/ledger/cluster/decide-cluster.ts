@@ -1,7 +1,6 @@
 import { notFound, PlatformError } from '../../errors.ts';
 import type { PeerId } from '../../ids.ts';
-import { heightsOf } from '../author-logs.ts';
-import type { AuthorLogs } from '../author-logs.ts';
+import { heightsOf, type AuthorLogs } from '../author-logs.ts';
 import type { CommandContext, CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';

@@ -1,9 +1,7 @@
 import type { PeerId } from '../../ids.ts';
 import { compareStamps } from '../hlc.ts';
-import { parentsFirst } from '../fold-op.ts';
-import type { FoldOp, OpOf } from '../fold-op.ts';
-import { headsOf, writtenBy } from '../register.ts';
-import type { Register } from '../register.ts';
+import { parentsFirst, type FoldOp, type OpOf } from '../fold-op.ts';
+import { headsOf, writtenBy, type Register } from '../register.ts';
 import type { Member } from './cluster-types.ts';
 
 export type MemberOp = OpOf<'cluster.found' | 'member.admit' | 'member.remove'>;

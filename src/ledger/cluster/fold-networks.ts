@@ -1,7 +1,6 @@
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
-import { writtenBy } from '../register.ts';
-import type { Register } from '../register.ts';
+import { writtenBy, type Register } from '../register.ts';
 
 /** Whether user-supplied URLs may point to a network: one register for each network that was ever allowed. */
 export type NetworksState = ReadonlyMap<string, Register<boolean>>;

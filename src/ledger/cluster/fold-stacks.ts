@@ -1,7 +1,6 @@
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
-import { writtenBy } from '../register.ts';
-import type { Register } from '../register.ts';
+import { writtenBy, type Register } from '../register.ts';
 import type { Stack, StackOrder } from './cluster-types.ts';
 
 /** The stack image of each architecture, as registers. */

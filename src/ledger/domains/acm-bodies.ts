@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { app, bytes, name, text } from '../body-fields.ts';
-import type { BodySchemas } from '../body-fields.ts';
+import { app, bytes, name, text, type BodySchemas } from '../body-fields.ts';
 import type { AcmBody } from './acm-types.ts';
 
 /**

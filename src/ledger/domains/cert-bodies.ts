@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { app, bytes, cert, name, text } from '../body-fields.ts';
-import type { BodySchemas } from '../body-fields.ts';
+import { app, bytes, cert, name, text, type BodySchemas } from '../body-fields.ts';
 import type { CertBody } from './cert-types.ts';
 
 export const certBodies: BodySchemas<CertBody> = {

@@ -1,5 +1,4 @@
-import type { AppFold, Area } from '../area.ts';
-import { anywhere, atApp } from '../area.ts';
+import { anywhere, atApp, type AppFold, type Area } from '../area.ts';
 import { acmBodies } from './acm-bodies.ts';
 import type { AcmBody, AcmCommand } from './acm-types.ts';
 import { certBodies } from './cert-bodies.ts';
@@ -10,8 +9,7 @@ import { removeCert, setCert } from './decide-cert.ts';
 import { addDomain, removeDomain, updateDomain } from './decide-domain.ts';
 import { domainBodies } from './domain-bodies.ts';
 import type { DomainBody, DomainCommand } from './domain-types.ts';
-import { applyAcm, applyAcme } from './fold-acm.ts';
-import type { AcmAppBody } from './fold-acm.ts';
+import { applyAcm, applyAcme, type AcmAppBody } from './fold-acm.ts';
 import { applyCert } from './fold-cert.ts';
 import { applyDomain } from './fold-domain.ts';
 

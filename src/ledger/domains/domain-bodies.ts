@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { app, cert, matching, name, user } from '../body-fields.ts';
-import type { BodySchemas } from '../body-fields.ts';
+import { app, cert, matching, name, user, type BodySchemas } from '../body-fields.ts';
 import type { DomainBody } from './domain-types.ts';
 
 const hostname = matching<string>(/^(?=.{1,253}$)(?:\*\.)?[a-z0-9.-]+$/);

@@ -2,8 +2,7 @@ import type { OpId } from '../../ids.ts';
 import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
-import { writtenBy } from '../register.ts';
-import type { Register } from '../register.ts';
+import { writtenBy, type Register } from '../register.ts';
 import type { Acm, AcmBody, AcmDomain, AcmFailure, Acme, AcmeChallenge, AcmeSettings } from './acm-types.ts';
 
 /** The status of an app's automatic certificates. The certificates themselves are in `CertsState`. */

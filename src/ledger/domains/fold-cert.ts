@@ -2,8 +2,7 @@ import type { CertId } from '../../ids.ts';
 import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
-import { writtenBy } from '../register.ts';
-import type { Register } from '../register.ts';
+import { writtenBy, type Register } from '../register.ts';
 import type { Cert, CertBody, CertContent } from './cert-types.ts';
 import { withEntries } from '../../collections/bucket-map.ts';
 

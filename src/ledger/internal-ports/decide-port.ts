@@ -1,6 +1,5 @@
 import { notFound, PlatformError } from '../../errors.ts';
-import { PROCESS_TYPE_PATTERN } from '../../ids.ts';
-import type { ProcessType } from '../../ids.ts';
+import { PROCESS_TYPE_PATTERN, type ProcessType } from '../../ids.ts';
 import { mustApp } from '../apps/decide-app.ts';
 import { actorOf, mayOperate } from '../access/permissions.ts';
 import type { CommandContext, CommandOf } from '../command.ts';
@@ -10,8 +9,7 @@ import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { RELEASE_TYPE } from '../releases/release-status.ts';
 import { numberFor, type InternalPortHolder } from './port-numbers.ts';
-import { PORT_NUMBER_MAX, PORT_NUMBER_MIN } from './port-types.ts';
-import type { InternalPort } from './port-types.ts';
+import { PORT_NUMBER_MAX, PORT_NUMBER_MIN, type InternalPort } from './port-types.ts';
 import { isGuarded } from '../traffic/routing-rules.ts';
 
 const PORTS_MAX = 20;

@@ -1,9 +1,7 @@
 import type { ProcessType } from '../../ids.ts';
-import { compareHlc } from '../hlc.ts';
-import type { Hlc } from '../hlc.ts';
+import { compareHlc, type Hlc } from '../hlc.ts';
 import type { FoldOp } from '../fold-op.ts';
-import { writeRegister } from '../register.ts';
-import type { Register, Write } from '../register.ts';
+import { writeRegister, type Register, type Write } from '../register.ts';
 import type { InternalPort, InternalPortBody } from './port-types.ts';
 
 /** A process type's requested internal port number. Null means that the port is closed. */

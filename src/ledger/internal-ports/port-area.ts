@@ -1,5 +1,4 @@
-import type { Area } from '../area.ts';
-import { atApp } from '../area.ts';
+import { atApp, type Area } from '../area.ts';
 import { closeInternalPort, openInternalPort } from './decide-port.ts';
 import { applyInternalPort } from './fold-port.ts';
 import { internalPortBodies } from './port-bodies.ts';

@@ -1,8 +1,6 @@
 import { z } from 'zod';
-import { app, processType } from '../body-fields.ts';
-import type { BodySchemas } from '../body-fields.ts';
-import { PORT_NUMBER_MAX, PORT_NUMBER_MIN } from './port-types.ts';
-import type { InternalPortBody } from './port-types.ts';
+import { app, processType, type BodySchemas } from '../body-fields.ts';
+import { PORT_NUMBER_MAX, PORT_NUMBER_MIN, type InternalPortBody } from './port-types.ts';
 
 const time = z.number().int().nonnegative();
 const seen = z.object({ ms: time, n: time });

@@ -1,10 +1,8 @@
 import { hash } from 'node:crypto';
 import type { AppId, ProcessType } from '../../ids.ts';
 import type { AppState } from '../apps/app-state.ts';
-import { compareHlc } from '../hlc.ts';
-import type { Hlc } from '../hlc.ts';
-import { oneAfterAnother, settleClaims } from '../lasting-claims.ts';
-import type { LastingClaim } from '../lasting-claims.ts';
+import { compareHlc, type Hlc } from '../hlc.ts';
+import { oneAfterAnother, settleClaims, type LastingClaim } from '../lasting-claims.ts';
 import type { InternalPortState } from './fold-port.ts';
 import { PORT_NUMBER_MAX, PORT_NUMBER_MIN } from './port-types.ts';
 

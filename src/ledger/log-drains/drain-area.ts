@@ -1,5 +1,4 @@
-import type { AppFold, Area } from '../area.ts';
-import { atApp } from '../area.ts';
+import { atApp, type AppFold, type Area } from '../area.ts';
 import { addLogDrain, removeLogDrain, setLogDrain } from './decide-drain.ts';
 import { logDrainBodies } from './drain-bodies.ts';
 import { logDrainDuties } from './drain-duties.ts';

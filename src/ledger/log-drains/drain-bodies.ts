@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import type { LogDrainId } from '../../ids.ts';
-import { UUID, addon, app, bytes, matching, text } from '../body-fields.ts';
-import type { BodySchemas } from '../body-fields.ts';
+import { UUID, addon, app, bytes, matching, text, type BodySchemas } from '../body-fields.ts';
 import type { LogDrainBody } from './drain-types.ts';
 
 const drain = matching<LogDrainId>(UUID);

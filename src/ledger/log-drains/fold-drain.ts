@@ -2,8 +2,7 @@ import type { AddonId, LogDrainId } from '../../ids.ts';
 import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
 import type { Sealed } from '../values.ts';
-import { writtenBy } from '../register.ts';
-import type { Register } from '../register.ts';
+import { writtenBy, type Register } from '../register.ts';
 import type { LogDrain, LogDrainBody } from './drain-types.ts';
 
 /** A log drain's state. Removal is permanent: a concurrent update does not restore the drain. */

@@ -9,10 +9,8 @@ import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { formationNow, releaseDraft } from '../releases/decide-release.ts';
 import { promoteDescription } from '../releases/release-text.ts';
-import { configKeyOf } from './fold-pipelines.ts';
-import type { PipelineState } from './fold-pipelines.ts';
-import { promotionRequest } from './pipeline-types.ts';
-import type { Pipeline } from './pipeline-types.ts';
+import { configKeyOf, type PipelineState } from './fold-pipelines.ts';
+import { promotionRequest, type Pipeline } from './pipeline-types.ts';
 import { currentRelease } from '../releases/current-release.ts';
 
 const NAME_PATTERN = /^[a-z][a-z0-9-]{2,29}$/;

@@ -4,8 +4,7 @@ import { assignNames } from '../names.ts';
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
 import type { Sealed, UserEmail } from '../values.ts';
-import { writtenBy } from '../register.ts';
-import type { Register } from '../register.ts';
+import { writtenBy, type Register } from '../register.ts';
 import type { Pipeline, PipelineBody, Promotion, ReviewSettings, Stage } from './pipeline-types.ts';
 
 /** All pipelines, and every promotion ever requested. */

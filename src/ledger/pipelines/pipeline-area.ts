@@ -1,5 +1,4 @@
-import type { AppFold, Area, ClusterFold } from '../area.ts';
-import { atApp } from '../area.ts';
+import { atApp, type AppFold, type Area, type ClusterFold } from '../area.ts';
 import { writtenBy } from '../register.ts';
 import {
   configurePipeline,
@@ -11,8 +10,7 @@ import {
   setReview,
 } from './decide-pipeline.ts';
 import { createSetup, settleSetup } from './decide-setup.ts';
-import { applyPipeline } from './fold-pipelines.ts';
-import type { OwnBody } from './fold-pipelines.ts';
+import { applyPipeline, type OwnBody } from './fold-pipelines.ts';
 import { applySetup } from './fold-setup.ts';
 import { pipelineBodies } from './pipeline-bodies.ts';
 import { pipelineDuties } from './pipeline-duties.ts';

@@ -12,11 +12,10 @@ import {
   pipeline,
   text,
   user,
+  type BodySchemas,
 } from '../body-fields.ts';
-import type { BodySchemas } from '../body-fields.ts';
 import { slug } from '../releases/release-bodies.ts';
-import { STAGES } from './pipeline-types.ts';
-import type { PipelineBody } from './pipeline-types.ts';
+import { STAGES, type PipelineBody } from './pipeline-types.ts';
 
 const promotion = matching<PromotionId>(UUID);
 const stage = z.enum(STAGES);

@@ -2,8 +2,7 @@ import type { AppId, PromotionId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
 import type { View } from '../view.ts';
-import { promotionRequest } from './pipeline-types.ts';
-import type { Promotion } from './pipeline-types.ts';
+import { promotionRequest, type Promotion } from './pipeline-types.ts';
 import { valuesWhere } from '../../collections/from-values.ts';
 
 const PROMOTION = 'promotion/';

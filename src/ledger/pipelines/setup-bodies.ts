@@ -12,8 +12,8 @@ import {
   pipeline,
   text,
   user,
+  type BodySchemas,
 } from '../body-fields.ts';
-import type { BodySchemas } from '../body-fields.ts';
 import type { SetupBody } from './setup-types.ts';
 
 const setup = matching<SetupId>(UUID);

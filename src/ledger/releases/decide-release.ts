@@ -1,7 +1,6 @@
 import { mustSuitData } from '../../databases/setup/must-suit-data.ts';
 import { PlatformError } from '../../errors.ts';
-import { CONFIG_KEY_PATTERN } from '../../ids.ts';
-import type { OpId } from '../../ids.ts';
+import { CONFIG_KEY_PATTERN, type OpId } from '../../ids.ts';
 import { attachmentVars, hasSameAttachments } from '../addons/attachments.ts';
 import type { AppState } from '../apps/app-state.ts';
 import type { App } from '../apps/app-types.ts';

@@ -1,8 +1,7 @@
 import type { AppId, OpId, ReleaseId } from '../../ids.ts';
 import { digest } from '../codec.ts';
 import { compareStamps } from '../hlc.ts';
-import { LayeredMap } from '../layered-map.ts';
-import type { LayeredEdit } from '../layered-map.ts';
+import { LayeredMap, type LayeredEdit } from '../layered-map.ts';
 import type { OpOf } from '../fold-op.ts';
 import { attachedIn, mergeSnapshots, withWrites } from './config-snapshot.ts';
 import type { ReleaseLookup, Snapshot } from './config-snapshot.ts';

@@ -1,5 +1,4 @@
-import type { Area } from '../area.ts';
-import { anywhere, atApp } from '../area.ts';
+import { anywhere, atApp, type Area } from '../area.ts';
 import { compareStamps } from '../hlc.ts';
 import { writtenBy } from '../register.ts';
 import { createSlug, recordBuild } from './decide-build.ts';

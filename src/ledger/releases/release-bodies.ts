@@ -13,8 +13,8 @@ import {
   request,
   text,
   user,
+  type BodySchemas,
 } from '../body-fields.ts';
-import type { BodySchemas } from '../body-fields.ts';
 import { healthCheck } from '../health-checks/check-bodies.ts';
 import { jobSpec } from '../jobs/job-bodies.ts';
 import { imageOrigin } from '../images/image-bodies.ts';

@@ -1,8 +1,7 @@
 import type { RepositoryId } from '../../ids.ts';
 import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
-import { writtenBy } from '../register.ts';
-import type { Register } from '../register.ts';
+import { writtenBy, type Register } from '../register.ts';
 import type {
   Ask,
   Repository,

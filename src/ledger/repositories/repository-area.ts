@@ -1,5 +1,4 @@
-import type { AppFold, Area } from '../area.ts';
-import { anywhere } from '../area.ts';
+import { anywhere, type AppFold, type Area } from '../area.ts';
 import { askRepository, reportRepository, setRepository, updateRepository } from './decide-repository.ts';
 import { applyRepository } from './fold-repository.ts';
 import { repositoryBodies } from './repository-bodies.ts';

@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import type { RepositoryId } from '../../ids.ts';
-import { UUID, app, bytes, count, matching, opId, text, user } from '../body-fields.ts';
-import type { BodySchemas } from '../body-fields.ts';
+import { UUID, app, bytes, count, matching, opId, text, user, type BodySchemas } from '../body-fields.ts';
 import type { RepositoryBody } from './repository-types.ts';
 
 const repository = matching<RepositoryId>(UUID);

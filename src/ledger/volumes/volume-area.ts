@@ -1,5 +1,4 @@
-import type { AppFold, Area } from '../area.ts';
-import { anywhere, atApp } from '../area.ts';
+import { anywhere, atApp, type AppFold, type Area } from '../area.ts';
 import { writtenBy } from '../register.ts';
 import {
   backupVolume,
