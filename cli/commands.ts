@@ -1,57 +1,15 @@
-import { backups } from './command-groups/backups.ts';
-import { access } from './command-groups/access.ts';
-import { addons } from './command-groups/addons.ts';
-import { apps } from './command-groups/apps.ts';
-import { certificates } from './command-groups/certificates.ts';
-import { compose } from './command-groups/compose.ts';
-import { configAndDomains } from './command-groups/config-and-domains.ts';
-import { deploy } from './command-groups/deploy.ts';
-import { dynos } from './command-groups/dynos.ts';
-import type { CommandGroup, Listed } from './command-groups/entry.ts';
-import { healthChecks } from './command-groups/health-checks.ts';
-import { images } from './command-groups/images.ts';
-import { internalPorts } from './command-groups/internal-ports.ts';
-import { registry } from './command-groups/registry.ts';
-import { jobs } from './command-groups/jobs.ts';
-import { logDrains } from './command-groups/log-drains.ts';
-import { hosts } from './command-groups/hosts.ts';
-import { monitoring } from './command-groups/monitoring.ts';
-import { pipelines } from './command-groups/pipelines.ts';
-import { releases } from './command-groups/releases.ts';
-import { other } from './command-groups/other.ts';
-import { volumes } from './command-groups/volumes.ts';
+import { GROUPS } from './command-groups.ts';
+import { importCommand } from './import-command.ts';
 import type { CommandList } from './lib/line/command-list.ts';
+import type { Command } from './lib/line/command.ts';
 
-export type CommandEntry = Listed & {
+export type CommandEntry = {
   readonly name: string;
+  readonly summary: string;
   /** The flags that an alias stands for. */
   readonly implied: readonly string[];
+  readonly load: () => Promise<Command>;
 };
-
-/** All commands, in the order that `kith help --all` shows them. */
-export const GROUPS: readonly CommandGroup[] = [
-  apps,
-  deploy,
-  images,
-  releases,
-  registry,
-  pipelines,
-  compose,
-  configAndDomains,
-  certificates,
-  addons,
-  logDrains,
-  monitoring,
-  internalPorts,
-  volumes,
-  backups,
-  dynos,
-  healthChecks,
-  jobs,
-  hosts,
-  access,
-  other,
-];
 
 /** Other names, which help omits. Scripts use them, so none is ever removed. */
 export const ALIASES: Readonly<Record<string, string>> = {
@@ -128,10 +86,15 @@ export const ALIASES: Readonly<Record<string, string>> = {
 export function findCommand(name: string): CommandEntry | null {
   const [meant = name, ...implied] = Object.hasOwn(ALIASES, name) ? (ALIASES[name]?.split(' ') ?? []) : [];
   for (const { commands } of GROUPS) {
-    const found = Object.hasOwn(commands, meant) ? commands[meant] : undefined;
-    if (found !== undefined) return { name: meant, implied, ...found };
+    const summary = Object.hasOwn(commands, meant) ? commands[meant] : undefined;
+    if (summary !== undefined) return { name: meant, summary, implied, load: () => loadCommand(meant) };
   }
   return null;
+}
+
+/** Imports the command on demand. Loading only one command keeps startup fast. */
+export async function loadCommand(name: string): Promise<Command> {
+  return (await importCommand(name.replaceAll(':', '-'))).default;
 }
 
 function summaryOf(name: string): string {

@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ALIASES, GROUPS } from '../cli/commands.ts';
+import { GROUPS } from '../cli/command-groups.ts';
+import { ALIASES, loadCommand } from '../cli/commands.ts';
 import { flagUsage, usageOf } from '../cli/lib/line/help.ts';
 
 /** `node scripts/cli-doc.ts` regenerates `docs/cli.md`, which lists every command with its arguments and flags. */
@@ -44,8 +45,8 @@ export async function cliPage(): Promise<string> {
   const groups = await Promise.all(
     GROUPS.map(async ({ title, commands }) => {
       const rows = await Promise.all(
-        Object.entries(commands).map(async ([name, { summary, load }]) => {
-          const { args = {}, flags = {} } = await load();
+        Object.entries(commands).map(async ([name, summary]) => {
+          const { args = {}, flags = {} } = await loadCommand(name);
           const usage = ['kith', name, ...usageOf(args)].join(' ');
           const own = Object.entries(flags)
             .filter(([flag, spec]) => !SHARED.has(flag) && spec.isOld !== true)

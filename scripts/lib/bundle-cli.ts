@@ -1,4 +1,5 @@
-import { dirname, isAbsolute, relative } from 'node:path';
+import { globSync } from 'node:fs';
+import { dirname, isAbsolute, join, parse, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
 
 /**
@@ -15,6 +16,11 @@ export async function bundleCli(
     name: 'sources',
     load(path) {
       if (isAbsolute(path)) beforeRead?.(path);
+      const { dir, name, ext } = parse(path);
+      if (name !== 'import-command') return null;
+      // The folder's time changes when a command's file is added.
+      beforeRead?.(join(dir, 'commands'));
+      return importTable(globSync(`commands/*${ext}`, { cwd: dir }));
     },
     transform: {
       filter: { code: 'import.meta' },
@@ -40,6 +46,12 @@ export async function bundleCli(
       codeSplitting: { groups: [{ name: 'shared', tags: ['$initial'], test: (path) => path !== entry }] },
     },
   });
+}
+
+/** Stands in for `cli/import-command.ts`, because the bundler follows only imports of literal paths. */
+function importTable(files: readonly string[]): string {
+  const entries = files.toSorted().map((file) => `"${parse(file).name}": () => import("./${file}")`);
+  return `export const importCommand = (stem) => ({ ${entries.join()} })[stem]();`;
 }
 
 /** Keeps `import.meta` pointing at the module's source, from which it finds other files. */

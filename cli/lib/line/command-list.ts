@@ -1,12 +1,12 @@
+/** A section of `kith help`, with the summary of each command in display order. */
+export type CommandGroup = { readonly title: string; readonly commands: Readonly<Record<string, string>> };
+
 /**
  * What commands such as `help` know about all commands. They get it from their context, because importing
  * `cli/commands.ts` would form a circle.
  */
 export type CommandList = {
-  readonly groups: readonly {
-    readonly title: string;
-    readonly commands: Readonly<Record<string, { readonly summary: string }>>;
-  }[];
+  readonly groups: readonly CommandGroup[];
   /** All command names, excluding aliases. */
   readonly names: () => readonly string[];
   readonly summaryOf: (name: string) => string;

@@ -53,8 +53,7 @@ export function overview({ groups }: CommandList): string {
   );
   for (const { title, commands } of groups) {
     lines.push('', title.toUpperCase());
-    for (const [name, { summary }] of Object.entries(commands))
-      lines.push(`  ${name.padEnd(width)}  ${summary}`);
+    for (const [name, summary] of Object.entries(commands)) lines.push(`  ${name.padEnd(width)}  ${summary}`);
   }
   lines.push('', 'Run `kith help COMMAND` for its flags and examples.');
   return `${lines.join('\n')}\n`;
