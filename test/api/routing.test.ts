@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { routingResource } from '../../src/api/routing/routing.ts';
+import { app as appWith, release, slugOf } from './resources/builders.ts';
 import { as, tokenFor } from './callers.ts';
 import { startApi, type Answer, type Harness } from './harness.ts';
 
@@ -149,4 +151,15 @@ test('takes rules for web ports only if they are valid and every agent applies t
     expect((await set(admin, 'blog', { [key]: value })).status).toBe(422);
   api.localPeer.announce({ format: 9 });
   expect((await set(admin, 'blog', rules)).status).toBe(409);
+});
+
+test('the current slug decides the default of buffering', async () => {
+  await using api = await startApi();
+  const plain = release(1, { slug: slugOf() });
+  const buffered = release(2, { slug: { ...slugOf(), wantsBuffering: true } });
+  const apps = [plain, buffered].map(({ id }) => appWith([plain, buffered], { current: id }));
+  expect(apps.map((app) => routingResource(api.localPeer.view(), app, null).buffering_default)).toEqual([
+    'off',
+    'on',
+  ]);
 });

@@ -722,6 +722,18 @@ test('peers:drain waits until the peer runs no dynos', async () => {
   expect(late.stderr).toContain('pi-1 still runs dynos after 0. Draining continues in the background');
 });
 
+test.each([
+  [{ buffering_default: 'on' }, ['on (default)']],
+  [{ buffering_default: 'on', rules: { buffering: 'off' } }, ['off']],
+  [{}, []],
+])('routing shows the buffering of %j as %j', async (fields, shown) => {
+  await using stub = await StubApi.start();
+  stub.on('GET /kith/apps/blog/routing', { rules: {}, private_suffixes: [], from: [], notes: [], ...fields });
+  const { stdout } = await kith(stub, 'routing');
+  expect(stdout).toMatch(/^keepalive +safe \(default\)$/m);
+  expect([...stdout.matchAll(/^buffering +(.*)/gm)].map(([, value]) => value)).toEqual(shown);
+});
+
 test('ps:wait returns when all dynos run the newest release', async () => {
   await using stub = await StubApi.start();
   let looks = 0;

@@ -7,10 +7,13 @@ import { exactDuration } from '../../text/duration.ts';
 import { liveApps } from '../app.ts';
 import { HIDDEN } from './parse-rule.ts';
 import { NO_TIMEOUT } from '../../ledger/traffic/image-timeouts.ts';
+import { currentSlug } from '../../ledger/releases/current-release.ts';
 
 export type RoutingResource = {
   /** The rules that are set, as `PATCH` takes them. Passwords are hidden. */
   readonly rules: Readonly<Record<string, string>>;
+  /** The value of `buffering` while that rule is not set. The buildpack chooses it. Older agents omit it. */
+  readonly buffering_default?: 'on' | 'off';
   /** `APP.SUFFIX` answers only to the home network. Empty while the safeguard `private-names` is off. */
   readonly private_suffixes: readonly string[];
   /** The rules of other apps that send requests to this one. */
@@ -34,6 +37,7 @@ export function routingResource(
   ]);
   return {
     rules: Object.fromEntries(shown.sort(([a], [b]) => (a < b ? -1 : 1))),
+    buffering_default: currentSlug(app)?.wantsBuffering === true ? 'on' : 'off',
     private_suffixes: view.safeguards.has('private-names') ? privateSuffixes(view, hostDomain) : [],
     from: liveApps(view).flatMap(({ name, routing }) =>
       [...routing].filter((rule) => appOfRule(...rule) === app.id).map(([key]) => ({ app: name, key })),
