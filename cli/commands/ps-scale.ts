@@ -1,5 +1,7 @@
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { isStuck } from '../lib/dynos/all-dynos.ts';
+import type { Context } from '../lib/line/context.ts';
 
 type Update = { readonly type: string; readonly quantity: string; readonly size?: string };
 
@@ -26,8 +28,18 @@ export default defineCommand({
         `done, now running ${after.map(({ type, quantity, size }) => `${type} at ${quantity}:${size}`).join(', ')}`,
     );
     if (screen.isJson) screen.json(changed);
+    else await warnOfUnplaced(context);
   },
 });
+
+async function warnOfUnplaced(context: Context): Promise<void> {
+  // The formation is saved, so a failure here must not fail the command.
+  const unplaced = await context.api.get(`/kith${await context.appPath('/unplaced')}`).catch(() => []);
+  const [first, ...others] = unplaced.filter(isStuck);
+  if (first === undefined) return;
+  const more = others.length === 0 ? '' : ` and ${others.length} more`;
+  context.screen.warn(`${first.dyno}${more} cannot start yet. See \`kith ps -a APP\`\n${first.reason}`);
+}
 
 function parseChange(text: string): Update {
   const [, type, sign, count, size] = /^([\w-]+)([=+-])(\d{1,5})(?::([\w-]+))?$/.exec(text) ?? [];

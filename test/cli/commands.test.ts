@@ -170,7 +170,7 @@ const CASES: readonly {
   },
   {
     line: 'ps:scale web=3 worker+1 clock-1:Standard-2X',
-    api: { 'PATCH /apps/blog/formation': [formationOf({ quantity: 3 })] },
+    api: { 'PATCH /apps/blog/formation': [formationOf({ quantity: 3 })], 'GET /kith/apps/blog/unplaced': [] },
     sends: {
       'PATCH /apps/blog/formation': {
         updates: [
@@ -732,6 +732,20 @@ test.each([
   const { stdout } = await kith(stub, 'routing');
   expect(stdout).toMatch(/^keepalive +safe \(default\)$/m);
   expect([...stdout.matchAll(/^buffering +(.*)/gm)].map(([, value]) => value)).toEqual(shown);
+});
+
+test('ps:scale warns of dynos that no host can run, and still succeeds', async () => {
+  await using stub = await StubApi.start();
+  stub.on('PATCH /apps/blog/formation', [formationOf({ quantity: 3 })]);
+  expect(await kith(stub, 'ps:scale web=3')).toMatchObject({ status: 0 });
+  stub.on('GET /kith/apps/blog/unplaced', [
+    { dyno: 'clock.1', reason: 'Waits for a lease', starts_soon: true },
+    { dyno: 'web.2', reason: 'No peer has 512 MB free' },
+    { dyno: 'web.3', reason: 'No peer has 512 MB free' },
+  ]);
+  const { status, stderr } = await kith(stub, 'ps:scale web=3');
+  expect(status).toBe(0);
+  expect(stderr).toMatch(/web\.2 and 1 more cannot start yet.*kith ps -a blog.*\n.*No peer has 512 MB free/);
 });
 
 test('ps:wait returns when all dynos run the newest release', async () => {

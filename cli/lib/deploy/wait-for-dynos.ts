@@ -15,7 +15,7 @@ import {
   type SteadyGoal,
 } from '../../../src/api/deploys/steadiness.ts';
 import { steadyMsOf, withUptimes } from './steady-time.ts';
-import { isOlderNormalWait } from '../../../src/reports/older-texts.ts';
+import { isStuck } from '../dynos/all-dynos.ts';
 
 const RELEASES_MAX = 10;
 const HINT = 'Check `kith ps -a APP` and `kith logs -a APP` for the cause';
@@ -118,7 +118,7 @@ async function followNewest(
 async function mustHaveRoom(context: Context, release: ReleaseResource | undefined): Promise<void> {
   if (release?.outcome?.cause !== 'unplaced') return;
   const [unplaced] = await context.api.get(`/kith${await context.appPath('/unplaced')}`);
-  if (unplaced !== undefined && !(unplaced.starts_soon ?? isOlderNormalWait(unplaced.reason)))
+  if (unplaced !== undefined && isStuck(unplaced))
     throw new CliError(`A dyno of ${release.label} is not running. ${unplaced.reason}`, { hint: HINT });
 }
 

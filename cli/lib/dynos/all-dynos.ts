@@ -1,9 +1,10 @@
-import type { DynoResource } from '../../../src/api/dynos/dyno.ts';
+import type { DynoResource, UnplacedResource } from '../../../src/api/dynos/dyno.ts';
 import type { Context } from '../line/context.ts';
 import type { Paint } from '../print/paint.ts';
 import { formatMoment } from '../print/time.ts';
 import { serversOf } from '../databases/followers/read-status.ts';
 import { warnOfOutages } from '../databases/followers/show-status.ts';
+import { isOlderNormalWait } from '../../../src/reports/older-texts.ts';
 
 /** Dynos that could not be placed on any peer, with the reason. */
 export type Unplaced = readonly { readonly dyno: string; readonly reason: string }[];
@@ -11,6 +12,11 @@ export type Unplaced = readonly { readonly dyno: string; readonly reason: string
 /** Whether a peer has claimed the dyno but cannot start it yet. Its reason is then listed in its place. */
 export function isWaiting({ name, state }: DynoResource, unplaced: Unplaced): boolean {
   return state === 'starting' && unplaced.some(({ dyno }) => dyno === name);
+}
+
+/** Whether the dyno's wait may not end without help. */
+export function isStuck({ starts_soon, reason }: UnplacedResource): boolean {
+  return !(starts_soon ?? isOlderNormalWait(reason));
 }
 
 export function unplacedState(entry: Unplaced[number], dynos: readonly DynoResource[], paint: Paint): string {
