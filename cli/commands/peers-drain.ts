@@ -6,6 +6,7 @@ import { describeDrain, peerPath } from '../lib/peers.ts';
 import { poll } from '../lib/api/poll.ts';
 import { parseDuration } from '../../src/text/duration.ts';
 import { describeDrained, isDrained, leftToMove } from '../../src/api/hosts/describe-drain.ts';
+import type { Client } from '../lib/api/client.ts';
 
 export default defineCommand({
   args: { peer: { is: 'optional', summary: 'peer name or id (default: the peer you are connected to)' } },
@@ -22,43 +23,53 @@ export default defineCommand({
     const seconds = parseDuration(flags.timeout ?? '10m');
     if (seconds === null) throw new UsageError(`Invalid duration "${flags.timeout}"`, 'Examples: 90s or 10m');
     const drain = (): Promise<PeerResource> => api.patch(path, { draining: !flags.off });
-    const drained = flags.off
-      ? await screen.progress('Ending the drain', drain, ({ name }) => `done, ${name} accepts dynos again`)
-      : await screen.progress(
-          'Moving all dynos elsewhere',
-          async (update) => {
-            const first = await drain();
-            if (isDrained(first)) return first;
-            return poll(
-              async () => {
-                const peer = await api.get(path);
-                update(`${leftToMove(peer)} left`);
-                return isDrained(peer) ? peer : null;
-              },
-              {
-                everyMs: world.pollMs,
-                withinMs: seconds * 1_000,
-                lateMessage: `${first.name} still runs dynos after ${flags.timeout ?? '10m'}. Draining continues in the background`,
-                hint: 'Run `kith peers` to check that other peers have capacity',
-              },
-            );
-          },
-          (peer) => `done, ${describeDrained(peer)}`,
-        );
-    if (!flags.off && !screen.isJson) {
-      const lasting = describeDrain(drained);
-      if (lasting !== null) screen.note(lasting);
-      for (const { app, dyno } of drained.pinned ?? []) {
-        screen.note(`${dyno} of ${app} stays: it is pinned to ${drained.name}. See kith help ps:unpin`);
-      }
-      for (const { app, dyno, volume, owner = app, follower } of drained.staying) {
-        screen.note(
-          follower
-            ? `${dyno} of ${app} is a follower, so you can switch ${drained.name} off. It moves after a minute if another host suits`
-            : `${dyno} of ${app} stays: its volume ${volume} is on ${drained.name}. To move it: kith volumes:move ${volume} PEER -a ${owner}`,
-        );
-      }
+    if (flags.off)
+      return screen.finalStep('Ending the drain', drain, ({ name }) => `done, ${name} accepts dynos again`);
+    const first = await drain();
+    // The wait goes on, because a host may join or the dynos may end.
+    if (leftToMove(first) > 0 && (await isOnlyHost(api))) {
+      screen.warn(
+        `${first.name} is the only host, so its dynos stay until another joins. Add one with \`kith invite\`, or press Ctrl-C and run \`kith peers:drain ${first.name} --off\``,
+      );
     }
-    if (screen.isJson) screen.json(drained);
+    const drained = await screen.progress(
+      'Moving all dynos elsewhere',
+      async (update) => {
+        if (isDrained(first)) return first;
+        return poll(
+          async () => {
+            const peer = await api.get(path);
+            update(`${leftToMove(peer)} left`);
+            return isDrained(peer) ? peer : null;
+          },
+          {
+            everyMs: world.pollMs,
+            withinMs: seconds * 1_000,
+            lateMessage: `${first.name} still runs dynos after ${flags.timeout ?? '10m'}. Draining continues in the background`,
+            hint: 'Run `kith peers` to check that other peers have capacity',
+          },
+        );
+      },
+      (peer) => `done, ${describeDrained(peer)}`,
+    );
+    if (screen.isJson) return screen.json(drained);
+    const lasting = describeDrain(drained);
+    if (lasting !== null) screen.note(lasting);
+    for (const { app, dyno } of drained.pinned ?? []) {
+      screen.note(`${dyno} of ${app} stays: it is pinned to ${drained.name}. See kith help ps:unpin`);
+    }
+    for (const { app, dyno, volume, owner = app, follower } of drained.staying) {
+      screen.note(
+        follower
+          ? `${dyno} of ${app} is a follower, so you can switch ${drained.name} off. It moves after a minute if another host suits`
+          : `${dyno} of ${app} stays: its volume ${volume} is on ${drained.name}. To move it: kith volumes:move ${volume} PEER -a ${owner}`,
+      );
+    }
   },
 });
+
+async function isOnlyHost(api: Client): Promise<boolean> {
+  // The drain has begun, so a failure here must not fail the command.
+  const peers = await api.get('/kith/peers').catch(() => []);
+  return peers.length === 1;
+}

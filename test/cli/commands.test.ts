@@ -709,13 +709,14 @@ test('peers:drain waits until the peer runs no dynos', async () => {
   await using stub = await StubApi.start();
   let left = 3;
   stub.on('PATCH /kith/peers/~', peerOf({ dynos: 3 }));
+  stub.on('GET /kith/peers', [peerOf(), peerOf({ name: 'pi-2' })]);
   stub.on('GET /kith/peers/~', (_request: unknown, response: { end: (text: string) => void }) => {
     left -= 1;
     response.end(JSON.stringify(peerOf({ dynos: left })));
   });
   const ran = await kith(stub, 'peers:drain');
   expect(ran.stderr).toBe('Moving all dynos elsewhere... done, pi-1 runs no dynos\n');
-  expect(stub.asked).toHaveLength(4);
+  expect(stub.asked).toHaveLength(5);
   left = 1_000;
   const late = await kith(stub, 'peers:drain --timeout 0');
   expect(late).toMatchObject({ status: 1 });
@@ -746,6 +747,15 @@ test('ps:scale warns of dynos that no host can run, and still succeeds', async (
   const { status, stderr } = await kith(stub, 'ps:scale web=3');
   expect(status).toBe(0);
   expect(stderr).toMatch(/web\.2 and 1 more cannot start yet.*kith ps -a blog.*\n.*No peer has 512 MB free/);
+});
+
+test('peers:drain says before it waits that the only host keeps its dynos', async () => {
+  await using stub = await StubApi.start();
+  const peer = peerOf({ dynos: 1 });
+  stub.on('PATCH /kith/peers/~', peer).on('GET /kith/peers/~', peer).on('GET /kith/peers', [peer]);
+  const { status, stderr } = await kith(stub, 'peers:drain --timeout 0');
+  expect(status).toBe(1);
+  expect(stderr).toMatch(/pi-1 is the only host.*kith peers:drain pi-1 --off.*\nMoving all dynos/);
 });
 
 test('ps:wait returns when all dynos run the newest release', async () => {
