@@ -1,6 +1,7 @@
+import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
-import { readdir, readlink } from 'node:fs/promises';
+import { readdir, readFile, readlink } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -140,6 +141,21 @@ test('serves small bodies while the disk is full', async () => {
     send(router.handle.httpPort, { method: 'POST', headers: { 'transfer-encoding': 'chunked' }, body });
   expect((await post('x'.repeat(2 * MIB))).status).toBe(507);
   expect((await post('small')).body).toBe(answerTo('small'));
+});
+
+test('tells a failed write from a lack of room, and logs its cause', async () => {
+  await using router = await startRouter({ bodyReserveBytes: 0 });
+  const to = target({ port: dynoPort });
+  await router.handle.setTable(tableOf(routeApp([to]), { bufferedDynos: [to.dyno] }));
+  execFileSync('prlimit', [`--pid=${routerPid(router.dir)}`, `--fsize=${MIB / 2}`]);
+  const answer = await send(router.handle.httpPort, {
+    method: 'POST',
+    headers: { 'transfer-encoding': 'chunked' },
+    body: 'x'.repeat(2 * MIB),
+  });
+  expect(answer.status).toBe(503);
+  expect(answer.body).toContain('failed to store this upload');
+  expect(await readFile(`${router.dir}/router.log`, 'utf8')).toMatch(/Cannot store an upload in .*EFBIG/);
 });
 
 test('needs no disk for a small body that arrives in many pieces', async () => {

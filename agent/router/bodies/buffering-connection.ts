@@ -11,16 +11,18 @@
 import { once } from 'node:events';
 import { Duplex } from 'node:stream';
 import { callbackify } from 'node:util';
+import { messageOf } from '../../../src/errors.ts';
 import type { RequestHead } from '../../../src/routing/http1/request-head.ts';
 import type { RouteTarget } from '../../../src/routing/table.ts';
-import { noRoomReply } from '../clients/reply.ts';
+import { isNoSpace } from '../../lib/files/no-space.ts';
+import { noRoomReply, notStoredReply } from '../clients/reply.ts';
 import { RequestInput } from '../clients/request-input.ts';
 import { dialDyno } from '../dynos/dial-dyno.ts';
 import type { DynoWay } from '../dynos/dyno-way.ts';
 import { hearOut } from '../io/patient-socket.ts';
 import { cut } from '../io/splice.ts';
 import type { RouterCore } from '../router-core.ts';
-import { StoredBody } from './stored-body.ts';
+import { NoRoom, StoredBody } from './stored-body.ts';
 
 /** A request line, or its beginning. An internal port may carry another protocol, which must not wait for a head's end. */
 const REQUEST_START = /^(?:\r\n)?[A-Z-]+ (?:[/*]|https?:)\S*(?: HTTP\/1\.[01]\r\n| [HTP/.01]*\r?$|$)/;
@@ -115,8 +117,12 @@ export class BufferingConnection extends Duplex {
     if (this.#input.takeBody((piece) => pieces.push(piece)) === null) throw new Error('Invalid chunk');
     try {
       await upload.body.add(Buffer.concat(pieces));
-    } catch {
-      return this.#refuse(upload.head);
+    } catch (error) {
+      if (this.destroyed) return;
+      const { method } = upload.head;
+      if (error instanceof NoRoom || isNoSpace(error)) return this.#refuse(noRoomReply(method));
+      console.error(`Cannot store an upload in "${this.#core.bodyRoom.dir}": ${messageOf(error)}`);
+      return this.#refuse(notStoredReply(method));
     }
     if (!this.#input.isInBody && !this.destroyed) await this.#forward(upload);
   }
@@ -145,11 +151,11 @@ export class BufferingConnection extends Duplex {
     this.#dropUpload();
   }
 
-  #refuse({ method }: RequestHead): void {
+  #refuse(reply: string): void {
     this.#mode = 'refused';
     this.#input.unread = null;
     this.#dropUpload();
-    this.push(noRoomReply(method), 'latin1');
+    this.push(reply, 'latin1');
     this.push(null);
   }
 

@@ -12,6 +12,9 @@ const IN_MEMORY_BYTES_MAX = 1024 ** 2;
 const ALL_IN_MEMORY_BYTES_MAX = 32 * 1024 ** 2;
 const READ_BYTES = 256 * 1024;
 
+/** The body would exceed one of the router's limits. */
+export class NoRoom extends Error {}
+
 /** The memory and disk that all bodies of a router process share. */
 export class BodyRoom {
   readonly dir: string;
@@ -42,12 +45,12 @@ export class StoredBody {
     this.#dyno = dyno;
   }
 
-  /** Rejects if there is no room, or the disk fails. */
+  /** Rejects with `NoRoom`, or with the disk's error. */
   async add(piece: Buffer): Promise<void> {
     const room = this.#room;
     this.#count(piece.length);
     if (this.#dynoBytes > room.settings.bodyBytesPerDynoMax)
-      throw new Error('The dyno has reached its limit');
+      throw new NoRoom('The dyno has reached its limit');
     this.#pieces.push(piece);
     this.#piecesBytes += piece.length;
     room.memoryBytes += piece.length;
@@ -78,7 +81,7 @@ export class StoredBody {
     const { dir, settings } = this.#room;
     // A dyno stops at half of the room, when it holds as much as is left. That keeps the rest for other apps.
     const leftBytes = (await freeBytesOf(dir)) - settings.bodyReserveBytes;
-    if (this.#dynoBytes > leftBytes) throw new Error('No room for the body');
+    if (this.#dynoBytes > leftBytes) throw new NoRoom('No room for the body');
     if (this.#file === null) {
       const path = join(dir, `body-${randomUUID()}`);
       this.#file = await open(path, 'ax+', 0o600);

@@ -69,6 +69,12 @@ export function noRoomReply(method: string): string {
   return reply(507, 'text/plain', body, method, false);
 }
 
+export function notStoredReply(method: string): string {
+  const body =
+    'The router failed to store this upload. Send it with a Content-Length, or ask an admin to check router.log.\n';
+  return reply(503, 'text/plain', body, method, false);
+}
+
 /** RFC 8555 8.3. */
 export function challengeReply(authorization: string, method: string, keepsAlive: boolean): string {
   return reply(200, 'application/octet-stream', authorization, method, keepsAlive);
