@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { isEveryAddress, isLoopback } from '../../src/place.ts';
+import { textOrEmpty } from '../lib/files/text-or-empty.ts';
 import { isInside } from '../lib/outside/inside-networks.ts';
 import type { Advertised } from './advertise.ts';
 
@@ -75,12 +75,7 @@ export function localHost(host: string): string {
 
 /** This host's transient IPv6 addresses, in Node's notation. */
 function passingAddresses(): ReadonlySet<string> {
-  let table: string;
-  try {
-    table = readFileSync('/proc/net/if_inet6', 'utf8');
-  } catch {
-    return new Set(); // no IPv6 here
-  }
+  const table = textOrEmpty('/proc/net/if_inet6');
   return new Set(
     table.split('\n').flatMap((line) => {
       const [digits, , , , flags] = line.split(/\s+/);

@@ -5,7 +5,6 @@ import {
   fchmodSync,
   mkdirSync,
   openSync,
-  readFileSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -14,6 +13,7 @@ import {
 import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { DynoId } from '../../src/ids.ts';
+import { textOrEmpty } from '../lib/files/text-or-empty.ts';
 
 /** The installed service's `RuntimeDirectory`. */
 const SERVICE_DIR = '/run/kith';
@@ -52,12 +52,8 @@ export class LeaseFiles {
 
   /** What the dyno's guard was last told; 0 if unknown. */
   read(dyno: DynoId): number {
-    try {
-      const [until, again] = readFileSync(this.path(dyno), 'utf8').split(/\s/);
-      return until === again ? Number(until) || 0 : 0;
-    } catch {
-      return 0;
-    }
+    const [until, again] = textOrEmpty(this.path(dyno)).split(/\s/);
+    return until === again ? Number(until) || 0 : 0;
   }
 
   async remove(dyno: DynoId): Promise<void> {

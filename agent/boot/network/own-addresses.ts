@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import type { Logger } from 'pino';
 import type { Reach } from '../../../src/facts.ts';
@@ -6,6 +5,7 @@ import { formatPlace, isEveryAddress, isLoopback, multiaddrOfPlace } from '../..
 import { type Announced, announcedAddresses } from '../../config/addresses.ts';
 import { ROUTER_PORT_ABOVE } from '../../config/advertise.ts';
 import type { AgentConfig } from '../../config/config.ts';
+import { textOrEmpty } from '../../lib/files/text-or-empty.ts';
 import { every } from '../../lib/waiting/timers.ts';
 import type { ListenPorts } from '../past.ts';
 
@@ -139,14 +139,8 @@ export class OwnAddresses {
 }
 
 function readAddresses(): string {
-  return ADDRESS_FILES.map((path) => {
-    try {
-      return readFileSync(path, 'utf8');
-    } catch {
-      // IPv6 may be off, or /proc hidden.
-      return '';
-    }
-  }).join('');
+  // IPv6 may be off, or /proc hidden.
+  return ADDRESS_FILES.map(textOrEmpty).join('');
 }
 
 function namesOf(

@@ -1,11 +1,7 @@
 import { readFileSync } from 'node:fs';
+import { unless } from '../volume-files/system-calls.ts';
 
 /** Returns null if the file does not exist. */
 export function readSecretFile(path: string): string | null {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
-  }
+  return unless(['ENOENT'], () => readFileSync(path, 'utf8'));
 }

@@ -1,4 +1,5 @@
 import { messageOf } from '../../../src/errors.ts';
+import { unless } from '../../lib/volume-files/system-calls.ts';
 import { ip, tryIp } from '../run.ts';
 import { setSetting } from './borrowed-settings.ts';
 import {
@@ -45,9 +46,5 @@ export function loosenPathFilter({ address, mode }: Place): void {
 
 /** A kernel without IPv6 lacks its settings, and an interface can vanish. */
 function setUnlessAbsent(path: string, value: string): void {
-  try {
-    setSetting(path, value);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-  }
+  unless(['ENOENT'], () => setSetting(path, value));
 }

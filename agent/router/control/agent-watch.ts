@@ -3,7 +3,7 @@
  * work. The router notices this and ends, so that clients and the floating address go elsewhere. The agent starts a new
  * router once it runs again.
  */
-import { readFileSync } from 'node:fs';
+import { textOrEmpty } from '../../lib/files/text-or-empty.ts';
 
 const LOOK_MS = 4_000;
 const BLOCKED_LOOKS = 6;
@@ -21,11 +21,7 @@ export function watchAgent(pid: number, onBlocked: () => void, lookMs: number = 
 
 /** Identifies the main thread's wait by the number of its waits so far. Null if it is not blocked. */
 function waitOf(pid: number): string | null {
-  try {
-    const status = readFileSync(`/proc/${pid}/status`, 'latin1');
-    return /^State:\s+D.*^voluntary_ctxt_switches:\s+(\d+)/ms.exec(status)?.[1] ?? null;
-  } catch {
-    // The agent is restarting.
-    return null;
-  }
+  // The file is absent while the agent restarts.
+  const status = textOrEmpty(`/proc/${pid}/status`);
+  return /^State:\s+D.*^voluntary_ctxt_switches:\s+(\d+)/ms.exec(status)?.[1] ?? null;
 }

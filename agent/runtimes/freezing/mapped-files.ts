@@ -1,4 +1,5 @@
 import { readdirSync } from 'node:fs';
+import { unless } from '../../lib/volume-files/system-calls.ts';
 import { readKernelFile, unlessEnded } from './kernel-file.ts';
 
 /** Address range, permissions, offset, device, inode and path. Shared memory has inodes too, which could match a file's. */
@@ -11,12 +12,7 @@ export function parseMapped(maps: string): bigint[] {
 
 /** Null if this agent may not inspect one of the processes. */
 export function readMapped(pids: readonly number[]): bigint[] | null {
-  try {
-    return pids.flatMap((pid) => parseMapped(mapsOf(pid)));
-  } catch (error) {
-    if (['EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) return null;
-    throw error;
-  }
+  return unless(['EACCES', 'EPERM'], () => pids.flatMap((pid) => parseMapped(mapsOf(pid))));
 }
 
 /** Once the first thread of a process has ended, only the others show its memory. */

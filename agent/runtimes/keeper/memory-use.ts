@@ -1,4 +1,5 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
+import { textOrEmpty } from '../../lib/files/text-or-empty.ts';
 import { familyOf, type ProcessEntry } from './process-tree.ts';
 import type { CgroupFiles, Launch } from './protocol.ts';
 
@@ -12,7 +13,8 @@ export function exceedsMemory(
   processes: () => readonly ProcessEntry[],
 ): boolean {
   if (memoryMiBMax === undefined) return false;
-  if (typeof cgroup?.oom === 'string') return Number(/^oom_kill (\d+)/m.exec(read(cgroup.oom))?.[1] ?? 0) > 0;
+  if (typeof cgroup?.oom === 'string')
+    return Number(/^oom_kill (\d+)/m.exec(textOrEmpty(cgroup.oom))?.[1] ?? 0) > 0;
   const pids = familyOf(leader, processes());
   const total = (kiBOf: (pid: number) => number): number =>
     pids.reduce((sum, pid) => sum + kiBOf(pid), 0) / 1024;
@@ -31,25 +33,16 @@ export function forbidForks(cgroup: CgroupFiles | null | undefined): void {
 }
 
 function residentKiB(pid: number): number {
-  const status = read(`/proc/${pid}/status`);
-  return field(status, 'RssAnon') + field(status, 'RssShmem') + field(status, 'VmSwap');
+  const status = textOrEmpty(`/proc/${pid}/status`);
+  return kiBIn(status, 'RssAnon') + kiBIn(status, 'RssShmem') + kiBIn(status, 'VmSwap');
 }
 
 /** Proportional set size (PSS): each page is divided among the processes that share it. */
 function sharedOutKiB(pid: number): number {
-  const rollup = read(`/proc/${pid}/smaps_rollup`);
-  return field(rollup, 'Pss_Anon') + field(rollup, 'Pss_Shmem') + field(rollup, 'SwapPss');
+  const rollup = textOrEmpty(`/proc/${pid}/smaps_rollup`);
+  return kiBIn(rollup, 'Pss_Anon') + kiBIn(rollup, 'Pss_Shmem') + kiBIn(rollup, 'SwapPss');
 }
 
-function field(text: string, name: string): number {
+export function kiBIn(text: string, name: string): number {
   return Number(new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(text)?.[1] ?? 0);
-}
-
-/** Returns '' if the process or cgroup no longer exists. */
-function read(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
 }

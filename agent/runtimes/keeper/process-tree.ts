@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
+import { textOrEmpty } from '../../lib/files/text-or-empty.ts';
 import type { Containment } from './protocol.ts';
 
 export type ProcessEntry = {
@@ -81,7 +82,7 @@ function descendants(root: number, all: readonly ProcessEntry[]): number[] {
 export function listProcesses(skipped?: ReadonlySet<number>): ProcessEntry[] {
   return readdirSync('/proc').flatMap((name) => {
     if (!/^\d+$/.test(name) || skipped?.has(Number(name)) === true) return [];
-    const stat = readProc(`/proc/${name}/stat`);
+    const stat = textOrEmpty(`/proc/${name}/stat`);
     // The command name is in parentheses and may contain any character, so parse from the last ")".
     const [state, parent, group, session] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     if (state === undefined || parent === undefined || state === 'Z' || state === 'X') return [];
@@ -90,19 +91,9 @@ export function listProcesses(skipped?: ReadonlySet<number>): ProcessEntry[] {
 }
 
 function hasMarker(pid: number, marker: string): boolean {
-  return `\0${readProc(`/proc/${pid}/environ`)}`.includes(`\0${marker}`);
+  return `\0${textOrEmpty(`/proc/${pid}/environ`)}`.includes(`\0${marker}`);
 }
 
 function isUidOf(pid: number, uid: number | null): boolean {
   return uid !== null && statSync(`/proc/${pid}`, { throwIfNoEntry: false })?.uid === uid;
-}
-
-/** Returns '' if the process has exited or this user may not inspect it. */
-function readProc(path: string): string {
-  try {
-    // For any other encoding, Node allocates large buffers for a file of unknown size.
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
 }

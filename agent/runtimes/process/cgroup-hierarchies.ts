@@ -1,5 +1,6 @@
 import { access, constants, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { resolves } from '../../../outside/resolves.ts';
 
 export type Controller = 'memory' | 'pids' | 'cpu' | 'cpuacct';
 
@@ -58,7 +59,7 @@ async function makeSeparate(mounts: readonly Mount[], owner: string): Promise<Hi
     if (mount === undefined) continue;
     const own = new RegExp(`^\\d+:[^:]*\\b${controller}\\b[^:]*:(.*)$`, 'm').exec(memberships)?.[1] ?? '/';
     const parent = join(mount.path, own, `kith-${owner}`);
-    if (await succeeds(() => mkdir(parent, { recursive: true }))) parents[controller] = parent;
+    if (await resolves(mkdir(parent, { recursive: true }))) parents[controller] = parent;
   }
   return { version: 1, parents };
 }
@@ -75,7 +76,7 @@ async function makeUnified(
   const available = await readWords(join(base, 'cgroup.controllers'));
   if (!needsOneOf.some((controller) => available.includes(controller))) return null;
   const parent = join(base, `kith-${owner}`);
-  if (!(await succeeds(() => mkdir(parent, { recursive: true })))) return null;
+  if (!(await resolves(mkdir(parent, { recursive: true })))) return null;
   const wanted = CONTROLLERS.filter((controller) => available.includes(controller));
   for (const controller of wanted) await enable(base, parent, controller);
   const enabled = await readWords(join(parent, 'cgroup.subtree_control'));
@@ -90,12 +91,12 @@ async function makeUnified(
 }
 
 async function enable(base: string, parent: string, controller: Controller): Promise<void> {
-  const add = (dir: string) => (): Promise<void> =>
+  const add = (dir: string): Promise<void> =>
     writeFile(join(dir, 'cgroup.subtree_control'), `+${controller}`);
   const isOn =
     (await readWords(join(base, 'cgroup.subtree_control'))).includes(controller) ||
-    ((await vacate(base)) && (await succeeds(add(base))));
-  if (isOn) await succeeds(add(parent));
+    ((await vacate(base)) && (await resolves(add(base))));
+  if (isOn) await resolves(add(parent));
 }
 
 /**
@@ -111,12 +112,13 @@ export async function vacate(group: string, isRoot: boolean = process.getuid?.()
 
 async function stepAside(base: string): Promise<boolean> {
   const leaf = join(base, LEAF);
-  return await succeeds(async () => {
+  const move = async (): Promise<void> => {
     await mkdir(leaf, { recursive: true });
     for (const pid of await readWords(join(base, 'cgroup.procs'))) {
-      await succeeds(() => writeFile(join(leaf, 'cgroup.procs'), pid));
+      await resolves(writeFile(join(leaf, 'cgroup.procs'), pid));
     }
-  });
+  };
+  return await resolves(move());
 }
 
 /**
@@ -136,7 +138,7 @@ export function ownGroup(root: string, text: string): string {
 /** The highest cgroup at or above `own` that is delegated to this user. Null if `own` is not delegated. */
 export async function delegatedGroup(root: string, own: string): Promise<string | null> {
   const isDelegated = (group: string): Promise<boolean> =>
-    succeeds(() => access(join(group, 'cgroup.procs'), constants.W_OK));
+    resolves(access(join(group, 'cgroup.procs'), constants.W_OK));
   if (!(await isDelegated(own))) return null;
   let group = own;
   while (group !== root && (await isDelegated(dirname(group)))) group = dirname(group);
@@ -146,11 +148,4 @@ export async function delegatedGroup(root: string, own: string): Promise<string 
 async function readWords(path: string): Promise<string[]> {
   const text = await readFile(path, 'utf8').catch(() => '');
   return text.split(/\s+/).filter((word) => word !== '');
-}
-
-async function succeeds(action: () => Promise<unknown>): Promise<boolean> {
-  return await action().then(
-    () => true,
-    () => false,
-  );
 }

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { DynoStats } from '../../../src/interfaces/runtime.ts';
+import { kiBIn } from '../keeper/memory-use.ts';
 import { familyOf, listProcesses, type ProcessEntry } from '../keeper/process-tree.ts';
 
 /** USER_HZ, the time unit in /proc. It is 100 on every Linux that Node supports. */
@@ -25,8 +26,8 @@ export class StatsReader {
     let [residentKiB, swappedKiB, ticks] = [0, 0, 0];
     for (const pid of pids) {
       const rollup = await readProc(`/proc/${pid}/smaps_rollup`);
-      residentKiB += kiBOf(rollup, 'Pss');
-      swappedKiB += kiBOf(rollup, 'SwapPss');
+      residentKiB += kiBIn(rollup, 'Pss');
+      swappedKiB += kiBIn(rollup, 'SwapPss');
       ticks += await cpuTicks(pid);
     }
     return {
@@ -43,10 +44,6 @@ export class StatsReader {
     this.#processes = listProcesses();
     this.#readAt = performance.now();
   }
-}
-
-function kiBOf(rollup: string, name: string): number {
-  return Number(new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(rollup)?.[1] ?? 0);
 }
 
 /** Includes the time of exited children. */

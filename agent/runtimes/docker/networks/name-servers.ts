@@ -1,5 +1,6 @@
-import { readFileSync, unwatchFile, watchFile } from 'node:fs';
+import { unwatchFile, watchFile } from 'node:fs';
 import { isIP, isIPv4 } from 'node:net';
+import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
 
 /** The second file lists systemd-resolved's upstream servers, which Docker passes to containers on such hosts. */
 const FILES = ['/etc/resolv.conf', '/run/systemd/resolve/resolv.conf'];
@@ -9,7 +10,7 @@ const LOOK_EVERY_MS = 15_000;
 /** The host's non-loopback IPv4 name servers. One may be on this host, and so need a firewall exception. */
 export function hostNameServers(files: readonly string[] = FILES): readonly string[] {
   const found = files.flatMap((file) =>
-    textOf(file)
+    textOrEmpty(file)
       .matchAll(/^nameserver\s+(\d+\.\d+\.\d+\.\d+)\s*$/gm)
       .toArray(),
   );
@@ -25,11 +26,11 @@ export function upstreamServers(
   files: readonly string[] = FILES,
   engineSettings: string = ENGINE_SETTINGS,
 ): { readonly onHost: string | null; readonly reachable: readonly string[] } {
-  const [, list = ''] = /"dns"\s*:\s*\[([^\]]*)/.exec(textOf(engineSettings)) ?? [];
+  const [, list = ''] = /"dns"\s*:\s*\[([^\]]*)/.exec(textOrEmpty(engineSettings)) ?? [];
   const chosen = list.split('"').filter((word) => isIP(word) !== 0);
   if (chosen.length > 0) return { onHost: null, reachable: chosen };
   const all = files
-    .flatMap((file) => [...textOf(file).matchAll(/^nameserver\s+(\S+)/gm)])
+    .flatMap((file) => [...textOrEmpty(file).matchAll(/^nameserver\s+(\S+)/gm)])
     .flatMap(([, address = '']) => (isIP(address) === 0 ? [] : [address]));
   const reachable = [...new Set(all)].filter((address) => isIPv4(address) && !address.startsWith('127.'));
   return { onHost: all[0] === reachable[0] ? null : (all[0] ?? null), reachable };
@@ -56,13 +57,4 @@ export function watchNameServers(
   return () => {
     for (const file of files) unwatchFile(file, look);
   };
-}
-
-function textOf(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    // Not every host has both files.
-    return '';
-  }
 }
