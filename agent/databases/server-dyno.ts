@@ -13,6 +13,7 @@ import {
 import { primaryDyno, serverAt } from '../../src/databases/servers.ts';
 import type { LocalPeer, OneOffRequest } from '../../src/interfaces/local-peer.ts';
 import { shellQuote } from '../lib/processes/shell-quote.ts';
+import { whenDrained } from '../lib/waiting/when-drained.ts';
 import type { Running } from './program.ts';
 
 /** The primary dyno of a database server that Kith runs. */
@@ -100,15 +101,6 @@ function follow(stream: Duplex): Running {
     stream.destroy();
   });
   return { stdin, stdout, ended, kill: () => void stream.destroy() };
-}
-
-function whenDrained(stream: Duplex, done: () => void): void {
-  if (!stream.writableNeedDrain || stream.destroyed) return done();
-  const settle = (): void => {
-    stream.off('drain', settle).off('close', settle);
-    done();
-  };
-  stream.on('drain', settle).on('close', settle);
 }
 
 /** @returns the program's error output, or null if it succeeded */

@@ -9,6 +9,7 @@ import {
   type Exit,
   type FrameType,
 } from '../../src/api/dynos/attach-frames.ts';
+import { whenDrained } from '../lib/waiting/when-drained.ts';
 
 /** Client events other than input. */
 export type AttachControl = {
@@ -128,21 +129,7 @@ export class AttachStream extends Duplex {
       done(asError(error));
       return;
     }
-    this.#whenDrained(done);
-  }
-
-  /** Calls `done` when the process can accept more input or its stream has closed. */
-  #whenDrained(done: () => void): void {
-    const stdio = this.#stdio;
-    if (!stdio.writableNeedDrain || stdio.destroyed) {
-      done();
-      return;
-    }
-    const settle = (): void => {
-      stdio.off('drain', settle).off('close', settle);
-      done();
-    };
-    stdio.on('drain', settle).on('close', settle);
+    whenDrained(this.#stdio, done);
   }
 
   #take(type: FrameType, payload: Buffer): void {

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import type Docker from 'dockerode';
 import { extract } from 'tar-stream';
@@ -70,7 +71,7 @@ async function readArchive(image: Docker.Image, signal: AbortSignal): Promise<Ar
   await eachEntry(image, signal, async (path, link, entry, size) => {
     if (link !== null) links.set(path, posix.join(posix.dirname(path), link));
     else if (entry !== null && size <= JSON_BYTES_MAX) {
-      const bytes = await collect(entry);
+      const bytes = await buffer(entry);
       // JSON starts with `{` (0x7b) or `[` (0x5b). A layer's tar starts with a file name.
       if (bytes[0] === 0x7b || bytes[0] === 0x5b) texts.set(path, bytes);
     }
@@ -106,12 +107,6 @@ async function eachEntry(image: Docker.Image, signal: AbortSignal, onEntry: OnEn
     entry.resume();
   }
   await fed;
-}
-
-async function collect(stream: AsyncIterable<unknown>): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of stream) if (chunk instanceof Buffer) chunks.push(chunk);
-  return Buffer.concat(chunks);
 }
 
 function mustHave(part: Part | undefined, diff: string): Part {

@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { asError } from '../../../src/errors.ts';
+import { whenDrained } from '../waiting/when-drained.ts';
 
 /** Yields the stream's bytes, decompressed if they start with gzip's magic number. The caller destroys the source. */
 export async function gunzipped(source: Readable): Promise<AsyncIterable<Uint8Array>> {
@@ -20,7 +21,7 @@ export async function gunzipped(source: Readable): Promise<AsyncIterable<Uint8Ar
   void (async () => {
     try {
       for await (const chunk of all) {
-        if (!gunzip.write(chunk)) await drained(gunzip);
+        if (!gunzip.write(chunk)) await new Promise<void>((resolve) => whenDrained(gunzip, resolve));
         if (gunzip.destroyed) return;
       }
       gunzip.end();
@@ -29,15 +30,4 @@ export async function gunzipped(source: Readable): Promise<AsyncIterable<Uint8Ar
     }
   })();
   return gunzip as AsyncIterable<Uint8Array>;
-}
-
-/** Also resolves on close, because a closed stream never drains. */
-function drained(stream: NodeJS.EventEmitter): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      stream.off('drain', done).off('close', done);
-      resolve();
-    };
-    stream.on('drain', done).on('close', done);
-  });
 }

@@ -4,6 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { extname, join } from 'node:path';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { NETWORK_HELPER_SOCKET } from '../../../src/settings/network-helper.ts';
+import { accepts } from '../processes/accepts.ts';
 import { onJsonLines, sendJson } from '../processes/json-lines.ts';
 import { ensureSideProcess } from '../processes/side-process.ts';
 import type { HelperMessage, RequestBody, RequestName, Results } from './requests.ts';
@@ -81,10 +82,7 @@ export class NetworkHelper implements Disposable {
 
   /** Whether a helper listens. Unlike a request, this never starts a root agent's helper. */
   async isListening(): Promise<boolean> {
-    return dial(this.#path).then(
-      (socket) => socket.destroy().destroyed,
-      () => false,
-    );
+    return accepts({ path: this.#path });
   }
 
   onDropped(handler: (held: readonly string[]) => void): void {

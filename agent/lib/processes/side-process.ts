@@ -1,11 +1,12 @@
 import { closeSync, openSync, readFileSync } from 'node:fs';
-import { connect, type Socket } from 'node:net';
+import { type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from '../../../outside/run.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { compileAhead, SIDE_FLAGS, sideEnv } from './compile-ahead.ts';
 import { isRunning } from './is-running.ts';
+import { tryConnect } from './try-connect.ts';
 
 export type SideProcess = {
   readonly socket: Socket;
@@ -83,15 +84,4 @@ async function spawnOrphan(
   } finally {
     closeSync(log);
   }
-}
-
-function tryConnect(path: string): Promise<Socket | null> {
-  return new Promise((resolve) => {
-    const socket = connect(path);
-    socket.once('connect', () => {
-      socket.removeAllListeners('error');
-      resolve(socket);
-    });
-    socket.once('error', () => resolve(null));
-  });
 }

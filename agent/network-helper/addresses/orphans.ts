@@ -2,8 +2,8 @@
  * A router whose agent stays away has outdated routes, but the address still answers, so no other host takes it. The
  * helper therefore gives the address up, but only while the agent of a standby accepts connections.
  */
-import { connect } from 'node:net';
 import type { Place } from '../../../src/place.ts';
+import { accepts } from '../../lib/processes/accepts.ts';
 
 /** The agent names the standbys once a minute. This outlasts one missed turn, and an ordinary restart. */
 const AWAY_MS = 150_000;
@@ -36,7 +36,8 @@ export class Orphans {
   #lookAfter(ms: number, address: string, standbys: readonly Place[]): void {
     const look = async (): Promise<void> => {
       const isHeld = this.#addresses.held.includes(address);
-      const hasHeir = isHeld && (await Promise.all(standbys.map(accepts))).includes(true);
+      const isUp = (standby: Place): Promise<boolean> => accepts({ ...standby, timeout: CONNECT_MS });
+      const hasHeir = isHeld && (await Promise.all(standbys.map(isUp))).includes(true);
       if (this.#timers.get(address) !== timer) return;
       this.#timers.delete(address);
       if (hasHeir) this.#addresses.abandon(address);
@@ -45,15 +46,4 @@ export class Orphans {
     const timer = setTimeout(() => void look(), ms).unref();
     this.#timers.set(address, timer);
   }
-}
-
-function accepts(place: Place): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect({ ...place, timeout: CONNECT_MS }, () => {
-      resolve(true);
-      socket.destroy();
-    });
-    socket.on('timeout', () => socket.destroy());
-    socket.on('error', () => {}).on('close', () => resolve(false));
-  });
 }

@@ -1,7 +1,8 @@
 import type { ChildProcess } from 'node:child_process';
 import { renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
+import { accepts } from '../../lib/processes/accepts.ts';
 import { onJsonLines, sendJson } from '../../lib/processes/json-lines.ts';
 import { listenPrivately } from '../../lib/processes/listen-privately.ts';
 import type { AgentMessage, RouterMessage } from './control.ts';
@@ -33,7 +34,7 @@ export class ControlServer {
 
   /** Replaces a stale socket file. Throws if another router is listening on it. */
   async listen(path: string): Promise<void> {
-    if (await answers(path)) throw new Error(`Another router is already listening on "${path}"`);
+    if (await accepts({ path })) throw new Error(`Another router is already listening on "${path}"`);
     this.#server = createServer((socket) => this.#accept(socket));
     await listenPrivately(this.#server, path);
     // Accepting fails while the host is out of open files. The agent then connects again.
@@ -115,15 +116,4 @@ export class ControlServer {
     sendJson(socket, greeting);
     this.#onAgent();
   }
-}
-
-function answers(path: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect(path);
-    socket.once('connect', () => {
-      socket.destroy();
-      resolve(true);
-    });
-    socket.once('error', () => resolve(false));
-  });
 }

@@ -1,5 +1,5 @@
-import { connect } from 'node:net';
 import type { DynoAddress } from '../../../src/interfaces/runtime.ts';
+import { accepts } from '../../lib/processes/accepts.ts';
 
 const FIRST_POLL_MS = 5;
 /** A request may be waiting for the dyno. Polling adds at most this share to its boot time. */
@@ -43,20 +43,7 @@ export async function acceptingAddress(
   otherPorts: readonly number[] = [],
 ): Promise<DynoAddress | null> {
   const tried = [port, ...otherPorts].flatMap((each) => hosts.map((host) => ({ host, port: each })));
-  const answers = await Promise.all(tried.map((each) => accepts(each.host, each.port, withinMs)));
+  const answers = await Promise.all(tried.map((each) => accepts({ ...each, timeout: withinMs })));
   const host = tried[answers.indexOf(true)]?.host;
   return host === undefined ? null : { host, port };
-}
-
-function accepts(host: string, port: number, withinMs: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect({ host, port });
-    const settle = (answer: boolean): void => {
-      socket.destroy();
-      resolve(answer);
-    };
-    socket.setTimeout(withinMs, () => settle(false));
-    socket.once('connect', () => settle(true));
-    socket.once('error', () => settle(false));
-  });
 }

@@ -1,6 +1,5 @@
-import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { tryConnect } from '../../lib/processes/try-connect.ts';
 import type { DynoRecord } from '../keeper/protocol.ts';
 import { KeeperClient } from './keeper-client.ts';
 
@@ -23,16 +22,5 @@ export async function countLeftRunning(dir: string): Promise<number> {
     throw error;
   } finally {
     client.close();
-  }
-}
-
-async function tryConnect(path: string): Promise<Socket | null> {
-  const socket = connect(path);
-  try {
-    await once(socket, 'connect');
-    return socket;
-  } catch {
-    // No keeper is running.
-    return null;
   }
 }
