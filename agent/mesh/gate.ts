@@ -1,5 +1,6 @@
 import type { Connection, ConnectionGater, Stream, StreamHandler } from '@libp2p/interface';
 import type { PeerId } from '../../src/ids.ts';
+import { Counter } from '../lib/counter.ts';
 import { abortQuietly } from './abort.ts';
 
 /** Maximum total connections with strangers (non-members). Further ones are rejected right after the handshake. */
@@ -20,7 +21,7 @@ type Registrar = {
 export class Gate {
   #members: ReadonlySet<string> = new Set();
   /** Peers that we are joining through, with the number of pending calls for each. */
-  readonly #joinTargets = new Map<string, number>();
+  readonly #joinTargets = new Counter<string>();
   readonly #strangers = new Map<string, NodeJS.Timeout | null>();
 
   setMembers(members: Iterable<PeerId>): void {
@@ -38,14 +39,7 @@ export class Gate {
 
   /** Allows dialling a non-member until the result is disposed. */
   allowDial(peer: string): Disposable {
-    this.#joinTargets.set(peer, (this.#joinTargets.get(peer) ?? 0) + 1);
-    return {
-      [Symbol.dispose]: () => {
-        const left = (this.#joinTargets.get(peer) ?? 1) - 1;
-        if (left === 0) this.#joinTargets.delete(peer);
-        else this.#joinTargets.set(peer, left);
-      },
-    };
+    return this.#joinTargets.hold(peer);
   }
 
   /** Call for each new connection before handling its streams. Returns true if the remote peer is a stranger. */
@@ -66,7 +60,7 @@ export class Gate {
 
   connectionGater(): ConnectionGater {
     const isForeign = (peer: { toString(): string }): boolean =>
-      !this.isMember(peer.toString()) && !this.#joinTargets.has(peer.toString());
+      !this.isMember(peer.toString()) && this.#joinTargets.get(peer.toString()) === 0;
     return {
       denyDialPeer: isForeign,
       denyOutboundEncryptedConnection: isForeign,

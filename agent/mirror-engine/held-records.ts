@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { replaceFile, syncFolder } from '../../outside/replace.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import { unlessMissing } from '../lib/volume-files/disk.ts';
+import { oneAtATime } from '../lib/waiting/one-at-a-time.ts';
 
 export type HeldRecord = {
   readonly copy: string;
@@ -19,7 +20,7 @@ type Records = Map<VolumeId, HeldRecord>;
 export class HeldRecords {
   readonly #path: string;
   #records: Records = new Map();
-  #written: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
 
   constructor(path: string) {
     this.#path = path;
@@ -43,7 +44,7 @@ export class HeldRecords {
 
   /** The changes count only once they are durable. Null deletes a record. */
   update(changes: readonly (readonly [VolumeId, Partial<HeldRecord> | null])[]): Promise<void> {
-    const writing = this.#written.then(async () => {
+    return this.#inTurn(async () => {
       const records = new Map(this.#records);
       for (const [volume, change] of changes) {
         if (change === null) records.delete(volume);
@@ -54,7 +55,5 @@ export class HeldRecords {
       await replaceFile(this.#path, text);
       this.#records = records;
     });
-    this.#written = writing.catch(() => undefined);
-    return writing;
   }
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { LoadSpread } from '../../src/routing/load-spread.ts';
 import type { ListenOptions, RouterMessage } from './control/control.ts';
-import { Counter } from './requests/counter.ts';
+import { Counter } from '../lib/counter.ts';
 import { Deadlines } from './io/deadlines.ts';
 import { DynoPools } from './dynos/dyno-pool.ts';
 import { Keepalives } from './dynos/keepalives.ts';

@@ -1,6 +1,6 @@
 import type { DynoId, PeerId } from '../../src/ids.ts';
 import type { LoadSpread } from '../../src/routing/load-spread.ts';
-import type { Counter } from './requests/counter.ts';
+import type { Counter } from '../lib/counter.ts';
 import type { Deadlines } from './io/deadlines.ts';
 import type { DynoPools } from './dynos/dyno-pool.ts';
 import type { Keepalives } from './dynos/keepalives.ts';

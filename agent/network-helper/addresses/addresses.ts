@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../src/errors.ts';
 import { contains, findLink, isWireless } from '../../lib/network-helper/find-link.ts';
 import type { RequestBody } from '../../lib/network-helper/requests.ts';
+import { oneAtATime } from '../../lib/waiting/one-at-a-time.ts';
 import { ip, ipList, tryIp } from '../run.ts';
 import { BorrowedSettings, type Settings } from './borrowed-settings.ts';
 import { announce, announcesIpv6, hostSettings, macvlanOf, put, remove, type Place } from './commands.ts';
@@ -39,7 +40,7 @@ export class Addresses {
   readonly #settings: BorrowedSettings;
   readonly #onDropped: (held: readonly string[]) => void;
   readonly #renewer = new Renewer(() => this.#later(() => this.#repair()));
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
   #routerPort = 0;
   #isWatching = false;
 
@@ -250,12 +251,6 @@ export class Addresses {
 
   #later(work: () => Promise<void>): void {
     this.#inTurn(work).catch(console.error);
-  }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#queue.then(work);
-    this.#queue = result.catch(() => undefined);
-    return result;
   }
 }
 

@@ -11,6 +11,7 @@ import type { Forward, ForwardWish, HostNetwork } from '../../../src/routing/pub
 import { hostNetworks } from '../../lib/network-helper/host-networks.ts';
 import { DOCKER_DROPS_FORWARDS } from '../../lib/network-helper/requests.ts';
 import { boundSockets } from '../../lib/processes/bound-sockets.ts';
+import { oneAtATime } from '../../lib/waiting/one-at-a-time.ts';
 import { ipList, run } from '../run.ts';
 import { setFilter } from './filter-rules.ts';
 import { leaseEnd, leaseRenewal, natRemoval, natRules, type PlacedForward } from './nat-rules.ts';
@@ -32,7 +33,7 @@ export class Forwards {
   /** Until then, the rules of a previous helper may be left. */
   #hasWritten = false;
   #lapse: NodeJS.Timeout | undefined;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
 
   constructor(dir: string) {
     const id = hash('sha256', dir).slice(0, 8);
@@ -64,12 +65,6 @@ export class Forwards {
   /** Ends the lease. Open TCP connections continue. */
   close(): Promise<void> {
     return this.#inTurn(() => this.#endLease());
-  }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(work);
-    this.#last = result.catch(() => undefined);
-    return result;
   }
 
   async #renew(): Promise<boolean> {

@@ -1,6 +1,6 @@
 import { KeptLinks } from '../../../outside/kept-links.ts';
 import { readAtMost, send } from '../../../outside/send.ts';
-import { Counter } from '../requests/counter.ts';
+import { Counter } from '../../lib/counter.ts';
 import type { Answer, Question } from './verdict.ts';
 
 /** Each open question holds a connection. */

@@ -1,5 +1,5 @@
 import type { AppId, DynoId } from '../../../src/ids.ts';
-import { Counter } from './counter.ts';
+import { Counter } from '../../lib/counter.ts';
 
 /** Identifies the app and client limits that a request counts against. */
 export type Asker = {

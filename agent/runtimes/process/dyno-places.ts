@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { PlatformError } from '../../../src/errors.ts';
 import type { DynoSpec } from '../../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../../src/interfaces/slug-files.ts';
+import { oneAtATime } from '../../lib/waiting/one-at-a-time.ts';
 import type { CgroupFiles } from '../keeper/protocol.ts';
 import { ownVolumes } from '../lib/volumes.ts';
 import { mayChangeOwners } from '../../lib/processes/capabilities.ts';
@@ -27,7 +28,7 @@ type Parts = {
 /** Manages each dyno's user, files and cgroup on this host. */
 export class DynoPlaces {
   readonly #parts: Parts;
-  #claims: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -47,13 +48,11 @@ export class DynoPlaces {
     }
     if (volumes.length === 0) return users.take(taken);
     // Serialized, so that two dynos mounting a new volume at the same time get the same user.
-    const claim = this.#claims.then(async () => {
+    return await this.#inTurn(async () => {
       const uid = (await volumeUid(volumes)) ?? users.take(taken);
       await ownVolumes(volumes, uid);
       return uid;
     });
-    this.#claims = claim.catch(() => null);
-    return await claim;
   }
 
   /** The caller must call `remove` even if this fails partway. */

@@ -6,6 +6,7 @@ import { run, UNTIL_STUCK } from '../../../outside/run.ts';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
 import type { SlugFile, SlugFiles } from '../../../src/interfaces/slug-files.ts';
 import { unpackTar } from '../../lib/archives/unpack-tar.ts';
+import { Counter } from '../../lib/counter.ts';
 import { mustMatchId } from '../../lib/files/blob-hash.ts';
 import { SUM_PREFIX, matchesSum, recordSum } from '../../lib/files/folder-sum.ts';
 import { unlessMissing } from '../../lib/volume-files/disk.ts';
@@ -31,7 +32,7 @@ export class SlugStore {
   /** Slugs that this agent has unpacked or checked. */
   readonly #trusted = new Set<string>();
   /** Reference counts. A slug in use is not collected. */
-  readonly #inUse = new Map<string, number>();
+  readonly #inUse = new Counter<string>();
 
   private constructor(dir: string, unpackUid: number | null) {
     this.#dir = dir;
@@ -50,20 +51,20 @@ export class SlugStore {
   /** Unpacks the slug if necessary and creates its spare copy. */
   async prepare(slug: Tree, isDoubted: boolean = false): Promise<void> {
     if (isDoubted) this.#trusted.delete(slug.id);
-    using _ = this.#use(slug.id);
+    using _ = this.#inUse.hold(slug.id);
     await this.#unpackOnce(slug);
     await this.#makeSpare(slug.id);
   }
 
   /** Replaces the spare copy after a dyno has taken it. */
   async respare(id: string): Promise<void> {
-    using _ = this.#use(id);
+    using _ = this.#inUse.hold(id);
     if (existsSync(this.#path(id))) await this.#makeSpare(id);
   }
 
   /** Moves the spare copy to `dest`, or copies the slug if there is no spare. */
   async copyTo(slug: Tree, dest: string): Promise<void> {
-    using _ = this.#use(slug.id);
+    using _ = this.#inUse.hold(slug.id);
     await this.#unpackOnce(slug);
     try {
       await rename(this.#path(SPARE + slug.id), dest);
@@ -94,7 +95,7 @@ export class SlugStore {
       if (name.startsWith(UNFINISHED)) continue;
       const prefix = [SPARE, SUM_PREFIX].find((each) => name.startsWith(each)) ?? '';
       const id = basename(name.slice(prefix.length), '.new');
-      if (!keep.has(id) && !this.#inUse.has(id)) await this.#discard(name);
+      if (!keep.has(id) && this.#inUse.get(id) === 0) await this.#discard(name);
     }
   }
 
@@ -152,7 +153,7 @@ export class SlugStore {
 
   /** Hard links are safe here: layers and slugs are never modified, and tar replaces files instead of overwriting. */
   async #linkLayer(layer: SlugFile, dir: string): Promise<void> {
-    using _ = this.#use(layer.id);
+    using _ = this.#inUse.hold(layer.id);
     await this.#unpackOnce({ ...layer, layers: [] });
     await run('cp', ['-alf', `${this.#path(layer.id)}/.`, dir], UNTIL_STUCK);
   }
@@ -165,18 +166,6 @@ export class SlugStore {
       await rm(dest, { recursive: true, force: true });
       throw slugError(id, this.#path(id), cause);
     }
-  }
-
-  /** Keeps a slug from being collected until disposed. */
-  #use(id: string): Disposable {
-    this.#inUse.set(id, (this.#inUse.get(id) ?? 0) + 1);
-    return {
-      [Symbol.dispose]: () => {
-        const left = (this.#inUse.get(id) ?? 1) - 1;
-        if (left === 0) this.#inUse.delete(id);
-        else this.#inUse.set(id, left);
-      },
-    };
   }
 
   #path(name: string): string {

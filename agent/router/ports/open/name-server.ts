@@ -2,7 +2,7 @@ import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { connect, isIPv6, type Socket } from 'node:net';
 import type { Place } from '../../../../src/place.ts';
 import { answerQuery, isQuery, refuseQuery } from '../../../../src/routing/ports/service-dns.ts';
-import { Counter } from '../../requests/counter.ts';
+import { Counter } from '../../../lib/counter.ts';
 import type { RouterCore } from '../../router-core.ts';
 import { sendOrDrop } from '../published/carrier.ts';
 

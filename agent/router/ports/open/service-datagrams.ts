@@ -3,7 +3,7 @@ import type { Place } from '../../../../src/place.ts';
 import { openPortKey } from '../../../../src/routing/ports/open-services.ts';
 import type { ServiceKey } from '../../../../src/routing/ports/port-key.ts';
 import { RateLimit } from '../../../../src/routing/published/rate-limit.ts';
-import { Counter } from '../../requests/counter.ts';
+import { Counter } from '../../../lib/counter.ts';
 import type { RouterCore } from '../../router-core.ts';
 import { PortComplaints } from '../port-complaints.ts';
 import { sendOrDrop } from '../published/carrier.ts';

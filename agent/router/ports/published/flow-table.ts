@@ -1,5 +1,5 @@
 import { shareOf } from '../../../../src/routing/client-of.ts';
-import { Counter } from '../../requests/counter.ts';
+import { Counter } from '../../../lib/counter.ts';
 import type { RouterSettings } from '../../settings.ts';
 import type { Flow, UdpPort } from './udp-port.ts';
 

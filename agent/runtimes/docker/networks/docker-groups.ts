@@ -6,6 +6,7 @@ import type {
   GroupWatcher,
   NetworkedDyno,
 } from '../../../../src/interfaces/group-network.ts';
+import { oneAtATime } from '../../../lib/waiting/one-at-a-time.ts';
 import type { ExpectedRule } from '../firewall-check/ruleset.ts';
 import { isAlive } from '../../../lib/docker/docker.ts';
 import { expectedGroupRules, groupRules, setGroupRules } from './group-rules.ts';
@@ -32,7 +33,7 @@ export class DockerGroups implements GroupNetwork {
   #wanted: readonly GroupLinks[] | null = null;
   /** Identifies the rules in the firewall. Null if they are unknown. */
   #applied: string | null;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
 
   constructor(network: DynoNetwork, helper: HostHelper, files: HostsFiles, flows: FlowLookups) {
     this.#network = network;
@@ -128,12 +129,6 @@ export class DockerGroups implements GroupNetwork {
   clear(): Promise<void> {
     this.#dynos.clear();
     return this.link([]);
-  }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const run = this.#last.then(work);
-    this.#last = run.catch(() => {});
-    return run;
   }
 
   async #apply(): Promise<void> {

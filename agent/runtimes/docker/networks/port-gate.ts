@@ -4,6 +4,7 @@ import { PlatformError } from '../../../../src/errors.ts';
 import type { RouterPort } from '../../../../src/interfaces/runtime.ts';
 import { isEveryAddress, isLoopback, type Place } from '../../../../src/place.ts';
 import { reasonOf } from '../../../lib/docker/engine.ts';
+import { oneAtATime } from '../../../lib/waiting/one-at-a-time.ts';
 import type { ExpectedRule } from '../firewall-check/ruleset.ts';
 import { runHostScript, type HostHelper } from '../host-script.ts';
 import type { DynoNetwork } from './network.ts';
@@ -27,7 +28,7 @@ export class PortGate {
   #wanted: Ports | null = null;
   /** Null while the rules in the firewall are unknown. */
   #applied: Ports | null = null;
-  #last: Promise<void> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
 
   constructor(network: DynoNetwork, helper: HostHelper) {
     this.#network = network;
@@ -47,9 +48,7 @@ export class PortGate {
   /** Reapplies the ports from the last `allow`. */
   async restore(): Promise<void> {
     // Runs are serialized and each reads the latest ports, so the last run leaves the right rules.
-    const run = this.#last.then(() => this.#apply());
-    this.#last = run.catch(() => {});
-    await run;
+    await this.#inTurn(() => this.#apply());
   }
 
   /** Empty while a change is under way. */

@@ -13,6 +13,12 @@ export class Counter<Key> {
     else entry.count += 1;
   }
 
+  /** Counts the key until the result is disposed. */
+  hold(key: Key): Disposable {
+    this.add(key);
+    return { [Symbol.dispose]: () => this.remove(key) };
+  }
+
   remove(key: Key): void {
     const entry = this.#counts.get(key);
     if (entry !== undefined && entry.count > 1) entry.count -= 1;
