@@ -14,6 +14,7 @@ import {
 import type { LogCursor } from '../../src/logs/log-event.ts';
 import { TailProgress } from '../../src/logs/tail-progress.ts';
 import { LOG_LINES_MAX } from '../../src/api/endpoints/log-sessions.ts';
+import { closeSignal } from '../lib/waiting/close-signal.ts';
 import { reasonOf } from './open-streams.ts';
 import type { LogSession } from './log-sessions.ts';
 import { writeAll } from './write-all.ts';
@@ -33,9 +34,7 @@ export async function streamLogs(
   { closing, ended }: { readonly closing: AbortSignal; readonly ended: AbortSignal },
   peerName: (peer: PeerId) => string,
 ): Promise<void> {
-  const left = new AbortController();
-  response.once('close', () => left.abort());
-  const signal = AbortSignal.any([closing, ended, left.signal]);
+  const signal = AbortSignal.any([closing, ended, closeSignal(response)]);
   response.writeHead(200, { 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store' });
   // Without this, the Heroku CLI lingers for 3 s after the stream ends.
   response.write('retry: 10\n\n');

@@ -1,6 +1,7 @@
-import { once } from 'node:events';
+import { addAbortListener, once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
+import { closeSignal } from '../lib/waiting/close-signal.ts';
 import { reasonOf } from './open-streams.ts';
 import { writeAll } from './write-all.ts';
 
@@ -16,23 +17,17 @@ export async function streamOutput(
   response: ServerResponse,
   { closing, ended }: { readonly closing: AbortSignal; readonly ended: AbortSignal },
 ): Promise<void> {
-  const left = new AbortController();
-  response.once('close', () => left.abort());
-  const signal = AbortSignal.any([closing, ended, left.signal]);
+  const signal = AbortSignal.any([closing, ended, closeSignal(response)]);
   response.writeHead(200, { 'Content-Type': 'text/plain; charset=utf-8', 'Cache-Control': 'no-store' });
   response.flushHeaders();
   const keepAlive = setInterval(() => response.write('\0'), KEEP_ALIVE_MS);
-  const stop = (): void => {
-    output.destroy();
-  };
-  signal.addEventListener('abort', stop, { once: true });
+  using _ = addAbortListener(signal, () => output.destroy());
   try {
     for await (const chunk of output) await writeAll(response, chunk as Buffer | string, signal);
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
     clearInterval(keepAlive);
-    signal.removeEventListener('abort', stop);
     output.destroy();
     if (ended.aborted) response.write(`\n !     ${reasonOf(ended).message}\n`);
     response.end();

@@ -12,6 +12,7 @@ import { openStream, type AskingMesh } from '../lib/peer-service/ask.ts';
 import { serveStream } from '../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../lib/peer-service/service.ts';
 import { blobIdShape } from '../lib/peer-service/shapes.ts';
+import { closeSignal } from '../lib/waiting/close-signal.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { failWhenStalled } from './stall.ts';
 
@@ -92,10 +93,8 @@ async function take(
   blobs: Pick<Blobs, 'fetch' | 'path'>,
 ): Promise<void> {
   const beat = setInterval(() => sendJson(out, { beat: true }), BEAT_MS);
-  const gone = new AbortController();
-  out.on('close', () => gone.abort());
   try {
-    await blobs.fetch(id, [from], gone.signal);
+    await blobs.fetch(id, [from], closeSignal(out));
     // An old copy counts as new. Otherwise collection could remove it before the op that needs it arrives.
     await utimes(blobs.path(id), new Date(), new Date());
     sendJson(out, { held: id });

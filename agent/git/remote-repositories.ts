@@ -145,25 +145,21 @@ export class RemoteRepositories implements Repositories {
     const tooLarge = new AbortController();
     const within = AbortSignal.any([signal, AbortSignal.timeout(FETCH_MS), tooLarge.signal]);
     await mkdir(join(at.quarantine.objects, 'pack'), { recursive: true });
-    const measure = setInterval(() => {
+    using _ = setInterval(() => {
       void bytesIn(join(at.quarantine.objects, 'pack')).then((bytes) => {
         if (bytes > FETCH_BYTES_MAX) tooLarge.abort(tooMuch());
       });
     }, MEASURE_MS);
-    try {
-      await this.#run(remote, home, within, at, (url) => [
-        'fetch',
-        '--quiet',
-        '--no-tags',
-        '--no-write-fetch-head',
-        '--no-auto-maintenance',
-        '--no-recurse-submodules',
-        url,
-        refOf(branch),
-      ]);
-    } finally {
-      clearInterval(measure);
-    }
+    await this.#run(remote, home, within, at, (url) => [
+      'fetch',
+      '--quiet',
+      '--no-tags',
+      '--no-write-fetch-head',
+      '--no-auto-maintenance',
+      '--no-recurse-submodules',
+      url,
+      refOf(branch),
+    ]);
   }
 
   /** Runs git, following one redirect if the repository has moved, and returns its output. */

@@ -14,6 +14,7 @@
  *    reports unrecoverable ones as gaps.
  * 6. To detect a loss that no later line reveals, news-asker.ts long-polls every live peer (news-board.ts).
  */
+import { addAbortListener } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
@@ -174,8 +175,7 @@ class PeerLogs implements Logs {
   ): AsyncGenerator<readonly LogItem[]> {
     if (signal.aborted) return;
     const session = this.#session(app, filter, this.#options.now() * 1_000);
-    const onAbort = (): void => session.close();
-    signal.addEventListener('abort', onAbort, { once: true });
+    using _ = addAbortListener(signal, () => session.close());
     // Subscribe before requesting the backlog. The session buffers lines that arrive in between.
     this.#watch(app, session);
     try {
@@ -191,7 +191,6 @@ class PeerLogs implements Logs {
       else if (lines > 0) yield backlogOf(replies, filter).slice(-lines);
       yield* this.#live(session);
     } finally {
-      signal.removeEventListener('abort', onAbort);
       session.close();
       this.#unwatch(app, session);
     }
@@ -206,15 +205,13 @@ class PeerLogs implements Logs {
     if (signal.aborted) return;
     const session = this.#session(app, {}, sinceUs);
     for (const [peer, position] of from) session.startAt(peer, position);
-    const onAbort = (): void => session.close();
-    signal.addEventListener('abort', onAbort, { once: true });
+    using _ = addAbortListener(signal, () => session.close());
     // Queue these checks before subscribing, so that each peer's stored lines precede its new ones.
     for (const peer of this.#everybody()) this.#tasks.run('fetch log lines', () => session.check(peer));
     this.#watch(app, session);
     try {
       yield* this.#live(session);
     } finally {
-      signal.removeEventListener('abort', onAbort);
       session.close();
       this.#unwatch(app, session);
     }

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events';
 import type { Duplex } from 'node:stream';
 import * as cbor from '@ipld/dag-cbor';
 import type { Connection, Stream } from '@libp2p/interface';
@@ -173,10 +174,7 @@ async function ask(
   signal: AbortSignal,
 ): Promise<JoinGrant> {
   const channel = new Channel(stream, () => channel.destroy());
-  const onAbort = (): void => {
-    channel.destroy(new Error('Aborted'));
-  };
-  signal.addEventListener('abort', onAbort, { once: true });
+  using _ = addAbortListener(signal, () => channel.destroy(new Error('Aborted')));
   try {
     channel.end(cbor.encode(request));
     const answer = answerShape.parse(cbor.decode(await readAll(channel, ANSWER_BYTES_MAX)));
@@ -186,7 +184,6 @@ async function ask(
     }
     return answer.grant;
   } finally {
-    signal.removeEventListener('abort', onAbort);
     channel.destroy();
   }
 }

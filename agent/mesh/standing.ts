@@ -78,15 +78,11 @@ export class Standing {
 
   async #exchange(stream: Stream, speak: (channel: Channel) => Promise<void>): Promise<void> {
     const channel = new Channel(stream, () => channel.destroy());
-    const deadline = setTimeout(
+    using _ = setTimeout(
       () => channel.destroy(new Error('The membership check timed out')),
       ANSWER_MS,
     ).unref();
-    try {
-      await speak(channel);
-    } finally {
-      clearTimeout(deadline);
-    }
+    await speak(channel);
   }
 }
 

@@ -148,12 +148,8 @@ export class UsageWatch {
     if (held !== undefined && performance.now() - held.at < FRESH_MS) return held.usage;
     const asked = this.#asking.get(each.dyno) ?? this.#ask(each);
     const { promise: late, resolve } = Promise.withResolvers<null>();
-    const timer = setTimeout(() => resolve(null), withinMs);
-    try {
-      return await Promise.race([asked, late]);
-    } finally {
-      clearTimeout(timer);
-    }
+    using _ = setTimeout(() => resolve(null), withinMs);
+    return await Promise.race([asked, late]);
   }
 
   #ask(each: Watched): Promise<DynoUsage | null> {

@@ -1,6 +1,7 @@
 import type { DynoId } from '../../src/ids.ts';
 import type { DynoRuntimeEvent } from '../../src/interfaces/runtime.ts';
 import type { OutputLog } from '../lib/output-log.ts';
+import { unlessAborted } from '../lib/waiting/unless-aborted.ts';
 
 export type Ending = Pick<Extract<DynoRuntimeEvent, { tag: 'exited' }>, 'status' | 'signal' | 'outOfMemory'>;
 
@@ -52,14 +53,9 @@ export class EndedDynos {
   async ended(dyno: DynoId, signal: AbortSignal): Promise<Ending> {
     const followed = this.#followed.get(dyno);
     if (followed === undefined) throw new Error(`Dyno "${dyno}" is not being followed`);
-    const { promise, reject } = followed.ended;
-    const stop = (): void => reject(signal.reason);
-    if (signal.aborted) stop();
-    signal.addEventListener('abort', stop, { once: true });
     try {
-      return await promise;
+      return await unlessAborted(followed.ended.promise, signal);
     } finally {
-      signal.removeEventListener('abort', stop);
       this.#followed.delete(dyno);
     }
   }

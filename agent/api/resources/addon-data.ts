@@ -9,6 +9,7 @@ import { grantOf } from '../../../src/api/people/grant.ts';
 import type { Permission } from '../../../src/rights.ts';
 import type { AddonResource } from '../../../src/api/addons/addon.ts';
 import type { Counts } from '../../../src/databases/data-counts.ts';
+import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { accepted, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import { bodyUntil } from '../body-until.ts';
@@ -56,9 +57,7 @@ async function dump(request: ApiRequest): Promise<null> {
   const { api, response } = request;
   const addon = ownAddon(request, 'deploy');
   using watch = api.openStreams.watch(grantOf(request.view(), request.caller, 'deploy', addon.app));
-  const gone = new AbortController();
-  response.once('close', () => gone.abort());
-  const signal = AbortSignal.any([gone.signal, api.closing, watch.signal]);
+  const signal = AbortSignal.any([closeSignal(response), api.closing, watch.signal]);
   const chunks = await api.addons.dump(addon, signal);
   const what = { what: 'dump of an add-on', type: 'application/octet-stream' };
   await download(request, Readable.from(chunks), { ...what, ended: watch.signal });
@@ -67,21 +66,18 @@ async function dump(request: ApiRequest): Promise<null> {
 
 async function counts(request: ApiRequest): Promise<Reply<Counts>> {
   const { api, response } = request;
-  const gone = new AbortController();
-  response.once('close', () => gone.abort());
-  return ok(await api.addons.count(ownAddon(request, 'deploy'), AbortSignal.any([gone.signal, api.closing])));
+  const signal = AbortSignal.any([closeSignal(response), api.closing]);
+  return ok(await api.addons.count(ownAddon(request, 'deploy'), signal));
 }
 
 async function restore(request: ApiRequest, resets: boolean): Promise<Reply<AddonResource>> {
   const { api, message, response } = request;
   const addon = ownAddon(request, 'operate');
   using watch = api.openStreams.watch(grantOf(request.view(), request.caller, 'operate', addon.app));
-  const gone = new AbortController();
-  response.once('close', () => gone.abort());
   message.socket.setTimeout(SILENCE_MS, () => message.socket.destroy());
   const chunks = bodyUntil(watch.signal, message);
   try {
-    const signal = AbortSignal.any([gone.signal, api.closing, watch.signal]);
+    const signal = AbortSignal.any([closeSignal(response), api.closing, watch.signal]);
     await api.addons.restore(addon, untimed(request, chunks), signal, resets);
   } finally {
     message.socket.setTimeout(0);

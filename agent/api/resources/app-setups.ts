@@ -12,6 +12,7 @@ import { appSetupEndpoints } from '../../../src/api/endpoints/app-setups.ts';
 import { grantOf } from '../../../src/api/people/grant.ts';
 import { isSetupStack, STACK_NAMES } from '../../../src/stacks.ts';
 import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/names/secret-url.ts';
+import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { accepted, ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import { firstStack } from '../choose-stack.ts';
@@ -109,9 +110,8 @@ async function output(request: ApiRequest): Promise<null> {
   const { api, response } = request;
   const { setup, app } = mustFind(request);
   using watch = api.openStreams.watch(grantOf(request.view(), request.caller, 'view', app.id));
-  const left = new AbortController();
-  response.once('close', () => left.abort());
-  const found = await api.clusterBuilds.read(setup.build, AbortSignal.any([api.closing, left.signal]));
+  const signal = AbortSignal.any([api.closing, closeSignal(response)]);
+  const found = await api.clusterBuilds.read(setup.build, signal);
   if (found === null) {
     throw notFound('build', 'The build for this app setup has not started yet.', 'Try again in a moment');
   }

@@ -13,6 +13,7 @@ import { parseRange } from '../../../src/api/range.ts';
 import type { AnyBuildRequest } from '../../../src/interfaces/builds.ts';
 import { grantOf } from '../../../src/api/people/grant.ts';
 import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/names/secret-url.ts';
+import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { created, ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -100,9 +101,7 @@ async function output(request: ApiRequest): Promise<null> {
   using watch = api.openStreams.watch(grant);
   if (watch.signal.aborted) throw reasonOf(watch.signal);
   const build = await mustFindBuild(request, app);
-  const left = new AbortController();
-  response.once('close', () => left.abort());
-  const signal = AbortSignal.any([api.closing, left.signal]);
+  const signal = AbortSignal.any([api.closing, closeSignal(response)]);
   const stream = await openOutput(api, app, build, signal);
   await streamOutput(stream, response, { closing: api.closing, ended: watch.signal });
   return null;

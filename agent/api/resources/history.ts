@@ -16,6 +16,7 @@ import { backupTargetText } from '../../../src/ledger/backups/describe-backup.ts
 import { keepsHistory } from '../../../src/ledger/history/history-duties.ts';
 import { DEFAULT_HISTORY, NO_HISTORY } from '../../../src/ledger/history/history-types.ts';
 import { parseTime } from '../../../src/text/zoned-time.ts';
+import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
@@ -65,8 +66,7 @@ async function rollBack(
   asked: BodyOf<typeof historyEndpoints.rollback>,
 ): Promise<Reply<RollbackResource>> {
   const { api, response } = request;
-  const gone = new AbortController();
-  response.once('close', () => gone.abort());
+  const gone = closeSignal(response);
   const from = ownAddon(request, 'operate');
   const into = asked.into == null ? null : destination(request, from, asked.into);
   const { id: server } = serverOf(request, from.service);
@@ -94,7 +94,7 @@ async function rollBack(
   if (into !== null) {
     using watch = api.openStreams.watch(grantOf(request.view(), request.caller, 'operate', from.app));
     // A user who leaves cancels a rollback in place. Another add-on is still filled, so that it does not stay empty.
-    const signal = into.id === from.id ? AbortSignal.any([gone.signal, watch.signal]) : watch.signal;
+    const signal = into.id === from.id ? AbortSignal.any([gone, watch.signal]) : watch.signal;
     loadAt = await api.histories.rollBack({ server, from, into, found, at }, signal);
   }
   return ok({

@@ -13,6 +13,7 @@ import { grantOf } from '../../../src/api/people/grant.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { releaseEndpoints } from '../../../src/api/endpoints/releases.ts';
 import type { Release } from '../../../src/ledger/releases/release-types.ts';
+import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -72,9 +73,7 @@ async function output(request: ApiRequest): Promise<null> {
   }
   using watch = api.openStreams.watch(grant);
   if (watch.signal.aborted) throw reasonOf(watch.signal);
-  const left = new AbortController();
-  response.once('close', () => left.abort());
-  const signal = AbortSignal.any([api.closing, left.signal]);
+  const signal = AbortSignal.any([api.closing, closeSignal(response)]);
   const stream = Readable.from(api.releases.output(request.param('app') as AppId, release.id, signal));
   await streamOutput(stream, response, { closing: api.closing, ended: watch.signal });
   return null;

@@ -82,7 +82,7 @@ export class Stores {
         signal: closing,
       })) as Replies[Verb];
     const late = (): Error => new PlatformError('timeout', 'The storage is not responding');
-    return (await within(this.#answer(request), withinMs, late, () => undefined)).reply as Replies[Verb];
+    return (await within(this.#answer(request), withinMs, late)).reply as Replies[Verb];
   }
 
   async *read(name: StoreName, serial: number, at: number, signal: AbortSignal): Chunks {

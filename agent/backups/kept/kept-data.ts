@@ -103,7 +103,7 @@ export class AgentKeptData implements KeptData {
   async #ask(peer: PeerId, request: KeptRequest, withinMs: number): Promise<StreamReply<unknown>> {
     const { localPeer, mesh, dir, name, closing: signal } = this.#parts;
     const late = (): Error => new PlatformError('timeout', `The disk of "${name}" does not answer`);
-    if (peer === localPeer.self) return within(answerKept(dir.path, request), withinMs, late, () => {});
+    if (peer === localPeer.self) return within(answerKept(dir.path, request), withinMs, late);
     if (request.do !== 'read')
       return { reply: await askPeer(mesh, peer, keptService, request, { withinMs, signal }) };
     const { reply, channel } = await openStream(mesh, peer, keptService, request, { withinMs, signal });

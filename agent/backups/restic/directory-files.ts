@@ -100,12 +100,7 @@ export class DirectoryFiles implements RepositoryFiles {
   /** An empty mount point must never look like an empty repository. */
   async #mounted<T>(work: (roomBytes: number | null) => Promise<T>): Promise<T> {
     try {
-      return await within(
-        this.#room().then(work),
-        BLOCKED_MS,
-        () => new Error('it is not responding'),
-        () => undefined,
-      );
+      return await within(this.#room().then(work), BLOCKED_MS, () => new Error('it is not responding'));
     } catch (cause) {
       if (cause instanceof PlatformError) throw cause;
       throw new PlatformError(

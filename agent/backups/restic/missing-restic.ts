@@ -22,12 +22,7 @@ export async function missingRestic(view: View, self: PeerId, name: string): Pro
     .flatMap((schedule) => volumesOfSchedule(view, schedule))
     .some((owned) => writerOf(owned.volume) === self && !isServerVolume(owned));
   if (!isUsed && !hasVolume) return null;
-  const version = within(
-    resticVersion(),
-    ANSWER_MS,
-    () => new Error('restic is slow'),
-    () => undefined,
-  );
+  const version = within(resticVersion(), ANSWER_MS, () => new Error('restic is slow'));
   if ((await version.catch(() => 'unknown')) !== null) return null;
   return problem('no_restic', { host: name, isUsed, hasVolume });
 }

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import type Docker from 'dockerode';
 import { PlatformError } from '../../../src/errors.ts';
+import { within as withinLimit } from '../waiting/within.ts';
 
 /** The Docker client. Its library is loaded on demand, so peers without Docker never load it. */
 export type Engine = Docker;
@@ -125,16 +126,8 @@ export function engineError(what: string, cause: unknown): PlatformError {
  * @param what a noun phrase for the message, such as "a request to create a container"
  */
 export async function within<T>(ms: number, what: string, request: Promise<T>): Promise<T> {
-  const late = Promise.withResolvers<never>();
-  const timer = setTimeout(() => {
-    const message = `Timed out: the Docker Engine did not respond to ${what} within ${ms / 1000} s`;
-    late.reject(new PlatformError('timeout', message));
-  }, ms);
-  try {
-    return await Promise.race([request, late.promise]);
-  } finally {
-    clearTimeout(timer);
-  }
+  const message = `Timed out: the Docker Engine did not respond to ${what} within ${ms / 1000} s`;
+  return await withinLimit(request, ms, () => new PlatformError('timeout', message));
 }
 
 /** Ignores errors that mean the object is already stopped, removed or being removed. */

@@ -3,7 +3,7 @@ export async function within<T>(
   work: Promise<T>,
   ms: number,
   errorOf: () => Error,
-  onLate: (value: T) => void,
+  onLate?: (value: T) => void,
 ): Promise<T> {
   let isLate = false;
   const { promise, reject } = Promise.withResolvers<never>();
@@ -13,7 +13,7 @@ export async function within<T>(
   }, ms);
   void work.then(
     (value) => {
-      if (isLate) onLate(value);
+      if (isLate) onLate?.(value);
     },
     // The race below reports this error, unless it has already timed out.
     () => undefined,

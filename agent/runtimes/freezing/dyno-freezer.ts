@@ -158,5 +158,5 @@ async function untilReady({ ready }: Turn): Promise<void> {
       'timeout',
       "Cannot pause the volume's dynos: one is starting, stopping or already paused",
     );
-  await within(ready, TURN_MS_MAX, busy, () => {});
+  await within(ready, TURN_MS_MAX, busy);
 }

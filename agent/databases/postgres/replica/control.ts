@@ -96,7 +96,7 @@ async function ask(stdio: Duplex, line: string): Promise<ScriptState> {
   stdio.on('data', onData).on('end', onEnd).on('close', onEnd);
   try {
     stdio.write(`${line}\n`);
-    return await within(promise, ANSWER_MS, silence, () => {});
+    return await within(promise, ANSWER_MS, silence);
   } finally {
     stdio.off('data', onData).off('end', onEnd).off('close', onEnd);
   }

@@ -50,12 +50,7 @@ export class Upstream implements Disposable {
     try {
       this.#admin ??= connectTo(this.#dyno.upstream, this.#login, this.#connection.signal);
       const reply = this.#admin.then((admin) => admin.send(...words));
-      return await within(
-        reply,
-        ANSWER_MS,
-        () => new Error('The primary does not answer'),
-        () => {},
-      );
+      return await within(reply, ANSWER_MS, () => new Error('The primary does not answer'));
     } catch (error) {
       if (isReply(error, 'NOPERM')) return null;
       this[Symbol.dispose]();

@@ -99,20 +99,16 @@ export class DynoLog {
    */
   async read(stream: Readable, askedAt = Date.now()): Promise<void> {
     this.#restart(askedAt);
-    const stall = setTimeout(() => {
+    using stall = setTimeout(() => {
       if (this.#watch.isBehind) stream.destroy(new AskAgain('The log stream stalled'));
     }, STALL_MS);
-    try {
-      for await (const data of stream as AsyncIterable<Buffer>) {
-        this.#nowUs = Date.now() * 1_000;
-        this.#frames.push(data);
-        if (this.#failure !== null) throw this.#failure;
-        stall.refresh();
-        // The Engine writes each line alone. Waiting a turn joins them into batches.
-        await nextTurn();
-      }
-    } finally {
-      clearTimeout(stall);
+    for await (const data of stream as AsyncIterable<Buffer>) {
+      this.#nowUs = Date.now() * 1_000;
+      this.#frames.push(data);
+      if (this.#failure !== null) throw this.#failure;
+      stall.refresh();
+      // The Engine writes each line alone. Waiting a turn joins them into batches.
+      await nextTurn();
     }
   }
 
