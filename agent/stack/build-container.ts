@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createZstdCompress } from 'node:zlib';
 import type { Container, ContainerInspectInfo } from 'dockerode';
 import { buildFailure, buildProgress, packProgress } from '../../src/stack/build-output.ts';
-import { reasonOf, statusOf, unlessGone, within, type Engine } from '../lib/docker/engine.ts';
+import { nullIfNotFound, reasonOf, unlessGone, within, type Engine } from '../lib/docker/engine.ts';
 import { StackEngine } from '../lib/docker/stack-engine.ts';
 import { freeBytesOf } from '../lib/files/keep-room.ts';
 
@@ -127,12 +127,7 @@ export class BuildContainer {
   }
 
   async #inspect(): Promise<ContainerInspectInfo | null> {
-    try {
-      return await ask(this.#container.inspect());
-    } catch (error) {
-      if (statusOf(error) === 404) return null;
-      throw error;
-    }
+    return await ask(this.#container.inspect()).catch(nullIfNotFound);
   }
 }
 

@@ -1,4 +1,3 @@
-import { resolveOutside } from '../../../outside/resolve-outside.ts';
 import { portOf } from '../../../src/outside/ip-address.ts';
 import { DRAIN_URL_KEY, hideSecrets, parseLogDrainUrl } from '../../../src/names/log-drain-url.ts';
 import { PlatformError } from '../../../src/errors.ts';
@@ -9,8 +8,10 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { logDrainEndpoints } from '../../../src/api/endpoints/log-drains.ts';
 import { logDrainResource, mustFindLogDrain } from '../../../src/api/monitoring/log-drain.ts';
 import type { LogDrainResource, OpenLogDrain } from '../../../src/api/monitoring/log-drain.ts';
+import type { Place } from '../../../src/place.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
+import { mustLeadOutside } from '../must-lead-outside.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 
@@ -34,7 +35,7 @@ async function create(
   const drain = request.freshId('drain') as LogDrainId;
   const token = `d.${request.freshId('drain token')}`;
   mustBeNew(request, drain, url);
-  await mustLeadOutside(request, url);
+  await mustLeadOutside(request, placeOf(url));
   const sealed = request.api.localPeer.seal(request.app().id, DRAIN_URL_KEY, url);
   await request.command({
     type: 'drain.add',
@@ -53,7 +54,7 @@ async function update(
 ): Promise<Reply<LogDrainResource>> {
   const { drain } = ownFound(request);
   mustBeNew(request, drain.id, url);
-  await mustLeadOutside(request, url);
+  await mustLeadOutside(request, placeOf(url));
   const sealed = request.api.localPeer.seal(request.app().id, DRAIN_URL_KEY, url);
   await request.command({ type: 'drain.set', app: request.app().id, drain: drain.id, url: sealed });
   return ok(shown(request, mustFindLogDrain(drainsOf(request), drain.id)));
@@ -74,22 +75,11 @@ function mustBeNew(request: ApiRequest, id: LogDrainId, url: string): void {
   if (isTaken) throw new PlatformError('invalid_params', 'Url has already been taken.');
 }
 
-/**
- * Rejects a forbidden address now, so that the user sees the error. Every connection checks it again. A hostname that
- * does not resolve is accepted, since it may resolve later.
- */
-async function mustLeadOutside(request: ApiRequest, text: string): Promise<void> {
+function placeOf(text: string): Place {
   const target = parseLogDrainUrl(text);
-  const { host, port } =
-    target.via === 'syslog'
-      ? target
-      : { host: new URL(target.url).hostname, port: portOf(new URL(target.url)) };
-  try {
-    await resolveOutside(host, port, { allowed: request.view().allowedNetworks });
-  } catch (error) {
-    if (error instanceof PlatformError) throw error;
-    request.api.log.debug({ err: error }, 'cannot resolve log drain hostname');
-  }
+  if (target.via === 'syslog') return target;
+  const url = new URL(target.url);
+  return { host: url.hostname, port: portOf(url) };
 }
 
 function found(request: ApiRequest): OpenLogDrain {

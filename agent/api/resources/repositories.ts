@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { resolveOutside } from '../../../outside/resolve-outside.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { RepositoryId } from '../../../src/ids.ts';
 import type { Repository } from '../../../src/ledger/repositories/repository-types.ts';
@@ -19,6 +18,7 @@ import { openUrl, sealUrl } from '../../../src/names/secret-url.ts';
 import { makeSshKey } from '../../lib/outside/ssh-key.ts';
 import { accepted, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
+import { mustLeadOutside } from '../must-lead-outside.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { FORMAT_WITH_SKIP_SETTING } from '../../../src/ledger/format.ts';
@@ -111,22 +111,6 @@ function mustBeConnected(request: ApiRequest): Repository {
     `The app "${name}" is not connected to a repository.`,
     `Connect one: kith repo:connect URL -a ${name}`,
   );
-}
-
-/**
- * Rejects a forbidden address now, so that the user sees the error. Every connection checks it again. A hostname that
- * does not resolve is accepted, since it may resolve later.
- */
-async function mustLeadOutside(
-  request: ApiRequest,
-  { host, port }: { readonly host: string; readonly port: number },
-): Promise<void> {
-  try {
-    await resolveOutside(host, port, { allowed: request.view().allowedNetworks });
-  } catch (error) {
-    if (error instanceof PlatformError) throw error;
-    request.api.log.debug({ err: error }, 'cannot resolve repository hostname');
-  }
 }
 
 function urlOf(request: ApiRequest, { url }: Repository): string {

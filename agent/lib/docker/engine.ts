@@ -130,6 +130,12 @@ export async function within<T>(ms: number, what: string, request: Promise<T>): 
   return await withinLimit(request, ms, () => new PlatformError('timeout', message));
 }
 
+/** For `catch`: null if the Engine has no such object. */
+export function nullIfNotFound(error: unknown): null {
+  if (statusOf(error) === 404) return null;
+  throw error;
+}
+
 /** Ignores errors that mean the object is already stopped, removed or being removed. */
 export async function unlessGone(request: Promise<unknown>): Promise<void> {
   try {

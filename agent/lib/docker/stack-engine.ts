@@ -5,7 +5,7 @@ import { createZstdCompress, createZstdDecompress } from 'node:zlib';
 import type Docker from 'dockerode';
 import { LARGE_CHUNKS } from '../archives/zstd-files.ts';
 import { followAnswer } from './docker.ts';
-import { findEngine, statusOf, within } from './engine.ts';
+import { findEngine, nullIfNotFound, within } from './engine.ts';
 
 /** A Docker image. `blob` is the value of its `STACK_LABEL`. */
 export type EngineImage = { readonly blob: string | null };
@@ -25,14 +25,9 @@ export class StackEngine {
 
   /** Null when the Engine has no image of this name. */
   async image(name: string): Promise<EngineImage | null> {
-    try {
-      const inspecting = this.#docker.getImage(name).inspect();
-      const { Config } = await within(ASK_MS_MAX, 'a request to inspect the stack image', inspecting);
-      return { blob: Config.Labels?.[STACK_LABEL] ?? null };
-    } catch (error) {
-      if (statusOf(error) === 404) return null;
-      throw error;
-    }
+    const inspecting = this.#docker.getImage(name).inspect().catch(nullIfNotFound);
+    const found = await within(ASK_MS_MAX, 'a request to inspect the stack image', inspecting);
+    return found === null ? null : { blob: found.Config.Labels?.[STACK_LABEL] ?? null };
   }
 
   /** Gives a container's image this name again, if the container was created from that name. */

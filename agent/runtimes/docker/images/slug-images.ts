@@ -8,7 +8,14 @@ import { STACKS } from '../../../../src/stacks.ts';
 import { followAnswer } from '../../../lib/docker/docker.ts';
 import { STACK_LABEL } from '../../../lib/docker/stack-engine.ts';
 import { appTar, folderTar } from '../../../../src/containers/app-tar.ts';
-import { engineError, statusOf, unlessGone, within, type Engine } from '../../../lib/docker/engine.ts';
+import {
+  engineError,
+  nullIfNotFound,
+  statusOf,
+  unlessGone,
+  within,
+  type Engine,
+} from '../../../lib/docker/engine.ts';
 import { matchesId, mustMatchId } from '../../../lib/files/blob-hash.ts';
 import { unlessAborted } from '../../../lib/waiting/unless-aborted.ts';
 import { LABEL, ownedBy } from '../labels.ts';
@@ -239,12 +246,8 @@ export class SlugImages {
   }
 
   async #inspect(name: string): Promise<ImageInspectInfo | null> {
-    try {
-      return await within(STALL_MS, 'a request to inspect an image', this.#engine.getImage(name).inspect());
-    } catch (error) {
-      if (statusOf(error) === 404) return null;
-      throw error;
-    }
+    const inspecting = this.#engine.getImage(name).inspect().catch(nullIfNotFound);
+    return await within(STALL_MS, 'a request to inspect an image', inspecting);
   }
 
   /** An image that a container still uses stays until the next collection. */
