@@ -240,6 +240,18 @@ test('keeps nothing after a switch if the new primary has shrunk its files itsel
   await pair.primary.sql('DROP TABLE unlogged');
 });
 
+test('takes a new GiST index for sound while its pages are only in memory', async () => {
+  const before = kept(pair.primary);
+  await pair.primary.sql(`CREATE TABLE places AS SELECT point(n, n) FROM generate_series(1, 20000) n;
+    CREATE INDEX ON places USING gist (point)`);
+  await pair.primary.until(pair.lead(), { link: { lagBytes: 0, backlogBytes: 0 } });
+  expect(await pair.follower.checkFiles()).toBe(false);
+  await pair.switchOver();
+  await pair.sync();
+  expect(kept(pair.follower)).toBe(before);
+  await pair.primary.sql('DROP TABLE places');
+});
+
 test('keeps the old primary after a switch to a copy with a blank page', async () => {
   const before = kept(pair.primary);
   const file = await newTable('zeroed');
