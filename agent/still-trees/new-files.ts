@@ -1,6 +1,6 @@
 /*
- * Holds a handle on each file that gets a name in some volumes, so that it can be read after the name is gone. Unlike a
- * hard link, a handle changes nothing that an app can see, and a crash leaves nothing behind.
+ * Holds a handle on each file that gets a name or is written in some volumes, so that it can be read after the name is
+ * gone. Unlike a hard link, a handle changes nothing that an app can see, and a crash leaves nothing behind.
  * Each path starts with the id of its volume.
  */
 import { chmodSync, closeSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
@@ -20,6 +20,8 @@ const BOUNDS = { files: Math.min(10_000, OPEN_FILES / 4), folders: Math.min(100_
 /** Leaves room for the folders in which a backup and a restore work. */
 const PATH_BYTES_MAX = 2048;
 const SPARE_BYTES_MAX = 2 * 1024 ** 3;
+/** An upload may have got its name before the watch began. The first reading then has only a part of it. */
+const EVENTS = IN.NAMES | IN.CLOSE_WRITE;
 
 /** `parents` has the `Meta` of each folder above the file, by path. */
 type Held = { readonly file: Inode; readonly parents: ReadonlyMap<string, string>; hasLeft: boolean };
@@ -98,6 +100,7 @@ export class NewFiles implements Disposable {
     const folder = this.#folders.get(watch);
     if (folder === undefined || name === '') return;
     const path = `${folder}/${name}`;
+    if (mask & IN.CLOSE_WRITE && this.#held.has(path)) return;
     const isMovedFolder = (mask & IN.IS_FOLDER) !== 0 && (mask & IN.MOVED_FROM) !== 0;
     for (const each of isMovedFolder
       ? this.#held.keys().filter((key) => key.startsWith(`${path}/`))
@@ -119,7 +122,7 @@ export class NewFiles implements Disposable {
         using folder = inode;
         if (folder?.stats.isDirectory() !== true) return;
         const { files, folders } = this.#bounds;
-        const watch = this.#folders.size < folders ? this.#inotify.add(folder.handle, IN.NAMES) : null;
+        const watch = this.#folders.size < folders ? this.#inotify.add(folder.handle, EVENTS) : null;
         if (watch === null) throw new Error('there are too many folders to watch');
         this.#folders.set(watch, path);
         for (const name of namesIn(folder.handle, (entry) => areNew || entry.isDirectory())) {

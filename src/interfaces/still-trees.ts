@@ -23,7 +23,7 @@ export type StillReading<T> = {
 /** Relative to the reading of the databases. */
 export type WatchPhase = 'before' | 'during' | 'after';
 
-/** Keeps the files that got their names since `before`, and had them at some time in `during`. One call at a time. */
+/** Keeps the files that were named or written since `before`, and existed at some time in `during`. One call at a time. */
 export interface FileWatch extends AsyncDisposable {
   enter(phase: WatchPhase): Promise<void>;
   /** Copies those that have lost their names into folders, which last until disposal. `gap` says why some may be missing. */

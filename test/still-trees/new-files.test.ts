@@ -42,6 +42,12 @@ test('saves the new files that existed during the databases and then lost their 
   ).toEqual({ saved: ['a/b/deep:4', 'brief:6', 'grows:5', 'old/moved:2'], gap: null });
 });
 
+test('saves an upload that began before the watch, unless it stays', () => {
+  const during = ['echo 1 >>old/file'];
+  expect(watch({ during, after: ['mv old/file done'] }).saved).toEqual(['old/file:0', 'old/file:1']);
+  expect(watch({ during, after: during }).saved).toEqual([]);
+});
+
 test('follows a renamed folder, also if it returns after the second reading', () => {
   const phases = { before: ['mv old new', 'echo 1 >new/more'], after: ['mv new away', 'mv away new'] };
   expect(watch(phases).saved).toEqual(['new/file:0', 'new/more:1']);
