@@ -318,7 +318,7 @@ function unprepared({ volume }: OwnedVolume, host: string, cause: unknown): Plat
     'unavailable',
     `Cannot move volume "${volume.name}": "${host}" cannot get the app's slug. ${reason}`,
     {
-      hint: 'The app still runs on the old host. See `kith doctor`, then try again. To move anyway, first scale its dynos to 0',
+      hint: `The app still runs on the old host. See the agent's log on "${host}", then try again. To move anyway, first scale the app's dynos to 0`,
       cause,
     },
   );

@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { randomBytes } from 'node:crypto';
 import { PassThrough, Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
@@ -81,4 +82,11 @@ test('distinguishes a failed handler from a request that was never sent', async 
   const ask = (name: string) => askPeer(client, server.self, named(name), { size: 1 }, WAIT);
   await expect(ask('bug')).rejects.toMatchObject({ code: 'internal', message: 'The peer failed to answer' });
   await expect(ask('unknown')).rejects.toBeInstanceOf(PeerUnreachable);
+});
+
+test('names the cause of a system error, but not its path', async () => {
+  serve(server, named('file'), () => readFile('/no/such/secret', 'utf8'));
+  await expect(askPeer(client, server.self, named('file'), { size: 1 }, WAIT)).rejects.toMatchObject({
+    message: 'The peer failed: no such file or directory',
+  });
 });

@@ -1,4 +1,5 @@
 import { pipeline, type Duplex, type Readable } from 'node:stream';
+import { getSystemErrorMap } from 'node:util';
 import { PlatformError, type ErrorRecord } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
@@ -8,9 +9,6 @@ import type { PeerService } from './service.ts';
 
 /** Clients send their request as soon as the channel is open. */
 const REQUEST_MS = 10_000;
-
-/** Sent in place of an unexpected error, whose message may hold secrets. */
-const INTERNAL: ErrorRecord = { code: 'internal', message: 'The peer failed to answer', hint: 'See its log' };
 
 /** A reply and the bytes that follow it. The stream is destroyed if the client goes away. */
 export type StreamReply<Reply> = {
@@ -47,7 +45,7 @@ export function serveStream<Request, Reply>(
       sendBytes(channel, served);
     } catch (error) {
       const isExpected = error instanceof PlatformError;
-      refuse(channel, replyFormat, isExpected ? error.toRecord() : INTERNAL);
+      refuse(channel, replyFormat, isExpected ? error.toRecord() : internal(error));
       // The mesh logs it.
       if (!isExpected) throw error;
     }
@@ -91,4 +89,11 @@ function forward(from: Duplex, to: Duplex): void {
   from.on('close', () => {
     if (!to.writableEnded) to.destroy();
   });
+}
+
+/** Sent in place of an unexpected error, whose message may hold secrets. The system's words for its number hold none. */
+function internal(error: unknown): ErrorRecord {
+  const [, cause] = getSystemErrorMap().get((error as NodeJS.ErrnoException | null)?.errno ?? 0) ?? [];
+  const message = cause === undefined ? 'The peer failed to answer' : `The peer failed: ${cause}`;
+  return { code: 'internal', message, hint: 'See its log' };
 }
