@@ -13,6 +13,7 @@ import { bareApp } from '../helpers/bare-app.ts';
 import { peerFacts } from '../placement/builders.ts';
 import { pastSubjects } from '../../src/problems/alarms.ts';
 import { serverProblems } from '../../src/problems/checks/databases.ts';
+import { ignoredFeatures } from '../../src/problems/checks/older-agents.ts';
 import { alarmsAbout, sightOf } from '../problems/sights.ts';
 
 /** Differences from a healthy server: primary on ash, follower on birch, witness on pi. */
@@ -130,7 +131,9 @@ test.each<[string, Scene, string, RegExp]>([
 ])('doctor describes a server that %s', (_, scene, survives, text) => {
   const { view, peers, server } = build(scene);
   expect(server.status.survives).toBe(survives);
-  const problems = serverProblems(view, peers, [server]).filter(({ isUnlisted }) => isUnlisted !== true);
+  const problems = [...serverProblems(view, peers, [server]), ...ignoredFeatures(view, peers)].filter(
+    ({ isUnlisted }) => isUnlisted !== true,
+  );
   expect(problems.map(({ severity, message, hint }) => `${severity} ${message} ${hint}`).join()).toMatch(
     text,
   );
