@@ -82,6 +82,7 @@ export type Api = ApiServices & {
   readonly tasks: Tasks;
   /** The app's URL in multicast DNS, or null if this host does not answer for it. */
   readonly localUrl: (app: App) => string | null;
+  readonly bestUrl: (app: App) => string;
   /** The setting `--domain` of this peer. */
   readonly hostDomain: string | null;
   readonly attachSessions: AttachSessions;

@@ -50,6 +50,7 @@ export type ApiOptions = ApiServices & {
   /** The peer's certificate, as PEM. TLS is refused while this returns null. */
   readonly tls: (serverName?: string) => TlsPair | null;
   readonly localUrl?: (app: App) => string | null;
+  readonly bestUrl?: (app: App) => string;
   readonly hostDomain?: string | null;
   readonly takesUpgrades?: boolean;
 };
@@ -86,6 +87,7 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     ...options,
     tasks,
     localUrl: options.localUrl ?? (() => null),
+    bestUrl: options.bestUrl ?? options.webUrl,
     hostDomain: options.hostDomain ?? null,
     attachSessions,
     buildJobs: new BuildJobs(builds, options.releases, closing.signal),

@@ -32,7 +32,8 @@ import type { HostServices } from './host-services.ts';
 import { createMonitoring, type Monitoring } from './monitoring.ts';
 import { pickPort } from './network/ports.ts';
 import { openTls } from './network/tls.ts';
-import { plainUrl, webUrl } from './network/web-url.ts';
+import { plainUrl, webUrl } from '../../src/api/routing/web-url.ts';
+import { bestUrl } from '../../src/api/routing/best-url.ts';
 
 /** The parts that users talk to: API, git and builds. */
 export type UserServices = Monitoring & {
@@ -63,6 +64,8 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     const name = localNameOf(app.name);
     return name !== null && agent.localNames.answers(name) ? plainUrl(name, localPeer.view(), router) : null;
   };
+  const bestUrlOf = (app: App): string =>
+    bestUrl(app, { view: localPeer.view(), peers: localPeer.peers(), router, hostDomain: config.domain });
   const buildLog = log.child({ component: 'builds' });
   const builds = parts.use(
     await openBuilds({
@@ -71,6 +74,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       blobs,
       webUrl: urlOf,
       localUrl,
+      bestUrl: bestUrlOf,
       internalHost: runtime.internalHost,
       log: buildLog,
       runtimeArch: process.arch,
@@ -144,6 +148,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       ...agent,
       hostDomain: config.domain,
       localUrl,
+      bestUrl: bestUrlOf,
       ...shared,
       git,
       started: loop.started,

@@ -26,6 +26,7 @@ export type BuilderOptions = {
   /** The app's URL on this peer: `http://NAME.DOMAIN:PORT/`. */
   readonly webUrl: (app: App) => string;
   readonly localUrl?: (app: App) => string | null;
+  readonly bestUrl?: (app: App) => string;
   readonly deadlineMs?: number;
   /** Detected if omitted. */
   readonly sandbox?: Sandbox;

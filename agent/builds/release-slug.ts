@@ -11,6 +11,7 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { releasesOfOps } from '../../src/ledger/releases/release-history.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
 import { fragileSingletons } from '../../src/problems/checks/apps.ts';
+import { otherUrlLines, urlToOpen } from '../../src/names/app-urls.ts';
 
 export type ReleaseParts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'command'>;
@@ -19,6 +20,7 @@ export type ReleaseParts = {
   readonly webUrl: (app: App) => string;
   /** The app's URL in multicast DNS, or null if this host does not answer for it. */
   readonly localUrl?: (app: App) => string | null;
+  readonly bestUrl?: (app: App) => string;
 };
 
 // Includes this peer's copy.
@@ -72,9 +74,14 @@ export async function releaseSlug(
     print(` !     ${message}. ${hint}`);
   print(`       Released ${release.label}`);
   if (slug.origin === undefined || 'web' in slug.processTypes) {
-    print(`       ${parts.webUrl(app)} deployed to Kith`);
-    const localUrl = parts.localUrl?.(app) ?? null;
-    if (localUrl !== null) print(`       On the local network: ${localUrl}`);
+    const urls = {
+      name: app.name,
+      web_url: parts.webUrl(app),
+      local_url: parts.localUrl?.(app) ?? undefined,
+      best_url: parts.bestUrl?.(app),
+    };
+    print(`       ${urlToOpen(urls)} deployed to Kith`);
+    for (const line of otherUrlLines(urls)) print(`       ${line}`);
   }
   print('');
   return release.id;

@@ -2,6 +2,7 @@ import { STACK_NAMES } from '../../src/stacks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { gitBase, gitUrl, setUpGit } from '../lib/deploy/git-setup.ts';
+import { otherUrlLines, urlToOpen } from '../../src/names/app-urls.ts';
 
 export default defineCommand({
   args: { name: { is: 'optional', summary: 'app name (default: a generated name)' } },
@@ -36,8 +37,8 @@ export default defineCommand({
     const base = await gitBase(context);
     const isSetUp = !flags['no-remote'] && (await setUpGit(context, base, app.name));
     if (screen.isJson) return screen.json(app);
-    screen.line(`${screen.paint.cyan(app.web_url)} | ${screen.paint.green(gitUrl(base, app.name))}`);
-    if (app.local_url !== undefined) screen.note(`On the local network: ${app.local_url}`);
+    screen.line(`${screen.paint.cyan(urlToOpen(app))} | ${screen.paint.green(gitUrl(base, app.name))}`);
+    for (const line of otherUrlLines(app)) screen.note(line);
     if (isSetUp)
       screen.note(`Git remote ${context.remote} added: deploy with \`git push ${context.remote} main\``);
   },

@@ -4,6 +4,7 @@ import { formatBytes } from '../lib/print/bytes.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { formatMoment } from '../lib/print/time.ts';
+import { urlToOpen } from '../../src/names/app-urls.ts';
 
 export default defineCommand({
   args: { name: { is: 'optional' } },
@@ -18,6 +19,7 @@ export default defineCommand({
     screen.heading(app.name);
     screen.line();
     screen.facts({
+      Address: urlToOpen(app) === app.web_url ? undefined : urlToOpen(app),
       Created: formatMoment(app.created_at, world.now()),
       Dynos: countByType(dynos),
       'Git URL': app.git_url,

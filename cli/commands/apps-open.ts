@@ -2,6 +2,7 @@ import type { AppResource } from '../../src/api/app.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { PRINT_FLAG, showUrl } from '../lib/open-browser.ts';
+import { isOnlyForHosts, urlToOpen } from '../../src/names/app-urls.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -17,13 +18,17 @@ export default defineCommand({
   },
 });
 
-/** `APP.localhost` works only on a host itself, so a user elsewhere gets a custom domain, or else `APP.local`. */
+/** `APP.localhost` works only on a host itself, so only a script there still gets it if the app has a better address. */
 async function reachableUrl({ api, endpoint, screen, world }: Context, app: AppResource): Promise<URL> {
   const url = new URL(app.web_url);
   const isRemote =
     endpoint.kind === 'http' && !/^(127\.|localhost$|\[::1\])/.test(new URL(endpoint.base).hostname);
   const isOverSsh = world.stdout.isTTY === true && world.env['SSH_CONNECTION'] !== undefined;
-  if (!url.hostname.endsWith('.localhost') || !(isRemote || isOverSsh)) return url;
+  if (app.direct_url !== undefined) return new URL(app.direct_url);
+  const isScriptOnHost = !isRemote && world.stdout.isTTY !== true;
+  const best = urlToOpen(app);
+  if (app.best_url !== undefined && !isScriptOnHost && !isOnlyForHosts(best)) return new URL(best);
+  if (!isOnlyForHosts(app.web_url) || !(isRemote || isOverSsh)) return url;
   const domains = await api.get(`/apps/${app.id}/domains`);
   const custom = domains.find(({ kind, hostname }) => kind === 'custom' && !hostname.startsWith('*.'));
   if (custom === undefined && app.local_url !== undefined) return new URL(app.local_url);

@@ -1,6 +1,7 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { git } from '../lib/deploy/git.ts';
 import { appRemotes, gitBase, gitUrl } from '../lib/deploy/git-setup.ts';
+import { urlToOpen } from '../../src/names/app-urls.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -18,7 +19,7 @@ export default defineCommand({
       await git(world, 'remote', 'set-url', name, gitUrl(url.slice(0, url.lastIndexOf('/')), app.name));
     }
     if (screen.isJson) return screen.json(app);
-    screen.line(`${app.web_url} | ${gitUrl(await gitBase(context), app.name)}`);
+    screen.line(`${urlToOpen(app)} | ${gitUrl(await gitBase(context), app.name)}`);
     for (const remote of remotes) screen.note(`Git remote ${remote.name} updated`);
   },
 });

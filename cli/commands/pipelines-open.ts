@@ -1,5 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { findPipeline, placesIn } from '../lib/pipelines.ts';
+import { urlToOpen } from '../../src/names/app-urls.ts';
 
 export default defineCommand({
   args: { pipeline: { is: 'required', summary: 'name or id' } },
@@ -8,6 +9,6 @@ export default defineCommand({
     const { id } = await findPipeline(api, args.pipeline);
     const places = await placesIn(api, id);
     if (screen.isJson) return screen.json(places.map(({ app, stage }) => ({ stage, url: app.web_url })));
-    screen.lines(places.map(({ app, stage }) => `${stage.padEnd(11)} ${screen.paint.cyan(app.web_url)}`));
+    screen.lines(places.map(({ app, stage }) => `${stage.padEnd(11)} ${screen.paint.cyan(urlToOpen(app))}`));
   },
 });

@@ -1,4 +1,4 @@
-import { appUrl, hasWeb } from './app-url.ts';
+import { appUrl, hasPages } from './app-url.ts';
 import type { VNode } from 'preact';
 import { counted } from '../lib/format.ts';
 import { healthOf } from '../lib/health.ts';
@@ -22,7 +22,7 @@ export function AppPage({ app, overview, tab }: TabProps & { readonly tab: strin
         </div>
         <p class="muted">
           {app.release ?? 'No release'} · {up} of {counted(wanted, 'dyno')} up
-          {hasWeb(app) && (
+          {hasPages(app) && (
             <>
               {' · '}
               <a href={appUrl(app)} target="_blank">

@@ -1,4 +1,4 @@
-import { appUrl, hasWeb } from '../app/app-url.ts';
+import { appUrl, hasPages } from '../app/app-url.ts';
 import type { VNode } from 'preact';
 import type { OverviewResource } from '../../src/api/monitoring/overview.ts';
 import { isJoining } from '../../src/api/hosts/joining.ts';
@@ -58,7 +58,7 @@ export function ClusterPage({ overview }: { readonly overview: OverviewResource 
             Dynos: ({ up, wanted }) => `${up} of ${wanted}`,
             Release: ({ release }) => release ?? UNKNOWN,
             Address: (app) =>
-              hasWeb(app) && (
+              hasPages(app) && (
                 <a href={appUrl(app)} target="_blank">
                   {appUrl(app)}
                 </a>

@@ -103,7 +103,12 @@ function Result({ apps, notes, overview }: InstallResult & Pick<Props, 'overview
     <div class="card stack">
       {apps.map(({ name, url }) => {
         const app = overview.apps.find((each) => each.name === name);
-        const address = app !== undefined && url === app.web_url ? appUrl(app) : url;
+        // A URL that the user has chosen stays.
+        const isDefault =
+          url === null
+            ? app?.direct_url !== undefined
+            : url.replace(/^https/, 'http') === app?.web_url.replace(/^https/, 'http');
+        const address = app !== undefined && isDefault ? appUrl(app) : url;
         return (
           <div class="row">
             <a class="name" href={appLink(name)}>

@@ -15,6 +15,19 @@ export function appStep(remedy: AppRemedy): Step | null {
         asks: 'New name',
         run: (name) => api.patch(`/apps/${app}`, { name }),
       };
+    case 'tell_url':
+      return {
+        label: 'Tell it the address',
+        effect: `${app} restarts with the address ${remedy.url} and the catalogue's current settings. Its image, its data and your own config vars stay. Passkeys for the old address stop working.`,
+        run: async () => {
+          const { id } = await api.post('/kith/installs', {
+            name: remedy.project,
+            source: { type: 'catalogue', entry: remedy.entry, url: '', backups: false, live_copies: false },
+            update: true,
+          });
+          location.hash = `#/installs/${id}`;
+        },
+      };
     case 'rename_addon':
       return {
         label: 'Rename the add-on',

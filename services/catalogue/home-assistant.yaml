@@ -2,7 +2,7 @@ x-kith:
   summary: Home automation
   source: https://github.com/linuxserver/docker-homeassistant
   notes:
-    - Open http://HOST:8123 now, because the first visitor creates the administrator. `kith ps -a ${COMPOSE_PROJECT_NAME}` names the host.
+    - Open it now, because the first visitor creates the administrator. It answers at port 8123 of its host.
     - Give it an address that follows it, with `kith addresses:add ADDRESS -a ${COMPOSE_PROJECT_NAME}`.
 
 services:
@@ -17,8 +17,9 @@ services:
       PGID: 1000
     volumes:
       - config:/config
-    # It finds devices by multicast. It has no URL, because it rejects requests from unknown proxies.
+    # It finds devices by multicast. Its URL bypasses the router, because it rejects requests from unknown proxies.
     network_mode: host
+    expose: [8123]
 
 volumes:
   config:

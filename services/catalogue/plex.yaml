@@ -7,7 +7,7 @@ x-kith:
     gid: { kind: number, question: Group id for the files, default: 1000 }
   caches: [transcode]
   notes:
-    - Open http://HOST:32400/web from the same network now, and claim the server. `kith ps -a ${COMPOSE_PROJECT_NAME}` names the host.
+    - Open it from the same network now, and claim the server. It answers at port 32400 of its host, under /web.
     - Add libraries from /media.
 
 services:
@@ -27,6 +27,7 @@ services:
       - transcode:/transcode
       - /media:/media:ro
     network_mode: host
+    expose: [32400]
 
 volumes:
   config:

@@ -16,6 +16,10 @@ export type AppResource = {
   readonly web_url: string;
   /** The URL on the local network, by multicast DNS. Absent if the responding host does not answer for that name. */
   readonly local_url?: string;
+  /** The app's address for other devices. Absent before format 13. */
+  readonly best_url?: string;
+  /** Present if the app has no web dynos, but serves pages in its host's network. It is then also `best_url`. */
+  readonly direct_url?: string;
   readonly git_url: string;
   readonly owner: UserResource;
   readonly region: NamedResource;
@@ -49,7 +53,13 @@ export function appRef(app: App): AppRef {
  */
 export function appResource(
   app: App,
-  urls: { readonly web: string; readonly local?: string | null; readonly git: string },
+  urls: {
+    readonly web: string;
+    readonly local?: string | null;
+    readonly best?: string;
+    readonly direct?: string | null;
+    readonly git: string;
+  },
   team: NamedResource,
 ): AppResource {
   const release = currentRelease(app);
@@ -59,6 +69,8 @@ export function appResource(
     name: app.name,
     web_url: urls.web,
     ...(urls.local == null ? {} : { local_url: urls.local }),
+    best_url: urls.best ?? urls.web,
+    ...(urls.direct == null ? {} : { direct_url: urls.direct }),
     git_url: urls.git,
     owner: userResource(app.owner),
     region: regionRef(),

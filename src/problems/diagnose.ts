@@ -23,6 +23,7 @@ import {
   routingProblems,
 } from './checks/network.ts';
 import { ignoredFeatures } from './checks/older-agents.ts';
+import { toldUrlProblems } from './checks/told-urls.ts';
 import {
   backupProblems,
   damageProblems,
@@ -61,6 +62,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...damageProblems(view, statuses, now),
     ...differingWebPorts(view, statuses),
     ...reservedNameProblems(view, statuses, hostDomain),
+    ...toldUrlProblems(sight),
     ...routingProblems(view, hostDomain),
     ...folderProblems(view, statuses),
     ...unattendedProblems(view, now),

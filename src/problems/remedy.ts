@@ -37,6 +37,7 @@ export type AppRemedy = { readonly app: string } & (
   | { readonly type: 'unpublish_port'; readonly protocol: string; readonly port: number }
   | { readonly type: 'retry_release'; readonly release: string; readonly slug: string }
   | { readonly type: 'create_addon'; readonly plan: string; readonly prefix: string }
+  | { readonly type: 'tell_url'; readonly project: string; readonly entry: string; readonly url: string }
   | { readonly type: 'remove_rule'; readonly key: string }
   | {
       readonly type: 'run_job' | 'rename_addon' | 'detach_addon' | 'end_share' | 'leave_pipeline';

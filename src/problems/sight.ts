@@ -6,6 +6,8 @@ import type { RunsOf } from '../jobs/run-types.ts';
 import type { View } from '../ledger/view.ts';
 import type { ErrorRate } from '../metrics/error-rate.ts';
 import type { Unplaced } from '../placement/types.ts';
+import type { AppUrls } from '../names/app-urls.ts';
+import type { App } from '../ledger/apps/app-types.ts';
 
 /** What every peer knows without asking the others. */
 export type OwnSight = {
@@ -21,6 +23,15 @@ export type OwnSight = {
   readonly errorRates: ReadonlyMap<AppId, ErrorRate>;
   /** Wall-clock ms. */
   readonly now: number;
+  /** Notifications leave it out, because it leads only to advice. */
+  readonly programs?: ProgramSight;
+};
+
+/** Where apps are, and what their programs were told. */
+export type ProgramSight = {
+  readonly urlsOf: (app: App) => AppUrls;
+  /** Null if it is not set, or cannot be decrypted. */
+  readonly configVar: (app: App, key: string) => string | null;
 };
 
 /** The parts of an agent that `kith doctor` and notifications both read. */

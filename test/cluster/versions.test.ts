@@ -153,5 +153,5 @@ function lasting(answer: unknown): unknown {
   const text = JSON.stringify(answer)
     .replace(/(localhost|127\.0\.0\.1):\d+/g, '$1')
     .replace(/(\/output\/|\?resource_id=)[^"]*/g, '$1');
-  return JSON.parse(text, (key, value) => (key === 'engine' ? undefined : value));
+  return JSON.parse(text, (key, value) => (key === 'engine' || key === 'best_url' ? undefined : value));
 }

@@ -193,10 +193,33 @@ test('seals the variables in commands, and gives the container the same words', 
   await ash.kith(['compose:down', '--volumes', '--confirm', 'vault'], { cwd });
 });
 
+test("gives a service its app's address, and points out a new one", async () => {
+  const cwd = join(cluster.dir, 'told');
+  const image = await registry.push('told', webImage('told'));
+  const environment = { OWN: '${KITH_URL_TOLD:?}', OTHER: '${KITH_URL_NONE:-unset}' };
+  writeFiles(cwd, {
+    'compose.yaml': JSON.stringify({ services: { told: { image, ports: ['80'], environment } } }),
+  });
+  const { port } = new URL(ash.agent.ready.http);
+  const config = (): Promise<unknown> => ash.call('/apps/told/config-vars');
+  const doctor = async (): Promise<string> => JSON.stringify(await ash.call('/kith/doctor'));
+  await ash.kith(['compose:up'], { cwd });
+  expect(await config()).toMatchObject({ OWN: `http://told.localhost:${port}`, OTHER: 'unset' });
+  await ash.kith(['domains:add', 'told.example.com', '-a', 'told']);
+  expect(await doctor()).toContain('app_url_outdated');
+  expect(await ash.kith(['compose:up'], { cwd })).toContain('http://told.example.com');
+  expect(await config()).toMatchObject({ OWN: `http://told.example.com:${port}` });
+  expect(await doctor()).not.toContain('app_url_outdated');
+  await ash.kith(['compose:down', '--volumes', '--confirm', 'told'], { cwd });
+});
+
 test('installs a catalogue entry with backups, and keeps its secrets and edits in an update', async () => {
   await pushStandIns(registry, 'miniflux', 'one');
   await ash.json(['services:install', 'miniflux', '--name', 'feeds', '--mirror', registry.host]);
   await answers(ash, 'feeds', /one/);
+  expect(await ash.call('/apps/feeds/config-vars')).toMatchObject({
+    BASE_URL: `http://feeds.local:${new URL(ash.agent.ready.http).port}`,
+  });
   expect(await ash.call('/kith/backups')).toContainEqual(
     expect.objectContaining({ subject: 'volume database of feeds-db', status: 'succeeded' }),
   );

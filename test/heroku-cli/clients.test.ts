@@ -244,7 +244,7 @@ async function refresh(managed: Readonly<Record<string, Managed>>): Promise<Fiel
 /** Removes the app's URLs, which depend on the responding peer. Declarative tools do not compare them. */
 function withoutPeer(state: Fields): Fields {
   const { app, addon, ...rest } = state;
-  const { git_url: _git, web_url: _web, ...stable } = app as Fields;
+  const { git_url: _git, web_url: _web, best_url: _best, ...stable } = app as Fields;
   // The add-on's sign-in link holds the current second.
   return { ...rest, app: stable, addon: { ...(addon as Fields), web_url: null } };
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { plainUrl, urlPorts } from '../../agent/boot/network/web-url.ts';
+import { plainUrl, urlPorts } from '../../src/api/routing/web-url.ts';
 import type { PeerFacts } from '../../src/facts.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';

@@ -20,6 +20,7 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { createdApp } from './results.ts';
 import { mustNotTakeAppName } from '../../../src/ledger/zones/must-not-be-reserved.ts';
+import { directUrl } from '../../../src/api/routing/direct-url.ts';
 
 /** The most add-ons to list in an error message. */
 const NAMES_MAX = 5;
@@ -131,7 +132,13 @@ function mustServeNobody({ api }: ApiRequest, app: App): void {
 
 /** The app resource, with URLs that work for this request's client. */
 export function presentApp({ api, baseUrl }: ApiRequest, app: App): AppResource {
-  const urls = { web: api.webUrl(app), local: api.localUrl(app), git: `${baseUrl}/${app.name}.git` };
+  const urls = {
+    web: api.webUrl(app),
+    local: api.localUrl(app),
+    best: api.bestUrl(app),
+    direct: directUrl(app, api.localPeer.view(), api.localPeer.peers()),
+    git: `${baseUrl}/${app.name}.git`,
+  };
   return appResource(app, urls, teamRef(api.localPeer.view()));
 }
 

@@ -20,6 +20,7 @@ import { lossesOf } from './live-copies.ts';
 import { mustBeFreeOfKith } from '../../../src/local-names/agent-ports.ts';
 import { doctorResource, type DoctorResource } from '../../../src/problems/doctor.ts';
 import { ownSight } from '../../../src/problems/sight.ts';
+import { programSight } from './program-sight.ts';
 
 export const clusterRoutes = [
   route(clusterEndpoints.info, show),
@@ -88,5 +89,6 @@ async function join(
 
 async function doctor({ api }: ApiRequest): Promise<Reply<DoctorResource>> {
   const [examinations, errorRates] = await Promise.all([api.localPeer.examine(), api.metrics.errorRates()]);
-  return ok(doctorResource(ownSight(api, errorRates, Date.now()), examinations));
+  const sight = { ...ownSight(api, errorRates, Date.now()), programs: programSight(api) };
+  return ok(doctorResource(sight, examinations));
 }

@@ -16,6 +16,7 @@ import { reportedSleep } from '../../../src/reports/reported-sleep.ts';
 import { serversOf } from './followers.ts';
 import { concerns } from '../../../src/api/servers/watched-servers.ts';
 import { newestOutcome } from '../../../src/ledger/releases/outcomes/outcome-of.ts';
+import { directUrl } from '../../../src/api/routing/direct-url.ts';
 
 export const dashboardRoutes = [
   route(dashboardEndpoints.overview, (request) => ok(overview(request))),
@@ -50,12 +51,15 @@ function overview(request: ApiRequest): OverviewResource {
 function appOverview({ api, caller }: ApiRequest, app: App, peers: readonly PeerStatus[]): AppOverview {
   const view = api.localPeer.view();
   const localUrl = api.localUrl(app);
+  const direct = directUrl(app, view, peers);
   const permissions = PERMISSIONS.filter((permission) => isAllowed(caller, permission, app));
   return {
     id: app.id,
     name: app.name,
     web_url: api.webUrl(app),
     ...(localUrl === null ? {} : { local_url: localUrl }),
+    best_url: api.bestUrl(app),
+    ...(direct === null ? {} : { direct_url: direct }),
     maintenance: app.maintenance,
     release: app.current === null ? null : (app.releases.get(app.current)?.label ?? null),
     ...(newestOutcome(app)?.outcome.state === 'failed' && { release_failed: true }),

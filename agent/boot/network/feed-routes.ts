@@ -12,7 +12,7 @@ import { namesWithoutDns, routerAddress } from '../../peer/router-for-dynos.ts';
 import type { ForwardKeeper } from '../../published-ports/forward-keeper.ts';
 import type { AgentContext } from '../context.ts';
 import { wantedWebPorts } from './web-ports.ts';
-import { urlPorts } from './web-url.ts';
+import { urlPorts } from '../../../src/api/routing/web-url.ts';
 import { openRoutes } from '../../../src/peer/routes/open-routes.ts';
 
 /** Gives the router a new table whenever a route changes. Most changes of state affect none. */

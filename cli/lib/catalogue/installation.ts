@@ -3,7 +3,7 @@ import { orAbsent } from '../api/or-absent.ts';
 import { changeIf, type Change, type UpOptions } from '../compose/apply/change.ts';
 import { comparePlan, type ServiceChanges } from '../compose/apply/compare.ts';
 import type { Installation } from '../compose/apply/marker.ts';
-import { projectApps } from '../compose/apply/project-apps.ts';
+import { projectApps, type ProjectApp } from '../compose/apply/project-apps.ts';
 import type { Plan } from '../compose/plan/plan-types.ts';
 import { OWNER_FLAGS } from '../foreign-apps.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
@@ -12,6 +12,7 @@ import type { FlagSpecs, FlagValues } from '../line/specs.ts';
 import { AT_HOME, MAIN_SERVICE, planEntry, type CatalogueEntry } from './entries.ts';
 import { CONSENT_FLAGS, parseKinds, planWithConsent, type ConsentOptions } from '../compose/consent.ts';
 import { answerQuestions, parseAnswer, type Answers } from './questions.ts';
+import { isOnlyForHosts, isUnannounced, urlToOpen, type AppUrls } from '../../../src/names/app-urls.ts';
 
 export const INSTALLATION_FLAGS = {
   url: { value: 'URL', summary: "address that users open (default: the app's URL)" },
@@ -69,14 +70,15 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
     mirror: asked.mirror === undefined ? (before?.mirror ?? null) : parseMirror(asked.mirror),
   };
   const app = main?.app ?? project;
-  const usualUrl = (await orAbsent(api.get(`/apps/${app}`)))?.web_url;
+  const live = await orAbsent(api.get(`/apps/${app}`));
+  const usualUrl = live === null || catalogue.url !== null ? null : urlToTell(live, main, asked.url === '');
   const known = Object.fromEntries(apps.flatMap(({ config }) => Object.entries(config)));
   const settings = {
     project,
     known,
     answers,
     mirror: catalogue.mirror,
-    url: catalogue.url ?? usualUrl ?? null,
+    url: catalogue.url ?? usualUrl,
   };
   const plan = await planWithConsent(
     context,
@@ -89,14 +91,16 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
     },
   );
   mustBeComplete(entry, plan);
-  const changes = await comparePlan(context, plan, { ...asked, catalogue });
-  if (usualUrl === undefined) return { plan, changes, app, answers };
+  const urls = usualUrl === null ? {} : { [MAIN_SERVICE]: new URL(usualUrl).origin };
+  const changes = await comparePlan(context, plan, { ...asked, catalogue, urls });
+  if (live === null) return { plan, changes, app, answers };
+  if (first !== undefined && usualUrl === live.best_url) warnIfUnannounced(context, plan, live);
   // The shape is recorded just before the first deploy, so an interrupted installation still counts as new.
   const isNew = !plan.isLegacy && main?.marker.shape === '';
   const hasUrl = plan.services.some(({ service, type }) => service === MAIN_SERVICE && type === 'web');
   const early = [
     ...(isNew && hasUrl && !entry.private ? await homeChanges(context, app) : []),
-    ...(catalogue.url === null ? [] : await domainChanges(context, app, catalogue.url, usualUrl)),
+    ...(catalogue.url === null ? [] : await domainChanges(context, app, catalogue.url, live)),
   ];
   return {
     plan,
@@ -106,6 +110,24 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
       each.service.app === app ? { ...each, early: [...each.early, ...early] } : each,
     ),
   };
+}
+
+/** A program that works under the app's default name moves only on request, because passkeys and clients depend on it. */
+function urlToTell(live: AppUrls, main: ProjectApp | undefined, isReset: boolean): string {
+  const { web_url, best_url = urlToOpen(live) } = live;
+  const isTold = Object.keys(main?.marker.config ?? {}).some(
+    (key) => main?.config[key]?.includes(new URL(web_url).hostname) === true,
+  );
+  return isTold && !isReset && (!isOnlyForHosts(web_url) || isUnannounced(live)) ? web_url : best_url;
+}
+
+function warnIfUnannounced({ screen }: Context, { project, services }: Plan, live: AppUrls): void {
+  const name = `${live.name}.local`;
+  const isTold = services.some(({ config }) => Object.values(config).some((value) => value.includes(name)));
+  if (isTold && isUnannounced(live))
+    screen.warn(
+      `The program's address is ${name}, but this host does not announce that name. To use it only on this host: kith catalogue:update ${project} --url ${live.web_url}`,
+    );
 }
 
 export async function allowedNetworks({ api }: Context, app: string): Promise<string | undefined> {
@@ -123,12 +145,13 @@ async function domainChanges(
   { api }: Context,
   app: string,
   url: string,
-  usualUrl: string,
+  { web_url, local_url = web_url }: AppUrls,
 ): Promise<readonly Change[]> {
   const { hostname } = new URL(url);
   const domains = await api.get(`/apps/${app}/domains`);
   const isServed =
-    hostname === new URL(usualUrl).hostname || domains.some((domain) => domain.hostname === hostname);
+    [web_url, local_url].some((usual) => new URL(usual).hostname === hostname) ||
+    domains.some((domain) => domain.hostname === hostname);
   return changeIf(!isServed, `add the domain ${hostname}`, () =>
     api.post(`/apps/${app}/domains`, { hostname }),
   );

@@ -1,10 +1,12 @@
 import type { Client } from '../api/client.ts';
 import type { Screen } from '../print/screen.ts';
 import { stepsOf, type ServiceChanges } from './apply/compare.ts';
-import { COMPLETED_VAR } from './apply/marker.ts';
+import { COMPLETED_VAR, type Marker } from './apply/marker.ts';
 import { mustFindProjectApps, type ProjectApp } from './apply/project-apps.ts';
 import type { Note, Plan, Wish } from './plan/plan-types.ts';
 import { serviceUrls } from './service-urls.ts';
+import { defaultUrl, isOnlyForHosts, urlToOpen } from '../../../src/names/app-urls.ts';
+import type { AppResource } from '../../../src/api/app.ts';
 
 export type ServiceStatus = {
   readonly service: string;
@@ -17,6 +19,8 @@ export type ServiceStatus = {
   readonly url: string | null;
   /** Those of further web ports. Absent if there are none. */
   readonly other_urls?: readonly string[];
+  /** The URLs for other devices, the main one first. Absent if they equal `url` and `other_urls`. */
+  readonly best_urls?: readonly string[];
 };
 
 /** What `--json` prints for a run. */
@@ -81,16 +85,16 @@ export async function projectStatus(api: Client, project: string): Promise<reado
 export function printStatus(screen: Screen, statuses: readonly ServiceStatus[]): void {
   screen.table(
     ['Service', 'App', 'State', 'Dynos', 'Hosts', 'URL'],
-    statuses.flatMap(({ service, app, state, up, quantity, peers, url, other_urls = [] }) => [
-      [service, app, state, `${up}/${quantity}`, peers.join(', '), url ?? ''],
+    statuses.flatMap(({ service, app, state, up, quantity, peers, url, other_urls = [], best_urls }) => [
+      [service, app, state, `${up}/${quantity}`, peers.join(', '), best_urls?.[0] ?? url ?? ''],
       // A terminal would cut off a cell with several URLs.
-      ...other_urls.map((other) => ['', '', '', '', '', other]),
+      ...(best_urls?.slice(1) ?? other_urls).map((other) => ['', '', '', '', '', other]),
     ]),
   );
 }
 
 async function statusOf(api: Client, { app, marker, config }: ProjectApp): Promise<ServiceStatus> {
-  const [{ web_url }, formation, all] = await Promise.all([
+  const [live, formation, all] = await Promise.all([
     api.get(`/apps/${app}`),
     api.get(`/apps/${app}/formation`),
     api.get(`/apps/${app}/dynos`),
@@ -100,7 +104,9 @@ async function statusOf(api: Client, { app, marker, config }: ProjectApp): Promi
   );
   const quantity = formation.reduce((sum, entry) => sum + entry.quantity, 0);
   const running = [...new Set(dynos.map(({ state }) => state))].join(', ') || 'waiting';
-  const [url = web_url, ...others] = serviceUrls(web_url, marker.rules);
+  const [usual = null, ...others] = serviceUrls(live.web_url, marker.rules);
+  const url = marker.type === 'web' ? (marker.catalogue?.url ?? usual) : null;
+  const best = bestUrls(live, marker);
   const resting = COMPLETED_VAR in config ? 'completed' : 'stopped';
   return {
     service: marker.service,
@@ -109,7 +115,16 @@ async function statusOf(api: Client, { app, marker, config }: ProjectApp): Promi
     up: new Set(dynos.filter(({ state }) => state === 'up').map(({ name }) => name)).size,
     quantity,
     peers: [...new Set(dynos.map(({ peer }) => peer.name))],
-    url: marker.type === 'web' ? (marker.catalogue?.url ?? url) : null,
+    url,
     ...(others.length === 0 ? {} : { other_urls: others }),
+    ...(best.join() === [url, ...others].join() ? {} : { best_urls: best }),
   };
+}
+
+function bestUrls(app: AppResource, { type, rules, catalogue }: Marker): readonly string[] {
+  if (type !== 'web') return app.direct_url === undefined ? [] : [app.direct_url];
+  const [main = app.web_url] = serviceUrls(urlToOpen(app), rules);
+  // A port that admits only the hosts does not answer under a local name.
+  const others = serviceUrls(isOnlyForHosts(main) ? app.web_url : defaultUrl(app), rules).slice(1);
+  return [catalogue?.url ?? main, ...others];
 }

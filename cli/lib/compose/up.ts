@@ -2,23 +2,35 @@ import { resolve } from 'node:path';
 import { readShares } from '../data/volumes.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
-import { applyChanges } from './apply/apply.ts';
+import { applyChanges, applyEarlyChanges } from './apply/apply.ts';
 import type { UpOptions } from './apply/change.ts';
 import { comparePlan, stepsOf, type ServiceChanges } from './apply/compare.ts';
 import { projectApps } from './apply/project-apps.ts';
 import { replicateVolumes } from './apply/replicate.ts';
-import { planWithConsent, type Consent, type ConsentOptions } from './consent.ts';
-import { findProject, type ProjectChoice } from './file/project.ts';
+import { planWithConsent, type ConsentOptions } from './consent.ts';
+import { findProject, type ProjectChoice, type ProjectFiles } from './file/project.ts';
 import { planFiles, type PlanOptions } from './plan/plan-project.ts';
 import type { Plan } from './plan/plan-types.ts';
 import { printChanges, printNotes, runReport, type RunReport } from './report.ts';
+import {
+  PENDING_URL,
+  readUrls,
+  urlVariables,
+  withPendingUrls,
+  withUrls,
+  type ServiceUrls,
+} from './url-variables.ts';
 
 export type ProjectOptions = ProjectChoice &
   UpOptions &
   Pick<ConsentOptions, 'allow'> &
   Pick<PlanOptions, 'services' | 'profiles'> & { readonly replicates?: boolean };
 
-type Compared = { readonly plan: Plan; readonly changes: readonly ServiceChanges[] };
+type Compared = {
+  readonly plan: Plan;
+  readonly changes: readonly ServiceChanges[];
+  readonly urls: ServiceUrls;
+};
 
 /** Makes the cluster match a Compose project, and waits until its services are up. */
 export async function upProject(
@@ -26,11 +38,17 @@ export async function upProject(
   options: Omit<ProjectOptions, 'isDryRun'>,
 ): Promise<RunReport> {
   const { screen } = context;
-  const { plan, changes } = await compareProject(context, options);
-  mustNotBeBlocked(plan);
+  const first = await compareProject(context, options);
+  mustNotBeBlocked(first.plan);
+  // An app's URL is known only once the app exists.
+  const isPending = Object.values(first.urls).includes(PENDING_URL);
+  if (isPending) await applyEarlyChanges(context, first.changes);
+  const { plan, changes, urls } = isPending
+    ? await compareProject(context, { ...options, recopied: [], isRepeated: true }, first.plan)
+    : first;
   // Each further round follows the deploy of an image that declares volumes, which happens once per service.
   for (let left = changes; (await applyChanges(context, left)) === 'outdated';)
-    left = await comparePlan(context, plan, { ...options, recopied: [], isRepeated: true });
+    left = await comparePlan(context, plan, { ...options, urls, recopied: [], isRepeated: true });
   if (options.replicates)
     await replicateVolumes(
       context,
@@ -39,7 +57,7 @@ export async function upProject(
   await warnOfOrphans(context, plan);
   if (!screen.isJson && changes.flatMap(stepsOf).length === 0 && !options.replicates)
     screen.note('Nothing to change');
-  return runReport(plan, changes);
+  return runReport(plan, first.changes);
 }
 
 /** Prints what `upProject` would change, and then fails if the project is blocked. */
@@ -53,16 +71,27 @@ export async function previewProject(context: Context, options: ProjectOptions):
   mustNotBeBlocked(plan);
 }
 
-async function compareProject(context: Context, options: ProjectOptions): Promise<Compared> {
+/** @param answered an earlier plan of this run, whose notes are printed and whose consent applies again */
+async function compareProject(context: Context, options: ProjectOptions, answered?: Plan): Promise<Compared> {
   const { screen, world } = context;
   const { services = [], profiles = [], allow = [], isDryRun = false } = options;
   const found = findProject(world, options);
-  const planWith = (consent: Consent): Plan => planFiles(found, { ...consent, services, profiles });
-  const plan = await planWithConsent(context, found.name, planWith, { allow, neverAsks: isDryRun });
-  printNotes(screen, plan.notes);
-  for (const { at, text } of plan.notes) world.remoteUser?.warn(`${at}: ${text}`);
+  const planOf = (files: ProjectFiles, earlier?: Plan): Promise<Plan> =>
+    planWithConsent(context, found.name, (consent) => planFiles(files, { ...consent, services, profiles }), {
+      allow,
+      neverAsks: isDryRun,
+      ...(earlier && { answered: earlier }),
+    });
+  const names = urlVariables(found);
+  const draft = await planOf(withPendingUrls(found, names), answered);
+  const urls = names.length === 0 ? {} : await readUrls(context.api, draft, names);
+  const plan = names.length === 0 ? draft : await planOf(withUrls(found, urls), draft);
+  if (answered === undefined) {
+    printNotes(screen, plan.notes);
+    for (const { at, text } of plan.notes) world.remoteUser?.warn(`${at}: ${text}`);
+  }
   const recopied = (options.recopied ?? []).map((folder) => mustBeMounted(plan, folder, world.cwd));
-  return { plan, changes: await comparePlan(context, plan, { ...options, recopied }) };
+  return { plan, urls, changes: await comparePlan(context, plan, { ...options, urls, recopied }) };
 }
 
 function mustNotBeBlocked({ notes }: Plan): void {

@@ -14,6 +14,7 @@ import { planImport, titlesOf, type Plan } from './plan.ts';
 import { volumePartners } from './volume-steps.ts';
 import type { Source } from './source.ts';
 import { nameApp } from '../../../src/text/name-app.ts';
+import { defaultUrl } from '../../../src/names/app-urls.ts';
 
 /** One app in the output of `--json`. */
 export type ImportReport = {
@@ -137,11 +138,12 @@ export class ImportRun {
         `${state.source.name} stays at ${state.source.platform}. Its copy here is a preview.`,
       );
     if (report.error !== null && state.stage !== 'done') return;
-    const { web_url } = await api.get(state.path);
+    const app = await api.get(state.path);
+    // The custom domains lead to the old platform until their DNS records change.
     screen.line(
       state.stage === 'done'
-        ? `${state.name} has moved to ${web_url}`
-        : `Try ${state.name} at ${web_url} and add --cutover when it works.`,
+        ? `${state.name} has moved to ${defaultUrl(app)}`
+        : `Try ${state.name} at ${defaultUrl(app)} and add --cutover when it works.`,
     );
     printDnsRecords(this.#context, report.dns);
   }

@@ -16,7 +16,8 @@ const source = z.discriminatedUnion('type', [
     type: z.literal('catalogue'),
     entry: label(100),
     answers: z.record(label(100), label(1_000)).optional(),
-    url: label(300).optional(),
+    /** An empty text stands for the app's best address. */
+    url: label(300).or(z.literal('')).optional(),
     mirror: label(300).optional(),
     peer,
     backups: z.boolean().optional(),

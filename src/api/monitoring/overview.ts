@@ -26,6 +26,8 @@ export type AppOverview = {
   readonly name: string;
   readonly web_url: string;
   readonly local_url?: string;
+  readonly best_url?: string;
+  readonly direct_url?: string;
   readonly maintenance: boolean;
   /** Present while the app sleeps, even if its dynos are still stopping. */
   readonly idle?: true;

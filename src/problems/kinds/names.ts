@@ -8,6 +8,10 @@ type ClusterCertificate = Given<'domain', { isPublic: boolean }>;
 type Certificate = Readonly<{ expiresAt: number }> &
   (ClusterCertificate | Given<'app' | 'name', { isAutomatic: boolean }>);
 type Order = Given<'domain' | 'why', { app?: string; isHopeless?: boolean }>;
+type ToldUrl = Given<
+  'app' | 'project' | 'told' | 'best',
+  { entry: string | undefined; reach: 'all' | 'hosts' | 'none' }
+>;
 
 const APPS_NAMED_MAX = 10;
 
@@ -39,6 +43,11 @@ export const NAME_KINDS = {
       what: `The removed peer "${host}" may still have the private key for "*.${domain}"`,
       ...rotation(isPublic),
     }),
+  },
+  app_url_outdated: {
+    subject: 'app',
+    severity: 'warning',
+    describe: toldUrlText,
   },
   reserved_name_held: {
     subject: 'app',
@@ -163,4 +172,23 @@ function orderText({ app, domain, why, isHopeless = false }: Order): Description
         hint: `Fix the cause, then retry with \`kith certs:auto:refresh -a ${app}\``,
         remedy: { type: 'order_certificates', app },
       };
+}
+
+function toldUrlText({ app, project, entry, told, best, reach }: ToldUrl): Description {
+  const said: Omit<Description, 'hint'> = {
+    what: `The app "${app}" has the address ${best}, but its program was told ${told}`,
+    detail: {
+      all: 'That address still works',
+      hosts: 'Its links and redirects fail on other devices',
+      none: 'Its links and redirects no longer lead to the app',
+    }[reach],
+    ...(reach === 'all' && { severity: 'info' }),
+  };
+  if (entry === undefined)
+    return { ...said, hint: `In the project's folder, run \`kith compose:up -p ${project}\` again` };
+  return {
+    ...said,
+    hint: `Run \`kith catalogue:update ${project} --url ''\`. To keep an address for good, pass it as --url`,
+    remedy: { type: 'tell_url', app, project, entry, url: best },
+  };
 }

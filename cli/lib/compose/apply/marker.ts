@@ -1,9 +1,8 @@
 import { z } from 'zod';
 import { jsonOrNull } from '../../../../src/text/json-or-null.ts';
 import type { ConfigVars } from '../../config-vars.ts';
+import { MARKER_VAR } from '../../../../src/settings/compose-marker.ts';
 
-/** The config var that makes an app a service of a project. */
-export const MARKER_VAR = 'KITH_COMPOSE';
 /** Names the volume whose first files are being copied. No other existing volume is filled. */
 export const COPYING_VAR = 'KITH_COMPOSE_COPYING';
 /** Set once a service that runs once has succeeded, and removed when it must run again. */
@@ -43,6 +42,8 @@ const marker = z.object({
   depth: z.number().default(0),
   /** Fingerprints of the values. */
   config: z.record(z.string(), z.string()).default({}),
+  /** The origins that Kith has put into this app's config, by service. `kith doctor` reads them. */
+  urls: z.record(z.string(), z.string()).optional(),
   settings: names,
   files: names,
   networks: z.array(z.string()).optional(),

@@ -5,7 +5,8 @@ import type { ConfigVars } from '../../config-vars.ts';
 import { foreignApps } from '../../foreign-apps.ts';
 import { CliError } from '../../line/cli-error.ts';
 import { fingerprint } from '../plan/names.ts';
-import { MARKER_VAR, markerOf, type Marker } from './marker.ts';
+import { markerOf, type Marker } from './marker.ts';
+import { MARKER_VAR } from '../../../../src/settings/compose-marker.ts';
 
 export type ProjectApp = { readonly app: string; readonly config: ConfigVars; readonly marker: Marker };
 

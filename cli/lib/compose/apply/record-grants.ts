@@ -1,7 +1,7 @@
 import { rangeKey } from '../../../../src/ledger/published-ports/port-range.ts';
 import type { Change, Comparison } from './change.ts';
-import { MARKER_VAR } from './marker.ts';
 import { withConsent } from './privilege-changes.ts';
+import { MARKER_VAR } from '../../../../src/settings/compose-marker.ts';
 
 /**
  * Lists ports, privileges and rules in the marker before these steps change them. After an interruption the changes

@@ -2,10 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { ApiError } from '../../line/cli-error.ts';
 import { fingerprint } from '../plan/names.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
-import { COPYING_VAR, MARKER_VAR, type Marker } from './marker.ts';
+import { COPYING_VAR, type Marker } from './marker.ts';
 import { withConsent } from './privilege-changes.ts';
 import { realName } from '../../../../src/settings/dotted-names.ts';
 import { unchecked } from '../../api/unchecked.ts';
+import { MARKER_VAR } from '../../../../src/settings/compose-marker.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -94,7 +95,13 @@ export function configChanges(
   );
 }
 
-function nextMarker({ service, storage, marker, config: live, options: { catalogue } }: Comparison): Marker {
+function nextMarker({
+  service,
+  storage,
+  marker,
+  config: live,
+  options: { catalogue, urls = {} },
+}: Comparison): Marker {
   const { config, settings, files, source, check, peer, devices, mayBeRoot, runsOnce } = service;
   // A secret that the user unset is generated anew in each run, which is not a change.
   const recorded = (key: string): string =>
@@ -102,8 +109,13 @@ function nextMarker({ service, storage, marker, config: live, options: { catalog
   const mounts = [...storage.mounts, ...storage.shares]
     .map(({ home, path, isReadOnly }) => `${home.service}/${home.name}:${path}:${isReadOnly}`)
     .sort();
+  const told = Object.entries(urls).filter(([, url]) =>
+    Object.values(config).some((value) => value.includes(new URL(url).hostname)),
+  );
+  const { urls: _, ...kept } = marker;
   return {
-    ...marker,
+    ...kept,
+    ...(told.length > 0 && { urls: Object.fromEntries(told) }),
     type: service.type,
     ...(catalogue && { catalogue }),
     config: Object.fromEntries(Object.keys(config).map((key) => [key, recorded(key)])),

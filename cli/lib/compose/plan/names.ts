@@ -1,15 +1,13 @@
-import { hash } from 'node:crypto';
 import { APP_NAME_PATTERN } from '../../../../src/ids.ts';
 import { namedServices } from '../../../../src/ledger/groups/group-bodies.ts';
 import type { Field } from '../file/field.ts';
 import type { Planning } from './plan-types.ts';
+import { fingerprint } from '../../../../src/settings/compose-marker.ts';
 
 /** For apps and volumes alike. */
 const NAME_LENGTH_MAX = 30;
 
-export function fingerprint(value: unknown): string {
-  return hash('sha256', JSON.stringify(value ?? null)).slice(0, 12);
-}
+export { fingerprint };
 
 /** Makes a valid name. A long one ends in a hash, so that it stays distinct and is the same in every run. */
 export function shortName(text: string): string {

@@ -1,10 +1,10 @@
-import { coversName } from '../../../src/names/covers-name.ts';
-import type { App } from '../../../src/ledger/apps/app-types.ts';
-import type { RouterHandle } from '../../../src/interfaces/router.ts';
-import { clusterDomain, pairInUse } from '../../../src/ledger/https/cluster-domain.ts';
-import type { View } from '../../../src/ledger/view.ts';
+import { coversName } from '../../names/covers-name.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import type { RouterHandle } from '../../interfaces/router.ts';
+import { clusterDomain, pairInUse } from '../../ledger/https/cluster-domain.ts';
+import type { View } from '../../ledger/view.ts';
 
-type Ports = Pick<RouterHandle, 'httpPort' | 'httpsPort' | 'webPorts'>;
+export type Ports = Pick<RouterHandle, 'httpPort' | 'httpsPort' | 'webPorts'>;
 
 /** The ports for URLs and redirects: the cluster's where this host listens on them, and otherwise its own. */
 export function urlPorts(
@@ -25,9 +25,12 @@ export function webUrl(app: App, domain: string | null, view: View, router: Port
   const isSecure =
     pairInUse(view.https) !== null ||
     [...app.certs.values()].some(({ facts }) => facts.names.some((name) => coversName(name, host)));
-  if (!isSecure) return plainUrl(host, view, router);
+  return isSecure ? secureUrl(host, view, router) : plainUrl(host, view, router);
+}
+
+export function secureUrl(host: string, view: View, router: Ports, chosenPort?: number | null): string {
   const { http, https } = urlPorts(view, router);
-  const port = https ?? http;
+  const port = chosenPort ?? https ?? http;
   return port === 443 ? `https://${host}/` : `https://${host}:${port}/`;
 }
 
