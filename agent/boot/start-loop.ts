@@ -27,6 +27,7 @@ export async function startLoop(parts: AsyncDisposableStack, agent: AllServices)
     proxy: router.proxyPort,
   };
   await store.append([], { ports });
+  runtime.allowApi?.({ host: agent.routerHost, port: ports.api });
   const adopted = await adoptDynos(agent);
   const held = await agent.floating.adopt();
   const identity = {

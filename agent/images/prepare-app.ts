@@ -16,7 +16,11 @@ import { sameUser } from '../../src/rights.ts';
 import { haveUpgraded } from '../../src/upgraded.ts';
 import type { Pulled, PullJob } from './pull-image.ts';
 import { STORED_IMAGE_TIMEOUTS } from '../../src/ledger/traffic/image-timeouts.ts';
-import { FORMAT_WITH_PRIVILEGES, FORMAT_WITH_WAYS_IN } from '../../src/ledger/format.ts';
+import {
+  FORMAT_WITH_EXTRA_HOSTS,
+  FORMAT_WITH_PRIVILEGES,
+  FORMAT_WITH_WAYS_IN,
+} from '../../src/ledger/format.ts';
 import { saveTrial } from './undo-update.ts';
 
 export type PrepareParts = {
@@ -54,7 +58,11 @@ export async function prepareApp(
   for (const type of types) {
     const command = containerFor(app, type, config, job);
     const isDefault = isUnsized && !hasLimitSettings(app.containers.get(type)?.settings ?? {});
-    const settings = { ...command.settings, ...(isDefault && { isSized: false }) };
+    const settings = {
+      ...command.settings,
+      ...(isDefault && { isSized: false }),
+      ...(getsDockerDefaults(parts, app, type) && { hasDockerDefaults: true }),
+    };
     await parts.localPeer.command({ ...command, settings }, by);
   }
   if (types.includes('web' as ProcessType) && getsImageTimeouts(parts, app)) {
@@ -71,6 +79,16 @@ export async function prepareApp(
 /** Imports and Compose projects choose their own sizes. Every version of `compose:up` sends a quantity of 0. */
 function startsUnsized(app: App, { request: { size, quantity } }: PrepareJob): boolean {
   return app.recent.slugs.length === 0 && app.imported === null && size === undefined && quantity !== 0;
+}
+
+/** An existing or imported app keeps its behaviour. */
+function getsDockerDefaults({ localPeer }: PrepareParts, app: App, type: ProcessType): boolean {
+  return (
+    app.recent.slugs.length === 0 &&
+    app.imported === null &&
+    app.containers.get(type)?.settings.hasDockerDefaults === undefined &&
+    haveUpgraded(localPeer.peers(), FORMAT_WITH_EXTRA_HOSTS)
+  );
 }
 
 /** Only at the first deploy, so that an existing app keeps its timeouts. */

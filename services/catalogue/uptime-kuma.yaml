@@ -3,7 +3,7 @@ x-kith:
   source: https://github.com/louislam/uptime-kuma
   notes:
     - Open it now, because the first visitor creates the administrator.
-    - Use HTTP or TCP monitors. Ping monitors may fail, because dynos have no raw sockets, and Docker monitors cannot reach the Engine.
+    - To watch programs outside Kith on its own host, run `kith ps:set web host_ports=true -a ${COMPOSE_PROJECT_NAME}`. Docker monitors cannot reach the Engine.
 
 services:
   app:

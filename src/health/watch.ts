@@ -56,11 +56,13 @@ export function stepWatch(watch: Watch, outcome: Outcome, now: number, unit: num
     return { ...watch, dueAt, hasPassed: true, failures: 0, countsAt: now, problem: null };
   }
   const counts = outcome.tag === 'failed' && now >= watch.countsAt;
+  // A dyno may stay unhealthy for days, with a new time in each output.
+  const isNews = !isUnhealthy(watch) && (counts || now >= watch.reportsAt);
   return {
     ...watch,
     dueAt: hasPassed ? nextAt : now + startPauseMs(watch, now),
     ...(counts ? { failures: watch.failures + 1, countsAt: now + check.intervalMs } : {}),
-    ...(counts || now >= watch.reportsAt ? { problem: outcome.why, reportsAt: now + REPORT_EVERY_MS } : {}),
+    ...(isNews ? { problem: outcome.why, reportsAt: now + REPORT_EVERY_MS } : {}),
   };
 }
 

@@ -10,6 +10,8 @@ export type NetworkedDyno = {
   readonly isGuest?: true;
   /** The dyno's hostnames, as in /etc/hosts. */
   readonly ownNames?: string;
+  /** Further entries for /etc/hosts, as `NAME:ADDRESS`. */
+  readonly extraHosts?: readonly string[];
 };
 
 /** What the local dynos of one group may reach. */

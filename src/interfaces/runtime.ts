@@ -208,6 +208,8 @@ export interface Runtime extends AsyncDisposable {
    * `router`. Idempotent; the latest call wins. Rejects with `unavailable` on failure, and the caller should retry.
    */
   allowPorts(numbers: readonly number[], router?: readonly RouterPort[]): Promise<void>;
+  /** Lets dynos connect to the agent's API. Absent if nothing keeps them from it. */
+  allowApi?(place: { readonly host: string; readonly port: number }): void;
   /** Makes these hostnames resolve to `address` in dynos. Absent if dynos look up names as the host does. */
   nameApps?(names: readonly string[], address: string): Promise<void>;
   /** Finds problems with the dynos' network or limits, within 2 s. `host` is the name to use in messages. */

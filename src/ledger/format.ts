@@ -51,6 +51,8 @@ export const FORMAT_WITH_VERIFIED_COPIES = 12;
 export const FORMAT_WITH_BUFFERING = 13;
 /** The first version in which `[skip ci]` is a setting. */
 export const FORMAT_WITH_SKIP_SETTING = 13;
+/** The first version with the container settings `extra_hosts`, `host_ports` and `docker_defaults`. */
+export const FORMAT_WITH_EXTRA_HOSTS = 13;
 /** The first version that states its format when it joins, and refuses joiners that are too old. */
 export const FORMAT_WITH_CHECKED_JOINS = 13;
 /** The first version that backs up the files that exist only between two readings of a volume. */

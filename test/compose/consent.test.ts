@@ -126,3 +126,28 @@ test("the host's network equals root with NET_ADMIN, and stays revoked", async (
   await api.call('PATCH', WORKER, { privileges: [] });
   expect((await up(keys)).has).toEqual([]);
 });
+
+const extraHosts = async () => ((await api.call('GET', WORKER)).body as ContainerResource).extra_hosts;
+
+test('extra_hosts needs consent only to open the host', async () => {
+  const plain = await up('extra_hosts: { nas: [192.0.2.5, "[fd00::5]"], odd: "a b" }', { answer: 'n' });
+  expect(plain.asked).toBe(false);
+  expect(await extraHosts()).toEqual(['nas:192.0.2.5', 'nas:fd00::5']);
+  const keys = 'extra_hosts: ["pc=172.17.0.1"]';
+  expect(await up(keys, { answer: 'n' })).toMatchObject({ asked: true, has: [] });
+  expect(await extraHosts()).toEqual(['pc:host-gateway']);
+  expect((await up(keys, { flags: ['--allow=network'] })).has).toEqual(['host_ports']);
+  expect((await up('')).has).toEqual([]);
+  expect(await extraHosts()).toBeNull();
+});
+
+test('host.docker.internal in a variable asks to open the host', async () => {
+  const keys = 'environment: { OLLAMA: "http://host.docker.internal:11434" }';
+  expect(await up(keys, { answer: 'y' })).toMatchObject({ asked: true, has: ['host_ports'] });
+});
+
+test('with an older agent, a project starts without its extra_hosts', async () => {
+  runAgentOf(12);
+  const { has } = await up(`${NET}, extra_hosts: ["pc:host-gateway"]`, { flags: ['--allow=all'] });
+  expect([has, await extraHosts()]).toEqual([['capability'], null]);
+});

@@ -72,7 +72,7 @@ test('root has no raw sockets or device files, and cannot change a mounted file'
     '--',
     'cat /proc/1/status /proc/1/limits; touch /run/secrets/word 2>&1; true',
   );
-  expect(said).toMatch(/CapBnd:\s+0+405fb/);
+  expect(said).toMatch(/CapBnd:\s+0+a00405fb/);
   expect(said).not.toMatch(/open files\s+10000\s/);
   expect(said).toMatch(/NoNewPrivs:\s+1/);
   expect(said).toContain('Read-only file system');

@@ -1,7 +1,14 @@
+import { hash } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { pino } from 'pino';
 import { openDockerRuntime } from '../../agent/runtimes/docker/docker-runtime.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
+import type { BlobId } from '../../src/ids.ts';
+import type { SlugFiles } from '../../src/interfaces/slug-files.ts';
+import { makeImage, type ImageSpec } from '../helpers/images.ts';
+import { keepBlob } from '../runtimes/slug.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { Recorder } from '../runtimes/recorder.ts';
 import { OwnEngine, type OwnDisk } from './own-engine.ts';
@@ -38,6 +45,15 @@ export class EngineStage implements AsyncDisposable {
     const stage = new EngineStage(dir, engine, runtime, parts.move());
     await runtime.list(() => 0);
     return stage;
+  }
+
+  /** The files of an image that the runtime can start. A stage holds one at a time. */
+  async image(spec: ImageSpec = {}): Promise<SlugFiles> {
+    const { config, layers } = await makeImage(spec);
+    const blobs = await Promise.all(layers.map((layer) => keepBlob(this.dir, gunzipSync(layer))));
+    const path = join(this.dir, 'config.json');
+    await writeFile(path, config);
+    return { id: hash('sha256', config) as BlobId, path, layers: blobs, format: 'image' };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { DynoId } from '../../src/ids.ts';
+import type { Privilege } from '../../src/ledger/containers/privileges.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { dynoSpec } from '../runtimes/dyno-spec.ts';
 import { makeSlug } from '../runtimes/slug.ts';
@@ -12,6 +13,8 @@ import { EngineStage } from './engine-stage.ts';
 import type { Problem } from '../../src/problems/problem-types.ts';
 
 const [INTERNAL, APPS, API, BOUND] = [61_001, 8_001, 5_001, 8_443];
+const ON_HOST = 8_123;
+const SOON = { timeout: 60_000, interval: 200 };
 const LAN = '192.0.2.10';
 /** Listens on each port, and prints the client's address of each connection. */
 const SERVERS = `
@@ -68,6 +71,17 @@ async function reached(...places: string[]): Promise<string[]> {
   return places.filter((place) => lines.includes(place));
 }
 
+async function startImage(script: string, privilege: Privilege): Promise<DynoId> {
+  const container = { isPulled: true, mayBeRoot: false, files: [], privileges: [privilege] };
+  const spec = dynoSpec(await stage.image(), JSON.stringify(['sh', '-c', script]), { container });
+  await stage.runtime.start(spec);
+  return spec.dyno;
+}
+
+function savedRules(): Promise<string> {
+  return text(stage.engine.beside('iptables', ['-w', '10', '-S']).stdout!);
+}
+
 /** Under load, a check may outlast the call that asked for it. */
 function problems(...ids: string[]): Promise<readonly Problem[]> {
   return eventually(
@@ -90,6 +104,34 @@ test("a dyno reaches the router's ports with its own address, and no other port"
   await problems();
 });
 
+test("a dyno reaches the API, and a dyno in the host's network while that runs", async () => {
+  stage.runtime.allowApi?.({ host: '::', port: API });
+  const server = await startImage(`httpd -f -p ${ON_HOST}`, { kind: 'host_network' });
+  await expect.poll(savedRules, SOON).toContain(`--dport ${ON_HOST} `);
+  const open = [`${LAN}/${ON_HOST}`, `${LAN}/${API}`];
+  await expect.poll(() => reached(...open, `${LAN}/${INTERNAL}`), SOON).toEqual(open);
+  await stage.runtime.remove(server);
+  await expect.poll(savedRules, SOON).not.toContain(`--dport ${ON_HOST} `);
+});
+
+test("the host's own rules still guard those ports", async () => {
+  await onHost(`iptables -A INPUT -p tcp --dport ${API} -j REJECT`);
+  expect(await reached(`${LAN}/${API}`)).toEqual([]);
+  await onHost(`iptables -D INPUT -p tcp --dport ${API} -j REJECT`);
+  stage.runtime.allowApi?.({ host: '127.0.0.1', port: API });
+  await expect.poll(savedRules, SOON).not.toContain('KITH-OWN');
+});
+
+test("host_ports opens the host's programs to one dyno, until it ends", async () => {
+  const trusted = await startImage(`nc host.docker.internal ${BOUND} && echo reached; sleep 1000`, {
+    kind: 'host_ports',
+  });
+  await stage.events.line(trusted, 'reached');
+  expect(await reached(`${stage.runtime.internalHost}/${BOUND}`)).toEqual([]);
+  await stage.runtime.remove(trusted);
+  await expect.poll(savedRules, SOON).not.toContain('KITH-OWN');
+});
+
 test('names the nftables rule that lets dynos through an input policy of drop', async () => {
   await onHost(
     `nft 'add table inet home; add chain inet home in { type filter hook input priority 0; policy drop; }'`,
@@ -103,10 +145,17 @@ test('names the nftables rule that lets dynos through an input policy of drop', 
 });
 
 test("restores isolation after `flush ruleset`, and reports that Docker's rules are gone", async () => {
-  const places = [`${LAN}/${APPS}`, `${stage.runtime.internalHost}/${INTERNAL}`, `${LAN}/${API}`];
+  stage.runtime.allowApi?.({ host: LAN, port: API });
+  await expect.poll(savedRules, SOON).toContain('KITH-OWN');
+  const places = [
+    `${LAN}/${APPS}`,
+    `${stage.runtime.internalHost}/${INTERNAL}`,
+    `${LAN}/${API}`,
+    `${LAN}/${INTERNAL}`,
+  ];
   // The second command is for hosts whose iptables does not use nftables.
   await onHost('nft flush ruleset && iptables -F && iptables -t nat -F');
   expect(await reached(...places)).toEqual(places);
   await problems('docker_rules_missing');
-  expect(await reached(...places)).toEqual(places.slice(0, 2));
+  expect(await reached(...places)).toEqual(places.slice(0, 3));
 });

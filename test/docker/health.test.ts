@@ -53,3 +53,22 @@ test('the deploy of a pulled image reports why its HEALTHCHECK fails', SLOW, asy
   );
   expect(await kith('ps')).toContain('web.1: up');
 });
+
+test('a new image app reports a failing HEALTHCHECK, and keeps running', SLOW, async () => {
+  await using registry = await startRegistry();
+  await registry.allow(ash);
+  const busy = (command: string, ...args: string[]) => ash.kith([command, '-a', 'labelled', ...args]);
+  const Healthcheck = { Test: ['CMD-SHELL', 'test ! -e /tmp/busy'], Interval: 1e9, Retries: 1 };
+  const image = await registry.push('busy', {
+    ...webImage(''),
+    config: { ...webImage('').config, Healthcheck },
+  });
+  await ash.kith(['apps:create', 'labelled', '--no-remote']);
+  await busy('deploy', image);
+  await busy('ps:exec', '--', 'touch /tmp/busy');
+  await expect.poll(() => busy('logs'), SOON).toContain('Health check did not pass');
+  await busy('ps:exec', '--', 'rm /tmp/busy');
+  await expect.poll(() => busy('logs'), SOON).toMatch(/did not pass.*Health check passed/s);
+  expect(await busy('logs')).not.toContain('failed its health check');
+  await busy('ps:scale', 'web=0');
+});

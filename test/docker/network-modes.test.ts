@@ -1,15 +1,10 @@
 // @module-tag docker
-import { hash } from 'node:crypto';
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
+import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { BlobId, DynoId } from '../../src/ids.ts';
+import type { DynoId } from '../../src/ids.ts';
 import type { DynoContainer, DynoSpec } from '../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../src/interfaces/slug-files.ts';
-import { makeImage } from '../helpers/images.ts';
 import { dynoSpec } from '../runtimes/dyno-spec.ts';
-import { keepBlob } from '../runtimes/slug.ts';
 import { EngineStage } from './engine-stage.ts';
 
 /** Sets up late, and has no firewall. On USR1 it loses its tunnel. */
@@ -24,17 +19,19 @@ const NET_ADMIN = { privileges: [{ kind: 'capability', name: 'NET_ADMIN' }] } as
 /** Sends no packet. */
 const SHOW_ROUTE = 'while :; do busybox ip route get 203.0.113.9; sleep 0.01; done';
 const SIDECAR = { privileges: [{ kind: 'network_of', app: 'vpn', type: 'worker' }] } as const;
+/** What `setcap cap_net_raw=ep` writes. */
+const NEEDS_NET_RAW = {
+  'SCHILY.xattr.security.capability': Buffer.from('010000020020'.padEnd(40, '0'), 'hex').toString(),
+};
 
 let stage: EngineStage;
 let image: SlugFiles;
 
 beforeAll(async () => {
   stage = await EngineStage.open();
-  const { config, layers } = await makeImage({});
-  const blobs = await Promise.all(layers.map((layer) => keepBlob(stage.dir, gunzipSync(layer))));
-  const path = join(stage.dir, 'config.json');
-  await writeFile(path, config);
-  image = { id: hash('sha256', config) as BlobId, path, layers: blobs, format: 'image' };
+  image = await stage.image({
+    files: { 'bin/ping': { content: await readFile('/bin/busybox'), pax: NEEDS_NET_RAW } },
+  });
 });
 afterAll(() => stage[Symbol.asyncDispose]());
 
@@ -74,6 +71,24 @@ test("a hostname applies in the dyno, and stays out of the Engine's DNS", async 
     'echo $HOSTNAME; cat /etc/hostname; hostname; hostname -f; nslookup -timeout=1 kitchen | grep ^Name';
   const dyno = await start(script, { hostname: 'kitchen', domainname: 'home.arpa' });
   expect(await linesOf(dyno)).toEqual(['kitchen', 'kitchen', 'kitchen', 'kitchen.home.arpa']);
+});
+
+test('a ping that is marked with NET_RAW starts without it, and may use ICMP sockets', async () => {
+  const lines = await linesOf(
+    await start('/bin/ping --help 2>&1; cat /proc/sys/net/ipv4/ping_group_range', {}),
+  );
+  expect(lines.join()).toMatch(/Usage: ping.*,0\s+2147483647$/);
+});
+
+test("extra hosts apply in a dyno's own network and in the host's", async () => {
+  const extraHosts = ['nas:192.0.2.5', 'gate:host-gateway'];
+  for (const privileges of [[], [{ kind: 'host_network' }]] as const) {
+    const dyno = await start(`awk '$2 == "nas" || $2 == "gate" { print $1 }' /etc/hosts`, {
+      extraHosts,
+      privileges,
+    });
+    expect(await linesOf(dyno)).toEqual(['192.0.2.5', stage.runtime.internalHost]);
+  }
 });
 
 test('a sidecar has no direct route before its tunnel exists, or after it is lost', async () => {

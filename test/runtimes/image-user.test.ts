@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import type { ContainerCreateOptions } from 'dockerode';
 import { expect, test } from 'vitest';
 import type { Engine } from '../../agent/lib/docker/engine.ts';
@@ -18,7 +19,7 @@ async function containerFor(Config: object | undefined, command = 'node server.j
     getImage: () => ({ inspect: async () => ({ Id: 'sha256:1', Config }) }),
     createContainer: async (options: ContainerCreateOptions) => {
       asked.push(options);
-      return { id: 'dyno' };
+      return { id: 'dyno', getArchive: async () => Readable.from([]) };
     },
   } as unknown as Engine;
   const maker = new DynoMaker({
@@ -27,6 +28,7 @@ async function containerFor(Config: object | undefined, command = 'node server.j
       peer: 'p',
       network: {},
       groups: { nameServersFor: () => undefined, enter: async () => ({ path: '/hosts', isReadOnly: true }) },
+      hostAccess: { enter: async () => {} },
       isolation: { disk: { diskMiB: null } },
     } as unknown as DockerParts,
     images: { prepare: async () => 'image', withFolders: async () => 'image' } as unknown as SlugImages,

@@ -13,6 +13,7 @@ import {
 } from '../../../src/ledger/containers/container-types.ts';
 import {
   FORMAT_WITH_CONTAINERS,
+  FORMAT_WITH_EXTRA_HOSTS,
   FORMAT_WITH_OUTCOMES,
   FORMAT_WITH_PRIVILEGES,
 } from '../../../src/ledger/format.ts';
@@ -50,6 +51,8 @@ async function update(request: ApiRequest, change: ContainerChange): Promise<Rep
     mustHaveUpgraded(dockerHosts, FORMAT_WITH_CONTAINERS, 'container settings');
   for (const name of ['cap_drop', 'hostname', 'domainname', 'offline'] as const)
     if (change[name] != null) mustHaveUpgraded(peers, FORMAT_WITH_PRIVILEGES, name);
+  for (const name of ['extra_hosts', 'docker_defaults'] as const)
+    if (change[name] != null) mustHaveUpgraded(peers, FORMAT_WITH_EXTRA_HOSTS, name);
   if (change.tunnel != null) mustHaveUpgraded(peers, FORMAT_WITH_OUTCOMES, 'tunnel');
   const privileges = changedPrivileges(request, app.containers.get(process)?.privileges, change.privileges);
   await request.command({

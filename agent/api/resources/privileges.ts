@@ -11,7 +11,7 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { mustBeUsableFolders } from '../../../src/folders/mount-rules.ts';
 import type { ContainerCommand } from '../../../src/ledger/containers/container-types.ts';
 import type { Privilege } from '../../../src/ledger/containers/privileges.ts';
-import { FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_EXTRA_HOSTS, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import type { ApiRequest } from '../api.ts';
 
@@ -25,6 +25,8 @@ export function mustBeGrantable(request: ApiRequest, added: readonly Privilege[]
     if (flaw !== null) throw new PlatformError('invalid_params', flaw);
   }
   mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_PRIVILEGES, 'privileges');
+  if (added.some(({ kind }) => kind === 'host_ports'))
+    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_EXTRA_HOSTS, 'host_ports');
   mustBeUsableFolders(request.view(), added);
 }
 

@@ -31,6 +31,17 @@ export async function startLineHelper(engine: Engine, options: ContainerCreateOp
   }
 }
 
+/** Reads up to the line "end". */
+export async function readAnswer(lines: AsyncIterator<string>): Promise<string> {
+  let answer = '';
+  for (;;) {
+    const line = await lines.next();
+    if (line.done === true) throw new Error('the helper container has exited');
+    if (line.value === 'end') return answer;
+    answer += `${line.value}\n`;
+  }
+}
+
 function helperOf(options: ContainerCreateOptions): ContainerCreateOptions {
   return {
     ...options,

@@ -5,7 +5,8 @@
  *    this peer used before, and stays with processes while a previous agent's process dynos are running.
  * 2. parts.ts sets up the shared network (network.ts) and the rules that isolate dynos from each other and from the
  *    host (firewall.ts). Internal ports and the router are the exception (port-gate.ts), as are service names
- *    (docker-groups.ts). firewall-check/ restores these rules, and finds other firewalls that are in the way.
+ *    (docker-groups.ts) and the ports in host-access/. firewall-check/ restores these rules, and finds other firewalls
+ *    that are in the way.
  * 3. slug-images.ts builds an image from the stack, the shared layers and the slug, once per Engine. A release that
  *    is already an image is loaded unchanged (load-image.ts).
  * 4. dyno-maker.ts takes a spare network (network-holders.ts) and creates the container (container-spec.ts), with a
@@ -65,6 +66,7 @@ import { measure } from './stats.ts';
 import { tryDyno } from './trial.ts';
 import { Sidecars } from './networks/sidecars.ts';
 import type { Problem } from '../../../src/problems/problem-types.ts';
+import type { Place } from '../../../src/place.ts';
 
 const START_MS_MAX = 60_000;
 /** Longer than the agent takes to record the lines it received, so a saved position never skips unsaved lines. */
@@ -181,6 +183,7 @@ class DockerRuntime implements Runtime {
     const adopted = await adoptDynos(infos, { parts, isKnown, lastSeq, emit: this.#emit });
     this.#dynos.adopt(adopted);
     parts.groups.adopt(infos);
+    parts.hostAccess.adopt(infos);
     // Deferred, so that the caller receives the list before any event about these dynos.
     for (const dyno of adopted) setImmediate(() => this.#follow(dyno));
     return this.#dynos.all().map((dyno) => ({
@@ -288,6 +291,10 @@ class DockerRuntime implements Runtime {
     await this.#parts.portGate.allow(numbers, router);
   }
 
+  allowApi(place: Place): void {
+    this.#parts.hostAccess.allowApi(place);
+  }
+
   async nameApps(names: readonly string[], address: string): Promise<void> {
     await this.#parts.groups.nameApps(names, address);
   }
@@ -304,7 +311,11 @@ class DockerRuntime implements Runtime {
     await this[Symbol.asyncDispose]();
     for (const { Id } of await ownContainers(this.#parts)) await removeContainer(this.#parts.engine, Id);
     await this.#parts.files.removeOthers(() => false);
-    await Promise.all([this.allowPorts([]), this.#parts.groups.clear()]).catch((err: unknown) =>
+    await Promise.all([
+      this.allowPorts([]),
+      this.#parts.groups.clear(),
+      this.#parts.hostAccess.clear(),
+    ]).catch((err: unknown) =>
       this.#parts.log.warn({ err }, 'could not close internal ports in the firewall'),
     );
   }
@@ -319,7 +330,7 @@ class DockerRuntime implements Runtime {
     this.#firewall.close();
     this.#parts.groups.close();
     this.#quotaWatch?.close();
-    await Promise.all([this.#watch.close(), this.#networkHolders.close()]);
+    await Promise.all([this.#watch.close(), this.#networkHolders.close(), this.#parts.hostAccess.close()]);
     for (const dyno of this.#dynos.all()) dyno.close();
     await this.#tasks.settled();
     await this.#dynos.savePositions(this.#parts.files);
@@ -330,6 +341,7 @@ class DockerRuntime implements Runtime {
       const stopping = this.#sidecars.stopAll(event.dyno, 'gently');
       this.#tasks.run('stop sidecars', () => stopping);
       this.#parts.groups.leave(event.dyno);
+      this.#tasks.run('close ports of the host', () => this.#parts.hostAccess.leave(event.dyno));
       this.freezer.forget(event.dyno);
     }
     this.#handler(event);

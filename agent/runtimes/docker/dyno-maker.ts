@@ -43,6 +43,7 @@ import { withTunDevice } from './networks/tun-device.ts';
 import { mustHaveUsablePort } from './networks/usable-port.ts';
 import type { Sidecars } from './networks/sidecars.ts';
 import { localDynoOf } from './networks/docker-groups.ts';
+import { PlainPing } from './images/plain-ping.ts';
 
 const MAKE_MS_MAX = 60_000;
 const ASK_MS_MAX = 15_000;
@@ -61,6 +62,7 @@ type Options = {
 export class DynoMaker {
   readonly #options: Options;
   readonly #volumes = new ImageVolumes();
+  readonly #ping = new PlainPing();
 
   constructor(options: Options) {
     this.#options = options;
@@ -91,6 +93,7 @@ export class DynoMaker {
       );
       if (lending !== null) await sidecars.untilArmed(spec, networkHolder.id);
       container = await this.#create(spec, image, networkHolder, port, run, lending);
+      await parts.hostAccess.enter(spec.dyno, container.id, networkHolder);
       if (guard?.idFile !== undefined) await parts.files.writeId(spec.dyno, container.id);
       const stdio = spec.attach === null ? null : await attachTo(container, spec.attach);
       return this.#dynoOf(spec, { container, networkHolder, port, stdio, run });
@@ -153,7 +156,7 @@ export class DynoMaker {
     run: ImageRun | null,
     lending: Lending | null,
   ): Promise<Container> {
-    const { engine, peer, files, groups, isolation } = this.#options.parts;
+    const { engine, peer, files, groups, isolation, log } = this.#options.parts;
     const isSlug = spec.slug.format === 'slug';
     const launchFile = isSlug
       ? await files.write(spec.dyno, launchText(dynoEnv(spec, port), spec.command))
@@ -175,7 +178,13 @@ export class DynoMaker {
         : withTunDevice(withPrivileges(withImageRun(plain, spec, run), run.settings, socketPathOf(engine)));
     const labelled = await withSelinuxLabels(engine, whole, grantedPaths(spec.container).length > 0);
     const request = await withFolders(labelled, spec, this.#options.parts);
-    return await within(MAKE_MS_MAX, 'a request to create a container', engine.createContainer(request));
+    const container = await within(
+      MAKE_MS_MAX,
+      'a request to create a container',
+      engine.createContainer(request),
+    );
+    if (!isSlug) await this.#ping.unmark(container, request, log);
+    return container;
   }
 
   #dynoOf(

@@ -33,8 +33,10 @@ export class Housekeeping {
 
   constructor(options: Options) {
     this.#options = options;
-    const { portGate, groups, log } = options.parts;
-    const restore = (): Promise<void> => portGate.restore().then(() => groups.restore());
+    const { portGate, groups, hostAccess, log } = options.parts;
+    const restore = async (): Promise<void> => {
+      for (const rules of [portGate, groups, hostAccess]) await rules.restore();
+    };
     this.#portGate = new PortGateRepair({ portGate: { restore }, log, tasks: options.tasks });
     this.#stopWatch = watchNameServers(() =>
       options.tasks.run('update name servers', () => this.#followServers()),

@@ -32,6 +32,10 @@ export const LABEL = {
   guestAt: 'kith.guest-at',
   /** On a network holder: the names of its dyno for /etc/hosts. */
   ownNames: 'kith.own-names',
+  /** On a network holder: further entries for /etc/hosts, as `NAME:ADDRESS` with spaces between them. */
+  extraHosts: 'kith.extra-hosts',
+  /** `yes` on the network holder of a dyno with the privilege `host_ports`. */
+  hostPorts: 'kith.host-ports',
   /** On a sidecar's network holder: the id of the dyno whose network it shares. */
   lender: 'kith.lender',
   /** `yes` on a dyno whose network is made for sidecars. */

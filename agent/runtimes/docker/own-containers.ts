@@ -36,11 +36,18 @@ export async function leaveEngine(parts: Pick<DockerParts, 'engine' | 'peer' | '
  * returns.
  */
 export async function discardDyno(
-  { engine, files, groups, log }: Pick<DockerParts, 'engine' | 'files' | 'groups' | 'log'>,
+  {
+    engine,
+    files,
+    groups,
+    hostAccess,
+    log,
+  }: Pick<DockerParts, 'engine' | 'files' | 'groups' | 'hostAccess' | 'log'>,
   dyno: DynoId,
   containers: readonly (string | undefined)[],
 ): Promise<void> {
   groups.leave(dyno);
+  await hostAccess.leave(dyno);
   try {
     for (const id of containers) if (id !== undefined) await removeContainer(engine, id);
     await files.remove(dyno);

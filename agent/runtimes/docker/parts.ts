@@ -13,6 +13,7 @@ import { LaunchFiles } from './launch-files.ts';
 import { ensureNetwork, type DynoNetwork } from './networks/network.ts';
 import { PortGate } from './networks/port-gate.ts';
 import { FlowLookups } from './networks/flow-lookups.ts';
+import { HostAccess } from './host-access/host-access.ts';
 
 export type DockerRuntimeOptions = {
   /** The peer's data directory. */
@@ -43,6 +44,7 @@ export type DockerParts = {
   readonly network: DynoNetwork;
   readonly portGate: PortGate;
   readonly groups: DockerGroups;
+  readonly hostAccess: HostAccess;
   readonly isolation: Isolation;
   readonly files: LaunchFiles;
   readonly folders?: HostFolders | undefined;
@@ -87,6 +89,7 @@ export async function openParts(options: DockerRuntimeOptions): Promise<DockerPa
     network,
     portGate,
     groups,
+    hostAccess: new HostAccess(network, helper, log),
     isolation,
     files,
     folders: options.folders,

@@ -3,7 +3,7 @@ import { readScript } from '../../../outside/read-script.ts';
 import { engineError, within } from '../../lib/docker/engine.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { ownedBy } from '../docker/labels.ts';
-import { startLineHelper, type LineHelper } from '../../lib/docker/line-helper.ts';
+import { readAnswer, startLineHelper, type LineHelper } from '../../lib/docker/line-helper.ts';
 import type { DockerParts } from '../docker/parts.ts';
 import { parseMapped } from './mapped-files.ts';
 import { parseOpened } from './opened-files.ts';
@@ -71,16 +71,6 @@ export class MapsHelper {
       this.#link = null;
       throw error;
     }
-  }
-}
-
-async function readAnswer(lines: AsyncIterator<string>): Promise<string> {
-  let answer = '';
-  for (;;) {
-    const line = await lines.next();
-    if (line.done === true) throw new Error('the helper container has exited');
-    if (line.value === 'end') return answer;
-    answer += `${line.value}\n`;
   }
 }
 

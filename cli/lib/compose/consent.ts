@@ -13,7 +13,7 @@ export const CONSENT_FLAGS = {
   allow: { kind: 'list', value: 'KINDS', summary: `grant without asking: ${KINDS.join(', ')} or all` },
 } as const satisfies FlagSpecs;
 
-export type Consent = Pick<PlanOptions, 'isLegacy' | 'allows'>;
+export type Consent = Pick<PlanOptions, 'isLegacy' | 'knowsExtraHosts' | 'allows'>;
 
 export type ConsentOptions = {
   /** What is granted without a question. */
@@ -43,9 +43,13 @@ export async function planWithConsent(
     throw error;
   });
   if (earlier === null) return planWith({});
-  const { isLegacy, isGranted, isDeclined } = earlier;
+  const { isLegacy, knowsExtraHosts, isGranted, isDeclined } = earlier;
   const isNew = (wish: Wish): boolean => !isGranted(wish);
-  const plan = planWith({ isLegacy, allows: (wish) => kinds.includes(wish.kind) || isGranted(wish) });
+  const plan = planWith({
+    isLegacy,
+    knowsExtraHosts,
+    allows: (wish) => kinds.includes(wish.kind) || isGranted(wish),
+  });
   if (plan.granted.some(isNew)) await mustBeAbleToGrant(context);
   printWishes(context, 'Allowed by --allow:', plan.granted.filter(isNew));
   const open = plan.wishes.filter((wish) => isNew(wish) && !kinds.includes(wish.kind));
@@ -58,7 +62,7 @@ export async function planWithConsent(
     printWishes(context, `Not granted. An admin can add --allow ${wanted.join(',')}:`, open);
     return plan;
   }
-  const full = planWith({ isLegacy, allows: () => true });
+  const full = planWith({ isLegacy, knowsExtraHosts, allows: () => true });
   const asked = full.wishes.filter(isNew);
   if (!(await askForConsent(context, project, asked, isRequired)))
     return { ...plan, declined: [...open, ...asked] };
@@ -87,10 +91,13 @@ function askForConsent(
   return askYesOrNo(world, `Allow all of this? Otherwise ${otherwise}.`);
 }
 
-function planAgain({ isLegacy, granted, declined = [] }: Plan, planWith: (consent: Consent) => Plan): Plan {
+function planAgain(
+  { isLegacy, knowsExtraHosts, granted, declined = [] }: Plan,
+  planWith: (consent: Consent) => Plan,
+): Plan {
   const allows = (wish: Wish): boolean =>
     granted.some(({ service, key }) => service === wish.service && key === wish.key);
-  return { ...planWith({ isLegacy, allows }), declined };
+  return { ...planWith({ isLegacy, knowsExtraHosts, allows }), declined };
 }
 
 export function parseKinds(texts: readonly string[]): readonly Wish['kind'][] {

@@ -7,6 +7,7 @@ import type { Client } from '../api/client.ts';
 import { UsageError } from '../line/cli-error.ts';
 import type { Screen } from '../print/screen.ts';
 import { findPrivileges, parsePrivileges, PRIVILEGE_SETTINGS, showPrivilege } from './privilege-settings.ts';
+import { normalExtraHost } from '../../../src/ledger/containers/extra-hosts.ts';
 
 type Setting = Exclude<keyof ContainerChange, 'files' | 'privileges'>;
 type Tools = { readonly api: Client; readonly screen: Screen };
@@ -84,8 +85,9 @@ function parseValue(name: Setting, text: string): unknown {
   if (['user', 'working_dir', 'hostname', 'domainname'].includes(name)) return text;
   if (name === 'stop_signal') return text.toUpperCase().replace(/^(SIG)?/, 'SIG');
   if (name === 'cap_drop') return text.split(',').map(capabilityName);
+  if (name === 'extra_hosts') return text.split(',').map(normalExtraHost);
   if (name === 'entrypoint') return parseEntrypoint(text);
-  if (['root', 'init', 'offline', 'tunnel', 'sized'].includes(name)) {
+  if (['root', 'init', 'offline', 'tunnel', 'sized', 'docker_defaults'].includes(name)) {
     if (text === 'true' || text === 'false') return text === 'true';
     throw new UsageError(`Expected true or false for ${name}, got "${text}"`);
   }

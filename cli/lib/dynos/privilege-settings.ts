@@ -49,6 +49,11 @@ export const PRIVILEGE_SETTINGS: Readonly<Record<string, PrivilegeSetting>> = {
     parse: parseNetwork,
     show: showNetwork,
   },
+  host_ports: {
+    summary: "let the container reach its host's programs, at host.docker.internal",
+    parse: onlyValue('host_ports', 'true', { kind: 'host_ports' }),
+    show: ({ kind }) => (kind === 'host_ports' ? 'true' : null),
+  },
   pid: hostNamespace('pid'),
   ipc: hostNamespace('ipc'),
   uts: hostNamespace('uts'),
@@ -148,12 +153,14 @@ export function showPrivilege(privilege: Privilege): readonly [string, string] {
   return [privilege.kind, 'true'];
 }
 
-/** The name of a peer that knows no privileges. */
-export async function findOlderPeer(api: Client): Promise<string | undefined> {
+/** The name of a peer below this format. */
+export async function findOlderPeer(
+  api: Client,
+  needed: number = FORMAT_WITH_PRIVILEGES,
+): Promise<string | undefined> {
   const peers = await api.get('/kith/peers');
-  return peers.find(
-    ({ state, format }) => state !== 'removed' && format !== null && (format ?? 1) < FORMAT_WITH_PRIVILEGES,
-  )?.name;
+  return peers.find(({ state, format }) => state !== 'removed' && format !== null && (format ?? 1) < needed)
+    ?.name;
 }
 
 export async function mustKnowPrivileges(api: Client): Promise<void> {

@@ -2,6 +2,7 @@ import type { ContainerResource } from '../../../src/api/dynos/container.ts';
 import { networkModeOf } from '../../../src/ledger/containers/network-mode.ts';
 import { privilegesOf } from '../../../src/ledger/containers/privileges.ts';
 import { literal } from './compose-text.ts';
+import { extraHostsOf } from '../../../src/ledger/containers/extra-hosts.ts';
 
 /** The other app is not part of the export. Compose refuses to start until the user names its container. */
 const OUTSIDE =
@@ -14,7 +15,12 @@ export function networkKeys(settings: Partial<ContainerResource>, pinned: readon
     ({ name }) => name === 'NET_ADMIN' || name === 'ALL',
   );
   const devices = hasTun ? { devices: [...new Set([...pinned, '/dev/net/tun'])].map(literal) } : {};
-  const names = { hostname: settings.hostname ?? undefined, domainname: settings.domainname ?? undefined };
+  const extra = extraHostsOf({ ...settings, extraHosts: settings.extra_hosts ?? [] });
+  const names = {
+    hostname: settings.hostname ?? undefined,
+    domainname: settings.domainname ?? undefined,
+    ...(extra.length > 0 && { extra_hosts: extra }),
+  };
   if (mode.tag === 'own') return { ...devices, ...names };
   const shared = { ...devices, ports: undefined, networks: undefined };
   if (mode.tag !== 'sidecar') return { ...shared, ...names, network_mode: mode.tag };

@@ -20,6 +20,10 @@ export type ContainerResource = {
   readonly working_dir: string | null;
   readonly hostname: string | null;
   readonly domainname: string | null;
+  /** Entries for /etc/hosts, as `NAME:ADDRESS`. The address may be `host-gateway`. Older agents omit it. */
+  readonly extra_hosts?: readonly string[] | null;
+  /** A failing command check restarts no running dyno, and root has two more capabilities. Older agents omit it. */
+  readonly docker_defaults?: boolean | null;
   /** The dynos have only a loopback interface. */
   readonly offline: boolean | null;
   /** Whether a sidecar waits for its lender's tunnel. Older agents omit it. */
@@ -54,6 +58,8 @@ export const SETTING_NAMES = {
   working_dir: 'workingDir',
   hostname: 'hostname',
   domainname: 'domainname',
+  extra_hosts: 'extraHosts',
+  docker_defaults: 'hasDockerDefaults',
   offline: 'isOffline',
   tunnel: 'needsTunnel',
   init: 'hasInit',

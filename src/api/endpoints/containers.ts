@@ -6,6 +6,7 @@ import { FILE_BYTES_MAX } from '../../ledger/containers/container-types.ts';
 import { get, json, patch } from '../endpoint.ts';
 import { privilege } from '../../ledger/containers/privileges.ts';
 import type { ContainerFiles, ContainerResource } from '../dynos/container.ts';
+import { EXTRA_HOSTS_MAX, isExtraHost } from '../../ledger/containers/extra-hosts.ts';
 
 const SIGNAL = /^SIG(HUP|INT|QUIT|ABRT|KILL|USR[12]|ALRM|TERM|WINCH|PWR|RTMIN(\+([1-9]|1[0-5]))?)$/;
 const word = z
@@ -54,6 +55,11 @@ const change = z.object({
     .nullish(),
   hostname: hostname.nullish(),
   domainname: hostname.nullish(),
+  extra_hosts: z
+    .array(z.string().refine(isExtraHost, 'must be NAME:ADDRESS, such as nas:192.168.1.5'))
+    .max(EXTRA_HOSTS_MAX)
+    .nullish(),
+  docker_defaults: z.boolean().nullish(),
   offline: z.boolean().nullish(),
   tunnel: z.boolean().nullish(),
   init: z.boolean().nullish(),

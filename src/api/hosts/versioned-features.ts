@@ -14,6 +14,7 @@ import { hasLimitSettings } from '../../limits/own-limits.ts';
 import { isDotted } from '../../settings/dotted-names.ts';
 import { liveApps } from '../app.ts';
 import { healthChecksOf } from '../dynos/health-check.ts';
+import { extraHostsOf } from '../../ledger/containers/extra-hosts.ts';
 
 /**
  * What follows if an older agent ignores a feature. With `own-dynos`, only that host's dynos lack it. An agent claims
@@ -183,6 +184,27 @@ export const VERSIONED_FEATURES: readonly Feature[] = [
     isUsed: ({ upgradeKey }) => upgradeKey !== null,
   },
   { format: formats.FORMAT_WITH_VERIFIED_COPIES, name: 'the rehearsal', isUsed: isRehearsal },
+  {
+    format: formats.FORMAT_WITH_EXTRA_HOSTS,
+    name: 'extra_hosts and host_ports',
+    isUsed: inApps(({ containers }) =>
+      containers
+        .values()
+        .some(({ settings, privileges = [] }) => extraHostsOf({ ...settings, privileges }).length > 0),
+    ),
+  },
+  {
+    format: formats.FORMAT_WITH_EXTRA_HOSTS,
+    name: 'docker_defaults',
+    // It does harm only as a type's sole setting. An older agent then sees none, and takes the type's dynos for outdated.
+    isUsed: inApps(({ containers }) =>
+      containers
+        .values()
+        .some(
+          ({ settings, mayBeRoot }) => !mayBeRoot && Object.keys(settings).join() === 'hasDockerDefaults',
+        ),
+    ),
+  },
   {
     format: formats.FORMAT_WITH_BUFFERING,
     name: 'the rule buffering',

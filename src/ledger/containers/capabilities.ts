@@ -1,6 +1,6 @@
 /**
  * What entrypoints need to fix owners, switch users and stop their children, and sshd to confine its own. Of Docker's
- * defaults this omits NET_RAW (forged packets), MKNOD and SETFCAP (dangerous files on volumes) and AUDIT_WRITE.
+ * defaults this omits NET_RAW (forged packets), MKNOD (device files on volumes) and `WITH_DOCKER_DEFAULTS`.
  */
 export const FOR_ROOT = [
   'CHOWN',
@@ -15,6 +15,8 @@ export const FOR_ROOT = [
 ];
 /** Docker lets everyone bind low ports anyway, but a program marked with this capability cannot start without it. */
 export const FOR_ALL = ['NET_BIND_SERVICE'];
+/** Root also has these with `docker_defaults`: for logins through sshd, and for entrypoints that run `setcap`. */
+export const WITH_DOCKER_DEFAULTS = ['AUDIT_WRITE', 'SETFCAP'];
 export const USUAL_CAPABILITIES = [...FOR_ROOT, ...FOR_ALL];
 export const DOCKER_CAPABILITIES = [...USUAL_CAPABILITIES, 'AUDIT_WRITE', 'MKNOD', 'NET_RAW', 'SETFCAP'];
 

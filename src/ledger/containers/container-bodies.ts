@@ -11,6 +11,8 @@ const settings = z.object({
   workingDir: text(1_024).exactOptional(),
   hostname: text(64).exactOptional(),
   domainname: text(64).exactOptional(),
+  extraHosts: z.array(text(300)).exactOptional(),
+  hasDockerDefaults: z.boolean().exactOptional(),
   isOffline: z.boolean().exactOptional(),
   needsTunnel: z.boolean().exactOptional(),
   hasInit: z.boolean().exactOptional(),
@@ -30,6 +32,11 @@ const file = z.object({ content: bytes, bytes: count, mode: count.max(0o777), ui
 export const containerBodies: BodySchemas<ContainerBody> = {
   'container.set': z.object({ app, type: processType, settings }),
   'container.root': z.object({ app, type: processType, on: z.boolean() }),
-  'container.privileges': z.object({ app, type: processType, privileges: z.array(privilege) }),
+  'container.privileges': z.object({
+    app,
+    type: processType,
+    privileges: z.array(privilege),
+    hasHostPorts: z.literal(true).exactOptional(),
+  }),
   'container.file': z.object({ app, type: processType, path: text(1_024), file: file.nullable() }),
 };

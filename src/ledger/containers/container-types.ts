@@ -16,6 +16,9 @@ export type ContainerSettings = {
   readonly workingDir?: string;
   readonly hostname?: string;
   readonly domainname?: string;
+  /** `NAME:ADDRESS` */
+  readonly extraHosts?: readonly string[];
+  readonly hasDockerDefaults?: boolean;
   readonly isOffline?: boolean;
   /** Overrides `tunnelRule` for a sidecar. */
   readonly needsTunnel?: boolean;
@@ -52,7 +55,12 @@ export type ContainerBody =
   | (About & { readonly kind: 'container.set'; readonly settings: ContainerSettings })
   /** A separate op, so that a concurrent change of settings cannot restore a revoked permission. */
   | (About & { readonly kind: 'container.root'; readonly on: boolean })
-  | (About & { readonly kind: 'container.privileges'; readonly privileges: readonly Privilege[] })
+  | (About & {
+      readonly kind: 'container.privileges';
+      readonly privileges: readonly Privilege[];
+      /** Stands for `host_ports`. Agents below format 13 cannot read a list with that kind. */
+      readonly hasHostPorts?: true;
+    })
   | (About & { readonly kind: 'container.file'; readonly path: string; readonly file: ContainerFile | null });
 
 /** Null removes a setting or a file. */

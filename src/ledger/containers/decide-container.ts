@@ -37,7 +37,12 @@ export function updateContainer(fold: Fold, command: ContainerCommand): readonly
   if (privileges !== undefined && JSON.stringify(privileges) !== JSON.stringify(before?.privileges ?? []))
     drafts.push({
       parents: headsOf(registers?.privileges),
-      body: { kind: 'container.privileges', ...about, privileges },
+      body: {
+        kind: 'container.privileges',
+        ...about,
+        privileges: privileges.filter(({ kind }) => kind !== 'host_ports'),
+        ...(privileges.some(({ kind }) => kind === 'host_ports') && { hasHostPorts: true }),
+      },
     });
   for (const [path, file] of Object.entries(command.files)) {
     if (file === null && before?.files.has(path) !== true) continue;

@@ -22,8 +22,11 @@ export function applyContainer(state: ContainerState = NEW, op: FoldOp, body: Co
       return { ...state, settings: writtenBy(op, state.settings, body.settings) };
     case 'container.root':
       return { ...state, root: writtenBy(op, state.root, body.on) };
-    case 'container.privileges':
-      return { ...state, privileges: writtenBy(op, state.privileges, body.privileges) };
+    case 'container.privileges': {
+      const granted: readonly Privilege[] =
+        body.hasHostPorts === true ? [...body.privileges, { kind: 'host_ports' }] : body.privileges;
+      return { ...state, privileges: writtenBy(op, state.privileges, granted) };
+    }
     case 'container.file': {
       const file = writtenBy(op, state.files.get(body.path), body.file);
       return { ...state, files: new Map(state.files).set(body.path, file) };

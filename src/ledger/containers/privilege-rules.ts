@@ -34,6 +34,7 @@ export function equalsRoot(privilege: Privilege, others: readonly Privilege[] = 
     case 'sysctl':
     case 'gpus':
     case 'host_network':
+    case 'host_ports':
     case 'network_of':
     case 'folder':
       return false;

@@ -24,6 +24,8 @@ export const privilege = z.discriminatedUnion('kind', [
     capabilities: z.array(z.enum(GPU_CAPABILITIES)).exactOptional(),
   }),
   z.object({ kind: z.literal('host_network') }),
+  /** Connects to the host's own programs, from the dyno's own network. */
+  z.object({ kind: z.literal('host_ports') }),
   /** Shares the network of another process type's dyno. `app` is an id. */
   z.object({ kind: z.literal('network_of'), app: word, type: word }),
   z.object({ kind: z.literal('folder'), name: word, ...mount }),

@@ -61,11 +61,25 @@ function probeIfDue(work: Work, life: DynoLife, watch: Watch, index: number): Wa
 }
 
 /** What the checks mean for the dyno; null if nothing has changed. */
-function judge({ state, checkProblem = null }: DynoLife, watches: readonly Watch[]): DynoEvent | null {
-  const failed = watches.find(isUnhealthy);
+function judge(life: DynoLife, watches: readonly Watch[]): DynoEvent | null {
+  const { state, checkProblem = null } = life;
+  const failed = watches.find((watch) => isUnhealthy(watch) && !onlyReports(life, watch.check));
   if (failed !== undefined) return { tag: 'unhealthy', why: failed.problem ?? '' };
   if (state.tag !== 'up' && watches.every(({ hasPassed, failures }) => hasPassed && failures === 0))
     return { tag: 'healthy' };
   const problem = watches.find((watch) => watch.problem !== null)?.problem ?? null;
   return problem === checkProblem ? null : { tag: 'checkProblem', problem };
+}
+
+/**
+ * Docker only labels a container whose command keeps failing, so images have checks that fail during long work. A VPN
+ * still restarts, because nothing else would bring back the tunnel for its sidecars.
+ */
+function onlyReports({ state, slot }: DynoLife, { probe }: HealthCheck): boolean {
+  return (
+    state.tag === 'up' &&
+    probe.tag === 'command' &&
+    slot.container?.hasDockerDefaults === true &&
+    slot.network?.tag !== 'lender'
+  );
 }

@@ -123,13 +123,14 @@ export class FirewallWatch {
   }
 
   async #readAndRestore(): Promise<Pick<FirewallFindings, 'ruleset' | 'failure'>> {
-    const { network, portGate, groups, log } = this.#options.parts;
+    const { network, portGate, groups, hostAccess, log } = this.#options.parts;
     const found = await this.#read();
     if (found.missing.length === 0) return { ruleset: found.ruleset, failure: null };
     try {
       await guardBridge(network, this.#helper);
       await portGate.restore();
       await groups.restore();
+      await hostAccess.restore();
     } catch (error) {
       return { ruleset: found.ruleset, failure: reasonOf(error) };
     }
@@ -141,8 +142,8 @@ export class FirewallWatch {
   }
 
   async #read(): Promise<{ readonly ruleset: Ruleset; readonly missing: readonly string[] }> {
-    const { network, portGate, groups } = this.#options.parts;
-    const own = (): ExpectedRule[] => [...portGate.expectedRules(), ...groups.expectedRules()];
+    const { network, portGate, groups, hostAccess } = this.#options.parts;
+    const own = (): ExpectedRule[] => [portGate, groups, hostAccess].flatMap((each) => each.expectedRules());
     const before = own();
     const ruleset = await this.#reader.read();
     // Rules that this agent changed during the read prove nothing.

@@ -73,7 +73,7 @@ export function nftChains(listed: string): readonly NftChain[] {
  */
 function isInMixedTable(ruleset: Ruleset, { family, chain, words }: ExpectedRule): boolean {
   if (!ruleset[family].includes('is incompatible')) return false;
-  const target = new RegExp(`\\b${words.at(-1)?.replace('-j ', '')}\\b`, 'i');
+  const target = new RegExp(`\\b${words.at(-1)?.replace(/^-[jg] /, '')}\\b`, 'i');
   return nftChains(ruleset.nft).some(
     ({ table, name, body }) =>
       table.startsWith(family === 'ipv4' ? 'ip ' : 'ip6 ') && name === chain && target.test(body),

@@ -7,7 +7,7 @@ import {
   unkeptVolumes,
   type ImageDefaults,
 } from '../../../../src/containers/image-defaults.ts';
-import { FOR_ALL, FOR_ROOT } from '../../../../src/ledger/containers/capabilities.ts';
+import { FOR_ALL, FOR_ROOT, WITH_DOCKER_DEFAULTS } from '../../../../src/ledger/containers/capabilities.ts';
 import { imageCommand } from '../../../../src/containers/image-command.ts';
 import { DYNO_UID, isRootUser, resolveUser, type Owner } from '../../../../src/containers/users.ts';
 import { PlatformError } from '../../../../src/errors.ts';
@@ -125,7 +125,10 @@ function hostConfigOf(
 ): HostConfig {
   return {
     ...plain,
-    CapAdd: user.uid === 0 ? [...FOR_ROOT, ...FOR_ALL] : FOR_ALL,
+    CapAdd:
+      user.uid === 0
+        ? [...FOR_ROOT, ...FOR_ALL, ...(settings.hasDockerDefaults === true ? WITH_DOCKER_DEFAULTS : [])]
+        : FOR_ALL,
     // Entrypoints raise the limit on open files, and exit if they cannot. The Engine's default is what they expect.
     ...(settings.isPulled ? { Ulimits: plain.Ulimits?.filter(({ Name }) => Name !== 'nofile') } : {}),
     // A tmpfs would hide what the image has in /tmp.

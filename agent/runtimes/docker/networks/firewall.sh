@@ -2,7 +2,7 @@
 # Lets dynos reach the outside world, but blocks other dynos, cloud metadata services, and every address and port of
 # this host (agents, routers, databases). Replies to connections that the host opened are allowed. Each rule is added
 # only if missing, so rerunning the script changes nothing and never opens a gap. Arguments: the bridge, 1 if it has
-# IPv6, and the host's name servers.
+# IPv6, and the host's name servers. Pings are left to the host's own rules.
 #
 # On startup the Engine puts its rules ahead of everything in FORWARD except the DOCKER-USER chain. Engines before 27
 # have that chain only for IPv4, and Engines that use nftables do not have it.
@@ -26,6 +26,7 @@ guard() {
 }
 guard iptables
 first "$in" -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT
+first "$in" -p icmp --icmp-type echo-request -j RETURN
 for server in "$@"; do
   first "$in" -d "$server" -p udp --dport 53 -j ACCEPT
   first "$in" -d "$server" -p tcp --dport 53 -j ACCEPT

@@ -7,13 +7,16 @@ import type { DynoNetwork } from './network.ts';
 import { namedHolder } from './hostname.ts';
 import type { HolderShape } from './network-holders.ts';
 import type { DockerParts } from '../parts.ts';
+import { extraHostsOf, HOST_GATEWAY } from '../../../../src/ledger/containers/extra-hosts.ts';
+import { privilegesOf } from '../../../../src/ledger/containers/privileges.ts';
 
 /** For a dyno that is not a sidecar. Undefined if a spare holder will do. */
 export function holderShapeOf(
   { app, container, isLender }: DynoSpec,
   { network, groups }: DockerParts,
 ): HolderShape | undefined {
-  const named: HolderShape = (plain) => namedHolder(plain, container ?? {});
+  const named: HolderShape = (plain) =>
+    withExtraHosts(namedHolder(plain, container ?? {}), container, network);
   const { tag } = networkModeOf(container);
   // Not loopback: many programs skip their login for a client from there. An empty hostname selects the host's.
   if (tag === 'host')
@@ -23,7 +26,10 @@ export function holderShapeOf(
   const dns = groups.nameServersFor(app);
   if (dns !== undefined)
     return (plain) => named({ ...plain, HostConfig: { ...plain.HostConfig, Dns: [...dns] } });
-  return (container?.hostname ?? container?.domainname) === undefined ? undefined : named;
+  const isPlain =
+    (container?.hostname ?? container?.domainname) === undefined &&
+    extraHostsOf(container ?? {}).length === 0;
+  return isPlain ? undefined : named;
 }
 
 /** A holder without an address on the bridge. The agent and the router reach its dyno at `address`. */
@@ -36,6 +42,27 @@ export function guestHolder(
     ...plain,
     Labels: { ...plain.Labels, [LABEL.guestAt]: address },
     HostConfig: { ...plain.HostConfig, NetworkMode: mode, Dns: [] },
+  };
+}
+
+/** The labels let the next agent restore names and rules. A guest has the Engine's hosts file instead of Kith's. */
+function withExtraHosts(
+  holder: ContainerCreateOptions,
+  container: DynoSpec['container'],
+  { gateway }: DynoNetwork,
+): ContainerCreateOptions {
+  const entries = extraHostsOf(container ?? {}).map((entry) =>
+    entry.replace(`:${HOST_GATEWAY}`, `:${gateway}`),
+  );
+  if (entries.length === 0) return holder;
+  return {
+    ...holder,
+    Labels: {
+      ...holder.Labels,
+      [LABEL.extraHosts]: entries.join(' '),
+      ...(privilegesOf(container, 'host_ports').length > 0 && { [LABEL.hostPorts]: 'yes' }),
+    },
+    HostConfig: { ...holder.HostConfig, ExtraHosts: entries },
   };
 }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { ContainerCreateOptions } from 'dockerode';
 import type { GroupLinks } from '../../../../src/interfaces/group-network.ts';
 import { bind } from '../bind.ts';
+import { splitExtraHost } from '../../../../src/ledger/containers/extra-hosts.ts';
 
 export type NamedDyno = GroupLinks['dynos'][number];
 
@@ -60,7 +61,7 @@ export class HostsFiles {
     const [own, apps] = [hostsText(named), this.#apps];
     const written = this.#texts.get(name);
     if (written?.own === own && written.apps === apps) return;
-    const text = own + apps;
+    const text = own + withoutOverridden(apps, named);
     await using file = await open(join(this.#dir, name), constants.O_WRONLY | constants.O_CREAT);
     await file.chmod(0o644);
     await file.writeFile(text.padEnd((await file.stat()).size, '\n'));
@@ -87,12 +88,22 @@ export function withHostsFile(
   return { ...options, HostConfig: { ...options.HostConfig, Mounts } };
 }
 
-function hostsText({ host, names, ownNames = 'dyno' }: NamedDyno): string {
+function hostsText({ host, names, ownNames = 'dyno', extraHosts = [] }: NamedDyno): string {
+  const extra = extraHosts.map(splitExtraHost);
   // musl compares names exactly, and URL parsers change them to lower case.
-  const lines = names.flatMap(({ name, address }) => [
-    `${address}\t${name}`,
-    `${address}\t${name.toLowerCase()}`,
-  ]);
+  const lines = [...extra, ...names.filter(({ name }) => !isOverridden(name, extraHosts))].flatMap(
+    ({ name, address }) => [`${address}\t${name}`, `${address}\t${name.toLowerCase()}`],
+  );
   const usual = ['127.0.0.1\tlocalhost', '::1\tlocalhost ip6-localhost ip6-loopback', `${host}\t${ownNames}`];
   return `${[...usual, ...new Set(lines)].join('\n')}\n`;
+}
+
+/** A lookup returns the addresses of all lines with the name. */
+function isOverridden(name: string, extraHosts: readonly string[]): boolean {
+  return extraHosts.some((entry) => splitExtraHost(entry).name.toLowerCase() === name.toLowerCase());
+}
+
+function withoutOverridden(lines: string, { extraHosts }: NamedDyno): string {
+  if (extraHosts === undefined) return lines;
+  return lines.replace(/^.*\t(.*)\n/gm, (line, name: string) => (isOverridden(name, extraHosts) ? '' : line));
 }

@@ -27,6 +27,8 @@ export type NetworkHolder = {
   readonly isGuest?: true;
   /** The dyno's hostnames, as in /etc/hosts. */
   readonly ownNames?: string;
+  readonly extraHosts?: readonly string[];
+  readonly hasHostPorts?: true;
 };
 
 /** Adapts a holder to one dyno. */
@@ -191,9 +193,15 @@ function holderOf(
   labels: Readonly<Record<string, string>>,
   hosts: readonly string[],
 ): NetworkHolder {
-  const { [LABEL.guestAt]: address, [LABEL.ownNames]: ownNames } = labels;
+  const { [LABEL.guestAt]: address, [LABEL.ownNames]: ownNames, [LABEL.extraHosts]: extra } = labels;
   if (address !== undefined) return { id, hosts: address === '' ? [] : [address], isGuest: true };
-  return { id, hosts, ...(ownNames !== undefined && { ownNames }) };
+  return {
+    id,
+    hosts,
+    ...(ownNames !== undefined && { ownNames }),
+    ...(extra !== undefined && { extraHosts: extra.split(' ') }),
+    ...(labels[LABEL.hostPorts] === 'yes' && { hasHostPorts: true }),
+  };
 }
 
 function hostsOf(network: { IPAddress: string; GlobalIPv6Address: string } | undefined): string[] {

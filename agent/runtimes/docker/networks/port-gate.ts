@@ -94,7 +94,7 @@ export class PortGate {
         family,
         name: `KITH-APP-${peer}`,
         match: '',
-        rules: router.filter((port) => isIn(family, port)).map(routerRule),
+        rules: router.filter((port) => isIn(family, port)).map((port) => [...portMatch(port), '-j ACCEPT']),
       })),
     ];
   }
@@ -122,17 +122,16 @@ export class PortGate {
   }
 }
 
-/** If the router has only one address, another program may have the same port on the others. */
-function routerRule({ host, protocol, port, lastPort = port }: RouterPort): readonly string[] {
+/** If a program listens on only one address, another may have the same port on the others. */
+export function portMatch({ host, protocol, port, lastPort = port }: RouterPort): readonly string[] {
   const ports = lastPort === port ? port : `${port}:${lastPort}`;
   return [
     ...(isEveryAddress(host) ? [] : [`-d ${host.split('%')[0]}`]),
     `-p ${protocol}`,
     `--dport ${ports}`,
-    '-j ACCEPT',
   ];
 }
 
-function isIn(family: Chain['family'], { host }: RouterPort): boolean {
+export function isIn(family: Chain['family'], { host }: RouterPort): boolean {
   return host === '::' || isIPv6(host) === (family === 'ipv6');
 }

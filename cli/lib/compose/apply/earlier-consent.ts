@@ -8,9 +8,11 @@ import type { Wish } from '../plan/plan-types.ts';
 import type { Marker } from './marker.ts';
 import { projectApps } from './project-apps.ts';
 import { overlaps } from '../../../../src/ledger/published-ports/port-range.ts';
+import { FORMAT_WITH_EXTRA_HOSTS } from '../../../../src/ledger/format.ts';
 
 export type EarlierConsent = {
   readonly isLegacy: boolean;
+  readonly knowsExtraHosts: boolean;
   readonly isGranted: (wish: Wish) => boolean;
   readonly isDeclined: (wish: Wish) => boolean;
 };
@@ -43,9 +45,16 @@ export async function readEarlierConsent(api: Client, project: string): Promise<
       apps.length === 0
         ? (await findOlderPeer(api)) !== undefined
         : apps.every(({ marker }) => marker.edition === undefined),
+    knowsExtraHosts:
+      byService.values().some(usesExtraHosts) ||
+      (await findOlderPeer(api, FORMAT_WITH_EXTRA_HOSTS)) === undefined,
     isGranted: (wish) => !isWithdrawn(wish) && isGranted(wish, byService.get(wish.service), folders),
     isDeclined: ({ service, key }) => byService.get(service)?.marker.declined?.includes(key) === true,
   };
+}
+
+function usesExtraHosts({ marker, privileges }: Held): boolean {
+  return marker.settings.includes('extra_hosts') || hasPrivilege(privileges, { kind: 'host_ports' });
 }
 
 /** The marker alone proves little: anyone who deploys can edit it, and an admin may have revoked a privilege since. */

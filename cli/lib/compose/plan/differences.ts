@@ -9,7 +9,11 @@ const REASONS: readonly (readonly [RegExp, string])[] = [
     /\.(cpus|cpu_\w+|cpuset|pids|pids_limit|memswap_limit|ulimits)$/,
     'Limits follow the dyno size. A service without one can limit memory, cpus and pids',
   ],
-  [/\.(dns|dns_search|dns_opt|extra_hosts)$/, "Dynos use their host's DNS servers"],
+  [/\.(dns|dns_search|dns_opt)$/, "Dynos use their host's DNS servers"],
+  [
+    /\.extra_hosts$/,
+    'Use `kith ps:set TYPE extra_hosts=NAME:ADDRESS -a APP`. A sidecar has the entries of its VPN',
+  ],
   [
     /\.labels$/,
     'Proxy rules in labels, including logins, have no effect. Add hostnames with `kith domains:add HOSTNAME -a APP`',

@@ -19,9 +19,11 @@ import { planSealed } from './sealing.ts';
 import { findBuilders, planSource } from './source.ts';
 import { planStores, withVolumesFrom } from './stores.ts';
 import { planNetworkMode, withNetworkPlan } from './network-mode.ts';
+import { withExtraHosts } from './extra-hosts.ts';
 
 export type PlanOptions = Partial<Selection> & {
   readonly isLegacy?: boolean;
+  readonly knowsExtraHosts?: boolean;
   readonly allows?: (wish: Wish) => boolean;
 };
 
@@ -55,7 +57,7 @@ export function planFiles(found: ProjectFiles, { services = [], profiles = [], .
 /** Describes the apps that a project becomes. It reads local files, but asks no peer. */
 export function planProject(
   project: Project,
-  { services: named = [], profiles = [], isLegacy = true, allows }: PlanOptions = {},
+  { services: named = [], profiles = [], isLegacy = true, knowsExtraHosts = true, allows }: PlanOptions = {},
 ): Plan {
   const notes: Note[] = [];
   const wishes: Wish[] = [];
@@ -66,6 +68,7 @@ export function planProject(
     root,
     builders: findBuilders(all.values()),
     isLegacy,
+    knowsExtraHosts,
     ask(wish) {
       wishes.push(wish);
       return allows?.(wish) === true;
@@ -103,6 +106,7 @@ export function planProject(
     wishes: wishes.filter(({ service }) => wanted.has(service)),
     granted: wishes.filter((wish) => wanted.has(wish.service) && allows?.(wish) === true),
     isLegacy,
+    knowsExtraHosts,
   };
 }
 
@@ -142,7 +146,7 @@ function planService(
     check: planCheck(field.get('healthcheck')),
     needs: dependenciesOf(field),
   };
-  const clear = withNetworkPlan(basic, network, field, planning);
+  const clear = withExtraHosts(withNetworkPlan(basic, network, field, planning), field, planning);
   const service = { ...clear, sealed: planSealed(clear, field, planning.project) };
   planning.project.budget.spendOn(field.at, [service.source, service.config, service.files]);
   noteSurprises(service, field, others, planning);

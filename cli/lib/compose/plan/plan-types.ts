@@ -142,6 +142,7 @@ export type Plan = {
   /** Those that the user has refused in this run. */
   readonly declined?: readonly Wish[];
   readonly isLegacy: boolean;
+  readonly knowsExtraHosts: boolean;
 };
 
 export type Planning = {
@@ -151,6 +152,8 @@ export type Planning = {
   readonly builders: ReadonlyMap<string, Field>;
   /** True for a project from before format 10, and while the cluster has older agents. It keeps the earlier defaults. */
   readonly isLegacy: boolean;
+  /** False while the cluster has agents below format 13. */
+  readonly knowsExtraHosts: boolean;
   /** Records the wish, and returns whether it has consent. */
   readonly ask: (wish: Wish) => boolean;
   readonly note: (field: Pick<Field, 'at'>, text: string, kind?: NoteKind) => void;

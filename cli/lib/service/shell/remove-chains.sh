@@ -7,7 +7,7 @@ remove_chains() {
     chains=$(echo "$rules" | grep -w "$1" | grep -oE "$2" | sort -u)
     for chain in $chains; do
       # shellcheck disable=SC2086 # $ipt has several words.
-      echo "$rules" | sed -n "/ -j $chain\$/s/^-A/-D/p" | xargs -r -L 1 $ipt
+      echo "$rules" | sed -n "/ -[jg] $chain\$/s/^-A/-D/p" | xargs -r -L 1 $ipt
     done
     for chain in $chains; do $ipt -F "$chain"; $ipt -X "$chain"; done
   done

@@ -17,5 +17,5 @@ if [ -n "$network" ]; then
   # shellcheck disable=SC2086 # Older Engines allow several networks with one name.
   dock network rm $network >/dev/null
 fi
-remove_chains kith0 'KITH-((IN|OUT)-kith0|(TCP|APP|SVC)-[0-9a-f]+)'
+remove_chains kith0 'KITH-((IN|OUT)-kith0|(TCP|APP|SVC|OWN)-[0-9a-f]+)'
 echo 'done'
