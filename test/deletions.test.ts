@@ -46,7 +46,7 @@ test('docs/deletions.md lists each file that deletes data', () => {
       'agent/mirror-engine/{batches,mirror,mirror-engine,files/{index-database,source-files,spool}}.ts',
       'agent/mirror-engine/verification/{former-index,keep-unclear}.ts',
       'services/{backups/{postgresql,redis,rollback},export/postgresql}',
-      'services/postgresql/{prepare-upgrade,start,replication/{lead,standby}}',
+      'services/postgresql/{architecture,prepare-upgrade,start,replication/{lead,standby}}',
     ],
   );
   expect(found.filter((file) => !page.includes(`\`${file}\``))).toEqual([]);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ENGLISH, postgresAddon, SWEDISH } from '../addons/postgres-addon.ts';
 import { ServiceProcess } from './service-process.ts';
+import { eventually } from '../helpers/eventually.ts';
 
 let service: ServiceProcess;
 let addon: Awaited<ReturnType<typeof postgresAddon>>;
@@ -57,4 +58,46 @@ test('resumes an interrupted rebuild', async () => {
   await restart((text) => text.replace('complete', String(before[0]?.['id'])));
   expect(service.said).toContain('Rebuilding');
   expect(await addon.sql(index)).toEqual(before);
+});
+
+const TRIGRAM_FILES =
+  "SELECT pg_relation_filenode('by_gin') AS gin, pg_relation_filenode('by_gist') AS gist, pg_relation_filenode('names_name_key') AS btree";
+
+test("serves nothing until another architecture's indexes are rebuilt, even after a kill", async () => {
+  // Changing the function leaves an index that misses rows, as one from another architecture does.
+  await addon.sql(`CREATE EXTENSION pg_trgm; CREATE INDEX by_gin ON names USING gin (name gin_trgm_ops);
+    CREATE FUNCTION g(text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN RETURN 'other'; END $$;
+    CREATE INDEX by_gist ON names USING gist (g(name) gist_trgm_ops);
+    CREATE OR REPLACE FUNCTION g(text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN
+      IF current_setting('test.hangs', true) = 'on' THEN RAISE LOG 'hanging'; PERFORM pg_sleep(600); END IF;
+      RETURN $1; END $$;
+    ALTER DATABASE ${new URL(addon.url).pathname.slice(1)} SET enable_seqscan = off;
+    ALTER TABLE names ADD age int`);
+  const search = "SELECT name, age FROM names WHERE g(name) LIKE '%Zoe%'";
+  expect(await addon.sql(search)).toEqual([]);
+  const [before] = await addon.sql(TRIGRAM_FILES);
+  await addon.asAdmin("SET ROLE NONE; COMMENT ON TABLESPACE pg_default IS 'riscv64'");
+  await service.stop();
+  const settings = join(service.volume, 'postgresql', 'postgresql.auto.conf');
+  writeFileSync(settings, 'test.hangs = on');
+  service.start();
+  await eventually(() => service.said.includes('hanging'), { withinMs: 100_000 });
+  await expect(addon.sql(search)).rejects.toThrow('ECONNREFUSED');
+  await service.stop('SIGKILL');
+  writeFileSync(settings, '');
+  await restart((text) => text);
+  expect(await addon.sql(search)).toHaveLength(1);
+  expect(service.said.match(/Rebuilding index/g)).toHaveLength(1);
+  const [after] = await addon.sql(TRIGRAM_FILES);
+  expect(after?.['gin']).not.toBe(before?.['gin']);
+  expect(after?.['btree']).toBe(before?.['btree']);
+});
+
+test('rebuilds trigram indexes of unknown origin once', async () => {
+  await addon.asAdmin('SET ROLE NONE; COMMENT ON TABLESPACE pg_default IS NULL');
+  await restart((text) => text);
+  expect(service.said.match(/Rebuilding index/g)).toHaveLength(2);
+  await restart((text) => text);
+  expect(service.said).not.toContain('Rebuilding');
+  expect(service.said.match(/ready to accept connections/g)).toHaveLength(1);
 });

@@ -200,12 +200,17 @@ test('promotes a follower that cannot answer queries without its primary', async
   await pair.sync();
 });
 
-test('rebuilds indexes at a promotion if the primary sorted with other libraries', async () => {
+test('rebuilds indexes at a promotion if the primary had other libraries or another architecture', async () => {
   await pair.primary.sql('CREATE INDEX sorted ON words (word COLLATE "en-x-icu")');
   await pair.primary.sql(`COMMENT ON ROLE kith_replication IS 'glibc 1.0'`);
   const file = `SELECT pg_relation_filenode('sorted')`;
   const before = await pair.primary.sql(file);
+  await pair.primary.sql(`CREATE EXTENSION pg_trgm; CREATE TABLE texts (body text);
+    CREATE INDEX trigrams ON texts USING gist (body gist_trgm_ops); COMMENT ON TABLESPACE pg_default IS 'riscv64'`);
+  const trigramFile = `SELECT pg_relation_filenode('trigrams')`;
+  const trigramsBefore = await pair.primary.sql(trigramFile);
   await pair.switchOver();
+  expect(await pair.primary.sql(trigramFile)).not.toBe(trigramsBefore);
   expect(await pair.primary.sql(file)).not.toBe(before);
   await pair.sync(false);
 });
