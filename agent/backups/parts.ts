@@ -22,6 +22,7 @@ import type { ResticWorkspace } from './restic/workspace.ts';
 import type { MirrorEngine, Mirrors } from '../../src/interfaces/mirrors.ts';
 import type { Present } from '../../src/ledger/backups/copies.ts';
 import type { Setbacks } from '../../src/interfaces/setbacks.ts';
+import type { Servers } from '../../src/interfaces/servers.ts';
 
 export type Chunks = AsyncIterable<Uint8Array>;
 
@@ -62,6 +63,7 @@ export type BackupParts = {
   };
   readonly volumes: Volumes & { readonly restores: VolumeRestores };
   readonly replicas: Pick<Replicas, 'force'>;
+  readonly servers: Pick<Servers, 'checkArrival' | 'prepareArrival'>;
   readonly stillTrees: StillTrees;
   readonly resticWorkspace: ResticWorkspace;
   readonly dir: { readonly path: string };

@@ -5,9 +5,8 @@ import { explain, PlatformError } from '../../src/errors.ts';
 import type { VolumeRecovery } from '../../src/interfaces/backups.ts';
 import { writerOf } from '../../src/ledger/volumes/holders.ts';
 import { tiedVolumes } from '../../src/ledger/volumes/tied-volumes.ts';
-import { whyNotRunOn } from '../../src/mirrors/mirror-hosts.ts';
 import { type BackupParts, presentOf } from './parts.ts';
-import { ownedVolume, untilReady } from './recover-volume.ts';
+import { ownedVolume, prepareRecovery, untilReady } from './recover-volume.ts';
 
 /**
  * Recovers a dead host's volume from its mirror.
@@ -23,8 +22,7 @@ export async function promoteMirror(
   const plan = planRecovery(localPeer.view(), presentOf(parts), before, asked);
   if (plan.tag === 'backup') return null;
   if (plan.tag === 'refused') throw plan.error;
-  const misfit =
-    plan.tag === 'mirror' ? whyNotRunOn(localPeer.view(), localPeer.peers(), before, plan.peer) : null;
+  const warnings = plan.tag === 'mirror' ? await prepareRecovery(parts, before, plan.peer) : [];
   await (plan.tag === 'mirror' ? mirrors.promote(ref) : untilReady(parts, before));
   const [view, owned] = [localPeer.view(), ownedVolume(parts, ref)];
   const { app, volume } = owned;
@@ -33,14 +31,12 @@ export async function promoteMirror(
   const notes = told
     .filter((each) => each.volume.handover !== undefined && writerOf(each.volume) === writerOf(volume))
     .flatMap((each) => promotionNotes(view, each, asked.replaces));
-  if (asked.peer === null || asked.peer === writerOf(volume))
-    return misfit === null
-      ? notes
-      : [...notes, `Its dynos may not start until you move it, because ${misfit}`];
+  if (asked.peer === null || asked.peer === writerOf(volume)) return [...notes, ...warnings];
   const host = peerRef(view, asked.peer).name;
   const hint = `To move it to "${host}", run \`kith volumes:move ${volume.name} ${host} -a ${app.name}\``;
   // A long move would keep the dead host's other apps waiting.
-  if (asked.replaces !== undefined) return [...notes, hint];
+  if (asked.replaces !== undefined) return [...notes, ...warnings, hint];
+  const later = await prepareRecovery(parts, before, asked.peer);
   await volumes.move(ref, asked.peer).catch((cause: unknown) => {
     throw new PlatformError(
       'unavailable',
@@ -48,5 +44,5 @@ export async function promoteMirror(
       { hint, cause },
     );
   });
-  return [...notes, `Moved it to "${host}"`];
+  return [...notes, `Moved it to "${host}"`, ...later];
 }

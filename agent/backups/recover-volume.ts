@@ -20,6 +20,7 @@ import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import { recoverCommand } from '../../src/ledger/volumes/recovery.ts';
 import { VolumeAbsent } from './copies/read-copy.ts';
 import { filesOf } from './copies/unpack-copy.ts';
+import type { PeerId } from '../../src/ids.ts';
 
 const READY_MS = 60_000;
 
@@ -44,7 +45,22 @@ export async function recoverFromBackup(parts: BackupParts, asked: Asked): Promi
   return [...notes, ...(await finishRecovery(parts, server, remainingWork(localPeer.view(), server, asked)))];
 }
 
-/** The ledger changes only after the files are unpacked. */
+/** Returns warnings, and never rejects a host: the data has no other. */
+export async function prepareRecovery(
+  { servers, closing }: BackupParts,
+  lost: AppVolume,
+  to: PeerId,
+): Promise<readonly string[]> {
+  try {
+    return await servers.prepareArrival(lost, await servers.checkArrival(lost, to), closing);
+  } catch (error) {
+    return [
+      `Could not update the server's scripts: ${explain(error)}. On another architecture, searches may miss rows until you repeat \`kith providers:run kith-postgresql\``,
+    ];
+  }
+}
+
+/** The volume changes only after the files are unpacked. */
 async function recoverFiles(
   parts: BackupParts,
   lost: AppVolume,
@@ -76,6 +92,7 @@ async function recoverFiles(
       stage: 'waiting',
     })),
   };
+  notes.push(...(await prepareRecovery(parts, lost, localPeer.self)));
   if (found !== null) await takeOver(parts, lost, found.copy, plan);
   else if (plan.databases.some(({ dump }) => dump !== null)) {
     const dumps = databases.flatMap(({ addon }) => databaseBackups(localPeer.view(), addon.id));

@@ -20,6 +20,7 @@ import { PageFeed } from '../pages/page-feed.ts';
 import { drainVolumes } from '../volumes/drain-volumes.ts';
 import { endStaleSessions } from './end-stale-sessions.ts';
 import { followOrder } from './stacks/follow-order.ts';
+import { rebuildServers } from '../databases/setup/rebuild-servers.ts';
 
 const LOAD_EVERY_MS = 60_000;
 
@@ -47,6 +48,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
     loop.changes.listen(follow);
     follow();
   }
+  agent.tasks.run('rebuild database servers', () => rebuildServers(agent));
 }
 
 /** Each function brings one part up to date with the peer's state. */

@@ -88,8 +88,15 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
   );
   const clusterBuilds = openClusterBuilds({ ...agent, local: builds, log: buildLog });
   const addons = new AgentAddons(localPeer, databaseProviders(localPeer, runtime.internalHost));
+  const servers = new AgentServers({
+    ...agent,
+    addons,
+    builds,
+    survey: openHostSurvey(agent.mesh, localPeer),
+  });
   const backupParts: BackupParts = {
     ...agent,
+    servers,
     addons,
     name: config.name,
     resticWorkspace: new ResticWorkspace(dir.path),
@@ -106,12 +113,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     ...createMonitoring(agent),
     addons,
     backups,
-    servers: new AgentServers({
-      ...agent,
-      addons,
-      builds,
-      survey: openHostSurvey(agent.mesh, localPeer),
-    }),
+    servers,
     histories: new AgentHistories({
       ...backupParts,
       engine: historyEngine(localPeer, runtime.internalHost),

@@ -2,6 +2,7 @@ import { formatPrice, parseOptions, untilProvisioned } from '../lib/data/addons.
 import { missingServer } from '../lib/databases/missing-server.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
+import { warnWithoutFollower } from '../lib/databases/warn-without-follower.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -41,6 +42,7 @@ export default defineCommand({
     );
     if (server !== null && made.state !== 'provisioned')
       throw new CliError(made.provision_message ?? `${made.name} could not be created`, { exit: 2 });
+    if (server !== null) await warnWithoutFollower(context, server);
     if (screen.isJson) return screen.json(made);
     if (made.provision_message !== null) screen.line(made.provision_message);
     if (made.state === 'provisioning') {

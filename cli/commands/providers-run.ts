@@ -2,12 +2,17 @@ import { SERVER_TYPE, SERVER_VOLUME } from '../../src/databases/servers.ts';
 import { INTERNAL_HOST } from '../../src/names/internal-host.ts';
 import { findProvider, mustServerKind, ServerApp } from '../lib/databases/server-app.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { warnWithoutFollower } from '../lib/databases/warn-without-follower.ts';
 
 export default defineCommand({
   args: { provider: { is: 'required', summary: 'kith-postgresql or kith-redis' } },
   flags: {
     app: { short: 'a', value: 'APP', summary: 'name of the server app (default: the provider id)' },
-    peer: { value: 'PEER', summary: 'peer that stores the data (default: the peer you are connected to)' },
+    peer: {
+      value: 'PEER',
+      summary:
+        'peer that stores the data (default: the peer you are connected to, or one that allows a follower)',
+    },
     size: { short: 's', value: 'SIZE', summary: 'dyno size' },
     stack: {
       value: 'STACK',
@@ -38,6 +43,7 @@ export default defineCommand({
     await screen.progress(`Setting server of ${screen.paintErr.cyan(kind.provider)}`, () =>
       app.take(['setting']),
     );
+    await warnWithoutFollower(context, kind.provider);
     if (screen.isJson) return screen.json(await findProvider(api, kind));
     screen.line(`The server is ready. To create a database: kith addons:create ${kind.provider} -a APP`);
   },

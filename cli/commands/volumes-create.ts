@@ -5,7 +5,10 @@ export default defineCommand({
   ofApp: true,
   args: { name: { is: 'required', summary: 'volume name within the app' } },
   flags: {
-    peer: { value: 'PEER', summary: 'peer that stores the volume (default: the peer you are connected to)' },
+    peer: {
+      value: 'PEER',
+      summary: 'peer that stores the volume (default: the peer you are connected to, if it can run the app)',
+    },
   },
   details:
     'A volume is a folder that outlives dynos and releases. It is stored on one host, and dynos that mount it run on that host.',
@@ -13,7 +16,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags } = context;
     const app = await context.app();
-    await screen.finalStep(
+    const made = await screen.progress(
       `Creating volume ${screen.paintErr.cyan(args.name)} on ${screen.app(app)}`,
       () =>
         api.post(volumesPath(app), {
@@ -22,5 +25,7 @@ export default defineCommand({
         }),
       ({ peer }) => `done, on ${peer.name}`,
     );
+    for (const warning of made.warnings ?? []) screen.warn(warning);
+    if (screen.isJson) screen.json(made);
   },
 });

@@ -31,6 +31,7 @@ export default defineCommand({
       if (wasElsewhere && id !== moved.id && peer.id === moved.peer.id)
         screen.note(`The volume ${name} moved to ${peer.name} too`);
     }
+    for (const warning of moved.warnings ?? []) screen.warn(warning);
     if (screen.isJson) screen.json(moved);
   },
 });

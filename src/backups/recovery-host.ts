@@ -24,8 +24,8 @@ export function tiedHost(view: View, present: Present, owned: OwnedVolume): Peer
 }
 
 /**
- * Where to recover a volume if the user names no host, best first. `self` leads, unless the data would then share a
- * host with its only backups. Ties go by id, so that a repeated request joins the recovery that is under way.
+ * Where to recover a volume if the user names no host, best first. `self` leads, unless it cannot run the dynos or has the
+ * only backups. Ties go by id, so that a repeated request joins the recovery that is under way.
  * @param dumps the backups of the databases in the volume
  */
 export function recoveryHosts(
@@ -50,5 +50,6 @@ export function recoveryHosts(
     .filter(fits)
     .map(({ peer }) => peer)
     .sort();
-  return backups.every(({ peer }) => peer === self) ? [...others, self] : [self, ...others];
+  const isUnfit = whyNotRunOn(view, peers, owned, self) !== null;
+  return isUnfit || backups.every(({ peer }) => peer === self) ? [...others, self] : [self, ...others];
 }

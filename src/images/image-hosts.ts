@@ -10,6 +10,8 @@ import { sharedVolume } from '../ledger/volumes/shares.ts';
 import { dockerArch } from './manifest.ts';
 import { runsContainers } from '../stack/stack-order.ts';
 import { awaitedStack } from '../stack/host-runtimes.ts';
+import { currentSlug } from '../ledger/releases/current-release.ts';
+import { runsStack } from '../stacks.ts';
 
 type Apps = Pick<View, 'apps'>;
 
@@ -20,12 +22,17 @@ export function boundHosts(view: Apps, { pins, volumes, shares }: App): readonly
   return [...pins.values(), ...places, ...shared].map(({ peer }) => peer);
 }
 
-/** The host for a new volume: this peer, unless the app runs an image and only other peers can. */
+/** The host for a new volume: this peer, unless only other peers can run the app's release. */
 export function hostForVolume(view: Apps, app: App, peers: readonly PeerStatus[], self: PeerId): PeerId {
-  const slug = currentImage(app);
+  const slug = currentSlug(app);
   if (slug === null) return self;
+  const { arch, format, stack } = slugFor(slug, 'web');
+  if (arch === 'any' && format !== 'image') return self;
   const able = peers.flatMap(({ peer, verdict, facts }) =>
-    verdict === 'alive' && facts?.runtime === 'docker' && facts.arch === slugFor(slug, 'web').arch
+    verdict === 'alive' &&
+    facts?.arch === arch &&
+    runsStack(facts, stack) &&
+    (format !== 'image' || facts.runtime === 'docker')
       ? peer
       : [],
   );

@@ -1,10 +1,12 @@
 import type { Readable } from 'node:stream';
 import type { ServerKind } from '../databases/servers.ts';
 import type { ServerWish, SetupProgress, SetupStep } from '../databases/setup/setup-types.ts';
-import type { AppId } from '../ids.ts';
+import type { AppId, PeerId } from '../ids.ts';
 import type { Addon } from '../ledger/addons/addon-types.ts';
 import type { UserEmail } from '../ledger/values.ts';
 import type { Engine } from '../ledger/volumes/roles-types.ts';
+import type { OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
+import type { Arrival } from '../volumes/plan-arrival.ts';
 
 /** Sets up the database servers that Kith runs. Any call may be repeated, or made on two peers at once. */
 export interface Servers {
@@ -17,6 +19,13 @@ export interface Servers {
   ): Promise<SetupProgress>;
   /** Deploys this agent's scripts unless they are current. Resolves once the primary runs them and is open. */
   update(app: AppId, user: UserEmail, signal: AbortSignal): Promise<void>;
+  /** Completes `planArrival` for any volume, by asking the host whether it has a server's programs. */
+  checkArrival(owned: OwnedVolume, to: PeerId): Promise<Arrival>;
+  /**
+   * Updates PostgreSQL's scripts before its data changes architecture, because older ones would not rebuild its indexes.
+   * @returns warnings for the user
+   */
+  prepareArrival(owned: OwnedVolume, arrival: Arrival, signal: AbortSignal): Promise<readonly string[]>;
   /** Whether this is an admin's new add-on, whose provider has neither a server nor other data. */
   startsFor(addon: Addon): boolean;
   /** Sets up the server for such an add-on. @throws PlatformError `setup_failed` if retrying would not help */

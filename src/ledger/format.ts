@@ -53,6 +53,8 @@ export const FORMAT_WITH_BUFFERING = 13;
 export const FORMAT_WITH_SKIP_SETTING = 13;
 /** The first version with the container settings `extra_hosts`, `host_ports` and `docker_defaults`. */
 export const FORMAT_WITH_EXTRA_HOSTS = 13;
+/** The host of a database server builds its scripts again if they were built for another architecture. */
+export const FORMAT_WITH_SERVER_REBUILDS = 13;
 /** The first version that states its format when it joins, and refuses joiners that are too old. */
 export const FORMAT_WITH_CHECKED_JOINS = 13;
 /** The first version that backs up the files that exist only between two readings of a volume. */

@@ -21,6 +21,10 @@ import {
   uncopiedProblems,
 } from '../../src/problems/checks/volumes.ts';
 import { alarmsAbout, sightOf } from '../problems/sights.ts';
+import { hostForVolume } from '../../src/images/image-hosts.ts';
+import { FORMAT } from '../../src/ledger/format.ts';
+import { partnerWarnings } from '../../src/volumes/partner-warnings.ts';
+import { arrivalWarnings, planArrival } from '../../src/volumes/plan-arrival.ts';
 
 /** Differences from three hosts, with the app and its volume on ash. A live copy is on birch. */
 type Scene = {
@@ -231,4 +235,70 @@ test.each([
   const { view, peers } = build({ ...AUTO, off: ['ash'], held });
   const [problem] = liveCopyProblems(view, peers);
   expect(`${problem?.message} ${problem?.hint}`).toMatch(text);
+});
+
+/** Only ash is x64. */
+function mixed(slug: object, scene: Scene = {}, others: object = {}) {
+  const [own] = clusterWithApp(1) as [TestPeer];
+  const command = deploy('one') as { slug: object };
+  own.run({ ...command, slug: { ...command.slug, ...slug } } as never);
+  const { current, releases, recent } = own.app();
+  const built = build({ ...scene, app: { current, releases, recent, ...scene.app } });
+  const peers = built.peers.map((each, at) => ({
+    ...each,
+    facts: {
+      ...each.facts,
+      dynos: at === 0 ? each.facts?.dynos : [],
+      format: FORMAT,
+      ...(at === 0 ? { arch: 'x64' } : { arch: 'arm64', ...others }),
+    },
+  })) as PeerStatus[];
+  return { ...built, peers, arrival: planArrival(built.view, peers, built, 'pi' as PeerId) };
+}
+
+test('says when a release cannot run on the remaining architectures', () => {
+  const why = (arch: string, scene: Scene) => {
+    const { view, peers } = mixed({ arch }, scene);
+    return hostLosses(view, peers, [], NOW)[0]?.apps[0]?.why_stops;
+  };
+  const stateless = { app: { volumes: new Map() } };
+  expect(why('x64', stateless)).toBe('its release needs x64, which no other running host has');
+  expect(why('x64', AUTO)).toContain('volume on this host, and its release needs x64');
+  expect(why('any', stateless)).toBeNull();
+});
+
+test('puts a new volume where the release runs, and warns if it has no partner there', () => {
+  const place = (arch: string, self: string) => {
+    const { view, app, peers } = mixed({ arch });
+    const host = hostForVolume(view, app, peers, self as PeerId);
+    return [host, ...partnerWarnings(app, peers, host)];
+  };
+  expect(place('any', 'ash')).toEqual(['ash']);
+  expect(place('arm64', 'ash')).toEqual(['birch']);
+  expect(place('x64', 'pi')).toEqual(['ash', expect.stringContaining('"ash" is the only x64 host')]);
+});
+
+test('warns when a volume arrives on an architecture that its release lacks', () => {
+  expect(arrivalWarnings(mixed({ arch: 'x64' }).arrival).join()).toMatch(/built for x64.*REINDEX/);
+  expect(arrivalWarnings(mixed({ arch: 'x64' }, {}, { arch: 'x64' }).arrival)).toEqual([]);
+});
+
+test('lets a server change its architecture if the new host can build its scripts', () => {
+  const scripts = {
+    arch: 'x64',
+    stack: 'debian-13',
+    source: null,
+    commit: 'a'.repeat(40),
+    processTypes: { server: './start' },
+  };
+  const obstacle = (image: string, host: object) =>
+    mixed(
+      scripts,
+      { app: SERVER, view: { stacks: new Map([[image, {}]]) } },
+      { stacks: ['debian-13'], ...host },
+    ).arrival.obstacle;
+  expect(obstacle('arm64/trixie', {})).toBeNull();
+  expect(obstacle('x64/trixie', {})).toContain('has no arm64 image');
+  expect(obstacle('arm64/trixie', { stacks: [] })).toContain('cannot run the stack');
+  expect(obstacle('arm64/trixie', { format: 12 })).toContain('older version');
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { chooseHost, type ServerHost } from '../../src/databases/setup/choose-host.ts';
+import { chooseHost, hostNear, type ServerHost } from '../../src/databases/setup/choose-host.ts';
 import { nextSetupStep, setupRefusal } from '../../src/databases/setup/plan-setup.ts';
 import { SETUP_STEPS, type ServerAppState, type ServerState } from '../../src/databases/setup/setup-types.ts';
 import type { PeerId } from '../../src/ids.ts';
@@ -33,7 +33,11 @@ function server(fields: Partial<ServerAppState> = {}): ServerState {
 
 function host(name: string, memoryMiB: number, hasPrograms: boolean | null = true): ServerHost {
   const capacity = { memoryMiB, cpus: 2 };
-  return { hasPrograms, facts: { peer: name as PeerId, name, draining: false, dynos: [], capacity } };
+  const arch = name.startsWith('pi') ? 'arm64' : 'x64';
+  return {
+    hasPrograms,
+    facts: { peer: name as PeerId, name, arch, runtime: 'process', draining: false, dynos: [], capacity },
+  };
 }
 
 test('gives only a new server a follower, unless the admin declines', () => {
@@ -63,4 +67,20 @@ test('says what each host lacks', () => {
   expect(() => chooseHost(KIND, [host('pi', 256), host('bare', 8_192, false)])).toThrow(
     'bare lacks the package redis-server, pi has no room',
   );
+});
+
+test('prefers a host whose architecture allows a follower', () => {
+  const [pc, pi] = [host('pc', 16_384), host('pi1', 4_096)];
+  const all = [pc, pi, host('pi2', 2_048)];
+  expect(chooseHost(KIND, all)).toBe('pi1');
+  expect(chooseHost(KIND, all, ({ facts }) => facts.arch === 'x64')).toBe('pc');
+  expect(chooseHost(KIND, [pc, pi, host('pi2', 256)])).toBe('pc');
+  expect(chooseHost(KIND, [pc, pi, host('pi2', 4_096, false)])).toBe('pc');
+});
+
+test('leaves the contacted host only for an architecture that allows a follower', () => {
+  const hosts = [host('pc', 16_384), host('pi1', 4_096), host('pi2', 2_048)];
+  expect(hostNear(KIND, hosts, 'pc' as PeerId)).toBe('pi1');
+  expect(hostNear(KIND, hosts, 'pi2' as PeerId)).toBe('pi2');
+  expect(hostNear(KIND, hosts.slice(0, 2), 'pc' as PeerId)).toBe('pc');
 });

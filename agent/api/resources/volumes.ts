@@ -11,7 +11,11 @@ import { mustFindPeer, peerResources } from '../../../src/api/hosts/peer.ts';
 import { mustFindVolume, mustNotBeLost, volumeResource, volumesOf } from '../../../src/api/data/volume.ts';
 import { mustFindBackup, volumeBackupResource } from '../../../src/api/data/volume-backup.ts';
 import type { VolumeBackupResource } from '../../../src/api/data/volume-backup.ts';
-import type { VolumeInfoResource, VolumeResource } from '../../../src/api/data/volume.ts';
+import type {
+  PlacedVolumeResource,
+  VolumeInfoResource,
+  VolumeResource,
+} from '../../../src/api/data/volume.ts';
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { volumeEndpoints } from '../../../src/api/endpoints/volumes.ts';
@@ -28,6 +32,10 @@ import { unsuitableCopy } from '../../../src/api/data/copy.ts';
 import { volumePathShape } from '../../../src/api/endpoints/backups.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import { mustFindCopy, mustTakePaths, queryOf, restoreCopy } from './copies.ts';
+import { partnerWarnings } from '../../../src/volumes/partner-warnings.ts';
+import { SERVER_TYPE } from '../../../src/databases/servers.ts';
+import { quantityOf } from '../../../src/ledger/apps/placement-rules.ts';
+import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 
 export const volumeRoutes = [
   route(volumeEndpoints.list, list),
@@ -59,7 +67,7 @@ function list(request: ApiRequest): Reply<readonly VolumeResource[]> {
 async function create(
   request: ApiRequest,
   { name, peer }: BodyOf<typeof volumeEndpoints.create>,
-): Promise<Reply<VolumeResource>> {
+): Promise<Reply<PlacedVolumeResource>> {
   const { localPeer } = request.api;
   const host =
     peer == null
@@ -69,7 +77,7 @@ async function create(
   const volume = randomUUID() as VolumeId;
   await request.command({ type: 'volume.create', app: request.app().id, volume, name, place });
   await inView(request, READY_MS, () => request.app().volumes.get(volume)?.ready !== false);
-  return created(shown(request, mustFindVolume(request.app(), volume)));
+  return created(placed(request, volume, partnerWarnings(request.app(), localPeer.peers(), host)));
 }
 
 async function mount(
@@ -96,7 +104,7 @@ async function destroy(request: ApiRequest): Promise<Reply<VolumeResource>> {
 async function move(
   request: ApiRequest,
   { peer }: BodyOf<typeof volumeEndpoints.move>,
-): Promise<Reply<VolumeResource>> {
+): Promise<Reply<PlacedVolumeResource>> {
   const ref = heldRefOf(request);
   const to = mustBeAlive(request, peer);
   const { name, mount: mounted } = mustFind(request);
@@ -104,8 +112,29 @@ async function move(
     mustRunImageOn(request.app(), request.api.localPeer.peers(), to, `move the mounted volume "${name}"`);
   if (sharesFrom(request.view(), ref.app, ref.volume).length > 0)
     mustSuitShares(request, to, `Cannot move volume "${name}"`);
+  const warnings = await prepareMove(request, to);
   await request.api.volumes.move(ref, to);
-  return ok(shown(request, mustFindVolume(request.app(), ref.volume)));
+  return ok(placed(request, ref.volume, warnings));
+}
+
+/** Only warns about an ordinary app, because it changes its architecture by a move and then a deploy. */
+async function prepareMove(request: ApiRequest, to: PeerId): Promise<readonly string[]> {
+  const { servers, closing } = request.api;
+  const [app, volume] = [request.app(), mustFind(request)];
+  if (writerOf(volume) === to) return [];
+  const arrival = await servers.checkArrival({ app, volume }, to);
+  if (arrival.isServer && arrival.obstacle !== null && quantityOf(app, SERVER_TYPE) > 0)
+    throw new PlatformError('conflict', `Cannot move the server "${app.name}": ${arrival.obstacle}`, {
+      hint: `Fix that, or choose another host. To move only its files, first run \`kith ps:scale server=0 -a ${app.name}\``,
+    });
+  return servers.prepareArrival({ app, volume }, arrival, closing);
+}
+
+function placed(request: ApiRequest, volume: VolumeId, warnings: readonly string[]): PlacedVolumeResource {
+  return {
+    ...shown(request, mustFindVolume(request.app(), volume)),
+    ...(warnings.length > 0 && { warnings }),
+  };
 }
 
 /** Sends the files as a `.tar.zst`. The volume's dynos resume before the download starts. */

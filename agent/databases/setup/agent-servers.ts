@@ -3,13 +3,14 @@ import { scriptsVersion } from '../../../outside/server-scripts.ts';
 import { findApp, mustFindApp } from '../../../src/api/app.ts';
 import {
   primaryDyno,
+  PROVIDER_VAR,
   SERVER_KINDS,
   serverKind,
   serverVolume,
   type ServerKind,
 } from '../../../src/databases/servers.ts';
 import { primaryState } from '../../../src/databases/setup/app-state.ts';
-import { chooseHost } from '../../../src/databases/setup/choose-host.ts';
+import { chooseHost, hostNear, PACKAGES, type HostTest } from '../../../src/databases/setup/choose-host.ts';
 import {
   SETUP_STEPS,
   type ServerWish,
@@ -31,6 +32,9 @@ import { packScripts } from './pack-scripts.ts';
 import type { HostSurvey } from './survey-hosts.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { awaitedStack } from '../../../src/stack/host-runtimes.ts';
+import { bundledScripts, firstBuild, scriptsObstacle } from '../../../src/databases/setup/bundled-scripts.ts';
+import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
+import { arrivalWarnings, planArrival, type Arrival } from '../../../src/volumes/plan-arrival.ts';
 
 /** After this wait, the add-on's worker reports a setback. It tries again until the add-on is overdue. */
 const STACK_MS = 30 * 60_000;
@@ -50,8 +54,9 @@ export class AgentServers implements Servers {
     wish: ServerWish,
     steps: readonly SetupStep[],
     user: UserEmail,
-    host: PeerId = this.#parts.localPeer.self,
+    chosen?: PeerId,
   ): Promise<SetupProgress> {
+    const host = chosen ?? (await this.#defaultHost(kind, wish, steps));
     const version = await scriptsVersion(kind.engine);
     return takeSteps(new LedgerSite(this.#parts, { kind, wish, user, version, host }), kind, wish, steps);
   }
@@ -68,6 +73,58 @@ export class AgentServers implements Servers {
     // `claim` rejects an admin's own server, whose code must stay.
     await this.advance(kind, { app: name }, ['claim', 'deploy'], user);
     await this.#untilUp(name, signal);
+  }
+
+  async checkArrival(owned: OwnedVolume, to: PeerId): Promise<Arrival> {
+    const { localPeer, survey } = this.#parts;
+    const arrival = planArrival(localPeer.view(), localPeer.peers(), owned, to);
+    const kind = arrival.isServer ? this.#kindOf(owned.app) : null;
+    if (kind === null) return arrival;
+    const host = (await survey(kind.engine)).find(({ facts }) => facts.peer === to);
+    return host?.hasPrograms === false
+      ? { ...arrival, obstacle: `"${host.facts.name}" lacks the package ${PACKAGES[kind.engine]}` }
+      : arrival;
+  }
+
+  async prepareArrival(
+    { app }: OwnedVolume,
+    arrival: Arrival,
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
+    const warnings = arrivalWarnings(arrival);
+    // The new host replaces scripts that it cannot run anyway: see `rebuildServers`.
+    const keepsScripts = arrival.isServer && bundledScripts(app)?.arch === 'any';
+    if (!keepsScripts || arrival.changesArch === false || this.#kindOf(app)?.engine !== 'postgresql')
+      return warnings;
+    const wasUp = primaryState(app, this.#parts.localPeer.peers()) === 'up';
+    if (!(await this.redeploy(app, false))) return warnings;
+    if (wasUp) await this.#untilUp(app.name, signal);
+    return [
+      ...warnings,
+      `Updated the scripts of "${app.name}", so that its indexes work on any architecture`,
+    ];
+  }
+
+  /**
+   * Builds this agent's scripts for a server, even if its host is lost.
+   * @param rebuild also if the server has this version
+   * @returns whether there was anything to do
+   */
+  async redeploy(app: App, rebuild: boolean): Promise<boolean> {
+    const kind = this.#kindOf(app);
+    if (kind === null) return false;
+    const version = await scriptsVersion(kind.engine);
+    const job = {
+      kind,
+      wish: { app: app.name, rebuild },
+      user: 'kith',
+      version,
+      host: this.#parts.localPeer.self,
+    };
+    const site = new LedgerSite(this.#parts, job);
+    if ((await site.look()).app?.hasCurrentScripts === true && !rebuild) return false;
+    await site.take('deploy');
+    return true;
   }
 
   startsFor({ service, user, state }: Addon): boolean {
@@ -94,7 +151,7 @@ export class AgentServers implements Servers {
     const hosts = await survey(kind.engine);
     const app = findApp(localPeer.view(), wish.app);
     const volume = app && serverVolume(app);
-    const host = volume ? writerOf(volume) : chooseHost(kind, hosts);
+    const host = volume ? writerOf(volume) : chooseHost(kind, hosts, this.#runsScripts());
     await this.advance(kind, wish, SETUP_STEPS, user, host);
     await this.#untilUp(wish.app, signal);
     await this.advance(kind, wish, ['setting'], user);
@@ -102,6 +159,28 @@ export class AgentServers implements Servers {
 
   source(engine: Engine): Promise<Readable> {
     return packScripts(engine);
+  }
+
+  #kindOf({ id, config }: App): ServerKind | null {
+    const sealed = config.get(PROVIDER_VAR)?.value ?? null;
+    return sealed && serverKind(this.#parts.localPeer.open(id, PROVIDER_VAR, sealed));
+  }
+
+  /** A user who names a size or a stack has this host in mind. */
+  async #defaultHost(kind: ServerKind, wish: ServerWish, steps: readonly SetupStep[]): Promise<PeerId> {
+    const { localPeer, survey } = this.#parts;
+    const isOpen = (wish.peer ?? wish.size ?? wish.stack) === undefined && wish.follower !== false;
+    const isMixed = new Set(localPeer.peers().flatMap(({ facts }) => facts?.arch ?? [])).size > 1;
+    if (!isOpen || !isMixed || !steps.includes('volume')) return localPeer.self;
+    return hostNear(kind, (await survey(kind.engine)).filter(this.#runsScripts()), localPeer.self);
+  }
+
+  #runsScripts(): HostTest {
+    const { localPeer } = this.#parts;
+    const [view, peers] = [localPeer.view(), localPeer.peers()];
+    const own = peers.find(({ peer }) => peer === localPeer.self)?.facts ?? null;
+    const build = own && firstBuild(view, peers, own);
+    return ({ facts }) => build === null || scriptsObstacle(view, build, facts) === null;
   }
 
   async #untilUp(name: string, signal: AbortSignal): Promise<void> {

@@ -39,6 +39,12 @@ export type VolumeInfoResource = VolumeResource & {
   readonly doing: string | null;
 };
 
+/** A volume that was just created or moved. */
+export type PlacedVolumeResource = VolumeResource & {
+  /** Present if there is something to know about its host, such as that no other host could take over. */
+  readonly warnings?: readonly string[];
+};
+
 /** `tied` lists the volumes that got the same setting, because they are mounted together with this one. */
 export type ReplicatedResource = VolumeResource & { readonly tied: readonly VolumeResource[] };
 

@@ -1,7 +1,12 @@
 import { z } from 'zod';
 import { del, get, json, patch, post, put } from '../endpoint.ts';
 import { label } from '../fields.ts';
-import type { ReplicatedResource, VolumeInfoResource, VolumeResource } from '../data/volume.ts';
+import type {
+  PlacedVolumeResource,
+  ReplicatedResource,
+  VolumeInfoResource,
+  VolumeResource,
+} from '../data/volume.ts';
 import type { VolumeBackupResource } from '../data/volume-backup.ts';
 import type { VolumeShareResource } from '../data/volume-share.ts';
 
@@ -32,7 +37,7 @@ export const volumeEndpoints = {
     title: 'Create a volume',
     needs: 'operate',
     body: create,
-    result: json<VolumeResource>(),
+    result: json<PlacedVolumeResource>(),
   }),
   info: get('/kith/apps/:app/volumes/:volume', {
     title: 'Show a volume',
@@ -90,7 +95,7 @@ export const volumeEndpoints = {
     needs: 'operate',
     body: move,
     status: 200,
-    result: json<VolumeResource>(),
+    result: json<PlacedVolumeResource>(),
   }),
   backup: get('/kith/apps/:app/volumes/:volume/backup', {
     title: 'Download a volume',

@@ -11,6 +11,8 @@ import { dynosByApp } from '../../reports/dynos-by-app.ts';
 import type { WatchedServer } from '../servers/watched-servers.ts';
 import { liveCopyOf } from './live-copy.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
+import { slugFor } from '../../ledger/releases/type-images.ts';
+import { bundledScripts } from '../../databases/setup/bundled-scripts.ts';
 
 export type Scene = {
   readonly view: View;
@@ -58,14 +60,18 @@ function* needsOf(scene: Scene, app: App, type: ProcessType): Generator<Need> {
     owner && volume ? { app: owner, volume } : [],
   );
   for (const owned of volumes)
-    yield [writerOf(owned.volume), wouldFailOver(scene, owned) ? null : 'volume on this host'];
+    yield [
+      writerOf(owned.volume),
+      wouldFailOver(scene, owned) ? null : whyVolumeStops(scene, app, type, writerOf(owned.volume)),
+    ];
   const needsLease = isSingleton(app, type) || volumes.some(({ volume }) => failsOver(volume));
   if (needsLease && running.length - 1 <= hosts / 2) yield* everyHost('no majority left');
   if (pin === undefined && volumes.length === 0) yield* dynoNeeds(scene, app, type);
 }
 
 /** A process type with dynos on two hosts keeps serving. */
-function dynoNeeds({ running }: Scene, app: App, type: ProcessType): readonly Need[] {
+function dynoNeeds(scene: Scene, app: App, type: ProcessType): readonly Need[] {
+  const { running } = scene;
   const [only, second] = running.values().filter(
     ({ facts }) =>
       facts &&
@@ -78,7 +84,22 @@ function dynoNeeds({ running }: Scene, app: App, type: ProcessType): readonly Ne
     ({ peer, facts }) =>
       peer !== only.peer && facts?.draining === false && misfitFor([{ app, type }], facts) === null,
   );
-  return [[only.peer, canMove ? null : 'no other host suits']];
+  return [[only.peer, canMove ? null : (archObstacle(scene, app, type, only.peer) ?? 'no other host suits')]];
+}
+
+/** Names the architecture too, because a live copy alone would then not help. */
+function whyVolumeStops(scene: Scene, app: App, type: ProcessType, host: PeerId): string {
+  const obstacle = bundledScripts(app) === null ? archObstacle(scene, app, type, host) : null;
+  return obstacle === null ? 'volume on this host' : `volume on this host, and ${obstacle}`;
+}
+
+/** Null if one of the remaining hosts has the release's architecture. */
+function archObstacle({ running }: Scene, app: App, type: ProcessType, lost: PeerId): string | null {
+  const slug = currentSlug(app);
+  const arch = slug === null ? 'any' : slugFor(slug, type).arch;
+  if (arch === 'any' || running.some(({ peer, facts }) => peer !== lost && (facts?.arch ?? arch) === arch))
+    return null;
+  return `its release needs ${arch}, which no other running host has`;
 }
 
 function databaseNeeds(scene: Scene, app: App): readonly Need[] {

@@ -10,23 +10,44 @@ import type { ServerKind } from '../servers.ts';
 export type ServerHost = {
   readonly facts: Pick<
     PeerFacts,
-    'peer' | 'name' | 'draining' | 'runtimeDown' | 'disk' | 'capacity' | 'dynos'
+    | 'peer'
+    | 'name'
+    | 'arch'
+    | 'runtime'
+    | 'stacks'
+    | 'format'
+    | 'draining'
+    | 'runtimeDown'
+    | 'disk'
+    | 'capacity'
+    | 'dynos'
   >;
   readonly hasPrograms: boolean | null;
 };
 
-const PACKAGES = { postgresql: 'postgresql', redis: 'redis-server' } as const;
+export type HostTest = (host: ServerHost) => boolean;
+
+export const PACKAGES = { postgresql: 'postgresql', redis: 'redis-server' } as const;
 
 /**
- * The suitable host with the most unreserved memory, which keeps the data off a small board.
+ * Prefers a suitable host that has a partner for the follower. Then takes the one with the most unreserved memory,
+ * which keeps the data off a small board.
+ * @param runsScripts whether a host could run the server's first release
  * @throws PlatformError that says what each host lacks
  */
-export function chooseHost(kind: ServerKind, hosts: readonly ServerHost[]): PeerId {
+export function chooseHost(
+  kind: ServerKind,
+  hosts: readonly ServerHost[],
+  runsScripts: HostTest = () => true,
+): PeerId {
+  const paired = pairedHosts(kind, hosts.filter(runsScripts));
   const [best] = hosts
     .filter((host) => obstacleOf(kind, host) === null)
     .sort(
       (a, b) =>
         Number(b.hasPrograms) - Number(a.hasPrograms) ||
+        Number(runsScripts(b)) - Number(runsScripts(a)) ||
+        Number(paired.includes(b)) - Number(paired.includes(a)) ||
         unusedMiB(b) - unusedMiB(a) ||
         (a.facts.peer < b.facts.peer ? -1 : 1),
     );
@@ -39,6 +60,22 @@ export function chooseHost(kind: ServerKind, hosts: readonly ServerHost[]): Peer
       hint: `Fix that on one host and try again, or use your own server: kith providers:set ${kind.provider} server`,
     },
   );
+}
+
+/** Keeps the host that the user has contacted, unless only another architecture allows a follower. */
+export function hostNear(kind: ServerKind, hosts: readonly ServerHost[], self: PeerId): PeerId {
+  const own = hosts.find(({ facts }) => facts.peer === self)?.facts.arch;
+  const paired = pairedHosts(kind, hosts);
+  return paired.length === 0 || paired.some(({ facts }) => facts.arch === (own ?? facts.arch))
+    ? self
+    : chooseHost(kind, paired);
+}
+
+/** A follower needs the architecture and runtime of its primary. */
+function pairedHosts(kind: ServerKind, hosts: readonly ServerHost[]): readonly ServerHost[] {
+  const able = hosts.filter((host) => obstacleOf(kind, host) === null);
+  const groups = Map.groupBy(able, ({ facts }) => `${facts.arch} ${facts.runtime}`);
+  return [...groups.values()].filter((group) => group.length > 1).flat();
 }
 
 function obstacleOf({ engine }: ServerKind, host: ServerHost): string | null {
