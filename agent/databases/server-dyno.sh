@@ -3,6 +3,8 @@
 # held in a file until it exits.
 major=$(cat "$HOME/data/postgresql/PG_VERSION" 2>/dev/null)
 PATH=/usr/lib/postgresql/$major/bin:/usr/pgsql-$major/bin:$HOME/data/upgrade/usr/lib/postgresql/$major/bin:/usr/local/pgsql/bin:$PATH
+# Encryption would only slow down dumps and backups, which do not leave this host.
+export PGSSLMODE=${PGSSLMODE:-disable}
 said=$(mktemp) || exit
 "$@" 2>"$said"
 status=$?

@@ -1,7 +1,7 @@
 // @module-tag postgresql
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from 'pg';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -60,6 +60,12 @@ test('requires a password and restricts system databases to the administrator', 
   );
 });
 
+test('accepts clients with and without TLS', async () => {
+  const sql = 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()';
+  expect(await query(`${urlOf()}?sslmode=no-verify`, sql)).toEqual([{ ssl: true }]);
+  expect(await query(urlOf(), sql)).toEqual([{ ssl: false }]);
+});
+
 test('shuts down cleanly on SIGTERM with clients connected', async () => {
   const client = new Client({ connectionString: urlOf() });
   client.on('error', () => {});
@@ -110,6 +116,16 @@ test('makes a second server wait for the data lock', async () => {
   const found = await query(urlOf(service.password, second.port), 'SELECT count(*)::int AS n FROM words');
   expect(found).toEqual([{ n: 3 }]);
   expect(await second.stop()).toBe(0);
+});
+
+test('starts without TLS if it cannot make a certificate', async () => {
+  mkdirSync(join(service.home, 'bin'));
+  symlinkSync('/bin/false', join(service.home, 'bin', 'openssl'));
+  service.start();
+  await service.opened();
+  expect(await query(urlOf(), 'SHOW ssl')).toEqual([{ ssl: 'off' }]);
+  await service.stop();
+  expect(service.said).toContain('offers no TLS');
 });
 
 test('leaves the data untouched if its PostgreSQL version is not installed', async () => {

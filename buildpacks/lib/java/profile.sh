@@ -19,7 +19,7 @@ kith_jvm_options() {
   export JAVA_TOOL_OPTIONS="$options${JAVA_TOOL_OPTIONS:+ $JAVA_TOOL_OPTIONS}"
 }
 
-# kith_jdbc PREFIX URL: Heroku also adds sslmode=require, but Kith's own servers are reached without TLS.
+# kith_jdbc PREFIX URL: Heroku also adds sslmode=require, but the server here may offer no TLS.
 kith_jdbc() {
   local pattern='^(postgres|postgresql|mysql|mariadb)://(([^:/]*)(:([^/]*))?@)?([^?#]+)(\?([^#]*))?'
   [[ $2 =~ $pattern ]] || return 0
