@@ -12,6 +12,8 @@ export type LogSession = {
   readonly lines: number;
   readonly tail: boolean;
   readonly filter: LogFilter;
+  /** See `agent/api/server-output.ts`. */
+  readonly hidesOutput: boolean;
   readonly createdAt: number;
 };
 

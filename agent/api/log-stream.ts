@@ -14,6 +14,7 @@ import {
 import type { LogCursor } from '../../src/logs/log-event.ts';
 import { TailProgress } from '../../src/logs/tail-progress.ts';
 import { LOG_LINES_MAX } from '../../src/api/endpoints/log-sessions.ts';
+import { withoutOutput } from './server-output.ts';
 import { closeSignal } from '../lib/waiting/close-signal.ts';
 import { reasonOf } from './open-streams.ts';
 import type { LogSession } from './log-sessions.ts';
@@ -59,7 +60,7 @@ export async function streamLogs(
 
 async function* backlogEvents(
   logs: Logs,
-  { app, lines, filter }: LogSession,
+  { app, lines, filter, hidesOutput }: LogSession,
   from: LogCursor | null,
   peerName: (peer: PeerId) => string,
 ): AsyncIterable<string> {
@@ -68,14 +69,14 @@ async function* backlogEvents(
   for (const line of recent.lines) {
     if (!isAfter(line, from)) continue;
     cursor = laterCursor(cursor, line);
-    yield lineEvent(line, cursorText(cursor));
+    yield lineEvent(hidesOutput ? withoutOutput(line) : line, cursorText(cursor));
   }
   for (const peer of recent.missing) yield missingEvent(peerName(peer), nowUs());
 }
 
 async function* tailEvents(
   logs: Logs,
-  { app, lines, filter }: LogSession,
+  { app, lines, filter, hidesOutput }: LogSession,
   lastEventId: string | undefined,
   signal: AbortSignal,
 ): AsyncIterable<string> {
@@ -94,7 +95,7 @@ async function* tailEvents(
         events += gapEvent(item.gap.dropped, lastUs, nowUs());
       } else if (received.lacks(item.line)) {
         lastUs = item.line.timeUs;
-        events += lineEvent(item.line, sent.pass(item.line));
+        events += lineEvent(hidesOutput ? withoutOutput(item.line) : item.line, sent.pass(item.line));
       }
     }
     if (events !== '') yield events;

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { PeerId } from '../../src/ids.ts';
 import { eventually } from '../helpers/eventually.ts';
+import { as, letIn, tokenFor } from './callers.ts';
 import { at, startApi } from './harness.ts';
 import type { Harness } from './harness.ts';
 
@@ -31,6 +32,35 @@ test('serves the backlog as a finite event stream, without a token', async () =>
   ]);
   const filtered = await fetch(await logUrl(api, { dyno: 'web', source: 'app', lines: 1 }));
   expect(dataOf(await filtered.text())).toEqual(['1970-01-01T00:00:03.000000+00:00 app[web.2]: three']);
+});
+
+test("shows a database server's output only to users who can reach its databases", async () => {
+  await using api = await startApi();
+  const app = await api.deployedApp('blog');
+  const user = 'vic@example.com';
+  const call = as(api, tokenFor(api, user, { role: 'viewer' }));
+  const open = async (tail = false) =>
+    at((await call('POST', '/apps/blog/log-sessions', { tail })).body, 'logplex_url');
+  const read = async () => (await fetch(await open())).text();
+  api.logs.append({ app, source: 'app', process: 'server.1', text: 'Failing row contains (Tom)' });
+  api.logs.append({ app, source: 'heroku', process: 'server.1', text: 'Restarting' });
+  expect(await read()).toContain('(Tom)');
+
+  await api.call('PATCH', '/apps/blog/config-vars', { KITH_PROVIDER: 'kith-postgresql' });
+  const leaving = new AbortController();
+  const tail = await Tail.open(await open(true), leaving.signal);
+  await tail.until('Restarting');
+  leaving.abort();
+  for (const text of [await read(), tail.text]) {
+    expect(text).toMatch(/hidden[^]*Restarting/);
+    expect(text).not.toContain('(Tom)');
+  }
+
+  letIn(api, app, user, ['operate']);
+  expect(await read()).toContain('(Tom)');
+  const earlier = await open();
+  letIn(api, app, user, ['view']);
+  expect((await fetch(earlier)).ok).toBe(false);
 });
 
 test('the backlog names the peers that did not respond', async () => {

@@ -1,6 +1,7 @@
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
+import { outputPermission } from '../server-output.ts';
 import { isoTime } from '../../../src/api/time.ts';
 import type { LogFilter } from '../../../src/logs/line.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
@@ -24,9 +25,11 @@ async function create(
   request: ApiRequest,
   { lines, tail, source, dyno }: BodyOf<typeof logSessionEndpoints.create>,
 ): Promise<Reply<LogSessionResource>> {
+  const permission = outputPermission(request.caller, request.app());
   const { session, secret } = request.api.logSessions.open({
     app: request.app().id,
-    grant: request.grant('view'),
+    grant: request.grant(permission ?? 'view'),
+    hidesOutput: permission === null,
     lines: lines ?? LINES_DEFAULT,
     tail: tail ?? false,
     filter: filterOf(source ?? undefined, dyno ?? undefined),

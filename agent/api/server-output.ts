@@ -1,0 +1,22 @@
+/*
+ * A database server's errors quote the rows, values and statements of every app. No setting of the server removes them
+ * all, so only users who can reach all its databases anyway may read its output.
+ */
+import { PROVIDER_VAR } from '../../src/databases/servers.ts';
+import type { App } from '../../src/ledger/apps/app-types.ts';
+import type { LogLine } from '../../src/logs/line.ts';
+import type { Permission } from '../../src/rights.ts';
+import { isAllowed, type Caller } from '../../src/api/access.ts';
+
+const HIDDEN = "(hidden: a database server's output needs the permission deploy or operate)";
+
+/** The permission by which the caller reads what the app's dynos print. Null if they have none. */
+export function outputPermission(caller: Caller, app: App): Permission | null {
+  const enough: readonly Permission[] = app.config.has(PROVIDER_VAR) ? ['operate', 'deploy'] : ['view'];
+  return enough.find((permission) => isAllowed(caller, permission, app)) ?? null;
+}
+
+/** Keeps the lines about dynos. Those of `app[api]` can quote the server, as after a failed backup. */
+export function withoutOutput(line: LogLine): LogLine {
+  return line.source === 'heroku' ? line : { ...line, text: HIDDEN };
+}
