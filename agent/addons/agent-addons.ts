@@ -1,4 +1,5 @@
 import { randomUUID, timingSafeEqual } from 'node:crypto';
+import type { ConnectionsResource } from '../../src/api/addons/connection.ts';
 import type { Counts } from '../../src/databases/data-counts.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AddonId, AppId } from '../../src/ids.ts';
@@ -16,6 +17,7 @@ import type {
   AddonService,
   BuiltInProvider,
   ProviderSettings,
+  ConnectionEnding,
 } from '../../src/interfaces/addon-provider.ts';
 import type { Addons, ProviderCaller, ProviderTokens as Tokens } from '../../src/interfaces/addons.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
@@ -132,6 +134,19 @@ export class AgentAddons implements Addons {
 
   async count(addon: Addon, signal: AbortSignal): Promise<Counts> {
     return (await this.providerOf(addon.service).count?.(this.configOf(addon), signal)) ?? refuseDump(addon);
+  }
+
+  async connections(addon: Addon, signal: AbortSignal): Promise<ConnectionsResource> {
+    return (await this.providerOf(addon.service).connections?.(addon.id, signal)) ?? refuseConnections(addon);
+  }
+
+  async endConnections(
+    addon: Addon,
+    ending: ConnectionEnding,
+    signal: AbortSignal,
+  ): Promise<readonly number[]> {
+    const pids = await this.providerOf(addon.service).endConnections?.(addon.id, ending, signal);
+    return pids ?? refuseConnections(addon);
   }
 
   async restore(
@@ -258,4 +273,11 @@ function refuseDump({ name, service }: Addon): never {
 
 function settingKey(service: string, name: string): string {
   return `provider setting ${service} ${name}`;
+}
+
+function refuseConnections({ name, service }: Addon): never {
+  throw new PlatformError(
+    'invalid_params',
+    `Cannot manage the connections of "${name}": "${service}" does not support that`,
+  );
 }

@@ -1,3 +1,4 @@
+import type { ConnectionsResource } from '../api/addons/connection.ts';
 import type { Counts } from '../databases/data-counts.ts';
 import type { AddonId } from '../ids.ts';
 
@@ -59,6 +60,13 @@ export type Rotation = {
   readonly generation: string;
 };
 
+export type ConnectionEnding = {
+  /** Null for all of the add-on's connections. */
+  readonly pid: number | null;
+  /** If false, only the running statement is cancelled. */
+  readonly closes: boolean;
+};
+
 export type SsoRequest = {
   readonly uuid: AddonId;
   readonly providerId: string;
@@ -94,6 +102,9 @@ export interface AddonProvider {
   dump?(config: AddonConfig, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** Counts the rows or keys that `dump` exports. */
   count?(config: AddonConfig, signal: AbortSignal): Promise<Counts>;
+  connections?(uuid: AddonId, signal: AbortSignal): Promise<ConnectionsResource>;
+  /** Ignores the connections of other add-ons. @returns the pids that it found */
+  endConnections?(uuid: AddonId, ending: ConnectionEnding, signal: AbortSignal): Promise<readonly number[]>;
   /** Disables the logins of these add-ons until `revive`, on a server that Kith runs. */
   lockOut?(addons: readonly AddonId[], signal: AbortSignal): Promise<void>;
   /** Makes `config` work on a server that was restored from a backup. Keeps existing data. */

@@ -1,9 +1,10 @@
+import type { ConnectionsResource } from '../api/addons/connection.ts';
 import type { Counts } from '../databases/data-counts.ts';
 import type { AddonId, AppId } from '../ids.ts';
 import type { Addon } from '../ledger/addons/addon-types.ts';
 import type { ProviderManifest } from '../ledger/addons/provider-types.ts';
 import type { Sealed } from '../ledger/values.ts';
-import type { AddonService } from './addon-provider.ts';
+import type { AddonService, ConnectionEnding } from './addon-provider.ts';
 
 /** A provider, authenticated either by its password or by a token limited to one add-on. */
 export type ProviderCaller = { readonly service: string; readonly addon: AddonId | null };
@@ -41,6 +42,9 @@ export interface Addons {
   dump(addon: Addon, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** Counts the rows or keys that a dump would have. */
   count(addon: Addon, signal: AbortSignal): Promise<Counts>;
+  /** @throws PlatformError `invalid_params` unless the add-on is a PostgreSQL database, as does `endConnections` */
+  connections(addon: Addon, signal: AbortSignal): Promise<ConnectionsResource>;
+  endConnections(addon: Addon, ending: ConnectionEnding, signal: AbortSignal): Promise<readonly number[]>;
   /**
    * @param resets also drops objects that the dump lacks
    * @param isOwnDump Kith made and kept the dump, so it may name any extension. Never set it for an upload

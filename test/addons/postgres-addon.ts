@@ -35,6 +35,8 @@ export async function postgresAddon(server: string) {
     restore: (dump: Buffer, resets = false) =>
       provider.restore(config, Readable.from([dump]), signal, resets),
     refill: (dump: Buffer) => provider.refill({ config }, Readable.from([dump]), signal),
+    changePlan: async (plan: string) => (await provider.changePlan({ uuid, plan }, signal)).message,
+    limit: async () => (await provider.connections(uuid, signal)).limit,
     destroy: () => provider.deprovision({ uuid }, signal),
   };
 }

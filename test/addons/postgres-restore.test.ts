@@ -131,7 +131,8 @@ test("moves the app's extension to the dump's schema beside an unrelated extensi
 test("gives an empty database the dump's order, and lets a used one keep its own", async () => {
   const old = await buffer(await dumpDatabase({ url: new URL(server.url) }, new AbortController().signal));
   const [empty, used] = [await postgresAddon(server.urlOf('maker', 'x')), await postgresAddon(server.url)];
-  expect([await empty.order(), empty.message]).toEqual([ENGLISH, null]);
+  expect(await empty.order()).toBe(ENGLISH);
+  expect(empty.message ?? '').not.toContain('does not sort');
   await new Client(empty.url).on('error', () => {}).connect();
   await empty.refill(old);
   await used.sql('CREATE TABLE cats ()');

@@ -35,6 +35,12 @@ async function made(provider: Postgresql, uuid: AddonId, plan = 'mini'): Promise
   return config.DATABASE_URL;
 }
 
+async function session(url: string): Promise<{ client: Client; pid: number }> {
+  const client = new Client(url).on('error', () => {});
+  await client.connect();
+  return { client, pid: (await client.query('SELECT pg_backend_pid() AS pid')).rows[0].pid };
+}
+
 describe.each(Object.keys(admins))('with %s', (name) => {
   const provider = (): Postgresql => on(admins[name]?.() ?? '');
 
@@ -84,6 +90,38 @@ describe.each(Object.keys(admins))('with %s', (name) => {
     expect(await limit()).toBe(100);
     await provider().changePlan({ uuid, plan: 'unlimited' }, signal);
     expect(await limit()).toBe(-1);
+  });
+
+  test("lists and ends an add-on's connections while it is at its limit, and no others", async () => {
+    const uuid = newId();
+    const url = await made(provider(), uuid);
+    await query(server.url, `ALTER ROLE ${new URL(url).username} CONNECTION LIMIT 2`);
+    const [holder, waiter] = [await session(url), await session(url)];
+    const other = await session(await made(provider(), newId()));
+    await expect(query(url, 'SELECT 1')).rejects.toThrow('too many connections');
+    await holder.client.query('SELECT pg_advisory_lock(1)');
+    const waited = waiter.client.query('SELECT pg_advisory_lock(1)').catch(String);
+    const listed = () => expect.poll(() => provider().connections(uuid, signal), { timeout: 60_000 });
+    await listed().toMatchObject({
+      limit: 2,
+      connections: [
+        { pid: waiter.pid, state: 'active', blocked_by: [holder.pid], query: 'SELECT pg_advisory_lock(1)' },
+        { pid: holder.pid, state: 'idle', blocked_by: [] },
+      ],
+    });
+    const end = (pid: number | null, closes: boolean) =>
+      provider().endConnections(uuid, { pid, closes }, signal);
+    expect(await end(other.pid, true)).toEqual([]);
+    expect(await end(waiter.pid, false)).toEqual([waiter.pid]);
+    expect(await waited).toContain('canceling statement');
+    await waiter.client.query(
+      `BEGIN; SET LOCAL ROLE NONE; SELECT pg_terminate_backend(${holder.pid}); COMMIT`,
+    );
+    await listed().toMatchObject({ connections: [{ pid: waiter.pid }] });
+    expect(await end(null, true)).toEqual([waiter.pid]);
+    await listed().toMatchObject({ connections: [] });
+    await other.client.query('SELECT 1');
+    await other.client.end();
   });
 
   test('old credentials work until revoked, and new ones can access all data', async () => {

@@ -153,6 +153,9 @@ deploy         write-protected PATCH  /kith/apps/:app/containers/:type
 deploy         read-protected  GET    /kith/apps/:app/containers/:type/files
 user           write-protected PUT    /kith/addons/:addon/data
 user           read-protected  GET    /kith/addons/:addon/counts
+user           read-protected  GET    /kith/addons/:addon/connections
+user           write           POST   /kith/addons/:addon/actions/kill
+user           write           POST   /kith/addons/:addon/actions/killall
 user           read            GET    /kith/addons/:addon/server
 user           read            GET    /kith/imports
 view           read            GET    /kith/apps/:app/import

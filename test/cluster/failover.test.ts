@@ -21,9 +21,10 @@ const [ash, birch] = [cluster.peer('ash'), cluster.peer('birch')];
 
 let rows = 0;
 
-/** Adds a row, and checks that all earlier rows are there. */
+/** Adds a row over TLS, and checks that all earlier rows are there. */
 async function write(peer: Peer): Promise<void> {
-  const sql = `CREATE TABLE IF NOT EXISTS t (); INSERT INTO t DEFAULT VALUES; SELECT count(*) || ' in all' FROM t`;
+  const sql = `CREATE TABLE IF NOT EXISTS t (); INSERT INTO t DEFAULT VALUES; SET ROLE NONE;
+    SELECT count(*) || ' in all' FROM t, pg_stat_ssl WHERE pid = pg_backend_pid() AND ssl`;
   rows += 1;
   expect(await peer.kith(['pg:psql', 'DATABASE', '-a', 'blog', '-c', sql])).toContain(` ${rows} in all`);
 }

@@ -94,6 +94,18 @@ test('queries, dumps and restores a database through any peer', { timeout: TEST_
   expect(asked).toContain(String(before));
 });
 
+test('lists and closes a connection that uses TLS, through any peer', { timeout: TEST_MS }, async () => {
+  const sql = 'SELECT pg_sleep(600)';
+  const asleep = birch.tryKith(['run', '-a', APP, `PGSSLMODE=require psql "$DATABASE_URL" -c '${sql}'`]);
+  const pid = await eventually(
+    async () => /^ *(\d+) +active .*pg_sleep/m.exec(await cedar.kith(['pg:ps', '-a', APP]))?.[1] ?? false,
+    { withinMs: WAIT_MS },
+  );
+  const killed = await ash.kith(['pg:kill', String(pid), '--force', '--json', '-a', APP]);
+  expect(JSON.parse(killed)).toEqual({ pids: [Number(pid)] });
+  expect((await asleep).stderr).toContain('terminating connection');
+});
+
 test('rotation gives dynos new credentials and revokes the old ones', { timeout: TEST_MS }, async () => {
   const before = await config('DATABASE_URL');
   await cedar.kith(['pg:credentials:rotate', '-a', APP]);

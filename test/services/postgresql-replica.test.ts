@@ -216,8 +216,8 @@ test('rebuilds indexes at a promotion if the primary had other libraries or anot
 });
 
 test.each([
-  ['grows', '1024', '128'],
-  ['shrinks', '512', '64'],
+  ['grows', '1024', '408'],
+  ['shrinks', '512', '208'],
 ])('%s and changes its password, with the follower first', async (password, memory, connections) => {
   pair.follower.service.password = password;
   await pair.follower.start({ KITH_MEMORY_MIB: memory });
@@ -225,6 +225,7 @@ test.each([
   await pair.switchOver();
   await pair.sync(false);
   expect(await pair.primary.sql('SHOW max_connections')).toBe(connections);
+  expect(await pair.primary.sql('SHOW ssl')).toBe('on');
   await add(password);
   pair.follower.service.password = password;
   await eventually(() => pair.follower.step(pair.follow()).then(() => has(pair.follower, password)));

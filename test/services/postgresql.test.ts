@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 
 import { join } from 'node:path';
 import { Client } from 'pg';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { postgresAddon } from '../addons/postgres-addon.ts';
 import { query } from '../addons/postgres-process.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { owner, ServiceProcess } from './service-process.ts';
@@ -116,6 +117,29 @@ test('makes a second server wait for the data lock', async () => {
   const found = await query(urlOf(service.password, second.port), 'SELECT count(*)::int AS n FROM words');
   expect(found).toEqual([{ n: 3 }]);
   expect(await second.stop()).toBe(0);
+});
+
+test('fits the plans to its size, and warns once they add up to more', async () => {
+  const restart = async (memory: string): Promise<void> => {
+    await service.stop();
+    service.start({ KITH_MEMORY_MIB: memory });
+    await service.opened();
+  };
+  await restart('512');
+  const [one, two] = [await postgresAddon(urlOf()), await postgresAddon(urlOf())];
+  const limits = async () => [await one.limit(), await two.limit()];
+  expect([await one.changePlan('basic'), await two.changePlan('basic')]).toEqual([null, null]);
+  expect(await two.changePlan('unlimited')).toMatch(/250 connections.*--size/);
+  expect(await limits()).toEqual([100, 150]);
+  await restart('1024');
+  expect(await limits()).toEqual([100, 300]);
+  await query(urlOf(), 'ALTER SYSTEM SET max_connections = 300');
+  await restart('512');
+  expect(await limits()).toEqual([100, null]);
+  await query(urlOf(), 'ALTER SYSTEM RESET max_connections');
+  await restart('512');
+  expect(await limits()).toEqual([100, 150]);
+  await service.stop();
 });
 
 test('starts without TLS if it cannot make a certificate', async () => {

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import { PlatformError } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
 import { nextAddonStep } from '../../../src/ledger/addons/addon-work.ts';
 import { closedBy, recoverCommand } from '../../../src/ledger/volumes/recovery.ts';
@@ -8,6 +8,8 @@ import { addonDataEndpoints } from '../../../src/api/endpoints/addon-data.ts';
 import { grantOf } from '../../../src/api/people/grant.ts';
 import type { Permission } from '../../../src/rights.ts';
 import type { AddonResource } from '../../../src/api/addons/addon.ts';
+import type { ConnectionsResource, EndedConnectionsResource } from '../../../src/api/addons/connection.ts';
+import type { ConnectionEnding } from '../../../src/interfaces/addon-provider.ts';
 import type { Counts } from '../../../src/databases/data-counts.ts';
 import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { accepted, ok } from '../api.ts';
@@ -25,6 +27,9 @@ export const addonDataRoutes = [
   route(addonDataEndpoints.restore, (request) => restore(request, false)),
   route(addonDataEndpoints.replace, (request) => restore(request, true)),
   route(addonDataEndpoints.counts, counts),
+  route(addonDataEndpoints.connections, connections),
+  route(addonDataEndpoints.kill, (request, { pid, force }) => kill(request, { pid, closes: force === true })),
+  route(addonDataEndpoints.killAll, (request) => kill(request, { pid: null, closes: true })),
 ];
 
 const ROTATE_WAIT_MS = 25_000;
@@ -68,6 +73,25 @@ async function counts(request: ApiRequest): Promise<Reply<Counts>> {
   const { api, response } = request;
   const signal = AbortSignal.any([closeSignal(response), api.closing]);
   return ok(await api.addons.count(ownAddon(request, 'deploy'), signal));
+}
+
+/** Requires more than `view`, because statements hold data. */
+async function connections(request: ApiRequest): Promise<Reply<ConnectionsResource>> {
+  const { api, response } = request;
+  const signal = AbortSignal.any([closeSignal(response), api.closing]);
+  return ok(await api.addons.connections(ownAddon(request, 'operate'), signal));
+}
+
+async function kill(request: ApiRequest, ending: ConnectionEnding): Promise<Reply<EndedConnectionsResource>> {
+  const { api } = request;
+  const addon = ownAddon(request, 'operate');
+  const pids = await api.addons.endConnections(addon, ending, api.closing);
+  if (ending.pid === null || pids.length > 0) return ok({ pids });
+  throw notFound(
+    'connection',
+    `"${addon.name}" has no connection with the pid ${ending.pid}`,
+    'It may have closed. List the connections again',
+  );
 }
 
 async function restore(request: ApiRequest, resets: boolean): Promise<Reply<AddonResource>> {

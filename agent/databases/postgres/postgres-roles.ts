@@ -73,18 +73,6 @@ export async function endLogin(client: Client, login: string): Promise<void> {
   await client.query('SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = $1', [login]);
 }
 
-/** @param limit -1 for no limit other than the server's */
-export async function limitConnections(
-  client: Client,
-  logins: readonly string[],
-  limit: number,
-): Promise<void> {
-  for (const login of logins) {
-    await makeRole(client, login);
-    await client.query(`ALTER ROLE ${login} CONNECTION LIMIT ${limit}`);
-  }
-}
-
 export async function existing(client: Client, roles: readonly string[]): Promise<readonly string[]> {
   const { rows } = await client.query<{ rolname: string }>(
     'SELECT rolname FROM pg_roles WHERE rolname = ANY($1) ORDER BY rolname',

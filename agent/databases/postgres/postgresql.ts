@@ -1,4 +1,6 @@
+import type { ConnectionsResource } from '../../../src/api/addons/connection.ts';
 import { countRows, type Counts } from '../../../src/databases/data-counts.ts';
+import { connectionsOf, POSTGRES_PLANS } from '../../../src/databases/postgres-plans.ts';
 import { withResetHint } from '../../../src/databases/postgres-reset-hint.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AddonId } from '../../../src/ids.ts';
@@ -7,10 +9,12 @@ import type {
   AddonProvider,
   AddonService,
   BuiltInProvider,
+  ConnectionEnding,
   ProviderSettings,
   Rotation,
 } from '../../../src/interfaces/addon-provider.ts';
 import type { AddressHere } from '../address-here.ts';
+import { endConnections, findShortage, limitConnections, listConnections } from './postgres-connections.ts';
 import { makeDatabase, spareOf } from './postgres-databases.ts';
 import { dumpDatabase, type PostgresPlace } from './postgres-programs.ts';
 import { restoreAddon } from './postgres-restore.ts';
@@ -18,7 +22,6 @@ import {
   dropLeftovers,
   endLogin,
   existing,
-  limitConnections,
   makeLogin,
   makeRole,
   mustBeAble,
@@ -33,21 +36,17 @@ import { lockOutLogins } from './postgres-lock-out.ts';
 const ID = 'kith-postgresql';
 const COUNT_MS = 3_600_000;
 const OTHER_ORDER = `This database does not sort text as en_US.UTF-8 does. For later ones, an admin can update the server: kith providers:run ${ID}. Your own server needs that locale, or PostgreSQL 15`;
-const PLANS = [
-  { name: 'mini', connections: 20 },
-  { name: 'basic', connections: 100 },
-  { name: 'unlimited', connections: -1 },
-] as const;
 
 const SERVICE: AddonService = {
   id: ID,
   name: 'Kith PostgreSQL',
   prefix: 'DATABASE',
   configVars: ['DATABASE_URL'],
-  plans: PLANS.map(({ name, connections }) => ({
+  plans: POSTGRES_PLANS.map(({ name, connections }) => ({
     name,
     humanName: name.charAt(0).toUpperCase() + name.slice(1),
-    description: connections < 0 ? 'As many connections as the server allows' : `${connections} connections`,
+    description:
+      connections < 0 ? 'As many connections as the server allows one add-on' : `${connections} connections`,
     cents: 0,
   })),
   isBuiltIn: true,
@@ -97,9 +96,8 @@ export class Postgresql implements AddonProvider {
     const server = this.#server();
     const { owner, logins } = rolesOf(uuid);
     const password = this.#secretFor(uuid, FIRST_GENERATION);
-    const sortsAsUsual = await this.#create({ uuid, plan }, { username: logins[0], password }, signal);
+    const message = await this.#create({ uuid, plan }, { username: logins[0], password }, signal);
     const config = { DATABASE_URL: server.addressOf(logins[0], password, owner) };
-    const message = sortsAsUsual ? null : OTHER_ORDER;
     return { state: 'provisioned', id: uuid, config, message, logDrainUrl: null } as const;
   }
 
@@ -113,12 +111,12 @@ export class Postgresql implements AddonProvider {
     await this.#create(request, { username, password }, signal);
   }
 
-  /** Creates the database and its roles unless they exist, and enables the login. Returns what `makeDatabase` does. */
+  /** Creates the database and its roles unless they exist, and enables the login. Returns warnings for the user. */
   async #create(
     { uuid, plan }: { uuid: AddonId; plan: string },
     { username, password }: { username: string; password: string },
     signal: AbortSignal,
-  ): Promise<boolean> {
+  ): Promise<string | null> {
     const server = this.#server();
     const { owner, logins } = rolesOf(uuid);
     return server.alone(uuid, signal, async (client) => {
@@ -126,7 +124,9 @@ export class Postgresql implements AddonProvider {
       await makeRole(client, owner);
       await makeLogin(client, owner, username, password);
       await limitConnections(client, logins, connectionsOf(plan));
-      return makeDatabase(client, server, owner);
+      const sortsAsUsual = await makeDatabase(client, server, owner);
+      const warnings = [sortsAsUsual ? null : OTHER_ORDER, await findShortage(client)];
+      return warnings.filter((warning) => warning !== null).join('. ') || null;
     });
   }
 
@@ -140,10 +140,18 @@ export class Postgresql implements AddonProvider {
   }
 
   async changePlan({ uuid, plan }: { uuid: AddonId; plan: string }, signal: AbortSignal) {
-    await this.#server().alone(uuid, signal, (client) =>
-      limitConnections(client, rolesOf(uuid).logins, connectionsOf(plan)),
-    );
-    return { config: null, message: null };
+    return this.#server().alone(uuid, signal, async (client) => {
+      await limitConnections(client, rolesOf(uuid).logins, connectionsOf(plan));
+      return { config: null, message: await findShortage(client) };
+    });
+  }
+
+  connections(uuid: AddonId, signal: AbortSignal): Promise<ConnectionsResource> {
+    return this.#server().with(signal, (client) => listConnections(client, rolesOf(uuid).logins));
+  }
+
+  endConnections(uuid: AddonId, ending: ConnectionEnding, signal: AbortSignal): Promise<readonly number[]> {
+    return this.#server().with(signal, (client) => endConnections(client, rolesOf(uuid).logins, ending));
   }
 
   async deprovision({ uuid }: { uuid: AddonId }, signal: AbortSignal): Promise<void> {
@@ -260,8 +268,4 @@ function mustUrl(text: string | undefined): URL {
   throw new PlatformError('unavailable', 'The database has no URL yet', {
     hint: 'Try again when `addons:info` shows it as provisioned',
   });
-}
-
-function connectionsOf(plan: string): number {
-  return (PLANS.find(({ name }) => name === plan) ?? PLANS[0]).connections;
 }

@@ -1,6 +1,16 @@
+import { z } from 'zod';
 import { get, json, post, put } from '../endpoint.ts';
 import type { AddonResource } from '../addons/addon.ts';
+import type { ConnectionsResource, EndedConnectionsResource } from '../addons/connection.ts';
 import type { Counts } from '../../databases/data-counts.ts';
+
+const kill = z.object({
+  pid: z
+    .int()
+    .min(1)
+    .max(2 ** 31 - 1),
+  force: z.boolean().nullish(),
+});
 
 /** Kith extensions for the add-ons of built-in providers. */
 export const addonDataEndpoints = {
@@ -22,6 +32,25 @@ export const addonDataEndpoints = {
     needs: 'user',
     isProtected: true,
     result: json<Counts>(),
+  }),
+  connections: get('/kith/addons/:addon/connections', {
+    title: "List an add-on's connections",
+    needs: 'user',
+    isProtected: true,
+    result: json<ConnectionsResource>(),
+  }),
+  kill: post('/kith/addons/:addon/actions/kill', {
+    title: "Cancel a connection's statement, or with force, close the connection",
+    needs: 'user',
+    status: 200,
+    body: kill,
+    result: json<EndedConnectionsResource>(),
+  }),
+  killAll: post('/kith/addons/:addon/actions/killall', {
+    title: "Close all of an add-on's connections",
+    needs: 'user',
+    status: 200,
+    result: json<EndedConnectionsResource>(),
   }),
   /** PostgreSQL also takes a script from `pg_restore --single-transaction`, which older servers can read. */
   replace: put('/kith/addons/:addon/data', {

@@ -1,0 +1,16 @@
+import { findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
+import { defineCommand } from '../lib/line/command.ts';
+
+export default defineCommand({
+  ofApp: true,
+  args: { addon: { is: 'optional', summary: 'add-on name or attachment name' } },
+  details:
+    'Open transactions are rolled back, and a running dump or restore of this add-on fails. Other add-ons keep their connections.',
+  async run(context) {
+    const { api, screen, args } = context;
+    const addon = await findDatabase(api, POSTGRESQL, args.addon, () => context.app());
+    await screen.finalStep(`Closing all connections of ${screen.paintErr.cyan(addon.name)}`, () =>
+      api.post(`/kith/addons/${addon.id}/actions/killall`),
+    );
+  },
+});
