@@ -67,6 +67,18 @@ export function clusterStep(remedy: ClusterRemedy): Step | null {
         effect: 'This schedule stops. Add one with another target on the page Data.',
         run: () => api.delete(`/kith/backup-schedules/${remedy.schedule}`),
       };
+    case 'update_server':
+      return {
+        label: 'Update the server',
+        outcome: STARTED,
+        effect: 'The server restarts with its data. Open connections break, so apps must reconnect.',
+        run: () =>
+          api.post(
+            `/kith/providers/${remedy.service}/actions/set-up`,
+            { app: remedy.server, steps: ['deploy'] },
+            WHILE_COPYING,
+          ),
+      };
     case 'test_channel':
       return {
         label: 'Send a test',

@@ -207,6 +207,7 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   database_problem: { app, host, title, topic, why },
   database_no_witness: { host, title, topic, why, hosts: [host] },
   database_scripts_unsafe: { app, provider },
+  database_scripts_old: { app, provider: 'kith-postgresql' },
   recovery_unfinished: { app, volume, command, names: [name] },
   addon_not_stored: { app, id, name, why },
   history_incomplete: { app, id, why },

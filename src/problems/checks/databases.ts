@@ -4,6 +4,7 @@ import { mayReturnUnaided, planSwitch } from '../../api/servers/plan-switch.ts';
 import { isScaledToZero } from '../../api/servers/server-status.ts';
 import type { WatchedServer } from '../../api/servers/watched-servers.ts';
 import { hostCount } from '../../api/survival/live-copy.ts';
+import { lacksTls } from '../../databases/setup/older-scripts.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { View } from '../../ledger/view.ts';
@@ -51,8 +52,9 @@ function* flawsOf(server: WatchedServer): Generator<Problem> {
     yield problem('database_damaged', { ...named(server), copy, why: primary.problem, whole });
   }
   // An update restarts the server, so an admin chooses the time.
-  if (LOSSY_SCRIPTS.test(currentSlug(server.app)?.commit ?? ''))
-    yield problem('database_scripts_unsafe', named(server));
+  const scripts = currentSlug(server.app)?.commit ?? '';
+  if (lacksTls(scripts)) yield problem('database_scripts_old', named(server));
+  if (LOSSY_SCRIPTS.test(scripts)) yield problem('database_scripts_unsafe', named(server));
 }
 
 /** A restart, a switch or a deliberate stop is not an error, because scripts rely on the exit status of `doctor`. */

@@ -132,6 +132,15 @@ export const DATABASE_KINDS = {
       hint: `Update it with \`kith providers:run ${provider}${app === provider ? '' : ` --app ${app}`}\`, which restarts it and keeps those writes`,
     }),
   },
+  database_scripts_old: {
+    subject: 'app',
+    severity: 'warning',
+    describe: ({ app, provider }: Given<'app' | 'provider'>) => ({
+      what: `The PostgreSQL server "${app}" has older scripts, which offer no TLS and can let one app take all connections`,
+      hint: `Update it with \`kith providers:run ${provider}${app === provider ? '' : ` --app ${app}`}\`, which restarts it`,
+      remedy: { type: 'update_server', service: provider, server: app },
+    }),
+  },
   recovery_unfinished: {
     subject: 'app',
     severity: 'error',
