@@ -1,5 +1,5 @@
 // Finds what a command runs, through scripts, tasks and shell files. It reads words and runs nothing, so it may find too much.
-const { basename, join } = require('node:path');
+const { basename, join, relative } = require('node:path');
 const { denoConfigOf, isFolder, manifestOf, membersOf, scriptsOf, textOf } = require('./projects.cjs');
 
 const RUNNER = /^(npm|yarn|pnpm|bun|deno|--run|run-[sp]|npm-run-all2?|concurrently|turbo|lerna|nx)$/;
@@ -7,6 +7,8 @@ const IN_MEMBERS = /^(-w|-ws|-r|-F|-f|--filter|--recursive|(--)?workspaces?|turb
 const IN_FOLDER = /^(--prefix|--cwd|--dir|-C)$/;
 /** Programs that never run their arguments. */
 const INERT = /^(echo|printf|rm|cp|mv|mkdir|touch|test|\[+|which)$/;
+/** The workspace's root, as a path from the app's folder. */
+const ROOT = join(relative('.', process.env.KITH_NODE_WORKSPACE || '.'));
 
 /**
  * The simple commands, in order.
@@ -38,7 +40,7 @@ function stepsOf(command, start = '.', seen = new Set()) {
 /** Where `cd` leads. A computed folder, such as "$(dirname "$0")/..", is usually the current one. */
 function folderAfter(target, dir) {
   const inApp = target.replace(/^(\/app|~|\$HOME|\$\{HOME\})(?=\/|$)/, '.');
-  if (inApp !== target) return join(inApp);
+  if (inApp !== target) return join(target.startsWith('/') ? ROOT : '.', inApp);
   return target.includes('$') ? dir : join(dir, target);
 }
 
@@ -61,18 +63,20 @@ function matches(pattern, name) {
   return /\w.*\*$/.test(pattern) ? name.startsWith(pattern.replace(/\*+$/, '')) : pattern === name;
 }
 
-/** Where a runner looks for scripts. */
+/** Where a runner looks for scripts and programs. */
 function foldersOf(words, dir) {
   const folder = words.find((_, at) => IN_FOLDER.test(words[at - 1] ?? ''));
   if (folder !== undefined && isFolder(join(dir, folder))) return [join(dir, folder)];
   if (!words.some((word) => IN_MEMBERS.test(word))) return [dir];
-  const members = membersOf(dir);
+  // A runner that starts in one package also finds the others.
+  const root = membersOf(dir).length > 0 ? dir : ROOT;
+  const members = membersOf(root);
   const named = members.filter((member) =>
     [member, basename(member), manifestOf(member).name, denoConfigOf(member).name].some((name) =>
       words.includes(name),
     ),
   );
-  return named.length > 0 ? named : [dir, ...members];
+  return named.length > 0 ? named : [...new Set([dir, root, ...members])];
 }
 
 function shellFiles(words, dir) {
@@ -82,4 +86,4 @@ function shellFiles(words, dir) {
     .filter(({ word, command }) => word.endsWith('.sh') || /^#!.*\b(ba|da)?sh\b/.test(command));
 }
 
-module.exports = { stepsOf };
+module.exports = { foldersOf, stepsOf };

@@ -4,7 +4,7 @@ const { readdirSync } = require('node:fs');
 const { basename, join } = require('node:path');
 const { importsOf } = require('../../lib/scripts/imports.cjs');
 const { isFolder, manifestOf, readProcfile, textOf, upFrom } = require('../../lib/scripts/projects.cjs');
-const { stepsOf } = require('../../lib/scripts/steps.cjs');
+const { foldersOf, stepsOf } = require('../../lib/scripts/steps.cjs');
 
 function programsOf(name, dir) {
   const folder = upFrom(dir)
@@ -39,8 +39,14 @@ function modulesOf(words, dir) {
   ];
 }
 
+/** A command such as `pnpm --filter db exec prisma` runs a program of another package. */
 function toolsOf({ dir, words: written, calls }) {
   const words = written.flatMap((word) => word.split('=')).filter(Boolean);
+  const others = words.some((word) => /^(np[mx]|yarn|pnpm|bunx?)$/.test(word)) ? foldersOf(words, dir) : [];
+  return [...new Set([dir, ...others])].flatMap((folder) => toolsIn(folder, words, calls));
+}
+
+function toolsIn(dir, words, calls) {
   // `npm run serve` calls a script, even if a package has a program of that name.
   const used = words.filter((word, at) => at === 0 || !calls.includes(word));
   const programs = used.map((word) => word.replace(/^.*\.bin\//, ''));
