@@ -81,3 +81,7 @@ export async function liftOnlyFolder(dir: string, folder: string | null = null):
 export async function bufferingWish(dir: string): Promise<{ readonly wantsBuffering?: true }> {
   return (await readAppFile(dir, '.kith/buffering')) === null ? {} : { wantsBuffering: true };
 }
+
+export async function routerMark(dir: string): Promise<{ readonly knowsRouter?: true }> {
+  return (await readAppFile(dir, '.profile.d/nodejs-router.sh')) === null ? {} : { knowsRouter: true };
+}

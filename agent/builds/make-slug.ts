@@ -17,7 +17,7 @@ import { visibleText } from '../../src/text/visible-text.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { BuildRequest } from '../../src/interfaces/builds.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
-import { bufferingWish, readAppFile } from './app-tree.ts';
+import { bufferingWish, readAppFile, routerMark } from './app-tree.ts';
 import type { BuildEngine } from './sandbox/build-engine.ts';
 import { stackOf } from './build-stack.ts';
 import type { BuildpackStore } from './buildpacks/buildpack-store.ts';
@@ -137,6 +137,7 @@ export async function makeSlug(
       ...place.env,
       ...(isOlderApp(parts.localPeer.view(), app) && { KITH_OLDER_APP: '1' }),
       ...(!haveUpgraded(parts.localPeer.peers(), FORMAT_WITH_BUFFERING) && { KITH_OLDER_ROUTERS: '1' }),
+      ...(keepsScheme(app) && { KITH_KEEPS_SCHEME: '1' }),
       SOURCE_VERSION: request.version ?? '',
       REQUEST_ID: request.request ?? request.build,
     },
@@ -173,9 +174,16 @@ export async function makeSlug(
     ...scheduleOf(appJson, print),
     ...checksIn(appJson, print),
     ...(await bufferingWish(place.appDir)),
+    ...(await routerMark(place.appDir)),
     ...(below.length === 0 ? {} : { layers: below }),
   };
   return { ref, buildpacks: compiled.buildpacks };
+}
+
+/** An app that has only ever run without the router's headers may rely on its framework's guess of the scheme. */
+function keepsScheme({ releases }: App): boolean {
+  const slugs = [...releases.values()].flatMap(({ slug }) => slug ?? []);
+  return slugs.length > 0 && slugs.every(({ knowsRouter }) => knowsRouter !== true);
 }
 
 function servedAs({ current, releases, formation }: App): string | null {

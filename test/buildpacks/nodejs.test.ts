@@ -181,3 +181,34 @@ test('lets @types/node prevent pruning only for an older app', { timeout: NODE_M
   peer.localPeer.setConfig(app.id, { KITH_PRUNE: 'true' });
   expect(await isKept()).toBe(false);
 });
+
+test(
+  "keeps Next.js's cache between builds, and tells only a new SvelteKit app about the router",
+  { timeout: NODE_MS },
+  async () => {
+    await using peer = await openBuildPeer();
+    const files: Files = {
+      'package.json': json({
+        scripts: { start: 'node x', build: 'sh build.sh' },
+        dependencies: { '@sveltejs/adapter-node': 'file:./adapter' },
+      }),
+      'adapter/package.json': json({ name: '@sveltejs/adapter-node', version: '1.0.0' }),
+      'build.sh': 'ls .next/cache >found; mkdir -p .next/cache/turbopack .next/cache/fetch-cache',
+    };
+    const app = peer.localPeer.createApp('fresh');
+    await peer.build(app, files);
+    await peer.build(app, files);
+    const root = await peer.slug(app);
+    expect(await readFile(join(root, 'found'), 'utf8')).toBe('turbopack\n');
+    expect(await readdir(join(root, '.next/cache'))).toEqual(['fetch-cache']);
+    const [file, args, { cwd, env }] = inDyno(root, 'echo $PROTOCOL_HEADER $HOST_HEADER', {
+      HOST_HEADER: 'mine',
+    });
+    expect((await promisify(execFile)(file, args, { cwd, env })).stdout).toBe('x-forwarded-proto mine\n');
+
+    const older = peer.localPeer.createApp('older');
+    await peer.build(older, { Procfile: 'worker: true\n' });
+    expect((await peer.build(older, files)).output).toContain('set the config var PROTOCOL_HEADER');
+    expect(await readdir(join(await peer.slug(older), '.profile.d'))).toEqual(['nodejs.sh']);
+  },
+);

@@ -251,3 +251,46 @@ test("orders the tasks that Turborepo runs before an app's build", async () => {
   const lines = await plan('turbo-tasks.cjs', { plan: json({ tasks }) }, 'plan', 'web');
   expect(lines.join().replaceAll('\t', ' ')).toBe('styles ui,generate db,build ui');
 });
+
+test.for([
+  ['npm run migrate --workspace db', 'knex'],
+  ['pnpm --filter db exec knex migrate:latest', 'knex'],
+  ['yarn workspace db knex migrate:latest', 'knex'],
+  ['pnpm -w run setup', 'knex'],
+  ['cd /app/packages/db && npm run migrate', 'knex'],
+  ['npm run seed --workspace db', ''],
+])('for `%s` in one package of a workspace, keeps "%s"', async ([command = '', expected]) => {
+  await using dir = await tempDir();
+  await writeFiles(dir.path, {
+    ...scripts({ setup: 'pnpm -r migrate' }, { workspaces: ['packages/*'] }),
+    'packages/web/package.json': '{}',
+    'packages/db/package.json': json({
+      scripts: { migrate: 'knex migrate:latest', seed: 'node seed.js' },
+      devDependencies: { knex: '3' },
+    }),
+  });
+  const { stdout } = await promisify(execFile)(process.execPath, [join(LIB, 'kept-tools.cjs'), command], {
+    cwd: join(dir.path, 'packages/web'),
+    env: { KITH_NODE_WORKSPACE: dir.path },
+  });
+  expect(stdout.trim()).toBe(expected);
+});
+
+test.for<[string, Files, RegExp]>([
+  ['@sveltejs/adapter-auto', { 'vite.config.js': "{ envPrefix: 'MY_' }" }, /^default\tPROTOCOL_HEADER/],
+  [
+    '@sveltejs/adapter-node',
+    { 'svelte.config.js': "adapter: node({ envPrefix: 'MY_' })" },
+    /\tMY_PROTOCOL_HEADER/,
+  ],
+  ['@astrojs/node', {}, /^warn.*allowedDomains/],
+  ['@astrojs/node', { 'astro.config.ts': 'allowedDomains: [{}]' }, /^$/],
+  ['@astrojs/node', { 'node_modules/astro/package.json': json({ version: '5.9.0' }) }, /^$/],
+  ['@react-router/serve', {}, /^warn.*allowedActionOrigins/],
+])('prepares %s with %j for the router', async ([name, files, expected]) => {
+  const lines = await plan('plan-router.cjs', {
+    ...scripts({}, { dependencies: { [name]: '*' } }),
+    ...files,
+  });
+  expect(lines.join('\n')).toMatch(expected);
+});

@@ -60,6 +60,7 @@ export const slug: z.ZodType<SlugRef> = z.object({
   origin: imageOrigin.exactOptional(),
   upload: name.exactOptional(),
   images: z.record(processType, image).exactOptional(),
+  knowsRouter: z.literal(true).exactOptional(),
   wantsBuffering: z.literal(true).exactOptional(),
   jobs: z.array(jobSpec).exactOptional(),
   source: blob.nullable(),

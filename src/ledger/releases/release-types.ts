@@ -31,6 +31,8 @@ export type SlugRef = {
   readonly imageChecks?: Readonly<Record<string, HealthCheck>>;
   /** A buildpack has made `on` the default of the routing rule `buffering`. */
   readonly wantsBuffering?: true;
+  /** A buildpack has told the framework to read the router's headers, so later builds may do so too. */
+  readonly knowsRouter?: true;
   /** The `cron` entries of app.json. */
   readonly jobs?: readonly JobSpec[];
   /** For an uploaded slug, the API id assigned before the upload. A slug built by Kith derives its API id from `id`. */
