@@ -3,7 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { AgentProcess } from './lib/agent-process.ts';
+import { kith, must } from './lib/kith.ts';
 import { appNames, needsDocker, tryApp } from './lib/try-app.ts';
+import { FORM_DOMAIN } from './lib/try-form.ts';
 
 /**
  * `npm run apps` pushes every app in `test/apps` to a temporary agent and checks that it responds. `npm run apps --
@@ -42,6 +44,7 @@ process.stdout.write(`Runtime ${agent.ready.runtime}: ${agent.ready.isolation}\n
 let failed = 0;
 let skipped = 0;
 try {
+  must(await kith(agent.dir, ['certs:cluster:add', FORM_DOMAIN]));
   for (const name of names) {
     if (needsDocker(name) && agent.ready.runtime !== 'docker') {
       skipped += 1;

@@ -5,6 +5,7 @@ import { ROOT, type AgentProcess } from './agent-process.ts';
 import { appRequest } from './app-request.ts';
 import { kith, must, run } from './kith.ts';
 import { commitAll, push } from './sample-app.ts';
+import { FORM_DOMAIN, tryForm } from './try-form.ts';
 
 /** The result of deploying an app from `test/apps`. `lines` holds the build output, plus the app's log on failure. */
 export type Tried = {
@@ -61,7 +62,8 @@ export async function tryApp(
   await commitAll(source, 'Hello');
   must(await kith(agent.dir, ['apps:create', app, '--no-remote'], { cwd: '/' }));
   try {
-    must(await kith(agent.dir, ['config:set', ...NO_TELEMETRY, ...config, '-a', app], { cwd: '/' }));
+    const vars = [...NO_TELEMETRY, `FORM_HOST=${formHost(agent, app)}`, ...config];
+    must(await kith(agent.dir, ['config:set', ...vars, '-a', app], { cwd: '/' }));
     const lines: string[] = [];
     const began = performance.now();
     const refused = await push(source, agent, app, (line) => lines.push(line)).then(
@@ -78,7 +80,7 @@ export async function tryApp(
   }
 }
 
-/** Checks the home page and the scripts and styles that it links to. Returns the first problem, or null. */
+/** Checks the home page and the scripts, styles and form that it links to. Returns the first problem, or null. */
 async function faultOf(agent: AgentProcess, app: string, text: string): Promise<string | null> {
   const deadline = performance.now() + ANSWER_MS;
   let page = await appRequest(agent.ready.http, app);
@@ -94,5 +96,9 @@ async function faultOf(agent: AgentProcess, app: string, text: string): Promise<
     const { status } = await appRequest(agent.ready.http, app, pathname);
     if (status !== 200) return `the page needs ${pathname}, which returned ${status}`;
   }
-  return null;
+  return page.body.includes('href="/form"') ? await tryForm(formHost(agent, app)) : null;
+}
+
+function formHost(agent: AgentProcess, app: string): string {
+  return `${app}.${FORM_DOMAIN}:${new URL(agent.ready.http).port}`;
 }

@@ -1,3 +1,3 @@
 export default function Home() {
-  return <h1>Hello from next</h1>;
+  return <h1>Hello from next <a href="/form">Form</a></h1>;
 }

@@ -1,3 +1,4 @@
 class PagesController < ActionController::Base
   def home; end
+  def form; end
 end

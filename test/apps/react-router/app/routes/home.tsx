@@ -1,3 +1,3 @@
 export default function Home() {
-  return <h1>Hello from react-router</h1>;
+  return <h1>Hello from react-router <a href="/form">Form</a></h1>;
 }

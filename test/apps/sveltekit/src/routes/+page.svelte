@@ -1,1 +1,1 @@
-<h1>Hello from sveltekit</h1>
+<h1>Hello from sveltekit <a href="/form">Form</a></h1>

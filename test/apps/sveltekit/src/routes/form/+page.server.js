@@ -1,0 +1,3 @@
+export const actions = {
+  default: async ({ request }) => ({ answer: `Saved ${(await request.formData()).get('note')}` }),
+};
