@@ -21,6 +21,10 @@ export default defineCommand({
     ...REPLICATE_FLAGS,
     'no-start': { kind: 'boolean', summary: 'set up the apps without starting them' },
     'split-volumes': { kind: 'boolean', summary: 'give services that share a volume one each' },
+    'missing-as-volumes': {
+      kind: 'boolean',
+      summary: 'make a volume of each writable folder that no host has',
+    },
     'copy-limit': { value: 'MIB', summary: `largest folder to copy (default: ${COPY_MIB_DEFAULT})` },
     recopy: { kind: 'list', value: 'FOLDER', summary: "replace the files in this mounted folder's volume" },
     detach: { kind: 'boolean', short: 'd', summary: 'no effect: services always run in the background' },
@@ -45,6 +49,7 @@ export default defineCommand({
       replicates: flags.replicate,
       staysStopped: flags['no-start'],
       splitsVolumes: flags['split-volumes'],
+      replacesMissing: flags['missing-as-volumes'],
       copyMiBMax: parseCount('copy-limit', flags['copy-limit'], COPY_MIB_DEFAULT),
       recopied: flags.recopy,
     };

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { runCli } from '../../cli/lib/line/run-cli.ts';
 import type { ContainerResource } from '../../src/api/dynos/container.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
@@ -150,4 +150,19 @@ test('with an older agent, a project starts without its extra_hosts', async () =
   runAgentOf(12);
   const { has } = await up(`${NET}, extra_hosts: ["pc:host-gateway"]`, { flags: ['--allow=all'] });
   expect([has, await extraHosts()]).toEqual([['capability'], null]);
+});
+
+const OWN_DATA = `${NET}, volumes: ['/srv/no-such-app:/data']`;
+
+test.for([
+  ['the offer is refused', 'missing', OWN_DATA, 'n'],
+  ['its disk is not mounted', 'unmounted', OWN_DATA, 'y'],
+  ['it is only read', 'missing', "volumes: ['/srv/no-such-app:/data:ro']", 'y'],
+  ['x-kith asks for the folder', 'missing', `${OWN_DATA}, x-kith: { folders: { /data: true } }`, 'y'],
+] as const)('a missing folder stops the run if %s', async ([, state, keys, answer]) => {
+  vi.spyOn(api.localPeer, 'checkFolder').mockResolvedValue({ state });
+  const { said, asked } = await up(keys, { answer, flags: ['--allow=all'] });
+  expect(said).toContain('Mount or create');
+  expect(asked).toBe(answer === 'n');
+  expect((await api.call('GET', '/apps')).body).toEqual([]);
 });

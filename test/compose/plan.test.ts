@@ -198,7 +198,7 @@ test('translates limits, checks, devices and mounted files', async () => {
 
 test('reports every key that it does not use, at any depth', async () => {
   const keys =
-    'imag: a, x-mine: 1, x-kith: { typo: 1 }, deploy: { resources: { limits: { cpus: 1 } } }, ports: [{ target: 80, mode: host }], volumes: ["/:/host", "/var/run/docker.sock:/s"]';
+    'imag: a, x-mine: 1, x-kith: { typo: 1 }, deploy: { resources: { limits: { cpus: 1 } } }, ports: [{ target: 80, mode: other }], volumes: ["/:/host", "/var/run/docker.sock:/s"]';
   const { notes, services } = await plan(one(keys));
   expect(services[0]?.volumes).toEqual([]);
   expect(notes.map(({ at }) => at.replace('services.web.', ''))).toEqual([

@@ -69,3 +69,8 @@ test("lists a host's port that the URL replaces", async () => {
   const { notes } = await plan(file, {}, { isLegacy: false });
   expect(notes.map(({ text }) => text)).toEqual(["The app's URL takes the place of port 8081 on the hosts"]);
 });
+
+test.each(['host', 'ingress'])('accepts the mode %s without a note', async (mode) => {
+  const { notes } = await plan(`services: { a: { image: box, ports: [{ target: 80, mode: ${mode} }] } }`);
+  expect(notes).toEqual([]);
+});

@@ -84,3 +84,14 @@ test('a mount that arrives later reaches the dyno, which stops without it', { ta
     .poll(async () => JSON.stringify(await birch.tryKith(['ps', '-a', 'cinema'])), WAIT)
     .toContain('it is not mounted');
 });
+
+test('a folder that no host has can become a volume, which later runs keep', async () => {
+  const [project, data] = [{ cwd: join(cluster.dir, 'diary') }, join(cluster.dir, 'diary-data')];
+  const diary = { image: await registry.push('diary', webImage('diary')), volumes: [`${data}:/data`] };
+  writeFiles(project.cwd, { 'compose.yaml': JSON.stringify({ services: { diary } }) });
+  await ash.kith([...UP, '--no-start', '--missing-as-volumes'], project);
+  expect(await ash.call('/kith/apps/diary/volumes')).toMatchObject([{ mount: { path: '/data' } }]);
+  expect(existsSync(data)).toBe(false);
+  const { services } = await ash.json<RunReport>([...UP, '--no-start'], project);
+  expect(services.flatMap(({ changes }) => changes)).toEqual([]);
+});

@@ -4,6 +4,7 @@ import type { Context } from '../line/context.ts';
 import type { FlagSpecs } from '../line/specs.ts';
 import { mustKnowPrivileges } from '../dynos/privilege-settings.ts';
 import { readEarlierConsent } from './apply/earlier-consent.ts';
+import { findMissingFolders, type MissingFolder } from './missing-folders.ts';
 import type { PlanOptions } from './plan/plan-project.ts';
 import type { Plan, Wish } from './plan/plan-types.ts';
 
@@ -24,6 +25,8 @@ export type ConsentOptions = {
   readonly answered?: Plan;
   /** The caller stops without consent. */
   readonly isRequired?: boolean;
+  /** Makes a volume of each folder that no host has, without a question. */
+  readonly replacesMissing?: boolean;
 };
 
 /** Plans a project with what earlier runs and `--allow` have granted. If it wants more, asks an admin at a terminal. */
@@ -31,7 +34,13 @@ export async function planWithConsent(
   context: Context,
   project: string,
   planWith: (consent: Consent) => Plan,
-  { allow: kinds = [], answered, isRequired = false, neverAsks = false }: ConsentOptions,
+  {
+    allow: kinds = [],
+    answered,
+    isRequired = false,
+    neverAsks = false,
+    replacesMissing = false,
+  }: ConsentOptions,
 ): Promise<Plan> {
   const { api, screen, world } = context;
   if (answered !== undefined) return planAgain(answered, planWith);
@@ -45,19 +54,33 @@ export async function planWithConsent(
   if (earlier === null) return planWith({});
   const { isLegacy, knowsExtraHosts, isGranted, isDeclined } = earlier;
   const isNew = (wish: Wish): boolean => !isGranted(wish);
-  const plan = planWith({
-    isLegacy,
-    knowsExtraHosts,
-    allows: (wish) => kinds.includes(wish.kind) || isGranted(wish),
-  });
-  if (plan.granted.some(isNew)) await mustBeAbleToGrant(context);
+  const isRemote = world.remoteUser !== undefined;
+  const isAttended = world.stdin.isTTY === true && world.stderr.isTTY === true && !screen.isJson;
+  const mayAsk = isRemote || (isAttended && !neverAsks);
+  /** A folder becomes a volume by being declined, which later runs remember. */
+  const withVolumes = async (first: Plan, allows: (wish: Wish) => boolean): Promise<Plan> => {
+    const missing = isRequired ? [] : await findMissingFolders(api, first.granted.filter(isNew));
+    const offered = missing.filter(({ wishes }) => !replacesMissing && !wishes.some(isDeclined));
+    const isAccepted = offered.length === 0 || (mayAsk && (await offerVolumes(context, offered)));
+    const declined = missing
+      .filter((each) => isAccepted || !offered.includes(each))
+      .flatMap(({ wishes }) => wishes);
+    if (declined.length === 0) return first;
+    const keys = new Set(declined.map(({ key }) => key));
+    return {
+      ...planWith({ isLegacy, knowsExtraHosts, allows: (wish) => allows(wish) && !keys.has(wish.key) }),
+      declined,
+    };
+  };
+  const isAllowed = (wish: Wish): boolean => kinds.includes(wish.kind) || isGranted(wish);
+  const allowed = planWith({ isLegacy, knowsExtraHosts, allows: isAllowed });
+  if (allowed.granted.some(isNew)) await mustBeAbleToGrant(context);
+  const plan = await withVolumes(allowed, isAllowed);
   printWishes(context, 'Allowed by --allow:', plan.granted.filter(isNew));
   const open = plan.wishes.filter((wish) => isNew(wish) && !kinds.includes(wish.kind));
-  const isRemote = world.remoteUser !== undefined;
   // A remote user has no --allow with which to take back an earlier no.
   if (isLegacy || open.every((wish) => !isRemote && isDeclined(wish))) return plan;
-  const isAttended = world.stdin.isTTY === true && world.stderr.isTTY === true && !screen.isJson;
-  if (!isRemote && (!isAttended || neverAsks || kinds.length > 0 || !(await isAdmin(context)))) {
+  if (!isRemote && (!mayAsk || kinds.length > 0 || !(await isAdmin(context)))) {
     const wanted = KINDS.filter((kind) => kinds.includes(kind) || open.some((wish) => wish.kind === kind));
     printWishes(context, `Not granted. An admin can add --allow ${wanted.join(',')}:`, open);
     return plan;
@@ -67,7 +90,23 @@ export async function planWithConsent(
   if (!(await askForConsent(context, project, asked, isRequired)))
     return { ...plan, declined: [...open, ...asked] };
   await mustKnowPrivileges(api);
-  return full;
+  return withVolumes(full, () => true);
+}
+
+function offerVolumes({ world, screen }: Context, folders: readonly MissingFolder[]): Promise<boolean> {
+  const advice =
+    'A volume can have backups and a live copy. If a disk or share belongs at such a path, mount it first.';
+  if (world.remoteUser !== undefined) {
+    const wishes = folders.flatMap(({ path, wishes: own }) => {
+      const text = `keep ${path} in a new volume, because no running host has that folder`;
+      return own.map(({ service }) => ({ service, text, equals_root: false }));
+    });
+    return world.remoteUser.ask({ type: 'consent', wishes, cautions: [advice], required: true });
+  }
+  screen.note('No running host has these folders:');
+  for (const { path } of folders) screen.note(`  ${path}`);
+  screen.note(advice);
+  return askYesOrNo(world, 'Make each of them a volume? Otherwise nothing is changed.');
 }
 
 function askForConsent(

@@ -23,7 +23,7 @@ import {
 
 export type ProjectOptions = ProjectChoice &
   UpOptions &
-  Pick<ConsentOptions, 'allow'> &
+  Pick<ConsentOptions, 'allow' | 'replacesMissing'> &
   Pick<PlanOptions, 'services' | 'profiles'> & { readonly replicates?: boolean };
 
 type Compared = {
@@ -74,11 +74,12 @@ export async function previewProject(context: Context, options: ProjectOptions):
 /** @param answered an earlier plan of this run, whose notes are printed and whose consent applies again */
 async function compareProject(context: Context, options: ProjectOptions, answered?: Plan): Promise<Compared> {
   const { screen, world } = context;
-  const { services = [], profiles = [], allow = [], isDryRun = false } = options;
+  const { services = [], profiles = [], allow = [], isDryRun = false, replacesMissing = false } = options;
   const found = findProject(world, options);
   const planOf = (files: ProjectFiles, earlier?: Plan): Promise<Plan> =>
     planWithConsent(context, found.name, (consent) => planFiles(files, { ...consent, services, profiles }), {
       allow,
+      replacesMissing,
       neverAsks: isDryRun,
       ...(earlier && { answered: earlier }),
     });

@@ -53,7 +53,7 @@ export async function withHostFolders(
   if (survey.problems.size === 0) return done;
   const problems = [...survey.problems].join('; ');
   const hint =
-    'Mount or create each folder on its host, or choose another host with --peer. A single file must exist on this computer. For a volume instead, a Compose file can set x-kith.folders to {/PATH/IN/CONTAINER: false}';
+    'Mount or create each folder on its host, or choose another host with --peer. A single file must exist on this computer. For a volume instead, a Compose file can set x-kith.folders to {/PATH/IN/CONTAINER: false}. `kith compose:up --missing-as-volumes` does that for each writable folder that no host has';
   if (options.isDryRun !== true) throw new CliError(`${problems}. Nothing was changed`, { hint });
   context.screen.warn(`${problems}. ${hint}`);
   return done;

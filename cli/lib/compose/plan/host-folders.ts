@@ -31,7 +31,9 @@ export function planFolders(
       const key = `folder ${name}${readonly ? ':ro' : ''}`;
       const text = `${readonly ? 'read' : 'read and write'} the host's folder ${name}`;
       const privilege = { kind: 'folder', name, path, readonly } as const;
-      if (!planning.ask({ service, kind: 'folders', key, text, equalsRoot: false, privilege })) return [];
+      const mayBeVolume = choiceOf(item, field) === null;
+      if (!planning.ask({ service, kind: 'folders', key, text, equalsRoot: false, privilege, mayBeVolume }))
+        return [];
       // Kith neither creates nor relabels a host folder.
       for (const option of ['type', 'source', 'z', 'Z', 'cached', 'delegated', 'consistent', 'consistency'])
         item.get(option);

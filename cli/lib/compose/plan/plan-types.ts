@@ -35,6 +35,8 @@ export type Wish = {
   /** Continues "The service wants to". */
   readonly text: string;
   readonly equalsRoot: boolean;
+  /** A folder that only its absolute path asks for, and not `x-kith.folders`. */
+  readonly mayBeVolume?: boolean;
   /** The hosts' ports, for the kind `ports`. */
   readonly range?: PortRange;
   /** What the wish becomes. An earlier consent then lasts only while the app has this privilege. */

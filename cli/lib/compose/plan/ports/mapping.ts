@@ -22,6 +22,8 @@ export type Port = Mapping & { readonly number: number };
 export function readMapping(field: Field): Mapping {
   // A port's name is only a label.
   field.get('name');
+  // Only Swarm tells these modes apart.
+  if (['host', 'ingress'].some((mode) => field.map()['mode'] === mode)) field.get('mode');
   const target = field.get('target').mustText();
   const [first = 0, last = first] = target.split('-').map(Number);
   if (!/^[\d-]+$/.test(target) || first < 1 || last < first || last > 65_535)
