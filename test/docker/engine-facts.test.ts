@@ -1,5 +1,10 @@
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { imageFolderOf } from '../../agent/lib/docker/image-folder.ts';
+import { lxcObstacle } from '../../agent/lib/docker/lxc-obstacle.ts';
 import { cannotRunDynos, remapsUsers, setupOf } from '../../agent/runtimes/docker/engine-facts.ts';
+import { writeFiles } from '../compose/folder.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
 
 const PLAIN = { ID: 'a', ServerVersion: '20.10.24', SecurityOptions: ['name=seccomp,profile=default'] };
 const REMAPPED = { ...PLAIN, SecurityOptions: [...PLAIN.SecurityOptions, 'name=userns'] };
@@ -18,4 +23,31 @@ test('names userns-remap in the error and its hint', () => {
     message: 'Cannot run dynos with Docker 20.10.24 with userns-remap: refused',
     hint: expect.stringContaining('remove "userns-remap"'),
   });
+});
+
+test("finds images in containerd's folder if the system's containerd stores them", async () => {
+  await using dir = await tempDir();
+  writeFiles(dir.path, {
+    moved: "version = 3\nroot = '/mnt/ssd'\n",
+    usual: '#root = "/a"\n[plugins.b]\n  root = "/b"\n',
+  });
+  const classic = {
+    DockerRootDir: '/mnt/docker',
+    Containerd: { Address: '/run/containerd/containerd.sock' },
+  };
+  const store = { ...classic, DriverStatus: [['driver-type', 'io.containerd.snapshotter.v1']] };
+  const own = { ...store, Containerd: { Address: '/var/run/docker/containerd/containerd.sock' } };
+  for (const facts of [classic, own]) expect(await imageFolderOf(facts)).toBe('/mnt/docker');
+  for (const name of ['usual', 'absent'])
+    expect(await imageFolderOf(store, join(dir.path, name))).toBe('/var/lib/containerd');
+  expect(await imageFolderOf(store, join(dir.path, 'moved'))).toBe('/mnt/ssd');
+});
+
+test('a missing br_netfilter is an obstacle only in LXC', async () => {
+  await using dir = await tempDir();
+  expect(await lxcObstacle(dir.path)).toBeNull();
+  writeFiles(dir.path, { 'run/systemd/container': 'lxc\n' });
+  expect(await lxcObstacle(dir.path)).toContain('modprobe br_netfilter');
+  writeFiles(dir.path, { 'proc/sys/net/bridge/bridge-nf-call-iptables': '1\n' });
+  expect(await lxcObstacle(dir.path)).toBeNull();
 });

@@ -7,6 +7,7 @@ import type { DockerFact } from '../../../src/facts.ts';
 import { DEFAULT_STACK } from '../../../src/stacks.ts';
 import { plainLine } from '../../../src/text/plain-text.ts';
 import { connectEngine, reasonOf } from '../../lib/docker/engine.ts';
+import { lxcObstacle } from '../../lib/docker/lxc-obstacle.ts';
 import { peerHash } from '../../runtimes/docker/labels.ts';
 import { BuildContainer } from '../../stack/build-container.ts';
 import { StackBuilder } from '../../stack/stack-builder.ts';
@@ -54,7 +55,9 @@ async function examine(
   failure: unknown,
 ): Promise<DockerFact> {
   if (config.runtime === 'process') return { state: 'off', detail: '' };
-  if (runtime === 'docker') return { state: 'usable', detail: '' };
+  // The runtime would find this only once it has a stack, which takes minutes to build.
+  const obstacle = await lxcObstacle();
+  if (runtime === 'docker' && obstacle === null) return { state: 'usable', detail: '' };
   try {
     await connectEngine();
   } catch (error) {
@@ -64,6 +67,7 @@ async function examine(
     const detail = `${reasonOf(error)}. It used Docker before. To stay with processes, set KITH_RUNTIME=process`;
     return { state: 'broken', detail: plainLine(detail, DETAIL_CHARS_MAX) };
   }
+  if (obstacle !== null) return { state: 'broken', detail: obstacle };
   if (failure === null) return { state: 'usable', detail: 'its dynos were started as processes' };
   const lacksImage = failure instanceof PlatformError && failure.code === 'not_found';
   return lacksImage && config.stackImage === DEFAULT_STACK.image

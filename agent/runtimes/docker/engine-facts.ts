@@ -1,14 +1,13 @@
 import { PlatformError } from '../../../src/errors.ts';
 import { reasonOf, within, type Engine } from '../../lib/docker/engine.ts';
+import type { StoreFacts } from '../../lib/docker/image-folder.ts';
 
 const ASK_MS_MAX = 15_000;
 
-type EngineFacts = {
+type EngineFacts = StoreFacts & {
   readonly ID?: string;
   readonly ServerVersion: string;
   readonly OperatingSystem?: string;
-  readonly DockerRootDir?: string;
-  readonly DriverStatus?: readonly (readonly string[])[] | null;
   readonly SecurityOptions?: readonly string[] | null;
 };
 
@@ -24,10 +23,6 @@ export function setupOf({ ID = '', ServerVersion, SecurityOptions }: EngineFacts
 /** Whether root in a container is an ordinary user on the host. */
 export function remapsUsers({ SecurityOptions }: EngineFacts): boolean {
   return hasOption(SecurityOptions, 'rootless') || hasOption(SecurityOptions, 'userns');
-}
-
-export function usesContainerdStore({ DriverStatus }: EngineFacts): boolean {
-  return DriverStatus?.some(([, value]) => value?.startsWith('io.containerd.snapshotter')) === true;
 }
 
 export function cannotRunDynos(facts: EngineFacts, cause: unknown): PlatformError {
