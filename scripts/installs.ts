@@ -11,7 +11,8 @@ import { buildHostImage, docker, hasImage, SystemdHost } from './installs/system
 import { must, run } from './lib/kith.ts';
 
 const DEBIAN = 'kith-test/debian';
-const PACKAGES = 'bubblewrap ca-certificates curl git iproute2 libatomic1 openssh-server procps restic';
+const PACKAGES =
+  'bubblewrap ca-certificates conntrack curl git iproute2 iptables libatomic1 nftables openssh-server procps restic';
 const BOOTSTRAP = readScript(import.meta.dirname, 'installs/bootstrap.sh', { DEBIAN });
 
 async function play(scenario: (lab: Lab) => Promise<void>): Promise<void> {

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { ClusterResource } from '../../src/api/hosts/cluster.ts';
 import { parseInvite } from '../../src/peer/invite-token.ts';
@@ -10,8 +10,9 @@ import { defineCommand, type CommandContext } from '../lib/line/command.ts';
 import type { World } from '../lib/line/world.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import { installHostPackages } from '../lib/service/host-packages.ts';
-import { DATA_DIR, PACKAGE_MARK, PROGRAM_DIR, SYSTEMD_MARK } from '../lib/service/paths.ts';
+import { DATA_DIR, PACKAGE_MARK, PORTS_MARK, PROGRAM_DIR, SYSTEMD_MARK } from '../lib/service/paths.ts';
 import { installProgram } from '../lib/service/program-files.ts';
+import { putFile } from '../lib/service/put-file.ts';
 import { hasPeer, moveData, mustBeMovable, mustBeUnused, ownData } from '../lib/service/service-data.ts';
 import {
   parseSettings,
@@ -21,7 +22,7 @@ import {
   type Settings,
 } from '../lib/service/settings.ts';
 import { logIn, sudoUser, type SudoUser } from '../lib/service/sudo-user.ts';
-import { arePortsFree, useStandardPorts } from '../lib/service/standard-ports.ts';
+import { arePortsFree, settleStandardPorts } from '../lib/service/standard-ports.ts';
 import { installUnit, isActive, mustManageService, startAgent } from '../lib/service/systemd.ts';
 import { prepareWelcome, printWelcome } from '../lib/service/welcome.ts';
 
@@ -43,18 +44,19 @@ export default defineCommand({
     const user = await sudoUser(world.env);
     const from = flags.from === undefined ? earlierData(user, screen) : resolve(world.cwd, flags.from);
     const isNew = from === null && !hasPeer(DATA_DIR);
-    const choosesPorts = isNew && ['http', 'https', 'web-ports'].every((key) => !(key in settings));
-    const areFree = choosesPorts && (await arePortsFree());
+    const namesPorts = ['http', 'https', 'web-ports'].some((key) => key in settings);
     // Kith would otherwise take the ports when their program restarts.
-    const yields: Settings = choosesPorts && !areFree && invite !== null ? { 'web-ports': 'off' } : {};
+    const yields = isNew && !namesPorts && invite !== null && !(await arePortsFree());
     const mustRestart = await install(
       from === DATA_DIR ? null : from,
-      { ...settings, ...yields },
+      { ...settings, ...(yields && { 'web-ports': 'off' }) },
       { screen, commands },
     );
-    const cluster = isBooted
-      ? await start({ mustRestart, invite, user, takesPorts: areFree && invite === null }, screen, world)
-      : null;
+    if (namesPorts || invite !== null) rmSync(PORTS_MARK, { force: true });
+    else if (isNew) putFile(PORTS_MARK, '');
+    const { cluster, arePortsTaken } = isBooted
+      ? await start({ mustRestart, invite, user }, screen, world)
+      : { cluster: null, arePortsTaken: false };
     const welcome =
       cluster &&
       (await prepareWelcome(localClient(world), cluster).catch((error: Error) => {
@@ -66,8 +68,9 @@ export default defineCommand({
     if (cluster === null)
       return screen.line('systemd is not running. The agent will start when this system boots');
     screen.line(`${cluster.self.name} is ready. Its settings are in ${settingsFile(DATA_DIR)}`);
-    if (choosesPorts && !areFree)
+    if (yields || arePortsTaken)
       screen.line('Another program uses port 80 or 443, so apps are on port 8001 here');
+    if (arePortsTaken) screen.line('Once both are free, run: kith cluster:set web-ports=80,443');
     if (welcome !== null) printWelcome(screen, welcome);
   },
 });
@@ -110,28 +113,26 @@ type Start = {
   readonly mustRestart: boolean;
   readonly invite: string | null;
   readonly user: SudoUser | null;
-  /** The host founds a cluster, and ports 80 and 443 are free. */
-  readonly takesPorts: boolean;
 };
 
 async function start(
-  { mustRestart, invite, user, takesPorts }: Start,
+  { mustRestart, invite, user }: Start,
   screen: Screen,
   world: World,
-): Promise<ClusterResource> {
+): Promise<{ readonly cluster: ClusterResource; readonly arePortsTaken: boolean }> {
   const api = localClient(world);
   await screen.progress('Starting the agent', () => startAgent(api, mustRestart));
   if (invite !== null)
     await screen.progress('Joining', (update) =>
       joinCluster(api, invite, world, update).catch((error: unknown) => unlessMember(error, api, invite)),
     );
-  if (takesPorts) await useStandardPorts(api, screen);
+  const arePortsTaken = await settleStandardPorts(api, screen);
   if (user !== null) {
     await screen
       .progress(`Logging in ${user.name}`, () => logIn(user, api, world))
       .catch((error: Error) => screen.warn(`${error.message}\nUse \`sudo kith\` on this host`));
   }
-  return api.get('/kith/cluster');
+  return { cluster: await api.get('/kith/cluster'), arePortsTaken };
 }
 
 function localClient(world: World): Client {

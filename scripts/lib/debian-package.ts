@@ -65,7 +65,7 @@ Section: admin
 Priority: optional
 Installed-Size: ${sizeKiB}
 Depends: bubblewrap, ca-certificates, git, iproute2, libatomic1, libc6 (>= 2.28), libstdc++6, passwd, systemd
-Recommends: conntrack, curl, nftables, openssh-client, restic
+Recommends: conntrack, curl, iptables, nftables, openssh-client, restic
 Suggests: docker.io, npm
 Description: platform for apps on your own hosts
  Kith joins your hosts into a cluster that you deploy to with git push.

@@ -23,8 +23,15 @@ test('installing requires root', async () => {
   expect(stderr).toContain('requires root');
 });
 
-test('after one command, the user deploys an app on port 80 without sudo', async () => {
-  const output = await host.sh('sudo /checkout/cli/kith service:install --json');
+test('an install leaves ports 80 and 443 to another program', async () => {
+  await host.sh('sudo systemd-run --unit=rival --socket-property=ListenStream=80 true');
+  const output = await host.sh('sudo /checkout/cli/kith service:install');
+  await host.sh('sudo systemctl stop rival.socket');
+  expect(output).toContain('Another program uses port 80 or 443');
+});
+
+test('after a repeated install, the user deploys an app on port 80 without sudo', async () => {
+  const output = await host.sh('sudo kith service:install --json');
   expect(JSON.parse(output)).toMatchObject({
     settings: '/var/lib/kith/kith.json',
     runtime: { runtime: 'process', message: expect.stringContaining('Cannot reach a Docker Engine') },

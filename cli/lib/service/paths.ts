@@ -5,6 +5,8 @@ export const LAUNCHER = `${PROGRAM_DIR}/cli/kith`;
 export const COMMANDS: readonly string[] = ['kith', 'git-remote-kith'];
 /** Exists if the Debian package owns `PROGRAM_DIR`, the commands and their completions. */
 export const PACKAGE_MARK = `${PROGRAM_DIR}/.debian`;
+/** Exists from a first install until the installer has decided about ports 80 and 443. */
+export const PORTS_MARK = `${DATA_DIR}/web-ports-pending`;
 export const UNIT_FILE = '/etc/systemd/system/kith.service';
 export const NETWORK_UNIT_FILE = '/etc/systemd/system/kith-network.service';
 export const NETWORK_SOCKET_FILE = '/etc/systemd/system/kith-network.socket';
