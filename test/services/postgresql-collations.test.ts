@@ -1,5 +1,5 @@
 // @module-tag postgresql
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ENGLISH, postgresAddon, SWEDISH } from '../addons/postgres-addon.ts';
@@ -100,4 +100,35 @@ test('rebuilds trigram indexes of unknown origin once', async () => {
   await restart((text) => text);
   expect(service.said).not.toContain('Rebuilding');
   expect(service.said.match(/ready to accept connections/g)).toHaveLength(1);
+});
+
+async function restartFrom(origin: string): Promise<void> {
+  await addon.asAdmin(`SET ROLE NONE; COMMENT ON TABLESPACE pg_default IS '${origin}'`);
+  await restart((text) => text);
+}
+
+test('disables an index that fails only if it is known to come from another architecture', async () => {
+  await addon.sql(`CREATE SCHEMA own; CREATE EXTENSION unaccent SCHEMA own; SET search_path = public, own;
+    CREATE FUNCTION plain(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT unaccent($1)';
+    CREATE TABLE towns (name text); CREATE INDEX by_plain ON towns USING gin (plain(name) gin_trgm_ops)`);
+  const valid = "SELECT FROM pg_index WHERE indexrelid = 'by_plain'::regclass AND indisvalid";
+  const [own] = await addon.sql(
+    "SELECT shobj_description(oid, 'pg_tablespace') AS name FROM pg_tablespace WHERE spcname = 'pg_default'",
+  );
+  for (const origin of ['', `${String(own?.['name'])} partly unknown 1/1`]) {
+    await restartFrom(origin);
+    expect(service.said).toMatch(/Kept an index.*REINDEX INDEX public.by_plain/);
+    expect(await addon.sql(valid)).toHaveLength(1);
+  }
+  await restartFrom('riscv64');
+  expect(await addon.sql(valid)).toEqual([]);
+});
+
+test('opens without a rebuild that could fill the disk', async () => {
+  const before = await addon.sql(TRIGRAM_FILES);
+  mkdirSync(join(service.home, 'bin'));
+  writeFileSync(join(service.home, 'bin', 'df'), '#!/bin/sh\necho 20\n', { mode: 0o755 });
+  await restartFrom('');
+  expect(service.said).toMatch(/free disk space\n.*Kept an index/);
+  expect(await addon.sql(TRIGRAM_FILES)).toEqual(before);
 });
