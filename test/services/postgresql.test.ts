@@ -142,6 +142,19 @@ test('fits the plans to its size, and warns once they add up to more', async () 
   await service.stop();
 });
 
+test.each([
+  ['ssl', 'off'],
+  ['ssl_cert_file', 'missing.crt'],
+])('starts without TLS if an admin has set %s to %s', async (name, value) => {
+  const settings = join(service.volume, 'postgresql', 'postgresql.auto.conf');
+  writeFileSync(settings, `${name} = '${value}'\n`, { flag: 'a' });
+  service.start();
+  await service.opened();
+  expect(await query(urlOf(), 'SHOW ssl')).toEqual([{ ssl: 'off' }]);
+  await query(urlOf(), `ALTER SYSTEM RESET ${name}`);
+  await service.stop();
+});
+
 test('starts without TLS if it cannot make a certificate', async () => {
   mkdirSync(join(service.home, 'bin'));
   symlinkSync('/bin/false', join(service.home, 'bin', 'openssl'));
