@@ -7,12 +7,14 @@ import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { LogLine } from '../../src/logs/line.ts';
 import type { Permission } from '../../src/rights.ts';
 import { isAllowed, type Caller } from '../../src/api/access.ts';
+import type { View } from '../../src/ledger/view.ts';
 
 const HIDDEN = "(hidden: a database server's output needs the permission deploy or operate)";
 
 /** The permission by which the caller reads what the app's dynos print. Null if they have none. */
-export function outputPermission(caller: Caller, app: App): Permission | null {
-  const enough: readonly Permission[] = app.config.has(PROVIDER_VAR) ? ['operate', 'deploy'] : ['view'];
+export function outputPermission(view: View, caller: Caller, app: App): Permission | null {
+  const isHidden = view.safeguards.has('hide-server-logs') && app.config.has(PROVIDER_VAR);
+  const enough: readonly Permission[] = isHidden ? ['operate', 'deploy'] : ['view'];
   return enough.find((permission) => isAllowed(caller, permission, app)) ?? null;
 }
 

@@ -59,3 +59,5 @@ export const FORMAT_WITH_SERVER_REBUILDS = 13;
 export const FORMAT_WITH_CHECKED_JOINS = 13;
 /** The first version that backs up the files that exist only between two readings of a volume. */
 export const FORMAT_WITH_FILE_WATCHES = 13;
+/** The first version that hides a database server's output from viewers. */
+export const FORMAT_WITH_HIDDEN_LOGS = 13;

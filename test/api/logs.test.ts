@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { PeerId } from '../../src/ids.ts';
+import { FORMAT } from '../../src/ledger/format.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { as, letIn, tokenFor } from './callers.ts';
 import { at, startApi } from './harness.ts';
@@ -47,6 +48,10 @@ test("shows a database server's output only to users who can reach its databases
   expect(await read()).toContain('(Tom)');
 
   await api.call('PATCH', '/apps/blog/config-vars', { KITH_PROVIDER: 'kith-postgresql' });
+  // An upgraded cluster lacks the safeguard.
+  expect(await read()).toContain('(Tom)');
+  api.localPeer.announce({ format: FORMAT });
+  await api.call('PATCH', '/kith/cluster', { safeguards: { 'hide-server-logs': true } });
   const leaving = new AbortController();
   const tail = await Tail.open(await open(true), leaving.signal);
   await tail.until('Restarting');

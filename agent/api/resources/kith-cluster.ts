@@ -11,6 +11,7 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import {
   FORMAT_WITH_CHECKED_JOINS,
+  FORMAT_WITH_HIDDEN_LOGS,
   FORMAT_WITH_OUTCOMES,
   FORMAT_WITH_SAFEGUARDS,
   FORMAT_WITH_VERIFIED_COPIES,
@@ -51,6 +52,8 @@ async function update(
   if (safeguards['wait-for-tunnels'] === true)
     mustHaveUpgraded(peers, FORMAT_WITH_OUTCOMES, 'the wait for tunnels');
   if (safeguards['strict-joins'] === true) mustHaveUpgraded(peers, FORMAT_WITH_CHECKED_JOINS, 'strict joins');
+  if (safeguards['hide-server-logs'] === true)
+    mustHaveUpgraded(peers, FORMAT_WITH_HIDDEN_LOGS, 'that safeguard');
   if (rehearsal === true) mustHaveUpgraded(peers, FORMAT_WITH_VERIFIED_COPIES, 'rehearsals');
   // The ports come first, because only they can be refused.
   if (ports !== undefined) await request.command({ type: 'web.ports', ports });

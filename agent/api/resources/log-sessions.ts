@@ -25,7 +25,7 @@ async function create(
   request: ApiRequest,
   { lines, tail, source, dyno }: BodyOf<typeof logSessionEndpoints.create>,
 ): Promise<Reply<LogSessionResource>> {
-  const permission = outputPermission(request.caller, request.app());
+  const permission = outputPermission(request.view(), request.caller, request.app());
   const { session, secret } = request.api.logSessions.open({
     app: request.app().id,
     grant: request.grant(permission ?? 'view'),

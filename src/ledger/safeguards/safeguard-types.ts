@@ -14,6 +14,7 @@ export const SAFEGUARDS = [
   'newest-stack',
   'wait-for-tunnels',
   'strict-joins',
+  'hide-server-logs',
 ] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];
 
