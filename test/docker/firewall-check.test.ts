@@ -132,6 +132,18 @@ test("host_ports opens the host's programs to one dyno, until it ends", async ()
   await expect.poll(savedRules, SOON).not.toContain('KITH-OWN');
 });
 
+test("a dyno with host_ports still reaches the router past the host's own rules", async () => {
+  const rule = `INPUT -p tcp --dport ${APPS} -j REJECT`;
+  await onHost(`iptables -A ${rule}`);
+  const trusted = await startImage(`nc host.docker.internal ${APPS} && echo reached; sleep 1000`, {
+    kind: 'host_ports',
+  });
+  await stage.events.line(trusted, 'reached');
+  await onHost(`iptables -D ${rule}`);
+  await stage.runtime.remove(trusted);
+  await expect.poll(savedRules, SOON).not.toContain('KITH-OWN');
+});
+
 test('names the nftables rule that lets dynos through an input policy of drop', async () => {
   await onHost(
     `nft 'add table inet home; add chain inet home in { type filter hook input priority 0; policy drop; }'`,
