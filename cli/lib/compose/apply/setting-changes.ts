@@ -83,8 +83,11 @@ export function configChanges(
   ]);
   const { changingRules: _, ...next } = withConsent({ ...nextMarker(comparison), ...found }, comparison);
   const text = describePatch(patch);
+  // An older installation must not restart only to record its address.
+  const { urls: _urls, ...withoutUrls } = next;
+  const needed = options.catalogue !== undefined && marker.urls === undefined ? withoutUrls : next;
   return changeIf(
-    text !== '' || COPYING_VAR in config || !isDeepStrictEqual(next, marker),
+    text !== '' || COPYING_VAR in config || !isDeepStrictEqual(needed, marker),
     `config: ${text || `set ${MARKER_VAR}`}`,
     () =>
       context.api.patch(`${path}/config-vars`, {
