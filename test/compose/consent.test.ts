@@ -166,3 +166,20 @@ test.for([
   expect(asked).toBe(answer === 'n');
   expect((await api.call('GET', '/apps')).body).toEqual([]);
 });
+
+test.for([
+  ['missing', true],
+  ['ready', false],
+] as const)('for a missing path inside a %s folder, the offer is %s', async ([outer, isOffered]) => {
+  vi.spyOn(api.localPeer, 'checkFolder').mockImplementation(async (...args: unknown[]) => ({
+    state: args[1] === '/srv/media' ? outer : 'missing',
+  }));
+  const keys = "volumes: ['/srv/media/new:/new', '/srv/media:/media']";
+  expect((await up(keys, { answer: 'n', flags: ['--allow=all'] })).asked).toBe(isOffered);
+});
+
+test("a member's --allow does not stop a project that only names the host", async () => {
+  const run = { flags: ['--allow=all'], role: 'member' } as const;
+  expect((await up('extra_hosts: ["pc:host-gateway"]', run)).has).toEqual([]);
+  expect(await extraHosts()).toEqual(['pc:host-gateway']);
+});

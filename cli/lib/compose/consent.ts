@@ -59,7 +59,7 @@ export async function planWithConsent(
   const mayAsk = isRemote || (isAttended && !neverAsks);
   /** A folder becomes a volume by being declined, which later runs remember. */
   const withVolumes = async (first: Plan, allows: (wish: Wish) => boolean): Promise<Plan> => {
-    const missing = isRequired ? [] : await findMissingFolders(api, first.granted.filter(isNew));
+    const missing = isRequired ? [] : await findMissingFolders(api, first.granted.filter(isNew), isDeclined);
     const offered = missing.filter(({ wishes }) => !replacesMissing && !wishes.some(isDeclined));
     const isAccepted = offered.length === 0 || (mayAsk && (await offerVolumes(context, offered)));
     const declined = missing
@@ -72,7 +72,10 @@ export async function planWithConsent(
       declined,
     };
   };
-  const isAllowed = (wish: Wish): boolean => kinds.includes(wish.kind) || isGranted(wish);
+  // Before format 13 the same file did not ask for this, so a member's script with --allow must not fail on it.
+  const mayOpenHost = kinds.includes('network') && (await isAdmin(context));
+  const isAllowed = (wish: Wish): boolean =>
+    (wish.privilege?.kind === 'host_ports' ? mayOpenHost : kinds.includes(wish.kind)) || isGranted(wish);
   const allowed = planWith({ isLegacy, knowsExtraHosts, allows: isAllowed });
   if (allowed.granted.some(isNew)) await mustBeAbleToGrant(context);
   const plan = await withVolumes(allowed, isAllowed);
