@@ -180,10 +180,9 @@ export async function makeSlug(
   return { ref, buildpacks: compiled.buildpacks };
 }
 
-/** An app that has only ever run without the router's headers may rely on its framework's guess of the scheme. */
-function keepsScheme({ releases }: App): boolean {
-  const slugs = [...releases.values()].flatMap(({ slug }) => slug ?? []);
-  return slugs.length > 0 && slugs.every(({ knowsRouter }) => knowsRouter !== true);
+/** An app that has been running without the router's headers may rely on its framework's guess of the scheme. */
+function keepsScheme({ recent: { slugs } }: App): boolean {
+  return slugs.length > 0 && slugs.every(({ slug }) => slug.knowsRouter !== true);
 }
 
 function servedAs({ current, releases, formation }: App): string | null {
