@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { portOf } from '../../src/outside/ip-address.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
@@ -137,7 +138,7 @@ export async function makeSlug(
       ...place.env,
       ...(isOlderApp(parts.localPeer.view(), app) && { KITH_OLDER_APP: '1' }),
       ...(!haveUpgraded(parts.localPeer.peers(), FORMAT_WITH_BUFFERING) && { KITH_OLDER_ROUTERS: '1' }),
-      ...(keepsScheme(app) && { KITH_KEEPS_SCHEME: '1' }),
+      ...(keepsScheme(app, place.appDir) && { KITH_KEEPS_SCHEME: '1' }),
       SOURCE_VERSION: request.version ?? '',
       REQUEST_ID: request.request ?? request.build,
     },
@@ -180,8 +181,9 @@ export async function makeSlug(
   return { ref, buildpacks: compiled.buildpacks };
 }
 
-/** An app that has been running without the router's headers may rely on its framework's guess of the scheme. */
-function keepsScheme({ recent: { slugs } }: App): boolean {
+/** A Node app that has been running without the router's headers may rely on its framework's guess of the scheme. */
+function keepsScheme({ recent: { slugs } }: App, appDir: string): boolean {
+  if (!existsSync(join(appDir, 'package.json'))) return false;
   return slugs.length > 0 && slugs.every(({ slug }) => slug.knowsRouter !== true);
 }
 
