@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { fingerprint } from '../../cli/lib/compose/plan/names.ts';
+import { fingerprint } from '../../src/settings/compose-marker.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import { as, tokenFor } from '../api/callers.ts';
 import { startApi, type Harness } from '../api/harness.ts';

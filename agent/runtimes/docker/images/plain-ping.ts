@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import type { Container, ContainerCreateOptions } from 'dockerode';
 import { extract, pack } from 'tar-stream';
 import type { Logger } from 'pino';
-import { statusOf, within } from '../../../lib/docker/engine.ts';
+import { nullIfNotFound, within } from '../../../lib/docker/engine.ts';
 
 const ASK_MS_MAX = 30_000;
 const PING_BYTES_MAX = 4 * 2 ** 20;
@@ -45,10 +45,7 @@ function mountsPing({ HostConfig: { Mounts = [], Binds = [] } = {} }: ContainerC
 
 /** Returns whether the file had the mark. Where the file is in /usr/bin, /bin is a link to that. */
 async function rewritePing(container: Container): Promise<boolean> {
-  const archive = await container.getArchive({ path: '/bin/ping' }).catch((error: unknown) => {
-    if (statusOf(error) === 404) return null;
-    throw error;
-  });
+  const archive = await container.getArchive({ path: '/bin/ping' }).catch(nullIfNotFound);
   if (archive === null) return false;
   const copy = pack();
   let isMarked = false;

@@ -10,7 +10,7 @@ import { orAbsent } from '../../api/or-absent.ts';
 import { withAppNames } from '../../dynos/network-setting.ts';
 import { showPrivilege } from '../../dynos/privilege-settings.ts';
 import { mustKeepFolders } from './folder-consent.ts';
-import { fingerprint } from '../plan/names.ts';
+import { fingerprint } from '../../../../src/settings/compose-marker.ts';
 import type { Plan, Wish } from '../plan/plan-types.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 import type { Marker } from './marker.ts';

@@ -4,9 +4,8 @@ import { orAbsent } from '../../api/or-absent.ts';
 import type { ConfigVars } from '../../config-vars.ts';
 import { foreignApps } from '../../foreign-apps.ts';
 import { CliError } from '../../line/cli-error.ts';
-import { fingerprint } from '../plan/names.ts';
 import { markerOf, type Marker } from './marker.ts';
-import { MARKER_VAR } from '../../../../src/settings/compose-marker.ts';
+import { fingerprint, MARKER_VAR } from '../../../../src/settings/compose-marker.ts';
 
 export type ProjectApp = { readonly app: string; readonly config: ConfigVars; readonly marker: Marker };
 

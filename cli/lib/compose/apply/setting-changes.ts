@@ -1,12 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ApiError } from '../../line/cli-error.ts';
-import { fingerprint } from '../plan/names.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 import { COPYING_VAR, type Marker } from './marker.ts';
 import { withConsent } from './privilege-changes.ts';
 import { realName } from '../../../../src/settings/dotted-names.ts';
 import { unchecked } from '../../api/unchecked.ts';
-import { MARKER_VAR } from '../../../../src/settings/compose-marker.ts';
+import { fingerprint, MARKER_VAR } from '../../../../src/settings/compose-marker.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 

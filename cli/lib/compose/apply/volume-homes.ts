@@ -6,7 +6,8 @@
 import { join } from 'node:path/posix';
 import type { VolumeResource } from '../../../../src/api/data/volume.ts';
 import { CliError } from '../../line/cli-error.ts';
-import { fingerprint, shortName } from '../plan/names.ts';
+import { fingerprint } from '../../../../src/settings/compose-marker.ts';
+import { shortName } from '../plan/names.ts';
 import type { Plan, ServicePlan, Store } from '../plan/plan-types.ts';
 import type { LiveApp } from './live-app.ts';
 import type { VolumeRecord } from './marker.ts';

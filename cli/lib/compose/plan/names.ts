@@ -7,8 +7,6 @@ import { fingerprint } from '../../../../src/settings/compose-marker.ts';
 /** For apps and volumes alike. */
 const NAME_LENGTH_MAX = 30;
 
-export { fingerprint };
-
 /** Makes a valid name. A long one ends in a hash, so that it stays distinct and is the same in every run. */
 export function shortName(text: string): string {
   const name = text

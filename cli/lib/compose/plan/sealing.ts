@@ -11,7 +11,7 @@ import { Field } from '../file/field.ts';
 import { interpolate } from '../file/interpolate.ts';
 import type { Project } from '../file/project.ts';
 import { splitWords } from '../file/words.ts';
-import { fingerprint } from './names.ts';
+import { fingerprint } from '../../../../src/settings/compose-marker.ts';
 import type { ServicePlan } from './plan-types.ts';
 
 type Words = readonly string[];
