@@ -1,5 +1,5 @@
 /** The version of the data that this agent writes: see `docs/formats.md`. */
-export const FORMAT = 15;
+export const FORMAT = 16;
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;
 /** The first version that deploys apps from connected repositories. */
@@ -85,3 +85,11 @@ export const FORMAT_WITH_FILE_ACCESS = 15;
 export const FORMAT_WITH_EVENTS = 15;
 /** The first version that starts a one-off dyno or job without its image's entrypoint on request. */
 export const FORMAT_WITH_SKIPPED_ENTRYPOINTS = 15;
+/** The first version whose router compresses responses and changes their headers. */
+export const FORMAT_WITH_RESPONSE_RULES = 16;
+/** The first version that keeps a mirror's rounds in a journal, and streams a first copy to its place. */
+export const FORMAT_WITH_JOURNALS = 16;
+/** The first version that sends one heartbeat for all idle mirrors of a pair of hosts. */
+export const FORMAT_WITH_HEARTBEATS = 16;
+/** Placement prefers the host of an app's database for its only dyno. */
+export const FORMAT_WITH_NEAR_DATABASES = 16;
