@@ -1,20 +1,21 @@
+/*
+ * Builds the program that users get, into `dist/` or the folder in the first argument. Packages, the service and the
+ * tests' agents all run it. It has the folders of the source tree, so relative paths work in both.
+ *
+ * `kith service:install` runs this in a checkout, so it may use no development dependency.
+ */
 import { execFileSync } from 'node:child_process';
 import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { buildOf } from '../outside/build.ts';
 import { bundleCli } from './lib/bundle-cli.ts';
+import { bundleProgram, programs } from './lib/bundle-program.ts';
+import { licencesOf } from './lib/licences.ts';
 
-/**
- * Builds `dist/` for the npm package, because Node refuses to run TypeScript under `node_modules`. The output mirrors
- * the source tree, so relative paths work in both. A checkout needs no build.
- */
 const root = join(import.meta.dirname, '..');
-const dist = join(root, 'dist');
+const dist = resolve(process.argv[2] ?? join(root, 'dist'));
+if (process.argv[2] === undefined) rmSync(dist, { recursive: true, force: true });
 
-rmSync(dist, { recursive: true, force: true });
-// npm puts tsc on the PATH.
-execFileSync('tsc', ['--project', join(root, 'tsconfig.build.json')], { stdio: 'inherit' });
-await bundleCli(join(dist, 'cli', 'main.js'), join(dist, 'cli', 'bundle'));
 // Modules read these through outside/read-script.ts.
 const scripts = globSync('{agent,cli,outside}/**/*.{sh,zsh,pl,py,lua,mjs}', { cwd: root });
 for (const path of [...scripts, 'cli/kith', 'scripts/stack', 'buildpacks', 'dashboard', 'services'])
@@ -25,6 +26,11 @@ writeFileSync(
   join(dist, 'dashboard/bundle.json'),
   execFileSync(process.execPath, bundler, { maxBuffer: Infinity }),
 );
+
+await bundleCli(join(root, 'cli', 'main.ts'), join(dist, 'cli', 'bundle'), { isPackaged: true });
+const modules: string[] = [];
+for (const program of programs()) modules.push(...(await bundleProgram(program, dist)));
+writeFileSync(join(dist, 'LICENSES.txt'), licencesOf(modules));
 
 const version = buildOf(root);
 const { name, type } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Record<

@@ -19,7 +19,7 @@ function note(path: string): void {
 }
 
 note(join(import.meta.dirname, 'lib', 'bundle-cli.ts'));
-await bundleCli(join(root, 'cli', 'main.ts'), join(cache, bundle), note);
+await bundleCli(join(root, 'cli', 'main.ts'), join(cache, bundle), { beforeRead: note });
 const draft = join(cache, bundle, 'current.json');
 writeFileSync(draft, JSON.stringify({ bundle, sources }));
 renameSync(draft, join(cache, 'current.json'));

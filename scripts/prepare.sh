@@ -23,14 +23,14 @@ case ${npm_package_resolved:-} in
   /*) ;;
   *) link_node; add_skipped_binaries; exit 0 ;;
 esac
-if ! command -v tsc >/dev/null; then
-  echo 'Cannot build Kith: its development tools are not installed.' >&2
+if ! command -v rolldown >/dev/null; then
+  echo 'Cannot build Kith: its dependencies are not installed.' >&2
   if [ "${npm_config_global:-}" = true ]; then
     # https://github.com/npm/cli/issues/8440
     echo 'Before version 12, npm leaves them out of a global installation from git. Install in two steps:' >&2
     echo '  npm pack GIT-URL && npm install --global ./kith-*.tgz' >&2
   else
-    echo 'Run `npm ci` without --omit=dev, and try again.' >&2
+    echo 'Run `npm ci`, and try again.' >&2
   fi
   exit 1
 fi

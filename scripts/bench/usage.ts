@@ -18,7 +18,7 @@ export type Usage = {
 /** Returns `agent`, `router` or `keeper` for Kith's processes, and the program name for any other. */
 export function roleOf(pid: number): string {
   const args = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
-  const script = args.find((arg) => arg.endsWith('/main.ts')) ?? '';
+  const script = args.find((arg) => /\/main\.[jt]s$/.test(arg)) ?? '';
   if (script === '') return basename(args[0] ?? '');
   return script.split('/').at(-2) ?? '';
 }

@@ -10,7 +10,7 @@ import { killHost } from './host-processes.ts';
 export const ROOT = join(import.meta.dirname, '..', '..');
 /** The launcher for agents and CLI commands. Set KITH_PROGRAM to use an installed Kith instead of this checkout. */
 export const KITH = process.env['KITH_PROGRAM'] ?? join(ROOT, 'cli', 'kith');
-/** Under vitest, agents start from a bundle. See `test/cluster/bundle-agent.ts`. */
+/** Under vitest, agents run the build that users get. See `test/cluster/bundle-agent.ts`. */
 export const AGENT_LAUNCHER = process.env['KITH_PROGRAM'] ?? process.env['KITH_TEST_AGENT'] ?? KITH;
 const READY_MS = 120_000;
 const STOP_MS = 90_000;

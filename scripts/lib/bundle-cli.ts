@@ -2,16 +2,26 @@ import { globSync } from 'node:fs';
 import { dirname, isAbsolute, join, parse, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
 
+type Options = {
+  /** Called with the path of each source file. */
+  readonly beforeRead?: (path: string) => void;
+  /** `folder` is `cli/bundle` in a package, and modules find their files there instead of in the checkout. */
+  readonly isPackaged?: boolean;
+};
+
 /**
  * Bundles the CLI's own modules into `folder/main.cjs`, plus chunks that commands load on demand. The format is CommonJS,
  * which spares Node the start of its ES module loader.
- * @param beforeRead called with the path of each source file
  */
 export async function bundleCli(
   entry: string,
   folder: string,
-  beforeRead?: (path: string) => void,
+  { beforeRead, isPackaged = false }: Options,
 ): Promise<void> {
+  const placeOf = (path: string): string =>
+    isPackaged
+      ? relative(join(dirname(entry), 'bundle'), path).replace(/\.ts$/, '.js')
+      : relative(folder, path);
   const sources: Plugin = {
     name: 'sources',
     load(path) {
@@ -24,16 +34,17 @@ export async function bundleCli(
     },
     transform: {
       filter: { code: 'import.meta' },
-      handler: (code, path) => keepPaths(code, relative(folder, path)),
+      handler: (code, path) => keepPaths(code, placeOf(path)),
     },
   };
   await build({
     input: { main: entry },
+    cwd: dirname(dirname(entry)),
     platform: 'node',
     tsconfig: false,
     external: (name) => !name.startsWith('.') && !isAbsolute(name),
     treeshake: { moduleSideEffects: false },
-    checks: { pluginTimings: false },
+    checks: { pluginTimings: false, ineffectiveDynamicImport: false },
     plugins: [sources],
     output: {
       dir: folder,

@@ -1,7 +1,7 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { ROOT } from '../../scripts/lib/agent-process.ts';
+import { AgentProcess, ROOT } from '../../scripts/lib/agent-process.ts';
 import { must, run } from '../../scripts/lib/kith.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
@@ -53,19 +53,21 @@ test('the package contains exactly the files needed at run time', () => {
     paths.filter((path) => path.startsWith('dist/')).map((path) => path.split('/')[1] ?? ''),
   );
   expect([...folders].toSorted()).toEqual([
+    'LICENSES.txt',
     'agent',
     'buildpacks',
     'cli',
     'dashboard',
-    'outside',
     'package.json',
     'scripts',
     'services',
     'src',
   ]);
-  // The compiler rewrites imports but not paths in strings. See `agent/router/agent-side/router-lifecycle.ts`.
+  // The bundler rewrites imports but not paths in strings. See `agent/router/agent-side/router-lifecycle.ts`.
   const scripts = paths.filter((path) => path.endsWith('.js'));
-  const lost = scripts.filter((path) => /\.ts['"`]/.test(readFileSync(join(ROOT, path), 'utf8')));
+  const lost = scripts.filter((path) =>
+    /(?<!\.d)\.ts(?:['`]|"[;)])/.test(readFileSync(join(ROOT, path), 'utf8')),
+  );
   expect(lost).toEqual([]);
 });
 
@@ -85,12 +87,10 @@ test('packing from a git URL produces the same package', LONG, async () => {
     mkdirSync(dirname(join(repo, path)), { recursive: true });
     cpSync(join(ROOT, path), join(repo, path));
   }
-  // Let npm install only what the bundles need. The compiler is already on the PATH.
+  // Let npm install only what the build needs.
   const manifest = JSON.parse(readFileSync(join(repo, 'package.json'), 'utf8')) as Record<string, unknown>;
   const all = Object.entries(manifest['dependencies'] as Record<string, string>);
-  const dependencies = Object.fromEntries(
-    all.filter(([name]) => /^(rolldown|preact|uplot|ignore|shlex|@xterm\/.*)$/.test(name)),
-  );
+  const dependencies = Object.fromEntries(all.filter(([name]) => name !== 'npm'));
   const without = { ...manifest, dependencies, devDependencies: {}, optionalDependencies: {} };
   writeFileSync(join(repo, 'package.json'), JSON.stringify(without));
   const author = ['-c', 'user.name=Kith', '-c', 'user.email=kith@localhost'];
@@ -124,11 +124,14 @@ test('a fresh installation deploys, scales and survives a host crash', LONG, asy
     'docs',
     'package.json',
   ]);
-  const files = join(to, 'node_modules', 'kith', 'dist', 'agent', 'api', 'dashboard', 'files.js');
-  const makeDashboard = `const { dashboardFile } = await import(${JSON.stringify(files)});
-    await Promise.all(['/', '/dashboard/main.css', '/dashboard/main.js'].map(dashboardFile));`;
-  must(await run(process.execPath, ['--input-type=module', '--eval', makeDashboard]));
   const program = join(to, 'node_modules', '.bin', 'kith');
+  const agent = await AgentProcess.start({ dir: join(dir.path, 'ash'), name: 'ash', program });
+  try {
+    for (const path of ['/', '/dashboard/main.css', '/dashboard/main.js'])
+      expect((await fetch(`${agent.ready.api}${path}`, { method: 'HEAD' })).status, path).toBe(200);
+  } finally {
+    await agent.stop();
+  }
   const job = await run(process.execPath, [join(ROOT, 'scripts', 'main-job.ts'), '--once'], {
     env: { KITH_PROGRAM: program },
     withinMs: WITHIN_MS,

@@ -22,7 +22,7 @@ async function prepare(env: Readonly<Record<string, string>>, programs: readonly
 }
 
 test('packing builds the package; installing and linking a checkout do not', async () => {
-  const programs = ['npm', 'tsc'];
+  const programs = ['npm', 'rolldown'];
   const built = { status: 0, stdout: 'npm run build\n', stderr: '' };
   expect(await prepare({ npm_package_resolved: '/tmp/clone' }, programs)).toEqual(built);
   const nothing = { status: 0, stdout: '', stderr: '' };
@@ -31,10 +31,10 @@ test('packing builds the package; installing and linking a checkout do not', asy
   expect(await prepare({ npm_package_resolved: 'null' }, programs)).toEqual(nothing);
 });
 
-test('packing without development tools explains how to install them', async () => {
+test('packing without dependencies explains how to install them', async () => {
   const local = await prepare({ npm_package_resolved: '/home/ada/kith' });
   expect(local.status).toBe(1);
-  expect(local.stderr).toContain('Run `npm ci` without --omit=dev');
+  expect(local.stderr).toContain('Run `npm ci`');
   const global = await prepare({ npm_package_resolved: '/tmp/clone', npm_config_global: 'true' });
   expect(global.status).toBe(1);
   expect(global.stderr).toContain('npm pack GIT-URL && npm install --global ./kith-*.tgz');

@@ -37,7 +37,8 @@ export async function compileAhead(
   env: NodeJS.ProcessEnv,
   flags: readonly string[] = SIDE_FLAGS,
 ): Promise<void> {
-  if (compiled.has(entry)) return;
+  // A bundle has no types to strip.
+  if (!entry.endsWith('.ts') || compiled.has(entry)) return;
   compiled.add(entry);
   // A failure only costs memory. Any real problem shows up when the process starts.
   await run(process.execPath, [...flags, entry, '--compile'], { env, withinMs: WITHIN_MS }).catch(() => null);

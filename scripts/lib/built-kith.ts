@@ -1,0 +1,62 @@
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { buildOf, SOURCES } from '../../outside/build.ts';
+
+const ROOT = join(import.meta.dirname, '..', '..');
+const CACHE = join(ROOT, '.cache', 'built');
+/** Agents of another run may still use an earlier build. */
+const KEPT_MS = 6 * 3_600_000;
+
+/**
+ * Builds the checkout as `scripts/build.ts` does for users, unless that build exists already. Several runs may overlap.
+ * @returns the folder, which never changes afterwards. Its launcher is `cli/kith`
+ */
+export function builtKith(): string {
+  const home = join(CACHE, digestOfSources());
+  if (!existsSync(home)) build(home);
+  utimesSync(home, new Date(), new Date());
+  for (const path of readdirSync(CACHE).map((name) => join(CACHE, name))) {
+    const usedAt = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
+    if (Date.now() - usedAt > KEPT_MS) rmSync(path, { recursive: true, force: true });
+  }
+  return home;
+}
+
+function build(home: string): void {
+  mkdirSync(CACHE, { recursive: true });
+  const draft = mkdtempSync(join(CACHE, 'draft-'));
+  try {
+    const dist = join(draft, 'dist');
+    execFileSync(process.execPath, [join(ROOT, 'scripts', 'build.ts'), dist], { stdio: 'inherit' });
+    renameSync(dist, home);
+  } catch (error) {
+    // Another run may have finished first.
+    if (!existsSync(home)) throw error;
+  } finally {
+    rmSync(draft, { recursive: true });
+  }
+}
+
+function digestOfSources(): string {
+  const hash = createHash('sha256').update(buildOf(ROOT));
+  const paths = SOURCES.flatMap((name) =>
+    readdirSync(join(ROOT, name), { recursive: true, withFileTypes: true }),
+  )
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name));
+  for (const path of [...paths.toSorted(), join(ROOT, 'package-lock.json')])
+    hash.update(path).update(readFileSync(path));
+  return hash.digest('hex').slice(0, 16);
+}
