@@ -4,14 +4,15 @@ import { multiaddrConnectionPair } from '@libp2p/utils';
 import { yamux } from '@libp2p/yamux';
 import { expect, test, vi } from 'vitest';
 import { AcmeError, withAcme } from '../agent/lib/certificates/acme-transport.ts';
-import { lazyYamux } from '../agent/mesh/lazy-windows.ts';
+import { grantedBytesOf, lazyYamux } from '../agent/mesh/lazy-windows.ts';
+import { NARROW_WINDOW_BYTES, WIDE_WINDOW_BYTES } from '../agent/mesh/stream-window.ts';
 import { eventually } from './helpers/eventually.ts';
 
 test.for([
   [
     '@libp2p/yamux',
     '8.0.3',
-    'agent/mesh/lazy-windows.ts: `_newStream`, `sendWindowUpdate`, the window fields, and the numbers of `StreamState`',
+    'agent/mesh/lazy-windows.ts: `_newStream`, `sendWindowUpdate`, the window fields, `maxMessageSize`, and the numbers of `StreamState`',
   ],
   [
     '@libp2p/circuit-relay-v2',
@@ -59,6 +60,37 @@ test('yamux returns its window in halves', async () => {
   expect(await framesBack(yamux), 'yamux batches updates itself now: remove lazy-windows.ts').toBeGreaterThan(
     10,
   );
+});
+
+test('yamux widens the window of a fast stream, and narrows it when the stream slows down', async () => {
+  const clock = { now: 0 };
+  using _ = vi.spyOn(performance, 'now').mockImplementation(() => clock.now);
+  const [near, far] = multiaddrConnectionPair();
+  const [sender, receiver] = [near, far].map((end) =>
+    lazyYamux({ enableKeepAlive: false })().createStreamMuxer(end),
+  );
+  let missing = 0;
+  let arrived = Promise.withResolvers<void>();
+  receiver!.addEventListener('stream', ({ detail }) =>
+    detail.addEventListener('message', ({ data }) => {
+      missing -= data.byteLength;
+      if (missing === 0) arrived.resolve();
+    }),
+  );
+  const stream = await sender!.createStream();
+  const grantedAfter4MiB = async (stepMs: number) => {
+    for (let count = 0; count < 64; count += 1) {
+      [missing, arrived] = [65_536, Promise.withResolvers<void>()];
+      clock.now += stepMs;
+      stream.send(new Uint8Array(missing));
+      await arrived.promise;
+    }
+    return grantedBytesOf(stream);
+  };
+  expect(await grantedAfter4MiB(50)).toBeLessThanOrEqual(NARROW_WINDOW_BYTES);
+  expect(await grantedAfter4MiB(1)).toBeGreaterThan(WIDE_WINDOW_BYTES / 2);
+  expect(await grantedAfter4MiB(50)).toBeLessThanOrEqual(NARROW_WINDOW_BYTES);
+  near.abort(new Error('The test is over'));
 });
 
 test('the ACME client uses our transport and passes its errors on', async () => {

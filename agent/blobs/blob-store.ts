@@ -19,6 +19,9 @@ import { SharedUplink, type Surroundings } from './shared-uplink.ts';
 import { copyTargets } from '../../src/blobs/copy-targets.ts';
 import { ONE_PLACE } from '../../src/nearness/places.ts';
 
+/** Each read of a blob costs a trip to the thread pool. */
+const SEND_BYTES = 256 * 1024;
+
 export type BlobStoreOptions = {
   /** DIR/blobs */
   readonly dir: string;
@@ -241,7 +244,11 @@ export class BlobStore implements Blobs, AsyncDisposable {
       throw new PlatformError('unavailable', `Peer "${name}" cannot send this blob now`);
     }
     if (offset >= Math.min(end, size)) return { reply: { size } };
-    const out = createReadStream(this.path(id), { start: offset, end: Math.min(end, size) - 1 });
+    const out = createReadStream(this.path(id), {
+      start: offset,
+      end: Math.min(end, size) - 1,
+      highWaterMark: SEND_BYTES,
+    });
     this.#uploads += 1;
     this.#tasks.run('serve blob', async () => {
       await finished(out).catch((err: unknown) => {

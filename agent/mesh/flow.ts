@@ -2,6 +2,8 @@ import type { Stream } from '@libp2p/interface';
 import { asError } from '../../src/errors.ts';
 import { abortQuietly } from './abort.ts';
 import { DATA_BYTES_MAX, FRAME, FrameReader, HEADER_BYTES, writeHeader } from './frames.ts';
+import { grantedBytesOf } from './lazy-windows.ts';
+import { NARROW_WINDOW_BYTES } from './stream-window.ts';
 
 export type FlowHandlers = {
   /** Receives data in order. Call `consumed` to return the credit once the bytes are no longer buffered. */
@@ -16,6 +18,9 @@ export type FlowHandlers = {
 type Queued = { readonly chunk: Uint8Array; readonly done: (() => void) | undefined };
 
 const CLOSE_MS = 10_000;
+const FRAME_BYTES_MAX = HEADER_BYTES + DATA_BYTES_MAX;
+/** The data in one message of a fast stream. */
+const BATCH_BYTES_MAX = 4 * DATA_BYTES_MAX;
 
 /**
  * A byte stream with reliable backpressure on top of a libp2p stream. libp2p's backpressure is unreliable: `onDrain()`
@@ -129,12 +134,15 @@ export class Flow {
 
   #pump(): void {
     while (!this.#isClosed && this.#queuedBytes > 0 && this.#credit > 0 && !this.#stream.writableNeedsDrain) {
-      const bytes = Math.min(this.#queuedBytes, this.#credit, DATA_BYTES_MAX);
-      const frame = Buffer.allocUnsafe(HEADER_BYTES + bytes);
-      writeHeader(frame, FRAME.data, bytes);
-      const done = this.#fill(frame, bytes);
+      // yamux delivers only whole messages, so on a slow link a large one would look like silence.
+      const isFast = grantedBytesOf(this.#stream) > NARROW_WINDOW_BYTES;
+      const bytes = Math.min(this.#queuedBytes, this.#credit, isFast ? BATCH_BYTES_MAX : DATA_BYTES_MAX);
+      const frames = Buffer.allocUnsafe(Math.ceil(bytes / DATA_BYTES_MAX) * HEADER_BYTES + bytes);
+      const done: (() => void)[] = [];
+      for (let at = 0; at < frames.length; at += FRAME_BYTES_MAX)
+        this.#fill(frames.subarray(at, at + FRAME_BYTES_MAX), done);
       this.#credit -= bytes;
-      if (!this.#sendRaw(frame)) return;
+      if (!this.#sendRaw(frames)) return;
       for (const callback of done) callback();
     }
     if (this.#end === 'queued' && this.#queuedBytes === 0 && !this.#isClosed) {
@@ -145,9 +153,10 @@ export class Flow {
     }
   }
 
-  /** Moves `bytes` bytes from the queue into the frame's payload. Returns the callbacks of fully copied chunks. */
-  #fill(frame: Buffer, bytes: number): (() => void)[] {
-    const done: (() => void)[] = [];
+  /** Makes a data frame from the queue's first bytes. Adds the callbacks of fully copied chunks to `done`. */
+  #fill(frame: Buffer, done: (() => void)[]): void {
+    const bytes = frame.length - HEADER_BYTES;
+    writeHeader(frame, FRAME.data, bytes);
     let at = HEADER_BYTES;
     const until = HEADER_BYTES + bytes;
     while (at < until) {
@@ -167,7 +176,6 @@ export class Flow {
       this.#queue = this.#queue.slice(this.#head);
       this.#head = 0;
     }
-    return done;
   }
 
   #send(type: number, payload: Uint8Array): boolean {

@@ -71,7 +71,6 @@ export async function startLibp2pNode({
           enableKeepAlive: false,
           maxInboundStreams: STREAMS_MAX,
           maxOutboundStreams: STREAMS_MAX,
-          streamOptions: { maxStreamWindowSize: 1024 * 1024 },
         }),
       ],
       connectionGater: gate.connectionGater(),
