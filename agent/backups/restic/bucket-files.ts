@@ -1,9 +1,10 @@
 import { basename } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { buffer, text } from 'node:stream/consumers';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import { type Bucket, s3Request } from '../s3-request.ts';
 import { S3Storage } from '../s3-storage.ts';
 import { MARKER_NAME } from '../storage.ts';
+import { contentOf, type FileContent, gather, sizedContent } from './file-content.ts';
 import {
   type ByteRange,
   type Folder,
@@ -83,14 +84,16 @@ export class BucketFiles implements RepositoryFiles {
     }
   }
 
-  async read(file: string, range: ByteRange | null): Promise<Buffer> {
+  async read(file: string, range: ByteRange | null): Promise<FileContent> {
     const headers = range === null ? {} : { range: `bytes=${range.start}-${range.end}` };
     const response = await s3Request({ ...this.#bucket, headers }, 'GET', this.#key(file));
-    return Buffer.concat(await response.toArray());
+    const length = response.headers['content-length'];
+    return length === undefined ? contentOf(await buffer(response)) : sizedContent(Number(length), response);
   }
 
-  async write(file: string, bytes: Buffer): Promise<void> {
-    (await s3Request(this.#bucket, 'PUT', this.#key(file), bytes)).resume();
+  /** Holds the file, because its checksums precede it and a retry sends it again. */
+  async write(file: string, content: FileContent): Promise<void> {
+    (await s3Request(this.#bucket, 'PUT', this.#key(file), await gather(content))).resume();
   }
 
   remove(file: string): Promise<void> {

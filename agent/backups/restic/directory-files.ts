@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { mkdir, readdir, rm, stat, unlink } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, readdir, rm, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { replaceFile, syncFolder } from '../../../outside/replace.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
-import { within } from '../../lib/waiting/within.ts';
+import { inParts } from '../in-parts.ts';
+import { type FileContent, sizedContent } from './file-content.ts';
 import {
   type ByteRange,
   type Folder,
@@ -20,6 +20,8 @@ const UNFINISHED = 'tmp';
 const ABANDONED_MS = 3_600_000;
 /** An unreachable NFS server blocks file operations instead of failing them. */
 const BLOCKED_MS = 10 * 60_000;
+/** Each read or write costs a trip to the thread pool. */
+const STEP_BYTES = 512 * 1024;
 
 /** A repository on this host. */
 export class DirectoryFiles implements RepositoryFiles {
@@ -58,24 +60,51 @@ export class DirectoryFiles implements RepositoryFiles {
     return this.#mounted(async () => (await stat(this.#pathOf(file)).catch(nullIfAbsent))?.size ?? null);
   }
 
-  read(file: string, range: ByteRange | null): Promise<Buffer> {
+  read(file: string, range: ByteRange | null): Promise<FileContent> {
     return this.#mounted(async () => {
-      const chunks = await createReadStream(this.#pathOf(file), { ...range })
-        .toArray()
-        .catch(nullIfAbsent);
-      if (chunks === null) throw new PlatformError('not_found', `The repository lacks "${file}"`);
-      return Buffer.concat(chunks);
+      const path = this.#pathOf(file);
+      const found = await stat(path).catch(nullIfAbsent);
+      if (found === null) throw new PlatformError('not_found', `The repository lacks "${file}"`);
+      const { start, end } = range ?? { start: 0, end: Infinity };
+      const bytes = Math.max(0, Math.min(end + 1, found.size) - start);
+      // Once bytes are on their way, a failure can only cut the transfer. So an unreadable file must fail here.
+      await using handle = await open(path);
+      const first = await readStep(handle, start, start + bytes);
+      return sizedContent(bytes, this.#steps(path, first, start, start + bytes));
     });
   }
 
-  write(file: string, bytes: Buffer): Promise<void> {
-    return this.#mounted(async () => {
+  async *#steps(path: string, first: Buffer, start: number, end: number): AsyncGenerator<Buffer> {
+    yield first;
+    let at = start + first.length;
+    if (at === end) return;
+    const handle = await this.#guarded(() => open(path));
+    try {
+      while (at < end) {
+        const step = await this.#guarded(() => readStep(handle, at, end));
+        at += step.length;
+        yield step;
+      }
+    } finally {
+      // Closing waits for a read that is blocked.
+      handle.close().catch(() => undefined);
+    }
+  }
+
+  write(file: string, { chunks }: FileContent): Promise<void> {
+    return this.#mounted(async (_roomBytes, onProgress) => {
+      async function* steps(): AsyncGenerator<Buffer> {
+        for await (const { part } of inParts(chunks, STEP_BYTES)) {
+          onProgress();
+          yield part;
+        }
+      }
       const [path, draft] = [this.#pathOf(file), join(this.#path, UNFINISHED, randomUUID())];
       for (const folder of [UNFINISHED, ...(file === 'config' ? FOLDERS : [dirname(storedPath(file))])]) {
         const made = await mkdir(join(this.#path, folder), { recursive: true, mode: 0o700 });
         if (made !== undefined) await syncFolder(dirname(made));
       }
-      await replaceFile(path, bytes, { draft });
+      await replaceFile(path, steps(), { draft });
     });
   }
 
@@ -98,9 +127,16 @@ export class DirectoryFiles implements RepositoryFiles {
   }
 
   /** An empty mount point must never look like an empty repository. */
-  async #mounted<T>(work: (roomBytes: number | null) => Promise<T>): Promise<T> {
+  #mounted<T>(work: (roomBytes: number | null, onProgress: () => void) => Promise<T>): Promise<T> {
+    return this.#guarded(async (onProgress) => work(await this.#room(), onProgress));
+  }
+
+  /** Names the directory in errors, and gives up on work that makes no progress. */
+  async #guarded<T>(work: (onProgress: () => void) => Promise<T>): Promise<T> {
+    const blocked = Promise.withResolvers<never>();
+    using timer = setTimeout(() => blocked.reject(new Error('it is not responding')), BLOCKED_MS);
     try {
-      return await within(this.#room().then(work), BLOCKED_MS, () => new Error('it is not responding'));
+      return await Promise.race([work(() => void timer.refresh()), blocked.promise]);
     } catch (cause) {
       if (cause instanceof PlatformError) throw cause;
       throw new PlatformError(
@@ -110,6 +146,13 @@ export class DirectoryFiles implements RepositoryFiles {
       );
     }
   }
+}
+
+async function readStep(handle: FileHandle, at: number, end: number): Promise<Buffer> {
+  const step = Buffer.allocUnsafe(Math.min(STEP_BYTES, end - at));
+  const { bytesRead } = await handle.read(step, 0, step.length, at);
+  if (bytesRead === 0 && at < end) throw new Error('a file shrank while it was read');
+  return step.subarray(0, bytesRead);
 }
 
 export function nullIfAbsent(error: unknown): null {

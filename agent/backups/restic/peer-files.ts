@@ -2,9 +2,9 @@
  * A repository on another host. Each operation uses one channel. The request is followed by the bytes to write, if any.
  * The result follows as a reply line with its length, and its bytes.
  */
-import { Duplex, PassThrough } from 'node:stream';
+import type { Duplex } from 'node:stream';
 import { z } from 'zod';
-import { explain, PlatformError } from '../../../src/errors.ts';
+import { asError, explain, PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { backupFileName } from '../../../src/ledger/backups/backup-bodies.ts';
 import { openStream } from '../../lib/peer-service/ask.ts';
@@ -14,11 +14,20 @@ import { serveStream } from '../../lib/peer-service/serve.ts';
 import { type PeerService, anyReply } from '../../lib/peer-service/service.ts';
 import { mustReachPeer } from '../backup-service.ts';
 import type { BackupParts } from '../parts.ts';
+import {
+  contentOf,
+  type FileContent,
+  gather,
+  requestContent,
+  sendContent,
+  sizedContent,
+} from './file-content.ts';
 import { type RepositoryFiles, FILE_NAME, FOLDERS } from './repository-files.ts';
 
 const OPEN_MS = 30_000;
 /** Enough for one file on a slow link. */
 const TRANSFER_MS = 30 * 60_000;
+const NO_BODY: FileContent = { bytes: 0, chunks: [] };
 
 const fileShape = z.string().regex(FILE_NAME);
 const operation = z.discriminatedUnion('do', [
@@ -36,6 +45,7 @@ const operation = z.discriminatedUnion('do', [
 ]);
 const request = z.object({ path: z.string().nullable(), name: backupFileName, bytes: z.int(), operation });
 const service: PeerService<z.infer<typeof request>> = { name: 'repository', request, reply: anyReply };
+const resultBytes = z.int().min(0);
 const probed = z.object({ roomBytes: z.number().nullable(), isVersioned: z.boolean() });
 const listed = z.array(z.object({ name: z.string(), size: z.number() }));
 
@@ -49,21 +59,25 @@ export function peerFiles(
   place: PlaceOnHost,
   signal: AbortSignal,
 ): RepositoryFiles {
-  const ask = async (asked: Operation, body: Buffer = Buffer.alloc(0)): Promise<Buffer> => {
+  const ask = async (asked: Operation, body: FileContent = NO_BODY): Promise<FileContent> => {
     mustReachPeer(parts, peer);
-    const head = { ...place, bytes: body.length, operation: asked };
+    const head = { ...place, bytes: body.bytes, operation: asked };
     const { channel } = await openStream(parts.mesh, peer, service, head, { withinMs: OPEN_MS, signal });
-    using _ = setTimeout(() => channel.destroy(), TRANSFER_MS);
+    limitTransfer(channel);
     try {
-      channel.end(body);
+      // The other host may refuse before it has the whole body.
+      sendContent(body, channel).catch((error: unknown) => channel.destroy(asError(error)));
       const outcome = parseReply('wrapped', await readHead(channel, TRANSFER_MS));
       if ('error' in outcome) throw PlatformError.fromRecord(outcome.error);
-      return await readExactly(channel, Number(outcome.value));
-    } finally {
+      // Reading the channel destroys it in the end.
+      return sizedContent(resultBytes.parse(outcome.value), channel);
+    } catch (error) {
       channel.destroy();
+      throw error;
     }
   };
-  const json = async (asked: Operation): Promise<unknown> => JSON.parse(String(await ask(asked)));
+  const json = async (asked: Operation, body?: FileContent): Promise<unknown> =>
+    JSON.parse(String(await gather(await ask(asked, body))));
   return {
     probe: async () => probed.parse(await json({ do: 'probe' })),
     list: async (folder) => listed.parse(await json({ do: 'list', folder })),
@@ -73,41 +87,50 @@ export function peerFiles(
         .nullable()
         .parse(await json({ do: 'size', file })),
     read: (file, range) => ask({ do: 'read', file, range }),
-    write: async (file, bytes) => void (await ask({ do: 'write', file }, bytes)),
-    remove: async (file) => void (await ask({ do: 'remove', file })),
-    destroy: async () => void (await ask({ do: 'destroy' })),
+    write: async (file, content) => void (await json({ do: 'write', file }, content)),
+    remove: async (file) => void (await json({ do: 'remove', file })),
+    destroy: async () => void (await json({ do: 'destroy' })),
   };
 }
 
-export function servePeerFiles({ mesh }: BackupParts, open: (place: PlaceOnHost) => RepositoryFiles): void {
-  serveStream(mesh, service, (asked) => {
-    const writable = new PassThrough();
-    const readable = new PassThrough();
-    void readExactly(writable, asked.bytes)
-      .then((body) => perform(open(asked), asked.operation, body))
-      .then((result) => {
-        const bytes = Buffer.isBuffer(result) ? result : Buffer.from(JSON.stringify(result ?? null));
-        readable.write(formatReply('wrapped', { value: bytes.length }));
-        return readable.end(bytes);
-      })
-      .catch((cause: unknown) => {
+export function servePeerFiles(
+  { mesh, log }: BackupParts,
+  open: (place: PlaceOnHost) => RepositoryFiles,
+): void {
+  serveStream(mesh, service, (asked) => ({
+    reply: null,
+    async talk(channel): Promise<void> {
+      limitTransfer(channel);
+      let result: FileContent;
+      try {
+        result = await perform(open(asked), asked.operation, requestContent(asked.bytes, channel));
+      } catch (cause) {
         const error =
           cause instanceof PlatformError ? cause : new PlatformError('unavailable', explain(cause));
-        readable.end(formatReply('wrapped', { error: error.toRecord() }));
+        channel.resume().end(formatReply('wrapped', { error: error.toRecord() }));
+        return;
+      }
+      channel.resume().write(formatReply('wrapped', { value: result.bytes }));
+      await sendContent(result, channel).catch((err: unknown) => {
+        log.warn({ repository: asked.name, err }, 'failed to read a file of a restic repository');
+        channel.destroy();
       });
-    return { reply: null, both: Duplex.from({ writable, readable }).on('error', () => undefined) };
-  });
+    },
+  }));
 }
 
-function perform(files: RepositoryFiles, asked: Operation, body: Buffer): Promise<unknown> {
-  if (asked.do === 'list') return files.list(asked.folder);
+async function perform(files: RepositoryFiles, asked: Operation, body: FileContent): Promise<FileContent> {
   if (asked.do === 'read') return files.read(asked.file, asked.range);
-  if (asked.do === 'write') return files.write(asked.file, body);
-  return 'file' in asked ? files[asked.do](asked.file) : files[asked.do]();
+  if (asked.do === 'list') return jsonContent(await files.list(asked.folder));
+  if (asked.do === 'write') return jsonContent(await files.write(asked.file, body));
+  return jsonContent(await ('file' in asked ? files[asked.do](asked.file) : files[asked.do]()));
 }
 
-async function readExactly(stream: Duplex, length: number): Promise<Buffer> {
-  const bytes = Buffer.concat(await stream.toArray());
-  if (bytes.length === length) return bytes;
-  throw new PlatformError('unavailable', `The link broke after ${bytes.length} of ${length} bytes`);
+function jsonContent(value: unknown): FileContent {
+  return contentOf(Buffer.from(JSON.stringify(value ?? null)));
+}
+
+function limitTransfer(channel: Duplex): void {
+  const timer = setTimeout(() => channel.destroy(), TRANSFER_MS).unref();
+  channel.once('close', () => clearTimeout(timer));
 }

@@ -1,5 +1,6 @@
 import type { BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
 import type { Sealed } from '../../../src/ledger/values.ts';
+import type { FileContent } from './file-content.ts';
 
 /** @see https://restic.readthedocs.io/en/stable/100_references.html#repository-layout */
 export const FOLDERS = ['snapshots', 'index', 'data', 'locks', 'keys'] as const;
@@ -19,17 +20,17 @@ export type ListedFile = { readonly name: string; readonly size: number };
 /** Both ends are included. */
 export type ByteRange = { readonly start: number; readonly end: number };
 
-/** The files of one repository. restic keeps them near 16 MiB, so each fits in memory. */
+/** The files of one repository. restic keeps them near 16 MiB. */
 export interface RepositoryFiles {
   /** Rejects if the target is unavailable. `roomBytes` is null if it is unknown. */
   probe(): Promise<{ readonly roomBytes: number | null; readonly isVersioned: boolean }>;
   list(folder: Folder): Promise<readonly ListedFile[]>;
   /** Null if the file does not exist. */
   size(file: string): Promise<number | null>;
-  /** Rejects with `not_found` if the file does not exist. */
-  read(file: string, range: ByteRange | null): Promise<Buffer>;
+  /** Rejects with `not_found` if the file does not exist. The caller must read the content. */
+  read(file: string, range: ByteRange | null): Promise<FileContent>;
   /** The file appears only once it is complete and durable. */
-  write(file: string, bytes: Buffer): Promise<void>;
+  write(file: string, content: FileContent): Promise<void>;
   /** Succeeds if the file is already gone. */
   remove(file: string): Promise<void>;
   destroy(): Promise<void>;

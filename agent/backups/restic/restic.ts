@@ -143,13 +143,16 @@ export class Restic {
       list: (folder) => files.list(folder),
       size: (file) => files.size(file),
       async read(file, range) {
-        const bytes = await files.read(file, range);
-        afterRead?.(bytes.length);
-        return bytes;
+        const { bytes, chunks } = await files.read(file, range);
+        async function* counted(): AsyncGenerator<Uint8Array> {
+          yield* chunks;
+          afterRead?.(bytes);
+        }
+        return { bytes, chunks: counted() };
       },
-      async write(file, bytes) {
+      async write(file, content) {
         guard();
-        await beforeWrite?.(file, bytes.length);
+        await beforeWrite?.(file, content.bytes);
         // restic would report success, and leave files that no key opens. A later prune removes stray data.
         if (/^(index|snapshots)\//.test(file) && (await files.size('config')) === null)
           throw new PlatformError('conflict', `The repository "${name}" vanished while restic wrote to it`);
@@ -158,7 +161,7 @@ export class Restic {
           workspace.heldLocks.add(file);
         }
         if (/^(locks|snapshots)\//.test(file)) await workspace.note(name, file);
-        await files.write(file, bytes);
+        await files.write(file, content);
       },
       async remove(file) {
         guard();

@@ -1,6 +1,6 @@
 import { pipeline, type Duplex, type Readable } from 'node:stream';
 import { getSystemErrorMap } from 'node:util';
-import { PlatformError, type ErrorRecord } from '../../../src/errors.ts';
+import { asError, PlatformError, type ErrorRecord } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import { readHead } from './read-head.ts';
@@ -17,6 +17,8 @@ export type StreamReply<Reply> = {
   readonly out?: Readable | null;
   /** Bytes in both directions. */
   readonly both?: Duplex | null;
+  /** Takes over the channel after the reply, and must end or destroy it. A failure destroys it. */
+  readonly talk?: (channel: Duplex) => Promise<void>;
 };
 
 type Handler<Request, Result> = (request: Request, from: PeerId) => Result | Promise<Result>;
@@ -42,7 +44,8 @@ export function serveStream<Request, Reply>(
     try {
       const served = await handler(await readRequest(channel, service), from);
       if (replyFormat !== 'none') channel.write(formatReply(replyFormat, { value: served.reply }));
-      sendBytes(channel, served);
+      if (served.talk === undefined) sendBytes(channel, served);
+      else served.talk(channel).catch((error: unknown) => channel.destroy(asError(error)));
     } catch (error) {
       const isExpected = error instanceof PlatformError;
       refuse(channel, replyFormat, isExpected ? error.toRecord() : internal(error));
