@@ -1,4 +1,5 @@
 import { execFile, spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { cp, mkdir } from 'node:fs/promises';
 import { createServer, request, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
@@ -175,6 +176,14 @@ test('proxies requests and rewrites upstream redirects', async () => {
     expect((await ask('/api/items')).status).toBe(502);
   };
   await serve(files, use, { API: `http://127.0.0.1:${(other.address() as AddressInfo).port}` });
+});
+
+test('compresses no file that would grow, and obeys a refusal of gzip beside a wildcard', async () => {
+  const noise = createHash('shake256', { outputLength: 600 }).update('seed').digest().toString('ascii');
+  await serve({ 'dist/index.html': 'long '.repeat(200), 'dist/noise.txt': noise }, async (ask) => {
+    expect((await ask('/noise.txt', { 'accept-encoding': 'gzip' })).headers['content-length']).toBe('600');
+    expect((await ask('/', { 'accept-encoding': 'gzip;q=0, *' })).headers['content-length']).toBe('1000');
+  });
 });
 
 test('supports ETags, range requests and text compression', async () => {

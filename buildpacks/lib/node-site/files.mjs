@@ -4,6 +4,7 @@ import { createReadStream } from 'node:fs';
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { extname, join, sep } from 'node:path';
 import { pipeline } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { createGzip } from 'node:zlib';
 
 const TYPES = {
@@ -57,6 +58,8 @@ const COMPRESS_BYTES_MIN = 512;
 /** Larger files get no ETag, to avoid reading them twice. */
 const TAG_BYTES_MAX = 16 * 1024 * 1024;
 const TAGS_MAX = 10_000;
+/** A file is compressed if this much of its start shrinks by a tenth. */
+const SAMPLE_BYTES = 64 * 1024;
 
 /** @typedef {{ file: string, bytes: number }} Found */
 
@@ -65,6 +68,7 @@ export class Files {
   #hasCleanUrls;
   #encoding;
   #tags = new Map();
+  #shrinking = new Map();
 
   constructor(root, { cleanUrls, encoding }) {
     this.#root = root;
@@ -113,7 +117,7 @@ export class Files {
     const range = status === 200 ? rangeOf(request, tag, bytes) : null;
     if (status === 200) response.setHeader('accept-ranges', 'bytes');
     if (range === 'none') return response.writeHead(416, { 'content-range': `bytes */${bytes}` }).end();
-    if (range === null && isCompressible && takesGzip(request)) {
+    if (range === null && isCompressible && takesGzip(request) && (await this.#shrinks(file))) {
       // Compression changes the bytes, so the ETag is weak.
       if (tag !== null) response.setHeader('etag', `W/${tag}`);
       response.writeHead(status, { 'content-encoding': 'gzip' });
@@ -127,6 +131,16 @@ export class Files {
     });
     if (request.method === 'HEAD' || bytes === 0) return response.end();
     return pipeline(createReadStream(file, { start, end }), response, () => undefined);
+  }
+
+  async #shrinks(file) {
+    let shrinks = this.#shrinking.get(file);
+    if (shrinks === undefined) {
+      const sample = await buffer(createReadStream(file, { end: SAMPLE_BYTES - 1 }));
+      shrinks = (await buffer(createGzip().end(sample))).length < 0.9 * sample.length;
+      if (this.#shrinking.size < TAGS_MAX) this.#shrinking.set(file, shrinks);
+    }
+    return shrinks;
   }
 
   /** Hashes the content, because all files in a slug have the same modification time. */
@@ -155,7 +169,11 @@ function has(header, tag) {
 }
 
 function takesGzip({ headers }) {
-  return /(^|[\s,])(gzip|\*)(?!\s*;\s*q=0(\.0*)?\s*(,|$))/i.test(headers['accept-encoding'] ?? '');
+  const entries = (headers['accept-encoding'] ?? '').toLowerCase().replace(/\s/g, '').split(',');
+  const weights = new Map(
+    entries.map((entry) => entry.split(';q=')).map(([name, q = 1]) => [name, Number(q)]),
+  );
+  return (weights.get('gzip') ?? weights.get('*') ?? 0) > 0;
 }
 
 /** Parses a single byte range. Returns null for the whole file, or `none` if the range is unsatisfiable. */
