@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { CompressionBudget } from '../../src/routing/compression/compression-budget.ts';
 import { LoadSpread } from '../../src/routing/load-spread.ts';
 import type { ListenOptions, RouterMessage } from './control/control.ts';
 import { Counter } from '../lib/counter.ts';
@@ -54,6 +55,7 @@ export function createCore({ dir, tls, settings, requests, logs, tell }: Parts):
     pools: new DynoPools(settings, (dyno) => keepalives.onStrayBytes(dyno)),
     keepalives,
     bodyRoom: new BodyRoom(join(dir, 'router'), settings),
+    compression: new CompressionBudget(settings),
     inquiries: new Inquiries(links, settings),
     handshakes: new Set(),
     callers: new Counter(),

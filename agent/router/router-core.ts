@@ -1,5 +1,6 @@
 import type { DynoId, PeerId } from '../../src/ids.ts';
 import type { LoadSpread } from '../../src/routing/load-spread.ts';
+import type { CompressionBudget } from '../../src/routing/compression/compression-budget.ts';
 import type { Counter } from '../lib/counter.ts';
 import type { Deadlines } from './io/deadlines.ts';
 import type { DynoPools } from './dynos/dyno-pool.ts';
@@ -36,6 +37,7 @@ export type RouterCore = {
   readonly pools: DynoPools;
   readonly keepalives: Keepalives;
   readonly bodyRoom: BodyRoom;
+  readonly compression: CompressionBudget;
   readonly links: PeerLinks;
   readonly inquiries: Inquiries;
   readonly deadlines: Deadlines;

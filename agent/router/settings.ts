@@ -1,5 +1,7 @@
+import type { CompressionLimits } from '../../src/routing/compression/compression-budget.ts';
+
 /** The router's timeouts and limits. They match Heroku's where Heroku defines one. Tests shorten the timeouts. */
-export type RouterSettings = {
+export type RouterSettings = CompressionLimits & {
   /** Timeout for connecting to a dyno or another router (H19). */
   readonly connectMs: number;
   /** Timeout from the request's last byte to the response's first (H12). */
@@ -69,6 +71,8 @@ export type RouterSettings = {
   readonly dropMs: number;
   /** Maximum bytes discarded from the rest of a request. */
   readonly dropBytesMax: number;
+  /** How long the head of a response without a length waits for a sample to compress. */
+  readonly compressionWaitMs: number;
   /** Request body bytes buffered for a retry. */
   readonly replayBytesMax: number;
   /** Limit on all bodies that the rule `buffering` stores for one dyno. */
@@ -160,6 +164,10 @@ export const DEFAULT_SETTINGS: RouterSettings = {
   lingerMs: 5_000,
   dropMs: 30_000,
   dropBytesMax: 256 * 1024 * 1024,
+  compressionWaitMs: 10,
+  compressionShare: 0.25,
+  compressionBurstMs: 500,
+  compressionsMax: 256,
   replayBytesMax: 64 * 1024,
   bodyBytesPerDynoMax: 16 * 1024 ** 3,
   bodyReserveBytes: 512 * 1024 ** 2,

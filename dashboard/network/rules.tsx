@@ -39,6 +39,14 @@ const KINDS: readonly [Kind, ...Kind[]] = [
     value: ['App', 'shop-api'],
   },
   { key: 'timeout', label: 'Wait longer for responses', value: ['Time', '5m'] },
+  { key: 'compression', label: 'Compress responses', value: ['on or off', 'on'] },
+  {
+    key: 'header:',
+    label: 'Set a response header',
+    name: ['Header', 'X-Frame-Options'],
+    value: ['Value', 'DENY'],
+  },
+  { key: 'remove-headers', label: 'Remove response headers', value: ['Headers', 'Server,X-Powered-By'] },
   { key: '', label: 'Another rule', name: ['Key', 'idle'], value: ['Value', '1h'] },
 ];
 
@@ -90,6 +98,9 @@ export function Rules({ app }: AppProps): VNode {
             ),
         }}
       />
+      {routing.data?.compression_default !== undefined && !('compression' in routing.data.rules) && (
+        <p class="muted">Compression is {routing.data.compression_default} by default.</p>
+      )}
       {ways.length > 0 && (
         <Table rows={ways} empty="" columns={{ 'Other ways in': ({ text }) => text, Effect: wayEffect }} />
       )}

@@ -2,6 +2,8 @@ import { hashToUnit, sessionOf, stickyTarget, type Session } from './affinity.ts
 import type { ClientStory } from './client-story.ts';
 import { httpsRedirect, type Redirect } from './https-redirect.ts';
 import type { RequestHead } from './http1/request-head.ts';
+import { withHeaders, type HeaderChanges } from './http1/edit-head.ts';
+import type { ResponseHead } from './http1/response-head.ts';
 import type { RouteApp, RoutePolicy, RouteTarget } from './table.ts';
 
 const NO_COOKIES: readonly string[] = [];
@@ -10,7 +12,7 @@ const OWN_HSTS = /\r\nstrict-transport-security:/i;
 /** Whether a `RequestPolicy` would at most add the HSTS header. Keep this in step with each new rule. */
 export function addsOnlyHsts({ policy, up }: RouteApp, isSecure: boolean): boolean {
   if (policy === undefined) return true;
-  if (policy.gate !== undefined || policy.ports !== undefined) return false;
+  if (policy.gate !== undefined || policy.ports !== undefined || policy.headers !== undefined) return false;
   // The dynos of an ended canary stay up for a while, with a share of 0.
   const prefersDynos = policy.hasAffinity || up.some(({ canary }) => canary);
   return !prefersDynos && (isSecure || policy.redirect === null);
@@ -23,6 +25,7 @@ export class RequestPolicy {
   cookies: readonly string[] = NO_COOKIES;
   readonly #session: Session | null;
   readonly #hsts: string | null;
+  readonly #headers: HeaderChanges | undefined;
   readonly #wantsCanary: boolean;
 
   /** @param newId returns a random UUID */
@@ -39,6 +42,7 @@ export class RequestPolicy {
       policy.hasAffinity && this.redirect === null ? sessionOf(head.headers, isSecure, nowMs, newId) : null;
     // RFC 6797 7.2 forbids the header over plain HTTP.
     this.#hsts = isSecure ? policy.hsts : null;
+    this.#headers = policy.headers;
     this.#wantsCanary =
       policy.canaryPercent > 0 && hashToUnit(this.#session?.id ?? newId()) * 100 < policy.canaryPercent;
   }
@@ -54,6 +58,11 @@ export class RequestPolicy {
     const targets = ofRelease.length > 0 ? ofRelease : available;
     const sticky = this.#session === null ? null : stickyTarget(targets, this.#session.id);
     return sticky === null ? targets : [sticky];
+  }
+
+  /** Only for the app's own responses. A header such as Cache-Control must not reach the router's error pages. */
+  applyHeaderRules(response: ResponseHead): ResponseHead {
+    return this.#headers === undefined ? response : withHeaders(response, this.#headers);
   }
 
   /** Adds headers to a response head, which its body may follow. The app's own HSTS header wins. */

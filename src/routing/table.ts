@@ -45,6 +45,8 @@ export type RouteApp = {
   readonly maintenance: boolean;
   /** Absent unless the app has a rule, so that other apps pay nothing. */
   readonly policy?: RoutePolicy;
+  /** The rule `compression`. Most apps have it and no other, so it needs no `policy`. */
+  readonly compresses?: true;
   /** No slug was ever released: H81. */
   readonly blank: boolean;
   /** Desired number of web dynos. 0 results in H14. */

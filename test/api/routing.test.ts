@@ -1,4 +1,7 @@
 import { expect, test } from 'vitest';
+import { mustFindApp } from '../../src/api/app.ts';
+import type { App } from '../../src/ledger/apps/app-types.ts';
+import { compresses } from '../../src/ledger/traffic/routing-rules.ts';
 import { routingResource } from '../../src/api/routing/routing.ts';
 import { app as appWith, release, slugOf } from './resources/builders.ts';
 import { as, tokenFor } from './callers.ts';
@@ -164,6 +167,46 @@ test('the current slug decides the default of buffering', async () => {
     'off',
     'on',
   ]);
+});
+
+test('a new app compresses without having a rule, and may stop in any cluster', async () => {
+  await using api = await startApi();
+  const { admin } = await stage(api);
+  api.localPeer.announce({ format: 6 });
+  const blog = (): App => mustFindApp(api.localPeer.view(), 'blog');
+  const shown = routingResource(api.localPeer.view(), blog(), null);
+  expect([shown.rules, shown.compression_default, compresses(blog())]).toEqual([{}, 'on', true]);
+  expect((await set(admin, 'blog', { compression: 'gzip' })).status).toBe(422);
+  expect((await set(admin, 'blog', { compression: 'off' })).status).toBe(200);
+  expect(compresses(blog())).toBe(false);
+  expect(compresses(appWith([], {}))).toBe(false);
+});
+
+test('rules for headers wait for format 16, and refuse what would break a response', async () => {
+  await using api = await startApi();
+  const { admin } = await stage(api);
+  const rules = { 'header:X-Frame-Options': ' DENY', 'remove-headers': 'Server, ETag' };
+  api.localPeer.announce({ format: 16 });
+  expect((await set(admin, 'blog', rules)).status).toBe(200);
+  for (const refused of [
+    { 'header:X-A': 'a\r\nSet-Cookie: b' },
+    { 'header:X-A': 'a'.repeat(4_097) },
+    { 'header:X-A': 'a'.repeat(4_096), 'header:X-B': 'a'.repeat(4_096) },
+    { 'header:X A': 'a' },
+    { header: 'a' },
+    { 'header:Content-Length': '1' },
+    { 'header:Kith-Error': 'a' },
+    { 'header:Set-Cookie': 'a=b' },
+    { 'remove-headers': 'server,Transfer-Encoding' },
+    { 'remove-headers': 'content-encoding' },
+  ])
+    expect((await set(admin, 'blog', refused)).status).toBe(422);
+  expect(Object.fromEntries(mustFindApp(api.localPeer.view(), 'blog').routing)).toEqual({
+    'header:x-frame-options': 'DENY',
+    'remove-headers': 'server,etag',
+  });
+  api.localPeer.announce({ format: 15 });
+  expect((await set(admin, 'blog', rules)).status).toBe(409);
 });
 
 test('routing:unset says when it opens an app or finds no rule, and still succeeds', async () => {

@@ -54,6 +54,25 @@ test(
   },
 );
 
+test(
+  'every peer compresses for a new app, and follows rules for responses',
+  { timeout: TEST_MS },
+  async () => {
+    const headersAt = async (peer: Peer): Promise<unknown> =>
+      (await ask(peer, '/page', { 'accept-encoding': 'gzip' })).headers;
+    const untilAll = async (check: (headers: unknown) => void): Promise<void> => {
+      for (const peer of cluster.peers)
+        await eventually(async () => (check(await headersAt(peer)), true), { withinMs: WAIT_MS });
+    };
+    await untilAll((headers) => expect(headers).toHaveProperty('content-encoding', 'gzip'));
+    await ash.kith(['routing:set', 'compression=off', 'header:X-Frame-Options=DENY', '-a', APP]);
+    await untilAll((headers) =>
+      expect(headers).toMatchObject({ 'content-length': '5000', 'x-frame-options': 'DENY' }),
+    );
+    await ash.kith(['routing:unset', 'compression', 'header:X-Frame-Options', '-a', APP]);
+  },
+);
+
 test("every peer asks for an app's login, and redirects its domain", { timeout: TEST_MS }, async () => {
   const rules = { 'basic-auth:ada': 'secret', 'redirect:www.example.com': 'example.com', allow: 'home' };
   expect(await ash.kith(['domains:add', 'www.example.com', '-a', APP])).toContain(

@@ -32,7 +32,7 @@ test('plain GETs on a kept connection need neither the full path nor a Socket', 
     logs: new LogWriter(() => {}),
     tell() {},
   });
-  core.routes.setTable(tableOf(routeApp([target({ port: dyno.port })])));
+  core.routes.setTable(tableOf(routeApp([target({ port: dyno.port })], { compresses: true })));
   const server = createNearServer(core, new ClientTls(() => core.routes.table), new Roster('connectionSlot'));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const fullPath = vi.spyOn(NearPlan.prototype, 'onDone');

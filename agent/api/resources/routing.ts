@@ -16,10 +16,11 @@ import type { AppId } from '../../../src/ids.ts';
 import {
   FORMAT_WITH_BUFFERING,
   FORMAT_WITH_PRIVILEGES,
+  FORMAT_WITH_RESPONSE_RULES,
   FORMAT_WITH_WAYS_IN,
 } from '../../../src/ledger/format.ts';
 import { clusterDomain } from '../../../src/ledger/https/cluster-domain.ts';
-import { withoutApps } from '../../../src/ledger/traffic/routing-rules.ts';
+import { isHeaderRule, withoutApps } from '../../../src/ledger/traffic/routing-rules.ts';
 import { portOf } from '../../../src/outside/ip-address.ts';
 import { roleOf } from '../../../src/routing/http1/header-role.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
@@ -73,12 +74,15 @@ async function update(
       const key = parseRuleKey(given);
       return { key, value: value === null ? null : parseRuleValue(key, value, CHECKS) };
     });
-  if (parsed.some(({ value }) => value !== null))
+  // A new app compresses in any cluster, so turning that off must work in any cluster too.
+  if (parsed.some(({ key, value }) => value !== null && key !== 'compression'))
     mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_WAYS_IN, 'routing rules');
   if (parsed.some(({ key, value }) => value !== null && isPortRule(key)))
     mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_PRIVILEGES, 'rules for web ports');
   if (parsed.some(({ key, value }) => value !== null && key === 'buffering'))
     mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_BUFFERING, 'the rule buffering');
+  if (parsed.some(({ key, value }) => value !== null && isHeaderRule(key)))
+    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_RESPONSE_RULES, 'rules for response headers');
   const passwords = parsed.filter(
     ({ key, value }) => key.startsWith('basic-auth:') && value !== null && !isPasswordHash(value),
   );

@@ -22,6 +22,8 @@ import { customPageFor } from '../../../src/routing/custom-pages.ts';
 import { IDEMPOTENT } from '../../../src/routing/reuse.ts';
 import type { Visit } from '../../../src/routing/entrance.ts';
 import { portOfHost } from '../../../src/routing/match-hostname.ts';
+import { withAppTags } from '../../../src/routing/compression/entity-tags.ts';
+import { withPlainDestination } from '../../../src/routing/dav-destination.ts';
 
 /** What the gate adds to a request. `isAuthCheck` marks its own request to an auth server. */
 type Passage = { readonly cookies?: readonly string[]; readonly isAuthCheck?: true };
@@ -34,10 +36,12 @@ export class NearPlan implements Plan {
   readonly firstByteMs: number;
   readonly idleMs: number;
   readonly policy: RequestPolicy | null;
+  readonly compresses: boolean;
   readonly #core: RouterCore;
   readonly #client: ClientStory;
   readonly #tlsVersion: string | null;
-  readonly #head: RequestHead;
+  /** The request as the app gets it. */
+  #head: RequestHead;
   readonly #app: AppId;
   readonly #view: RouterView;
   readonly #startMs: number;
@@ -68,7 +72,8 @@ export class NearPlan implements Plan {
     this.#core = core;
     this.#client = client;
     this.#tlsVersion = tlsVersion;
-    this.#head = head;
+    this.compresses = core.routes.table?.apps[app]?.compresses === true;
+    this.#head = this.compresses ? withAppTags(head) : head;
     this.#app = app;
     const isUpgrade = head.upgrade !== null;
     this.asker = { app, client: client.client, isUpgrade };
@@ -81,9 +86,11 @@ export class NearPlan implements Plan {
     this.visit = { port, isSecure: client.protocol === 'https', host: head.host };
     this.firstByteMs = policy?.timeoutMs ?? core.settings.firstByteMs;
     this.idleMs = policy?.idleMs ?? core.settings.idleMs;
-    // The browser must not get the auth app's redirect, cookie or HSTS header as if they were another app's.
+    // The browser must not get the auth app's redirect, cookie or headers as if they were another app's.
     const own =
-      policy && passage?.isAuthCheck ? { ...policy, redirect: null, hsts: null, hasAffinity: false } : policy;
+      policy && passage?.isAuthCheck
+        ? { ...policy, redirect: null, hsts: null, hasAffinity: false, headers: [] }
+        : policy;
     this.policy =
       own === undefined ? null : new RequestPolicy(own, head, client, this.#startMs, newRequestId);
     if (this.policy !== null && passage?.cookies !== undefined) this.policy.cookies = passage.cookies;
@@ -152,7 +159,14 @@ export class NearPlan implements Plan {
       via: target.local ? null : target.dyno,
       timeouts: this.policy === null ? null : this,
       port: this.visit.port,
+      compresses: this.compresses,
     });
+  }
+
+  rephrase(status: number): boolean {
+    const head = withPlainDestination(this.#head, this.#client, status);
+    if (head !== null) this.#head = head;
+    return head !== null;
   }
 
   onFailure(target: RouteTarget, failure: Failure, isReused: boolean): void {

@@ -5,7 +5,7 @@ import { parseRequestHead, type RequestHead } from '../../../src/routing/http1/r
 import { addSimpleLogLine } from '../../../src/routing/simple/simple-log-line.ts';
 import type { SimpleRequest } from '../../../src/routing/simple/simple-request.ts';
 import { SimpleResponse } from '../../../src/routing/simple/simple-response.ts';
-import type { RoutePolicy, RouteTarget } from '../../../src/routing/table.ts';
+import type { RouteApp, RoutePolicy, RouteTarget } from '../../../src/routing/table.ts';
 import type { DynoLink } from '../dynos/dyno-pool.ts';
 import { eventDate, eventTime } from '../io/event-time.ts';
 import type { Exchange } from '../requests/exchange.ts';
@@ -50,6 +50,7 @@ export class Shortcut implements ShortcutResponder, Receiver {
   readonly #link: DynoLink;
   readonly #asker: Asker;
   readonly #policy: RoutePolicy | undefined;
+  readonly #compresses: boolean;
   readonly #startMs = eventDate();
   readonly #sentAt = eventTime();
 
@@ -61,7 +62,7 @@ export class Shortcut implements ShortcutResponder, Receiver {
     to: Destination,
     link: DynoLink,
     asker: Asker,
-    policy: RoutePolicy | undefined,
+    { policy, compresses }: RouteApp,
   ) {
     this.closes = request.closes;
     this.#core = core;
@@ -72,15 +73,16 @@ export class Shortcut implements ShortcutResponder, Receiver {
     this.#link = link;
     this.#asker = asker;
     this.#policy = policy;
+    this.#compresses = compresses === true;
     core.routes.reserve(to.target.dyno, asker);
-    request.forward(owner.caller, addRequestId, this.#startMs);
+    request.forward(owner.caller, addRequestId, this.#startMs, this.#compresses);
     link.wire.attach(this).writeBuilt(request.out);
   }
 
   onData(data: Buffer): void {
     const { wire } = this.#link;
     // Input that arrives before the request has left cannot be its response.
-    if (wire.unsentBytes === 0 && wire.isQuiet && response.read(data)) return this.#respond();
+    if (wire.unsentBytes === 0 && wire.isQuiet && this.#isSimple(data)) return this.#respond();
     this.#handOver();
     wire.receiver?.onData(data);
   }
@@ -115,6 +117,10 @@ export class Shortcut implements ShortcutResponder, Receiver {
   onBadBody(): void {}
   onDrain(): void {}
   onClientDrain(): void {}
+
+  #isSimple(data: Buffer): boolean {
+    return response.read(data) && (!this.#compresses || response.negotiate(this.#request.hasAcceptEncoding));
+  }
 
   #respond(): void {
     const core = this.#core;

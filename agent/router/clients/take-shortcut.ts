@@ -60,7 +60,7 @@ function start(
   const link = pool.isSharing(eventTime()) ? pool.take() : null;
   if (link === null) return null;
   core.routes.draws.renew();
-  return new Shortcut(core, owner, inbound, request, destinationOf(app, target), link, asker, route.policy);
+  return new Shortcut(core, owner, inbound, request, destinationOf(app, target), link, asker, route);
 }
 
 function destinationOf(app: AppId, target: RouteTarget): Destination {

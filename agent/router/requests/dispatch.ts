@@ -86,6 +86,12 @@ export class Dispatch implements AttemptOwner {
     this.#redial(this.attempt);
   }
 
+  /** Drops the response, and sends the request again as the plan now builds it. */
+  startOver(): void {
+    this.end();
+    this.next(false);
+  }
+
   /** Call when the response starts. */
   hear(): void {
     this.attempt?.hear();

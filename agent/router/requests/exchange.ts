@@ -55,7 +55,7 @@ export class Exchange implements Responder, DispatchOwner, Timed {
     this.#head = head;
     this.#plan = plan;
     this.#request = new RequestRelay(inbound, head, plan, core.settings.replayBytesMax);
-    this.#response = new ResponseRelay(inbound, head, plan.isRelay, plan.policy);
+    this.#response = new ResponseRelay(core, inbound, head, plan);
     this.#dispatch = new Dispatch(core, head, plan, this.#request, this);
     core.deadlines.add(this);
     if (start === null) this.#dispatch.next(false);
@@ -105,6 +105,7 @@ export class Exchange implements Responder, DispatchOwner, Timed {
       this.#dispatch.attempt?.target.local === false ? valueOf(head.headers, ERROR_HEADER) : null;
     if (failure !== null) return this.fail(parseFarFailure(failure));
     this.#dispatch.hear();
+    if (this.#plan.rephrase?.(head.status) === true) return this.#dispatch.startOver();
     const isOpenEnded = head.body === 'close' && leavesOpen(head) && this.#dispatch.stopSharing();
     if (isOpenEnded && READ_ONLY.has(this.#head.method) && !isEventStream(head)) {
       this.#openEnded = new OpenEndedResponse(head, eventTime());
@@ -246,6 +247,7 @@ export class Exchange implements Responder, DispatchOwner, Timed {
 
   /** Handles a failed attempt by retrying or failing the request. */
   fail(failure: Failure): void {
+    this.#response.stopWaiting();
     if (this.phase === 'responding' && !this.#response.isUnsent)
       return this.#break(failure === 'malformed' ? 'H17' : 'H18');
     if (this.phase !== 'done') this.#dispatch.retry(failure);
@@ -263,6 +265,7 @@ export class Exchange implements Responder, DispatchOwner, Timed {
 
   /** Aborts a response that has already started, so that the client can tell it is incomplete. */
   #break(code: HCode): void {
+    this.#response.stopWaiting();
     this.#finish(code);
     if (this.#response.endsWithConnection) this.#inbound.cut();
     this.#inbound.destroy();
@@ -272,6 +275,7 @@ export class Exchange implements Responder, DispatchOwner, Timed {
     this.phase = 'done';
     this.#core.deadlines.delete(this);
     this.#dispatch.end();
+    this.#response.close();
     const { attempt } = this.#dispatch;
     this.#plan.onDone({
       code,

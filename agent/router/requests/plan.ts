@@ -40,6 +40,8 @@ export interface Plan {
   readonly idleMs: number;
   /** If set, the final response head must pass through its `amend`. */
   readonly policy?: RequestPolicy | null;
+  /** Whether the app has the rule `compression`. Only the router next to the client applies it. */
+  readonly compresses?: boolean;
   /** @param isOverdue the request's hold timeout has expired */
   next(isOverdue: boolean): Step;
   /** Returns an available dyno on a different peer from `target`, if any. */
@@ -49,6 +51,8 @@ export interface Plan {
    * @param closes asks the dyno to close the connection after responding
    */
   requestHead(target: RouteTarget, connectMs: number, closes: boolean): string;
+  /** Returns whether the request must be sent again, in other words, because the app answered `status`. */
+  rephrase?(status: number): boolean;
   onFailure(target: RouteTarget, failure: Failure, isReused: boolean): void;
   /** Whether a request that a dyno may have seen can be sent to another. */
   readonly mayRepeat: boolean;

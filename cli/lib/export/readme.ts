@@ -62,6 +62,7 @@ export function leftBehind(project: Project): readonly string[] {
 }
 
 function needsProxy([key, value]: readonly [string, string]): boolean {
+  if (key === 'compression') return value === 'on';
   return !/^(?:protocol|https-port|port:)/.test(key) && IMAGE_TIMEOUTS[key] !== value;
 }
 

@@ -7,9 +7,11 @@ const DEFAULTS = { allow: 'anyone', timeout: '30s', idle: '55s', keepalive: 'saf
 
 export function printRouting(screen: Screen, app: string, routing: RoutingResource): void {
   if (screen.isJson) return screen.json(routing);
-  const defaults = Object.entries({ ...DEFAULTS, buffering: routing.buffering_default }).filter(
-    ([key, value]) => value !== undefined && !(key in routing.rules),
-  );
+  const defaults = Object.entries({
+    ...DEFAULTS,
+    buffering: routing.buffering_default,
+    compression: routing.compression_default,
+  }).filter(([key, value]) => value !== undefined && !(key in routing.rules));
   screen.heading(`${app} Routing Rules`);
   screen.line();
   screen.table(

@@ -7,7 +7,7 @@ import * as formats from '../../ledger/format.ts';
 import { runningImage } from '../../ledger/images/running-image.ts';
 import { PER_TYPE_ARCH } from '../../ledger/releases/type-images.ts';
 import { isRehearsal } from '../../ledger/safeguards/standing.ts';
-import { routingRules } from '../../ledger/traffic/routing-rules.ts';
+import { isHeaderRule, routingRules } from '../../ledger/traffic/routing-rules.ts';
 import { isPortRule } from '../../ledger/traffic/web-ports-of.ts';
 import type { View } from '../../ledger/view.ts';
 import { hasLimitSettings } from '../../limits/own-limits.ts';
@@ -103,8 +103,10 @@ export const VERSIONED_FEATURES: readonly Feature[] = [
     format: formats.FORMAT_WITH_WAYS_IN,
     name: 'routing rules',
     effect: ', and serves its own dynos without them',
-    // The router sets `keepalive` by itself.
-    isUsed: inApps(({ routing }) => routing.keys().some((key) => key !== 'keepalive')),
+    // The router sets `keepalive` by itself, and a response without compression does no harm.
+    isUsed: inApps(({ routing }) =>
+      routing.keys().some((key) => key !== 'keepalive' && key !== 'compression'),
+    ),
     isNeeded: inApps(({ routing }) => 'gate' in routingRules(routing)),
     harm: 'own-dynos',
   },
@@ -248,6 +250,12 @@ export const VERSIONED_FEATURES: readonly Feature[] = [
           ({ settings, mayBeRoot }) => !mayBeRoot && Object.keys(settings).join() === 'hasDockerDefaults',
         ),
     ),
+  },
+  {
+    format: formats.FORMAT_WITH_RESPONSE_RULES,
+    name: 'rules for response headers',
+    effect: ", so its visitors get the app's headers unchanged",
+    isUsed: inApps(({ routing }) => routing.keys().some(isHeaderRule)),
   },
   {
     format: formats.FORMAT_WITH_BUFFERING,

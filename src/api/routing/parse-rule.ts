@@ -2,12 +2,13 @@ import { PlatformError } from '../../errors.ts';
 import { HOSTNAME_PATTERN } from '../../ledger/domains/decide-domain.ts';
 import { parseDuration } from '../../text/duration.ts';
 import { NO_TIMEOUT } from '../../ledger/traffic/image-timeouts.ts';
+import { parseHeaderName, parseHeaderValue } from './parse-header-rule.ts';
 
 /** Shown instead of a password. */
 export const HIDDEN = '(hidden)';
 
 const KEYS =
-  'allow, basic-auth:USER, forward-auth, auth-headers, exempt, timeout, idle, keepalive, buffering, redirect:DOMAIN, path:DOMAIN/PATH, protocol, https-port, port:PORT, allow:PORT';
+  'allow, basic-auth:USER, forward-auth, auth-headers, exempt, timeout, idle, keepalive, buffering, compression, header:NAME, remove-headers, redirect:DOMAIN, path:DOMAIN/PATH, protocol, https-port, port:PORT, allow:PORT';
 const SECONDS_MAX = 7 * 86_400;
 const LIST_MAX = 200;
 const PASSWORD_CHARS_MAX = 256;
@@ -24,12 +25,13 @@ export type RuleChecks = {
 /** Returns a rule's key as the ledger holds it. */
 export function parseRuleKey(key: string): string {
   if (
-    /^(?:allow|forward-auth|auth-headers|exempt|timeout|idle|keepalive|buffering|protocol|https-port)$/.test(
+    /^(?:allow|forward-auth|auth-headers|exempt|timeout|idle|keepalive|buffering|compression|remove-headers|protocol|https-port)$/.test(
       key,
     )
   )
     return key;
   if (/^(?:port|allow):/.test(key)) return key.replace(/(?<=:).*/s, parsePort);
+  if (/^header(?::|$)/.test(key)) return `header:${parseHeaderName(key.slice('header:'.length), 'set')}`;
   const [, kind, name = ''] = /^(basic-auth|redirect|path)(?::(.*))?$/s.exec(key) ?? [];
   switch (kind) {
     case 'basic-auth':
@@ -100,7 +102,12 @@ export function parseRuleValue(key: string, value: string, checks: RuleChecks): 
     case 'keepalive':
       if (/^(?:safe|all|off)$/.test(value)) return value;
       throw invalid(key, value, 'Use safe, all or off');
+    case 'header':
+      return parseHeaderValue(key, value);
+    case 'remove-headers':
+      return parseList(key, value, (name) => parseHeaderName(name, 'remove'));
     case 'buffering':
+    case 'compression':
       if (value === 'on' || value === 'off') return value;
       throw invalid(key, value, 'Use on or off');
     case 'redirect':

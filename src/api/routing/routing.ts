@@ -16,6 +16,8 @@ export type RoutingResource = {
   readonly rules: Readonly<Record<string, string>>;
   /** The value of `buffering` while that rule is not set. The buildpack chooses it. Older agents omit it. */
   readonly buffering_default?: 'on' | 'off';
+  /** The value of `compression` while that rule is not set: `on` for apps created by Kith 0.5.0 or later. Older agents omit it. */
+  readonly compression_default?: 'on' | 'off';
   /** `APP.SUFFIX` answers only to the home network. Empty while the safeguard `private-names` is off. */
   readonly private_suffixes: readonly string[];
   /** The rules of other apps that send requests to this one. */
@@ -46,6 +48,7 @@ export function routingResource(
   return {
     rules: Object.fromEntries(shown.sort(([a], [b]) => (a < b ? -1 : 1))),
     buffering_default: currentSlug(app)?.wantsBuffering === true ? 'on' : 'off',
+    compression_default: app.compressesByDefault === true ? 'on' : 'off',
     private_suffixes: view.safeguards.has('private-names') ? privateSuffixes(view, hostDomain) : [],
     from: liveApps(view).flatMap(({ name, routing }) =>
       [...routing].filter((rule) => appOfRule(...rule) === app.id).map(([key]) => ({ app: name, key })),

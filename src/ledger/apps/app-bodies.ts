@@ -9,7 +9,13 @@ import { layoutFields } from './layout.ts';
 const appName = matching<AppName>(APP_NAME_PATTERN);
 
 export const appBodies: BodySchemas<AppBody> = {
-  'app.create': z.object({ app, name: appName, owner: user, request }),
+  'app.create': z.object({
+    app,
+    name: appName,
+    owner: user,
+    request,
+    compresses: z.literal(true).exactOptional(),
+  }),
   'app.update': z.object({
     app,
     name: appName.exactOptional(),

@@ -48,6 +48,8 @@ export type AppBody =
       readonly name: AppName;
       readonly owner: UserEmail;
       readonly request: string | null;
+      /** Makes `on` the default of the routing rule `compression`. Older agents ignore it, and compress nothing. */
+      readonly compresses?: true;
     }
   | {
       readonly kind: 'app.update';
@@ -164,6 +166,8 @@ export type App = Traffic & {
   readonly createdAt: number;
   readonly updatedAt: number;
   readonly maintenance: boolean;
+  /** The default of the routing rule `compression` is `on`. Absent for an app that an older agent created. */
+  readonly compressesByDefault?: true;
   /** Names of the enabled features. */
   readonly features: ReadonlySet<string>;
   readonly destroyed: boolean;

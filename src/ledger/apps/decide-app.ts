@@ -59,7 +59,7 @@ export function createApp(
     request: `create ${app}`,
   });
   return [
-    { parents: [], body: { kind: 'app.create', app, name: appName, owner: user, request } },
+    { parents: [], body: { kind: 'app.create', app, name: appName, owner: user, request, compresses: true } },
     { parents: [draftRef(0)], body: release('Initial release') },
     { parents: [draftRef(1)], body: release('Enable Logplex') },
     ...(stack === undefined

@@ -14,6 +14,8 @@ import { OTHER_PORTS_MAX, otherPorts } from './web-ports-of.ts';
 
 /** The router searches an app's rules for each of its requests. */
 const RULES_MAX = 500;
+/** Every response carries these headers, and many clients and proxies reject a head of more than 16 KiB. */
+const HEADER_BYTES_MAX = 8_192;
 
 export function setRouting(fold: Fold, { app: id, changes }: CommandOf<'routing.set'>): readonly OpDraft[] {
   const { state, app } = mustApp(fold, id);
@@ -62,6 +64,14 @@ function mustFit(view: View, app: App, keys: readonly string[]): void {
     refuse(`an app can have ${RULES_MAX} rules`, 'Remove some with `kith routing:unset KEY -a APP`');
   if (otherPorts(routing).length > OTHER_PORTS_MAX)
     refuse(`an app can have ${OTHER_PORTS_MAX} more web ports`, `See \`kith routing -a ${name}\``);
+  const headerBytes = rulesOfKind(routing, 'header')
+    .map((header) => `${header.join(': ')}\r\n`)
+    .join('').length;
+  if (headerBytes > HEADER_BYTES_MAX)
+    refuse(
+      `its headers would have ${headerBytes} bytes, and the limit is ${HEADER_BYTES_MAX}`,
+      'Shorten them, or remove some with `kith routing:unset header:NAME -a APP`',
+    );
   if (routing.has('forward-auth') && rulesOfKind(routing, 'basic-auth').length > 0)
     refuse('it would have both basic-auth and forward-auth', 'Set only one of them');
   if (app.ports.has('web' as ProcessType) && isGuarded(routing)) {

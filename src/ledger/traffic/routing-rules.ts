@@ -10,11 +10,14 @@
  * | `protocol`, `port:PORT` | `http`, `https` or `auto` |
  * | `https-port` | A port |
  * | `keepalive` | `safe`, `all`, `off` or `STOPPED_REUSE` |
- * | `buffering` | `on` or `off` |
+ * | `buffering`, `compression` | `on` or `off` |
+ * | `header:NAME` | The header's value. `NAME` is in lower case |
+ * | `remove-headers` | A list with commas, in lower case |
  * | `redirect:DOMAIN` | A hostname or a URL |
  * | `path:DOMAIN/PREFIX`, `path:/PREFIX` | An app's id |
  */
 import type { AppId } from '../../ids.ts';
+import type { App } from '../apps/app-types.ts';
 import type { AuthServer, Gate, Login, PathRule, RoutingRules } from './rule-types.ts';
 import type { RuleChanges } from './traffic-types.ts';
 import { STOPPED_REUSE } from './stopped-reuse.ts';
@@ -31,6 +34,7 @@ export function routingRules(rules: Rules): RoutingRules {
   const keepalive = rules.get('keepalive') === STOPPED_REUSE ? 'off' : rules.get('keepalive');
   const ports = webPortsOf(rules);
   const allowAt = rulesOfKind(rules, 'allow').map(([port, list]) => [port, list.split(',')] as const);
+  const headers = headersOf(rules);
   const gate: Gate = {
     allow: rules.get('allow')?.split(',') ?? null,
     ...(allowAt.length === 0 ? {} : { allowAt: Object.fromEntries(allowAt) }),
@@ -41,10 +45,19 @@ export function routingRules(rules: Rules): RoutingRules {
   return {
     ...(isGuarded(rules) || gate.redirects.length + gate.paths.length + allowAt.length > 0 ? { gate } : {}),
     ...(ports === null ? {} : { ports }),
+    ...(headers.length === 0 ? {} : { headers }),
     ...(timeout === undefined ? {} : { timeoutMs: Number(timeout) * 1_000 }),
     ...(idle === undefined ? {} : { idleMs: Number(idle) * 1_000 }),
     ...(keepalive === 'all' || keepalive === 'off' ? { keepalive } : {}),
   };
+}
+
+export function compresses({ routing, compressesByDefault }: App): boolean {
+  return routing.has('compression') ? routing.get('compression') === 'on' : compressesByDefault === true;
+}
+
+export function isHeaderRule(key: string): boolean {
+  return key === 'remove-headers' || key.startsWith('header:');
 }
 
 /** Whether the rules keep some visitors out. */
@@ -80,6 +93,15 @@ export function withoutApps(rules: Rules, apps: readonly AppId[]): RuleChanges {
       .filter(([key, value]) => apps.some((app) => app === appOfRule(key, value)))
       .map(([key, value]) => [key, key === 'forward-auth' ? value.replace(/^[^/]+/, NO_APP) : null]),
   );
+}
+
+/** A header that is both removed and set has the value that is set. */
+function headersOf(rules: Rules): NonNullable<RoutingRules['headers']> {
+  const usual = (name: string): string => name.replace(/\b[a-z]/g, (letter) => letter.toUpperCase());
+  return [
+    ...(rules.get('remove-headers')?.split(',') ?? []).map((name) => [name, null] as const),
+    ...rulesOfKind(rules, 'header').map(([name, value]) => [usual(name), value] as const),
+  ];
 }
 
 function loginOf(rules: Rules): Login | null {

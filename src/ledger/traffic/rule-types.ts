@@ -55,6 +55,8 @@ export type Gate = {
 export type RoutingRules = {
   readonly gate?: Gate;
   readonly ports?: DynoPorts;
+  /** Changes to the headers of the app's responses. Null removes a header. */
+  readonly headers?: readonly (readonly [name: string, value: string | null])[];
   /** The longest wait for the response's first byte. */
   readonly timeoutMs?: number;
   /** The longest pause in a request, a response or a WebSocket. */

@@ -23,6 +23,7 @@ import { hasOutdatedLogins } from '../../ledger/volumes/recovery.ts';
 import { writerRoute } from './writer-route.ts';
 import { dynoPortFields } from './route-dyno-ports.ts';
 import { bufferingFields } from './buffered-dynos.ts';
+import { compresses } from '../../ledger/traffic/routing-rules.ts';
 
 const WEB = 'web' as ProcessType;
 
@@ -215,6 +216,7 @@ function routeApp(
     app: app.id,
     name: app.name,
     maintenance: app.maintenance,
+    ...(compresses(app) && { compresses: true }),
     blank: current === undefined || current.slug === null,
     webQuantity,
     starting: isStarting(stable, webQuantity),

@@ -18,6 +18,7 @@ const VIA = '1.1 kith';
 export const VIA_LINE = 'Via: 1.1 kith\r\n';
 /** The usual case on a pooled connection. A literal is one piece, whereas a template stays a tree of pieces. */
 export const INSTANT_ROUTE = '\r\nVia: 1.1 kith\r\nConnect-Time: 0\r\nTotal-Route-Time: 0\r\n';
+export const INSTANT_ROUTE_WITHOUT_VIA = '\r\nConnect-Time: 0\r\nTotal-Route-Time: 0\r\n';
 
 export type ForwardedRequest = {
   readonly client: ClientStory;
@@ -33,6 +34,11 @@ export type ForwardedRequest = {
   /** For that router, if the app has rules. */
   readonly timeouts?: Timeouts | null;
   readonly port?: number | null;
+  /**
+   * The app has the rule `compression`. By default, nginx neither compresses nor serves precompressed files for a request
+   * with Via. So the router adds none to a request with Accept-Encoding.
+   */
+  readonly compresses?: boolean;
 };
 
 /** Builds the request head that the near router forwards, as latin1. */
@@ -40,13 +46,15 @@ export function forwardRequest(head: RequestHead, forwarded: ForwardedRequest): 
   const { client } = forwarded;
   let text = copyRequest(head, false);
   const via = valueOf(head.headers, 'via');
+  const hasVia =
+    via !== null || forwarded.compresses !== true || valueOf(head.headers, 'accept-encoding') === null;
   // Each piece of a string costs time when it is written, so line ends are part of the next literal.
   text +=
     `X-Forwarded-For: ${client.forwardedFor}\r\nX-Real-IP: ${realAddress(client.forwardedFor)}` +
     `\r\nX-Forwarded-Proto: ${client.protocol}` +
     `\r\nX-Forwarded-Port: ${client.port}\r\nX-Forwarded-Host: ${client.host}` +
     `\r\nX-Request-Id: ${forwarded.requestId}\r\nX-Request-Start: ${forwarded.startMs}` +
-    routeLines(via, Math.round(forwarded.connectMs), Math.round(forwarded.routeMs));
+    routeLines(hasVia, via, Math.round(forwarded.connectMs), Math.round(forwarded.routeMs));
   if (forwarded.via !== null) text += `${DYNO_HEADER}: ${forwarded.via}\r\n`;
   if (forwarded.via !== null && forwarded.timeouts) text += rulesLine(forwarded.timeouts);
   if (forwarded.via !== null && forwarded.port) text += `${WEB_PORT_HEADER}: ${forwarded.port}\r\n`;
@@ -78,10 +86,11 @@ function isFromNearRouter(key: string): boolean {
   return key !== 'x-real-ip' && OURS.has(key);
 }
 
-function routeLines(via: string | null, connectMs: number, routeMs: number): string {
-  if (via === null && connectMs === 0 && routeMs === 0) return INSTANT_ROUTE;
+function routeLines(hasVia: boolean, via: string | null, connectMs: number, routeMs: number): string {
+  if (via === null && connectMs === 0 && routeMs === 0)
+    return hasVia ? INSTANT_ROUTE : INSTANT_ROUTE_WITHOUT_VIA;
   const hops = via === null ? VIA : `${via}, ${VIA}`;
-  return `\r\nVia: ${hops}\r\nConnect-Time: ${connectMs}\r\nTotal-Route-Time: ${routeMs}\r\n`;
+  return `${hasVia ? `\r\nVia: ${hops}` : ''}\r\nConnect-Time: ${connectMs}\r\nTotal-Route-Time: ${routeMs}\r\n`;
 }
 
 /**

@@ -33,6 +33,10 @@ export class HeadReader {
     return this.nameEnd + 2;
   }
 
+  get value(): string {
+    return this.input.bytes.toString('latin1', this.valueStart, this.valueEnd);
+  }
+
   /** Whether the empty line comes next. */
   get isAtEnd(): boolean {
     return this.input.view.getUint16(this.valueEnd + 2, true) === CRLF;

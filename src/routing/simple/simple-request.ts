@@ -1,10 +1,11 @@
 import { ByteWriter } from '../http1/byte-writer.ts';
 import type { Caller } from '../client-story.ts';
 import { OURS } from '../http1/header-role.ts';
-import { INSTANT_ROUTE } from '../http1/rewrite.ts';
+import { INSTANT_ROUTE, INSTANT_ROUTE_WITHOUT_VIA } from '../http1/rewrite.ts';
 import { HeadReader, SIMPLE_HEAD_BYTES_MAX } from './head-reader.ts';
 import { NameTable } from './name-table.ts';
 import { Word } from './word.ts';
+import { TAG_MARK } from '../compression/entity-tags.ts';
 import { PROXY_HEADERS } from '../gate/visitor.ts';
 
 const GET = new Word('GET /', 'exactly');
@@ -20,9 +21,16 @@ const IN_TARGET = Uint8Array.from({ length: 256 }, (_, byte) =>
 );
 
 const NAMES = new NameTable(
-  { host: 'host', connection: 'connection', authorization: 'authorization' },
+  {
+    host: 'host',
+    connection: 'connection',
+    authorization: 'authorization',
+    'accept-encoding': 'encodings',
+    'if-match': 'tags',
+    'if-none-match': 'tags',
+  },
   // `Connection: close` removes a header named Close.
-  [...new Set([...OURS, ...PROXY_HEADERS]), 'content-length', 'close'],
+  [...new Set([...OURS, ...PROXY_HEADERS]), 'content-length', 'close', 'if'],
 );
 
 const FOR = ByteWriter.of('X-Forwarded-For: ');
@@ -33,6 +41,7 @@ const HOST = ByteWriter.of('\r\nX-Forwarded-Host: ');
 const ID = ByteWriter.of('\r\nX-Request-Id: ');
 const START = ByteWriter.of('\r\nX-Request-Start: ');
 const END = ByteWriter.of(`${INSTANT_ROUTE}\r\n`);
+const END_WITHOUT_VIA = ByteWriter.of(`${INSTANT_ROUTE_WITHOUT_VIA}\r\n`);
 /** The router's own headers, with a hostname of 255 characters. */
 const ADDED_BYTES_MAX = 1024;
 
@@ -55,13 +64,14 @@ export class SimpleRequest {
   idEnd = 0;
   /** The client asked to close the connection. */
   closes = false;
+  hasAcceptEncoding = false;
   #copiedEnd = 0;
 
   /** Returns whether `data` is exactly one simple request. The caller must still check the value of Host. */
   read(data: Buffer): boolean {
     this.out.length = 0;
     this.hostStart = 0;
-    this.closes = false;
+    this.closes = this.hasAcceptEncoding = false;
     if (data.length > SIMPLE_HEAD_BYTES_MAX || !reader.readFirstLine(data) || !this.#checkFirstLine())
       return false;
     while (!reader.isAtEnd) if (!reader.readHeader() || !this.#checkHeader()) return false;
@@ -79,7 +89,7 @@ export class SimpleRequest {
   }
 
   /** Completes `out` as `forwardRequest` does for a kept connection to a local dyno. */
-  forward(caller: Caller, addId: (out: ByteWriter) => void, startMs: number): void {
+  forward(caller: Caller, addId: (out: ByteWriter) => void, startMs: number, compresses = false): void {
     const { out } = this;
     out.add(FOR);
     this.addressStart = out.length;
@@ -97,7 +107,7 @@ export class SimpleRequest {
     this.idEnd = out.length;
     out.add(START);
     out.addTime(startMs);
-    out.add(END);
+    out.add(compresses && this.hasAcceptEncoding ? END_WITHOUT_VIA : END);
   }
 
   get host(): string {
@@ -138,6 +148,8 @@ export class SimpleRequest {
       this.closes = true;
       return reader.valueIs(CLOSE);
     }
+    if (meaning === 'encodings') return (this.hasAcceptEncoding = true);
+    if (meaning === 'tags') return !reader.value.includes(TAG_MARK);
     return meaning === 'ordinary' || (meaning === 'authorization' && signsInRequest());
   }
 }

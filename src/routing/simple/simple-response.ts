@@ -1,3 +1,4 @@
+import { COMPRESSED_BYTES_MIN, mayVary } from '../compression/negotiate.ts';
 import { ByteWriter } from '../http1/byte-writer.ts';
 import { hasNoBody } from '../http1/response-head.ts';
 import { VIA_LINE } from '../http1/rewrite.ts';
@@ -18,6 +19,9 @@ const NAMES = new NameTable(
     connection: 'connection',
     'keep-alive': 'dropped',
     'strict-transport-security': 'hsts',
+    'content-type': 'type',
+    'content-encoding': 'encoding',
+    vary: 'vary',
   },
   ['via'],
 );
@@ -27,6 +31,7 @@ const STAYS_OPEN = ByteWriter.of('Connection: keep-alive\r\n');
 const CLOSES = ByteWriter.of('Connection: close\r\n');
 const DATE = ByteWriter.of('Date: ');
 const HSTS = ByteWriter.of('Strict-Transport-Security: ');
+const VARY = ByteWriter.of('Vary: Accept-Encoding\r\n');
 const LINE_END = ByteWriter.of('\r\n');
 const ADDED_BYTES_MAX = 1024;
 
@@ -45,18 +50,38 @@ export class SimpleResponse {
   #hasLength = false;
   #hasDate = false;
   #hasHsts = false;
+  #hasVary = false;
+  #isEncoded = false;
+  /** Where the value of Content-Type is, or 0. */
+  #typeStart = 0;
+  #typeEnd = 0;
 
   /** Returns whether `data` is exactly one simple response. */
   read(data: Buffer): boolean {
     const { out } = this;
     out.length = 0;
-    this.bodyBytes = 0;
-    this.#hasLength = this.#hasDate = this.#hasHsts = false;
+    this.bodyBytes = this.#typeStart = 0;
+    this.#hasLength = this.#hasDate = this.#hasHsts = this.#hasVary = this.#isEncoded = false;
     if (!reader.readFirstLine(data) || !this.#checkFirstLine()) return false;
     while (!reader.isAtEnd) if (!reader.readHeader() || !this.#checkHeader()) return false;
     this.#headEnd = reader.finish(out);
     const hasBody = !hasNoBody(this.status, 'GET');
     return this.#hasLength === hasBody && this.#headEnd + this.bodyBytes === data.length;
+  }
+
+  /**
+   * Does what `negotiate` does for a response that stays uncompressed. Call it before `forward`.
+   * @returns false if the response needs the full path
+   */
+  negotiate(hasAcceptEncoding: boolean): boolean {
+    const { status, bodyBytes } = this;
+    if (this.#isEncoded || (status === 200 && bodyBytes < COMPRESSED_BYTES_MIN)) return true;
+    const type =
+      this.#typeStart === 0 ? null : reader.input.bytes.toString('latin1', this.#typeStart, this.#typeEnd);
+    if (!mayVary(status, type, bodyBytes)) return true;
+    if (this.#hasVary || (hasAcceptEncoding && status !== 304)) return false;
+    this.out.add(VARY);
+    return true;
   }
 
   /** Completes `out` as `forwardResponse` and `RequestPolicy.amend` do. */
@@ -90,7 +115,15 @@ export class SimpleResponse {
       this.bodyBytes = integerAt(reader.valueStart, reader.valueEnd);
       return isFirst && this.bodyBytes >= 0;
     }
+    if (meaning === 'type') {
+      const isFirst = this.#typeStart === 0;
+      this.#typeStart = reader.valueStart;
+      this.#typeEnd = reader.valueEnd;
+      return isFirst;
+    }
     if (meaning === 'date') this.#hasDate = true;
+    else if (meaning === 'vary') this.#hasVary = true;
+    else if (meaning === 'encoding') this.#isEncoded = true;
     else if (meaning === 'hsts') this.#hasHsts = true;
     else if (meaning === 'connection' || meaning === 'dropped') reader.drop(this.out);
     return meaning === 'connection' ? reader.valueIs(KEEP_ALIVE) : meaning !== 'complex';
