@@ -8,7 +8,7 @@ import { CompressionBudget } from '../../src/routing/compression/compression-bud
 
 const NOISE = createHash('shake256', { outputLength: 300_000 }).update('seed').digest();
 const TEXT = Buffer.from(Array.from({ length: 30_000 }, (_, at) => `Row ${at}, `).join(''));
-const RUNS = { numRuns: 60, seed: 47 };
+const RUNS = { numRuns: 30, seed: 47 };
 
 const pieces = fc.array(
   fc

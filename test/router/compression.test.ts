@@ -230,6 +230,13 @@ test.each(['', 'waiting\n'])('a stream that starts with only %j is not held back
   expect((await buffer(response)).toString()).toBe(start + SMALL_PAGE.toString());
 });
 
+test('a body that breaks off during its sample looks truncated too', async () => {
+  serve = (response) => void response.writeHead(200, HTML).write('start', () => response.destroy());
+  const response = await open(own.handle.httpPort);
+  expect([response.statusCode, response.headers['content-encoding']]).toEqual([200, undefined]);
+  await expect(buffer(response)).rejects.toThrow('aborted');
+});
+
 test('a response beyond the limit stays uncompressed, until a client leaves', async () => {
   const port = tight.handle.httpPort;
   // The sample can miss its short wait on a busy machine.

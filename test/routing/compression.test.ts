@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseHeaderName, parseHeaderValue } from '../../src/api/routing/parse-header-rule.ts';
+import { parseChangedHeader, parseHeaderValue } from '../../src/api/routing/parse-header-rule.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { routingRules } from '../../src/ledger/traffic/routing-rules.ts';
 import { acceptsGzip } from '../../src/routing/compression/accepts-gzip.ts';
@@ -8,6 +8,7 @@ import { markedTag, withAppTags } from '../../src/routing/compression/entity-tag
 import { negotiate } from '../../src/routing/compression/negotiate.ts';
 import { withPlainDestination } from '../../src/routing/dav-destination.ts';
 import { withHeaders } from '../../src/routing/http1/edit-head.ts';
+import { roleOf } from '../../src/routing/http1/header-role.ts';
 import { valueOf } from '../../src/routing/http1/http-syntax.ts';
 import { parseRequestHead, type RequestHead } from '../../src/routing/http1/request-head.ts';
 import { parseResponseHead, type ResponseHead } from '../../src/routing/http1/response-head.ts';
@@ -169,7 +170,10 @@ test('an accepted header rule adds exactly one header, and keeps the framing', (
   const check = (name: string, value: string): void => {
     let rule: [string, string];
     try {
-      rule = [`header:${parseHeaderName(name, 'set')}`, parseHeaderValue('header', value)];
+      rule = [
+        `header:${parseChangedHeader(name, 'set', (key) => roleOf(key) === 'hop')}`,
+        parseHeaderValue('header', value),
+      ];
     } catch (error) {
       if (error instanceof PlatformError) return;
       throw error;

@@ -42,6 +42,7 @@ const CHECKS: RuleChecks = {
     return isIP(base) !== 0 && Number(bits) <= (isIP(base) === 4 ? 32 : 128);
   },
   isOrdinaryHeader: (name) => roleOf(name) === 'ordinary',
+  isHopHeader: (name) => roleOf(name) === 'hop',
 };
 
 export const routingRoutes = [

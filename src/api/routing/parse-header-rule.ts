@@ -1,5 +1,4 @@
 import { PlatformError } from '../../errors.ts';
-import { roleOf } from '../../routing/http1/header-role.ts';
 
 const NAME = /^[a-z][\w-]{0,99}$/i;
 const VALUE_CHARS_MAX = 4_096;
@@ -19,20 +18,29 @@ const FIXED: ReadonlyMap<string, string> = new Map([
 const ONLY_REMOVED: ReadonlyMap<string, string> = new Map([
   ['etag', 'With one ETag for all responses, clients would keep outdated content'],
   ['set-cookie', "It would replace the app's cookies"],
-  ['strict-transport-security', 'Use `kith https:hsts`, which sends it only over HTTPS'],
+  ['strict-transport-security', 'Use `kith routing:hsts DURATION -a APP`, which sends it only over HTTPS'],
 ]);
 
 /** Returns the name of a response header in lower case. */
-export function parseHeaderName(name: string, change: 'set' | 'remove'): string {
+export function parseHeaderName(name: string): string {
   if (!NAME.test(name))
     throw new PlatformError('invalid_params', `Invalid header name ${JSON.stringify(name.slice(0, 200))}`, {
       hint: 'Use up to 100 letters, digits, - and _, as in header:X-Frame-Options=DENY or remove-headers=Server',
     });
-  const key = name.toLowerCase();
+  return name.toLowerCase();
+}
+
+/** Like `parseHeaderName`, but refuses a header that a rule must leave alone. */
+export function parseChangedHeader(
+  name: string,
+  change: 'set' | 'remove',
+  isHopHeader: (key: string) => boolean,
+): string {
+  const key = parseHeaderName(name);
   const hint =
     FIXED.get(key) ??
     (change === 'set' ? ONLY_REMOVED.get(key) : undefined) ??
-    (roleOf(key) === 'hop' ? 'It applies to one connection, and the router manages it' : undefined);
+    (isHopHeader(key) ? 'It applies to one connection, and the router manages it' : undefined);
   if (hint === undefined) return key;
   throw new PlatformError('invalid_params', `A rule cannot ${change} the header ${name}`, { hint });
 }

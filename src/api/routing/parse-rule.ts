@@ -2,7 +2,7 @@ import { PlatformError } from '../../errors.ts';
 import { HOSTNAME_PATTERN } from '../../ledger/domains/decide-domain.ts';
 import { parseDuration } from '../../text/duration.ts';
 import { NO_TIMEOUT } from '../../ledger/traffic/image-timeouts.ts';
-import { parseHeaderName, parseHeaderValue } from './parse-header-rule.ts';
+import { parseChangedHeader, parseHeaderName, parseHeaderValue } from './parse-header-rule.ts';
 
 /** Shown instead of a password. */
 export const HIDDEN = '(hidden)';
@@ -20,6 +20,8 @@ export type RuleChecks = {
   readonly isNetwork: (text: string) => boolean;
   /** Whether the header is neither the router's nor part of HTTP's framing. */
   readonly isOrdinaryHeader: (name: string) => boolean;
+  /** Whether the header applies to one connection only. */
+  readonly isHopHeader: (name: string) => boolean;
 };
 
 /** Returns a rule's key as the ledger holds it. */
@@ -31,7 +33,7 @@ export function parseRuleKey(key: string): string {
   )
     return key;
   if (/^(?:port|allow):/.test(key)) return key.replace(/(?<=:).*/s, parsePort);
-  if (/^header(?::|$)/.test(key)) return `header:${parseHeaderName(key.slice('header:'.length), 'set')}`;
+  if (/^header(?::|$)/.test(key)) return `header:${parseHeaderName(key.slice('header:'.length))}`;
   const [, kind, name = ''] = /^(basic-auth|redirect|path)(?::(.*))?$/s.exec(key) ?? [];
   switch (kind) {
     case 'basic-auth':
@@ -103,9 +105,10 @@ export function parseRuleValue(key: string, value: string, checks: RuleChecks): 
       if (/^(?:safe|all|off)$/.test(value)) return value;
       throw invalid(key, value, 'Use safe, all or off');
     case 'header':
+      parseChangedHeader(key.slice('header:'.length), 'set', checks.isHopHeader);
       return parseHeaderValue(key, value);
     case 'remove-headers':
-      return parseList(key, value, (name) => parseHeaderName(name, 'remove'));
+      return parseList(key, value, (name) => parseChangedHeader(name, 'remove', checks.isHopHeader));
     case 'buffering':
     case 'compression':
       if (value === 'on' || value === 'off') return value;
