@@ -5,6 +5,8 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { replaceFile } from '../../outside/replace.ts';
 import { explain, PlatformError } from '../../src/errors.ts';
+import { LARGE_CHUNKS } from '../lib/archives/zstd-files.ts';
+import { spending } from '../lib/processes/spent-buffers.ts';
 import { type Chunks, BACKUP_MS } from './parts.ts';
 import { type BackupStorage, MARKER_NAME, MARKER_TEXT } from './storage.ts';
 
@@ -47,14 +49,14 @@ export class DirectoryStorage implements BackupStorage {
     await this.check();
     await this.removeAbandoned();
     const path = join(this.#path, name);
-    await replaceFile(path, chunks, { draft: path + this.#mark + RUN + UNFINISHED });
+    await replaceFile(path, spending(chunks), { draft: path + this.#mark + RUN + UNFINISHED });
   }
 
   async *read(name: string): Chunks {
     const path = join(this.#path, name);
     // A copy of the directory may lack the marker.
     await access(path).catch(() => this.check());
-    yield* createReadStream(path);
+    yield* spending(createReadStream(path, { highWaterMark: LARGE_CHUNKS.chunkSize }));
   }
 
   async remove(name: string): Promise<void> {

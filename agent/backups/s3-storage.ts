@@ -1,4 +1,5 @@
 import { explain, PlatformError } from '../../src/errors.ts';
+import { spending } from '../lib/processes/spent-buffers.ts';
 import type { Chunks } from './parts.ts';
 import { type Bucket, completeUpload, s3Request, readXmlField } from './s3-request.ts';
 import { type BackupStorage, MARKER_NAME, MARKER_TEXT } from './storage.ts';
@@ -52,7 +53,7 @@ export class S3Storage implements BackupStorage {
   }
 
   async *read(name: string): Chunks {
-    yield* await s3Request(this.#bucket, 'GET', name);
+    yield* spending(await s3Request(this.#bucket, 'GET', name));
   }
 
   async remove(name: string): Promise<void> {
@@ -66,7 +67,7 @@ export class S3Storage implements BackupStorage {
   /** @returns the XML that lists the parts */
   async #sendParts(upload: string, chunks: Chunks): Promise<string> {
     const sent: string[] = [];
-    for await (const { part } of inParts(chunks, S3_PART_BYTES)) {
+    for await (const { part } of inParts(spending(chunks), S3_PART_BYTES)) {
       const number = sent.length + 1;
       if (number > PARTS_MAX)
         throw new PlatformError('too_large', 'A backup in a bucket is limited to 156 GiB');

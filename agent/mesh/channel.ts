@@ -8,6 +8,9 @@ import { Flow } from './flow.ts';
  */
 export const CHANNEL_WINDOW_BYTES = 1024 * 1024;
 
+/** A reader that falls behind gets this much at once, which saves it trips to the disk. */
+const READ_BYTES = 256 * 1024;
+
 /**
  * A `Flow` as a Node duplex stream with bounded memory. Either direction can end separately; `destroy` resets the
  * remote side.
@@ -19,7 +22,7 @@ export class Channel extends Duplex {
   #hasEnded = false;
 
   constructor(stream: Stream, onNote: (note: Uint8Array) => void) {
-    super({ allowHalfOpen: true, readableHighWaterMark: 64 * 1024, writableHighWaterMark: 64 * 1024 });
+    super({ allowHalfOpen: true, readableHighWaterMark: READ_BYTES, writableHighWaterMark: 64 * 1024 });
     this.#flow = new Flow(stream, CHANNEL_WINDOW_BYTES, {
       onData: (chunk) => {
         this.#received.push(chunk);

@@ -21,6 +21,8 @@ type Root = { readonly url: string; readonly prefix: string };
 export class BucketFiles implements RepositoryFiles {
   readonly #bucket: Bucket;
   readonly #name: string;
+  /** The buffers of finished writes. Only a collection of the whole heap would free them. */
+  readonly #spares: Buffer[] = [];
   #root: Root | null = null;
 
   constructor(bucket: Bucket, name: string) {
@@ -93,7 +95,12 @@ export class BucketFiles implements RepositoryFiles {
 
   /** Holds the file, because its checksums precede it and a retry sends it again. */
   async write(file: string, content: FileContent): Promise<void> {
-    (await s3Request(this.#bucket, 'PUT', this.#key(file), await gather(content))).resume();
+    const spare = this.#spares.pop();
+    // Packs differ in size. The pages of a buffer cost nothing until they are used.
+    const held =
+      spare !== undefined && spare.length >= content.bytes ? spare : Buffer.allocUnsafe(2 * content.bytes);
+    (await s3Request(this.#bucket, 'PUT', this.#key(file), await gather(content, held))).resume();
+    this.#spares.push(held);
   }
 
   remove(file: string): Promise<void> {

@@ -91,10 +91,10 @@ export class DirectoryFiles implements RepositoryFiles {
     }
   }
 
-  write(file: string, { chunks }: FileContent): Promise<void> {
+  write(file: string, { bytes, chunks }: FileContent): Promise<void> {
     return this.#mounted(async (_roomBytes, onProgress) => {
       async function* steps(): AsyncGenerator<Buffer> {
-        for await (const { part } of inParts(chunks, STEP_BYTES)) {
+        for await (const { part } of inParts(chunks, Math.min(STEP_BYTES, bytes + 1))) {
           onProgress();
           yield part;
         }

@@ -11,6 +11,9 @@ export type FileContent = {
   readonly chunks: AsyncIterable<Uint8Array> | readonly Uint8Array[];
 };
 
+/** Each write has a fixed cost in every layer below, and restic's requests arrive in far smaller chunks. */
+const BATCH_BYTES = 256 * 1024;
+
 export function contentOf(whole: Uint8Array): FileContent {
   return { bytes: whole.length, chunks: [whole] };
 }
@@ -38,8 +41,11 @@ export function requestContent(bytes: number, request: Readable): FileContent {
 }
 
 /** Only for content that is small, or that must be known in full before it is sent. */
-export async function gather({ bytes, chunks }: FileContent): Promise<Buffer> {
-  const whole = Buffer.allocUnsafe(bytes);
+export async function gather(
+  { bytes, chunks }: FileContent,
+  into: Buffer = Buffer.allocUnsafe(bytes),
+): Promise<Buffer> {
+  const whole = into.subarray(0, bytes);
   let at = 0;
   for await (const chunk of chunks) {
     whole.set(chunk, at);
@@ -53,9 +59,27 @@ export async function sendContent({ chunks }: FileContent, to: Writable): Promis
   let wake: (() => void) | undefined;
   const onChange = (): void => wake?.();
   to.on('drain', onChange).on('close', onChange);
+  const batch: Uint8Array[] = [];
+  let batchBytes = 0;
   for await (const chunk of chunks) {
-    if (!to.destroyed && !to.write(chunk)) await new Promise<void>((resolve) => (wake = resolve));
+    if (to.destroyed) return;
+    batch.push(chunk);
+    batchBytes += chunk.length;
+    if (batchBytes < BATCH_BYTES) continue;
+    batchBytes = 0;
+    if (!writeAll(to, batch.splice(0))) await new Promise<void>((resolve) => (wake = resolve));
     if (to.destroyed) return;
   }
+  if (to.destroyed) return;
+  writeAll(to, batch);
   to.end();
+}
+
+/** Returns whether `to` has room for more. */
+function writeAll(to: Writable, chunks: readonly Uint8Array[]): boolean {
+  let hasRoom = true;
+  to.cork();
+  for (const chunk of chunks) hasRoom = to.write(chunk);
+  to.uncork();
+  return hasRoom;
 }

@@ -10,6 +10,7 @@ import { explain, PlatformError } from '../../../src/errors.ts';
 import type { LinkService } from '../../../src/interfaces/site-links.ts';
 import { readHead } from '../../lib/peer-service/read-head.ts';
 import { formatReply, parseReply } from '../../lib/peer-service/reply-line.ts';
+import { noteSpentBuffers } from '../../lib/processes/spent-buffers.ts';
 import { FOLDERS } from '../restic/repository-files.ts';
 
 export const PIECE_BYTES = 2 * 1024 ** 2;
@@ -96,6 +97,7 @@ async function readExactly(stream: Readable, length: number): Promise<Buffer> {
   for await (const chunk of stream.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     chunks.push(chunk);
     read += chunk.length;
+    noteSpentBuffers(chunk.length);
     if (read >= length) return Buffer.concat(chunks, length);
   }
   throw new PlatformError('unavailable', `The link broke after ${read} of ${length} bytes`);

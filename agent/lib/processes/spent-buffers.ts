@@ -7,7 +7,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 /** Well above the bytes in flight, because a buffer that survives two collections moves to the old generation. */
-const COLLECT_BYTES = 4 * 1024 ** 2;
+const COLLECT_BYTES = 8 * 1024 ** 2;
 
 let spentBytes = 0;
 let collect: NodeJS.GCFunction | undefined;
@@ -18,6 +18,14 @@ export function noteSpentBuffers(bytes: number): void {
   if (spentBytes < COLLECT_BYTES) return;
   spentBytes = 0;
   (collect ??= exposeCollector())({ type: 'minor' });
+}
+
+/** Passes chunks on, and reports them as spent. */
+export async function* spending(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    noteSpentBuffers(chunk.length);
+    yield chunk;
+  }
 }
 
 function exposeCollector(): NodeJS.GCFunction {
