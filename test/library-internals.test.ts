@@ -1,9 +1,11 @@
 /* Kith relies on a few things that its libraries do not promise. Each test here says what to check before an upgrade. */
 import { readFileSync } from 'node:fs';
+import { GCProfiler } from 'node:v8';
 import { multiaddrConnectionPair } from '@libp2p/utils';
 import { yamux } from '@libp2p/yamux';
 import { expect, test, vi } from 'vitest';
 import { AcmeError, withAcme } from '../agent/lib/certificates/acme-transport.ts';
+import { noteSpentBuffers } from '../agent/lib/processes/spent-buffers.ts';
 import { grantedBytesOf, lazyYamux } from '../agent/mesh/lazy-windows.ts';
 import { NARROW_WINDOW_BYTES, WIDE_WINDOW_BYTES } from '../agent/mesh/stream-window.ts';
 import { eventually } from './helpers/eventually.ts';
@@ -91,6 +93,14 @@ test('yamux widens the window of a fast stream, and narrows it when the stream s
   expect(await grantedAfter4MiB(1)).toBeGreaterThan(WIDE_WINDOW_BYTES / 2);
   expect(await grantedAfter4MiB(50)).toBeLessThanOrEqual(NARROW_WINDOW_BYTES);
   near.abort(new Error('The test is over'));
+});
+
+test('V8 collects only its young generation for spent buffers', () => {
+  const profiler = new GCProfiler();
+  profiler.start();
+  for (let mib = 0; mib < 160; mib += 1) noteSpentBuffers(1024 ** 2);
+  // A full collection that was already under way may take the place of some.
+  expect(profiler.stop().statistics.filter(({ gcType }) => gcType === 'Scavenge').length).toBeGreaterThan(10);
 });
 
 test('the ACME client uses our transport and passes its errors on', async () => {

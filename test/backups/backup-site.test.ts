@@ -6,6 +6,7 @@ import { buffer, text } from 'node:stream/consumers';
 import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { z } from 'zod';
+import { contentOf } from '../../agent/backups/restic/file-content.ts';
 import { withRestic } from '../../agent/backups/restic/restic.ts';
 import { DELAY_HOURS } from '../../agent/backups/sites/delayed-deletions.ts';
 import { PIECE_BYTES } from '../../agent/backups/sites/file-service.ts';
@@ -164,11 +165,11 @@ test('no key of a failed init comes back with deleted files', { ...SLOW, tags: [
   await withRestic(site.parts, repository, site.signal, async (restic) => {
     const { files } = restic;
     const stray = `keys/${'0'.repeat(64)}`;
-    await files.write(stray, noise(400));
+    await files.write(stray, contentOf(noise(400)));
     await files.remove(stray);
     await restic.run(['init']);
     const keys = await files.list('keys');
-    await expect(files.write(stray, noise(400))).rejects.toMatchObject({ code: 'conflict' });
+    await expect(files.write(stray, contentOf(noise(400)))).rejects.toMatchObject({ code: 'conflict' });
     await files.destroy();
     // The next scheduled backup finds no repository.
     await expect(restic.run(['init'])).rejects.toMatchObject({ code: 'conflict' });

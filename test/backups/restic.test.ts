@@ -1,9 +1,12 @@
+import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { BucketFiles } from '../../agent/backups/restic/bucket-files.ts';
 import { DirectoryFiles } from '../../agent/backups/restic/directory-files.ts';
+import { contentOf, gather } from '../../agent/backups/restic/file-content.ts';
 import { startRestServer } from '../../agent/backups/restic/rest-server.ts';
 import { nextCheck } from '../../src/backups/restic-rules.ts';
 import type { BackupRun } from '../../src/ledger/backups/backup-types.ts';
@@ -53,6 +56,30 @@ test.each(['.kith-backups', 'r/config'])(
     await expect(files.list('snapshots')).rejects.toThrow('incomplete list');
   },
 );
+
+test('a bucket gets each pack intact, although packs share buffers', async () => {
+  const stored = new Map<string | undefined, Buffer>();
+  await using server = createServer((request, response) => {
+    void buffer(request).then((body) => {
+      if (request.method === 'GET') return response.end(stored.get(request.url));
+      stored.set(request.url, body);
+      return response
+        .writeHead(hash('md5', body, 'base64') === request.headers['content-md5'] ? 200 : 400)
+        .end();
+    });
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/home`;
+  const { signal } = new AbortController();
+  const rules = { allowed: ['127.0.0.1'] };
+  const files = new BucketFiles({ url, region: 'home', keyId: 'id', secret: 'secret', signal, rules }, 'r');
+  const packs = [300_000, 200_000, 900_000, 10].map((bytes, index) => Buffer.alloc(bytes, index));
+  const nameOf = (pack: Buffer): string => `data/${hash('sha256', pack)}`;
+  for (const two of [packs.slice(0, 2), packs.slice(2)])
+    await Promise.all(two.map((pack) => files.write(nameOf(pack), contentOf(pack))));
+  for (const pack of packs)
+    expect((await gather(await files.read(nameOf(pack), null))).equals(pack)).toBe(true);
+});
 
 test.each([
   ['waits for a week', 1, null, 3, null],
