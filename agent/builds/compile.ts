@@ -205,6 +205,7 @@ function choiceFor(job: CompileJob): Choice {
     appDir,
     procfile: job.procfile,
     config: job.config,
+    isInGoWorkspace: job.env['KITH_GO_WORKSPACE'] !== undefined,
     servedAs: job.servedAs,
     print: job.print,
     detect: (name) => detect(job, name, join(job.workDir, 'packs', `try-${name}`)),

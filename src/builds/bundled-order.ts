@@ -8,8 +8,12 @@ const FRAMEWORKS: Partial<Record<BundledBuildpack, RegExp>> = {
   python: /^manage\.py$/,
   php: /^(?:artisan|symfony\.lock)$/,
 };
-// Detection is skipped for an app without one of these files.
+// Detection starts a sandbox, which may be a container. It is skipped for an app without one of these files.
 const NEEDED: Partial<Record<BundledBuildpack, RegExp>> = {
+  nodejs: /^package\.json$/,
+  python: /^(?:requirements\.txt|pyproject\.toml|(?:setup|manage)\.py|Pipfile|(?:Pipfile|poetry|uv)\.lock)$/,
+  go: /^go\.(?:mod|work)$/,
+  static: /^(?:static\.json|index\.html|public)$/,
   ruby: /^Gemfile$/,
   php: /^(?:composer\.json|index\.php)$/,
 };

@@ -6,6 +6,8 @@ export type Choice = {
   readonly appDir: string;
   readonly procfile: Commands | null;
   readonly config: ReadonlyMap<string, string>;
+  /** Whether the app's folder is part of a Go module or workspace further up. */
+  readonly isInGoWorkspace: boolean;
   /** The kind of app that the web dynos run now, such as `Node.js`. */
   readonly servedAs: string | null;
   readonly print: (line: string) => void;

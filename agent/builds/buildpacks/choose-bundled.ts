@@ -24,7 +24,7 @@ export async function chooseBundled(choice: Choice): Promise<readonly Pack[]> {
   const { appDir, procfile, print } = choice;
   print('-----> Determining which buildpack to use for this app');
   const names = await readdir(appDir);
-  const { ask, hasScripts } = bundledOrder(names);
+  const { ask, hasScripts } = bundledOrder(choice.isInGoWorkspace ? [...names, 'go.work'] : names);
   const unbuilt = await unbuiltLanguage(appDir, procfile);
   const pack = await firstUsable(choice, await denoOrder(choice, names, ask));
   const java = await javaPacks(choice, names, pack);

@@ -52,6 +52,7 @@ test.for<[string, string, Files, Partial<Choice>?]>([
     appDir: dir.path,
     procfile: files['Procfile'] === undefined ? null : parseProcfile(files['Procfile']),
     config: new Map(),
+    isInGoWorkspace: false,
     servedAs: null,
     print: () => {},
     detect: (text) =>
