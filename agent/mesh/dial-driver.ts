@@ -12,6 +12,7 @@ import {
   startDialer,
   stepDialer,
 } from './dialer.ts';
+import type { DetoursEvent } from './detours.ts';
 import type { Libp2pNode } from './libp2p-node.ts';
 import { LostPeerWatch } from './lost-peer-watch.ts';
 import { travelMs } from '../../src/membership/timing.ts';
@@ -27,6 +28,8 @@ export class DialDriver {
   readonly #tasks: Tasks;
   readonly #log: Logger;
   readonly #distanceMs: (peer: PeerId) => number;
+  readonly #tellDetours: (event: DetoursEvent) => void;
+  #handshakes = 0;
   #state: ReturnType<typeof startDialer>;
   readonly #dials = new Map<PeerId, AbortController>();
   #timer: NodeJS.Timeout | undefined;
@@ -43,7 +46,9 @@ export class DialDriver {
     tasks: Tasks,
     log: Logger,
     distanceMs: (peer: PeerId) => number = () => 0,
+    tellDetours: (event: DetoursEvent) => void = () => {},
   ) {
+    this.#tellDetours = tellDetours;
     this.#distanceMs = distanceMs;
     this.#libp2p = libp2p;
     this.#tasks = tasks;
@@ -84,13 +89,15 @@ export class DialDriver {
     try {
       const targets = addrs.flatMap((addr) => this.#parse(addr, peer));
       const signal = AbortSignal.any([controller.signal, AbortSignal.timeout(DIAL_MS)]);
-      await this.#dialOneOf(targets, patienceMs + travelMs(this.#distanceMs(peer), DIAL_TRIPS), signal);
+      const withinMs = patienceMs + travelMs(this.#distanceMs(peer), DIAL_TRIPS);
+      await this.#dialOneOf(targets, withinMs, signal);
     } catch (err) {
       this.#log.debug({ peer, addrs, err }, 'dial failed');
       const isLate = err instanceof Error && err.name === 'TimeoutError';
       // A newer dial replaced this one. Do not count the failure against it.
       if (this.#dials.get(peer) !== controller) return;
       this.step({ tag: 'failed', peer, isLate });
+      if (!isLate && !controller.signal.aborted) this.#tellDetours({ tag: 'unreachable', peer });
       // While this host has no network, a failed dial to another host says nothing about the peer.
       if (!controller.signal.aborted && (isOnline() || !addrs.some(isElsewhere)))
         for (const handler of this.#missedHandlers) handler(peer);
@@ -108,6 +115,7 @@ export class DialDriver {
     let failure: unknown = new Error('No address is reachable');
     for await (const target of answering(targets, patienceMs, signal)) {
       const within = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]);
+      this.#countHandshakes(1);
       try {
         // Force a new connection. We only dial when no existing connection is a direct link.
         await this.#libp2p.dial(target, { signal: within, force: true });
@@ -115,9 +123,16 @@ export class DialDriver {
       } catch (error) {
         failure = error;
         if (signal.aborted) break;
+      } finally {
+        this.#countHandshakes(-1);
       }
     }
     throw failure;
+  }
+
+  #countHandshakes(change: number): void {
+    this.#handshakes += change;
+    this.#tellDetours({ tag: 'handshakes', isBusy: this.#handshakes > 0 });
   }
 
   #parse(addr: string, peer: PeerId): Multiaddr[] {

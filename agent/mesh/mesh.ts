@@ -129,7 +129,14 @@ class Libp2pMesh implements Mesh {
     this.#services = new Services(log);
     this.#joins = new JoinServer(tasks, log);
     this.#standing = new Standing(tasks, log);
-    this.#dialer = new DialDriver(self, libp2p, tasks, log, (peer) => this.distanceMs(peer));
+    this.#dialer = new DialDriver(
+      self,
+      libp2p,
+      tasks,
+      log,
+      (peer) => this.distanceMs(peer),
+      (event) => this.#detours.step(event),
+    );
     this.#detours = new DetourDriver(self, circuit, tasks, log);
     this.#links = new Links(
       self,
