@@ -14,6 +14,7 @@ import { tunedGossipsub } from './gossip-tuning.ts';
 import type { Identity } from './identity.ts';
 import { lazyYamux } from './lazy-windows.ts';
 import { STREAMS_MAX } from './protocols.ts';
+import { SILENT_LOGGER } from './silent-logger.ts';
 import { tcpTransport } from './tcp-transport.ts';
 import { nativeTls } from './tls.ts';
 
@@ -52,6 +53,7 @@ export async function startLibp2pNode({
     return await createLibp2p({
       privateKey: identity.privateKey,
       nodeInfo: { name: 'kith', version: '1', userAgent: 'kith/1' },
+      ...(process.env['DEBUG'] === undefined && { logger: SILENT_LOGGER }),
       addresses: {
         listen: [...listen],
         announceFilter: (addrs) =>
