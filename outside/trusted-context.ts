@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
+import { cipherOptions } from './ciphers.ts';
 
 /** Parsing hundreds of certificates for each connection is slow. Only a few servers bring a CA. */
 const CONTEXTS_MAX = 8;
@@ -18,7 +19,8 @@ export function trustedCas(): readonly string[] {
 /** @param ca more certificates to trust, as PEM */
 export function trustedContext(ca: string | null = null): SecureContext {
   const context =
-    contexts.get(ca) ?? createSecureContext({ ca: [...trustedCas(), ...(ca === null ? [] : [ca])] });
+    contexts.get(ca) ??
+    createSecureContext({ ca: [...trustedCas(), ...(ca === null ? [] : [ca])], ...cipherOptions() });
   if (!contexts.has(ca) && contexts.size >= CONTEXTS_MAX) contexts.clear();
   contexts.set(ca, context);
   return context;

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import { createSecureContext, TLSSocket } from 'node:tls';
 import type { SecureContext } from 'node:tls';
 import type { Logger } from 'pino';
+import { cipherOptions } from '../../outside/ciphers.ts';
 import { calledAddress } from '../../src/routing/choose-certificate.ts';
 
 export type TlsPair = { readonly key: string; readonly cert: string };
@@ -89,7 +90,7 @@ function secureContexts(tls: Options['tls'], log: Logger): (called: string) => S
 
 function contextOf({ key, cert }: TlsPair, log: Logger): SecureContext | null {
   try {
-    return createSecureContext({ key, cert, minVersion: 'TLSv1.2' });
+    return createSecureContext({ key, cert, minVersion: 'TLSv1.2', ...cipherOptions() });
   } catch (err) {
     log.error({ err }, 'certificate cannot be used');
     return null;

@@ -14,6 +14,7 @@ import type {
   Upgrader,
 } from '@libp2p/interface';
 import { peerIdFromPublicKey } from '@libp2p/peer-id';
+import { cipherOptions } from '../../outside/ciphers.ts';
 import { asError } from '../../src/errors.ts';
 import { type HandshakeCertificate, makeCertificate, peerOfCertificate } from './certificate.ts';
 import { type Identity, rawKeyOf } from './identity.ts';
@@ -52,7 +53,7 @@ class NativeTls implements ConnectionEncrypter {
   constructor(components: Components, certificate: HandshakeCertificate) {
     this.#components = components;
     this.#options = {
-      secureContext: createSecureContext({ ...certificate, ...VERSION }),
+      secureContext: createSecureContext({ ...certificate, ...VERSION, ...cipherOptions() }),
       // Certificates are self-signed. `peerOf` verifies the peer's embedded signature instead.
       rejectUnauthorized: false,
     };

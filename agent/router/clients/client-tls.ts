@@ -1,6 +1,7 @@
 import { constants } from 'node:crypto';
 import { PassThrough, type Duplex } from 'node:stream';
 import { createSecureContext, TLSSocket, type SecureContext } from 'node:tls';
+import { cipherOptions } from '../../../outside/ciphers.ts';
 import type { AppId, CertId } from '../../../src/ids.ts';
 import {
   calledAddress,
@@ -13,7 +14,11 @@ import { hostName, matchHostname } from '../../../src/routing/match-hostname.ts'
 import type { RouteTable } from '../../../src/routing/table.ts';
 
 // Renegotiation is not needed and would let clients trigger expensive work.
-const PROTOCOL = { minVersion: 'TLSv1.2', secureOptions: constants.SSL_OP_NO_RENEGOTIATION } as const;
+const PROTOCOL = {
+  minVersion: 'TLSv1.2',
+  secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
+  ...cipherOptions(),
+} as const;
 const ALPN = ['h2', 'http/1.1'];
 const NO_CERTS: CertTable = { certs: {}, ofDomains: {}, ofApps: {}, fallback: null };
 

@@ -1,5 +1,6 @@
 import { isIP, type Socket } from 'node:net';
 import { connect, createSecureContext, type SecureContext } from 'node:tls';
+import { cipherOptions } from '../../../outside/ciphers.ts';
 import type { Entrance } from '../../../src/routing/entrance.ts';
 import { Wire } from '../io/wire.ts';
 import type { Failure } from '../requests/failures.ts';
@@ -67,7 +68,7 @@ function shakeHands(
 ): () => void {
   const secure = connect({
     socket,
-    secureContext: (secureContext ??= createSecureContext({ ca: [] })),
+    secureContext: (secureContext ??= createSecureContext({ ca: [], ...cipherOptions() })),
     rejectUnauthorized: false,
     ALPNProtocols: ['http/1.1'],
     ...(isIP(name) === 0 && /^[\w.-]{1,253}$/.test(name) ? { servername: name } : {}),

@@ -7,6 +7,7 @@ import {
   type TlsOptions,
   type TLSSocket,
 } from 'node:tls';
+import { cipherOptions } from '../../../outside/ciphers.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { certificatePath, rawKeyOf, readPeerKey } from './identity.ts';
 
@@ -28,7 +29,7 @@ export class PeerTls {
       key: readPeerKey(dir).export({ format: 'pem', type: 'pkcs8' }).toString(),
       cert: readFileSync(certificatePath(dir), 'utf8'),
     };
-    this.#context = createSecureContext({ ...this.#identity, ...PROTOCOL });
+    this.#context = createSecureContext({ ...this.#identity, ...PROTOCOL, ...cipherOptions() });
   }
 
   /** @param keys members by raw Ed25519 public key (hex) */
@@ -46,6 +47,7 @@ export class PeerTls {
     return {
       ...this.#identity,
       ...PROTOCOL,
+      ...cipherOptions(),
       requestCert: true,
       rejectUnauthorized: false,
       handshakeTimeout: 10_000,

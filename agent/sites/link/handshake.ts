@@ -9,6 +9,7 @@
 import type { Socket } from 'node:net';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import type { z } from 'zod';
+import { cipherOptions } from '../../../outside/ciphers.ts';
 import { openLink } from '../../../outside/open-link.ts';
 import { isSignedBy, type Signer } from '../../../src/ledger/signing.ts';
 import { linkServerName } from '../../../src/ledger/sites/links.ts';
@@ -40,7 +41,7 @@ let context: SecureContext | undefined;
 
 /** Connects to `HOST:PORT`, through the environment's HTTPS proxy if there is one. */
 export async function dialLink(address: string, site: SiteId, signal: AbortSignal): Promise<TLSSocket> {
-  const secureContext = (context ??= createSecureContext({ minVersion: 'TLSv1.3' }));
+  const secureContext = (context ??= createSecureContext({ minVersion: 'TLSv1.3', ...cipherOptions() }));
   const startTls = (socket: Socket): TLSSocket => {
     socket.allowHalfOpen = true;
     return connect({ socket, secureContext, servername: linkServerName(site), rejectUnauthorized: false });

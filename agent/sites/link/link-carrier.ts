@@ -10,6 +10,7 @@ import { addAbortListener } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { createSecureContext, TLSSocket, type SecureContext } from 'node:tls';
 import { z } from 'zod';
+import { cipherOptions } from '../../../outside/ciphers.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { Contact, LinkService } from '../../../src/interfaces/site-links.ts';
 import type { SiteId, Sites } from '../../../src/ledger/sites/site-types.ts';
@@ -47,7 +48,11 @@ export class LinkCarrier implements Carrier {
 
   constructor(parts: LinkParts) {
     this.#parts = parts;
-    this.#context = createSecureContext({ key: parts.tlsPair.keyPem, cert: parts.tlsPair.certPem });
+    this.#context = createSecureContext({
+      key: parts.tlsPair.keyPem,
+      cert: parts.tlsPair.certPem,
+      ...cipherOptions(),
+    });
     this.#notebook = new Notebook(parts, (site) => this.#onChange(site));
     this.#trust = new Trust(parts, this.#notebook);
     this.#sessions = new Sessions(parts, this.#notebook, this.#trust);

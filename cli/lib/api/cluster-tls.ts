@@ -7,6 +7,7 @@ import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import type { Socket, TcpNetConnectOpts } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
+import { cipherOptions } from '../../../outside/ciphers.ts';
 import { answeringLookup } from '../../../outside/dial.ts';
 
 /** A host without a clock battery can issue a certificate with any dates. */
@@ -89,6 +90,7 @@ export function fingerprintOf(pem: string): string {
 function handshake(options: Below, ca: string | string[]): TLSSocket {
   return connect({
     ...options,
+    ...cipherOptions(),
     ca,
     servername: '',
     checkServerIdentity: () => undefined,
