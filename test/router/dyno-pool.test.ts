@@ -60,3 +60,18 @@ test('allows 6,000 ordinary closes in each minute', () => {
   expect(Array.from({ length: 6_001 }, () => resetsAt(0)).indexOf(true)).toBe(6_000);
   expect([resetsAt(59_999), resetsAt(60_000)]).toEqual([true, false]);
 });
+
+test.for([
+  ['small responses', 'stop', 100],
+  ['photos', 'do not stop', 200_000],
+] as const)('%s that take 40 ms %s the reuse of connections', ([, verb, bytes]) => {
+  const pool = new DynoPools(DEFAULT_SETTINGS).of('dyno' as DynoId);
+  const link = pool.add(new Wire(new PassThrough()), performance.now());
+  for (let count = 0; count < 5; count += 1) {
+    link.wire.attach({ onData() {}, onEnd() {}, onClose() {}, onDrain() {} }).onBareRead(bytes);
+    link.heardAt = performance.now() - 40;
+    pool.giveBack(link, link.heardAt + 40);
+  }
+  expect(pool.isSharing(performance.now())).toBe(verb !== 'stop');
+  pool.close();
+});

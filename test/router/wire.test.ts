@@ -2,11 +2,14 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
+import { connect as connectTls, createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { acceptBare, type BareConnection } from '../../agent/router/io/bare-connection.ts';
 import { Upstream, type UpstreamOwner } from '../../agent/router/dynos/upstream.ts';
+import { isBorrowed, viewOf } from '../../agent/router/io/read-buffer.ts';
 import { keep, Wire, wireOf, type Receiver } from '../../agent/router/io/wire.ts';
 import { sumOf } from '../../src/metrics/request-counts.ts';
+import { certificateFor } from '../helpers/certificates.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { rawDyno } from './helpers/dynos.ts';
 
@@ -172,4 +175,72 @@ test('a stray byte after the close does not cut off a large response', async () 
   other.write('\r\n');
   expect(await heard).not.toBeNull();
   expect(sent.equals(await buffer(other))).toBe(true);
+});
+
+async function tlsPair(): Promise<{ wire: Wire; other: TLSSocket }> {
+  const accepted = Promise.withResolvers<TLSSocket>();
+  const { cert, key, ca } = await certificateFor('localhost');
+  const server = createTlsServer({ cert, key, allowHalfOpen: true }, accepted.resolve).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  const other = connectTls({ host: '127.0.0.1', port, servername: 'localhost', ca });
+  const wire = wireOf(await accepted.promise);
+  onTestFinished(() => {
+    other.destroy();
+    wire.destroy();
+    server.close();
+  });
+  return { wire, other };
+}
+
+test('TLS has no use for borrowed bytes once a write returns, even if nobody reads', async () => {
+  const { wire, other } = await tlsPair();
+  const write = vi.spyOn(wire.socket, 'write');
+  const blocks = Array.from({ length: 48 }, (_, at) => Buffer.alloc(200_000, at));
+  for (const block of blocks) {
+    wire.write(viewOf(block.length).fill(block));
+    viewOf(block.length).fill(255);
+    await new Promise(setImmediate);
+  }
+  wire.end();
+  expect((await buffer(other)).equals(Buffer.concat(blocks))).toBe(true);
+  expect(isBorrowed(write.mock.calls[0]?.[0] as Buffer)).toBe(true);
+});
+
+test.for(['flowing', 'paused', 'released'] as const)(
+  'joins TLS records, and a %s wire delivers all of them before the end',
+  async (how) => {
+    const { wire, other } = await tlsPair();
+    const sent = randomBytes(60_000);
+    const received: Buffer[] = [];
+    const onData = (data: Buffer): void => void received.push(keep(data));
+    const ended = new Promise<number>((resolve) => {
+      const onEnd = (): void => resolve(sumOf(received.map(({ length }) => length)));
+      wire.attach({ ...DEAF, onData, onEnd });
+      // Runs in the turn that reads the records, before they are delivered.
+      const interrupt = (): void => {
+        if (how === 'released') return void wire.release().on('data', onData).on('end', onEnd);
+        wire.pause();
+        setImmediate(() => wire.resume());
+      };
+      const push = wire.socket.push.bind(wire.socket);
+      wire.socket.push = (chunk: unknown): boolean => {
+        if (chunk === null && how !== 'flowing') interrupt();
+        return push(chunk);
+      };
+    });
+    other.end(sent);
+    expect(await ended).toBe(sent.length);
+    expect(Buffer.concat(received).equals(sent)).toBe(true);
+  },
+);
+
+test('passes a fast TLS transfer on in pieces larger than a record', async () => {
+  const { wire, other } = await tlsPair();
+  const lengths: number[] = [];
+  wire.attach({ ...DEAF, onData: ({ length }) => lengths.push(length) });
+  other.write(Buffer.alloc(4_000_000));
+  await eventually(() => sumOf(lengths) === 4_000_000);
+  expect(Math.max(...lengths)).toBeGreaterThan(16 * 1024);
+  expect(Math.max(...lengths)).toBeLessThan(400 * 1024);
 });

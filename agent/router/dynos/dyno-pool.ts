@@ -139,7 +139,8 @@ export class DynoPool implements Timed {
 
   /** @param status of the response that has just ended */
   giveBack(link: DynoLink, now: number, status = 200): void {
-    if (link.usedAt > 0) this.#ackDelays.note(link.heardAt, now);
+    // A photo can take as long as a delayed acknowledgement, because the client sets its pace.
+    if (link.usedAt > 0 && !link.wire.isBulky) this.#ackDelays.note(link.heardAt, now);
     if (risksSecondResponse(status) && this.#countHeard(now) <= HEARD_PER_SECOND_MAX)
       return hearLast(link.wire, () => this.onStrayBytes());
     if (!this.isSharing(now) || this.#owed > 0 || this.#retires(link, now)) {

@@ -11,12 +11,17 @@ import { ChunkedScanner } from '../../../src/routing/http1/chunked-scanner.ts';
 import type { BodyLength, Header } from '../../../src/routing/http1/http-syntax.ts';
 import { lastChunk } from '../../../src/routing/http2/to-http1.ts';
 import { fieldsToHttp2, joinRepeated, type Fields } from '../../../src/routing/http2/to-http2.ts';
+import { isBorrowed } from '../io/read-buffer.ts';
+import { copyToSpare, giveBack } from '../io/spares.ts';
+import { keep, wireOf, type Copier } from '../io/wire.ts';
+import { joinUpload } from './join-upload.ts';
 
 const CRLF = Buffer.from('\r\n');
 const NOTHING = Buffer.alloc(0);
 
 /** Translates bodies in both directions, with backpressure. Subclasses translate the heads. */
-export abstract class Bridge extends Duplex {
+export abstract class Bridge extends Duplex implements Copier {
+  readonly copiesWrites = true;
   #source: Http2Stream | null = null;
   #sink: { readonly stream: Http2Stream; readonly body: BodyScanner } | null = null;
   #partialHead: Buffer = NOTHING;
@@ -51,7 +56,8 @@ export abstract class Bridge extends Duplex {
     this.#guard(() => this.#send(data, done));
   }
 
-  protected receiveBody(stream: Http2Stream, isChunked: boolean): void {
+  /** @param onUploaded given for a body that may be large, and told how fast it arrives */
+  protected receiveBody(stream: Http2Stream, isChunked: boolean, onUploaded?: (bytes: number) => void): void {
     this.#source = stream;
     stream.on('data', (data: Buffer) => {
       const framed = isChunked
@@ -60,6 +66,8 @@ export abstract class Bridge extends Duplex {
       // A closed stream has at most one window left, which would be lost if its connection closed too.
       if (!this.push(framed) && !stream.closed) stream.pause();
     });
+    if (onUploaded !== undefined)
+      joinUpload(stream, (data) => this.#lend(stream, data, isChunked), onUploaded);
     let trailers: readonly string[] = [];
     stream.once('trailers', (_headers: unknown, _flags: number, fields: string[]) => (trailers = fields));
     stream.once('end', () => {
@@ -83,12 +91,20 @@ export abstract class Bridge extends Duplex {
     done();
   }
 
+  /** Passes borrowed bytes to the reader. They are copied only if they have to wait. */
+  #lend(stream: Http2Stream, data: Buffer, isChunked: boolean): void {
+    for (const part of isChunked ? [Buffer.from(`${data.length.toString(16)}\r\n`), data, CRLF] : [data])
+      if (!this.destroyed && !wireOf(this).receive(part) && !stream.closed) stream.pause();
+  }
+
   #send(data: Buffer, done: () => void): void {
     let at = 0;
     while (this.#sink === null) {
-      this.#partialHead = data.subarray(at);
-      const length = this.sendHead(this.#partialHead);
-      if (length === null) return done();
+      const length = this.sendHead(data.subarray(at));
+      if (length === null) {
+        this.#partialHead = keep(data.subarray(at));
+        return done();
+      }
       at += length;
     }
     this.#partialHead = NOTHING;
@@ -96,11 +112,7 @@ export abstract class Bridge extends Duplex {
     const pieces: Buffer[] = [];
     body.push(data, at, (piece) => pieces.push(piece));
     if (!stream.writable) return done();
-    if (pieces.length > 0)
-      stream.write(joined(pieces), () => {
-        done();
-        if (stream.destroyed) skipNextStackTrace();
-      });
+    if (pieces.length > 0) write(stream, pieces, done);
     if (body.isDone) stream.end();
     if (pieces.length === 0) done();
   }
@@ -123,6 +135,19 @@ export function sendFields<Result>(fields: Fields, send: (fields: Fields) => Res
     if ((error as NodeJS.ErrnoException).code !== 'ERR_HTTP2_HEADER_SINGLE_VALUE') throw error;
     return send(joinRepeated(fields));
   }
+}
+
+function write(stream: Http2Stream, pieces: readonly Buffer[], done: () => void): void {
+  const [first = NOTHING] = pieces;
+  const isCopied = pieces.length > 1 || isBorrowed(first);
+  const data = isCopied ? copyToSpare(pieces) : first;
+  const isEncrypted = isCopied && stream.session?.encrypted === true;
+  stream.write(data, (error) => {
+    // After a reset, Node calls back while a plain socket may still be sending these bytes. TLS sends only copies.
+    if (isCopied && error == null && (isEncrypted || !stream.destroyed)) giveBack(data);
+    done();
+    if (stream.destroyed) skipNextStackTrace();
+  });
 }
 
 function joined(pieces: readonly Buffer[]): Buffer {

@@ -4,9 +4,11 @@ import { ResponseHeadParser } from '../../../src/routing/http1/head-parser.ts';
 import { fieldOf, requestToHttp1 } from '../../../src/routing/http2/to-http1.ts';
 import { responseToHttp2 } from '../../../src/routing/http2/to-http2.ts';
 import { Bridge, sendFields } from './bridge.ts';
+import { STREAM_WINDOW_BYTES } from './limits.ts';
+import type { Upload, UploadWindow } from './upload-window.ts';
 
 /** A client's stream. Reading yields its request in HTTP/1.1, and the response is written in HTTP/1.1. */
-export class ClientBridge extends Bridge {
+export class ClientBridge extends Bridge implements Upload {
   /** The client reset the stream, or broke the protocol, before the response was complete. */
   isAbandoned = false;
   readonly #stream: ServerHttp2Stream;
@@ -14,7 +16,7 @@ export class ClientBridge extends Bridge {
   readonly #isWebSocket: boolean;
   #isTunnelEnded = false;
 
-  constructor(stream: ServerHttp2Stream, fields: readonly string[]) {
+  constructor(stream: ServerHttp2Stream, fields: readonly string[], window: UploadWindow) {
     super();
     this.#stream = stream;
     this.#method = fieldOf(fields, ':method') ?? '';
@@ -23,10 +25,21 @@ export class ClientBridge extends Bridge {
     const { text, isChunked } = requestToHttp1(fields, !stream.endAfterHeaders, key);
     if (isChunked) this.#pushOpenHead(text, fields);
     else this.push(text, 'latin1');
-    if (!this.#isWebSocket) this.receiveBody(stream, isChunked);
+    const mayBeLarge =
+      !stream.endAfterHeaders && Number(fieldOf(fields, 'content-length') ?? Infinity) > STREAM_WINDOW_BYTES;
+    if (mayBeLarge) {
+      window.add(this);
+      this.once('close', () => window.delete(this));
+    }
+    if (!this.#isWebSocket)
+      this.receiveBody(stream, isChunked, mayBeLarge ? (bytes) => window.count(bytes) : undefined);
     // Node emits `aborted` in the middle of closing the stream.
     stream.once('aborted', () => process.nextTick(() => this.#onClose()));
     stream.once('close', () => this.#onClose());
+  }
+
+  get unreadBytes(): number {
+    return this.readableLength + this.#stream.readableLength;
   }
 
   protected override sendHead(data: Buffer): number | null {

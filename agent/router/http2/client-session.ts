@@ -17,6 +17,7 @@ import type { Connection, RouterCore } from '../router-core.ts';
 import { AssetQueue, isAsset } from './asset-queue.ts';
 import { ClientBridge } from './client-bridge.ts';
 import { CLIENT_OPTIONS, CONNECTION_WINDOW_BYTES, RESETS } from './limits.ts';
+import { UploadWindow } from './upload-window.ts';
 
 const PREFACE = 'PRI * HTTP/2.0';
 
@@ -33,6 +34,7 @@ export class ClientSession implements Connection, Timed {
   readonly #serve: (bridge: ClientBridge) => void;
   readonly #session: ServerHttp2Session;
   readonly #assets = new AssetQueue();
+  readonly #window: UploadWindow;
   #streams = 0;
   #idleUntil: number;
   #hasSentGoaway = false;
@@ -49,6 +51,7 @@ export class ClientSession implements Connection, Timed {
     Reflect.set(socket, 'secureConnecting', false);
     this.#session = performServerHandshake(socket, CLIENT_OPTIONS);
     this.#session.on('error', ignore).setLocalWindowSize(CONNECTION_WINDOW_BYTES);
+    this.#window = new UploadWindow(this.#session, socket);
     this.#session.on(
       'stream',
       (stream: ServerHttp2Stream, _headers: unknown, _flags: number, fields: string[]) =>
@@ -98,7 +101,7 @@ export class ClientSession implements Connection, Timed {
       return stream.respond({ ':status': 421 }, { endStream: true });
     callers.add(client);
     this.#streams += 1;
-    const bridge = new ClientBridge(stream, fields);
+    const bridge = new ClientBridge(stream, fields, this.#window);
     bridge.once('close', () => {
       callers.remove(client);
       this.#streams -= 1;

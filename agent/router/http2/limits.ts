@@ -10,9 +10,12 @@ export const STREAMS_MAX = 128;
  */
 export const RESETS = { burst: 500, perSecond: 30 } as const;
 
-/** Unread bytes that a stream may send us. Allows an upload of 40 Mbit/s at a round trip of 50 ms. */
-const STREAM_WINDOW_BYTES = 256 * 1024;
+/** Unread bytes that a stream may send us. Allows an upload of 40 Mbit/s at a round trip of 30 ms. */
+export const STREAM_WINDOW_BYTES = 256 * 1024;
 export const CONNECTION_WINDOW_BYTES = 4 * STREAM_WINDOW_BYTES;
+
+/** The windows during a fast upload, and how many uploads of a router process may have them. See upload-window.ts. */
+export const WIDE = { streamBytes: 2 * 1024 * 1024, connectionBytes: 4 * 1024 * 1024, seats: 16 } as const;
 
 /** Heads slightly over the router's limits still reach the parser, which explains the error and logs it. */
 const SLACK = 1.25;

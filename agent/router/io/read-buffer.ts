@@ -5,9 +5,12 @@
 import type { Duplex } from 'node:stream';
 import { readNextInto } from './socket-internals.ts';
 
-export const READ_BYTES_MAX = 1024 * 1024;
-const WHOLE = Buffer.allocUnsafeSlow(READ_BYTES_MAX);
-const MEMORY = WHOLE.buffer;
+const READ_BYTES_MAX = 1024 * 1024;
+const JOINED_BYTES_MAX = 512 * 1024;
+const MEMORY = Buffer.allocUnsafeSlow(READ_BYTES_MAX + JOINED_BYTES_MAX).buffer;
+const WHOLE = Buffer.from(MEMORY, 0, READ_BYTES_MAX);
+/** For turn-input.ts. Plain reads leave it alone. */
+export const JOINED = Buffer.from(MEMORY, READ_BYTES_MAX);
 /** The part that a connection reads into at first. */
 export const SHARED = WHOLE.subarray(0, 256 * 1024);
 /** Views by length, so that a small read allocates nothing. */

@@ -7,23 +7,29 @@ import { TLSSocket } from 'node:tls';
 import type { Duplex } from 'node:stream';
 
 type Handle = { readonly fd?: number; useUserBuffer?(buffer: Buffer): void };
-type Internals = { readonly _handle?: Handle | null; [key: symbol]: unknown };
+type Internals = {
+  readonly _handle?: Handle | null;
+  readonly _writableState?: { readonly writing?: boolean };
+  [key: symbol]: unknown;
+};
 
 const SYMBOLS = Object.getOwnPropertySymbols(new Socket());
+const HANDLE = SYMBOLS.find((symbol) => symbol.description === 'kHandle');
 const BUFFER = SYMBOLS.find((symbol) => symbol.description === 'kBuffer');
 const CALLBACK = SYMBOLS.find((symbol) => symbol.description === 'kBufferCb');
 const NEXT_BUFFER = SYMBOLS.find((symbol) => symbol.description === 'kBufferGen');
 
-export const CAN_READ_INTO = BUFFER !== undefined && CALLBACK !== undefined;
+export const CAN_READ_INTO = HANDLE !== undefined && BUFFER !== undefined && CALLBACK !== undefined;
 
 /**
- * Turns on Node's `onread` option for an open socket. Node offers the option only for outgoing connections.
+ * Turns on Node's `onread` option for an open socket or HTTP/2 stream. Node offers the option only for outgoing connections.
  * @param onRead returns false to stop reading
  */
 export function readInto(socket: Duplex, buffer: Buffer, onRead: (bytes: number) => boolean): void {
   const internals = internalsOf(socket);
-  const { _handle: handle } = internals;
+  const handle = HANDLE === undefined ? undefined : (internals[HANDLE] as Handle | null | undefined);
   if (BUFFER === undefined || CALLBACK === undefined || handle?.useUserBuffer === undefined) return;
+  if (NEXT_BUFFER !== undefined) internals[NEXT_BUFFER] ??= null;
   internals[BUFFER] = buffer;
   internals[CALLBACK] = onRead;
   handle.useUserBuffer(buffer);
@@ -41,6 +47,12 @@ export function readNextInto(socket: Duplex, buffer: Buffer): void {
 export function descriptorOf(socket: Duplex): number {
   const { _handle: handle } = internalsOf(socket);
   return socket instanceof TLSSocket ? -1 : (handle?.fd ?? -1);
+}
+
+/** Whether the stream would pass the next write on within the call, instead of queueing it. */
+export function writesAtOnce(stream: Duplex): boolean {
+  const { _writableState: state } = internalsOf(stream);
+  return state?.writing === false && stream.writableLength === 0 && stream.writableCorked === 0;
 }
 
 function internalsOf(socket: Duplex): Internals {

@@ -1,13 +1,15 @@
 import { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
+import { TLSSocket } from 'node:tls';
 import type { ByteWriter } from '../../../src/routing/http1/byte-writer.ts';
 import { END_OF_INPUT, readBare, socketOf, type BareConnection, type BareReader } from './bare-connection.ts';
 import { beginEvent, endEvent, eventTime } from './event-time.ts';
 import { hearOut } from './patient-socket.ts';
 import { isBorrowed, SHARED, sizeReads, viewOf } from './read-buffer.ts';
 import { PACED_BYTES_MIN, ReadPace } from './read-pace.ts';
-import { descriptorOf, readInto } from './socket-internals.ts';
+import { descriptorOf, readInto, writesAtOnce } from './socket-internals.ts';
 import { cut } from '../../lib/splice.ts';
+import { PIECE, TurnInput } from './turn-input.ts';
 import { OUTPUT, TurnOutput } from './turn-output.ts';
 import { writeLater } from './write-later.ts';
 import { isClear, writeNow } from './write-now.ts';
@@ -23,8 +25,16 @@ export interface Receiver {
   onDrain(): void;
 }
 
-/** Holds one TLS record. TLS can deliver input during another connection's event, so its input is copied. */
-const DECRYPTED = Buffer.allocUnsafeSlow(16 * 1024);
+/** A stream whose `_writev` keeps no reference to the bytes that it gets, so they may be borrowed. */
+export interface Copier {
+  readonly copiesWrites: true;
+}
+
+/** A smaller TLS record is passed on at once, unless it follows a larger one. */
+const JOINED_RECORD_BYTES_MIN = 4 * 1024;
+
+/** A TLS connection reads no more in one turn, so a slow receiver holds about as much as with a plain one. */
+const TURN_BYTES_MAX = 256 * 1024;
 
 /** Small writes are joined up to this size, which is one TLS record. */
 const JOINED_BYTES_MAX = 16 * 1024;
@@ -67,6 +77,9 @@ export class Wire implements BareReader {
   #isHeardOut = false;
   #closesAfterFlush = false;
   readonly #unsent = new TurnOutput();
+  #records: TurnInput | null = null;
+  /** A receiver gets its first record at once, so bytes on an idle connection never reach its next user. */
+  #isReceiving = false;
   #sentBytes = 0;
   #pace: ReadPace | null = null;
 
@@ -93,12 +106,17 @@ export class Wire implements BareReader {
   /** Whether the connection is open and has no unread input. */
   get isQuiet(): boolean {
     if (this.#bare !== null) return !this.#hasEnded;
-    return this.socket.readable && this.socket.readableLength === 0;
+    return this.socket.readable && this.socket.readableLength === 0 && (this.#records?.length ?? 0) === 0;
   }
 
   /** Whether reads are large. Node can shrink them only after the next read. */
   get isFast(): boolean {
     return this.#pace?.isFast ?? false;
+  }
+
+  /** Whether the current receiver has had a large read. */
+  get isBulky(): boolean {
+    return this.#pace !== null;
   }
 
   /** Sends all further events to `receiver`, and resumes reading. */
@@ -108,6 +126,7 @@ export class Wire implements BareReader {
       this.#isPaused = true;
     }
     this.receiver = receiver;
+    this.#isReceiving = false;
     if (!this.isFast) this.#pace = null;
     this.resume();
     return this;
@@ -123,7 +142,9 @@ export class Wire implements BareReader {
   release(): Duplex {
     this.flush();
     this.receiver = null;
-    return this.socket.off('data', onData);
+    this.socket.off('data', onData);
+    this.#queueRecords();
+    return this.socket;
   }
 
   /** Closes the connection without telling the receiver. */
@@ -135,6 +156,7 @@ export class Wire implements BareReader {
   /** Closes the connection, and drops the output that the kernel does not take at once. */
   abort(): void {
     this.flush();
+    this.#records?.take();
     const resets = this.mayReset && this.#sentBytes <= RESET_BYTES_MAX;
     if (resets && this.#stream !== null) cut(this.#stream);
     else this.#stream?.destroy();
@@ -152,6 +174,7 @@ export class Wire implements BareReader {
   pause(): void {
     this.#isPaused = true;
     this.socket.pause();
+    this.#queueRecords();
   }
 
   resume(): void {
@@ -226,6 +249,21 @@ export class Wire implements BareReader {
     else this.socket.end();
   }
 
+  /** Handles input, which may be borrowed. Returns false if it had to wait and the stream is now full. */
+  receive(data: Buffer): boolean {
+    const { receiver } = this;
+    if (receiver === null || !this.#isFlowing) return this.socket.push(keep(data));
+    beginEvent();
+    receiver.onData(data);
+    endEvent();
+    return true;
+  }
+
+  /** Delivers the input that waits for the end of this turn. */
+  flushInput(): void {
+    this.#records?.flush();
+  }
+
   onBareRead(result: number): void {
     if (result > 0) this.#onRead(result);
     else if (result === END_OF_INPUT) {
@@ -239,7 +277,8 @@ export class Wire implements BareReader {
     this.#stream = socket;
     this.#bare = null;
     if (this.#isHeardOut) hearOut(socket, true);
-    readInto(socket, this.#descriptor === -1 ? DECRYPTED : SHARED, (bytes) => this.#onRead(bytes));
+    if (this.#descriptor !== -1) readInto(socket, SHARED, (bytes) => this.#onRead(bytes));
+    else if (this.#isSocket) readInto(socket, PIECE, (bytes) => this.#onRecord(bytes));
     // libuv reports the end of input only once. A stream that has missed it would never close by itself.
     if (this.#hasEnded) socket.push(null);
     else socket.on('end', onEnd);
@@ -261,9 +300,8 @@ export class Wire implements BareReader {
     const sent = this.#writeNow(data, 0, data.length);
     if (sent === data.length) return true;
     const rest = data.subarray(sent);
-    return this.#descriptor !== -1 && isBorrowed(rest)
-      ? writeLater(this.socket, rest)
-      : this.socket.write(keep(rest));
+    if (!isBorrowed(rest) || copiesAtOnce(this.socket)) return this.socket.write(rest);
+    return this.#isSocket ? writeLater(this.socket, rest) : this.socket.write(Buffer.from(rest));
   }
 
   #writeNow(bytes: Buffer, start: number, length: number): number {
@@ -274,14 +312,37 @@ export class Wire implements BareReader {
   #onRead(bytes: number): boolean {
     if (bytes >= PACED_BYTES_MIN) this.#pace ??= new ReadPace();
     if (this.#pace?.add(bytes, eventTime()) === true) sizeReads(this.socket, this.#pace.isFast);
-    const data = this.#descriptor === -1 ? Buffer.from(DECRYPTED.subarray(0, bytes)) : viewOf(bytes);
-    if (this.receiver === null || this.#isPaused || (this.#stream?.readableLength ?? 0) > 0)
-      return this.socket.push(keep(data));
-    beginEvent();
-    this.receiver.onData(data);
-    endEvent();
-    return true;
+    return this.receive(viewOf(bytes));
   }
+
+  #onRecord(bytes: number): boolean {
+    const isWorthJoining = bytes >= JOINED_RECORD_BYTES_MIN && this.#isReceiving && this.#isFlowing;
+    this.#isReceiving = true;
+    if (!isWorthJoining && (this.#records?.length ?? 0) === 0)
+      return this.receive(Buffer.from(PIECE.subarray(0, bytes)));
+    this.#records ??= new TurnInput((data) => {
+      // Reading nothing starts a socket that has stopped at `TURN_BYTES_MAX`.
+      if (this.receive(data) && this.#isFlowing) this.socket.read(0);
+    });
+    this.#records.add(bytes);
+    return this.#records.length < TURN_BYTES_MAX;
+  }
+
+  get #isFlowing(): boolean {
+    return this.receiver !== null && !this.#isPaused && (this.#stream?.readableLength ?? 0) === 0;
+  }
+
+  /** Moves joined records to the stream. The end of input may be there already, and must stay behind them. */
+  #queueRecords(): void {
+    if (this.#records === null) return;
+    for (const data of this.#records.take().toReversed()) this.socket.unshift(data);
+  }
+}
+
+/** OpenSSL encrypts a write into its own memory before the call returns. test/router/wire.test.ts checks that. */
+function copiesAtOnce(stream: Duplex & Partial<Copier>): boolean {
+  const copies = stream instanceof TLSSocket ? !stream.connecting : stream.copiesWrites === true;
+  return copies && writesAtOnce(stream);
 }
 
 // All sockets share these listeners, which saves memory for each idle connection.
@@ -291,10 +352,12 @@ function onData(this: Duplex, data: Buffer): void {
 }
 
 function onEnd(this: Duplex): void {
+  wireOf(this).flushInput();
   wireOf(this).receiver?.onEnd();
 }
 
 function onClose(this: Duplex): void {
+  wireOf(this).flushInput();
   wireOf(this).receiver?.onClose();
 }
 

@@ -1,0 +1,202 @@
+/* The router reuses its buffers. Every visitor here has bytes of their own, and must get exactly those. */
+import { createCipheriv, createHash } from 'node:crypto';
+import { once } from 'node:events';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { connect, constants, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
+import { request } from 'node:https';
+import { Readable, type Writable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { STREAM_WINDOW_BYTES, WIDE } from '../../agent/router/http2/limits.ts';
+import type { DynoId } from '../../src/ids.ts';
+import { certificateFor } from '../helpers/certificates.ts';
+import { eventually } from '../helpers/eventually.ts';
+import { httpDyno } from './helpers/dynos.ts';
+import { routerPid, rssMiB } from './helpers/router-pid.ts';
+import { APP, HOST, PATIENT, routeApp, startRouter, tableOf, target } from './helpers/test-router.ts';
+
+const MIB = 1024 * 1024;
+const BLOCK = Buffer.alloc(64 * 1024);
+
+function bytesOf(seed: number, length: number): Buffer {
+  return createCipheriv('aes-128-ctr', Buffer.alloc(16, seed), Buffer.alloc(16)).update(Buffer.alloc(length));
+}
+
+async function digestOf(body: AsyncIterable<Buffer> | Iterable<Buffer>, isSlow = false): Promise<string> {
+  const hash = createHash('sha256');
+  let sinceRest = 0;
+  for await (const chunk of body) {
+    hash.update(chunk);
+    sinceRest += chunk.length;
+    if (!isSlow || sinceRest < MIB / 2) continue;
+    sinceRest = 0;
+    await sleep(15);
+  }
+  return hash.digest('hex');
+}
+
+/** Writes until the stream is full or closed, and again whenever it has room. */
+function flood(stream: Writable, sent = { bytes: 0 }): { bytes: number } {
+  const write = (error?: Error | null): void => {
+    if (error != null || !stream.writable) return;
+    sent.bytes += BLOCK.length;
+    stream.write(BLOCK, write);
+  };
+  write();
+  return sent;
+}
+
+const held = new Map<string, IncomingMessage>();
+const floods = { bytes: 0 };
+
+function serve(incoming: IncomingMessage, response: ServerResponse): void {
+  const url = incoming.url ?? '';
+  const [, action, seed, length, framing] = url.split('/');
+  if (action === 'get') {
+    if (framing === 'length') response.setHeader('content-length', Number(length));
+    response.write(bytesOf(Number(seed), Number(length)));
+    response.end();
+  } else if (action === 'digest')
+    digestOf(incoming, seed === 'slow').then(
+      (digest) => response.end(digest),
+      () => {},
+    );
+  else if (action === 'flood') flood(response, floods);
+  else if (action === 'hold') held.set(url, incoming);
+  else incoming.resume().on('end', () => response.end());
+}
+
+const parts = new AsyncDisposableStack();
+afterAll(() => parts.disposeAsync());
+const dyno = parts.use(await httpDyno(serve));
+const own = await certificateFor(HOST);
+const [home, away] = await Promise.all([startRouter(PATIENT), startRouter(PATIENT)]);
+const members = [home.peer, away.peer];
+const far = {
+  dyno: `dyno-${dyno.port}` as DynoId,
+  peer: home.peer,
+  local: false,
+  port: home.handle.proxyPort,
+};
+for (const router of [home, away]) {
+  parts.use(router).handle.setCerts({ certs: {}, ofDomains: {}, ofApps: { [APP]: own }, fallback: own });
+  const up = [target(router === home ? { port: dyno.port } : far)];
+  await router.handle.setTable(tableOf(routeApp(up), { self: router.peer, members }));
+}
+
+function open(port: number, scheme = 'https'): ClientHttp2Session {
+  const options = {
+    servername: HOST,
+    ca: own.ca,
+    maxSessionMemory: 500,
+    settings: { initialWindowSize: MIB },
+  };
+  const session = connect(`${scheme}://127.0.0.1:${port}`, options).on('error', () => {});
+  session.once('connect', () => session.setLocalWindowSize(64 * MIB));
+  onTestFinished(() => session.destroy());
+  return session;
+}
+
+function ask(session: ClientHttp2Session, path: string, method = 'GET', headers = {}): ClientHttp2Stream {
+  return session
+    .request({ ':authority': HOST, ':path': path, ':method': method, ...headers })
+    .on('error', () => {});
+}
+
+type Client = (path: string, body?: Buffer, hasLength?: boolean) => Promise<Readable>;
+
+function clientsOf(port: number): readonly Client[] {
+  const headersOf = (body?: Buffer, hasLength = false) =>
+    hasLength ? { 'content-length': body?.length ?? 0 } : {};
+  const http1: Client = async (path, body, hasLength) => {
+    const headers = { host: HOST, ...headersOf(body, hasLength) };
+    const method = body === undefined ? 'GET' : 'POST';
+    const out = request({ host: '127.0.0.1', port, path, method, headers, servername: HOST, ca: own.ca });
+    Readable.from(body === undefined ? [] : [body]).pipe(out);
+    return ((await once(out, 'response')) as [IncomingMessage])[0];
+  };
+  const http2 =
+    (session: ClientHttp2Session): Client =>
+    async (path, body, hasLength) =>
+      body === undefined
+        ? ask(session, path)
+        : ask(session, path, 'POST', headersOf(body, hasLength)).end(body);
+  return [http1, http2(open(port)), http2(open(port, 'http'))];
+}
+
+/** Waits until several requests have passed while `count` stood still. */
+async function untilStalled(session: ClientHttp2Session, count: () => number): Promise<void> {
+  await eventually(async () => {
+    const before = count();
+    for (let round = 0; round < 5; round += 1) await text(ask(session, '/'));
+    return count() === before;
+  });
+}
+
+const WAYS = [
+  ['on the same host', home],
+  ['through another host', away],
+] as const;
+
+test.for(WAYS)('slow, fast and vanishing visitors each get their own bytes %s', async ([, { handle }]) => {
+  let seed = 0;
+  const visits = clientsOf(handle.httpPort).flatMap((client) =>
+    [false, true].flatMap((isSlow) =>
+      [false, true].map(async (hasLength) => {
+        for (const size of [300_000, isSlow ? 5 * MIB : MIB]) {
+          const mine = (seed += 1);
+          const body = bytesOf(mine, size + mine);
+          const path = `/get/${mine}/${body.length}/${hasLength ? 'length' : 'chunks'}`;
+          const digests = await Promise.all([
+            client(path).then((response) => digestOf(response, isSlow)),
+            client(`/digest/${isSlow ? 'slow' : 'fast'}`, body, hasLength).then(text),
+            client('/get/255/2000000/length').then(async (response) => {
+              await once(response, 'readable');
+              response.destroy();
+            }),
+          ]);
+          const expected = await digestOf([body]);
+          expect(digests).toEqual([expected, expected, undefined]);
+        }
+      }),
+    ),
+  );
+  await Promise.all(visits);
+});
+
+test.for(WAYS)('stalled downloads keep memory flat %s', async ([, { handle, dir }]) => {
+  const pid = routerPid(dir);
+  const before = rssMiB(pid);
+  const session = open(handle.httpPort);
+  const responses = await Promise.all(
+    clientsOf(handle.httpPort).flatMap((client) => Array.from({ length: 8 }, () => client('/flood'))),
+  );
+  onTestFinished(() => responses.forEach((response) => response.destroy()));
+  await untilStalled(session, () => floods.bytes);
+  expect(rssMiB(pid) - before).toBeLessThan(100);
+});
+
+test('a fast upload widens the window, and stalled uploads narrow it without holding up another', async () => {
+  const session = open(home.handle.httpPort);
+  const windowOf = (): number | undefined => session.remoteSettings.initialWindowSize;
+  const fast = ask(session, '/', 'POST');
+  flood(fast);
+  await eventually(() => windowOf() === WIDE.streamBytes);
+
+  const stalled = Array.from({ length: WIDE.seats }, (_, at) => ask(session, `/hold/${at}`, 'POST'));
+  const body = bytesOf(1, 6 * MIB);
+  for (const stream of stalled) stream.write(body.subarray(0, MIB));
+  await eventually(() => windowOf() === STREAM_WINDOW_BYTES);
+  fast.close(constants.NGHTTP2_CANCEL);
+  const [first] = stalled;
+  const sent = flood(first!);
+  await untilStalled(session, () => sent.bytes);
+  // Kernel buffers take most of this.
+  expect(sent.bytes).toBeLessThan(50 * MIB);
+  expect(await text(ask(session, '/digest/fast', 'POST').end(body))).toBe(await digestOf([body]));
+
+  const stalledAt = sent.bytes;
+  held.get('/hold/0')?.resume();
+  await eventually(() => sent.bytes > stalledAt + 4 * MIB);
+});
