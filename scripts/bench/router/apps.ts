@@ -1,11 +1,8 @@
-/* Both apps answer `/` with their port, so that the other proxies can use the same dynos. */
-import { readScript } from '../../../outside/read-script.ts';
 import type { BenchApp } from '../bench-app.ts';
 import { nginxConfig } from './configs.ts';
 import { PAGE_BYTES } from './shapes.ts';
 
-const PYTHON_SERVER = readScript(import.meta.dirname, 'python-app.py');
-
+/** Answers `/` with its port, so that the other proxies can use the same dyno. */
 export const SMALL: BenchApp = {
   name: 'small',
   files: {
@@ -17,14 +14,5 @@ export const SMALL: BenchApp = {
         'server { listen PORT backlog=1024; root .; output_buffers 1 64k; location = / { return 200 "PORT"; } }',
     ),
     'page.html': 'x'.repeat(PAGE_BYTES),
-  },
-};
-
-/** Reads the whole upload, which nginx can only do by storing it. `/N` returns N MiB. */
-export const LARGE: BenchApp = {
-  name: 'large',
-  files: {
-    Procfile: 'web: python3 server.py\n',
-    'server.py': PYTHON_SERVER,
   },
 };

@@ -1,10 +1,10 @@
 /* The other proxies do what Kith does: reuse upstream connections, add the same headers, stream and log. */
 import type { Target } from './h2load.ts';
 
-/** Ports for small responses, for large bodies, and for small responses from behind mutual TLS. */
+/** Ports for responses from the dyno, and from behind mutual TLS. */
 export type Ports = Readonly<Record<Way, number>>;
 export type Way = (typeof WAYS)[number];
-const WAYS = ['small', 'large', 'far'] as const;
+const WAYS = ['small', 'far'] as const;
 
 /** One process. Paths are relative to the working directory. */
 export function nginxConfig(name: string, http: string): string {
@@ -17,13 +17,14 @@ http {
 }`;
 }
 
-function nginxUpstream(name: string, port: number): string {
+export function nginxUpstream(name: string, port: number): string {
   return `upstream ${name} { server 127.0.0.1:${port}; keepalive 128; keepalive_requests 1000000000; }`;
 }
 
-const NGINX_PROXY = 'proxy_http_version 1.1; proxy_set_header Connection ""; proxy_set_header Host $host;';
+export const NGINX_PROXY =
+  'proxy_http_version 1.1; proxy_set_header Connection ""; proxy_set_header Host $host;';
 
-const NGINX_NEAR = `${NGINX_PROXY}
+export const NGINX_NEAR = `${NGINX_PROXY}
   log_format router '$msec method=$request_method path="$request_uri" host=$host request_id=$request_id fwd="$remote_addr" '
     'dyno=$upstream_addr connect=$upstream_connect_time service=$request_time status=$status bytes=$bytes_sent protocol=$scheme';
   access_log nginx.log router buffer=64k flush=1s;
@@ -60,12 +61,6 @@ export function nginxNear(own: Ports, upstream: Ports): string {
   ${WAYS.map((way) => nginxUpstream(way, upstream[way])).join('\n')}
   server { listen 127.0.0.1:${own.small} backlog=1024; location / { proxy_pass http://small; } }
   server {
-    listen 127.0.0.1:${own.large};
-    client_max_body_size 0; client_body_buffer_size 1m; proxy_request_buffering off;
-    proxy_buffering off; proxy_buffer_size 1m; proxy_buffers 4 1m;
-    location / { proxy_pass http://large; }
-  }
-  server {
     listen 127.0.0.1:${own.far};
     proxy_ssl_protocols TLSv1.3; proxy_ssl_certificate peer.pem; proxy_ssl_certificate_key peer.pem.key;
     proxy_ssl_verify on; proxy_ssl_trusted_certificate peer.pem; proxy_ssl_name localhost;
@@ -100,14 +95,12 @@ export function haproxyConfig(own: Ports, upstream: Ports): string {
   http-request set-header Connect-Time 0
   http-request set-header Total-Route-Time 0
   http-response set-header Via "1.1 haproxy"
-  ${way === 'large' ? 'option splice-request\n  option splice-response' : ''}
   server dyno 127.0.0.1:${upstream[way]} ${way === 'far' ? 'ssl crt peer.pem ca-file peer.pem' : ''}
 `;
   return `global
   nbthread 1
   maxconn 1000
   tune.bufsize 65536
-  tune.pipesize 1048576
 defaults
   mode http
   log stdout format raw local0
@@ -122,17 +115,25 @@ defaults
 ${WAYS.map(listen).join('')}`;
 }
 
-/** Caddy adds X-Forwarded-For, -Proto and -Host by default. */
+export const CADDY_GLOBALS = '{\nadmin off\nauto_https off\nservers {\nstrict_sni_host insecure_off\n}\n}\n';
+
 export function caddyConfig(own: Ports, upstream: Ports): string {
+  const site = (way: Way): string =>
+    `:${own[way]} {\n${caddyProxy(own[way], upstream[way], way === 'far')}\n}\n`;
+  return CADDY_GLOBALS + WAYS.map(site).join('');
+}
+
+/** The inside of a site. Caddy adds X-Forwarded-For, -Proto and -Host by default. */
+export function caddyProxy(port: number, upstreamPort: number, isLink: boolean): string {
+  // Like Kith's links, these carry HTTP/1.1, which costs Caddy less than HTTP/2.
   const tls =
-    'tls_client_auth peer.pem peer.pem.key\ntls_trusted_ca_certs peer.pem\ntls_server_name localhost';
-  const site = (way: Way): string => `:${own[way]} {
-  bind 127.0.0.1
+    'tls_client_auth peer.pem peer.pem.key\ntls_trusted_ca_certs peer.pem\ntls_server_name localhost\nversions 1.1';
+  return `bind 127.0.0.1
   log {
     output stdout
   }
-  reverse_proxy 127.0.0.1:${upstream[way]} {
-    header_up X-Forwarded-Port ${own[way]}
+  reverse_proxy 127.0.0.1:${upstreamPort} {
+    header_up X-Forwarded-Port ${port}
     header_up X-Request-Id {http.request.uuid}
     header_up X-Request-Start {time.now.unix_ms}
     header_up Via "1.1 caddy"
@@ -142,10 +143,7 @@ export function caddyConfig(own: Ports, upstream: Ports): string {
     transport http {
       compression off
       keepalive_idle_conns_per_host 128
-      ${way === 'far' ? tls : ''}
+      ${isLink ? tls : ''}
     }
-  }
-}
-`;
-  return `{\nadmin off\nauto_https off\n}\n${WAYS.map(site).join('')}`;
+  }`;
 }

@@ -7,8 +7,8 @@ import { FRESH, runRound, type Round } from './round.ts';
 import { setStage, type Stage } from './stage.ts';
 import { report } from './tables.ts';
 
-const FULL = { rounds: 5, ms: 500, turns: 6, bodyMiB: 1024 };
-const QUICK = { rounds: 1, ms: 400, turns: 1, bodyMiB: 128 };
+const FULL = { rounds: 5, ms: 500, turns: 6 };
+const QUICK = { rounds: 1, ms: 400, turns: 1 };
 /** A slow host runs fewer rounds. */
 const TOTAL_MS_MAX = 800_000;
 
@@ -33,7 +33,7 @@ export async function benchRouterDetails({ quick }: { readonly quick: boolean })
   }
   if (rounds.length === 0)
     throw new Error('The setup used up all the time. Run the benchmark on an idle host');
-  return report(rounds, { idleMB, idleTlsKB, bodyMiB: size.bodyMiB, dropped: await countDroppedLines(home) });
+  return report(rounds, { idleMB, idleTlsKB, dropped: await countDroppedLines(home) });
 }
 
 /** Lets V8 compile every path, in every process. */

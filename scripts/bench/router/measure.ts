@@ -10,12 +10,11 @@ import { startWrk, type Wrk, type WrkResult } from '../wrk.ts';
 import { idleMsOf, LOAD_CORE } from './cores.ts';
 import type { Entrance } from './rivals.ts';
 
-/** Requests or MiB per second of wall time, and per second of the proxy's CPU time. */
+/** Requests or MB per second of wall time, and per second of the proxy's CPU time. */
 export type Rate = { readonly wall: number; readonly cpu: number; readonly isLoadBound: boolean };
 
 /** The proxy pays for its last log lines and for closing its connections, and the next one starts undisturbed. */
 export const SETTLE_MS = 130;
-const MIB = Buffer.alloc(2 ** 20);
 const TLS_OPTIONS = { servername: 'small.localhost', rejectUnauthorized: false };
 
 /** What one stretch of work moved, and the ms that it took: on the clock, in the proxy and on the other core. */
@@ -26,7 +25,7 @@ export type Cost = {
   readonly loadMs: number;
 };
 
-/** @param work returns how many requests or MiB it moved */
+/** @param work returns how many requests or MB it moved */
 export async function costOf({ pids }: Entrance, work: () => Promise<number>): Promise<Cost> {
   const before = { cpuMs: sumOf(pids.map(cpuOf)), idleMs: idleMsOf(LOAD_CORE), ms: performance.now() };
   const amount = await work();
@@ -57,24 +56,6 @@ export async function finish(client: Wrk): Promise<WrkResult> {
   if (result.failed > 0)
     throw new Error(`${result.failed} of ${result.requests} requests failed on port ${client.port}`);
   return result;
-}
-
-/** Sends and receives the given number of MiB in one request. Returns their sum. */
-export async function transfer({ port }: Entrance, upMiB: number, downMiB: number): Promise<number> {
-  const buffer = Buffer.alloc(MIB.length);
-  let status = '';
-  const callback = (): boolean => {
-    status ||= buffer.toString('latin1', 9, 12);
-    return true;
-  };
-  const socket = connect({ host: '127.0.0.1', port, onread: { buffer, callback } });
-  socket.write(`POST /${downMiB} HTTP/1.1\r\nHost: large.localhost\r\nConnection: close\r\n`);
-  socket.write(`Content-Length: ${upMiB * MIB.length}\r\n\r\n`);
-  for (let sent = 0; sent < upMiB; sent += 1) if (!socket.write(MIB)) await once(socket, 'drain');
-  await once(socket, 'close');
-  if (status !== '200' || socket.bytesRead < downMiB * MIB.length)
-    throw new Error(`A transfer ended with status ${status} after ${socket.bytesRead} bytes`);
-  return upMiB + downMiB;
 }
 
 /** Resident memory, including pages that are shared with other processes. */

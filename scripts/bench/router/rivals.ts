@@ -21,11 +21,12 @@ import type { Target } from './h2load.ts';
 export type Entrance = { readonly port: number; readonly pids: readonly number[] };
 export type Proxy = { readonly name: string } & Readonly<Record<Way, Entrance>>;
 
-const NGINX = '/usr/sbin/nginx -e stderr -p . -c';
+export const NGINX = '/usr/sbin/nginx -e stderr -p . -c';
+export const CADDY = 'caddy run --adapter caddyfile --config';
 const RIVALS = [
   { name: 'nginx', command: NGINX, config: nginxNear },
   { name: 'HAProxy', command: '/usr/sbin/haproxy -db -f', config: haproxyConfig },
-  { name: 'Caddy', command: 'caddy run --adapter caddyfile --config', config: caddyConfig },
+  { name: 'Caddy', command: CADDY, config: caddyConfig },
 ] as const;
 const CERTIFICATE =
   'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost ' +
@@ -42,11 +43,11 @@ export async function startRivals(
   start('far', NGINX, nginxFar(upstream), LOAD_CORE);
   const proxies: Proxy[] = [];
   for (const { name, command, config } of RIVALS) {
-    const own = { small: await freePort(), large: await freePort(), far: await freePort() };
+    const own = { small: await freePort(), far: await freePort() };
     const pids = [start(name, command, config(own, upstream), PROXY_CORE)];
     await waitUntilServing(dir, name, own.far);
     const at = (way: Way): Entrance => ({ port: own[way], pids });
-    proxies.push({ name, small: at('small'), large: at('large'), far: at('far') });
+    proxies.push({ name, small: at('small'), far: at('far') });
   }
   return proxies;
 }
@@ -64,7 +65,7 @@ export async function startNginx(
 }
 
 /** Writes the certificate that the proxies share. The returned function starts a proxy and returns its pid. */
-function starterIn(
+export function starterIn(
   dir: string,
   owner: AsyncDisposableStack,
 ): (name: string, command: string, config: string, core: number) => number {
@@ -85,7 +86,7 @@ function starterIn(
   };
 }
 
-function waitUntilServing(dir: string, name: string, port: number): Promise<void> {
+export function waitUntilServing(dir: string, name: string, port: number): Promise<void> {
   return waitFor(name, 10_000, 50, async () => {
     if ((await appRequest(`http://127.0.0.1:${port}`, 'small')).status === 200) return true;
     throw new Error(
@@ -94,7 +95,7 @@ function waitUntilServing(dir: string, name: string, port: number): Promise<void
   });
 }
 
-async function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
   await using server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   return (server.address() as AddressInfo).port;

@@ -1,6 +1,6 @@
 import { summarize } from '../stats.ts';
 import { keepAwake, LOAD_CORE, pin, PROXY_CORE } from './cores.ts';
-import { costOf, load, rateOf, residentMB, transfer, type Cost, type Rate } from './measure.ts';
+import { load, rateOf, type Cost, type Rate } from './measure.ts';
 import { fillPool, requestCost } from './request-cost.ts';
 import type { Entrance } from './rivals.ts';
 import type { Stage } from './stage.ts';
@@ -8,8 +8,8 @@ import { tailLatencies } from './tail-latency.ts';
 import { inTurns, type Turns } from './turns.ts';
 
 /** `ms` is the length of one turn, and `turns` their number in a round's main measurements. */
-export type Size = { readonly ms: number; readonly turns: number; readonly bodyMiB: number };
-export type RateName = 'keepAlive' | 'far' | 'fresh' | 'download' | 'upload';
+export type Size = { readonly ms: number; readonly turns: number };
+export type RateName = 'keepAlive' | 'far' | 'fresh';
 
 /** Each list has one value per proxy, in the order of `Stage.proxies`. */
 export type Round = Readonly<Record<RateName, readonly Rate[]>> & {
@@ -19,14 +19,12 @@ export type Round = Readonly<Record<RateName, readonly Rate[]>> & {
   readonly addedAsleepUs: readonly number[];
   /** Whether the cores were kept awake for all other measurements. */
   readonly isAwake: boolean;
-  /** The router's largest growth during a transfer. */
-  readonly growthMB: number;
 };
 
 export const FRESH = ['-H', 'Connection: close'];
 
 /** Measures everything once. `first` rotates the order of the proxies. */
-export async function runRound(stage: Stage, { ms, turns, bodyMiB }: Size, first: number): Promise<Round> {
+export async function runRound(stage: Stage, { ms, turns }: Size, first: number): Promise<Round> {
   const { proxies, single } = stage;
   const fewTurns = Math.ceil(turns / 2);
   const rates = async (
@@ -49,14 +47,8 @@ export async function runRound(stage: Stage, { ms, turns, bodyMiB }: Size, first
   });
   pin(single.pids, PROXY_CORE);
   const addedUs = await addedLatencies(stage, smalls, ms / 4, { first, count: fewTurns });
-  const beforeMB = residentMB(single);
-  let growthMB = 0;
-  using _ = setInterval(() => (growthMB = Math.max(growthMB, residentMB(single) - beforeMB)), 50);
-  const larges = proxies.map(({ large }) => large);
-  const download = await rates(larges, turns, (large) => costOf(large, () => transfer(large, 0, bodyMiB)));
-  const upload = await rates(larges, turns, (large) => costOf(large, () => transfer(large, bodyMiB, 0)));
   const latency = { p99Us, addedUs, addedAsleepUs, isAwake: awake !== null };
-  return { keepAlive, fresh, far, download, upload, growthMB, ...latency };
+  return { keepAlive, fresh, far, ...latency };
 }
 
 async function addedLatencies(

@@ -7,7 +7,7 @@ import { kith, must } from '../../lib/kith.ts';
 import { createApp, portOf } from '../bench-app.ts';
 import { BenchCluster } from '../cluster.ts';
 import { routersOf } from '../usage.ts';
-import { LARGE, SMALL } from './apps.ts';
+import { SMALL } from './apps.ts';
 import { LOAD_CORE, pin, pinSelf, PROXY_CORE } from './cores.ts';
 import { startRivals, type Entrance, type Proxy } from './rivals.ts';
 
@@ -33,10 +33,10 @@ export async function setStage(owner: AsyncDisposableStack): Promise<Stage> {
   const [home, away] = agents;
   if (home === undefined || away === undefined) throw new Error('No peer');
   must(await kith(home.dir, ['peers:drain', away.name]));
-  const [small, large] = await Promise.all([createApp(home, SMALL), createApp(home, LARGE)]);
+  const small = await createApp(home, SMALL);
   const openLoop = join(pair.dir, 'open-loop');
   execFileSync('cc', ['-O2', '-o', openLoop, join(import.meta.dirname, 'open-loop.c')]);
-  const rivals = await startRivals(pair.dir, { small: Number(small), large: Number(large) }, owner);
+  const rivals = await startRivals(pair.dir, { small: Number(small) }, owner);
   for (const { dir } of agents) {
     pin(hostProcesses(dir), LOAD_CORE);
     pin(routersOf(dir), PROXY_CORE);
@@ -46,7 +46,7 @@ export async function setStage(owner: AsyncDisposableStack): Promise<Stage> {
   const nginx = rivals.find(({ name }) => name === 'nginx');
   if (nginx === undefined) throw new Error('nginx is not among the proxies');
   return {
-    proxies: [{ name: 'Kith', small: single, large: single, far }, ...rivals],
+    proxies: [{ name: 'Kith', small: single, far }, ...rivals],
     home,
     single,
     away: far,

@@ -5,7 +5,6 @@ import type { RateName, Round } from './round.ts';
 export type Totals = {
   readonly idleMB: number;
   readonly idleTlsKB: number;
-  readonly bodyMiB: number;
   /** Log lines that did not reach the agent. */
   readonly dropped: number;
 };
@@ -16,12 +15,10 @@ type Samples = readonly (readonly number[])[];
 const NAMES = ['Kith', 'nginx', 'HAProxy', 'Caddy'];
 type Aim = { readonly name: RateName; readonly title: string; readonly aim: number };
 
-const RATES: readonly { name: RateName; title: string; unit: string; aim: number }[] = [
-  { name: 'keepAlive', title: 'minimal GET', unit: 'requests', aim: 1 },
-  { name: 'far', title: 'through another peer', unit: 'requests', aim: 0.6 },
-  { name: 'fresh', title: 'new connections', unit: 'requests', aim: 0.8 },
-  { name: 'download', title: 'download', unit: 'MiB', aim: 0.9 },
-  { name: 'upload', title: 'upload', unit: 'MiB', aim: 0.9 },
+const RATES: readonly { name: RateName; title: string; aim: number }[] = [
+  { name: 'keepAlive', title: 'minimal GET', aim: 1 },
+  { name: 'far', title: 'through another peer', aim: 0.6 },
+  { name: 'fresh', title: 'new connections', aim: 0.8 },
 ];
 
 export function report(rounds: readonly Round[], totals: Totals): Finding {
@@ -29,14 +26,13 @@ export function report(rounds: readonly Round[], totals: Totals): Finding {
   const added = rounds.map((round) => round.addedUs);
   const addedAsleep = rounds.map((round) => round.addedAsleepUs);
   const cores = rounds.every((round) => round.isAwake) ? 'were' : 'could not be';
-  const growthMB = Math.max(...rounds.map((round) => round.growthMB));
   const body = [
     `Rounds: ${rounds.length}. The cores ${cores} kept awake. Medians, with the range in parentheses. An asterisk means that the other core was the limit.`,
     '',
     `| | ${NAMES.join(' | ')} | Kith ÷ nginx | Kith ÷ HAProxy | Kith ÷ Caddy |`,
     `${'| --- '.repeat(8)}|`,
-    ...RATES.flatMap(({ name, title, unit }) => [
-      row(`${title}, ${unit}/s`, ratesOf(rounds, name, 'wall'), (at) => isLoadBound(rounds, name, at)),
+    ...RATES.flatMap(({ name, title }) => [
+      row(`${title}, requests/s`, ratesOf(rounds, name, 'wall'), (at) => isLoadBound(rounds, name, at)),
       row('… per second of CPU time', ratesOf(rounds, name, 'cpu')),
     ]),
     row("p99 at 70 % of nginx's peak, µs", p99),
@@ -47,7 +43,6 @@ export function report(rounds: readonly Round[], totals: Totals): Finding {
     '| --- | --- |',
     `| memory with 10,000 idle connections without TLS | ${digits(totals.idleMB)} MB |`,
     `| memory added by each idle TLS connection | ${digits(totals.idleTlsKB)} KB |`,
-    `| largest growth during a ${totals.bodyMiB} MiB body | ${digits(growthMB)} MB |`,
     `| log lines dropped | ${totals.dropped} |`,
   ].join('\n');
   const aims = [
@@ -57,7 +52,6 @@ export function report(rounds: readonly Round[], totals: Totals): Finding {
     addedAim('at most 100 µs added', added),
     addedAim('at most 100 µs added while idle cores may sleep', addedAsleep),
     { aim: '10,000 idle connections without TLS within 100 MB', isMet: totals.idleMB <= 100 },
-    { aim: 'flat memory: a large body adds less than 64 MB', isMet: growthMB < 64 },
     { aim: 'no log line dropped', isMet: totals.dropped === 0 },
   ];
   return { body, aims };
