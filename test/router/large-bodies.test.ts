@@ -181,13 +181,15 @@ test('a fast upload widens the window, and stalled uploads narrow it without hol
   const session = open(home.handle.httpPort);
   const windowOf = (): number | undefined => session.remoteSettings.initialWindowSize;
   const fast = ask(session, '/', 'POST');
-  flood(fast);
+  const sentFast = flood(fast);
   await eventually(() => windowOf() === WIDE.streamBytes);
 
   const stalled = Array.from({ length: WIDE.seats }, (_, at) => ask(session, `/hold/${at}`, 'POST'));
   const body = bytesOf(1, 6 * MIB);
   for (const stream of stalled) stream.write(body.subarray(0, MIB));
   await eventually(() => windowOf() === STREAM_WINDOW_BYTES);
+  const narrowedAt = sentFast.bytes;
+  await eventually(() => sentFast.bytes > narrowedAt + 4 * MIB);
   fast.close(constants.NGHTTP2_CANCEL);
   const [first] = stalled;
   const sent = flood(first!);
@@ -199,4 +201,22 @@ test('a fast upload widens the window, and stalled uploads narrow it without hol
   const stalledAt = sent.bytes;
   held.get('/hold/0')?.resume();
   await eventually(() => sent.bytes > stalledAt + 4 * MIB);
+});
+
+test('stalled uploads on many connections share the wide windows, and keep memory flat', async () => {
+  const pid = routerPid(home.dir);
+  const before = rssMiB(pid);
+  const sessions = Array.from({ length: WIDE.seats + 8 }, () => open(home.handle.httpPort));
+  const sent = { bytes: 0 };
+  const countWide = (): number =>
+    sessions.filter(({ remoteSettings }) => remoteSettings.initialWindowSize === WIDE.streamBytes).length;
+  let wideMax = 0;
+  for (const [at, session] of sessions.entries()) {
+    session.on('remoteSettings', () => (wideMax = Math.max(wideMax, countWide())));
+    flood(ask(session, `/hold/many/${at}`, 'POST'), sent);
+  }
+  await eventually(() => held.has(`/hold/many/${sessions.length - 1}`));
+  await untilStalled(open(home.handle.httpPort), () => sent.bytes);
+  expect(wideMax).toBeLessThanOrEqual(WIDE.seats);
+  expect(rssMiB(pid) - before).toBeLessThan(120);
 });
