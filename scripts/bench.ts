@@ -8,6 +8,7 @@ import { benchDeploy } from './bench/deploy.ts';
 import { benchDynoStart } from './bench/dyno-start.ts';
 import { benchFailover } from './bench/failover.ts';
 import { benchFailoverSilent } from './bench/failover-silent.ts';
+import { benchHome } from './bench/home/home.ts';
 import { benchIdle } from './bench/idle.ts';
 import { benchPorts } from './bench/ports.ts';
 import { benchRouterDetails } from './bench/router/details.ts';
@@ -37,6 +38,7 @@ type Options = { readonly quick: boolean; readonly large: boolean };
  * data, and also writes nothing.
  */
 const BENCHES: Readonly<Record<string, (options: Options) => Promise<Finding>>> = {
+  home: benchHome,
   router: benchRouter,
   'router-details': benchRouterDetails,
   steady: benchSteady,

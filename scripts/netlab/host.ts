@@ -23,6 +23,7 @@ export class LabHost {
   /** A round may still be running after Ctrl-C, and its agent would outlast the lab. */
   #isRetired = false;
   readonly #env: Readonly<Record<string, string>>;
+  readonly #program: string | undefined;
   #agent: AgentProcess | null = null;
 
   constructor(
@@ -31,7 +32,9 @@ export class LabHost {
     network: string,
     env: Readonly<Record<string, string>> = {},
     hasDocker: boolean = false,
+    program?: string,
   ) {
+    this.#program = program;
     this.#env = env;
     this.index = index;
     this.name = `host${index + 1}`;
@@ -46,6 +49,7 @@ export class LabHost {
     if (this.#isRetired) throw new Error(`Cannot start ${this.name}: the lab has ended`);
     this.isRestored = false;
     const { engine } = this;
+    const program = engine?.launcher ?? this.#program;
     await engine?.boot();
     const runtime = engine
       ? { KITH_RUNTIME: 'docker', DOCKER_HOST: engine.host }
@@ -56,7 +60,7 @@ export class LabHost {
       network: this.network,
       args: [...PORTS, ...args],
       env: { ...runtime, ...this.#env, ...env },
-      ...(engine && { program: engine.launcher }),
+      ...(program !== undefined && { program }),
     });
   }
 
