@@ -23,7 +23,7 @@ type Guard = (event: PeerEvent, handle: (event: PeerEvent) => void) => void;
 /** Whether an effect may overtake those that wait for the disk. It may if it promises nothing about the ledger. */
 const OVERTAKES: { readonly [Tag in EffectTag]: (effect: EffectOf<Tag>) => boolean } = {
   send: ({ message }) =>
-    message.t === 'lease-ask' || message.t === 'lease-vote'
+    message.t === 'lease-ask' || message.t === 'lease-vote' || message.t === 'renewals'
       ? mayRenewVolume(message)
       : message.t === 'swim' || message.t === 'digest' || message.t === 'release-answer',
   answer: ({ result }) => !result.ok,

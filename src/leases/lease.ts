@@ -22,6 +22,8 @@ export const WARNING_MS = 3_000;
 /** How long a first request waits for votes, which must reach the voters' disks. */
 export const ROUND_MS = 5_000;
 export const RETRY_MS = 500;
+/** In one message. */
+export const RENEWALS_MAX = 200;
 
 /** One dyno's bid for a slot. A dyno that loses a vote tries again with a higher fencing token. */
 export type Bid = { readonly slot: SlotKey; readonly dyno: DynoId; readonly token: number };
@@ -43,7 +45,9 @@ export type LeaseVote = {
   readonly vote: Vote;
   readonly highest: number;
 };
-export type LeaseMessage = LeaseAsk | LeaseVote | (Bid & { readonly t: 'lease-release' });
+/** The renewals of all of a peer's volumes, or the votes on them. Each part counts as if it had come alone. */
+export type Renewals = { readonly t: 'renewals'; readonly parts: readonly (LeaseAsk | LeaseVote)[] };
+export type LeaseMessage = LeaseAsk | LeaseVote | Renewals | (Bid & { readonly t: 'lease-release' });
 
 export type Round = {
   /** Random, so that a vote meant for an earlier agent does not count. */

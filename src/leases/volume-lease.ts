@@ -11,7 +11,7 @@ import type { App } from '../ledger/apps/app-types.ts';
 import type { Fold } from '../ledger/fold-state.ts';
 import type { View } from '../ledger/view.ts';
 import type { OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
-import type { Bid, LeaseAsk, LeaseVote } from './lease.ts';
+import type { Bid, LeaseAsk, LeaseVote, Renewals } from './lease.ts';
 
 /** A copy of a volume that a dyno mounts. */
 export type Mount = { readonly volume: VolumeId; readonly copy: string; readonly isLeased?: true };
@@ -58,6 +58,7 @@ export function isReplaced(fold: Fold, { slot, dyno }: Bidder): boolean {
 }
 
 /** Whether the message may renew a volume's lease. It must not wait for a slow or full disk, or the app would stop. */
-export function mayRenewVolume(message: LeaseAsk | LeaseVote): boolean {
+export function mayRenewVolume(message: LeaseAsk | LeaseVote | Renewals): boolean {
+  if (message.t === 'renewals') return message.parts.every(mayRenewVolume);
   return isVolumeBid(message) && (message.t === 'lease-vote' || message.isRenewal);
 }

@@ -1,6 +1,7 @@
-import { expect, test } from 'vitest';
-import type { DynoId } from '../../src/ids.ts';
+import { expect, test, vi } from 'vitest';
+import type { DynoId, VolumeId } from '../../src/ids.ts';
 import { areWritersLeased } from '../../src/peer/leases/leased-writers.ts';
+import type { PeerMessage } from '../../src/peer/messages.ts';
 import { LeasedVolumeStage, playLeasedVolume, VOLUME } from './leased-volume-stage.ts';
 import { restartAgents } from './singleton-stage.ts';
 
@@ -82,4 +83,33 @@ test('a one-off dyno counts as a writer, and keeps the lease until it exits', ()
   expect([to.runtime.processes.size, at.state.guards.get(dyno)?.isEnding]).toEqual([0, true]);
   at.dispatch({ tag: 'unmounted', dyno, hasExited: true });
   stage.until('it serves', () => stage.serves(to), 20_000);
+});
+
+test('the messages of an idle cluster do not grow with its leased volumes', () => {
+  const stage = new LeasedVolumeStage(3).leased();
+  const writer = stage.peer(0);
+  const send = vi.spyOn(stage.sim.network, 'send');
+  const leaseMessages = (): number => {
+    stage.run(30_000);
+    send.mockClear();
+    stage.run(60_000);
+    return send.mock.calls.filter(([, , message]) => /^(lease|renewals)/.test((message as PeerMessage).t))
+      .length;
+  };
+  const withOne = leaseMessages();
+  for (let at = 2; at <= 8; at += 1) {
+    const ref = { app: stage.ref.app, volume: VOLUME.replace('1', `${at}`) as VolumeId };
+    const copy = `${at}`.repeat(16);
+    stage.do(writer, {
+      type: 'volume.create',
+      ...ref,
+      name: `data${at}`,
+      place: { peer: writer.peer, copy },
+    });
+    stage.do(writer, { type: 'volume.ready', ...ref, by: writer.peer, copy });
+    stage.do(writer, { type: 'volume.mirror', ...ref, wish: { isOn: true, peer: null, failover: 'auto' } });
+    stage.run(700);
+  }
+  expect([withOne, leaseMessages()]).toEqual([80, 80]);
+  expect([...writer.state.leases.values()].filter(({ until }) => until !== null)).toHaveLength(8);
 });

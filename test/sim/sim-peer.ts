@@ -421,7 +421,10 @@ export class SimPeer implements Endpoint {
   #rescue(): void {
     const passes = (effect: PeerEffect): boolean =>
       needsNoDisk(effect) ||
-      (effect.tag === 'send' && effect.message.t === 'lease-ask' && mayRenewVolume(effect.message));
+      (effect.tag === 'send' && effect.message.t === 'lease-ask' && mayRenewVolume(effect.message)) ||
+      (effect.tag === 'send' &&
+        effect.message.t === 'renewals' &&
+        effect.message.parts[0]?.t === 'lease-ask');
     const rescued = this.#ordered.filter(passes);
     this.#ordered = this.#ordered.filter((effect) => !passes(effect));
     for (const effect of rescued) this.#perform(effect);

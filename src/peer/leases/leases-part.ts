@@ -5,6 +5,7 @@ import type { Lease, LeaseAsk, LeaseMessage, LeaseVote, Round } from '../../leas
 import { releasePromise } from '../../leases/voter.ts';
 import { bidderOf, biddersOf, isReplaced, isVolumeBid, leasableVolumes } from '../../leases/volume-lease.ts';
 import type { Bidder } from '../../leases/volume-lease.ts';
+import { FORMAT_WITH_HEARTBEATS } from '../../ledger/format.ts';
 import { failsOver, writerOf } from '../../ledger/volumes/holders.ts';
 import type { WantedSlot } from '../../placement/types.ts';
 import { uptimeOf } from '../../step.ts';
@@ -15,6 +16,7 @@ import { awaitsLease } from './leased-writers.ts';
 import type { PeerState } from '../state.ts';
 import { explainDefeat, explainEnd, leaseObstacle } from './lease-obstacle.ts';
 import { COUNT_MAX } from '../parsing/read-fields.ts';
+import { sendJoined } from './send-joined.ts';
 import { answerAsk, followElectorate, releaseBid, tellVoters } from './voter-part.ts';
 import { random, withEntry, withoutEntry, type Work } from '../work.ts';
 import type { LeaseWait } from '../../limits/lease-waits.ts';
@@ -35,8 +37,9 @@ export function tendLeases(work: Work): void {
     state.leases = withoutEntry(state.leases, lease.dyno);
   }
   state.leaseAt = copies.size + state.guards.size > 0 ? now.mono + RETRY_MS : Infinity;
-  for (const bidder of copies.values()) {
-    if (letsRunOut(state, bidder)) continue;
+  const tended = [...copies.values()].filter((bidder) => !letsRunOut(state, bidder));
+  renewTogether(work, tended);
+  for (const bidder of tended) {
     const lease = state.leases.get(bidder.dyno) ?? newLease({ ...bidder, token: 0 });
     tend(work, hasEnded(work, lease) ? newLease(lease) : lease, null);
   }
@@ -60,8 +63,34 @@ export function releaseExited(work: Work, dyno: DynoId): void {
 
 export function onLeaseMessage(work: Work, from: PeerId, message: LeaseMessage): void {
   if (message.t === 'lease-vote') return onVote(work, from, message);
+  if (message.t === 'renewals') {
+    const votes: LeaseVote[] = [];
+    for (const part of message.parts) {
+      if (part.t === 'lease-vote') onVote(work, from, part);
+      else votes.push(answerAsk(work, part));
+    }
+    return sendJoined(work, from, votes);
+  }
   if (message.t === 'lease-release') work.state.voter = releasePromise(work.state.voter, message);
   else work.effects.push({ tag: 'send', to: from, message: answerAsk(work, message) });
+}
+
+/**
+ * Renews all volumes once the first is due, in one message per voter. An early renewal is safe. A lease whose last round
+ * failed asks alone, which a voter also understands if it has just gone back to an older version.
+ */
+function renewTogether(work: Work, bidders: readonly Bidder[]): void {
+  const { state } = work;
+  const held = bidders
+    .flatMap(({ dyno }) => state.leases.get(dyno) ?? [])
+    .filter((lease) => lease.until !== null && lease.round === null && !hasEnded(work, lease));
+  if (held.length < 2 || held.every(({ dueAt }) => uptimeOf(work.now) < dueAt)) return;
+  const asks: LeaseAsk[] = [];
+  for (const lease of held) ask(work, lease, (message) => asks.push(message));
+  for (const to of state.electorate.peers.filter((peer) => state.connected.has(peer))) {
+    if ((state.facts.get(to)?.format ?? 0) >= FORMAT_WITH_HEARTBEATS) sendJoined(work, to, asks);
+    else for (const message of asks) work.effects.push({ tag: 'send', to, message });
+  }
 }
 
 /** A move frees the lease as soon as the dynos have exited, so that the next writer finds it free. */
@@ -112,7 +141,11 @@ function nextToken({ now }: Work, { token, highest }: Lease): number {
   return Math.max(token + 1, highest + 1, Math.floor(now.wall));
 }
 
-function ask(work: Work, lease: Lease): void {
+function ask(
+  work: Work,
+  lease: Lease,
+  send: (message: LeaseAsk) => void = (message) => tellVoters(work, message),
+): void {
   const { slot, dyno, token } = lease;
   const { id: electorate, majority } = work.state.electorate;
   const askedAt = uptimeOf(work.now);
@@ -126,7 +159,7 @@ function ask(work: Work, lease: Lease): void {
   const message: LeaseAsk = { t: 'lease-ask', slot, dyno, token, round: id, electorate, isRenewal };
   // Our own vote is stored before any other can arrive.
   const own = answerAsk(work, message);
-  tellVoters(work, message);
+  send(message);
   onVote(work, work.state.self, own);
 }
 

@@ -4,7 +4,7 @@ import type { GossipMessage, PeerMessage } from '../messages.ts';
 import { FACTS_READERS } from './parse-deltas.ts';
 import { parseSwim } from './parse-swim.ts';
 import { COUNT_MAX, Flaw, listIn, textIn, type Fields } from './read-fields.ts';
-import { VOTES } from '../../leases/lease.ts';
+import { RENEWALS_MAX, VOTES } from '../../leases/lease.ts';
 
 // A frame holds a few hundred KiB; this only keeps one message from filling our maps.
 const ENTRIES_MAX = 100_000;
@@ -19,6 +19,20 @@ const record = <T extends z.ZodType>(value: T) =>
     .refine((entries) => Object.keys(entries).length <= ENTRIES_MAX, 'has too many entries');
 
 const bid = { slot: z.string().max(300), dyno: id, token: count };
+const leaseAsk = z.object({
+  t: z.literal('lease-ask'),
+  ...bid,
+  round: count,
+  electorate: id,
+  isRenewal: z.boolean(),
+});
+const leaseVote = z.object({
+  t: z.literal('lease-vote'),
+  dyno: id,
+  round: count,
+  vote: z.enum(VOTES),
+  highest: count,
+});
 const vector = record(z.number().int().min(0).max(Number.MAX_SAFE_INTEGER));
 /** Checks only the basic shape. `decide` validates the command, and `readBody` validates the resulting ops. */
 const command = z.looseObject({ type: z.string().max(64) });
@@ -48,11 +62,13 @@ const MESSAGES: { readonly [T in PeerMessage['t']]: Reader<PeerMessage & { t: T 
       final: z.boolean(),
     }),
   ),
-  'lease-ask': shaped(
-    z.object({ t: z.literal('lease-ask'), ...bid, round: count, electorate: id, isRenewal: z.boolean() }),
-  ),
-  'lease-vote': shaped(
-    z.object({ t: z.literal('lease-vote'), dyno: id, round: count, vote: z.enum(VOTES), highest: count }),
+  'lease-ask': shaped(leaseAsk),
+  'lease-vote': shaped(leaseVote),
+  renewals: shaped(
+    z.object({
+      t: z.literal('renewals'),
+      parts: z.array(z.discriminatedUnion('t', [leaseAsk, leaseVote])).max(RENEWALS_MAX),
+    }),
   ),
   'lease-release': shaped(z.object({ t: z.literal('lease-release'), ...bid })),
   ops: readOps,
