@@ -105,12 +105,14 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
 
   /** Called after each change of state. */
   follow(): void {
-    const { fold, stopping } = this.#parts.state();
-    const from = [fold.view, stopping];
+    const { fold, stopping, verdictChanges, facts, own } = this.#parts.state();
+    const from = [fold.view, stopping, verdictChanges, facts, own];
     if (isMadeFrom(this.#seen, from)) return;
+    if (!isMadeFrom(this.#seen.slice(0, 2), from.slice(0, 2))) {
+      this.#feeds.follow();
+      this.#keepers.start();
+    }
     this.#seen = from;
-    this.#feeds.follow();
-    this.#keepers.start();
     this.#keepers.tick();
   }
 

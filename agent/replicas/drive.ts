@@ -4,7 +4,9 @@ import type { ReplicaDriver } from '../../src/interfaces/replicas.ts';
 import type { When } from '../../src/interfaces/when.ts';
 import type { Observation, Order } from '../../src/roles/replica-types.ts';
 import type { RolesEvent } from '../../src/roles/roles-state.ts';
+import { onGrid } from '../lib/waiting/timers.ts';
 
+/** A lost follower shows in these answers, and clients wait until it does. */
 const STEADY_MS = 500;
 /** Clients may be waiting for the result of a new order, so look more often for a while. */
 const EAGER_MS = 50;
@@ -55,7 +57,7 @@ export async function drive({
     const late = setTimeout(() => report({ tag: 'unknown' }), STEP_MS);
     report(await step(order));
     clearTimeout(late);
-    const withinMs = performance.now() - changedAt < EAGER_FOR_MS ? EAGER_MS : STEADY_MS;
+    const withinMs = performance.now() - changedAt < EAGER_FOR_MS ? EAGER_MS : onGrid(STEADY_MS);
     if (await when(() => isOver() || current() !== order, { withinMs })) changedAt = performance.now();
   }
 }

@@ -1,6 +1,6 @@
 // No rule of safety depends on these times. They decide only when a peer asks for a change.
 
-/** The longest time between two steps. */
+/** The longest time between two steps, unless the voter is calm. */
 export const TICK_MS = 250;
 /** A longer gap between steps means that this peer was stalled, which says nothing about the others. */
 export const GAP_MS_MAX = 1_000;

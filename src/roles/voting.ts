@@ -64,6 +64,14 @@ export type VoterTurn<State = VoterState, World = VoterWorld, Effect = { readonl
   readonly every: (name: string, ms: number, holds: boolean) => boolean;
 };
 
+/** These spans last as long as all is well. */
+const STEADY_SPAN = /^(tell|retell \d+|linked|in sync|fit)$/;
+
+/** Whether no wait or vote is under way. News causes a step anyway, so other steps can then be `GAP_MS_MAX` apart. */
+export function isCalm({ spans, votes }: VoterState): boolean {
+  return votes.accepted === null && spans.keys().every((name) => STEADY_SPAN.test(name));
+}
+
 export function beginTurn<State extends VoterState, World extends VoterWorld, Effect>(
   before: State,
   world: World,

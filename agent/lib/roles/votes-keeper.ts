@@ -1,9 +1,11 @@
 import type { Logger } from 'pino';
 import type { Store } from '../../../src/interfaces/store.ts';
 import { freshVotes, type Votes } from '../../../src/roles/ballot.ts';
-import type { VoterState, VoterWorld } from '../../../src/roles/voting.ts';
+import { GAP_MS_MAX } from '../../../src/roles/timing.ts';
+import { isCalm, type VoterState, type VoterWorld } from '../../../src/roles/voting.ts';
 import type { Step } from '../../../src/step.ts';
 import { Changes } from '../waiting/changes.ts';
+import { onGrid } from '../waiting/timers.ts';
 import { votesShape } from './vote-shapes.ts';
 
 /** Fills only while the disk hangs. The oldest events are then dropped, and their senders repeat them. */
@@ -20,7 +22,7 @@ export type VotesKeeperParts<State, Event, World, Effect> = {
   readonly restore: (votes: Votes, now: number) => State;
   readonly step: (state: State, event: Event | Tick, world: World) => Step<State, Effect>;
   readonly perform: (effect: Effect) => void;
-  /** Called after each step. Returns the longest wait for the next. */
+  /** Called after each step. Returns the longest wait for the next, unless the voter is calm. */
   readonly follow: (before: State, state: State, world: World) => number;
   readonly log: Logger;
 };
@@ -65,7 +67,9 @@ export class VotesKeeper<
         for (const effect of effects) perform(effect);
         if (state.votes.roles !== before.votes.roles) log.info({ roles: state.votes.roles }, 'roles changed');
         this.#changes.announce();
-        await this.when(() => this.#inbox.length > 0, { withinMs: follow(before, state, world) });
+        const waitMs = follow(before, state, world);
+        const isResting = waitMs < GAP_MS_MAX && state.votes === before.votes && isCalm(state);
+        await this.when(() => this.#inbox.length > 0, { withinMs: isResting ? onGrid(GAP_MS_MAX) : waitMs });
       }
     } finally {
       this.#state = null;

@@ -30,6 +30,8 @@ export class DiskProbe {
   room: DiskRoom | null = null;
   readonly #dir: string;
   #mount: Mount | undefined;
+  #isReadOnly = false;
+  #parsed = '';
   #counters: DeviceCounters | null = null;
   #wroteAtBytes: number | null = null;
   #doubtedAt = -Infinity;
@@ -88,9 +90,14 @@ export class DiskProbe {
 
   async #probe(writes: boolean): Promise<DiskSight> {
     const [path, mounts] = await Promise.all([realpath(this.#dir), readFile('/proc/self/mountinfo', 'utf8')]);
-    this.#mount = mountOf(parseMounts(mounts), path);
+    // A host with many dynos has hundreds of mounts, which rarely change.
+    if (`${path} ${mounts}` !== this.#parsed) {
+      this.#mount = mountOf(parseMounts(mounts), path);
+      this.#isReadOnly = isReadOnlyIn(mounts, path);
+      this.#parsed = `${path} ${mounts}`;
+    }
     await this.measure();
-    if (isReadOnlyIn(mounts, path)) return { tag: 'refused', trouble: 'read-only' };
+    if (this.#isReadOnly) return { tag: 'refused', trouble: 'read-only' };
     await unlessMissing(rmdir(join(this.#dir, '.absent')));
     await using file = await open(join(this.#dir, '.probe'), constants.O_WRONLY | constants.O_CREAT, 0o600);
     const { size } = await file.stat();

@@ -3,15 +3,21 @@
 # while they wait. $LEASE is `DynoSpec.leaseFile`, and $UPTIME the host's /proc/uptime.
 #
 # `holds` accepts a later end only before the earlier one has passed, so a host that wakes from suspension cannot
-# revive a lease. `outlast PID` returns when the lease or the process ends.
+# revive a lease. `outlast PID` returns when the lease or the process ends. It looks every 0.2 s near the end, and
+# on a host that can be suspended, whose clock may jump past the end. Otherwise once a second is enough.
 read -r END _ <"$LEASE"
 holds() {
-  local next again now
+  local next again
   read -r next again <"$LEASE"
-  read -r now _ <"$UPTIME" && (( 10#${now/./}0 < END )) || return 1
+  read -r NOW _ <"$UPTIME" && (( 10#${NOW/./}0 < END )) || return 1
   if [ -n "$next" ] && [ "$next" = "$again" ]; then END=$next; fi
 }
 outlast() {
+  local states='' rest=0.2
+  if [ -r /sys/power/state ]; then read -r states </sys/power/state || true; elif [ -e /sys/power ]; then states=unknown; fi
+  [ -n "$states" ] || [ ! -d /sys/kernel ] || rest=1
   exec 9<> <(:)
-  while holds && kill -0 "$1"; do read -r -t 0.2 -u 9; done
+  while holds && kill -0 "$1"; do
+    if (( END - 10#${NOW/./}0 > 5000 )); then read -r -t $rest -u 9; else read -r -t 0.2 -u 9; fi
+  done
 }
