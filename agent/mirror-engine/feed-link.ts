@@ -24,6 +24,8 @@ export class FeedLink {
   openedAt = -Infinity;
   /** False if the holder's agent is too old. */
   canVerify = false;
+  /** The holder's name for this connection. Null if its agent is too old for heartbeats. */
+  name: string | null = null;
   /** By the mirror's name: a file that the holder has lost, and that the first round sends again. */
   readonly lost = new Map<string, string>();
   onSent: (bytes: number) => void = () => undefined;
@@ -52,6 +54,7 @@ export class FeedLink {
       const { message, data } = await this.wire.receive();
       if (message.tag === 'ok') {
         this.canVerify = message.canVerify === true;
+        this.name = message.feed ?? null;
         return;
       }
       if (message.tag === 'indexed' && message.lost)

@@ -8,8 +8,9 @@ import { Semaphore } from '../lib/waiting/semaphore.ts';
 import { FeedLink, type Source } from './feed-link.ts';
 import type { FileThread } from './file-thread.ts';
 import type { SourcePaths } from './files/source-files.ts';
+import type { Heartbeat } from './heartbeat.ts';
 import { restAfter } from './pacing.ts';
-import { captureRunning, captureStopped } from './round.ts';
+import { captureRunning, captureStopped, OPENED_FRESH_MS } from './round.ts';
 import { forUsers, Wire } from './wire.ts';
 import { Pair } from './verification/pair.ts';
 import { Verifier } from './verification/verifier.ts';
@@ -23,12 +24,15 @@ export type FeedOptions = {
   readonly connect: (signal: AbortSignal) => Promise<Duplex>;
   readonly freezer: Freezer;
   readonly thread: FileThread;
+  readonly heartbeat: Heartbeat;
   readonly turns: Semaphore;
   readonly onClosed: () => void;
 };
 type RoundOptions = Parameters<MirrorFeed['round']>[0];
 
 const CONNECT_MS = 10_000;
+/** A longer look goes on as a whole round, so that it holds up no other feed. */
+const LOOK_MS = 1_000;
 const REFUSALS_PER_WALK = 5;
 /** A step of a verifier gives up after this many broken connections or failed rounds. */
 const STEP_ATTEMPTS = 5;
@@ -84,11 +88,15 @@ export class Feed implements MirrorFeed {
     this.#options.onClosed();
   }
 
-  async #run({ signal, isStopped, onProgress }: RoundOptions): Promise<RoundResult> {
+  async #run({ signal, isStopped, onProgress, unlessIdle }: RoundOptions): Promise<RoundResult> {
     for (const each of [signal, this.#closing.signal]) each.throwIfAborted();
     const abort = (): void => this.#link?.wire.close(signal.reason);
     signal.addEventListener('abort', abort);
     try {
+      if (unlessIdle !== undefined && (await this.#beat()))
+        return { sentBytes: 0, pauseMs: 0, restMs: restAfter(0, 0) };
+      await unlessIdle?.();
+      for (const each of [signal, this.#closing.signal]) each.throwIfAborted();
       const kept = this.#link?.wire.signal.aborted === false ? this.#link : null;
       const link = kept ?? (await this.#connect(AbortSignal.any([signal, this.#closing.signal])));
       let sentBytes = 0;
@@ -96,7 +104,7 @@ export class Feed implements MirrorFeed {
         sentBytes += bytes;
         onProgress?.(sentBytes);
       };
-      if (kept === null) await link.run(null);
+      if (kept === null || unlessIdle !== undefined) await link.run(null);
       const parts = { link, freezer: this.#options.freezer, folders: this.paths.map(({ folder }) => folder) };
       const { workMs, pauseMs } = await (isStopped ? captureStopped(parts) : captureRunning(parts));
       await link.finish();
@@ -119,6 +127,24 @@ export class Feed implements MirrorFeed {
       this.#roundCount += 1;
       this.#rounds.announce();
     }
+  }
+
+  /** Whether the heartbeat has done this round's work. If not, the sources may be in the middle of a pass. */
+  async #beat(): Promise<boolean> {
+    const { heartbeat, freezer } = this.#options;
+    const link = this.#link;
+    if (link?.name == null || link.wire.signal.aborted || link.hasChanges) return false;
+    const folders = this.paths.map(({ folder }) => folder);
+    const isUnchanged = async (): Promise<boolean> => {
+      const mapped = await freezer.mapped(folders);
+      for (const { files } of this.#sources)
+        if (!(await link.inTurn(() => files.call('isUnchanged', mapped, LOOK_MS)))) return false;
+      return true;
+    };
+    const isAccepted = await heartbeat.join({ wire: link.wire, name: link.name, isUnchanged });
+    if (isAccepted && performance.now() - link.openedAt > OPENED_FRESH_MS)
+      await link.setOpened(await freezer.opened(folders));
+    return isAccepted;
   }
 
   /** Every failure closes the connection, so an open one means that the last round was complete. */

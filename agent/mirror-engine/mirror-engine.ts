@@ -22,9 +22,11 @@ import { Bin, namesOf, unlessMissing } from '../lib/volume-files/disk.ts';
 import { Feed } from './feed.ts';
 import { FileThread } from './file-thread.ts';
 import type { SourcePaths } from './files/source-files.ts';
+import { Heartbeat } from './heartbeat.ts';
 import { HeldRecords } from './held-records.ts';
 import { Holder } from './holder.ts';
 import { receiveFeed } from './receive-feed.ts';
+import { RestingFeeds } from './resting-feeds.ts';
 import { forUsers, SERVICE, Wire } from './wire.ts';
 
 export type MirrorEngineOptions = {
@@ -60,6 +62,8 @@ export async function openMirrorEngine(
   const holder = new Holder(join(dir, 'held'), { records, bin, closing, onChange, thread: new FileThread() });
   const sending = { freezer, log, ownHost: options.name, thread: new FileThread(), turns: new Semaphore(1) };
   const feeds = new Set<Feed>();
+  const heartbeats = new Map<PeerId, Heartbeat>();
+  const resting = new RestingFeeds();
   await bin.resume();
   await records.load();
   await holder.load();
@@ -86,8 +90,11 @@ export async function openMirrorEngine(
         paths: { folder, index: join(indexes, `${volume}.${source}.${to}`), taken: takenIndex(volume) },
       }));
       const replaced = close(feedsWith(({ index }) => volumes.some(({ paths }) => paths.index === index)));
+      const heartbeat = heartbeats.get(to) ?? new Heartbeat();
+      heartbeats.set(to, heartbeat);
       const feed: Feed = new Feed({
         ...sending,
+        heartbeat,
         volumes,
         host: mesh.nameOf(to),
         async connect(signal) {
@@ -118,6 +125,7 @@ export async function openMirrorEngine(
           wire: new Wire(channel, mesh.nameOf(peer)),
           holder,
           records,
+          resting,
           onChange,
           admits: (part) => admits(peer, part),
         }).catch((err: unknown) =>

@@ -1,3 +1,5 @@
+import { REST_MS } from '../../src/mirrors/plan-feeds.ts';
+
 /** What a round has done so far. */
 export type Attempts = {
   readonly passes: number;
@@ -18,7 +20,6 @@ const FIRST_BUDGET_MS = 120;
 const BUDGET_MS_MAX = 750;
 const QUICK_PASSES = 3;
 const SHORT_FREEZES = 3;
-const REST_MS = 3000;
 const REST_MS_MAX = 30_000;
 /** The app runs at least this many times as long as it pauses. */
 const RUN_PER_PAUSE = 15;

@@ -4,6 +4,7 @@ import type { MirrorPart } from '../../src/interfaces/mirrors.ts';
 import type { HeldRecord, HeldRecords } from './held-records.ts';
 import type { Holder } from './holder.ts';
 import { type Mirror, type Moment, now } from './mirror.ts';
+import type { RestingFeeds } from './resting-feeds.ts';
 import { forUsers, type Wire } from './wire.ts';
 import { parseRequest } from './verification/requests.ts';
 
@@ -11,6 +12,7 @@ export type Reception = {
   readonly wire: Wire;
   readonly holder: Holder;
   readonly records: HeldRecords;
+  readonly resting: RestingFeeds;
   readonly admits: (part: MirrorPart) => boolean;
   readonly onChange: () => void;
 };
@@ -44,7 +46,13 @@ export async function receiveFeed(reception: Reception): Promise<void> {
       if (!(await mirror.resumeFrom(message.parts[at]?.token ?? '', wire.signal)))
         await sendIndex(wire, mirror, at);
     }
-    await wire.send({ tag: 'ok', canVerify: true });
+    const feed = reception.resting.add({
+      wire,
+      mirrors: fed.map(({ mirror }) => mirror),
+      isAdmitted: () => parts.every((part) => reception.admits(part)),
+      check: () => Promise.all(fed.map(({ mirror }) => mirror.apply())),
+    });
+    await wire.send({ tag: 'ok', canVerify: true, feed });
     await receiveRounds(reception, fed);
   } catch (error) {
     wire.refuse(error);
@@ -81,6 +89,10 @@ async function receiveRounds(reception: Reception, fed: readonly Fed[]): Promise
     const mirror = 'part' in message ? fed[message.part]?.mirror : undefined;
     if (message.tag === 'data' && mirror) {
       await mirror.batches.append(data);
+      continue;
+    }
+    if (message.tag === 'beat') {
+      await wire.send({ tag: 'ok' }, reception.resting.hear(message.feeds, mark));
       continue;
     }
     if ((message.tag === 'verify' || message.tag === 'rescan') && mirror) {

@@ -21,7 +21,7 @@ const LIMITS_MS = [950, 3000, 9000];
 const RUN_PER_TIMEOUT = 3;
 const MARK_FRESH_MS = 300;
 const UNSETTLED_MAX = 3;
-const OPENED_FRESH_MS = 30_000;
+export const OPENED_FRESH_MS = 30_000;
 
 /** Brings the indexes to the state of folders that no dyno uses. */
 export async function captureStopped({ link }: RoundParts): Promise<Cost> {

@@ -5,6 +5,8 @@ import { isNoSpace } from '../lib/files/no-space.ts';
 
 export const SERVICE = 'mirror-rounds';
 const TICK_MS = 2500;
+/** Longer than the time between two heartbeats. */
+const REST_MS = 2 * TICK_MS;
 const SILENT_TICKS_MAX = 5;
 const HEAD_BYTES = 8;
 const FRAME_BYTES_MAX = 64 * 1024 ** 2;
@@ -27,11 +29,13 @@ function messageShape() {
     // Only to a holder whose first `ok` had `canVerify`. The data of `verify`, and of its `ok`, is JSON.
     z.object({ tag: z.literal('verify'), part }),
     z.object({ tag: z.literal('rescan'), part }),
+    // Only to a holder whose first `ok` had `feed`. See heartbeat.ts.
+    z.object({ tag: z.literal('beat'), feeds: z.array(name) }),
     // From the holder.
     z.object({ tag: z.literal('reset'), part, key: name }),
     z.object({ tag: z.literal('index'), part }),
     z.object({ tag: z.literal('indexed'), part, token: name, lost: z.string().optional() }),
-    z.object({ tag: z.literal('ok'), canVerify: z.boolean().optional() }),
+    z.object({ tag: z.literal('ok'), canVerify: z.boolean().optional(), feed: name.optional() }),
     z.object({ tag: z.literal('error'), isFull: z.boolean(), message: z.string() }),
     // From both.
     z.object({ tag: z.literal('tick') }),
@@ -49,7 +53,7 @@ export class Wire {
   readonly #host: string;
   readonly #ending = new AbortController();
   readonly #frames: Frame[] = [];
-  readonly #timer: NodeJS.Timeout;
+  #timer: NodeJS.Timeout;
   #pieces: Buffer[] = [];
   #bytes = 0;
   #wantedBytes = HEAD_BYTES;
@@ -97,6 +101,17 @@ export class Wire {
     const reply = await this.receive();
     if (reply.message.tag !== 'ok') throw new Error(`Unexpected message "${reply.message.tag}"`);
     return reply.data;
+  }
+
+  /** A heartbeat has shown that both sides live, so the next tick can wait. */
+  rest(): void {
+    if (this.signal.aborted) return;
+    clearInterval(this.#timer);
+    this.#silentTicks = 0;
+    this.#timer = setTimeout(() => {
+      this.#timer = setInterval(() => this.#tick(), TICK_MS).unref();
+      this.#tick();
+    }, REST_MS).unref();
   }
 
   /** Tells the other side, which then closes the channel. */

@@ -2,10 +2,11 @@ import type { Logger } from 'pino';
 import { backOffMs } from '../../src/back-off.ts';
 import { messageOf, PlatformError } from '../../src/errors.ts';
 import type { MirrorFeed } from '../../src/interfaces/mirrors.ts';
-import type { FeedPlan } from '../../src/mirrors/plan-feeds.ts';
+import { REST_MS, type FeedPlan } from '../../src/mirrors/plan-feeds.ts';
 import { PROBLEM_LENGTH_MAX } from '../../src/reports/replica.ts';
 import type { MirrorFact } from '../../src/reports/mirror.ts';
 import { Changes } from '../lib/waiting/changes.ts';
+import { Metronome } from '../lib/waiting/metronome.ts';
 import { NEWER_COPY } from './feed-counts.ts';
 
 const AGAIN = { firstMs: 500, maxMs: 15_000 };
@@ -13,6 +14,8 @@ const AGAIN = { firstMs: 500, maxMs: 15_000 };
 const LONG_MS = 3_000;
 /** The first attempt often fails because the holder has not seen the latest op yet. */
 const FAILURES_QUIET = 2;
+/** Rounds share a heartbeat only if they begin together. */
+const IDLE_ROUNDS = new Metronome(REST_MS);
 
 type Request = PromiseWithResolvers<void> & { readonly isStopped: boolean };
 
@@ -76,8 +79,17 @@ export class FeedLoop {
     const { signal } = this.#end;
     await using feed = open();
     while (!signal.aborted) {
-      const withinMs = await this.#send(feed, this.#requests.splice(0));
-      await this.#changes.when(() => signal.aborted || this.#requests.length > 0, { withinMs });
+      const restMs = await this.#send(feed, this.#requests.splice(0));
+      let isDue = false;
+      const wake = (): void => {
+        isDue = true;
+        this.#changes.announce();
+      };
+      const isIdle = restMs === REST_MS && this.#sentBytes === 0 && this.#failures === 0;
+      using _ = isIdle ? IDLE_ROUNDS.next(wake) : null;
+      await this.#changes.when(() => isDue || signal.aborted || this.#requests.length > 0, {
+        withinMs: isIdle ? Infinity : restMs,
+      });
     }
   }
 
@@ -89,6 +101,7 @@ export class FeedLoop {
       const result = await feed.round({
         isStopped: requests.some(({ isStopped }) => isStopped),
         signal,
+        ...(requests.length === 0 && { unlessIdle: () => Promise.resolve() }),
         onProgress: (bytes) => (this.#sentBytes = bytes),
       });
       this.#log.debug({ ...result, tookMs: Math.round(performance.now() - this.#startedAt) }, 'mirror round');

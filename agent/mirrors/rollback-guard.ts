@@ -3,6 +3,7 @@
  *
  * The writer keeps a count on the volumes' disk, and raises it after each round with changes. The holder stores it once
  * it is durable there. The writer also shows it before each round, so a lower count than the holder's proves a rollback.
+ * A heartbeat needs no count: it changes no file, and uses a connection on which the holder has accepted the last one.
  * A writer that has lost its folder shows 0. The count is the position that voters confirm (src/roles/confirmed.ts).
  * Once the files have moved, their lineage carries the counts (src/mirrors/lineage.ts).
  */
@@ -48,6 +49,8 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
   readonly #confirmed = new Map<string, number>();
   /** Sources that are older than their mirror here, with the count that each has shown. */
   readonly #behind = new Map<string, number>();
+  /** How often a count of each volume has risen, towards any holder. That changes its lineage. */
+  readonly #raises = new Map<VolumeId, number>();
   readonly #turn = new Semaphore(1);
 
   constructor(parts: Parts) {
@@ -60,29 +63,45 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
     const folders = parts.map(({ volume, source }) => ({ volume, source, to }));
     let [hasChanged, isConfirmed, hasAsked] = [false, false, false];
     let told: readonly Lineage[] = [];
+    /** The value of `#raisesOf` at which the holder knew everything. */
+    let settledAt: number | null = null;
+    const show = async (signal: AbortSignal): Promise<readonly Shown[]> => {
+      if (!hasAsked) await this.#askEarlierHolders(folders, signal);
+      hasAsked = true;
+      const shown = await Array.fromAsync(folders, async (folder) => ({
+        ...folder,
+        lineage: await this.lineages.show(folder),
+      }));
+      // Only an accepted count may rise. Otherwise a restored writer could catch up.
+      if ((await this.#tell(to, shown, 0, signal)).includes(0)) await this.#tell(to, shown, 1, signal);
+      return shown;
+    };
     return {
-      round: async (options) => {
-        if (!hasAsked) await this.#askEarlierHolders(folders, options.signal);
-        hasAsked = true;
-        const wasConfirmed = isConfirmed;
-        isConfirmed = false;
-        const shown = await Array.fromAsync(folders, async (folder) => ({
-          ...folder,
-          lineage: await this.lineages.show(folder),
-        }));
-        // Only an accepted count may rise. Otherwise a restored writer could catch up.
-        if ((await this.#tell(to, shown, 0, options.signal)).includes(0))
-          await this.#tell(to, shown, 1, options.signal);
+      round: async ({ unlessIdle, ...options }) => {
+        const [raises, wasConfirmed] = [this.#raisesOf(folders), isConfirmed];
+        const mayBeat = unlessIdle !== undefined && settledAt === raises;
+        [isConfirmed, settledAt] = [false, null];
+        let shown: readonly Shown[] = [];
+        const prepare = async (): Promise<void> => {
+          await unlessIdle?.();
+          shown = await show(options.signal);
+        };
+        if (!mayBeat) await prepare();
         const result = await feed.round({
           ...options,
+          ...(mayBeat && { unlessIdle: prepare }),
           onProgress(bytes) {
             hasChanged = true;
             options.onProgress?.(bytes);
           },
         });
+        if (shown.length === 0) {
+          [isConfirmed, settledAt] = [wasConfirmed, raises];
+          return result;
+        }
         const others = shown.map(({ lineage }) => lineage.filter((each) => each.to !== to));
-        const isDue =
-          (hasChanged || !wasConfirmed || !dequal(others, told)) && !folders.some(this.#parts.isFrozen);
+        const hasNews = hasChanged || !wasConfirmed || !dequal(others, told);
+        const isDue = hasNews && !folders.some(this.#parts.isFrozen);
         if (isDue || options.isStopped === true) {
           const counts = await this.#tell(to, shown, Number(hasChanged), options.signal, false);
           for (const [at, { copy }] of parts.entries()) this.#confirmed.set(copy, counts[at] ?? 0);
@@ -91,6 +110,7 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
         isConfirmed = wasConfirmed || isDue;
         // The round may have sent a folder's first files.
         await Promise.allSettled(folders.map((folder) => this.#parts.lostFolders.isLost(folder)));
+        if (isDue || !hasNews) settledAt = raises;
         return result;
       },
       [Symbol.asyncDispose]: () => feed[Symbol.asyncDispose](),
@@ -147,6 +167,10 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
     return (await this.#update(`${folder.volume}.to.${folder.to}`, (known) => known)) >= count;
   }
 
+  #raisesOf(folders: readonly FedFolder[]): number {
+    return folders.reduce((sum, { volume }) => sum + (this.#raises.get(volume) ?? 0), 0);
+  }
+
   /** Before a round from other files than those of the mirror's instant. */
   async #keepIfAhead(volume: VolumeId, lineage: Lineage | undefined): Promise<void> {
     const held = this.#parts.engine.held().find((each) => each.volume === volume);
@@ -183,6 +207,7 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
       const isLost = await lostFolders.isLost(folder);
       if (isLost) lost.push(folder);
       const count = isLost ? 0 : await this.#update(`${volume}.to.${to}`, (known) => known + step);
+      this.#raises.set(volume, (this.#raises.get(volume) ?? 0) + step);
       counts.push({ volume, source, count, isBeforeRound, lineage });
     }
     await tell(to, counts, signal);

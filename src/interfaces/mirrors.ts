@@ -26,6 +26,11 @@ export interface MirrorFeed extends AsyncDisposable {
     readonly isStopped?: boolean;
     readonly signal: AbortSignal;
     readonly onProgress?: (sentBytes: number) => void;
+    /**
+     * Lets a round without changes share a heartbeat with others that begin now. Any other round calls this before it
+     * connects or sends files, and fails with it.
+     */
+    readonly unlessIdle?: () => Promise<void>;
   }): Promise<RoundResult>;
 }
 

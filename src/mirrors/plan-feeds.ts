@@ -6,6 +6,9 @@ import type { View } from '../ledger/view.ts';
 import { mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
 import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
 
+/** The shortest wait between two rounds. */
+export const REST_MS = 3_000;
+
 /** Volumes that go to one peer as one instant. `parts` is sorted by volume. */
 export type FeedPlan = { readonly to: PeerId; readonly parts: readonly MirrorPart[] };
 

@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { LostFolders } from '../../agent/mirrors/lost-folders.ts';
-import { RollbackGuard } from '../../agent/mirrors/rollback-guard.ts';
+import { RollbackGuard, type FeedCount } from '../../agent/mirrors/rollback-guard.ts';
 import { copyAhead } from '../../agent/volumes/live-move.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { PeerId } from '../../src/ids.ts';
@@ -22,6 +22,7 @@ async function guardedHosts() {
   const hosts = await twoHosts();
   const sh = (script: string) => execFileSync('sh', ['-ec', script], { cwd: hosts.dir });
   const [folder, log] = [hosts.folder('a'), pino({ level: 'silent' })];
+  const told: FeedCount[] = [];
   const guard = (host: 'a' | 'b', lostFolders: LostFolders): RollbackGuard =>
     new RollbackGuard({
       dir: join(hosts.dir, host, 'counts'),
@@ -31,6 +32,7 @@ async function guardedHosts() {
       engine: hosts[host],
       async tell(to, counts) {
         if (to !== 'b') return;
+        told.push(...counts);
         if ((await guard('b', lostFolders).findRollback('a' as PeerId, counts)) !== null)
           throw new PlatformError('conflict', 'rolled back');
       },
@@ -56,7 +58,7 @@ async function guardedHosts() {
   };
   const guardOf = (host: 'a' | 'b') =>
     guard(host, new LostFolders({ dir: join(hosts.dir, 'notes'), folderOf: () => folder, log }));
-  return { hosts, sh, send, guardOf };
+  return { hosts, sh, send, guardOf, told };
 }
 
 test.for(['rm a/data/*', 'rm -r a/data', 'rm -r a/data; mkdir -p a/data/lost+found', 'rm -r a'])(
@@ -96,6 +98,28 @@ test('a writer that was restored from a disk image leaves its mirror alone, unti
   await hosts.b.drop(VOLUME);
   await send('last');
   expect(await hosts.mirrored()).toEqual(treeOf(hosts.folder('a')));
+});
+
+test('an idle feed sends no counts, and shows its count again before it sends a change', async () => {
+  const { hosts, guardOf, told } = await guardedHosts();
+  const folder = hosts.folder('a');
+  await using feed = guardOf('a').feed('b' as PeerId, [{ volume: VOLUME, source: 'a', copy: 'm', folder }]);
+  const round = async () => {
+    told.length = 0;
+    await feed.round({ signal, unlessIdle: () => Promise.resolve() });
+    return told.map(({ count, isBeforeRound }) => `${count} ${isBeforeRound ? 'before' : 'after'}`);
+  };
+  await round();
+  expect([await round(), await round(), await round()]).toEqual([['2 before'], [], []]);
+  writeFileSync(join(folder, 'file'), 'text');
+  expect(await round()).toEqual(['2 before', '3 after']);
+  expect(await hosts.mirrored()).toEqual(treeOf(folder));
+  await round();
+  rmSync(folder, { recursive: true });
+  hosts.folder('a');
+  for (let attempt = 0; attempt < 2; attempt += 1)
+    await expect(round()).rejects.toThrow(/rolled back|replaced/);
+  expect(Object.keys(await hosts.mirrored())).toEqual(['.', './file']);
 });
 
 test('a move goes on to stop dynos that cannot be paused', async () => {

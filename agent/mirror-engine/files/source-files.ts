@@ -41,10 +41,12 @@ const PATROL_NAMES = 2000;
 
 /** The writer's side of one volume in a feed. Its committed index describes the batches that the holder has stored. */
 export class SourceFiles {
+  /** All share one timer, so that an idle volume does not wake the thread. */
+  static readonly #open = new Set<SourceFiles>();
+  static #timer: NodeJS.Timeout | undefined;
   readonly #paths: SourcePaths;
   readonly #former: FormerIndex;
   readonly #spool: Spool;
-  readonly #timer: NodeJS.Timeout;
   #index: FileIndex;
   #suspects: Suspects;
   #scanner: Scanner | null = null;
@@ -62,7 +64,10 @@ export class SourceFiles {
     this.#spool = new Spool(paths.index);
     this.#index = new FileIndex(paths.index);
     this.#suspects = new Suspects(this.#index, true);
-    this.#timer = setInterval(() => this.#suspects.drain(), DRAIN_MS);
+    SourceFiles.#open.add(this);
+    SourceFiles.#timer ??= setInterval(() => {
+      for (const each of SourceFiles.#open) each.#suspects.drain();
+    }, DRAIN_MS).unref();
   }
 
   token(): string {
@@ -141,6 +146,15 @@ export class SourceFiles {
     return { state, workMs, bytes: this.#spool.bytes, newNodes: this.#newNodes, isFull: this.#isFull() };
   }
 
+  /** A whole round's work if nothing has changed. Otherwise it returns false, and `work` must finish the pass. */
+  isUnchanged(mapped: ReadonlySet<bigint>, limitMs: number): boolean {
+    this.patrol();
+    const { state, bytes } = this.work({ tag: 'pass', mapped, isStill: false }, limitMs, false);
+    if (state !== 'settled' || bytes > 0) return false;
+    this.commit(null);
+    return true;
+  }
+
   setOpened(inodes: ReadonlySet<bigint>): void {
     this.#suspects.opened = new Set(
       [...inodes].flatMap((inode) => this.#index.nodeWith(`${inode}`)?.id ?? []),
@@ -169,7 +183,7 @@ export class SourceFiles {
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    SourceFiles.#open.delete(this);
     this.#release();
   }
 
