@@ -82,8 +82,11 @@ export class RedisServer {
     }
   }
 
-  /** Opens a connection that lasts until it is closed or `signal` aborts. */
-  async connect(signal: AbortSignal): Promise<RedisConnection> {
+  /**
+   * Opens a connection that lasts until it is closed or `signal` aborts.
+   * @param sendMs how long a command may wait to be sent, or 0 for no limit. It never limits the wait for the reply
+   */
+  async connect(signal: AbortSignal, sendMs: number = COMMAND_MS): Promise<RedisConnection> {
     signal.throwIfAborted();
     const url = this.#here(this.url);
     url.pathname = '';
@@ -93,7 +96,7 @@ export class RedisServer {
     const client = createClient({
       url: url.href,
       RESP: 2,
-      commandOptions: { timeout: COMMAND_MS, typeMapping: { [RESP_TYPES.BLOB_STRING]: String } },
+      commandOptions: { timeout: sendMs, typeMapping: { [RESP_TYPES.BLOB_STRING]: String } },
       socket: {
         connectTimeout: CONNECT_MS,
         reconnectStrategy: false,
@@ -108,7 +111,7 @@ export class RedisServer {
       signal.removeEventListener('abort', onAbort);
       if (client.isOpen) client.destroy();
     };
-    const inBytes = { timeout: COMMAND_MS, typeMapping: { [RESP_TYPES.BLOB_STRING]: Buffer } };
+    const inBytes = { timeout: sendMs, typeMapping: { [RESP_TYPES.BLOB_STRING]: Buffer } };
     try {
       await client.connect();
     } catch (error) {

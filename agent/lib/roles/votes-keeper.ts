@@ -69,7 +69,7 @@ export class VotesKeeper<
         this.#changes.announce();
         const waitMs = follow(before, state, world);
         const isResting = waitMs < GAP_MS_MAX && state.votes === before.votes && isCalm(state);
-        await this.when(() => this.#inbox.length > 0, { withinMs: isResting ? onGrid(GAP_MS_MAX) : waitMs });
+        await this.when(() => this.#inbox.length > 0, { withinMs: isResting ? restMs() : waitMs });
       }
     } finally {
       this.#state = null;
@@ -92,4 +92,10 @@ export class VotesKeeper<
       return step(before, event, { ...world, canPersist: false });
     }
   }
+}
+
+/** Outlasts the time between two answers of a database server, which cause a step anyway. */
+function restMs(): number {
+  const ms = onGrid(GAP_MS_MAX);
+  return ms < 0.75 * GAP_MS_MAX ? ms + GAP_MS_MAX / 2 : ms;
 }

@@ -11,7 +11,8 @@ export async function connectTo(
   signal: AbortSignal,
 ): Promise<RedisAdmin> {
   const url = `redis://${encodeURIComponent(user)}:${encodeURIComponent(password)}@${isIPv6(host) ? `[${host}]` : host}:${port}`;
-  const { admin } = await new RedisServer(url, (address) => new URL(address)).connect(signal);
+  // The client never cancels a command's timer, so each would wake the agent once more. Callers bound their own waits.
+  const { admin } = await new RedisServer(url, (address) => new URL(address)).connect(signal, 0);
   await admin.send('SELECT', BOOKS_DATABASE);
   return admin;
 }
