@@ -9,7 +9,7 @@ read -r END _ <"$LEASE"
 holds() {
   local next again
   read -r next again <"$LEASE"
-  read -r NOW _ <"$UPTIME" && (( 10#${NOW/./}0 < END )) || return 1
+  read -r kith_now _ <"$UPTIME" && (( 10#${kith_now/./}0 < END )) || return 1
   if [ -n "$next" ] && [ "$next" = "$again" ]; then END=$next; fi
 }
 outlast() {
@@ -18,6 +18,6 @@ outlast() {
   [ -n "$states" ] || [ ! -d /sys/kernel ] || rest=1
   exec 9<> <(:)
   while holds && kill -0 "$1"; do
-    if (( END - 10#${NOW/./}0 > 5000 )); then read -r -t $rest -u 9; else read -r -t 0.2 -u 9; fi
+    if (( END - 10#${kith_now/./}0 > 5000 )); then read -r -t $rest -u 9; else read -r -t 0.2 -u 9; fi
   done
 }
