@@ -4,7 +4,7 @@ import { onGrid } from './timers.ts';
 export class Metronome {
   readonly #periodMs: number;
   readonly #waiting = new Set<() => void>();
-  #timer: NodeJS.Timeout | undefined;
+  #isRunning = false;
 
   constructor(periodMs: number) {
     this.#periodMs = periodMs;
@@ -18,13 +18,15 @@ export class Metronome {
   }
 
   #start(): void {
-    this.#timer ??= setTimeout(() => this.#beat(), onGrid(this.#periodMs)).unref();
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    setTimeout(() => this.#beat(), onGrid(this.#periodMs)).unref();
   }
 
   #beat(): void {
     const due = [...this.#waiting];
     this.#waiting.clear();
-    this.#timer = undefined;
+    this.#isRunning = false;
     if (due.length > 0) this.#start();
     for (const wake of due) wake();
   }

@@ -65,9 +65,10 @@ export class SourceFiles {
     this.#index = new FileIndex(paths.index);
     this.#suspects = new Suspects(this.#index, true);
     SourceFiles.#open.add(this);
-    SourceFiles.#timer ??= setInterval(() => {
-      for (const each of SourceFiles.#open) each.#suspects.drain();
-    }, DRAIN_MS).unref();
+    if (SourceFiles.#open.size === 1)
+      SourceFiles.#timer = setInterval(() => {
+        for (const each of SourceFiles.#open) each.#suspects.drain();
+      }, DRAIN_MS).unref();
   }
 
   token(): string {
@@ -184,6 +185,7 @@ export class SourceFiles {
 
   close(): void {
     SourceFiles.#open.delete(this);
+    if (SourceFiles.#open.size === 0) clearInterval(SourceFiles.#timer);
     this.#release();
   }
 
