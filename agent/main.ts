@@ -14,6 +14,7 @@ import type { CloseMode } from './boot/context.ts';
 import { greeting, readableLog } from './boot/terminal.ts';
 import { explainDenied } from './lib/files/foreign-files.ts';
 import { explainNoSpace } from './lib/files/no-space.ts';
+import { keepReturningMemory } from './lib/processes/return-memory.ts';
 import { AGENT_USAGE, findDataDir, defaultDataDir, readConfig, type AgentConfig } from './config/config.ts';
 import { startChosenVersion, switchVersion } from './upgrades/launch.ts';
 
@@ -27,6 +28,8 @@ async function main(): Promise<void> {
   }
   startChosenVersion(findDataDir(process.argv.slice(2), process.env));
   const config = readConfig(process.argv.slice(2), process.env, isatty(2) ? 'warn' : 'info');
+  // A start is bulk work too.
+  keepReturningMemory();
   // Loading takes seconds on a small host. A wrong setting, or a switch to another version, need not wait for it.
   const { openAgent } = await import('./agent.ts');
   // Builds and dynos run as other users and must be able to read unpacked files. Secret files set their own mode.

@@ -80,6 +80,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { PlatformError } from '../../src/errors.ts';
+import { keepReturningMemory } from '../lib/processes/return-memory.ts';
 import type { ListenOptions } from './control/control.ts';
 import { RouterProcess } from './router-process.ts';
 import { Predecessor, SUCCESSOR_FLAG } from './control/succession.ts';
@@ -109,6 +110,7 @@ try {
 
 for (const signal of ['SIGTERM', 'SIGINT'] as const)
   process.on(signal, () => router.ending.shutdown(GRACE_MS));
+keepReturningMemory();
 // Keep running when the agent's terminal closes.
 process.on('SIGHUP', () => {});
 // A missing socket means that the data directory was deleted. No agent can reach this process again.

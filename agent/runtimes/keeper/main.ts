@@ -1,5 +1,6 @@
 import { rmSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { keepReturningMemory } from '../../lib/processes/return-memory.ts';
 import { Keeper } from './keeper.ts';
 import { killUnowned } from './orphan-killer.ts';
 
@@ -16,6 +17,7 @@ process.on('uncaughtException', (error) => console.error('unexpected', error));
 process.on('unhandledRejection', (error) => console.error('unexpected', error));
 
 await killUnowned(marker);
+keepReturningMemory();
 
 const inode = (): number | undefined => statSync(socketPath, { throwIfNoEntry: false })?.ino;
 let ownInode: number | undefined;

@@ -1,0 +1,61 @@
+/*
+ * Returns freed memory to the host after bulk work, such as a backup or a large upload. Dead buffers wait for V8's next
+ * full collection, which a quiet process may never need, and glibc then keeps their pages for reuse.
+ *
+ * The work itself reports nothing. A quiet process trims its allocator now and then, which takes less than a millisecond
+ * if nothing was freed. It collects garbage only after it has grown.
+ */
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { systemCall } from '../volume-files/system-calls.ts';
+
+const LOOK_MS = 20_000;
+/** Of one core. Work that is still running would take the memory again. */
+const QUIET_CPU_SHARE_MAX = 0.15;
+/** An idle process grows by less after a collection, so it never repeats one. */
+const GROWTH_MIN = 1.25;
+/** A collection of a larger heap would pause a small host for seconds. V8 collects such heaps in steps. */
+const COLLECTED_BYTES_MAX = 128 * 1024 ** 2;
+
+export function keepReturningMemory(lookMs: number = LOOK_MS): void {
+  // This flag of V8 asks to spend memory instead of CPU time.
+  if (process.execArgv.includes('--no-memory-reducer')) return;
+  /** The smallest size since the last collection. */
+  let leanBytes = process.memoryUsage.rss();
+  let cpuMs = 0;
+  setInterval(() => {
+    const { user, system } = process.cpuUsage();
+    const isQuiet = (user + system) / 1_000 - cpuMs <= QUIET_CPU_SHARE_MAX * lookMs;
+    cpuMs = (user + system) / 1_000;
+    if (!isQuiet) return;
+    trimAllocator();
+    leanBytes = Math.min(leanBytes, process.memoryUsage.rss());
+    if (process.memoryUsage.rss() < GROWTH_MIN * leanBytes) return;
+    collectGarbage();
+    trimAllocator();
+    leanBytes = process.memoryUsage.rss();
+  }, lookMs).unref();
+}
+
+let collect: NodeJS.GCFunction | undefined;
+
+function collectGarbage(): void {
+  if (getHeapStatistics().used_heap_size > COLLECTED_BYTES_MAX) return;
+  if (collect === undefined) {
+    // The supervisor that chose this process's flags may be of an older version.
+    setFlagsFromString('--expose-gc');
+    collect = runInNewContext('gc') as NodeJS.GCFunction;
+    // V8 reuses cached code only under the same flags.
+    setFlagsFromString('--no-expose-gc');
+  }
+  // This flavour also compacts the heap, and shrinks the young generation.
+  collect({ type: 'major', execution: 'sync', flavor: 'last-resort' });
+}
+
+function trimAllocator(): void {
+  try {
+    systemCall('mallocTrim', 0);
+  } catch {
+    // Only glibc has this call. musl returns freed pages by itself.
+  }
+}
