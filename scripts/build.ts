@@ -12,6 +12,11 @@ import { bundleCli } from './lib/bundle-cli.ts';
 import { bundleProgram, programs } from './lib/bundle-program.ts';
 import { licencesOf } from './lib/licences.ts';
 
+type Manifest = { readonly name: string; readonly type: string; readonly dependencies: object };
+
+/** The agent reads files of these packages: native code, parts loaded on demand, npm for builds, and style sheets. */
+const NOT_BUNDLED = ['level', 'koffi', 'dockerode', 'npm', 'uplot', '@xterm/xterm'];
+
 const root = join(import.meta.dirname, '..');
 const dist = resolve(process.argv[2] ?? join(root, 'dist'));
 if (process.argv[2] === undefined) rmSync(dist, { recursive: true, force: true });
@@ -27,14 +32,15 @@ writeFileSync(
   execFileSync(process.execPath, bundler, { maxBuffer: Infinity }),
 );
 
-await bundleCli(join(root, 'cli', 'main.ts'), join(dist, 'cli', 'bundle'), { isPackaged: true });
+const ofCli = await bundleCli(join(root, 'cli', 'main.ts'), join(dist, 'cli', 'bundle'), {
+  isPackaged: true,
+});
 const modules: string[] = [];
 for (const program of programs()) modules.push(...(await bundleProgram(program, dist)));
 writeFileSync(join(dist, 'LICENSES.txt'), licencesOf(modules));
 
 const version = buildOf(root);
-const { name, type } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Record<
-  string,
-  unknown
->;
-writeFileSync(join(dist, 'package.json'), `${JSON.stringify({ name, version, type }, null, 2)}\n`);
+const { name, type, dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest;
+// An installation gets only these. See cli/lib/service/pack-installation.ts.
+const needs = Object.keys(dependencies).filter((each) => ofCli.has(each) || NOT_BUNDLED.includes(each));
+writeFileSync(join(dist, 'package.json'), `${JSON.stringify({ name, version, type, needs }, null, 2)}\n`);

@@ -38,7 +38,9 @@ export default defineCommand({
     const hint = `Check that this works: ssh ${[...sshFlags, destination].join(' ')}`;
     const host = parseRemoteHost(await ssh.run(EXAMINE_HOST, { hint }), world.stdin.isTTY === true);
     const invite = await createInvite(api);
-    const archive = await screen.progress(`Packing Kith for ${host.arch}`, () => pack(dir.path, host.arch));
+    const archive = await screen.progress(`Packing Kith for ${host.arch}`, () =>
+      pack(dir.path, host.arch, (text) => screen.warn(text)),
+    );
     try {
       await screen.progress(`Copying it to ${destination}`, () => upload(ssh, archive, invite));
       if (!(await ssh.show(installCommand(host, settings), host.access === 'password')))
@@ -60,8 +62,8 @@ async function createInvite(api: Client): Promise<string> {
   return (await api.post('/kith/invites', { ttl_seconds: 3_600 })).token;
 }
 
-async function pack(dir: string, arch: Arch): Promise<string> {
-  await packInstallation(join(dir, 'kith'), { arch });
+async function pack(dir: string, arch: Arch, warn: (text: string) => void): Promise<string> {
+  await packInstallation(join(dir, 'kith'), { arch, warn });
   await runProgram('tar', ['--use-compress-program=gzip -1', '-cf', 'kith.tar.gz', 'kith'], { cwd: dir });
   return join(dir, 'kith.tar.gz');
 }

@@ -97,7 +97,10 @@ async function install(
   if (!(await isActive())) await mustBeUnused(DATA_DIR);
   process.umask(0o022);
   if (existsSync(PACKAGE_MARK)) screen.note(`Using the Debian package in ${PROGRAM_DIR}`);
-  else await screen.progress(`Installing Kith in ${PROGRAM_DIR}`, () => installProgram(commands));
+  else
+    await screen.progress(`Installing Kith in ${PROGRAM_DIR}`, () =>
+      installProgram(commands, (text) => screen.warn(text)),
+    );
   await installHostPackages(screen);
   if (from !== null) {
     await screen.progress(

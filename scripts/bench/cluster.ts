@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentProcess } from '../lib/agent-process.ts';
+import { measuredLauncher } from '../lib/built-kith.ts';
 import { kith, must } from '../lib/kith.ts';
 import { askApi } from '../lib/peer-api.ts';
 
@@ -55,7 +56,12 @@ export class BenchCluster implements AsyncDisposable {
 
   /** Restarts a killed peer with its old data directory. */
   async restart(agent: AgentProcess): Promise<AgentProcess> {
-    const again = await AgentProcess.start({ dir: agent.dir, name: agent.name, env: this.#env });
+    const again = await AgentProcess.start({
+      program: measuredLauncher(),
+      dir: agent.dir,
+      name: agent.name,
+      env: this.#env,
+    });
     this.#agents[this.#agents.indexOf(agent)] = again;
     return again;
   }
@@ -79,7 +85,15 @@ export class BenchCluster implements AsyncDisposable {
               .split('\n')
               .at(-1) ?? '',
           ];
-    this.#agents.push(await AgentProcess.start({ dir: join(this.dir, name), name, args, env: this.#env }));
+    this.#agents.push(
+      await AgentProcess.start({
+        program: measuredLauncher(),
+        dir: join(this.dir, name),
+        name,
+        args,
+        env: this.#env,
+      }),
+    );
   }
 
   /** Waits until every peer sees all others as alive. */

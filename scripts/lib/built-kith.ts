@@ -34,12 +34,20 @@ export function builtKith(): string {
   return home;
 }
 
+let launcher: string | undefined;
+
+/** The launcher for agents that a benchmark measures. Set KITH_PROGRAM to measure another Kith. */
+export function measuredLauncher(): string {
+  return (launcher ??= process.env['KITH_PROGRAM'] ?? join(builtKith(), 'cli', 'kith'));
+}
+
 function build(home: string): void {
   mkdirSync(CACHE, { recursive: true });
   const draft = mkdtempSync(join(CACHE, 'draft-'));
   try {
     const dist = join(draft, 'dist');
-    execFileSync(process.execPath, [join(ROOT, 'scripts', 'build.ts'), dist], { stdio: 'inherit' });
+    // The installer runs it there too.
+    execFileSync(process.execPath, [join(ROOT, 'scripts', 'build.ts'), dist], { cwd: '/', stdio: 'inherit' });
     renameSync(dist, home);
   } catch (error) {
     // Another run may have finished first.

@@ -12,12 +12,14 @@ type Options = {
 /**
  * Bundles the CLI's own modules into `folder/main.cjs`, plus chunks that commands load on demand. The format is CommonJS,
  * which spares Node the start of its ES module loader.
+ * @returns the packages and built-in modules that it imports
  */
 export async function bundleCli(
   entry: string,
   folder: string,
   { beforeRead, isPackaged = false }: Options,
-): Promise<void> {
+): Promise<ReadonlySet<string>> {
+  const imported = new Set<string>();
   const placeOf = (path: string): string =>
     isPackaged
       ? relative(join(dirname(entry), 'bundle'), path).replace(/\.ts$/, '.js')
@@ -42,7 +44,11 @@ export async function bundleCli(
     cwd: dirname(dirname(entry)),
     platform: 'node',
     tsconfig: false,
-    external: (name) => !name.startsWith('.') && !isAbsolute(name),
+    external(name) {
+      if (name.startsWith('.') || isAbsolute(name)) return false;
+      imported.add(name.split('/', name.startsWith('@') ? 2 : 1).join('/'));
+      return true;
+    },
     treeshake: { moduleSideEffects: false },
     checks: { pluginTimings: false, ineffectiveDynamicImport: false },
     plugins: [sources],
@@ -57,6 +63,7 @@ export async function bundleCli(
       codeSplitting: { groups: [{ name: 'shared', tags: ['$initial'], test: (path) => path !== entry }] },
     },
   });
+  return imported;
 }
 
 /** Stands in for `cli/import-command.ts`, because the bundler follows only imports of literal paths. */

@@ -16,8 +16,8 @@ const ROOT = join(import.meta.dirname, '..', '..');
 const PROGRAMS = ['agent/**/{main,*-main}.ts', 'agent/upgrades/supervisor.ts', 'cli/lib/installs/main.ts'];
 /** These find native code in their own folders. */
 const NATIVE = ['classic-level', 'koffi'];
-const BUILT_IN = '\0built-in ';
-const ON_CALL = '\0on-call ';
+const BUILT_IN = '\0built-in-';
+const ON_CALL = '\0on-call-';
 
 export function programs(): string[] {
   return globSync(PROGRAMS, { cwd: ROOT }).toSorted();
@@ -110,7 +110,8 @@ function ownPaths(folder: string): Plugin {
   return {
     name: 'own-paths',
     transform: {
-      filter: { code: 'import.meta', id: { exclude: /\/node_modules\// } },
+      // Libraries and the bundler's own code are JavaScript.
+      filter: { code: 'import.meta', id: /\.ts$/ },
       handler: (code, source) =>
         code.replaceAll(/import\.meta\.(dirname|filename|url)/g, (_, key: string) => {
           if (key === 'dirname') return pathTo(dirname(source));

@@ -30,6 +30,11 @@ test('an install leaves ports 80 and 443 to another program', async () => {
   expect(output).toContain('Another program uses port 80 or 443');
 });
 
+test('an install from a checkout runs the bundle, and leaves out the bundler', async () => {
+  expect(await host.sh('pgrep -au kith')).toContain('/opt/kith/dist/agent/main.js');
+  await host.sh('test ! -e /opt/kith/node_modules/rolldown');
+});
+
 test('after a repeated install, the user deploys an app on port 80 without sudo', async () => {
   const output = await host.sh('sudo kith service:install --json');
   expect(JSON.parse(output)).toMatchObject({

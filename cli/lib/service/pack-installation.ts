@@ -1,39 +1,64 @@
-import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
 import { buildOf, SOURCES } from '../../../outside/build.ts';
+import { messageOf } from '../../../src/errors.ts';
 import { CliError } from '../line/cli-error.ts';
-import { productionModules, readManifest, searchPaths, type Arch } from './production-modules.ts';
+import {
+  productionModules,
+  readManifest,
+  searchPaths,
+  type Arch,
+  type Manifest,
+} from './production-modules.ts';
 import { runProgram } from './program.ts';
+import { putFile } from './put-file.ts';
 
 export type PackOptions = {
   /** A checkout, an installed npm package or another installation. Default: the running one. */
   readonly from?: string;
   readonly arch?: Arch;
-  /** Takes `dist/` even from a checkout. The caller must have built it. */
+  /** Takes the `dist/` that the caller has built in a checkout, instead of building another. */
   readonly isBuilt?: boolean;
+  /** Is told if a checkout cannot be built, so that the installation gets its sources. */
+  readonly warn?: (text: string) => void;
 };
 
-const SHARED = ['package.json', 'LICENSE', 'README.md', 'cli/kith'];
+const SHARED = ['LICENSE', 'README.md', 'cli/kith'];
 /** Nested packages are placed separately. Types and source maps are half of all files, and nothing reads them. */
 const UNUSED = /^\/node_modules$|\.d\.[cm]?ts$|\.[cm]?[jt]s\.map$|^\/prebuilds\/(?!linux)/;
 const UNUSED_OF_NODE = /^\/(?:include|share)$/;
+/** The bundler needs about 600 MiB. With less, the kernel might kill an app instead. */
+const BUILD_MIB_MIN = 700;
+/** Settings for the bundler's allocator, which otherwise takes 900 MiB. */
+const FRUGAL = ['MIMALLOC_PURGE_DELAY=0', 'MIMALLOC_ALLOW_THP=0', 'MIMALLOC_ARENA_EAGER_COMMIT=0'];
+const UNBUNDLED =
+  'It will run from its sources, which takes more memory. The Debian and npm packages are bundled';
 
 /**
- * Fills the folder `to` with Kith's code, its production dependencies and Node. `cli/kith` in that folder runs on any
+ * Fills the folder `to` with Kith's bundles, the dependencies that they need, and Node. `cli/kith` in that folder runs on any
  * Linux with glibc. Only binaries for another architecture are downloaded, with npm.
  */
 export async function packInstallation(to: string, options: PackOptions = {}): Promise<void> {
   const { from = ownRoot(), arch = ownArch(), isBuilt = !existsSync(join(from, 'agent')) } = options;
-  for (const path of [...SHARED, ...(isBuilt ? ['dist'] : SOURCES)]) {
-    if (existsSync(join(from, path)))
+  const copy = (paths: readonly string[]): void => {
+    for (const path of paths.filter((each) => existsSync(join(from, each))))
       cpSync(join(from, path), join(to, path), { recursive: true, verbatimSymlinks: true });
-  }
-  if (!isBuilt) {
-    // The copy has no git history to name its build.
-    const manifest = { ...readManifest(from), version: buildOf(from) };
-    writeFileSync(join(to, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
-  }
-  for (const [path, source] of productionModules(from, arch)) {
+  };
+  copy(SHARED);
+  if (isBuilt) copy(['dist']);
+  else
+    await build(from, join(to, 'dist')).catch((error: unknown) => {
+      options.warn?.(`Cannot bundle Kith: ${messageOf(error)}. ${UNBUNDLED}`);
+      rmSync(join(to, 'dist'), { recursive: true, force: true });
+      copy(SOURCES);
+    });
+  // The copy of a checkout has no git history to name its build.
+  const manifest = {
+    ...withoutBundled(readManifest(from), to),
+    ...(isBuilt ? {} : { version: buildOf(from) }),
+  };
+  putFile(join(to, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
+  for (const [path, source] of productionModules(from, arch, manifest)) {
     const unused = ['npm', `node-linux-${arch}`].includes(basename(path)) ? UNUSED_OF_NODE : UNUSED;
     if ('folder' in source) copyPackage(source.folder, join(to, path), unused);
     else await downloadPackage(source.spec, join(to, path), unused);
@@ -55,6 +80,27 @@ export function ownRoot(): string {
 
 export function ownArch(): Arch {
   return process.arch === 'arm64' ? 'arm64' : 'x64';
+}
+
+async function build(checkout: string, dist: string): Promise<void> {
+  const freeMiB = Math.floor(process.availableMemory() / 1024 ** 2);
+  if (freeMiB < BUILD_MIB_MIN)
+    throw new Error(`that needs ${BUILD_MIB_MIN} MiB of memory, and ${freeMiB} MiB are free`);
+  await runProgram('env', [
+    ...FRUGAL,
+    process.execPath,
+    join(checkout, 'scripts', 'build.ts'),
+    resolve(dist),
+  ]);
+}
+
+/** Any version of Kith may copy the installation again, and then looks for every dependency that it lists. */
+function withoutBundled(manifest: Manifest, home: string): Manifest {
+  const dist = join(home, 'dist');
+  const { needs } = existsSync(dist) ? readManifest(dist) : {};
+  if (needs === undefined) return manifest;
+  const kept = Object.entries(manifest.dependencies ?? {}).filter(([name]) => needs.includes(name));
+  return { ...manifest, dependencies: Object.fromEntries(kept) };
 }
 
 function copyPackage(from: string, to: string, unused: RegExp): void {

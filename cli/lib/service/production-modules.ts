@@ -8,7 +8,9 @@ export type Arch = 'x64' | 'arm64';
 export type ModuleSource = { readonly folder: string } | { readonly spec: string };
 
 type Versions = Readonly<Record<string, string>>;
-type Manifest = {
+export type Manifest = {
+  /** In `dist/package.json`: the dependencies that the bundles leave in `node_modules`. Older builds need all. */
+  readonly needs?: readonly string[];
   readonly dependencies?: Versions;
   readonly optionalDependencies?: Versions;
   readonly peerDependencies?: Versions;
@@ -22,11 +24,15 @@ const PLATFORM = /(?:linux|darwin|win32)-\w+/;
  * Lays out the packages that `root` needs at run time, wherever npm has put them.
  * @returns sources by their path in the installation, such as `node_modules/zod`
  */
-export function productionModules(root: string, arch: Arch): ReadonlyMap<string, ModuleSource> {
+export function productionModules(
+  root: string,
+  arch: Arch,
+  rootManifest: Manifest = readManifest(root),
+): ReadonlyMap<string, ModuleSource> {
   const placed = new Map<string, ModuleSource>();
   const queue = [{ folder: root, path: '.' }];
   for (const parent of queue) {
-    const manifest = readManifest(parent.folder);
+    const manifest = parent.path === '.' ? rootManifest : readManifest(parent.folder);
     for (const [name, version] of neededBy(manifest, arch)) {
       const found = searchPaths(parent.folder, name).find((path) => existsSync(join(path, 'package.json')));
       if (found === undefined) {

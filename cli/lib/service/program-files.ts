@@ -19,10 +19,10 @@ const COMPLETIONS = {
 } as const;
 
 /** Copies the running Kith to `PROGRAM_DIR` and puts it on the PATH. */
-export async function installProgram(list: CommandList): Promise<void> {
-  if (!existsSync(PROGRAM_DIR) || realpathSync(PROGRAM_DIR) !== ownRoot()) await replaceCopy();
+export async function installProgram(list: CommandList, warn: (text: string) => void): Promise<void> {
+  if (!existsSync(PROGRAM_DIR) || realpathSync(PROGRAM_DIR) !== ownRoot()) await replaceCopy(warn);
   addCommands(list, PREFIX);
-  // A copy of a checkout bundles its CLI at the first run, which only root can do here.
+  // A copy of the sources bundles its CLI at the first run, which only root can do here.
   await runProgram(LAUNCHER, ['version']);
 }
 
@@ -47,7 +47,7 @@ export function removeProgram(): void {
   if (existsSync(join(PROGRAM_DIR, COPY_MARK))) rmSync(PROGRAM_DIR, { recursive: true });
 }
 
-async function replaceCopy(): Promise<void> {
+async function replaceCopy(warn: (text: string) => void): Promise<void> {
   const present = existsSync(PROGRAM_DIR) ? readdirSync(PROGRAM_DIR) : [];
   if (present.length > 0 && !present.includes(COPY_MARK)) {
     throw new CliError(`Cannot install into "${PROGRAM_DIR}": it contains other files`, {
@@ -57,7 +57,7 @@ async function replaceCopy(): Promise<void> {
   const next = `${PROGRAM_DIR}.installing`;
   await runProgram('rm', ['-rf', next]);
   try {
-    await packInstallation(next);
+    await packInstallation(next, { warn });
     putFile(join(next, COPY_MARK), '');
     await runProgram('chown', ['-hR', '0:0', next]);
     await replaceFolder(PROGRAM_DIR, next);

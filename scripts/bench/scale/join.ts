@@ -5,6 +5,7 @@ import { eventually } from '../../../test/helpers/eventually.ts';
 import { freePort } from '../../../test/helpers/free-port.ts';
 import { tempDir } from '../../../test/helpers/temp-dir.ts';
 import { AgentProcess } from '../../lib/agent-process.ts';
+import { measuredLauncher } from '../../lib/built-kith.ts';
 import { killHost } from '../../lib/host-processes.ts';
 import { askApi } from '../../lib/peer-api.ts';
 import { SlowLink } from '../../lib/slow-link.ts';
@@ -46,7 +47,14 @@ export async function measureJoin(size: number): Promise<Joined> {
   using hosts = new DisposableStack();
   const start = (name: string, ...args: string[]): Promise<AgentProcess> => {
     const dir = hosts.adopt(join(root.path, name), killHost);
-    return AgentProcess.start({ dir, name, args, env: { KITH_RUNTIME: 'process' }, readyMs: WAIT.withinMs });
+    return AgentProcess.start({
+      program: measuredLauncher(),
+      dir,
+      name,
+      args,
+      env: { KITH_RUNTIME: 'process' },
+      readyMs: WAIT.withinMs,
+    });
   };
   await copyLongLedger(size, join(root.path, 'founder'));
   const port = await freePort();

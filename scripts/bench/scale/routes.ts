@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentProcess } from '../../lib/agent-process.ts';
+import { measuredLauncher } from '../../lib/built-kith.ts';
 import { kith, must } from '../../lib/kith.ts';
 import { askApi } from '../../lib/peer-api.ts';
 import { createApp, type BenchApp } from '../bench-app.ts';
@@ -52,7 +53,12 @@ async function costsAt(apps: number): Promise<Costs> {
   parts.defer(() => rm(home, { recursive: true, force: true, maxRetries: 10 }));
   const dir = join(home, 'founder');
   await writeLongLedger(OPS_PER_APP * apps, dir, apps - 1);
-  const agent = await AgentProcess.start({ dir, name: 'founder', env: { KITH_RUNTIME: 'process' } });
+  const agent = await AgentProcess.start({
+    program: measuredLauncher(),
+    dir,
+    name: 'founder',
+    env: { KITH_RUNTIME: 'process' },
+  });
   parts.defer(() => agent.stop());
   return await measure(agent);
 }

@@ -1,0 +1,68 @@
+import { isAscii } from 'node:buffer';
+import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { AgentProcess } from '../../scripts/lib/agent-process.ts';
+import { builtKith } from '../../scripts/lib/built-kith.ts';
+import { run } from '../../scripts/lib/kith.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
+
+const dist = builtKith();
+
+/** V8 keeps all text that it loads, on every host. Before you raise a limit, try to load the new code on demand. */
+const LOADED_MAX = {
+  'agent/main.js': { files: 90, kiB: 7_000 },
+  'agent/router/main.js': { files: 10, kiB: 700 },
+  'agent/runtimes/keeper/main.js': { files: 5, kiB: 80 },
+};
+
+test('a start loads few files and little code', async () => {
+  await using dir = await tempDir();
+  const notes = join(dir.path, 'modules');
+  const NODE_OPTIONS = `--require ${join(import.meta.dirname, 'note-modules.cjs')}`;
+  const agent = await AgentProcess.start({
+    dir: join(dir.path, 'ash'),
+    name: 'ash',
+    program: join(dist, 'cli', 'kith'),
+    env: { KITH_RUNTIME: 'process', KITH_MODULES_FILE: notes, NODE_OPTIONS },
+  });
+  const lines = readFileSync(notes, 'utf8').trim().split('\n');
+  await agent.stop();
+  const loaded = Map.groupBy(new Set(lines), (line) => relative(dist, line.split(' file:')[0] ?? ''));
+  for (const [program, max] of Object.entries(LOADED_MAX)) {
+    const files = (loaded.get(program) ?? []).map((line) => fileURLToPath(line.split(' ').at(-1) ?? ''));
+    const kiB = files.reduce((sum, file) => sum + statSync(file).size / 1024, 0);
+    expect(files).toContain(join(dist, program));
+    expect(files.length, files.join('\n')).toBeLessThanOrEqual(max.files);
+    expect(kiB, program).toBeLessThanOrEqual(max.kiB);
+  }
+});
+
+test('a stack trace names the function, and the comment above its line names the source file', async () => {
+  const { stderr } = await run(process.execPath, [join(dist, 'agent/router/main.js'), '/dev/null/data']);
+  expect(stderr).toContain('RouterProcess.open');
+  const [, url = '', line = ''] = /at listenPrivately \((file:.*):(\d+):\d+\)/.exec(stderr) ?? [];
+  const above = readFileSync(new URL(url), 'utf8').split('\n').slice(0, Number(line));
+  expect(above.findLast((text) => text.startsWith('// '))).toBe('// agent/lib/processes/listen-privately.ts');
+});
+
+test('the bundles are ASCII, which V8 stores in one byte per character', () => {
+  const files = globSync('agent/**/*.js', { cwd: dist });
+  expect(files.filter((file) => !isAscii(readFileSync(join(dist, file))))).toEqual([]);
+});
+
+test('no chunk imports an entry point, whose top-level await may be waiting for that chunk', () => {
+  const files = globSync('{agent,cli/lib}/**/*.js', { cwd: dist });
+  const entry = /^import [^;]*"\.\/[\w-]+\.js";$/m;
+  expect(files.filter((file) => entry.test(readFileSync(join(dist, file), 'utf8')))).toEqual([]);
+});
+
+test('the package has the files that older versions check and start', () => {
+  const paths = ['agent/main.js', 'agent/router/main.js', 'agent/upgrades/supervisor.js', 'buildpacks'];
+  expect(paths.filter((path) => !existsSync(join(dist, path)))).toEqual([]);
+});
+
+test('the package has the licences of the libraries in its bundles', () => {
+  expect(readFileSync(join(dist, 'LICENSES.txt'), 'utf8')).toMatch(/^==== zod .*\n\nMIT License/m);
+});
