@@ -1,25 +1,20 @@
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
-import { benchAgent } from './bench/agent.ts';
 import { benchCli } from './bench/cli.ts';
-import { benchConverge } from './bench/converge.ts';
 import { benchDashboard } from './bench/dashboard.ts';
 import { benchDeploy } from './bench/deploy.ts';
-import { benchDynoStart } from './bench/dyno-start.ts';
 import { benchFailover } from './bench/failover.ts';
 import { benchFailoverSilent } from './bench/failover-silent.ts';
 import { benchHome } from './bench/home/home.ts';
 import { benchIdle } from './bench/idle.ts';
 import { benchPorts } from './bench/ports.ts';
+import { benchBodies } from './bench/router/bodies/bodies.ts';
 import { benchRouterDetails } from './bench/router/details.ts';
 import { benchRouter } from './bench/router/router.ts';
 import { benchScaleJoin } from './bench/scale/join.ts';
-import { benchScaleBoot } from './bench/scale/boot.ts';
 import { benchScaleLogs } from './bench/scale/logs.ts';
 import { benchScalePushes } from './bench/scale/pushes/pushes.ts';
-import { benchScaleFacts } from './bench/scale/facts.ts';
 import { benchScaleRoutes } from './bench/scale/routes.ts';
-import { benchScaleSim } from './bench/scale/sim.ts';
 import { benchSites } from './bench/sites/sites.ts';
 import { benchSteady } from './bench/steady.ts';
 import { benchSurviveAddress } from './bench/survive/address.ts';
@@ -40,6 +35,7 @@ type Options = { readonly quick: boolean; readonly large: boolean };
 const BENCHES: Readonly<Record<string, (options: Options) => Promise<Finding>>> = {
   home: benchHome,
   router: benchRouter,
+  bodies: benchBodies,
   'router-details': benchRouterDetails,
   steady: benchSteady,
   failover: benchFailover,
@@ -48,24 +44,18 @@ const BENCHES: Readonly<Record<string, (options: Options) => Promise<Finding>>> 
   'survive-database': benchSurviveDatabase,
   'survive-commits': benchSurviveCommits,
   'survive-files': benchSurviveFiles,
-  converge: benchConverge,
   deploy: benchDeploy,
   dashboard: benchDashboard,
-  agent: benchAgent,
   cli: benchCli,
-  'dyno-start': benchDynoStart,
   wake: benchWake,
   idle: benchIdle,
   ports: benchPorts,
   sites: benchSites,
   'scale-logs': benchScaleLogs,
-  'scale-facts': benchScaleFacts,
   'scale-ledger': benchScaleLedger,
   'scale-routes': benchScaleRoutes,
   'scale-join': benchScaleJoin,
-  'scale-boot': benchScaleBoot,
   'scale-pushes': benchScalePushes,
-  'scale-sim': benchScaleSim,
 };
 
 const { values, positionals } = parseArgs({

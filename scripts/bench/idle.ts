@@ -86,7 +86,7 @@ function totalOf(pids: readonly number[], roles: readonly string[]): number {
 }
 
 function pssMiB(pid: number): number {
-  return usageOf(pid, new Map()).pssKiB / 1_024;
+  return usageOf(pid).pssKiB / 1_024;
 }
 
 function report(

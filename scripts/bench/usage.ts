@@ -9,10 +9,6 @@ export type Usage = {
   readonly pssKiB: number;
   /** CPU time of all threads. */
   readonly cpuMs: number;
-  /** TCP payload sent on the open sockets. The segment count is used to estimate header overhead. */
-  readonly sentBytes: number;
-  readonly sentSegments: number;
-  readonly receivedBytes: number;
 };
 
 /** Returns `agent`, `router` or `keeper` for Kith's processes, and the program name for any other. */
@@ -28,9 +24,8 @@ export function routersOf(dir: string): readonly number[] {
   return hostProcesses(dir).filter((pid) => roleOf(pid) === 'router');
 }
 
-export function usageOf(pid: number, sockets: ReadonlyMap<number, SocketCounts>): Usage {
-  const counts = sockets.get(pid) ?? { sentBytes: 0, sentSegments: 0, receivedBytes: 0 };
-  return { pssKiB: pssOf(pid), cpuMs: cpuOf(pid), ...counts };
+export function usageOf(pid: number): Usage {
+  return { pssKiB: pssOf(pid), cpuMs: cpuOf(pid) };
 }
 
 function pssOf(pid: number): number {
@@ -47,7 +42,12 @@ export function cpuOf(pid: number): number {
   return ns.reduce((sum, each) => sum + each, 0) / 1e6;
 }
 
-type SocketCounts = Pick<Usage, 'sentBytes' | 'sentSegments' | 'receivedBytes'>;
+/** TCP payload. The segment count is used to estimate header overhead. */
+type SocketCounts = {
+  readonly sentBytes: number;
+  readonly sentSegments: number;
+  readonly receivedBytes: number;
+};
 
 /** The kernel's counters for all open TCP connections, summed by pid. Requires `ss` from iproute2. */
 export function tcpCounts(): ReadonlyMap<number, SocketCounts> {

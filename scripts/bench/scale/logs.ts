@@ -63,7 +63,7 @@ async function flood(
     loud.flood(host, load.rate, load.written),
     sleep(writeMs / 2).then(() => quiet.flood(host, 1, 0)),
   ]);
-  const { cpuMs, pssKiB } = usageOf(pid, new Map());
+  const { cpuMs, pssKiB } = usageOf(pid);
   const { received, reported } = loud;
   const cpuUs = ((cpuMs - cpuBefore) * 1_000) / received;
   return {

@@ -44,7 +44,7 @@ export async function measureChain(
   const sampleOf = async (work: () => Promise<unknown>): Promise<Sample> => {
     const meter = startMeter(port);
     const cpuMs = await cpuMsOf(work);
-    return { cpuMs, memoryMiB: usageOf(pid, new Map()).pssKiB / 1_024, siteBytes: meter() / sites.length };
+    return { cpuMs, memoryMiB: usageOf(pid).pssKiB / 1_024, siteBytes: meter() / sites.length };
   };
   const repeat = <T>(work: () => Promise<T>): Promise<T[]> => Array.fromAsync({ length: samples }, work);
   const grow = async (size: number): Promise<void> => {
