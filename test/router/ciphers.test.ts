@@ -103,8 +103,8 @@ test.for(PAIRS)('the mesh between a %s and a %s uses %s', async ([one, other, ci
     this: TLSSocket,
     ...args
   ) {
-    if (args[0] === 'secure') names.push(this.getCipher().name);
-    return Socket.prototype.emit.apply(this, args);
+    if ((args[0] as string) === 'secure') names.push(this.getCipher().name);
+    return Reflect.apply(Socket.prototype.emit, this, args) as boolean;
   });
   onTestFinished(() => handshakes.mockRestore());
   actAs(CPUS[one]);
