@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { RouterHandle } from '../../src/interfaces/router.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
+import { isLoopback } from '../../src/place.ts';
 import { ROUTER_PORT_ABOVE } from '../config/advertise.ts';
 import { HelperHolder } from '../address-holder/helper-holder.ts';
 import { NetworkHelper } from '../lib/network-helper/client.ts';
@@ -85,7 +86,10 @@ export async function openHostServices(
   const localNames = parts.use(new LocalNames(context));
   const routerHost = await listenAddress(config.host);
   const sharesNetwork = runtime.groups === undefined;
-  const forwards = parts.use(new ForwardKeeper({ helper: networkHelper, router, sharesNetwork, log }));
+  const wantsShortcuts = !isLoopback(routerHost);
+  const forwards = parts.use(
+    new ForwardKeeper({ helper: networkHelper, router, sharesNetwork, wantsShortcuts, log }),
+  );
   const setSiteRoutes = feedRoutes(context, router, runtime, routerHost, forwards);
   const logsLog = log.child({ component: 'logs' });
   const logs = parts.use(

@@ -1,4 +1,5 @@
 import { run as runProgram } from '../../outside/run.ts';
+import { messageOf } from '../../src/errors.ts';
 
 const WITHIN_MS = 10_000;
 
@@ -19,4 +20,16 @@ export async function tryIp(...commands: readonly string[]): Promise<void> {
 
 export async function ipList<Row>(...args: readonly string[]): Promise<readonly Row[]> {
   return JSON.parse((await run('ip', ['-json', ...args])) || '[]') as readonly Row[];
+}
+
+/** Runs commands of nft(8) as one transaction. */
+export function nft(commands: string): Promise<string> {
+  return run('nft', ['-f', '-'], commands);
+}
+
+export function failureOf(work: Promise<unknown>): Promise<string | null> {
+  return work.then(
+    () => null,
+    (error: unknown) => messageOf(error).slice(0, 300),
+  );
 }

@@ -42,7 +42,7 @@ export type DynoManagerParts = {
   readonly appName?: (app: AppId) => string | undefined;
   readonly logs: Logs;
   readonly router: RouterHandle;
-  readonly forwards: Pick<ForwardKeeper, 'applied'>;
+  readonly forwards: Pick<ForwardKeeper, 'applied' | 'withdrawn'>;
   readonly positions: OutputPositions;
   readonly leaseFiles: LeaseFiles;
   readonly tasks: Tasks;
@@ -189,6 +189,8 @@ export class DynoManager {
       for (const { volume, copy } of isSeat ? volumes : []) await this.#parts.makeCopy(app, volume, copy);
       // These may wait long for a lease or an order, and must not hold up other dynos.
       if (!needsLease(life.slot) && isSeat !== true) await queue.boot(life.dyno, signal);
+      await this.#parts.forwards.withdrawn(signal);
+      signal.throwIfAborted();
       report(life.dyno, { tag: 'slug', ok: true });
     } catch (err) {
       if (signal.aborted) return;

@@ -1,11 +1,13 @@
 import { once } from 'node:events';
+import { dequal } from 'dequal';
 import type { Logger } from 'pino';
 import type { RouterHandle } from '../../src/interfaces/router.ts';
+import type { Shortcut } from '../../src/routing/ports/shortcuts.ts';
 import { planForwards, type ForwardWish } from '../../src/routing/published/forwards.ts';
 import type { RouteTable } from '../../src/routing/table.ts';
 import { HelperError, type NetworkHelper } from '../lib/network-helper/client.ts';
 import { hostNetworks } from '../lib/network-helper/host-networks.ts';
-import { DOCKER_DROPS_FORWARDS } from '../lib/network-helper/requests.ts';
+import { DOCKER_DROPS_FORWARDS, LEASE_SECONDS } from '../lib/network-helper/requests.ts';
 import { boundSockets } from '../lib/processes/bound-sockets.ts';
 import { pause } from '../lib/waiting/pause.ts';
 
@@ -15,22 +17,35 @@ const RENEW_MS = 10_000;
 const RECHECK_MS = 1_000;
 /** For a dyno to read what the old rules have just passed to it. */
 const LAST_PACKETS_MS = 250;
+const POLL_MS = 25;
 
 type Parts = {
-  readonly helper: Pick<NetworkHelper, 'ask' | 'isListening'>;
-  readonly router: Pick<RouterHandle, 'published' | 'onPublished'>;
+  readonly helper: Pick<NetworkHelper, 'ask' | 'mayHaveRules' | 'onLost'>;
+  readonly router: Pick<RouterHandle, 'published' | 'onPublished' | 'onPorts'>;
   readonly sharesNetwork: boolean;
+  /** An agent that listens only on loopback leaves the host's firewall alone. */
+  readonly wantsShortcuts: boolean;
   readonly log: Logger;
 };
 
 /** Why the router relays to local dynos too. */
 export type ForwardProblem = { readonly reason: string; readonly hint: string };
 
-/** Has the network helper forward published ports to local dynos. See src/routing/published/forwards.ts. */
+/**
+ * Has the network helper forward published ports and database connections to local dynos. See
+ * src/routing/published/forwards.ts and src/routing/ports/shortcuts.ts.
+ */
 export class ForwardKeeper implements Disposable {
   problem: ForwardProblem | null = null;
   readonly #parts: Parts;
   #routes: Pick<RouteTable, 'published' | 'floating' | 'sleepers'> | null = null;
+  #shortcuts: readonly Shortcut[] = [];
+  /** The internal ports that are the router's, and not another program's. Null until it reports. */
+  #listening: readonly number[] | null = null;
+  /** The shortcuts that the kernel may have, by `keyOf`, with the end of its lease in mono ms. */
+  #granted: ReadonlyMap<string, number> = new Map();
+  #isHelperOld = false;
+  #isHelperWell = false;
   /** Null until the first wish: the previous agent may have left rules. */
   #hasRules: boolean | null = null;
   #timer: NodeJS.Timeout | undefined;
@@ -41,6 +56,15 @@ export class ForwardKeeper implements Disposable {
   constructor(parts: Parts) {
     this.#parts = parts;
     parts.router.onPublished(() => this.#soon(RENEW_MS));
+    parts.router.onPorts(({ listening }) => {
+      this.#listening = listening;
+      if (this.#shortcuts.length > 0) this.#soon(RENEW_MS);
+    });
+    parts.helper.onLost(() => {
+      this.#isHelperOld = false;
+      // Only a helper can cut connections, so the next one must start now.
+      if (this.#isHelperWell && this.#granted.size > 0) this.#soon(RECHECK_MS);
+    });
   }
 
   /** Resolves when the latest change has been tried. */
@@ -55,9 +79,20 @@ export class ForwardKeeper implements Disposable {
     await pause(LAST_PACKETS_MS, signal);
   }
 
-  follow({ published = {}, floating = [], sleepers = [] }: RouteTable): void {
+  /** Waits until no shortcut leads to a dyno that has gone. The next dyno may get its address. Takes a lease at most. */
+  async withdrawn(signal: AbortSignal): Promise<void> {
+    const isStale = (key: string): boolean => !this.#shortcuts.map(keyOf).includes(key);
+    while (this.#leasedKeys().some(isStale) && !signal.aborted) await pause(POLL_MS, signal);
+  }
+
+  follow(
+    { published = {}, floating = [], sleepers = [] }: RouteTable,
+    wanted: readonly Shortcut[] = [],
+  ): void {
     const routes = { published, floating, sleepers };
-    if (JSON.stringify(routes) === JSON.stringify(this.#routes)) return;
+    const shortcuts = this.#parts.wantsShortcuts ? wanted : [];
+    if (JSON.stringify(routes) === JSON.stringify(this.#routes) && dequal(shortcuts, this.#shortcuts)) return;
+    this.#shortcuts = shortcuts;
     this.#routes = routes;
     this.#soon(RECHECK_MS);
   }
@@ -66,6 +101,10 @@ export class ForwardKeeper implements Disposable {
   [Symbol.dispose](): void {
     this.#isDisposed = true;
     clearTimeout(this.#timer);
+  }
+
+  #leasedKeys(): readonly string[] {
+    return [...this.#granted].flatMap(([key, until]) => (performance.now() < until ? [key] : []));
   }
 
   #soon(nextMs: number): void {
@@ -77,7 +116,9 @@ export class ForwardKeeper implements Disposable {
     clearTimeout(this.#timer);
     while (this.#isDue && !this.#isDisposed) {
       this.#isDue = false;
-      const problem = await this.#apply().catch(problemOf);
+      const found = await this.#apply().catch(problemOf);
+      // A missing shortcut only costs speed.
+      const problem = this.#hasPublished() ? found : null;
       if (problem !== null && problem.reason !== this.problem?.reason && !this.#isDisposed)
         this.#parts.log.warn(
           { reason: problem.reason },
@@ -85,26 +126,28 @@ export class ForwardKeeper implements Disposable {
         );
       this.problem = problem;
     }
-    if (
-      this.#isDisposed ||
-      (this.#hasRules !== true && Object.keys(this.#routes?.published ?? {}).length === 0)
-    )
-      return;
-    this.#timer = setTimeout(() => this.#soon(RENEW_MS), nextMs).unref();
+    const isUrgent = !this.#isHelperWell && this.#leasedKeys().length > 0;
+    if (this.#isDisposed || (this.#hasRules !== true && !this.#hasPublished() && !isUrgent)) return;
+    this.#timer = setTimeout(() => this.#soon(RENEW_MS), isUrgent ? RECHECK_MS : nextMs).unref();
+  }
+
+  #hasPublished(): boolean {
+    return Object.keys(this.#routes?.published ?? {}).length > 0;
   }
 
   async #apply(): Promise<ForwardProblem | null> {
     const { helper } = this.#parts;
     const wish = await this.#plan();
-    if (wish === null) return null;
-    const isEmpty = wish.forwards.length + wish.openings.length === 0;
-    const mayHaveRules = !isEmpty || (this.#hasRules ?? (await helper.isListening()));
+    if (wish === null || (this.#listening === null && this.#shortcuts.length > 0)) return null;
+    const shortcuts = this.#shortcuts.filter(
+      ({ port }) => !this.#isHelperOld && this.#listening?.includes(port),
+    );
+    const isEmpty = wish.forwards.length + wish.openings.length + shortcuts.length === 0;
+    const mayHaveRules =
+      !isEmpty || this.#granted.size > 0 || (this.#hasRules ?? (await helper.mayHaveRules()));
     this.#hasRules = !isEmpty;
     if (!mayHaveRules) return null;
-    const reason = await helper.ask('forward', {
-      forwards: [...wish.forwards],
-      openings: [...wish.openings],
-    });
+    const reason = await this.#ask(wish, shortcuts);
     if (reason === DOCKER_DROPS_FORWARDS)
       return {
         reason,
@@ -115,15 +158,43 @@ export class ForwardKeeper implements Disposable {
       : { reason, hint: 'Run `sudo apt install nftables iptables conntrack` on that host' };
   }
 
+  async #ask(wish: ForwardWish, shortcuts: readonly Shortcut[]): Promise<string | null> {
+    const body = { forwards: [...wish.forwards], openings: [...wish.openings] };
+    const before = this.#granted;
+    const leases = (): (readonly [string, number])[] =>
+      shortcuts.map((each) => [keyOf(each), performance.now() + LEASE_SECONDS * 1_000]);
+    // A request without an answer may still take effect.
+    this.#granted = new Map([...before, ...leases()]);
+    this.#isHelperWell = false;
+    try {
+      const asked = shortcuts.length === 0 ? body : { ...body, shortcuts: [...shortcuts] };
+      const reason = await this.#parts.helper.ask('forward', asked);
+      this.#granted = new Map(leases());
+      this.#isHelperWell = true;
+      return reason;
+    } catch (error) {
+      if (!(error instanceof HelperError) || error.problem === 'helper-failed') throw error;
+      this.#granted = before;
+      if (error.problem === 'no-helper' || shortcuts.length === 0) throw error;
+      this.#isHelperOld = true;
+      return this.#ask(wish, []);
+    }
+  }
+
   async #plan(): Promise<ForwardWish | null> {
     const { router, sharesNetwork } = this.#parts;
     const routes = this.#routes;
-    if (routes === null || router.published === null) return null;
-    if (Object.keys(routes.published ?? {}).length === 0) return { forwards: [], openings: [] };
+    if (routes === null) return null;
+    if (!this.#hasPublished()) return { forwards: [], openings: [] };
+    if (router.published === null) return null;
     const sockets = sharesNetwork ? { tcp: await boundSockets('tcp'), udp: await boundSockets('udp') } : null;
     const addresses = hostNetworks().filter(({ address }) => routes.floating?.includes(address) !== true);
     return planForwards(routes, router.published, { addresses, sockets });
   }
+}
+
+function keyOf({ to, toPort, isOpen }: Shortcut): string {
+  return `${to}:${toPort} ${isOpen}`;
 }
 
 function problemOf(error: unknown): ForwardProblem {

@@ -14,6 +14,7 @@ export const SLOW: readonly string[] = [
   'mesh/{channels,gossip}',
   'mirror-engine/{mirror-engine,verification}',
   'mirrors/{feeds,lineage}',
+  'network-helper/shortcuts',
   'router/{load-spread,peer-to-peer,port-faults,workers}',
   'runtimes/{keeper,process-runtime}',
   'services/{postgresql-damage,postgresql-replica,postgresql-upgrade,redis-replica}',

@@ -2,6 +2,7 @@ import type { NetworkInterfaceInfo } from 'node:os';
 import { pino } from 'pino';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { HelperHolder } from '../../agent/address-holder/helper-holder.ts';
+import { HelperError } from '../../agent/lib/network-helper/client.ts';
 import { ForwardKeeper } from '../../agent/published-ports/forward-keeper.ts';
 import type { RouteTable } from '../../src/routing/table.ts';
 
@@ -9,7 +10,13 @@ const ADDRESS = '10.0.9.50';
 
 /** A helper that answers each request with the same result. */
 function helperWith(result: Promise<unknown>) {
-  return { ask: () => result as Promise<never>, isListening: async () => true, onDropped() {}, onLost() {} };
+  return {
+    ask: () => result as Promise<never>,
+    isListening: async () => true,
+    mayHaveRules: async () => true,
+    onDropped() {},
+    onLost() {},
+  };
 }
 
 test('an address that expires under a silent helper counts as dropped, but one that is restored does not', async () => {
@@ -33,7 +40,8 @@ test('a stopping dyno waits for the helper to change the forwards, but not forev
   const answer = Promise.withResolvers<null>();
   using keeper = new ForwardKeeper({
     helper: helperWith(answer.promise),
-    router: { published: { ranges: {} }, onPublished() {} },
+    router: { published: { ranges: {} }, onPublished() {}, onPorts() {} },
+    wantsShortcuts: true,
     sharesNetwork: false,
     log: pino({ level: 'silent' }),
   });
@@ -45,4 +53,52 @@ test('a stopping dyno waits for the helper to change the forwards, but not forev
   answer.resolve(null);
   await patient;
   expect(order).toEqual(['gave up', 'applied']);
+});
+
+const SHORTCUT = { address: '127.9.9.9', port: 62_000, to: '127.0.0.1', toPort: 5432, isOpen: true };
+
+/** A keeper that has asked for one shortcut, and its requests so far. */
+async function keeperWith(answer: (body: object) => Promise<null>, listening = [SHORTCUT.port]) {
+  const asked: object[] = [];
+  const ask = (_name: string, body: object) => (asked.push(body), answer(body) as Promise<never>);
+  const keeper = new ForwardKeeper({
+    helper: { ...helperWith(Promise.resolve(null)), ask },
+    router: { published: null, onPublished() {}, onPorts: (tell) => tell({ listening, failed: [] }) },
+    sharesNetwork: true,
+    wantsShortcuts: true,
+    log: pino({ level: 'silent' }),
+  });
+  onTestFinished(() => keeper[Symbol.dispose]());
+  keeper.follow({} as RouteTable, [SHORTCUT]);
+  await keeper.settled;
+  return { keeper, asked };
+}
+
+test('a new dyno waits until the helper has ended the shortcut to a former one', async () => {
+  const ending = Promise.withResolvers<null>();
+  const { keeper } = await keeperWith(async (body) => ('shortcuts' in body ? null : ending.promise));
+  keeper.follow({} as RouteTable, []);
+  const order: string[] = [];
+  const patient = keeper.withdrawn(new AbortController().signal).then(() => order.push('withdrawn'));
+  await keeper.withdrawn(AbortSignal.timeout(100));
+  order.push('gave up');
+  ending.resolve(null);
+  await patient;
+  expect(order).toEqual(['gave up', 'withdrawn']);
+});
+
+test('an older helper gets the request again without shortcuts, and holds up no dyno', async () => {
+  const { keeper, asked } = await keeperWith(async (body) => {
+    if ('shortcuts' in body) throw new HelperError('old-helper', 'Unrecognized key');
+    return null;
+  });
+  expect(asked.map((body) => 'shortcuts' in body)).toEqual([true, false]);
+  keeper.follow({} as RouteTable, []);
+  await keeper.withdrawn(new AbortController().signal);
+  expect(keeper.problem).toBeNull();
+});
+
+test('a port that another program has taken gets no shortcut', async () => {
+  const { asked } = await keeperWith(async () => null, []);
+  expect(asked).toEqual([{ forwards: [], openings: [] }]);
 });

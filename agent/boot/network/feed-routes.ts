@@ -1,5 +1,6 @@
 import type { RouterHandle } from '../../../src/interfaces/router.ts';
 import { nextRoutes, type BuiltRoutes } from '../../../src/peer/routes/route-table.ts';
+import { planShortcuts } from '../../../src/routing/ports/shortcuts.ts';
 import { deltaBetween } from '../../../src/routing/table-delta.ts';
 import type { RouteTable, SiteRoutes } from '../../../src/routing/table.ts';
 import type { Runtime } from '../../../src/interfaces/runtime.ts';
@@ -60,7 +61,7 @@ export function feedRoutes(
     if (!hasSameNames && address !== null)
       tasks.run('name apps in dynos', async () => await runtime.nameApps?.(namesWithoutDns(table), address));
     last = table;
-    forwards.follow(table);
+    forwards.follow(table, planShortcuts(table, loop.state.fold.view, loop.state.dynos));
     try {
       if (!isSame) served = router.setTable({ ...table, version: ++version });
       await served;

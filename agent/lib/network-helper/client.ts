@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { extname, join } from 'node:path';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
@@ -83,6 +83,11 @@ export class NetworkHelper implements Disposable {
   /** Whether a helper listens. Unlike a request, this never starts a root agent's helper. */
   async isListening(): Promise<boolean> {
     return accepts({ path: this.#path });
+  }
+
+  /** Whether a helper may have left rules. One that was killed has also left its socket. */
+  async mayHaveRules(): Promise<boolean> {
+    return (this.#ownDir !== null && existsSync(this.#path)) || this.isListening();
   }
 
   onDropped(handler: (held: readonly string[]) => void): void {

@@ -6,6 +6,8 @@
  * `kith upgrade` does not replace the helper, so only add optional fields. The helper rejects fields that it does not know.
  */
 import { z } from 'zod';
+import { PORT_NUMBER_MAX, PORT_NUMBER_MIN } from '../../../src/ledger/internal-ports/port-types.ts';
+import { SHORTCUTS_MAX } from '../../../src/routing/ports/shortcuts.ts';
 import { FORWARDS_MAX } from '../../../src/routing/published/forwards.ts';
 
 /** Without a zone, so it is safe as a word of a command. */
@@ -13,6 +15,8 @@ export const IP_ADDRESS = z.union([z.ipv4(), z.ipv6().regex(/^[\da-f:]+$/)]);
 export const PORT = z.int().min(1).max(65_535);
 const ADDRESSES_MAX = 256;
 export const STANDBYS_MAX = 8;
+/** How long the kernel follows a `forward` request that is not repeated. */
+export const LEASE_SECONDS = 30;
 
 const RANGE = { protocol: z.enum(['tcp', 'udp']), first: PORT, count: PORT };
 const FORWARD = z
@@ -25,6 +29,13 @@ const FORWARD = z
 const OPENING = z
   .strictObject({ ...RANGE, address: IP_ADDRESS.nullable() })
   .refine(({ first, count }) => first + count <= 65_536, 'must end at 65535 or below');
+const SHORTCUT = z.strictObject({
+  address: z.ipv4(),
+  port: z.int().min(PORT_NUMBER_MIN).max(PORT_NUMBER_MAX),
+  to: z.ipv4(),
+  toPort: PORT,
+  isOpen: z.boolean(),
+});
 
 export const REQUESTS = {
   /** Whether the network that contains the address answers this host. */
@@ -44,10 +55,12 @@ export const REQUESTS = {
     address: IP_ADDRESS,
     standbys: z.array(z.strictObject({ host: IP_ADDRESS, port: PORT })).max(STANDBYS_MAX),
   }),
-  /** Replaces the rules for published ports. They lapse unless the request is repeated. */
+  /** Replaces the rules for published ports and databases. They lapse unless the request is repeated. */
   forward: z.strictObject({
     forwards: z.array(FORWARD).max(FORWARDS_MAX),
     openings: z.array(OPENING).max(FORWARDS_MAX),
+    /** Absent means none, so an older agent ends those of a newer one. */
+    shortcuts: z.array(SHORTCUT).max(SHORTCUTS_MAX).optional(),
   }),
   /** Lets a root agent replace an older helper that it started. */
   exit: z.strictObject({}),

@@ -1,11 +1,14 @@
 /*
- * Lets published ports through ufw's and Docker's rules. A packet that one table drops cannot be accepted by another, so
+ * Lets published ports and shortcuts through ufw's and Docker's rules. A packet that one table drops cannot be accepted by another, so
  * these rules must be in iptables too, ahead of the others. Docker keeps DOCKER-USER first in FORWARD.
  */
 import { isIPv6 } from 'node:net';
 import type { PortRange } from '../../../src/ledger/published-ports/published-types.ts';
 import type { ForwardWish } from '../../../src/routing/published/forwards.ts';
 import { run } from '../run.ts';
+
+/** A renewal notices `nft flush ruleset`, but not the loss of the iptables rules alone. */
+export const REWRITE_MS = 55_000;
 
 export type Iptables = 'iptables' | 'ip6tables';
 

@@ -3,27 +3,21 @@
  * the port's traffic. So the rules have a lease in the kernel, which only the agent's repeated wish renews. It is long
  * enough for a restart of the agent, and needs neither agent nor helper to end.
  */
-import { hash } from 'node:crypto';
-import { join } from 'node:path';
-import { messageOf } from '../../../src/errors.ts';
 import { overlaps } from '../../../src/ledger/published-ports/port-range.ts';
 import type { Forward, ForwardWish, HostNetwork } from '../../../src/routing/published/forwards.ts';
 import { hostNetworks } from '../../lib/network-helper/host-networks.ts';
-import { DOCKER_DROPS_FORWARDS } from '../../lib/network-helper/requests.ts';
+import { DOCKER_DROPS_FORWARDS, LEASE_SECONDS } from '../../lib/network-helper/requests.ts';
 import { boundSockets } from '../../lib/processes/bound-sockets.ts';
 import { oneAtATime } from '../../lib/waiting/one-at-a-time.ts';
-import { ipList, run } from '../run.ts';
-import { setFilter } from './filter-rules.ts';
+import { failureOf, nft, run } from '../run.ts';
+import { REWRITE_MS, setFilter } from './filter-rules.ts';
+import { innerBridges, isDockerInNft } from './inner-bridges.ts';
 import { leaseEnd, leaseRenewal, natRemoval, natRules, type PlacedForward } from './nat-rules.ts';
 import { forgetStaleFlows } from './stale-flows.ts';
 
-const LEASE_SECONDS = 30;
-/** A renewal notices `nft flush ruleset`, but not the loss of the iptables rules alone. */
-const REWRITE_MS = 55_000;
 const NOTHING: ForwardWish = { forwards: [], openings: [] };
 
 export class Forwards {
-  /** Several agents on one host each have a helper. */
   readonly #table: string;
   readonly #chain: string;
   #wish = NOTHING;
@@ -35,12 +29,9 @@ export class Forwards {
   #lapse: NodeJS.Timeout | undefined;
   readonly #inTurn = oneAtATime();
 
-  constructor(dir: string) {
-    const id = hash('sha256', dir).slice(0, 8);
+  constructor(id: string) {
     this.#table = `kith_ports_${id}`;
     this.#chain = `KITH-PUB-${id}`;
-    // Legacy iptables needs a lock file, and only root can create the usual one.
-    if (process.getuid?.() !== 0) process.env['XTABLES_LOCKFILE'] = join(dir, 'xtables.lock');
   }
 
   get isIdle(): boolean {
@@ -128,22 +119,6 @@ export class Forwards {
 
 type Networks = HostNetwork['addresses'];
 
-/** The networks that containers can be in. No forward may lead to another device of the home. */
-async function innerBridges(): Promise<Networks> {
-  const [bridges, routes] = await Promise.all([
-    ipList<{ readonly ifname?: string }>('link', 'show', 'type', 'bridge'),
-    ipList<{ readonly dev?: string }>('route', 'show', 'default'),
-  ]).catch(() => [[], []] as const);
-  return hostNetworks(
-    (link) => bridges.some(({ ifname }) => ifname === link) && routes.every(({ dev }) => dev !== link),
-  );
-}
-
-/** Docker's own table drops new connections to ports that Docker has not published. No other table can overrule it. */
-async function isDockerInNft(): Promise<boolean> {
-  return /^table ip docker-bridges$/m.test(await run('nft', ['list', 'tables']).catch(() => ''));
-}
-
 /** Drops a forward that leads neither to this host nor into one of its bridges, as when a bridge has just gone. */
 function place(forward: Forward, networks: Networks, bridges: Networks): readonly PlacedForward[] {
   if (forward.to === forward.address || networks.some(({ address }) => address === forward.to))
@@ -165,15 +140,4 @@ function unique(forwards: readonly Forward[]): readonly Forward[] {
 
 function isEmpty({ forwards, openings }: ForwardWish): boolean {
   return forwards.length + openings.length === 0;
-}
-
-function nft(commands: string): Promise<string> {
-  return run('nft', ['-f', '-'], commands);
-}
-
-function failureOf(work: Promise<unknown>): Promise<string | null> {
-  return work.then(
-    () => null,
-    (error: unknown) => messageOf(error).slice(0, 300),
-  );
 }

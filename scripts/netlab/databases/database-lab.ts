@@ -51,6 +51,14 @@ export class DatabaseLab extends FaultLab {
     return { network: host.network, url: this.#urls.get(host) ?? '' };
   }
 
+  /** Waits until the kernel takes this host's new connections straight to the server. */
+  async shortcutAt({ name, network }: LabHost): Promise<void> {
+    await until(`a shortcut to the server on ${name}`, async () => {
+      const { stdout } = must(await run('ip', ['netns', 'exec', network, 'nft', 'list', 'ruleset']));
+      return /set open \{[^}]*elements/.test(stdout) && stdout.includes('dnat to 127.');
+    });
+  }
+
   /** Waits for a new write by each writer on these hosts. */
   async written(hosts: readonly LabHost[] = this.running): Promise<void> {
     const since = monotonicMs();

@@ -55,6 +55,8 @@ async function playRound(
 ): Promise<boolean> {
   if (isNewLab) {
     await db.createAddon();
+    // Writers keep their connections, so they would otherwise stay with the router.
+    if (engine === 'postgresql') await db.shortcutAt((await db.server.ready()).primary);
     db.startWriters();
   }
   await db.written();
