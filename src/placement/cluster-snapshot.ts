@@ -39,6 +39,8 @@ export type ClusterSnapshot = {
    * two peers that count them may both rank themselves first.
    */
   readonly hasSteadyRanks: boolean;
+  /** See `near-database.ts`. Empty until all agents know that rule. */
+  readonly databaseHosts: (slot: WantedSlot) => readonly PeerId[];
 };
 
 /** A draining or stopping dyno no longer claims its slot. */

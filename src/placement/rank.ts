@@ -1,8 +1,9 @@
 /*
  * Peers rank for a slot in this order: peers that do not avoid it, then those that need no variant of its slug,
  * then those that are not tight (`src/placement/room.ts`),
- * then its standbys (`src/placement/standbys.ts`), then the fewest dynos of the same app and type, then the most free
- * memory. Weighted rendezvous hashing breaks ties the same way on every peer. Free memory is the host's total minus what
+ * then its standbys (`src/placement/standbys.ts`), then the fewest dynos of the same app and type, then the host of
+ * the app's database (`src/placement/near-database.ts`), then the most free memory.
+ * Weighted rendezvous hashing breaks ties the same way on every peer. Free memory is the host's total minus what
  * its dynos reserve, and what unsized ones use beyond that.
  */
 
@@ -10,6 +11,7 @@ import type { PeerId } from '../ids.ts';
 import { isTight } from './room.ts';
 import { nextRandom, seedOf } from '../prng.ts';
 import { kindOf, loadAt } from './cluster-snapshot.ts';
+import { hostNearDatabase } from './near-database.ts';
 import { avoidsSlot, type Context } from './plan-context.ts';
 import { readyStandbys } from './standbys.ts';
 import type { PlacementPeer, WantedSlot } from './types.ts';
@@ -21,6 +23,7 @@ export type Merit = {
   readonly variant: number;
   readonly tight: number;
   readonly alike: number;
+  readonly far: number;
   readonly spareMiB: number;
   readonly weight: number;
   readonly slotSeed: number;
@@ -70,6 +73,7 @@ export function meritsFor(context: Context, slot: WantedSlot): (peer: PlacementP
   const { snapshot } = context;
   const kind = kindOf(slot);
   const slotSeed = seedOf(`${slot.slot} `);
+  const near = hostNearDatabase(snapshot, slot);
   return (peer) => {
     const load = loadAt(snapshot, peer.facts.peer);
     const weight = peer.facts.capacity.memoryMiB;
@@ -79,6 +83,7 @@ export function meritsFor(context: Context, slot: WantedSlot): (peer: PlacementP
       variant: needsVariant(peer, slot) ? 1 : 0,
       tight: isTight(snapshot, peer, slot) ? 1 : 0,
       alike: load.byKind.get(kind) ?? 0,
+      far: peer.facts.peer === near ? 0 : 1,
       spareMiB:
         weight - load.reservedMiB - load.unreservedMiB + (snapshot.hasSteadyRanks ? load.exitingMiB : 0),
       weight,
@@ -94,6 +99,7 @@ export function outranks(a: Merit, b: Merit): boolean {
     a.variant - b.variant ||
     a.tight - b.tight ||
     a.alike - b.alike ||
+    a.far - b.far ||
     b.spareMiB - a.spareMiB ||
     scoreOf(b) - scoreOf(a);
   return order === 0 ? a.peer < b.peer : order < 0;

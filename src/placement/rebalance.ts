@@ -3,6 +3,7 @@ import { isTight } from './room.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { isLeaving, isWilling, kindOf, loadAt, runsAsWanted } from './cluster-snapshot.ts';
 import { obstacleOf } from './eligible.ts';
+import { staysNearDatabase } from './near-database.ts';
 import type { PlacementPeer, WantedSlot } from './types.ts';
 import { MOVE_DIFFERENCE } from './vacancy.ts';
 import { compareSlots } from './wanted.ts';
@@ -87,6 +88,7 @@ function slotToOffer(snapshot: ClusterSnapshot): WantedSlot | undefined {
       return peer === snapshot.me && fact.phase === 'up' && runsAsWanted(fact, slot);
     });
     if (claims.length === 0 || !runsHere || slot.singleton === true || slot.network !== undefined) continue;
+    if (staysNearDatabase(snapshot, slot)) continue;
     const gains = takersOf(snapshot, slot).map(
       (peer) => alike(snapshot, snapshot.me, slot) - alike(snapshot, peer.facts.peer, slot),
     );

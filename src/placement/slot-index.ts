@@ -2,7 +2,7 @@ import { sizeOf } from '../dyno-sizes.ts';
 import { reservedBy, unreservedBy } from '../limits/memory-use.ts';
 import type { DynoFact, PeerFacts } from '../facts.ts';
 import type { PeerId, SlotKey } from '../ids.ts';
-import { FORMAT_WITH_STEADY_RANKS } from '../ledger/format.ts';
+import { FORMAT_WITH_NEAR_DATABASES, FORMAT_WITH_STEADY_RANKS } from '../ledger/format.ts';
 import { isLost } from '../reports/reported-sleep.ts';
 import { haveUpgraded } from '../upgraded.ts';
 import type { ClusterSnapshot, Load } from './cluster-snapshot.ts';
@@ -14,6 +14,7 @@ import { compareText, stopsFirst } from './wanted.ts';
 
 /** Facts that change often. A change in any other fact has all of the peer's slots checked again. */
 const ROUTINE_FACTS = new Set(['counter', 'dynos', 'oneOffs', 'blobs', 'load', 'sleep', 'memoryUsedMiB']);
+const NO_HOSTS = (): readonly PeerId[] => [];
 
 /**
  * Indexes all dynos by slot, and tracks the slots that need planning. It is only a cache: a snapshot depends on the
@@ -33,7 +34,7 @@ export class SlotIndex {
   #positions: ReadonlyMap<PeerId, number> = new Map();
 
   /** The snapshot is valid until the next call. */
-  snapshot({ me, members, wanted, peers }: PlacementInput): ClusterSnapshot {
+  snapshot({ me, members, wanted, peers, databaseHosts = NO_HOSTS }: PlacementInput): ClusterSnapshot {
     this.#want(wanted);
     for (const peer of peers) this.#put(peer);
     if (this.#byId.size > peers.length) this.#keepOnly(new Set(peers.map(({ facts }) => facts.peer)));
@@ -56,6 +57,7 @@ export class SlotIndex {
       loads: this.#loads,
       predicted: new Map(),
       hasSteadyRanks: haveUpgraded(peers, FORMAT_WITH_STEADY_RANKS),
+      databaseHosts: haveUpgraded(peers, FORMAT_WITH_NEAR_DATABASES) ? databaseHosts : NO_HOSTS,
     };
   }
 

@@ -101,6 +101,8 @@ export type PlacementInput = {
   readonly members: number;
   /** Whether a new local dyno would have to wait for the lease of a volume. */
   readonly lacksLease?: (slot: WantedSlot) => boolean;
+  /** See `near-database.ts`. */
+  readonly databaseHosts?: (slot: WantedSlot) => readonly PeerId[];
 };
 
 /** What this peer should do now. */

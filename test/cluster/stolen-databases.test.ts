@@ -140,6 +140,8 @@ test("a host's disk has working passwords for all database servers", async () =>
   execFileSync('cp', ['--archive', cedar.dir, copy]);
   disk = await readDisk(copy);
   await until(`${POSTGRESQL}/status`, { accepts_writes: true, cause: 'failover' });
+  // The app's dyno ran beside the primary.
+  await eventually(() => visits(ash, APP), PATIENTLY);
   expect(stolenUrls()).toHaveLength(8);
   for (const url of stolenUrls()) await eventually(() => openSession(url).then(() => true), PATIENTLY);
 });

@@ -1,8 +1,9 @@
 import * as fc from 'fast-check';
-import { expect, test } from 'vitest';
-import type { DynoFact } from '../../src/facts.ts';
-import type { BlobId } from '../../src/ids.ts';
-import { createPlacement, handovers, nextPlacementWake } from '../../src/placement/plan.ts';
+import { describe, expect, test } from 'vitest';
+import type { DynoFact, PeerFacts } from '../../src/facts.ts';
+import type { BlobId, PeerId } from '../../src/ids.ts';
+import { FORMAT, FORMAT_WITH_NEAR_DATABASES } from '../../src/ledger/format.ts';
+import { createPlacement, handovers, nextPlacementWake, planPlacement } from '../../src/placement/plan.ts';
 import type { PlacementPeer } from '../../src/placement/types.ts';
 import { dynoFact, peerAt, planFor, short, summary, wantedSlot, wantedSlots } from './builders.ts';
 
@@ -482,4 +483,34 @@ test('a dyno that gains a need which no host meets keeps running, and the plan s
   const plan = planFor('a', [slot], [peerAt('a', { runtime: 'docker', format: 10, dynos })]);
   expect(summary(plan)).toEqual([]);
   expect(plan.unplaced[0]?.reason).toMatch(/^The old dyno keeps running.*no NVIDIA GPU/);
+});
+
+describe("the host of an app's database", () => {
+  const slot = wantedSlot('blog/web.1');
+  const capacity = (memoryMiB: number) => ({ memoryMiB, cpus: 4 });
+  const winner = (database: Partial<PeerFacts>, other: Partial<PeerFacts> = {}, wanted = slot) => {
+    const peers = [
+      peerAt('database', { format: FORMAT, capacity: capacity(4_096), ...database }),
+      peerAt('roomy', { format: FORMAT, ...other }),
+    ];
+    const databaseHosts = () => ['database' as PeerId];
+    return peers.flatMap(({ facts: { peer: me } }) => {
+      const input = { me, wanted: [wanted], peers, members: 2, databaseHosts };
+      const plan = planPlacement(createPlacement(), input, { mono: 0, wall: 0 });
+      return summary(plan).includes('start web.1') ? me : [];
+    });
+  };
+
+  test('ranks before a roomier one, once all agents know that rule', () => {
+    expect(winner({})).toEqual(['database']);
+    expect(winner({}, { format: FORMAT_WITH_NEAR_DATABASES - 1 })).toEqual(['roomy']);
+  });
+
+  test('yields to a pin, a failed start, a drain and the memory that the server needs', () => {
+    const pin = { peer: 'roomy' as PeerId, devices: [], name: 'roomy', isRemoved: false };
+    expect(winner({}, {}, { ...slot, pin })).toEqual(['roomy']);
+    expect(winner({ shy: [slot.slot] })).toEqual(['roomy']);
+    expect(winner({ draining: true })).toEqual(['roomy']);
+    expect(winner({ capacity: capacity(600) })).toEqual(['roomy']);
+  });
 });

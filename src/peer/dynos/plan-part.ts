@@ -1,4 +1,5 @@
 import { travelMs } from '../../membership/timing.ts';
+import { databaseHosts } from '../../placement/near-database.ts';
 import { nextPlacementWake, planPlacement } from '../../placement/plan.ts';
 import type { PlacementPeer, WantedSlot } from '../../placement/types.ts';
 import { wantedSlots } from '../../placement/wanted.ts';
@@ -73,7 +74,15 @@ function place(work: Work): void {
   const lacksLease = ({ volumes }: WantedSlot): boolean => volumes.some((mount) => awaitsLease(state, mount));
   const plan = planPlacement(
     state.placement,
-    { me: state.self, wanted, asleep, peers, members, lacksLease },
+    {
+      me: state.self,
+      wanted,
+      asleep,
+      peers,
+      members,
+      lacksLease,
+      databaseHosts: (slot) => databaseHosts(state.fold.view, slot),
+    },
     now,
   );
   state.placement = plan.state;
