@@ -28,6 +28,9 @@ type Parts = {
   readonly log: Logger;
 };
 
+/** `until` is the end of the lease, in mono ms. */
+type Grant = { readonly shortcut: Shortcut; readonly until: number };
+
 /** Why the router relays to local dynos too. */
 export type ForwardProblem = { readonly reason: string; readonly hint: string };
 
@@ -42,8 +45,8 @@ export class ForwardKeeper implements Disposable {
   #shortcuts: readonly Shortcut[] = [];
   /** The internal ports that are the router's, and not another program's. Null until it reports. */
   #listening: readonly number[] | null = null;
-  /** The shortcuts that the kernel may have, by `keyOf`, with the end of its lease in mono ms. */
-  #granted: ReadonlyMap<string, number> = new Map();
+  /** The shortcuts that the kernel may have, by `keyOf`. */
+  #granted: ReadonlyMap<string, Grant> = new Map();
   #isHelperOld = false;
   #isHelperWell = false;
   /** Null until the first wish: the previous agent may have left rules. */
@@ -81,8 +84,7 @@ export class ForwardKeeper implements Disposable {
 
   /** Waits until no shortcut leads to a dyno that has gone. The next dyno may get its address. Takes a lease at most. */
   async withdrawn(signal: AbortSignal): Promise<void> {
-    const isStale = (key: string): boolean => !this.#shortcuts.map(keyOf).includes(key);
-    while (this.#leasedKeys().some(isStale) && !signal.aborted) await pause(POLL_MS, signal);
+    while (this.#stale().some(({ isOpen }) => isOpen) && !signal.aborted) await pause(POLL_MS, signal);
   }
 
   follow(
@@ -103,8 +105,12 @@ export class ForwardKeeper implements Disposable {
     clearTimeout(this.#timer);
   }
 
-  #leasedKeys(): readonly string[] {
-    return [...this.#granted].flatMap(([key, until]) => (performance.now() < until ? [key] : []));
+  /** The shortcuts that the kernel may still have, although they are no longer wanted. */
+  #stale(): readonly Shortcut[] {
+    const wanted = new Set(this.#shortcuts.map(keyOf));
+    return [...this.#granted].flatMap(([key, { shortcut, until }]) =>
+      performance.now() < until && !wanted.has(key) ? [shortcut] : [],
+    );
   }
 
   #soon(nextMs: number): void {
@@ -126,7 +132,7 @@ export class ForwardKeeper implements Disposable {
         );
       this.problem = problem;
     }
-    const isUrgent = !this.#isHelperWell && this.#leasedKeys().length > 0;
+    const isUrgent = this.#stale().length > 0;
     if (this.#isDisposed || (this.#hasRules !== true && !this.#hasPublished() && !isUrgent)) return;
     this.#timer = setTimeout(() => this.#soon(RENEW_MS), isUrgent ? RECHECK_MS : nextMs).unref();
   }
@@ -161,8 +167,11 @@ export class ForwardKeeper implements Disposable {
   async #ask(wish: ForwardWish, shortcuts: readonly Shortcut[]): Promise<string | null> {
     const body = { forwards: [...wish.forwards], openings: [...wish.openings] };
     const before = this.#granted;
-    const leases = (): (readonly [string, number])[] =>
-      shortcuts.map((each) => [keyOf(each), performance.now() + LEASE_SECONDS * 1_000]);
+    const leases = (): (readonly [string, Grant])[] =>
+      shortcuts.map((shortcut) => [
+        keyOf(shortcut),
+        { shortcut, until: performance.now() + LEASE_SECONDS * 1_000 },
+      ]);
     // A request without an answer may still take effect.
     this.#granted = new Map([...before, ...leases()]);
     this.#isHelperWell = false;
