@@ -8,13 +8,6 @@ import { spread, summarize } from './stats.ts';
 const ROUNDS = { whole: 7, quick: 1 };
 const SECONDS = 2;
 const AIM = 0.9;
-/** The server listens on all addresses. The kernel does not track connections to this one, as on a host without Kith. */
-const DIRECT_HOST = '127.0.0.2';
-const UNTRACKED = `
-  add table ip bench
-  add chain ip bench direct { type filter hook output priority -300; }
-  add rule ip bench direct ip daddr ${DIRECT_HOST} notrack
-  add rule ip bench direct ip saddr ${DIRECT_HOST} notrack`;
 
 type Way = { readonly name: string; readonly access: Access; readonly isRelayed?: true };
 
@@ -25,10 +18,10 @@ export async function benchPorts({ quick }: { readonly quick: boolean }): Promis
   const { primary, follower } = await db.server.ready();
   await db.shortcutAt(primary);
   const near = db.access(primary);
-  await call(near, 'nft', UNTRACKED);
+  await call(near, 'nft', 'add table ip bench');
   await call(near, 'pgbench', '--initialize', '--quiet', near.url);
   const port = (await call(near, 'psql', '-XAtc', 'SELECT inet_server_port()', near.url)).trim();
-  const direct = Object.assign(new URL(near.url), { hostname: DIRECT_HOST, port }).href;
+  const direct = Object.assign(new URL(near.url), { hostname: '127.0.0.1', port }).href;
   const ways: readonly Way[] = [
     { name: 'Direct', access: { ...near, url: direct } },
     { name: 'Same host', access: near },

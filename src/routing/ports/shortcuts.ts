@@ -3,7 +3,7 @@
  * connection straight to it (agent/network-helper/forwards/shortcuts.ts). The router keeps listening, and gets every
  * connection that has no open shortcut.
  *
- * Only Kith's own servers get one, because they listen on all addresses and do not judge a client by its address.
+ * Only Kith's own servers get one, because they do not judge a client by its address.
  */
 import { isKithServer, SERVER_TYPE } from '../../databases/servers.ts';
 import type { DynoLife } from '../../dynos/types.ts';
