@@ -43,7 +43,7 @@ test('docs/deletions.md lists each file that deletes data', () => {
       'agent/backups/{copies/{read,unpack}-copy,restic/{restore-snapshot,workspace},temporary-blob}.ts',
       'agent/{git/{commit-reader,remote-repositories},volumes/{swap-record,volume-copying}}.ts',
       'agent/databases/{server-dyno.sh,postgres/foreign/*}',
-      'agent/mirror-engine/{batches,mirror,mirror-engine,files/{index-database,source-files,spool}}.ts',
+      'agent/mirror-engine/{mirror-engine,files/{index-database,source-files,spool}}.ts',
       'agent/mirror-engine/verification/{former-index,keep-unclear}.ts',
       'services/catalogue/qbittorrent.yaml',
       'services/{backups/{postgresql,redis,rollback},export/postgresql}',
@@ -71,9 +71,7 @@ const RAW_RENAMES = {
     'agent/mirror-engine/{files/apply-batch,verification/keep-unclear}.ts',
     'agent/{runtimes/docker/images/image-volumes,volumes/swap-entries}.ts',
   ],
-  'must note the move even if the sync after it fails': [
-    'agent/{lib/volume-files/disk,mirror-engine/batches}.ts',
-  ],
+  'must note the move even if the sync after it fails': ['agent/lib/volume-files/disk.ts'],
   'must rename in the same turn as its checks, and syncs afterwards': [
     'agent/backups/browsing/write-file.ts',
   ],

@@ -51,7 +51,7 @@ export class FeedLink {
       parts.push({ ...part, token: await this.inTurn(() => files.call('token')) });
     await this.wire.send({ tag: 'hello', parts });
     for (;;) {
-      const { message, data } = await this.wire.receive();
+      const { message, pieces } = await this.wire.receive();
       if (message.tag === 'ok') {
         this.canVerify = message.canVerify === true;
         this.name = message.feed ?? null;
@@ -62,7 +62,7 @@ export class FeedLink {
       const files = 'part' in message ? this.#lanes[message.part]?.files : undefined;
       await this.inTurn(() => {
         if (files && message.tag === 'reset') return files.call('reset', message.key);
-        if (files && message.tag === 'index') return files.call('learn', data);
+        if (files && message.tag === 'index') return files.call('learn', Buffer.concat(pieces));
         if (files && message.tag === 'indexed') return files.call('learned', message.token);
         throw new Error(`Unexpected message "${message.tag}"`);
       });

@@ -11,6 +11,11 @@ export interface Remote<T> {
     method: K,
     ...values: Parameters<Method<T, K>>
   ): Promise<ReturnType<Method<T, K>>>;
+  /** Like `call`, but moves the memory of the first argument to the thread. */
+  hand<K extends keyof T & string>(
+    method: K,
+    ...values: Parameters<Method<T, K>>
+  ): Promise<ReturnType<Method<T, K>>>;
   close(): Promise<void>;
 }
 
@@ -31,9 +36,9 @@ export class FileThread {
     let create: Request['create'] = { kind, argument };
     let closed: Promise<void> | null = null;
     const close = (): Promise<void> => (closed ??= this.#close(object));
-    const call = async (method: string, ...values: unknown[]): Promise<never> => {
+    const send = async (method: string, values: unknown[], moved: ArrayBuffer[]): Promise<never> => {
       if (closed !== null) throw new Error('The files are closed');
-      const response = this.#ask({ object, create, method, values });
+      const response = this.#ask({ object, create, method, values }, moved);
       create = null;
       try {
         return (await response) as never;
@@ -42,7 +47,12 @@ export class FileThread {
         throw error;
       }
     };
-    return { call, close, isClosed: () => closed !== null };
+    return {
+      call: (method, ...values) => send(method, values, []),
+      hand: (method, ...values) => send(method, values, [(values[0] as Uint8Array<ArrayBuffer>).buffer]),
+      close,
+      isClosed: () => closed !== null,
+    };
   }
 
   async #close(object: number): Promise<void> {
@@ -56,11 +66,11 @@ export class FileThread {
     await running?.worker.terminate();
   }
 
-  #ask(request: Request): Promise<unknown> {
+  #ask(request: Request, moved: ArrayBuffer[] = []): Promise<unknown> {
     const { worker, waiting } = (this.#running ??= this.#start());
     const response = Promise.withResolvers<unknown>();
     waiting.push(response);
-    worker.postMessage(request, []);
+    worker.postMessage(request, moved);
     return response.promise;
   }
 

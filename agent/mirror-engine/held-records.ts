@@ -5,6 +5,15 @@ import type { VolumeId } from '../../src/ids.ts';
 import { unlessMissing } from '../lib/volume-files/disk.ts';
 import { oneAtATime } from '../lib/waiting/one-at-a-time.ts';
 
+export type JournalPlace = {
+  /** Entries with another id are left over from before. */
+  readonly id: string;
+  /** The offset of the first entry that counts, and the number of the last batch before it. */
+  readonly start: number;
+  readonly applied: number;
+  /** The instant may need batches in the journal, so older agents must not see it. */
+  readonly isOpen: boolean;
+};
 export type HeldRecord = {
   readonly copy: string;
   /** The batches up to this number must be applied. Later ones can be discarded. */
@@ -13,13 +22,18 @@ export type HeldRecord = {
   readonly instant: null | { readonly source: string; readonly at: number };
   /** The index lists damage. */
   readonly isDamaged?: boolean;
+  readonly journal?: JournalPlace | undefined;
+};
+type StoredRecord = Omit<HeldRecord, 'journal'> & {
+  readonly journal?: (Omit<JournalPlace, 'isOpen'> & Partial<Pick<HeldRecord, 'instant'>>) | undefined;
 };
 type Records = Map<VolumeId, HeldRecord>;
 
-/** One file for all mirrors, so that one rename commits a round for all its volumes. */
+/** One file for all mirrors, so that one rename commits a round that has changed several volumes. */
 export class HeldRecords {
   readonly #path: string;
   #records: Records = new Map();
+  #hasNotes = false;
   readonly #inTurn = oneAtATime();
 
   constructor(path: string) {
@@ -32,7 +46,8 @@ export class HeldRecords {
     // The last agent may have died before it synced its rename. A broken disk must not keep this one from starting.
     if (text !== null) await syncFolder(dirname(this.#path)).catch(() => undefined);
     try {
-      this.#records = new Map(Object.entries(JSON.parse(text ?? '{}') as object) as [VolumeId, HeldRecord][]);
+      const stored = Object.entries(JSON.parse(text ?? '{}') as object) as [VolumeId, StoredRecord][];
+      this.#records = new Map(stored.map(([volume, record]) => [volume, fromStored(record)]));
     } catch {
       this.#records = new Map();
     }
@@ -50,10 +65,48 @@ export class HeldRecords {
         if (change === null) records.delete(volume);
         else records.set(volume, { copy: '', through: 0, instant: null, ...records.get(volume), ...change });
       }
-      const text = JSON.stringify(Object.fromEntries(records));
-      if (text === JSON.stringify(Object.fromEntries(this.#records))) return;
-      await replaceFile(this.#path, text);
-      this.#records = records;
+      if (textOf(records) !== textOf(this.#records)) await this.#write(records);
     });
   }
+
+  /** For a change that the next start can read from the journal. */
+  note(volume: VolumeId, change: Partial<HeldRecord>): Promise<void> {
+    return this.#inTurn(async () => {
+      const record = this.#records.get(volume);
+      if (record !== undefined) this.#records.set(volume, { ...record, ...change });
+      this.#hasNotes = true;
+    });
+  }
+
+  saveNotes(): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.#hasNotes) await this.#write(this.#records);
+    });
+  }
+
+  async #write(records: Records): Promise<void> {
+    await replaceFile(this.#path, textOf(records));
+    [this.#records, this.#hasNotes] = [records, false];
+  }
+}
+
+function textOf(records: Records): string {
+  return JSON.stringify(
+    Object.fromEntries(records.entries().map(([volume, each]) => [volume, toStored(each)])),
+  );
+}
+
+function toStored(record: HeldRecord): StoredRecord {
+  if (record.journal === undefined) return record;
+  const { isOpen, ...journal } = record.journal;
+  if (!isOpen) return { ...record, journal };
+  return { ...record, instant: null, journal: { ...journal, instant: record.instant } };
+}
+
+/** An older agent keeps the field `journal` when it stores an instant of its own. */
+function fromStored({ journal, ...record }: StoredRecord): HeldRecord {
+  if (journal === undefined) return record;
+  const { instant, ...place } = journal;
+  const isOpen = instant !== undefined && record.instant === null;
+  return { ...record, ...(isOpen && { instant }), journal: { ...place, isOpen } };
 }

@@ -24,7 +24,7 @@ export class Holder implements AsyncDisposable {
     for (const volume of (await namesOf(this.#dir)) as VolumeId[]) {
       const mirror = new Mirror(volume, join(this.#dir, volume), this.#parts);
       if (this.#parts.records.get(volume) !== undefined && existsSync(join(mirror.dir, 'files'))) {
-        await mirror.batches.load();
+        await mirror.load();
         this.#mirrors.set(volume, mirror);
       } else await this.#tidy(volume);
     }
@@ -57,8 +57,7 @@ export class Holder implements AsyncDisposable {
       const mirror = this.#must(volume);
       await mirror.endUse();
       mirror.mustHaveInstant();
-      await mirror.batches.abandon();
-      await mirror.batches.discardAfter(mirror.record.through);
+      await mirror.journal.discardAfter(mirror.record.through);
       await mirror.apply('use');
       await this.#listDamage(mirror);
       await mirror.closeFiles();
@@ -137,7 +136,7 @@ export class Holder implements AsyncDisposable {
       reader.signal.throwIfAborted();
       return result;
     } finally {
-      // The next round, reader or `take` applies what has arrived meanwhile.
+      // What has arrived meanwhile waits in the journal, like any round.
       reader.abort();
     }
   }
@@ -146,6 +145,8 @@ export class Holder implements AsyncDisposable {
     await Promise.all(this.#busy.values());
     for (const mirror of this.#mirrors.values()) {
       await mirror.endUse();
+      // After a failure, the journal keeps the rounds for the next start.
+      await mirror.stop().catch(() => undefined);
       await mirror.closeFiles();
       const { volume, measured, record } = mirror;
       if (measured === null || record.instant === null) continue;
@@ -170,7 +171,9 @@ export class Holder implements AsyncDisposable {
     await this.#parts.bin.add(dir);
     await makeFolder(join(dir, 'batches'));
     for (const above of [this.#dir, join(this.#dir, '../..')]) await syncFolder(above);
-    await this.#parts.records.update([[volume, { copy, through: 0, instant: null, isDamaged: false }]]);
+    await this.#parts.records.update([
+      [volume, { copy, through: 0, instant: null, isDamaged: false, journal: undefined }],
+    ]);
     return new Mirror(volume, dir, this.#parts);
   }
 

@@ -5,8 +5,11 @@
  * little is left. It then freezes the app for one last pass, whose changes wait in a spool until after the thaw.
  *
  * Changes travel in batches. The holder stores a batch, the writer commits its index under the batch's token, and then
- * confirms. So the holder can always continue from the writer's token; if it cannot, it sends its own index. It applies
- * batches only up to a confirmed instant, and can repeat that after a crash. docs/formats.md has the details.
+ * confirms. So the holder can nearly always continue from the writer's token; if it cannot, it sends its own index.
+ *
+ * The holder keeps batches in a journal. Every few minutes, and before any use of the files, it applies them up to a
+ * confirmed instant, and it can repeat that after a crash. A mirror without an instant has nothing to protect, so its
+ * batches go straight into the files. docs/formats.md has the details.
  */
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncFolder } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
@@ -5,11 +6,13 @@ import type { VolumeId } from '../../src/ids.ts';
 import type { BackupScope, HeldMirror } from '../../src/interfaces/mirrors.ts';
 import { hasCode } from '../lib/volume-files/system-calls.ts';
 import { pause } from '../lib/waiting/pause.ts';
-import { Batches } from './batches.ts';
-import { type Bin, makeFolder } from '../lib/volume-files/disk.ts';
+import { BatchMemory } from './batch-memory.ts';
+import { type Bin, makeFolder, namesOf } from '../lib/volume-files/disk.ts';
 import type { FileThread, Remote } from './file-thread.ts';
 import type { MirrorFiles } from './files/mirror-files.ts';
 import type { HeldRecord, HeldRecords } from './held-records.ts';
+import { Journal, JOURNAL_BYTES } from './journal.ts';
+import { needRoom } from './room.ts';
 import type { Wire } from './wire.ts';
 import type { Ask, Inspection } from './verification/requests.ts';
 import { LIST_START, type Spot, WALK_START } from './verification/spots.ts';
@@ -31,6 +34,12 @@ const DAMAGE = ['DAMAGED', 'ENOENT', 'ENOTDIR', 'EISDIR', 'ENOTEMPTY', 'ELOOP'];
 /** Nor can it if this file system has tighter limits than the writer's. The batch would block all later ones. */
 const MISFIT = ['EFBIG', 'EMLINK', 'ENAMETOOLONG', 'EILSEQ', 'EINVAL'];
 const READERS_POLL_MS = 200;
+const MIB = 1024 ** 2;
+/** A round waits in the journal for this long at most. The limits keep the work before a failover short. */
+const APPLY_AFTER_MS = 300_000;
+const WAITING_NODES_MAX = 1000;
+/** A longer backlog stays in the journal when the agent stops. */
+const STOP_MS = 5000;
 /** How many names to look for, in case someone has deleted files. A whole walk would lengthen a move's downtime. */
 const PROBED = { round: 20, use: 2000, verified: 0 };
 
@@ -42,21 +51,52 @@ export function now(): Moment {
 export class Mirror {
   readonly volume: VolumeId;
   readonly dir: string;
-  readonly batches: Batches;
+  readonly journal: Journal;
   feeder: Feeder | null = null;
   measured: Moment | null = null;
   /** When a full disk last made it give up an unfinished round. Monotonic. */
   gaveUpAt = -Infinity;
   readonly #parts: MirrorParts;
   readonly #readers = new Set<AbortController>();
+  readonly #memory = new BatchMemory();
+  /** The batch from memory that is being applied. */
+  #direct: Promise<void> = Promise.resolve();
+  /** Batches that an agent before format 16 has left, each in a file. */
+  #olderBatches: readonly string[] = [];
+  /** The record still names a journal that is missing or damaged. */
+  #isJournalLost = false;
+  #mustApply = false;
+  #timer: NodeJS.Timeout | undefined;
   #files: Remote<MirrorFiles> | null = null;
   #applied: Promise<unknown> = Promise.resolve();
 
   constructor(volume: VolumeId, dir: string, parts: MirrorParts) {
     this.volume = volume;
     this.dir = dir;
-    this.batches = new Batches(join(dir, 'batches'));
+    this.journal = new Journal(join(dir, 'batches'), {
+      get: () => this.record.journal,
+      set: (journal) => parts.records.update([[volume, { journal }]]),
+    });
     this.#parts = parts;
+  }
+
+  /** Finds the last instant. It writes nothing. */
+  async load(): Promise<void> {
+    const names = await namesOf(join(this.dir, 'batches'));
+    this.#olderBatches = names
+      .filter((name) => /^\d+\.|^incoming$/.test(name))
+      .sort((a, b) => (Number.parseInt(a, 10) || 0) - (Number.parseInt(b, 10) || 0));
+    const { through, instant, journal } = this.record;
+    const mark = await this.journal.load(through);
+    if (mark === 'lost') {
+      this.#isJournalLost = true;
+      if (journal?.isOpen === true) await this.#parts.records.note(this.volume, { instant: null });
+    } else if (mark !== null && instant !== null && mark.through > through)
+      await this.#parts.records.note(this.volume, {
+        through: mark.through,
+        instant: { ...instant, at: mark.at },
+      });
+    this.#applyLater();
   }
 
   get record(): HeldRecord {
@@ -64,7 +104,7 @@ export class Mirror {
   }
 
   get lastNumber(): number {
-    return Math.max(this.record.through, this.batches.stored.at(-1)?.number ?? 0);
+    return Math.max(this.record.through, this.journal.stored.at(-1)?.number ?? 0);
   }
 
   get files(): Remote<MirrorFiles> {
@@ -96,13 +136,97 @@ export class Mirror {
   /** Returns whether the mirror continues from the writer's token. If not, its index describes all that it has. */
   async resumeFrom(token: string, signal: AbortSignal): Promise<boolean> {
     await this.apply();
+    if (this.#isJournalLost) await this.journal.clear();
+    this.#isJournalLost = false;
     if (!(await this.files.call('facts')).isChecked) await this.#check(signal);
     const { through } = this.record;
-    const batch = this.batches.stored.find((each) => each.token === token && each.number >= through);
-    await this.batches.discardAfter(batch?.number ?? through);
+    const batch = this.journal.stored.find((each) => each.token === token && each.number >= through);
+    await this.journal.discardAfter(batch?.number ?? through);
     if (batch !== undefined) return true;
     await this.#applyAfterReaders(signal);
     return (await this.files.call('facts')).token === token;
+  }
+
+  /** Takes the next part of a batch. With no instant to protect, the batch bypasses the journal. */
+  async receive(pieces: readonly Buffer[]): Promise<void> {
+    const { journal } = this;
+    const isDirect = this.record.instant === null && journal.stored.length + journal.incomingBytes === 0;
+    if (isDirect && this.#memory.append(pieces)) return;
+    if (this.#memory.bytes > 0) await this.#append(this.#memory.take());
+    await this.#append(Buffer.concat(pieces));
+  }
+
+  /** Ends the batch. One from memory is applied while the next arrives. */
+  async store(token: string, newNodes: number): Promise<void> {
+    const { journal, dir } = this;
+    await this.#direct;
+    if (this.#memory.bytes > 0) {
+      await needRoom(dir, this.#memory.bytes, newNodes);
+      const batch = this.#memory.take();
+      this.#direct = this.#inOrder(() => this.#applyOnce(batch, token));
+      this.#direct.catch((error: unknown) => this.feeder?.wire.refuse(error));
+      return;
+    }
+    const nodes = journal.stored.reduce((sum, batch) => sum + batch.newNodes, newNodes);
+    const isAmple = await needRoom(dir, journal.incomingBytes, nodes);
+    const batch = await journal.store({ number: this.lastNumber + 1, token, newNodes });
+    this.#mustApply ||=
+      !isAmple ||
+      nodes > WAITING_NODES_MAX ||
+      journal.bytes >= JOURNAL_BYTES ||
+      !(await this.#inOrder(() => this.#orGiveUp(() => this.files.call('canWait', journal.path, batch))));
+  }
+
+  /** Makes all that was stored durable, ahead of a change of the record. */
+  async sync(isInstant: boolean): Promise<void> {
+    if (isInstant) {
+      await this.#direct;
+      if (this.#memory.bytes > 0) throw new Error('A batch is incomplete');
+      this.#memory.clear();
+    }
+    await this.journal.sync(null);
+    if (isInstant && this.lastNumber > this.record.through) await this.journal.setOpen(true);
+  }
+
+  /** Moves the instant to the last batch, with one sync. */
+  async advance(instant: NonNullable<HeldRecord['instant']>): Promise<void> {
+    const through = this.lastNumber;
+    await this.journal.setOpen(true);
+    await this.journal.sync({ through, at: instant.at });
+    await this.#parts.records.note(this.volume, { through, instant });
+  }
+
+  /** After a `confirm`: applies the batches that are due, now or later. */
+  async settle(isInstant: boolean): Promise<void> {
+    const { instant, isDamaged } = this.record;
+    if (!isInstant && (instant !== null || !this.#hasDue())) return;
+    this.#applyLater();
+    if (this.#mustApply || instant === null || isDamaged === true) return this.apply();
+    await this.#inOrder(async () => {
+      try {
+        await this.#probe(PROBED.round);
+      } catch (error) {
+        if (!hasCode(error, DAMAGE)) throw error;
+        // A damaged mirror may still become kept data, so its files get the rounds before it is given up.
+        await this.#applyDue(PROBED.round);
+      }
+    });
+  }
+
+  /** Drops the batch that was arriving when its connection ended. */
+  async abandon(): Promise<void> {
+    await this.#direct.catch(() => undefined);
+    this.#direct = Promise.resolve();
+    this.#memory.clear();
+    await this.journal.discardAfter(Infinity);
+  }
+
+  /** Leaves the files at the last instant, where an older agent finds it too. */
+  stop(): Promise<void> {
+    return this.#inOrder(async () => {
+      if (this.#hasDue()) await this.#applyDue(0, AbortSignal.timeout(STOP_MS));
+      if (!this.#isJournalLost && !this.#hasDue()) await this.journal.setOpen(false);
+    });
   }
 
   /** Applies the batches that are due, unless the folder is being read. */
@@ -175,7 +299,12 @@ export class Mirror {
   }
 
   closeFiles(): Promise<void> {
-    return this.#inOrder(async () => this.#files?.close());
+    return this.#inOrder(async () => {
+      clearTimeout(this.#timer);
+      this.#timer = undefined;
+      await this.journal.close();
+      await this.#files?.close();
+    });
   }
 
   async #recordDamage(): Promise<void> {
@@ -191,24 +320,92 @@ export class Mirror {
   }
 
   async #applyAfterReaders(signal: AbortSignal): Promise<void> {
-    while (this.batches.stored.length > 0) {
+    while (this.journal.stored.length > 0) {
       await pause(READERS_POLL_MS, signal);
       signal.throwIfAborted();
       await this.apply();
     }
   }
 
-  async #applyDue(probed: number): Promise<void> {
+  async #append(data: Buffer): Promise<void> {
+    const before = this.journal.incomingBytes;
+    if (Math.floor(before / MIB) !== Math.floor((before + data.length) / MIB))
+      await needRoom(this.dir, before + data.length, 0);
+    await this.journal.append(data, this.record.through);
+  }
+
+  #hasDue(): boolean {
+    return (this.journal.stored[0]?.number ?? Infinity) <= this.record.through;
+  }
+
+  #applyLater(): void {
+    if (this.#timer !== undefined || !this.#hasDue()) return;
+    const timer = setTimeout(() => {
+      // The next round repeats a failed attempt, and tells the writer why it fails.
+      this.#mustApply = true;
+      void this.#inOrder(async () => {
+        if (this.#timer !== timer) return;
+        this.#timer = undefined;
+        await this.#applyDue(0).finally(() => this.#applyLater());
+      }).catch(() => undefined);
+    }, APPLY_AFTER_MS).unref();
+    this.#timer = timer;
+  }
+
+  #applyOnce(batch: Buffer, token: string): Promise<void> {
+    return this.#orGiveUp(async () => {
+      this.#memory.giveBack(await this.files.hand('applyOnce', batch, token));
+      if (this.record.isDamaged === true) await this.#recordDamage();
+    });
+  }
+
+  async #applyDue(probed: number, signal: AbortSignal = this.#parts.closing): Promise<void> {
     if (this.#readers.size > 0) return;
-    const { through } = this.record;
-    try {
-      for (const batch of this.batches.stored.filter(({ number }) => number <= through)) {
-        this.#parts.closing.throwIfAborted();
-        await this.files.call('apply', this.batches.path(batch), batch.token);
-        await this.batches.remove(batch);
+    const { journal } = this;
+    await this.#orGiveUp(async () => {
+      await this.#applyOlderBatches(signal);
+      while (this.#hasDue()) {
+        signal.throwIfAborted();
+        const due = journal.stored.filter(({ number }) => number <= this.record.through);
+        // Damage in the last round passes for a torn write, which must not undo a round that has touched the files.
+        await this.#parts.records.saveNotes();
+        const count = await this.files.call('apply', journal.path, due);
+        const unusedBytes = await journal.release(due[count - 1]?.number ?? 0);
+        if (unusedBytes > JOURNAL_BYTES) await this.files.call('free', journal.path, unusedBytes);
         if (this.record.isDamaged === true) await this.#recordDamage();
       }
-      if (this.record.instant !== null && probed > 0) await this.files.call('probe', probed);
+      clearTimeout(this.#timer);
+      this.#timer = undefined;
+      this.#mustApply &&= journal.stored.length > 0;
+      await this.#probe(probed);
+    });
+  }
+
+  /** An applied batch must not come back after a power cut, once the next has begun. Unconfirmed ones are dropped. */
+  async #applyOlderBatches(signal: AbortSignal): Promise<void> {
+    for (const name of this.#olderBatches) {
+      signal.throwIfAborted();
+      const [path, [number, token = '']] = [join(this.dir, 'batches', name), name.split('.')];
+      if (Number(number) <= this.record.through)
+        await this.files.call('apply', path, [{ token, offset: 0, bytes: (await stat(path)).size }]);
+      await this.#removeOlderBatch(name);
+    }
+  }
+
+  async #removeOlderBatch(name: string): Promise<void> {
+    await rm(join(this.dir, 'batches', name), { force: true });
+    await syncFolder(join(this.dir, 'batches'));
+    this.#olderBatches = this.#olderBatches.filter((each) => each !== name);
+  }
+
+  async #probe(count: number): Promise<void> {
+    if (this.record.instant !== null && count > 0 && this.#readers.size === 0)
+      await this.files.call('probe', count);
+  }
+
+  async #orGiveUp<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      return await work();
     } catch (error) {
       if (hasCode(error, [...DAMAGE, ...MISFIT])) await this.#giveUpInstant(error);
       throw error;
@@ -221,11 +418,12 @@ export class Mirror {
     await this.#parts.records.update([[this.volume, { instant: null }]]);
     this.#parts.onChange();
     await this.files.call('distrust');
-    await this.batches.discardAfter(0);
+    await this.journal.clear();
+    for (const name of this.#olderBatches.toReversed()) await this.#removeOlderBatch(name);
   }
 
   async #check(signal: AbortSignal): Promise<void> {
-    await this.batches.discardAfter(this.record.through);
+    await this.journal.discardAfter(this.record.through);
     await this.#applyAfterReaders(signal);
     await this.#parts.bin.add(join(this.dir, 'stage'));
     await makeFolder(join(this.dir, 'stage'));

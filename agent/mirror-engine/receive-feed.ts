@@ -50,7 +50,7 @@ export async function receiveFeed(reception: Reception): Promise<void> {
       wire,
       mirrors: fed.map(({ mirror }) => mirror),
       isAdmitted: () => parts.every((part) => reception.admits(part)),
-      check: () => Promise.all(fed.map(({ mirror }) => mirror.apply())),
+      check: () => Promise.all(fed.map(({ mirror }) => mirror.settle(true))),
     });
     await wire.send({ tag: 'ok', canVerify: true, feed });
     await receiveRounds(reception, fed);
@@ -60,7 +60,7 @@ export async function receiveFeed(reception: Reception): Promise<void> {
       for (const { mirror } of fed) await giveUpRound(mirror);
     throw error;
   } finally {
-    await Promise.allSettled(fed.map(({ mirror }) => mirror.batches.abandon()));
+    await Promise.allSettled(fed.map(({ mirror }) => mirror.abandon()));
     for (const { mirror } of fed) mirror.feeder = null;
     end();
     if (fed.length > 0) reception.onChange();
@@ -83,12 +83,11 @@ async function receiveRounds(reception: Reception, fed: readonly Fed[]): Promise
   const { wire } = reception;
   const parts = fed.map(({ part }) => part);
   let mark = now();
-  let applied: Promise<unknown> = Promise.resolve();
   for (;;) {
-    const { message, data } = await wire.receive();
+    const { message, pieces } = await wire.receive();
     const mirror = 'part' in message ? fed[message.part]?.mirror : undefined;
     if (message.tag === 'data' && mirror) {
-      await mirror.batches.append(data);
+      await mirror.receive(pieces);
       continue;
     }
     if (message.tag === 'beat') {
@@ -97,47 +96,52 @@ async function receiveRounds(reception: Reception, fed: readonly Fed[]): Promise
     }
     if ((message.tag === 'verify' || message.tag === 'rescan') && mirror) {
       mustAdmit(reception, parts);
-      const reply = await (message.tag === 'verify' ? mirror.verify(parseRequest(data)) : mirror.distrust());
+      const reply = await (message.tag === 'verify'
+        ? mirror.verify(parseRequest(Buffer.concat(pieces)))
+        : mirror.distrust());
       await wire.send({ tag: 'ok' }, Buffer.from(JSON.stringify(reply)));
       continue;
     }
     if (message.tag === 'mark') mark = now();
     else if (message.tag === 'store' && mirror) {
       mustAdmit(reception, parts);
-      await mirror.batches.store({
-        number: mirror.lastNumber + 1,
-        token: message.token,
-        newNodes: message.newNodes,
-      });
+      await mirror.store(message.token, message.newNodes);
     } else if (message.tag === 'confirm') {
-      await applied;
-      mustAdmit(reception, parts);
       await confirm(reception, fed, message.isInstant ? mark : null);
-      applied = Promise.all(fed.map((each) => each.mirror.apply())).catch((error: unknown) =>
-        wire.refuse(error),
-      );
-      // In a first copy, the next batch arrives meanwhile. A round waits, so that a move finds no backlog.
-      if (message.isInstant) await applied;
+      await Promise.all(fed.map((each) => each.mirror.settle(message.isInstant)));
     } else throw new Error(`Unexpected message "${message.tag}"`);
     await wire.send({ tag: 'ok' });
   }
 }
 
 /** Makes the stored batches due: at an instant, or if the mirror has no instant to lose. */
-async function confirm(
-  { records, onChange }: Reception,
-  fed: readonly Fed[],
-  mark: Moment | null,
-): Promise<void> {
-  await records.update(
-    fed.map(
-      ({ part: { volume, source }, mirror: { record, lastNumber } }): [VolumeId, Partial<HeldRecord>] => {
-        if (mark === null) return [volume, record.instant === null ? { through: lastNumber } : {}];
-        const isIdle = record.through === lastNumber && record.instant?.source === source;
-        return [volume, isIdle ? {} : { through: lastNumber, instant: { source, at: mark.wall } }];
-      },
-    ),
+async function confirm(reception: Reception, fed: readonly Fed[], mark: Moment | null): Promise<void> {
+  const { records, onChange } = reception;
+  const admit = (): void =>
+    mustAdmit(
+      reception,
+      fed.map(({ part }) => part),
+    );
+  const changed = fed.filter(
+    ({ part, mirror: { record, lastNumber } }) =>
+      record.through !== lastNumber || record.instant?.source !== part.source,
   );
+  const only = changed.length === 1 ? changed[0] : undefined;
+  admit();
+  // The other volumes are the same at both instants, so one journal can commit the round.
+  if (mark !== null && only !== undefined && only.mirror.record.instant?.source === only.part.source)
+    await only.mirror.advance({ source: only.part.source, at: mark.wall });
+  else if (changed.length > 0) {
+    for (const { mirror } of changed) await mirror.sync(mark !== null);
+    admit();
+    await records.update(
+      changed.map(({ part: { volume, source }, mirror }): [VolumeId, Partial<HeldRecord>] => {
+        const through = mirror.lastNumber;
+        if (mark === null) return [volume, mirror.record.instant === null ? { through } : {}];
+        return [volume, { through, instant: { source, at: mark.wall } }];
+      }),
+    );
+  }
   if (mark === null) return;
   for (const { mirror } of fed) mirror.measured = mark;
   onChange();
@@ -148,7 +152,7 @@ async function giveUpRound(mirror: Mirror): Promise<void> {
   const { through } = mirror.record;
   if (mirror.lastNumber === through || performance.now() - mirror.gaveUpAt < GIVE_UP_EVERY_MS) return;
   mirror.gaveUpAt = performance.now();
-  await mirror.batches.discardAfter(through);
+  await mirror.journal.discardAfter(through);
 }
 
 function mustAdmit({ wire, admits }: Reception, parts: readonly MirrorPart[]): void {

@@ -10,7 +10,7 @@ const REST_MS = 2 * TICK_MS;
 const SILENT_TICKS_MAX = 5;
 const HEAD_BYTES = 8;
 const FRAME_BYTES_MAX = 64 * 1024 ** 2;
-const QUEUED_MAX = 8;
+const QUEUED_MAX = 4;
 const NO_DATA = new Uint8Array();
 
 function messageShape() {
@@ -43,7 +43,8 @@ function messageShape() {
 }
 
 export type Message = z.infer<ReturnType<typeof messageShape>>;
-export type Frame = { readonly message: Message; readonly data: Buffer };
+/** The data stays in the pieces in which it arrived, because most of it is copied once anyway. */
+export type Frame = { readonly message: Message; readonly pieces: readonly Buffer[] };
 
 let shape: z.ZodType<Message> | undefined;
 
@@ -54,9 +55,10 @@ export class Wire {
   readonly #ending = new AbortController();
   readonly #frames: Frame[] = [];
   #timer: NodeJS.Timeout;
-  #pieces: Buffer[] = [];
+  readonly #pieces: Buffer[] = [];
   #bytes = 0;
-  #wantedBytes = HEAD_BYTES;
+  /** Of the frame that is arriving, once its head is complete. */
+  #lengths: { readonly text: number; readonly data: number } | null = null;
   #silentTicks = 0;
   #changed = Promise.withResolvers<void>();
 
@@ -100,7 +102,7 @@ export class Wire {
     await this.send(message, data);
     const reply = await this.receive();
     if (reply.message.tag !== 'ok') throw new Error(`Unexpected message "${reply.message.tag}"`);
-    return reply.data;
+    return Buffer.concat(reply.pieces);
   }
 
   /** A heartbeat has shown that both sides live, so the next tick can wait. */
@@ -162,25 +164,45 @@ export class Wire {
     this.#silentTicks = 0;
     this.#pieces.push(piece);
     this.#bytes += piece.length;
-    if (this.#bytes < this.#wantedBytes) return;
-    let rest = Buffer.concat(this.#pieces);
-    while (rest.length >= HEAD_BYTES) {
-      const dataAt = HEAD_BYTES + rest.readUInt32BE(0);
-      this.#wantedBytes = dataAt + rest.readUInt32BE(4);
-      if (this.#wantedBytes > FRAME_BYTES_MAX) throw new Error('A message is too long');
-      if (rest.length < this.#wantedBytes) break;
-      const message = (shape ??= messageShape()).parse(JSON.parse(rest.toString('utf8', HEAD_BYTES, dataAt)));
+    for (let frame = this.#nextFrame(); frame !== null; frame = this.#nextFrame()) {
+      const { message } = frame;
       if (message.tag === 'error')
         throw new PlatformError(message.isFull ? 'disk_full' : 'unavailable', message.message);
-      if (message.tag !== 'tick')
-        this.#frames.push({ message, data: rest.subarray(dataAt, this.#wantedBytes) });
-      rest = rest.subarray(this.#wantedBytes);
-      this.#wantedBytes = HEAD_BYTES;
+      if (message.tag === 'tick') continue;
+      this.#frames.push(frame);
+      if (this.#frames.length >= QUEUED_MAX) this.#channel.pause();
+      this.#wake();
     }
-    this.#pieces = [rest];
-    this.#bytes = rest.length;
-    if (this.#frames.length >= QUEUED_MAX) this.#channel.pause();
-    this.#wake();
+  }
+
+  #nextFrame(): Frame | null {
+    if (this.#lengths === null) {
+      if (this.#bytes < HEAD_BYTES) return null;
+      const head = Buffer.concat(this.#shift(HEAD_BYTES));
+      this.#lengths = { text: head.readUInt32BE(0), data: head.readUInt32BE(4) };
+    }
+    const { text, data } = this.#lengths;
+    if (HEAD_BYTES + text + data > FRAME_BYTES_MAX) throw new Error('A message is too long');
+    if (this.#bytes < text + data) return null;
+    this.#lengths = null;
+    const message = (shape ??= messageShape()).parse(JSON.parse(Buffer.concat(this.#shift(text)).toString()));
+    return { message, pieces: this.#shift(data) };
+  }
+
+  /** Removes this many bytes from the start of what has arrived. */
+  #shift(bytes: number): Buffer[] {
+    const taken: Buffer[] = [];
+    let [lacking, whole] = [bytes, 0];
+    for (const piece of this.#pieces) {
+      if (lacking === 0) break;
+      taken.push(piece.subarray(0, lacking));
+      if (piece.length > lacking) this.#pieces[whole] = piece.subarray(lacking);
+      else whole += 1;
+      lacking -= Math.min(lacking, piece.length);
+    }
+    this.#pieces.splice(0, whole);
+    this.#bytes -= bytes;
+    return taken;
   }
 }
 

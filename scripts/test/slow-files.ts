@@ -12,7 +12,7 @@ export const SLOW: readonly string[] = [
   'builds/{builder,layout/folders,other-languages}',
   'git/{broken-chain,git-server,large-history}',
   'mesh/{channels,gossip}',
-  'mirror-engine/{mirror-engine,verification}',
+  'mirror-engine/{crashes,mirror-engine,verification}',
   'mirrors/{feeds,lineage}',
   'network-helper/shortcuts',
   'router/{load-spread,peer-to-peer,port-faults,workers}',

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Inotify } from '../../agent/lib/volume-files/inotify.ts';
+import type { StoredBatch } from '../../agent/mirror-engine/files/batch-group.ts';
 import { checked } from '../../agent/mirror-engine/files/changes.ts';
 import { MirrorFiles } from '../../agent/mirror-engine/files/mirror-files.ts';
 import { type Job, SourceFiles } from '../../agent/mirror-engine/files/source-files.ts';
@@ -46,12 +47,12 @@ function stopAfter(steps: number, work: () => void) {
 }
 
 test.for(['watches', 'no watches left'])(
-  'files may change between any steps of a scan, and applying may stop at any step: %s',
+  'files may change between any steps of a scan, and applying several batches may stop at any step: %s',
   (name) => {
     const dir = fs.mkdtempSync(
       join(fs.existsSync('/dev/shm') && name !== 'watches' ? '/dev/shm' : tmpdir(), 'kith-mirror-'),
     );
-    const [folder, batch, draw] = [join(dir, 'app'), join(dir, 'batch'), drawing(name)];
+    const [folder, journal, draw] = [join(dir, 'app'), join(dir, 'journal'), drawing(name)];
     for (const each of ['app', 'files', 'stage']) fs.mkdirSync(join(dir, each));
     if (name !== 'watches') vi.spyOn(Inotify.prototype, 'add').mockReturnValue(null);
     const source = new SourceFiles({ folder, index: join(dir, 'source'), taken: join(dir, 'none') });
@@ -63,17 +64,32 @@ test.for(['watches', 'no watches left'])(
       removeTree(dir);
     });
     while (!mirror.check());
-    let [batches, stops] = [0, 0];
+    let [batches, stops, longest] = [0, 0, 0];
+    const stored: StoredBatch[] = [];
+    fs.writeFileSync(journal, '');
     const deliver = (bytes: number) => {
-      fs.writeFileSync(batch, '');
-      for (let at = 0; at < bytes; at = fs.statSync(batch).size) fs.appendFileSync(batch, source.read(at));
+      const offset = fs.statSync(journal).size;
+      for (let at = 0; at < bytes; at = fs.statSync(journal).size - offset)
+        fs.appendFileSync(journal, source.read(at));
       const token = `${(batches += 1)}`;
       source.commit(token);
-      for (let limit = 30; stopAfter(draw(limit), () => mirror.apply(batch, token)); limit *= 2) {
+      stored.push({ token, offset, bytes });
+    };
+    const apply = () => {
+      const applySome = () => {
+        const count = mirror.apply(journal, stored);
+        stored.splice(0, count);
+        longest = Math.max(longest, count);
+      };
+      for (let limit = 30; stored.length > 0; limit *= 2) {
+        if (!stopAfter(draw(limit), applySome)) continue;
         stops += 1;
         mirror.close();
         mirror = new MirrorFiles(dir);
+        // Another round may arrive before the next attempt.
+        if (draw(4) === 0) return false;
       }
+      return true;
     };
     for (let round = 0; round < ROUNDS; round += 1) {
       changeAtRandom(folder, draw, 10);
@@ -93,10 +109,14 @@ test.for(['watches', 'no watches left'])(
         'settled',
       );
       deliver(source.work({ tag: 'forget' }, Infinity, true).bytes);
+      if (draw(2) === 0 || !apply()) continue;
       expect(treeOf(join(dir, 'files'))).toEqual(treeOf(folder));
       expect(fs.readdirSync(join(dir, 'stage'))).toEqual([]);
     }
+    while (!apply());
+    expect(treeOf(join(dir, 'files'))).toEqual(treeOf(folder));
     expect(stops).toBeGreaterThan(0);
+    expect(longest).toBeGreaterThan(1);
   },
 );
 

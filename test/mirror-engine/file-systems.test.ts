@@ -1,8 +1,10 @@
 // @module-tag disks
 import { execFileSync } from 'node:child_process';
+import { hash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { expect, onTestFinished, test } from 'vitest';
 import { writeXattrs } from '../../agent/lib/volume-files/xattrs.ts';
 import { Hosts, signal, treeOf } from './hosts.ts';
@@ -18,11 +20,69 @@ async function start(a: string, b: string) {
   });
   for (const [host, flags] of Object.entries({ a, b }))
     sh(
-      `mkdir -p ${host}; truncate -s 500M ${host}.img; mkfs.${flags} -q ${host}.img; mount -o loop ${host}.img ${host}`,
+      `mkdir -p ${host}; truncate -s 500M ${host}.img; mkfs.${flags} -q ${host}.img; mount -o loop,noatime ${host}.img ${host}`,
     );
   const [folder, feed] = [hosts.folder('a'), hosts.feed()];
   return { hosts, folder, sh, round: () => feed.round({ signal }) };
 }
+
+/** The kernel would otherwise write to a new disk by itself. */
+const SETTLED = 'ext4 -b 4096 -E lazy_itable_init=0,lazy_journal_init=0';
+
+/** What reaches the disk of `folder` during `work`, by the kernel's counts. */
+async function costOf(folder: string, work: () => Promise<unknown>) {
+  const read = () => {
+    execFileSync('sync', ['-f', folder]);
+    const device = execFileSync('mountpoint', ['-d', folder], { encoding: 'utf8' }).trim();
+    return fs.readFileSync(`/sys/dev/block/${device}/stat`, 'utf8').trim().split(/\s+/).map(Number);
+  };
+  const before = read();
+  await work();
+  const after = read();
+  return { bytes: (after[6]! - before[6]!) * 512, flushes: after[15]! - before[15]! };
+}
+
+test('a first copy writes each byte once', async () => {
+  const { hosts, folder, round } = await start('ext4', SETTLED);
+  const [count, outputLength] = [20, 2_000_001];
+  for (let name = 0; name < count; name += 1)
+    fs.writeFileSync(
+      join(folder, `${name}`),
+      hash('shake128', `${name}`, { outputEncoding: 'buffer', outputLength }),
+    );
+  const { bytes } = await costOf(join(hosts.dir, 'b'), round);
+  expect(bytes / (count * outputLength)).toBeLessThan(1.1);
+  expect(await hosts.mirrored()).toEqual(treeOf(folder));
+});
+
+test('small rounds cost few writes and flushes, and survive a power cut', async () => {
+  const { hosts, folder, sh, round } = await start('ext4', SETTLED);
+  using database = new DatabaseSync(join(folder, 'db'));
+  database.exec('PRAGMA synchronous=OFF; CREATE TABLE t (v)');
+  const commit = async (count: number) => {
+    for (let done = 0; done < count; done += 1) {
+      database.exec('INSERT INTO t VALUES (1)');
+      await round();
+    }
+  };
+  await commit(2);
+  const ROUNDS = 30;
+  const { bytes, flushes } = await costOf(join(hosts.dir, 'b'), async () => {
+    await commit(ROUNDS);
+    await hosts.mirrored();
+  });
+  // That includes applying them. The agent also stores a count after each round.
+  expect(bytes / ROUNDS).toBeLessThan(60_000);
+  expect(flushes / ROUNDS).toBeLessThan(4);
+
+  await commit(3);
+  // The image has only what the kernel has written to the disk.
+  sh('cp --sparse=always b.img cut.img');
+  await hosts.b[Symbol.asyncDispose]();
+  sh('umount -l b; mount -o loop cut.img b');
+  await hosts.restart('b');
+  expect(await hosts.mirrored()).toEqual(treeOf(folder));
+});
 
 test('copies any name where listings have no file types, as on NFS', async () => {
   const { hosts, folder, sh, round } = await start('ext4 -O ^filetype', 'ext4');

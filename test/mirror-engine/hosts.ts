@@ -31,6 +31,8 @@ export class Hosts {
   onWrite: (data: Buffer) => boolean = () => true;
   onFreeze: (limitMs: number) => unknown = () => undefined;
   onThaw: () => boolean = () => true;
+  /** For a host that runs another version. */
+  engines: Partial<Record<Host, typeof openMirrorEngine>> = {};
   readonly #handlers = new Map<string, (channel: Duplex, from: PeerId) => unknown>();
 
   constructor(dir: string) {
@@ -71,7 +73,7 @@ export class Hosts {
     };
     for (const host of hosts) {
       await this[host]?.[Symbol.asyncDispose]();
-      const engine = await openMirrorEngine({
+      const engine = await (this.engines[host] ?? openMirrorEngine)({
         dir: join(this.dir, host),
         name: host,
         mesh: {

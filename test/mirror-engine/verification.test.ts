@@ -144,6 +144,7 @@ test('a repair never overwrites a write, even one that hides its time; the copy 
   };
   await verify();
   await round();
+  await hosts.mirrored();
   expect(sh(`head -qc 3 a/data/${CAT} ${COPY}/${CAT}`)).toBe('newnew');
   expect(isWhole(sh(`ls b/.unclear/data/*/${CAT}`).trim())).toBe(true);
 });

@@ -18,7 +18,8 @@ function read(dir: string, batch: Buffer): { entries: Entry[]; error: unknown } 
   const fd = openSync(join(dir, 'batch'), 'r');
   const entries: Entry[] = [];
   try {
-    for (const [change, data] of readChanges(fd)) entries.push([change, Buffer.from(data)]);
+    for (const [change, data] of readChanges(fd, { offset: 0, bytes: batch.length }))
+      entries.push([change, Buffer.from(data)]);
     return { entries, error: null };
   } catch (error) {
     return { entries, error };

@@ -80,7 +80,7 @@ test("a live copy's messages survive any chunking, and garbage closes its channe
       const wire = new Wire(channel, 'attic');
       for (const data of sent) await wire.send({ tag: 'data', part: 0 }, data);
       for (const chunk of chunksOf(Buffer.concat(written), places)) channel.push(chunk);
-      for (const data of sent) expect((await wire.receive()).data).toEqual(data);
+      for (const data of sent) expect(Buffer.concat((await wire.receive()).pieces)).toEqual(data);
       channel.push(Buffer.concat([Buffer.of(0, 0, 0, garbage.length, 0, 0, 0, 0), garbage]));
       await expect(wire.receive()).rejects.toBeInstanceOf(Error);
       expect(channel.destroyed).toBe(true);

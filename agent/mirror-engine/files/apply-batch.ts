@@ -3,6 +3,8 @@
  * 1. Under the old index, write the contents, and move every node that gains or loses a name to the stage.
  * 2. Under the new index, give the staged nodes their names, and set the attributes.
  * The commit of the index, with the batch's token, separates the halves.
+ *
+ * Meanwhile the index has the role "applying". An agent that cannot repeat the batch therefore compares the files with it.
  */
 import {
   chmodSync,
@@ -23,58 +25,64 @@ import { mayChangeOwners } from '../../lib/processes/capabilities.ts';
 import { pathOf } from '../../lib/volume-files/handles.ts';
 import { systemCall, unless } from '../../lib/volume-files/system-calls.ts';
 import { type Attributes, type Kind, statOf, writeAttributes } from '../../lib/volume-files/inodes.ts';
-import { type Change, CHUNK_BYTES, damaged, type Link, readChanges } from './changes.ts';
+import type { Group } from './batch-group.ts';
+import { type Change, CHUNK_BYTES, damaged, type Link } from './changes.ts';
 import type { FileIndex, Node } from './file-index.ts';
 import { closing, stampOf } from './inodes.ts';
 import { MirrorTree } from './mirror-tree.ts';
 import { keepUnclear } from '../verification/keep-unclear.ts';
 
-const PUNCH_HOLE = 3;
+export const PUNCH_HOLE = 3;
 
-export function applyBatch(dir: string, index: FileIndex, path: string, token: string): void {
-  const batch = openSync(path, 'r');
-  using _ = closing(batch);
-  const isHalfDone = index.fact('token') === token;
-  if (!isHalfDone) keepUnclear(dir, index, path, token);
-  const changes = isHalfDone
-    ? Array.from(readChanges(batch), ([change]) => change)
-    : takeApart(dir, index, batch);
-  if (!isHalfDone) {
+export function applyBatch(dir: string, index: FileIndex, group: Group): void {
+  const { changes, tokens } = group;
+  const [firstToken, token] = tokens;
+  if (index.fact('token') !== token) {
+    index.setFact('role', 'applying');
+    // After a power cut, a file can have new contents and its old times.
+    for (const id of new Set(changes.filter(isContent).map((change) => change.id))) index.stamp(id, null);
+    index.commit();
+    keepUnclear(dir, index, changes, firstToken);
+    takeApart(dir, index, group);
     for (const change of changes) index.apply(change);
     index.setFact('token', token);
     index.commit();
   }
   putTogether(dir, index, changes);
+  index.setFact('role', 'mirror');
   index.commit();
 }
 
-function takeApart(dir: string, index: FileIndex, batch: number): Change[] {
+function isContent(change: Change): change is Change & { readonly tag: 'size' | 'chunk' | 'hole' } {
+  return change.tag === 'size' || change.tag === 'chunk' || change.tag === 'hole';
+}
+
+function takeApart(dir: string, index: FileIndex, { changes, entries }: Group): void {
   using tree = new MirrorTree(dir, index);
-  const changes: Change[] = [];
+  // Such as the journal of each SQLite commit, which need not be written and synced.
+  const doomed = new Set(changes.filter(({ tag }) => tag === 'forget').map(({ id }) => id));
   let file: { readonly id: number; readonly fd: number } | undefined;
   try {
-    for (const [change, data] of readChanges(batch)) {
-      changes.push(change);
+    for (const [change, data] of entries) {
       const { tag, id } = change;
       if (tag === 'create') unless(['EEXIST'], () => create(tree.staged(id), change.kind, change.target));
       if (tag === 'link' || tag === 'unlink') stage(tree, index, id);
       if (tag === 'unlink' && index.child(change.parent, change.name) === id)
         removeName(tree.pathToChange(change));
-      if (tag !== 'size' && tag !== 'chunk' && tag !== 'hole') continue;
+      if (!isContent(change) || doomed.has(id)) continue;
       if (file?.id !== id) {
         const previous = file;
         file = { id, fd: openToWrite(tree, id) };
         if (previous !== undefined) closeSync(previous.fd);
       }
-      if (tag === 'size') ftruncateSync(file.fd, change.size);
-      else if (tag === 'hole') punch(file.fd, change.from * CHUNK_BYTES, change.to * CHUNK_BYTES);
+      if (change.tag === 'size') ftruncateSync(file.fd, change.size);
+      else if (change.tag === 'hole') punch(file.fd, change.from * CHUNK_BYTES, change.to * CHUNK_BYTES);
       else writeRuns(file.fd, change.chunk * CHUNK_BYTES, change.runs, data);
     }
   } finally {
     if (file !== undefined) closeSync(file.fd);
   }
   tree.sync();
-  return changes;
 }
 
 function putTogether(dir: string, index: FileIndex, changes: readonly Change[]): void {

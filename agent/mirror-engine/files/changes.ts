@@ -28,6 +28,9 @@ type Step =
   /** The node has neither names nor children. */
   | { readonly tag: 'forget'; readonly id: number };
 
+/** A batch within a file. */
+export type Extent = { readonly offset: number; readonly bytes: number; readonly crc?: number };
+
 export type Emit = (change: Change, data?: readonly Buffer[]) => void;
 
 export const ROOT = 1;
@@ -51,15 +54,40 @@ export function encodeChange(change: Change, data: readonly Buffer[]): readonly 
 }
 
 /** Reads a batch. Each change's data is valid until the next is read. */
-export function* readChanges(fd: number): Generator<readonly [Change, Buffer]> {
-  const head = Buffer.alloc(HEAD_BYTES);
-  const reused = Buffer.allocUnsafe(2 * CHUNK_BYTES);
-  while (readSync(fd, head) > 0) {
-    const [textBytes, length] = [head.readUInt32BE(0), head.readUInt32BE(4)];
-    if (textBytes === 0 || length > CHANGE_BYTES_MAX) throw damaged('a batch is unreadable');
-    const body = length > reused.length ? Buffer.allocUnsafe(length) : reused.subarray(0, length);
-    if (readSync(fd, body) < length || crc32(body) !== head.readUInt32BE(8))
-      throw damaged('a batch has a wrong checksum');
+export function* readChanges(
+  fd: number,
+  { offset, bytes, crc }: Extent,
+): Generator<readonly [Change, Buffer]> {
+  const reused = Buffer.allocUnsafe(Math.min(bytes, 2 * CHUNK_BYTES));
+  let sum = 0;
+  yield* decodeChanges(bytes, (at, length) => {
+    const piece = length > reused.length ? Buffer.allocUnsafe(length) : reused.subarray(0, length);
+    if (readSync(fd, piece, 0, length, offset + at) < length) throw damaged('a batch is incomplete');
+    if (crc !== undefined) sum = crc32(piece, sum);
+    return piece;
+  });
+  if (crc !== undefined && sum !== crc) throw damaged('a batch has a wrong checksum');
+}
+
+/** The data stays in `batch`. */
+export function parseChanges(batch: Buffer): (readonly [Change, Buffer])[] {
+  return [...decodeChanges(batch.length, (at, length) => batch.subarray(at, at + length))];
+}
+
+function* decodeChanges(
+  bytes: number,
+  read: (at: number, length: number) => Buffer,
+): Generator<readonly [Change, Buffer]> {
+  for (let at = 0; at < bytes;) {
+    if (at + HEAD_BYTES > bytes) throw damaged('a batch is incomplete');
+    const head = read(at, HEAD_BYTES);
+    const [textBytes, length, crc] = [head.readUInt32BE(0), head.readUInt32BE(4), head.readUInt32BE(8)];
+    at += HEAD_BYTES;
+    if (textBytes === 0 || length > Math.min(CHANGE_BYTES_MAX, bytes - at))
+      throw damaged('a batch is unreadable');
+    const body = read(at, length);
+    at += length;
+    if (crc32(body) !== crc) throw damaged('a batch has a wrong checksum');
     // The checksum does not cover the length of the text.
     const change = jsonOrNull(body.toString('utf8', 0, textBytes));
     if (change === null) throw damaged('a batch is unreadable');

@@ -17,7 +17,7 @@ export type Node = {
   readonly stamp: string | null;
 };
 
-/** Two indexes with the same `token` describe the same tree. `role` is "mirror" while only batches change the files. */
+/** Two indexes with the same `token` describe the same tree. `role` is "mirror" while only batches change the files, and none is half applied. */
 type Fact = 'token' | 'key' | 'role' | 'verification' | 'lost';
 type ChunkRow = { readonly id: number; readonly chunk: number; readonly sums: Uint8Array };
 

@@ -1,9 +1,12 @@
-import { lstatSync } from 'node:fs';
+import { lstatSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { applyBatch } from './apply-batch.ts';
-import { type Change, damaged, ROOT } from './changes.ts';
+import { systemCall, unless } from '../../lib/volume-files/system-calls.ts';
+import { applyBatch, PUNCH_HOLE } from './apply-batch.ts';
+import { canWait, readGroup, type StoredBatch } from './batch-group.ts';
+import { type Change, damaged, type Extent, parseChanges, readChanges, ROOT } from './changes.ts';
 import { FileIndex } from './file-index.ts';
 import { newToken } from './index-database.ts';
+import { closing } from './inodes.ts';
 import { MirrorTree } from './mirror-tree.ts';
 import { Scanner } from './scanner.ts';
 import { Suspects } from './suspects.ts';
@@ -64,10 +67,39 @@ export class MirrorFiles {
     return page === '' ? null : new TextEncoder().encode(`[${page.slice(1)}]`);
   }
 
-  apply(path: string, token: string): void {
+  /** Applies the first batches, or finishes an earlier attempt. Returns how many they were. */
+  apply(path: string, batches: readonly StoredBatch[]): number {
+    this.#description?.return(undefined);
+    if (this.#index.fact('role') === '') throw damaged('its index is lost');
+    const fd = openSync(path, 'r');
+    using _ = closing(fd);
+    const group = readGroup(fd, batches, this.#index);
+    applyBatch(this.#dir, this.#index, group);
+    return group.count;
+  }
+
+  /** An interruption leaves the files at no instant. Hands the memory back. */
+  applyOnce(batch: Uint8Array, token: string): Uint8Array {
     this.#description?.return(undefined);
     if (!this.facts().isChecked) throw damaged('its index is lost');
-    applyBatch(this.#dir, this.#index, path, token);
+    const entries = parseChanges(Buffer.from(batch.buffer, batch.byteOffset, batch.length));
+    const changes = entries.map(([change]) => change);
+    applyBatch(this.#dir, this.#index, { changes, entries, tokens: [token, token] });
+    return batch;
+  }
+
+  /** Whether the batch may stay in the journal for a while. */
+  canWait(path: string, batch: Extent): boolean {
+    const fd = openSync(path, 'r');
+    using _ = closing(fd);
+    return this.facts().isChecked && readChanges(fd, batch).every(([change]) => canWait(change, this.#index));
+  }
+
+  /** Gives the start of the journal back to the file system, so that a large round does not need its room twice. */
+  free(path: string, bytes: number): void {
+    const fd = openSync(path, 'r+');
+    using _ = closing(fd);
+    unless(['ENOTSUP', 'ENOSPC'], () => systemCall('fallocate', fd, PUNCH_HOLE, 0, bytes));
   }
 
   /** Throws if one of the `count` names nearest to the root is missing. */

@@ -207,7 +207,7 @@ export class SourceFiles {
   }
 
   #clear(): void {
-    this.#spool.clear();
+    this.#spool.clear(this.#job !== null);
     this.#changes = 0;
     this.#newNodes = 0;
   }

@@ -1,17 +1,20 @@
 import { closeSync, openSync, readSync, statfsSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { UNPACK_RESERVE_MIB } from '../../lib/files/keep-room.ts';
+import { freeBuffer } from './free-buffer.ts';
 
 const MIB = 1024 ** 2;
-const PAGE_BYTES = MIB / 4;
+const PAGE_BYTES = MIB;
 /** More than a batch, so that only a long freeze writes to the disk. */
-const PAGES_MAX = 96;
+const PAGES_MAX = 24;
 
 /** The batch that the holder has not stored yet. */
 export class Spool {
   bytes = 0;
   readonly #dir: string;
   #pages: Buffer[] = [];
+  /** The pages of the last batch, if it was full. */
+  #spare: Buffer[] = [];
   #file: number | null = null;
   #fileBytes = 0;
 
@@ -38,7 +41,10 @@ export class Spool {
     return data;
   }
 
-  clear(): void {
+  /** @param isMoreDue keeps the pages for the next batch */
+  clear(isMoreDue: boolean): void {
+    this.#spare.push(...this.#pages);
+    if (!isMoreDue) for (const page of this.#spare.splice(0)) freeBuffer(page);
     if (this.#file !== null) closeSync(this.#file);
     this.#file = null;
     this.#pages = [];
@@ -49,7 +55,7 @@ export class Spool {
   #addPage(): Buffer {
     const oldest = this.#pages.length < PAGES_MAX ? undefined : this.#pages.shift();
     if (oldest !== undefined) this.#spill(oldest);
-    const page = oldest ?? Buffer.allocUnsafe(PAGE_BYTES);
+    const page = oldest ?? this.#spare.pop() ?? Buffer.allocUnsafeSlow(PAGE_BYTES);
     this.#pages.push(page);
     return page;
   }

@@ -6,7 +6,6 @@ import {
   linkSync,
   lstatSync,
   mkdirSync,
-  openSync,
   renameSync,
   rmSync,
   statfsSync,
@@ -15,9 +14,8 @@ import {
 import { basename, dirname, join } from 'node:path';
 import { UNPACK_RESERVE_MIB } from '../../lib/files/keep-room.ts';
 import { unless } from '../../lib/volume-files/system-calls.ts';
-import { type Link, readChanges } from '../files/changes.ts';
+import type { Change, Link } from '../files/changes.ts';
 import type { FileIndex } from '../files/file-index.ts';
-import { closing } from '../files/inodes.ts';
 import { MirrorTree } from '../files/mirror-tree.ts';
 
 /** A batch that cannot be applied would cost the whole mirror. */
@@ -40,9 +38,7 @@ const LOGS = ['-wal', '-journal'];
  * Saves what the unclear changes of a batch are about to overwrite or delete, in `volumes/.unclear/VOLUME/TOKEN`. It can
  * be repeated.
  */
-export function keepUnclear(dir: string, index: FileIndex, path: string, token: string): void {
-  const batch = openSync(path, 'r');
-  using _ = closing(batch);
+export function keepUnclear(dir: string, index: FileIndex, changes: readonly Change[], token: string): void {
   using tree = new MirrorTree(dir, index);
   let needsSync = false;
   /** Returns whether it has saved this file now. */
@@ -61,7 +57,7 @@ export function keepUnclear(dir: string, index: FileIndex, path: string, token: 
     };
     return unless(OBSTACLES, save) === true;
   };
-  for (const [change] of readChanges(batch)) {
+  for (const change of changes) {
     if (change.isUnclear !== true) continue;
     const link = change.tag === 'unlink' ? change : index.linkTo(change.id);
     if (link === undefined) continue;

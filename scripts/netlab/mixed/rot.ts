@@ -47,7 +47,9 @@ const REDIS: Rot = {
 };
 
 const VOLUME: Rot = {
-  strike: (home, host) => flip(home, host, `volumes/{*,.mirrors/*/files}/??/${'?'.repeat(32)}`),
+  // A verification also brings the files from the copy's journal into its folder.
+  prepare: async (home) => void (await home.kith('volumes:replicate', 'data', '--verify')),
+  strike: (home, host) => flip(home, host, `volumes/{*,.mirrors/held/*/files}/??/${'?'.repeat(32)}`),
   reveal: async (home) => void (await home.kith('volumes:replicate', 'data', '--verify')),
 };
 
