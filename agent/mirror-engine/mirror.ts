@@ -6,9 +6,9 @@ import type { VolumeId } from '../../src/ids.ts';
 import type { BackupScope, HeldMirror } from '../../src/interfaces/mirrors.ts';
 import { hasCode } from '../lib/volume-files/system-calls.ts';
 import { pause } from '../lib/waiting/pause.ts';
-import { BatchMemory } from './batch-memory.ts';
 import { type Bin, makeFolder, namesOf } from '../lib/volume-files/disk.ts';
 import type { FileThread, Remote } from './file-thread.ts';
+import { MEMORY_BYTES } from './files/batch-memory.ts';
 import type { MirrorFiles } from './files/mirror-files.ts';
 import type { HeldRecord, HeldRecords } from './held-records.ts';
 import { Journal, JOURNAL_BYTES } from './journal.ts';
@@ -58,7 +58,8 @@ export class Mirror {
   gaveUpAt = -Infinity;
   readonly #parts: MirrorParts;
   readonly #readers = new Set<AbortController>();
-  readonly #memory = new BatchMemory();
+  /** Of the batch that the file thread is collecting in its memory. Null while it has no such memory. */
+  #collectedBytes: number | null = null;
   /** The batch from memory that is being applied. */
   #direct: Promise<void> = Promise.resolve();
   /** Batches that an agent before format 16 has left, each in a file. */
@@ -151,8 +152,20 @@ export class Mirror {
   async receive(pieces: readonly Buffer[]): Promise<void> {
     const { journal } = this;
     const isDirect = this.record.instant === null && journal.stored.length + journal.incomingBytes === 0;
-    if (isDirect && this.#memory.append(pieces)) return;
-    if (this.#memory.bytes > 0) await this.#append(this.#memory.take());
+    const offset = this.#collectedBytes ?? 0;
+    const bytes = pieces.reduce((sum, { length }) => sum + length, 0);
+    if (isDirect && offset + bytes <= MEMORY_BYTES) {
+      const data = Buffer.allocUnsafeSlow(bytes);
+      pieces.reduce((at, piece) => at + piece.copy(data, at), 0);
+      this.#collectedBytes = offset + bytes;
+      // The thread may still be applying the last batch. It notices a gap before it applies this one.
+      this.files.hand('collect', data, offset).catch(() => undefined);
+      return;
+    }
+    if (offset > 0) {
+      this.#collectedBytes = 0;
+      await this.#append(Buffer.from((await this.files.call('takeCollected', offset)).buffer));
+    }
     await this.#append(Buffer.concat(pieces));
   }
 
@@ -160,12 +173,18 @@ export class Mirror {
   async store(token: string, newNodes: number): Promise<void> {
     const { journal, dir } = this;
     await this.#direct;
-    if (this.#memory.bytes > 0) {
-      await needRoom(dir, this.#memory.bytes, newNodes);
-      const batch = this.#memory.take();
-      this.#direct = this.#inOrder(() => this.#applyOnce(batch, token));
+    const bytes = this.#collectedBytes ?? 0;
+    if (bytes > 0) {
+      await needRoom(dir, bytes, newNodes);
+      this.#collectedBytes = 0;
+      const turn = Promise.withResolvers<void>();
+      this.#direct = this.#inOrder(() => {
+        turn.resolve();
+        return this.#applyOnce(bytes, token);
+      });
       this.#direct.catch((error: unknown) => this.feeder?.wire.refuse(error));
-      return;
+      // The next batch must not reach the thread before this call.
+      return turn.promise;
     }
     const nodes = journal.stored.reduce((sum, batch) => sum + batch.newNodes, newNodes);
     const isAmple = await needRoom(dir, journal.incomingBytes, nodes);
@@ -181,8 +200,8 @@ export class Mirror {
   async sync(isInstant: boolean): Promise<void> {
     if (isInstant) {
       await this.#direct;
-      if (this.#memory.bytes > 0) throw new Error('A batch is incomplete');
-      this.#memory.clear();
+      if ((this.#collectedBytes ?? 0) > 0) throw new Error('A batch is incomplete');
+      await this.#freeCollected();
     }
     await this.journal.sync(null);
     if (isInstant && this.lastNumber > this.record.through) await this.journal.setOpen(true);
@@ -217,7 +236,7 @@ export class Mirror {
   async abandon(): Promise<void> {
     await this.#direct.catch(() => undefined);
     this.#direct = Promise.resolve();
-    this.#memory.clear();
+    await this.#freeCollected();
     await this.journal.discardAfter(Infinity);
   }
 
@@ -352,9 +371,15 @@ export class Mirror {
     this.#timer = timer;
   }
 
-  #applyOnce(batch: Buffer, token: string): Promise<void> {
+  async #freeCollected(): Promise<void> {
+    const isHeld = this.#collectedBytes !== null && this.#files?.isClosed() === false;
+    this.#collectedBytes = null;
+    if (isHeld) await this.files.call('freeCollected');
+  }
+
+  #applyOnce(bytes: number, token: string): Promise<void> {
     return this.#orGiveUp(async () => {
-      this.#memory.giveBack(await this.files.hand('applyOnce', batch, token));
+      await this.files.call('applyOnce', bytes, token);
       if (this.record.isDamaged === true) await this.#recordDamage();
     });
   }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { systemCall, unless } from '../../lib/volume-files/system-calls.ts';
 import { applyBatch, PUNCH_HOLE } from './apply-batch.ts';
 import { canWait, readGroup, type StoredBatch } from './batch-group.ts';
+import { BatchMemory } from './batch-memory.ts';
 import { type Change, damaged, type Extent, parseChanges, readChanges, ROOT } from './changes.ts';
 import { FileIndex } from './file-index.ts';
 import { newToken } from './index-database.ts';
@@ -22,6 +23,7 @@ const PAGE_CHARACTERS = 256 * 1024;
 export class MirrorFiles {
   readonly #dir: string;
   readonly #index: FileIndex;
+  readonly #memory = new BatchMemory();
   #check: Generator<void> | null = null;
   #description: Generator<Change> | null = null;
 
@@ -78,14 +80,25 @@ export class MirrorFiles {
     return group.count;
   }
 
-  /** An interruption leaves the files at no instant. Hands the memory back. */
-  applyOnce(batch: Uint8Array, token: string): Uint8Array {
+  collect(data: Uint8Array, offset: number): void {
+    this.#memory.write(data, offset);
+  }
+
+  takeCollected(bytes: number): Uint8Array {
+    return new Uint8Array(this.#memory.take(bytes));
+  }
+
+  freeCollected(): void {
+    this.#memory.clear();
+  }
+
+  /** Applies the collected batch. An interruption leaves the files at no instant. */
+  applyOnce(bytes: number, token: string): void {
     this.#description?.return(undefined);
     if (!this.facts().isChecked) throw damaged('its index is lost');
-    const entries = parseChanges(Buffer.from(batch.buffer, batch.byteOffset, batch.length));
+    const entries = parseChanges(this.#memory.take(bytes));
     const changes = entries.map(([change]) => change);
     applyBatch(this.#dir, this.#index, { changes, entries, tokens: [token, token] });
-    return batch;
   }
 
   /** Whether the batch may stay in the journal for a while. */
@@ -150,6 +163,7 @@ export class MirrorFiles {
   }
 
   close(): void {
+    this.#memory.clear();
     this.#check?.return(undefined);
     this.#index[Symbol.dispose]();
   }
