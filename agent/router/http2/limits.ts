@@ -15,7 +15,7 @@ export const STREAM_WINDOW_BYTES = 256 * 1024;
 export const CONNECTION_WINDOW_BYTES = 4 * STREAM_WINDOW_BYTES;
 
 /** The windows during a fast upload, and how many uploads of a router process may have them. See upload-window.ts. */
-export const WIDE = { streamBytes: 2 * 1024 * 1024, connectionBytes: 4 * 1024 * 1024, seats: 16 } as const;
+export const WIDE = { streamBytes: 4 * 1024 * 1024, connectionBytes: 8 * 1024 * 1024, seats: 8 } as const;
 
 /** Heads slightly over the router's limits still reach the parser, which explains the error and logs it. */
 const SLACK = 1.25;
