@@ -213,6 +213,16 @@ test('survives a freeze that ended early, a flood of events and a large frozen c
   await expectSame();
 });
 
+test('a first copy takes a frozen change that does not fit into memory', async () => {
+  const { hosts, at, round, expectSame } = await start();
+  hosts.onFreeze = () => {
+    hosts.onFreeze = () => undefined;
+    fs.writeFileSync(at('big'), randomBytes(21 * MIB));
+  };
+  await round();
+  await expectSame();
+});
+
 test('stores rounds while the mirror is read; take ends the reading and refused rounds change nothing', async () => {
   const { hosts, folder, sh, round } = await start();
   await round();
