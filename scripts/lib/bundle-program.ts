@@ -16,6 +16,8 @@ const ROOT = join(import.meta.dirname, '..', '..');
 const PROGRAMS = ['agent/**/{main,*-main}.ts', 'agent/upgrades/supervisor.ts', 'cli/lib/installs/main.ts'];
 /** These find native code in their own folders. */
 const NATIVE = ['classic-level', 'koffi'];
+/** The Redis client can use these. Kith does not, and only some checkouts have them. */
+const OPTIONAL = ['@opentelemetry/api', '@node-rs/xxhash'];
 const BUILT_IN = '\0built-in-';
 const ON_CALL = '\0on-call-';
 
@@ -35,7 +37,7 @@ export async function bundleProgram(program: string, dist: string): Promise<stri
     cwd: ROOT,
     platform: 'node',
     tsconfig: false,
-    external: NATIVE,
+    external: [...NATIVE, ...OPTIONAL],
     checks: { pluginTimings: false, ineffectiveDynamicImport: false },
     plugins: [LAZY_BUILT_INS, LEAN_DOCKERODE, FOLD_VERSION, ownPaths(dirname(entry)), ONE_BYTE],
     output: {

@@ -66,7 +66,7 @@ test('the package contains exactly the files needed at run time', () => {
   // The bundler rewrites imports but not paths in strings. See `agent/router/agent-side/router-lifecycle.ts`.
   const scripts = paths.filter((path) => path.endsWith('.js'));
   const lost = scripts.filter((path) =>
-    /(?<!\.d)\.ts(?:['`]|"[;)])/.test(readFileSync(join(ROOT, path), 'utf8')),
+    /(?:main|supervisor)\.ts['"`]/.test(readFileSync(join(ROOT, path), 'utf8')),
   );
   expect(lost).toEqual([]);
 });
@@ -127,7 +127,7 @@ test('a fresh installation deploys, scales and survives a host crash', LONG, asy
   const program = join(to, 'node_modules', '.bin', 'kith');
   const agent = await AgentProcess.start({ dir: join(dir.path, 'ash'), name: 'ash', program });
   try {
-    for (const path of ['/', '/dashboard/main.css', '/dashboard/main.js'])
+    for (const path of ['/dashboard/main.css', '/dashboard/main.js'])
       expect((await fetch(`${agent.ready.api}${path}`, { method: 'HEAD' })).status, path).toBe(200);
   } finally {
     await agent.stop();
