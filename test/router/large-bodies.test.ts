@@ -2,12 +2,21 @@
 import { createCipheriv, createHash } from 'node:crypto';
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { connect, constants, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
+import {
+  connect,
+  constants,
+  createServer,
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  type ServerHttp2Stream,
+} from 'node:http2';
 import { request } from 'node:https';
+import type { AddressInfo } from 'node:net';
 import { Readable, type Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { joinUpload } from '../../agent/router/http2/join-upload.ts';
 import { STREAM_WINDOW_BYTES, WIDE } from '../../agent/router/http2/limits.ts';
 import type { DynoId } from '../../src/ids.ts';
 import { certificateFor } from '../helpers/certificates.ts';
@@ -219,4 +228,32 @@ test('stalled uploads on many connections share the wide windows, and keep memor
   await untilStalled(open(home.handle.httpPort), () => sent.bytes);
   expect(wideMax).toBeLessThanOrEqual(WIDE.seats);
   expect(rssMiB(pid) - before).toBeLessThan(120);
+});
+
+test('an upload goes on if its reader paused near the end of the bytes that had waited for it', async () => {
+  const server = createServer({ settings: { initialWindowSize: STREAM_WINDOW_BYTES } }).listen(
+    0,
+    '127.0.0.1',
+  );
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const body = bytesOf(1, MIB);
+  const waiting = 8 * 16 * 1024;
+  const upload = ask(open((server.address() as AddressInfo).port, 'http'), '/', 'POST');
+  upload.write(body.subarray(0, waiting));
+  const [stream] = (await once(server, 'stream')) as [ServerHttp2Stream];
+  stream.read(0);
+  await eventually(() => stream.readableLength === waiting);
+
+  const received: Buffer[] = [];
+  const take = (data: Buffer): void => void received.push(Buffer.from(data));
+  stream.on('data', (data: Buffer) => {
+    take(data);
+    if (stream.readableLength === 0) return void upload.end(body.subarray(waiting));
+    stream.pause();
+    setImmediate(() => stream.resume());
+  });
+  joinUpload(stream, take, () => {});
+  await once(stream, 'end');
+  expect(Buffer.concat(received).equals(body)).toBe(true);
 });

@@ -30,9 +30,11 @@ export function joinUpload(
     });
     stream.prependOnceListener('end', () => input.flush());
     // A stream that has been given nothing still waits for its last read, and would not open the window again.
-    stream.on('resume', () => {
+    const reopen = (): void => {
       // oxlint-disable-next-line no-underscore-dangle -- Node's name
       if (stream.readableLength === 0 && !stream.closed && !stream.isPaused()) stream._read(0);
-    });
+    };
+    // It may resume with bytes left, and is empty only after their `data` events.
+    stream.on('resume', reopen).on('data', reopen);
   });
 }
