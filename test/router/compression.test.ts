@@ -146,7 +146,7 @@ describe.each([
     };
     const { etag } = (await get()).headers;
     expect(etag).toBe('"v1-kith-gzip"');
-    const unchanged = { status: 304, headers: { etag, vary: 'Accept-Encoding' } };
+    const unchanged = { status: 304, headers: { etag } };
     expect(await get({ 'if-none-match': etag })).toMatchObject(unchanged);
     expect(await get({ 'if-none-match': '"v1"' })).toMatchObject({ status: 304, headers: { etag: '"v1"' } });
     expect((await get({ 'if-match': etag }, 'PUT')).headers['seen']).toBe('"v1"');

@@ -97,6 +97,7 @@ test.each<[Fields, Fields, number?]>([
   [{}, { 'content-length': '40000000' }],
   [{}, { 'cache-control': 'public, No-Transform' }],
   [{}, { 'content-digest': 'sha-256=:a:' }],
+  [{}, { 'content-length': null, trailer: 'Server-Timing, Content-Digest' }],
   [{}, { 'content-disposition': 'attachment; filename=a.html' }],
   [{}, { 'x-accel-buffering': 'no' }],
   [{}, {}, 204],
@@ -105,6 +106,14 @@ test.each<[Fields, Fields, number?]>([
 ])('a request with %j gets a response with %j as it is (status %s)', (request, response, status) => {
   const { plain, gzip } = negotiate(asked(request), answered(response, status));
   expect([gzip, valueOf(plain.headers, 'etag')]).toEqual([null, response['etag'] ?? null]);
+});
+
+test.each([
+  [null, null],
+  ['Cookie', 'Cookie, Accept-Encoding'],
+])('a 304 with Vary %j leaves a cache with all that the stored response varies by', (vary, expected) => {
+  const { plain } = negotiate(asked(), answered({ 'content-type': null, vary }, 304));
+  expect(valueOf(plain.headers, 'vary')).toBe(expected);
 });
 
 test('an HTTP/1.0 client gets no compression', () => {

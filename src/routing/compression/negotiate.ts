@@ -27,9 +27,11 @@ export function negotiate(request: RequestHead, response: ResponseHead): Choices
   if (isEncoded || !mayVary(status, type, length === null ? null : Number(length)))
     return { plain: response, gzip: null };
   const vary = valueOf(headers, 'vary');
-  const plain = namesEncoding(vary)
-    ? response
-    : withHeaders(response, [['Vary', vary ? `${vary}, Accept-Encoding` : 'Accept-Encoding']]);
+  // A 304's Vary replaces the one that a cache has stored (RFC 9111 3.2), which may name more, such as Cookie.
+  const plain =
+    namesEncoding(vary) || (status === 304 && vary === null)
+      ? response
+      : withHeaders(response, [['Vary', vary ? `${vary}, Accept-Encoding` : 'Accept-Encoding']]);
   if (status === 304) return { plain: withClientsTag(request, plain), gzip: null };
   const isAllowed = wantsGzip(request) && mayChange(response);
   return { plain, gzip: isAllowed ? gzipHead(request, plain, type ?? '') : null };
@@ -62,7 +64,9 @@ function wantsGzip({ minor, headers }: RequestHead): boolean {
 function mayChange({ status, body, headers }: ResponseHead): boolean {
   if (status === 205 || status === 206 || body === 0) return false;
   if (typeof body === 'number' && body > COMPRESSED_BYTES_MAX) return false;
-  if (forbidsChange(headers) || headers.some(({ key }) => EXACT.test(key))) return false;
+  const trailers = (valueOf(headers, 'trailer') ?? '').toLowerCase().split(/[\t ,]+/);
+  const fields = [...headers.map(({ key }) => key), ...trailers];
+  if (forbidsChange(headers) || fields.some((key) => EXACT.test(key))) return false;
   return (
     !/^attachment/i.test(valueOf(headers, 'content-disposition') ?? '') &&
     valueOf(headers, 'x-accel-buffering') !== 'no'

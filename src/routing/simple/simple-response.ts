@@ -79,7 +79,8 @@ export class SimpleResponse {
     const type =
       this.#typeStart === 0 ? null : reader.input.bytes.toString('latin1', this.#typeStart, this.#typeEnd);
     if (!mayVary(status, type, bodyBytes)) return true;
-    if (this.#hasVary || (hasAcceptEncoding && status !== 304)) return false;
+    if (status === 304) return !this.#hasVary;
+    if (this.#hasVary || hasAcceptEncoding) return false;
     this.out.add(VARY);
     return true;
   }
