@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { dequal } from 'dequal';
 import type { Logger } from 'pino';
-import type { RouterHandle } from '../../src/interfaces/router.ts';
+import type { PortReport, RouterHandle } from '../../src/interfaces/router.ts';
 import type { Shortcut } from '../../src/routing/ports/shortcuts.ts';
 import { planForwards, type ForwardWish } from '../../src/routing/published/forwards.ts';
 import type { RouteTable } from '../../src/routing/table.ts';
@@ -43,8 +43,7 @@ export class ForwardKeeper implements Disposable {
   readonly #parts: Parts;
   #routes: Pick<RouteTable, 'published' | 'floating' | 'sleepers'> | null = null;
   #shortcuts: readonly Shortcut[] = [];
-  /** The internal ports that are the router's, and not another program's. Null until it reports. */
-  #listening: readonly number[] | null = null;
+  #ports: PortReport = { listening: [], failed: [] };
   /** The shortcuts that the kernel may have, by `keyOf`. */
   #granted: ReadonlyMap<string, Grant> = new Map();
   #isHelperOld = false;
@@ -59,8 +58,8 @@ export class ForwardKeeper implements Disposable {
   constructor(parts: Parts) {
     this.#parts = parts;
     parts.router.onPublished(() => this.#soon(RENEW_MS));
-    parts.router.onPorts(({ listening }) => {
-      this.#listening = listening;
+    parts.router.onPorts((report) => {
+      this.#ports = report;
       if (this.#shortcuts.length > 0) this.#soon(RENEW_MS);
     });
     parts.helper.onLost(() => {
@@ -105,9 +104,17 @@ export class ForwardKeeper implements Disposable {
     clearTimeout(this.#timer);
   }
 
+  /** A shortcut is open only while its port is the router's. It keeps its connections while a router starts. */
+  #wanted(): readonly Shortcut[] {
+    const { listening, failed } = this.#ports;
+    return this.#shortcuts
+      .filter(({ port }) => !this.#isHelperOld && failed.every(({ number }) => number !== port))
+      .map((each) => ({ ...each, isOpen: each.isOpen && listening.includes(each.port) }));
+  }
+
   /** The shortcuts that the kernel may still have, although they are no longer wanted. */
   #stale(): readonly Shortcut[] {
-    const wanted = new Set(this.#shortcuts.map(keyOf));
+    const wanted = new Set(this.#wanted().map(keyOf));
     return [...this.#granted].flatMap(([key, { shortcut, until }]) =>
       performance.now() < until && !wanted.has(key) ? [shortcut] : [],
     );
@@ -144,10 +151,8 @@ export class ForwardKeeper implements Disposable {
   async #apply(): Promise<ForwardProblem | null> {
     const { helper } = this.#parts;
     const wish = await this.#plan();
-    if (wish === null || (this.#listening === null && this.#shortcuts.length > 0)) return null;
-    const shortcuts = this.#shortcuts.filter(
-      ({ port }) => !this.#isHelperOld && this.#listening?.includes(port),
-    );
+    if (wish === null) return null;
+    const shortcuts = this.#wanted();
     const isEmpty = wish.forwards.length + wish.openings.length + shortcuts.length === 0;
     const mayHaveRules =
       !isEmpty || this.#granted.size > 0 || (this.#hasRules ?? (await helper.mayHaveRules()));
@@ -195,7 +200,8 @@ export class ForwardKeeper implements Disposable {
     const routes = this.#routes;
     if (routes === null) return null;
     if (!this.#hasPublished()) return { forwards: [], openings: [] };
-    if (router.published === null) return null;
+    // The previous agent's forwards stay until the router reports. The end of a shortcut cannot wait for that.
+    if (router.published === null) return this.#granted.size > 0 ? { forwards: [], openings: [] } : null;
     const sockets = sharesNetwork ? { tcp: await boundSockets('tcp'), udp: await boundSockets('udp') } : null;
     const addresses = hostNetworks().filter(({ address }) => routes.floating?.includes(address) !== true);
     return planForwards(routes, router.published, { addresses, sockets });

@@ -9,6 +9,7 @@ import { DatabaseLab } from '../../scripts/netlab/databases/database-lab.ts';
 import type { Access } from '../../scripts/netlab/databases/clients.ts';
 import { signalIfRunning } from '../../scripts/netlab/host.ts';
 import { partOf, readWords } from '../../scripts/netlab/process-parts.ts';
+import { until } from '../../scripts/netlab/until.ts';
 
 /** One session of psql. `ask` returns the first line of the answer or error. */
 function session({ network, url }: Access) {
@@ -22,7 +23,18 @@ function session({ network, url }: Access) {
     const filter = `sport = :${await ask('SELECT inet_client_port()')} and dport = :${new URL(url).port}`;
     return must(await run('ss', ['--net', network, '-Htn', filter])).stdout !== '';
   };
-  return { ask, isDirect };
+  return { ask, isDirect, end: () => void child.stdin.end() };
+}
+
+/** A client that met a restarting server sends later ones to the router for a minute. */
+function directSession(access: Access) {
+  const find = async () => {
+    const tried = session(access);
+    if (await tried.isDirect()) return tried;
+    tried.end();
+    return false as const;
+  };
+  return until('a session that bypasses the router', find, 1_000, 120_000);
 }
 
 test('connections on the host of the primary bypass the router, survive restarts, and are cut at a failover', async () => {
@@ -30,8 +42,16 @@ test('connections on the host of the primary bypass the router, survive restarts
   await db.createAddon();
   const { primary, follower } = await db.server.ready();
   await db.shortcutAt(primary);
-  const [near, far] = [session(db.access(primary)), session(db.access(follower))];
-  expect([await near.isDirect(), await far.isDirect()]).toEqual([true, false]);
+  const near = await directSession(db.access(primary));
+  expect(await session(db.access(follower)).isDirect()).toBe(false);
+
+  const routers = () => primary.processes.filter((pid) => partOf(pid) === 'router');
+  const former = routers();
+  primary.signal('SIGKILL', 'router');
+  await expect.poll(() => routers().some((pid) => !former.includes(pid)), { timeout: 90_000 }).toBe(true);
+  await expect.poll(() => session(db.access(primary)).ask('SELECT 1'), { timeout: 90_000 }).toBe('1');
+  await db.shortcutAt(primary);
+  expect(await near.ask('SELECT 0')).toBe('0');
 
   await primary.endAgent('SIGKILL');
   await primary.start();
@@ -52,5 +72,5 @@ test('connections on the host of the primary bypass the router, survive restarts
   const next = session(db.access(primary));
   expect([await next.ask('SELECT pg_is_in_recovery()'), await next.isDirect()]).toEqual(['f', false]);
   await db.shortcutAt(follower);
-  expect(await session(db.access(follower)).isDirect()).toBe(true);
+  await directSession(db.access(follower));
 }, 400_000);

@@ -4,6 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { HelperHolder } from '../../agent/address-holder/helper-holder.ts';
 import { HelperError } from '../../agent/lib/network-helper/client.ts';
 import { ForwardKeeper } from '../../agent/published-ports/forward-keeper.ts';
+import type { PortReport } from '../../src/interfaces/router.ts';
 import type { RouteTable } from '../../src/routing/table.ts';
 
 const ADDRESS = '10.0.9.50';
@@ -56,22 +57,29 @@ test('a stopping dyno waits for the helper to change the forwards, but not forev
 });
 
 const SHORTCUT = { address: '127.9.9.9', port: 62_000, to: '127.0.0.1', toPort: 5432, isOpen: true };
+const LISTENING = { listening: [SHORTCUT.port], failed: [] };
 
 /** A keeper that has asked for one shortcut, and its requests so far. */
-async function keeperWith(answer: (body: object) => Promise<null>, listening = [SHORTCUT.port]) {
+async function keeperWith(answer: (body: object) => Promise<null>, ports: PortReport = LISTENING) {
+  const handlers: ((report: PortReport) => void)[] = [];
   const asked: object[] = [];
   const ask = (_name: string, body: object) => (asked.push(body), answer(body) as Promise<never>);
   const keeper = new ForwardKeeper({
     helper: { ...helperWith(Promise.resolve(null)), ask },
-    router: { published: null, onPublished() {}, onPorts: (tell) => tell({ listening, failed: [] }) },
+    router: { published: null, onPublished() {}, onPorts: (tell) => void handlers.push(tell) },
     sharesNetwork: true,
     wantsShortcuts: true,
     log: pino({ level: 'silent' }),
   });
   onTestFinished(() => keeper[Symbol.dispose]());
+  const report = (news: PortReport): Promise<void> => (
+    handlers.forEach((tell) => tell(news)),
+    keeper.settled
+  );
+  await report(ports);
   keeper.follow({} as RouteTable, [SHORTCUT]);
   await keeper.settled;
-  return { keeper, asked };
+  return { keeper, asked, report };
 }
 
 test('a new dyno waits until the helper has ended the shortcut to a former one', async () => {
@@ -99,6 +107,25 @@ test('an older helper gets the request again without shortcuts, and holds up no 
 });
 
 test('a port that another program has taken gets no shortcut', async () => {
-  const { asked } = await keeperWith(async () => null, []);
+  const { asked } = await keeperWith(async () => null, {
+    listening: [],
+    failed: [{ number: SHORTCUT.port, reason: 'another program uses this port' }],
+  });
   expect(asked).toEqual([{ forwards: [], openings: [] }]);
+});
+
+test('a shortcut keeps its connections while a new router does not listen yet', async () => {
+  const { asked, report } = await keeperWith(async () => null);
+  await report({ listening: [], failed: [] });
+  await report(LISTENING);
+  expect(asked).toMatchObject(
+    [true, false, true].map((isOpen) => ({ shortcuts: [{ ...SHORTCUT, isOpen }] })),
+  );
+});
+
+test('a shortcut ends even if the router never reports on published ports', async () => {
+  const { keeper, asked } = await keeperWith(async () => null);
+  keeper.follow({ published: { 'tcp/25': {} } } as unknown as RouteTable, []);
+  await keeper.settled;
+  expect(asked.slice(1)).toEqual([{ forwards: [], openings: [] }]);
 });

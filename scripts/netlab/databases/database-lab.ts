@@ -55,6 +55,7 @@ export class DatabaseLab extends FaultLab {
   async shortcutAt({ name, network }: LabHost): Promise<void> {
     await until(`a shortcut to the server on ${name}`, async () => {
       const { stdout } = must(await run('ip', ['netns', 'exec', network, 'nft', 'list', 'ruleset']));
+      if (/set detoured \{[^}]*elements/.test(stdout)) return false;
       return /set open \{[^}]*elements/.test(stdout) && stdout.includes('dnat to 127.');
     });
   }
