@@ -230,7 +230,7 @@ test('stalled uploads on many connections share the wide windows, and keep memor
   expect(rssMiB(pid) - before).toBeLessThan(120);
 });
 
-test('an upload goes on if its reader paused near the end of the bytes that had waited for it', async () => {
+test.for([64, 128])('an upload goes on after pauses within its first %i KiB', async (kib) => {
   const server = createServer({ settings: { initialWindowSize: STREAM_WINDOW_BYTES } }).listen(
     0,
     '127.0.0.1',
@@ -238,7 +238,7 @@ test('an upload goes on if its reader paused near the end of the bytes that had 
   onTestFinished(() => void server.close());
   await once(server, 'listening');
   const body = bytesOf(1, MIB);
-  const waiting = 8 * 16 * 1024;
+  const waiting = kib * 1024;
   const upload = ask(open((server.address() as AddressInfo).port, 'http'), '/', 'POST');
   upload.write(body.subarray(0, waiting));
   const [stream] = (await once(server, 'stream')) as [ServerHttp2Stream];

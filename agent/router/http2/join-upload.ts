@@ -36,5 +36,6 @@ export function joinUpload(
     };
     // It may resume with bytes left, and is empty only after their `data` events.
     stream.on('resume', reopen).on('data', reopen);
+    reopen();
   });
 }
