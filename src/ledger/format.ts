@@ -87,8 +87,6 @@ export const FORMAT_WITH_EVENTS = 15;
 export const FORMAT_WITH_SKIPPED_ENTRYPOINTS = 15;
 /** The first version whose router compresses responses and changes their headers. */
 export const FORMAT_WITH_RESPONSE_RULES = 16;
-/** The first version that keeps a mirror's rounds in a journal, and streams a first copy to its place. */
-export const FORMAT_WITH_JOURNALS = 16;
 /** The first version that sends one heartbeat for all idle mirrors of a pair of hosts. */
 export const FORMAT_WITH_HEARTBEATS = 16;
 /** Placement prefers the host of an app's database for its only dyno. */

@@ -1,7 +1,7 @@
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { Socket, type AddressInfo } from 'node:net';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { connect, DEFAULT_CIPHERS, TLSSocket, type ConnectionOptions } from 'node:tls';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
@@ -10,7 +10,6 @@ import { PeerTls } from '../../agent/router/links/peer-tls.ts';
 import { dialLink } from '../../agent/sites/link/handshake.ts';
 import { connectToCluster } from '../../cli/lib/api/cluster-tls.ts';
 import { cipherOptions, cipherOptionsFor } from '../../outside/ciphers.ts';
-import type { SiteId } from '../../src/ledger/sites/site-types.ts';
 import { certificateFor } from '../helpers/certificates.ts';
 import { allLinked, introduce, log, startPeer } from '../mesh/peers.ts';
 import { APP, HOST, routeApp, startRouter, tableOf } from './helpers/test-router.ts';
@@ -104,7 +103,7 @@ test.for(PAIRS)('the mesh between a %s and a %s uses %s', async ([one, other, ci
     ...args
   ) {
     if ((args[0] as string) === 'secure') names.push(this.getCipher().name);
-    return Reflect.apply(Socket.prototype.emit, this, args) as boolean;
+    return EventEmitter.prototype.emit.apply(this, args as [string]);
   });
   onTestFinished(() => handshakes.mockRestore());
   actAs(CPUS[one]);
@@ -140,7 +139,7 @@ test.for(PAIRS)('the CLI on a %s and the API on a %s use %s', async ([client, se
 test('a site without AES gets ChaCha20 on its link to the office', async () => {
   const port = await apiOn(CPUS.pc);
   actAs(CPUS.pi4);
-  const socket = await dialLink(`127.0.0.1:${port}`, 'shop' as SiteId, new AbortController().signal);
+  const socket = await dialLink(`127.0.0.1:${port}`, 'shop', new AbortController().signal);
   expect(socket.getCipher().name).toMatch(/CHACHA20/);
   socket.destroy();
 });

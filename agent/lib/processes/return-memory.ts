@@ -5,9 +5,9 @@
  * The work itself reports nothing. A quiet process trims its allocator now and then, which takes less than a millisecond
  * if nothing was freed. It collects garbage only after it has grown.
  */
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { getHeapStatistics } from 'node:v8';
 import { systemCall } from '../volume-files/system-calls.ts';
+import { collectGarbage } from './collect-garbage.ts';
 
 const LOOK_MS = 20_000;
 /** Of one core. Work that is still running would take the memory again. */
@@ -31,25 +31,16 @@ export function keepReturningMemory(lookMs: number = LOOK_MS): void {
     trimAllocator();
     leanBytes = Math.min(leanBytes, process.memoryUsage.rss());
     if (process.memoryUsage.rss() < GROWTH_MIN * leanBytes) return;
-    collectGarbage();
+    compactHeap();
     trimAllocator();
     leanBytes = process.memoryUsage.rss();
   }, lookMs).unref();
 }
 
-let collect: NodeJS.GCFunction | undefined;
-
-function collectGarbage(): void {
+function compactHeap(): void {
   if (getHeapStatistics().used_heap_size > COLLECTED_BYTES_MAX) return;
-  if (collect === undefined) {
-    // The supervisor that chose this process's flags may be of an older version.
-    setFlagsFromString('--expose-gc');
-    collect = runInNewContext('gc') as NodeJS.GCFunction;
-    // V8 reuses cached code only under the same flags.
-    setFlagsFromString('--no-expose-gc');
-  }
   // This flavour also compacts the heap, and shrinks the young generation.
-  collect({ type: 'major', execution: 'sync', flavor: 'last-resort' });
+  collectGarbage({ type: 'major', execution: 'sync', flavor: 'last-resort' });
 }
 
 function trimAllocator(): void {

@@ -3,21 +3,19 @@
  * generation, and V8 lets them pile up until it collects the whole heap. That costs more than the transfer itself.
  * Collecting only the young generation takes about a millisecond and frees the same buffers.
  */
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { collectGarbage } from './collect-garbage.ts';
 
 /** Well above the bytes in flight, because a buffer that survives two collections moves to the old generation. */
 const COLLECT_BYTES = 8 * 1024 ** 2;
 
 let spentBytes = 0;
-let collect: NodeJS.GCFunction | undefined;
 
 /** Reports bytes that have passed through short-lived buffers, and frees those buffers from time to time. */
 export function noteSpentBuffers(bytes: number): void {
   spentBytes += bytes;
   if (spentBytes < COLLECT_BYTES) return;
   spentBytes = 0;
-  (collect ??= exposeCollector())({ type: 'minor' });
+  collectGarbage({ type: 'minor' });
 }
 
 /** Passes chunks on, and reports them as spent. */
@@ -26,12 +24,4 @@ export async function* spending(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
     noteSpentBuffers(chunk.length);
     yield chunk;
   }
-}
-
-function exposeCollector(): NodeJS.GCFunction {
-  setFlagsFromString('--expose-gc');
-  const collector = runInNewContext('gc') as NodeJS.GCFunction;
-  // V8 reuses cached code only under the same flags.
-  setFlagsFromString('--no-expose-gc');
-  return collector;
 }

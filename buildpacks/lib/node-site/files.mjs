@@ -171,7 +171,7 @@ function has(header, tag) {
 function takesGzip({ headers }) {
   const entries = (headers['accept-encoding'] ?? '').toLowerCase().replace(/\s/g, '').split(',');
   const weights = new Map(
-    entries.map((entry) => entry.split(';q=')).map(([name, q = 1]) => [name, Number(q)]),
+    entries.map((entry) => entry.split(';q=')).map(([name, q = '1']) => [name, Number(q)]),
   );
   return (weights.get('gzip') ?? weights.get('*') ?? 0) > 0;
 }
