@@ -49,7 +49,8 @@ export class FileThread {
     };
     return {
       call: (method, ...values) => send(method, values, []),
-      hand: (method, ...values) => send(method, values, [((values as unknown[])[0] as Uint8Array<ArrayBuffer>).buffer]),
+      hand: (method, ...values) =>
+        send(method, values, [((values as unknown[])[0] as Uint8Array<ArrayBuffer>).buffer]),
       close,
       isClosed: () => closed !== null,
     };
