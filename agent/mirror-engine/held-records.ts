@@ -33,7 +33,7 @@ type Records = Map<VolumeId, HeldRecord>;
 export class HeldRecords {
   readonly #path: string;
   #records: Records = new Map();
-  #hasNotes = false;
+  readonly #noted = new Set<VolumeId>();
   readonly #inTurn = oneAtATime();
 
   constructor(path: string) {
@@ -74,19 +74,25 @@ export class HeldRecords {
     return this.#inTurn(async () => {
       const record = this.#records.get(volume);
       if (record !== undefined) this.#records.set(volume, { ...record, ...change });
-      this.#hasNotes = true;
+      this.#noted.add(volume);
     });
+  }
+
+  /** Whether the file lacks a change of this record. */
+  hasNote(volume: VolumeId): boolean {
+    return this.#noted.has(volume);
   }
 
   saveNotes(): Promise<void> {
     return this.#inTurn(async () => {
-      if (this.#hasNotes) await this.#write(this.#records);
+      if (this.#noted.size > 0) await this.#write(this.#records);
     });
   }
 
   async #write(records: Records): Promise<void> {
     await replaceFile(this.#path, textOf(records));
-    [this.#records, this.#hasNotes] = [records, false];
+    this.#records = records;
+    this.#noted.clear();
   }
 }
 

@@ -12,7 +12,6 @@ import { type FileHandle, open, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { syncFolder } from '../../outside/replace.ts';
-import { unlessMissing } from '../lib/volume-files/disk.ts';
 import { oneAtATime } from '../lib/waiting/one-at-a-time.ts';
 import type { JournalPlace } from './held-records.ts';
 
@@ -71,13 +70,13 @@ export class Journal {
   }
 
   /**
-   * Returns the last mark, or "lost" if the file is missing or lacks a batch that was durable.
+   * Returns the last mark, or "lost" if the file is missing, unreadable, or lacks a batch that was durable.
    * @param through the last batch that is known to have been durable
    */
   async load(through: number): Promise<Mark | 'lost' | null> {
     const place = this.#places.get();
     if (place === undefined) return null;
-    await using file = await unlessMissing(open(this.path, 'r'));
+    await using file = await open(this.path, 'r').catch(() => null);
     if (file === null) return 'lost';
     // The last agent may have died before its sync. A broken disk must not keep this one from starting.
     await file.datasync().catch(() => undefined);

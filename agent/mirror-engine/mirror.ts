@@ -207,12 +207,15 @@ export class Mirror {
     if (isInstant && this.lastNumber > this.record.through) await this.journal.setOpen(true);
   }
 
-  /** Moves the instant to the last batch, with one sync. */
-  async advance(instant: NonNullable<HeldRecord['instant']>): Promise<void> {
-    const through = this.lastNumber;
-    await this.journal.setOpen(true);
-    await this.journal.sync({ through, at: instant.at });
-    await this.#parts.records.note(this.volume, { through, instant });
+  /** Moves the instant to the last batch, with one sync. It takes a turn, so it never revives an instant that is given up. */
+  advance(instant: NonNullable<HeldRecord['instant']>): Promise<void> {
+    return this.#inOrder(async () => {
+      this.mustHaveInstant();
+      const through = this.lastNumber;
+      await this.journal.setOpen(true);
+      await this.journal.sync({ through, at: instant.at });
+      await this.#parts.records.note(this.volume, { through, instant });
+    });
   }
 
   /** After a `confirm`: applies the batches that are due, now or later. */
@@ -222,13 +225,15 @@ export class Mirror {
     this.#applyLater();
     if (this.#mustApply || instant === null || isDamaged === true) return this.apply();
     await this.#inOrder(async () => {
+      // Other programs may be filling the disk, and a failover could not apply the journal on a full one.
+      const isTight = this.#hasDue() && !(await needRoom(this.dir, 0, 0).catch(() => false));
       try {
-        await this.#probe(PROBED.round);
+        if (!isTight) return await this.#probe(PROBED.round);
       } catch (error) {
-        if (!hasCode(error, DAMAGE)) throw error;
         // A damaged mirror may still become kept data, so its files get the rounds before it is given up.
-        await this.#applyDue(PROBED.round);
+        if (!hasCode(error, DAMAGE)) throw error;
       }
+      await this.#applyDue(PROBED.round);
     });
   }
 
@@ -313,8 +318,7 @@ export class Mirror {
 
   async endUse(): Promise<void> {
     await this.endFeed();
-    for (const reader of this.#readers)
-      reader.abort(new PlatformError('unavailable', 'The live copy was taken away while it was being read'));
+    this.#endReaders('taken away');
   }
 
   closeFiles(): Promise<void> {
@@ -324,6 +328,11 @@ export class Mirror {
       await this.journal.close();
       await this.#files?.close();
     });
+  }
+
+  #endReaders(why: string): void {
+    for (const reader of this.#readers)
+      reader.abort(new PlatformError('unavailable', `The live copy was ${why} while it was being read`));
   }
 
   async #recordDamage(): Promise<void> {
@@ -440,6 +449,8 @@ export class Mirror {
   /** The next connection compares the files and repairs them. */
   async #giveUpInstant(error: unknown): Promise<void> {
     this.feeder?.wire.refuse(error);
+    // Without an instant, batches go straight into the files.
+    this.#endReaders('found damaged');
     await this.#parts.records.update([[this.volume, { instant: null }]]);
     this.#parts.onChange();
     await this.files.call('distrust');

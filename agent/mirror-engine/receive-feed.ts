@@ -126,7 +126,9 @@ async function confirm(reception: Reception, fed: readonly Fed[], mark: Moment |
     ({ part, mirror: { record, lastNumber } }) =>
       record.through !== lastNumber || record.instant?.source !== part.source,
   );
-  const only = changed.length === 1 ? changed[0] : undefined;
+  // Damage can undo a journal's last round unnoticed. So that round must be in the record before another volume moves on.
+  const isSaved = fed.every((each) => changed.includes(each) || !records.hasNote(each.part.volume));
+  const only = changed.length === 1 && isSaved ? changed[0] : undefined;
   admit();
   // The other volumes are the same at both instants, so one journal can commit the round.
   if (mark !== null && only !== undefined && only.mirror.record.instant?.source === only.part.source)

@@ -5,6 +5,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { setTimeout as delay } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { openMirrorEngine } from '../../agent/mirror-engine/mirror-engine.ts';
 import type { VolumeId } from '../../src/ids.ts';
@@ -130,6 +131,7 @@ test.for([
   ['a damaged entry', `printf x | dd of=${JOURNAL} bs=1 seek=40 conv=notrunc status=none`],
   ['damaged changes', `printf x | dd of=${JOURNAL} bs=1 seek=300 conv=notrunc status=none`],
   ['no file', `rm ${JOURNAL}`],
+  ['a file that does not open', `rm ${JOURNAL}; ln -s Infinity.journal.0 ${JOURNAL}`],
 ])('a copy whose journal has %s does not take over, and is repaired', async ([, script]) => {
   const { hosts, sh, image, round, trees, mirrored, crash } = await start();
   for (const text of [1, 2, 3, 4]) {
@@ -140,6 +142,59 @@ test.for([
   await expect(hosts.b.take(VOLUME, join(hosts.dir, 'taken'))).rejects.toThrow(/damaged|not complete/);
   expect(hosts.b.held()).toMatchObject([{ instant: null }]);
   await round().catch(round);
+  expect(await mirrored()).toEqual(trees());
+});
+
+test('damage in the last round of one volume does not set it back behind the other', async () => {
+  const { hosts, sh, image, round, crash } = await start([VOLUME, 'uploads' as VolumeId]);
+  await round();
+  for (const volume of ['uploads', 'data', 'uploads']) {
+    sh(`echo 1 >> a/${volume}/f`);
+    await round();
+  }
+  await crash(image(), `printf x | dd of=${JOURNAL} bs=1 seek=300 conv=notrunc status=none`);
+  await expect(hosts.b.take(VOLUME, join(hosts.dir, 'taken'))).rejects.toThrow(/damaged|not complete/);
+});
+
+test('a round that is being synced does not revive a copy that is given up meanwhile', async () => {
+  const { hosts, sh, round, trees, mirrored } = await start();
+  for (const text of [1, 2]) {
+    sh(`echo ${text} >> a/data/f`);
+    await round();
+  }
+  await using handle = await open(import.meta.filename);
+  onTestFinished(() => void vi.restoreAllMocks());
+  let reading: Promise<unknown> = Promise.resolve();
+  vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, 'datasync').mockImplementationOnce(async () => {
+    sh(`printf x | dd of=${JOURNAL} bs=1 seek=300 conv=notrunc status=none`);
+    reading = mirrored().catch(String);
+    // The reader either finds the damage now, or waits for this round.
+    await Promise.race([reading, delay(1000)]);
+  });
+  sh('echo 3 >> a/data/f');
+  await round().catch(String);
+  expect(await reading).toMatch('damaged');
+  await expect(hosts.b.take(VOLUME, join(hosts.dir, 'taken'))).rejects.toThrow('not complete');
+  await round().catch(round);
+  expect(await mirrored()).toEqual(trees());
+});
+
+test('a copy that is given up while it is being read fails the reader', async () => {
+  const { hosts, sh, round, trees, mirrored } = await start();
+  sh('echo 1 > a/data/f');
+  await round();
+  const reading = hosts.b.holdStill(VOLUME, async () => {
+    hosts.onWrite = (data) => {
+      if (data.includes('two\n')) data.write('2', data.indexOf('two\n'));
+      return true;
+    };
+    sh('echo two > a/data/f');
+    await expect(round()).rejects.toThrow('damaged');
+    hosts.onWrite = () => true;
+    await round();
+    return sh(`cat ${HELD}/files/f`);
+  });
+  await expect(reading).rejects.toThrow('while it was being read');
   expect(await mirrored()).toEqual(trees());
 });
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, onTestFinished, test } from 'vitest';
 import { writeXattrs } from '../../agent/lib/volume-files/xattrs.ts';
-import { Hosts, signal, treeOf } from './hosts.ts';
+import { Hosts, signal, treeOf, VOLUME } from './hosts.ts';
 
 /** Gives each host a disk of its own, of this type and with these flags of `mkfs`. */
 async function start(a: string, b: string) {
@@ -82,6 +82,18 @@ test('small rounds cost few writes and flushes, and survive a power cut', async 
   sh('umount -l b; mount -o loop cut.img b');
   await hosts.restart('b');
   expect(await hosts.mirrored()).toEqual(treeOf(folder));
+});
+
+test('an idle copy applies its journal when its disk is filling, and so can take over on a full one', async () => {
+  const { hosts, folder, sh, round } = await start('ext4', 'ext4 -m 0');
+  await round();
+  sh('yes | head -c 1000000 > a/data/f');
+  await round();
+  sh('fallocate -l 300M b/other');
+  await round();
+  sh('cat /dev/zero > b/rest 2> /dev/null || sync -f b');
+  await hosts.b.take(VOLUME, join(hosts.dir, 'b/taken'));
+  expect(treeOf(join(hosts.dir, 'b/taken'))).toEqual(treeOf(folder));
 });
 
 test('copies any name where listings have no file types, as on NFS', async () => {
