@@ -226,14 +226,14 @@ export class Mirror {
     if (this.#mustApply || instant === null || isDamaged === true) return this.apply();
     await this.#inOrder(async () => {
       // Other programs may be filling the disk, and a failover could not apply the journal on a full one.
-      const isTight = this.#hasDue() && !(await needRoom(this.dir, 0, 0).catch(() => false));
-      try {
-        if (!isTight) return await this.#probe(PROBED.round);
-      } catch (error) {
-        // A damaged mirror may still become kept data, so its files get the rounds before it is given up.
-        if (!hasCode(error, DAMAGE)) throw error;
-      }
-      await this.#applyDue(PROBED.round);
+      if (this.#hasDue() && !(await needRoom(this.dir, 0, 0).catch(() => false))) await this.#applyDue(0);
+      await this.#orGiveUp(() =>
+        this.#probe(PROBED.round).catch(async (error: unknown) => {
+          // A damaged mirror may still become kept data, so its files get the rounds before it is given up.
+          if (hasCode(error, DAMAGE)) await this.#applyDue(0);
+          throw error;
+        }),
+      );
     });
   }
 
