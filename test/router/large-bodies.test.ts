@@ -249,9 +249,11 @@ test.for([64, 128])('an upload goes on after pauses within its first %i KiB', as
   const take = (data: Buffer): void => void received.push(Buffer.from(data));
   stream.on('data', (data: Buffer) => {
     take(data);
-    if (stream.readableLength === 0) return void upload.end(body.subarray(waiting));
-    stream.pause();
-    setImmediate(() => stream.resume());
+    if (stream.readableLength === 0) upload.end(body.subarray(waiting));
+    else {
+      stream.pause();
+      setImmediate(() => stream.resume());
+    }
   });
   joinUpload(stream, take, () => {});
   await once(stream, 'end');
