@@ -103,7 +103,7 @@ test.for(PAIRS)('the mesh between a %s and a %s uses %s', async ([one, other, ci
     ...args
   ) {
     if ((args[0] as string) === 'secure') names.push(this.getCipher().name);
-    return EventEmitter.prototype.emit.apply(this, args as [string]);
+    return EventEmitter.prototype.emit.apply(this, args as unknown as [string]);
   });
   onTestFinished(() => handshakes.mockRestore());
   actAs(CPUS[one]);
