@@ -13,7 +13,7 @@ export default defineCommand({
     'kith routing:set forward-auth=authelia/api/authz/forward-auth',
     'kith routing:set timeout=5m idle=1h',
     'kith routing:set compression=on',
-    'kith routing:set header:X-Frame-Options=DENY remove-headers=Server,X-Powered-By',
+    'kith routing:set header:X-Frame-Options=DENY remove-headers=Server',
     'kith routing:set protocol=https port:9090=http',
     'kith routing:set redirect:www.example.com=example.com',
     'kith routing:set path:example.com/api=shop-api',
