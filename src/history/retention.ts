@@ -59,19 +59,23 @@ export function recordedTime([oldest, ...later]: readonly Period[]): number {
   return mergePeriods(later, since).reduce((time, { from, to }) => time + to - from, since);
 }
 
+export function isExpired({ to }: Period, { days }: Limits, now: number): boolean {
+  return to < now - days * DAY_MS;
+}
+
 /** Moves old spans to the trash. One that still receives WAL always stays. */
 export function pruned(catalogue: Catalogue, limits: Limits, now: number): Catalogue {
   const [oldest, ...spans] = catalogue.spans;
   if (oldest === undefined || (spans.length === 0 && oldest.ending === null)) return catalogue;
-  const isExpired = oldest.to < now - limits.days * DAY_MS;
+  const isOld = isExpired(oldest, limits, now);
   // A large mistake can itself cause a new base backup, which must not displace the time before it.
   const isFresh = oldest.to > now - DAY_MS;
   const isOver = isFresh
     ? spans.length > 1 && storedBytes(spans) > 2 * limits.budgetBytes
     : spans.length > 0 && storedBytes(catalogue.spans) > limits.budgetBytes;
-  if (!isExpired && !isOver) return catalogue;
+  if (!isOld && !isOver) return catalogue;
   return pruned(
-    { ...catalogue, spans, trash: [...catalogue.trash, oldest], cutAt: isExpired ? null : oldest.to },
+    { ...catalogue, spans, trash: [...catalogue.trash, oldest], cutAt: isOld ? null : oldest.to },
     limits,
     now,
   );

@@ -3,7 +3,14 @@ import { json } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
 import { backOffMs, type BackOff } from '../../../src/back-off.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { type Limits, needsBase, pruned, recordedTime, shortcoming } from '../../../src/history/retention.ts';
+import {
+  isExpired,
+  type Limits,
+  needsBase,
+  pruned,
+  recordedTime,
+  shortcoming,
+} from '../../../src/history/retention.ts';
 import type { Catalogue, Span } from '../../../src/history/span-types.ts';
 import { SEGMENT_BYTES } from '../../../src/history/wal.ts';
 import type { AppId } from '../../../src/ids.ts';
@@ -85,10 +92,8 @@ export class StoreKeeper {
    */
   retire(limits: Limits | null): Promise<boolean> {
     return this.#tasks.run(this.#parts.closing, async () => {
-      // The last WAL reaches into the new store's first span, so that the move leaves no gap.
-      const isOpen = (await this.catalogue()).spans.at(-1)?.ending === null;
-      if (isOpen && limits !== null) await this.catchUp().catch(() => undefined);
-      await this.#changeLast((span) => ({ ...span, ending: span.ending ?? 'moved' }));
+      if (limits === null || (await this.#mayEnd(limits)))
+        await this.#changeLast((span) => ({ ...span, ending: span.ending ?? 'moved' }));
       const { spans, nextSerial } = await this.#prune(limits ?? { days: -Infinity, budgetBytes: 0 }, true);
       if (spans.length > 0) return false;
       const files = this.#files();
@@ -98,6 +103,22 @@ export class StoreKeeper {
       this.#catalogue = null;
       return true;
     });
+  }
+
+  /**
+   * The last WAL must reach into the new store's first span, so that the move leaves no gap. The server may be
+   * restarting, so after a failure the span stays open for the next round, until it expires.
+   */
+  async #mayEnd(limits: Limits): Promise<boolean> {
+    const last = (await this.catalogue()).spans.at(-1);
+    if (last?.ending !== null) return true;
+    try {
+      await this.catchUp();
+      return true;
+    } catch (err) {
+      this.#parts.log.debug({ app: this.#server, err }, 'failed to complete former history');
+      return isExpired(last, limits, this.#expiryTime());
+    }
   }
 
   async #begin(source: WalSource): Promise<void> {
