@@ -8,6 +8,7 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { ReplicaDriver, ReplicaDyno } from '../../src/interfaces/replicas.ts';
 import { SECRET_KEY, type Engine } from '../../src/ledger/volumes/roles-types.ts';
 import { seatAt } from '../../src/ledger/volumes/roles.ts';
+import type { Sealed } from '../../src/ledger/values.ts';
 import type { Replicated } from '../../src/peer/roles-world.ts';
 import { lifeEnvironment } from '../peer/environment.ts';
 import { AgentReplicas } from '../replicas/replicas.ts';
@@ -50,13 +51,20 @@ function openDriver(
   const seat = roles && seatAt(roles, loop.state.self);
   // Before the first roles, only the primary has a dyno.
   const folder = join(dir.path, 'volumes', `${id}.${(seat ?? place).copy}`);
+  // Every step of a driver asks for the secret.
+  const opened = new WeakMap<Sealed, string>();
+  const open = (sealed: Sealed): string => {
+    const secret = opened.get(sealed) ?? keys.open(app.id, SECRET_KEY, sealed);
+    opened.set(sealed, secret);
+    return secret;
+  };
   // A new secret may arrive before its data key.
   const secrets = (): readonly string[] => {
     const { secret, formerSecrets = [] } =
       view().apps.get(app.id)?.volumes.get(id)?.replication ?? replication;
     return [secret, ...formerSecrets]
-      .filter((each) => keys.has(keyIdOf(each) ?? ''))
-      .map((each) => keys.open(app.id, SECRET_KEY, each));
+      .filter((each) => opened.has(each) || keys.has(keyIdOf(each) ?? ''))
+      .map(open);
   };
   const driver = DRIVERS[replication.engine](
     {
@@ -71,7 +79,7 @@ function openDriver(
       },
       env: lifeEnvironment(life, view(), keys),
       get secret() {
-        return secrets()[0] ?? keys.open(app.id, SECRET_KEY, replication.secret);
+        return secrets()[0] ?? open(replication.secret);
       },
       get formerSecrets() {
         return secrets().slice(1);

@@ -46,7 +46,11 @@ export type ReplicationInfo = {
 };
 
 export function parseReplicationInfo(text: string): ReplicationInfo {
-  const field = (name: string): string => new RegExp(`^${name}:(.*)`, 'm').exec(text)?.[1] ?? '';
+  const lines = `\n${text}\n`;
+  const field = (name: string): string => {
+    const at = lines.indexOf(`\n${name}:`);
+    return at < 0 ? '' : lines.slice(at + name.length + 2, lines.indexOf('\n', at + 1)).trimEnd();
+  };
   const isSet = (name: string): boolean => field(name) === '1';
   const follower = /^slave\d+:.*state=online,offset=(\d+),lag=(-?\d+)/m.exec(text);
   const replicaRole = field('master_port') === NOWHERE[1] ? 'idle' : 'follower';
