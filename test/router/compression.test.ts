@@ -215,6 +215,25 @@ describe.each([
     expect([status, headers['x-frame-options']]).toEqual([503, undefined]);
   });
 
+  test.each([
+    [{ 'header:Cache-Control': 'max-age=60' }, { 'cache-control': 'no-transform' }],
+    [{ 'remove-headers': 'X-Accel-Buffering' }, { 'x-accel-buffering': 'no' }],
+  ])('is not compressed against its wish because of the rule %j', async (rules, wish) => {
+    const policy = {
+      canaryPercent: 0,
+      hasAffinity: false,
+      redirect: null,
+      hsts: null,
+      ...routingRules(new Map(Object.entries(rules))),
+    };
+    await setApp({ compresses: true, policy });
+    onTestFinished(() => setApp({ compresses: true }));
+    answerWith(SMALL_PAGE, wish);
+    const { headers, body } = await get();
+    expect(headers).not.toMatchObject(wish);
+    expect(body.equals(SMALL_PAGE)).toBe(true);
+  });
+
   test('has nothing changed without the rule', async () => {
     await setApp({});
     onTestFinished(() => setApp({ compresses: true }));

@@ -53,7 +53,7 @@ export class ResponseRelay implements BodyOutput {
   start(received: ResponseHead, mayKeepAlive: boolean): void {
     this.close();
     const head = this.#plan.policy?.applyHeaderRules(received) ?? received;
-    const choices = this.#plan.compresses === true ? negotiate(this.#request, head) : null;
+    const choices = this.#plan.compresses === true ? negotiate(this.#request, head, received) : null;
     this.head = received;
     this.status = head.status;
     this.#mayKeepAlive = mayKeepAlive;

@@ -19,7 +19,12 @@ const COMPRESSED_BYTES_MAX = 32 * 1024 * 1024;
 const EXACT = /^(?:content-(?:range|md5|digest)|(?:repr-)?digest|signature)$/;
 const CREDENTIALS = /^(?:cookie|authorization|remote-user)$/;
 
-export function negotiate(request: RequestHead, response: ResponseHead): Choices {
+/** @param received the response before the header rules, which cannot undo the app's wish to leave a body alone */
+export function negotiate(
+  request: RequestHead,
+  response: ResponseHead,
+  received: ResponseHead = response,
+): Choices {
   const { status, headers } = response;
   const type = valueOf(headers, 'content-type');
   const length = valueOf(headers, 'content-length');
@@ -33,7 +38,8 @@ export function negotiate(request: RequestHead, response: ResponseHead): Choices
       ? response
       : withHeaders(response, [['Vary', vary ? `${vary}, Accept-Encoding` : 'Accept-Encoding']]);
   if (status === 304) return { plain: withClientsTag(request, plain), gzip: null };
-  const isAllowed = wantsGzip(request) && mayChange(response);
+  const isAllowed =
+    wantsGzip(request) && mayChange(response) && (received === response || mayChange(received));
   return { plain, gzip: isAllowed ? gzipHead(request, plain, type ?? '') : null };
 }
 
