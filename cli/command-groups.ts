@@ -138,7 +138,7 @@ export const GROUPS: readonly CommandGroup[] = [
       'domains:clear': 'remove all custom domains from an app',
       'domains:wait': 'wait until domains are served',
       routing: "show an app's routing rules",
-      'routing:set': 'set who may come in, timeouts and redirects',
+      'routing:set': 'set access, timeouts, headers and other rules',
       'routing:unset': 'remove routing rules',
       zones: 'list the zones that are reserved for admins',
       'zones:add': 'reserve a zone, or delegate it to a user',

@@ -109,7 +109,7 @@ function toStored(record: HeldRecord): StoredRecord {
   return { ...record, instant: null, journal: { ...journal, instant: record.instant } };
 }
 
-/** An older agent keeps the field `journal` when it stores an instant of its own. */
+/** After a rollback, an older agent may store a newer instant beside the field `journal`. That instant wins. */
 function fromStored({ journal, ...record }: StoredRecord): HeldRecord {
   if (journal === undefined) return record;
   const { instant, ...place } = journal;

@@ -1,6 +1,6 @@
 /*
  * A head cannot be taken back, so it waits until a sample of the body has shown that compression pays. That wait is
- * short, and happens once. After it, whatever the dyno sends goes out at once.
+ * short, and happens once. After it, each piece from the dyno goes out at once.
  */
 import type { CompressionBudget } from '../../../src/routing/compression/compression-budget.ts';
 import { COMPRESSED_BYTES_MIN } from '../../../src/routing/compression/negotiate.ts';
