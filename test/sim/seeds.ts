@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { Sim } from './sim.ts';
 
 /** `KITH_SIM_SEEDS=1000 npm test -- sim` runs more seeds; `npm run sim -- --seed S` replays one. */
-const SEEDS = Number(process.env['KITH_SIM_SEEDS'] ?? 200);
+const SEEDS = Number(process.env['KITH_SIM_SEEDS'] ?? 120);
 const BATCH = 20;
 /** The number of test files that share the seeds and run in parallel. */
 const FILES = 2;

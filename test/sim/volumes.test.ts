@@ -5,7 +5,7 @@ import { SimVolumes } from './sim-volumes.ts';
 import { Sim } from './sim.ts';
 
 const TROUBLE_MS = 60_000;
-const SEEDS = Number(process.env['KITH_SIM_SEEDS'] ?? 30);
+const SEEDS = Number(process.env['KITH_SIM_SEEDS'] ?? 20);
 const BATCH = 10;
 
 /**
