@@ -9,8 +9,23 @@ import { memoryMiB, spentDuring } from './meter.ts';
 import { addPhotos, backUpPhotos, copyPhotos, measureRivals } from './photos.ts';
 import { reportHome, type Measured } from './report-home.ts';
 
-const USUAL = { settleMs: 45_000, restMs: 60_000, commits: 6, commitMs: 10_000, photoBytes: 300e6 };
-const QUICK = { settleMs: 5_000, restMs: 15_000, commits: 2, commitMs: 5_000, photoBytes: 20e6 };
+/** New databases and copies keep writing for two minutes. The commits outlast a journal's five, so it is applied once. */
+const USUAL = {
+  warmMs: 120_000,
+  restMs: 120_000,
+  commits: 31,
+  commitMs: 10_000,
+  settleMs: 45_000,
+  photoBytes: 300e6,
+};
+const QUICK = {
+  warmMs: 5_000,
+  restMs: 15_000,
+  commits: 2,
+  commitMs: 5_000,
+  settleMs: 5_000,
+  photoBytes: 20e6,
+};
 
 /** Measures what a furnished home of three hosts costs: at rest, under small commits, and with new photos. */
 export async function benchHome({ quick }: { readonly quick: boolean }): Promise<Finding> {
@@ -28,13 +43,13 @@ export async function benchHome({ quick }: { readonly quick: boolean }): Promise
 
 async function measure(lab: Lab, size: typeof USUAL): Promise<Measured> {
   const { hosts } = lab;
-  const { settleMs, restMs, commits, commitMs, photoBytes } = size;
+  const { warmMs, restMs, commits, commitMs, settleMs, photoBytes } = size;
   say('furnishing');
   await furnish(lab);
   // A backup treats files of the last minute as still being written, so the photos come early.
   const photos = await addPhotos(lab, photoBytes);
   await commit(lab, NOTES);
-  await lab.hold(settleMs);
+  await lab.hold(warmMs);
   say('at rest');
   const rest = await spentDuring(hosts, () => lab.hold(restMs));
   const restMiB = hosts.map(memoryMiB);
