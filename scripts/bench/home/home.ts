@@ -9,7 +9,10 @@ import { memoryMiB, spentDuring } from './meter.ts';
 import { addPhotos, backUpPhotos, copyPhotos, measureRivals } from './photos.ts';
 import { reportHome, type Measured } from './report-home.ts';
 
-/** New databases and copies keep writing for two minutes. The commits outlast a journal's five, so it is applied once. */
+/**
+ * New databases and copies keep writing for two minutes. The commits take over five minutes, so that the journal is
+ * applied once.
+ */
 const USUAL = {
   warmMs: 120_000,
   restMs: 120_000,
