@@ -1,5 +1,5 @@
-import { readdirSync, readFileSync } from 'node:fs';
 import { isRunning } from '../../agent/lib/processes/is-running.ts';
+import { argsOf, processTrees } from './process-trees.ts';
 
 const GONE_MS = 60_000;
 const LOOK_MS = 5;
@@ -9,18 +9,11 @@ const LOOK_MS = 5;
  * @param dir the peer's data directory, which appears in the command lines of its processes
  */
 export function hostProcesses(dir: string): readonly number[] {
-  const all = processTable();
-  const found = new Set(
-    all
-      .filter(({ args }) => args.some((arg) => arg === dir || arg.startsWith(`${dir}/`)))
-      .map(({ pid }) => pid),
-  );
-  for (let before = -1; before !== found.size;) {
-    before = found.size;
-    for (const { pid, parent } of all) if (found.has(parent)) found.add(pid);
-  }
-  found.delete(process.pid);
-  return [...found];
+  const isOfHost = (pid: number): boolean =>
+    argsOf(pid).some((arg) => arg === dir || arg.startsWith(`${dir}/`));
+  return processTrees(isOfHost)
+    .map(({ pid }) => pid)
+    .filter((pid) => pid !== process.pid);
 }
 
 /**
@@ -59,22 +52,4 @@ function signal(pid: number, name: 'SIGSTOP' | 'SIGKILL'): void {
 
 function pause(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
-}
-
-type Entry = { readonly pid: number; readonly parent: number; readonly args: readonly string[] };
-
-function processTable(): readonly Entry[] {
-  return readdirSync('/proc')
-    .filter((name) => /^\d+$/.test(name))
-    .flatMap((name) => {
-      try {
-        const stat = readFileSync(`/proc/${name}/stat`, 'utf8');
-        const parent = Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1]);
-        const args = readFileSync(`/proc/${name}/cmdline`, 'utf8').split('\0');
-        return [{ pid: Number(name), parent, args }];
-      } catch {
-        // The process has just exited.
-        return [];
-      }
-    });
 }
