@@ -73,13 +73,12 @@ const COMMON = {
   execArgv: ['--external-memory-accounted-in-global-limit'],
   // Node loads the sources itself, as in production. They load and run faster than in Vite's module runner.
   experimental: { viteModuleRunner: false, nodeLoader: false },
+  setupFiles: 'test/helpers/record-cost.ts',
   // Workers and the programs that they start share one cache, even those with a new home folder.
   env: {
     NODE_COMPILE_CACHE: join(import.meta.dirname, '.cache', 'node'),
     // A first bash whose input is a socket, as Node's pipes are, takes itself for a remote login and runs ~/.bashrc.
     SHLVL: '1',
-    KITH_STEADY_SECONDS: '0',
-    KITH_PROTECTION: process.env['KITH_PROTECTION'] ?? 'off',
   },
 };
 

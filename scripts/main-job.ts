@@ -162,7 +162,7 @@ function keepRunning(agent: AgentProcess): void {
 async function start(name: string, index: number): Promise<AgentProcess> {
   const ports = await Promise.all([8_001, 5_001, 6_001].map((port) => freePort(port + index)));
   const args = ['--http', `${ports[0]}`, '--api', `${ports[1]}`, '--mesh', `${ports[2]}`];
-  return AgentProcess.start({ dir: join(dir, name), name, args, env: { KITH_PROTECTION: 'on' } });
+  return AgentProcess.start({ dir: join(dir, name), name, args });
 }
 
 /** Returns `port` if it is free, or 0 to let the kernel choose. */

@@ -75,7 +75,7 @@ export class AgentProcess {
       ],
       {
         stdio: ['ignore', 'pipe', log],
-        env: { KITH_STEADY_SECONDS: '0', KITH_PROTECTION: 'off', ...process.env, ...env },
+        env: { ...process.env, ...env },
         detached: true,
       },
     );

@@ -54,6 +54,6 @@ export function kith(
   args: readonly string[],
   options: Parameters<typeof run>[2] = {},
 ): Promise<Ran> {
-  const env = { KITH_STEADY_SECONDS: '0', ...options.env, KITH_HOST: `unix:${join(dir, 'kith.sock')}` };
+  const env = { ...options.env, KITH_HOST: `unix:${join(dir, 'kith.sock')}` };
   return run(KITH, args, { ...options, env });
 }

@@ -13,6 +13,11 @@ export const WAIT_MS = 90_000;
 export const SOON = { timeout: WAIT_MS };
 export const START_MS = 300_000;
 
+/** For a file that deploys often, and does not test the ten seconds until a release is live. */
+export const QUICK_RELEASES = { KITH_STEADY_SECONDS: '0' } as const;
+/** For a file that needs data without the copies, failover and backups that a new cluster adds by itself. */
+export const NO_POLICY = { KITH_PROTECTION: 'off' } as const;
+
 /** A cluster of real agents on loopback, with all their files under one folder. */
 export class Cluster {
   readonly dir: string;
@@ -54,8 +59,8 @@ export class Cluster {
   }
 
   /** Creates an extra peer that is neither started nor joined. It is cleaned up with the cluster. */
-  stranger(name: string): Peer {
-    const peer = new Peer(join(this.dir, name), name);
+  stranger(name: string, env: Readonly<Record<string, string>> = {}): Peer {
+    const peer = new Peer(join(this.dir, name), name, env);
     this.#strangers.push(peer);
     this.#goInStep();
     return peer;
@@ -110,8 +115,11 @@ export class Cluster {
 }
 
 /** Starts `count` peers and waits until they see each other. */
-export async function startCluster(count: number): Promise<Cluster> {
-  const cluster = new Cluster(count);
+export async function startCluster(
+  count: number,
+  env: Readonly<Record<string, string>> = {},
+): Promise<Cluster> {
+  const cluster = new Cluster(count, env);
   try {
     await cluster.start();
     return cluster;

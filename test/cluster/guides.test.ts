@@ -48,7 +48,7 @@ const CONFIRMATIONS = {
 const SERVER_STATUS = '/kith/providers/kith-postgresql/status';
 const PATIENTLY = { withinMs: WAIT_MS, everyMs: 250 };
 
-const cluster = useCluster(3, { KITH_PROTECTION: 'on' });
+const cluster = useCluster(3);
 const [ash, birch, cedar] = [cluster.peer('ash'), cluster.peer('birch'), cluster.peer('cedar')];
 const kith = new PeerCli(ash);
 const nas = join(cluster.dir, 'nas');

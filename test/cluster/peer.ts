@@ -61,7 +61,9 @@ export class Peer {
    * Runs the CLI without throwing on failure. `cwd` defaults to `/`, because the CLI adds git remotes in a checkout.
    */
   tryKith(args: readonly string[], options: Parameters<typeof kith>[2] = {}): Promise<Ran> {
-    return this.inStep(() => kith(this.dir, args, { cwd: '/', withinMs: 240_000, ...options }));
+    // The CLI reads this setting too.
+    const env = { KITH_STEADY_SECONDS: this.#env['KITH_STEADY_SECONDS'] ?? '', ...options.env };
+    return this.inStep(() => kith(this.dir, args, { cwd: '/', withinMs: 240_000, ...options, env }));
   }
 
   /** Runs `ask` once this peer has caught up with the peers that served earlier requests. */

@@ -17,7 +17,7 @@ const LONG = { timeout: 900_000 };
 const PATIENT = { timeout: 400_000, interval: 500 };
 const APPS = ['family-db', 'family-site'];
 
-const cluster = useCluster(3, { KITH_RUNTIME: 'docker', KITH_PROTECTION: 'on' });
+const cluster = useCluster(3, { KITH_RUNTIME: 'docker' });
 const ui = useDashboard(cluster);
 let images: BlogImages;
 let host: Peer = ui.ash;
