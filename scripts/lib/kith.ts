@@ -52,8 +52,8 @@ export function must(ran: Ran): Ran {
 export function kith(
   dir: string,
   args: readonly string[],
-  options: Parameters<typeof run>[2] = {},
+  options: Parameters<typeof run>[2] & { readonly program?: string } = {},
 ): Promise<Ran> {
   const env = { ...options.env, KITH_HOST: `unix:${join(dir, 'kith.sock')}` };
-  return run(KITH, args, { ...options, env });
+  return run(options.program ?? KITH, args, { ...options, env });
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll } from 'vitest';
 import { eventually } from '../helpers/eventually.ts';
 import { InStep } from './in-step.ts';
-import { Peer } from './peer.ts';
+import { Peer, type Installation } from './peer.ts';
 
 const NAMES = ['ash', 'birch', 'cedar', 'dogwood', 'elm', 'fir'] as const;
 /** Generous, because real processes share a busy host. The timeout should catch hangs, not slowness. */
@@ -24,12 +24,14 @@ export class Cluster {
   readonly peers: readonly Peer[];
   readonly #strangers: Peer[] = [];
   readonly #onExit: () => void;
+  readonly #installation: Installation | undefined;
   #keepsFiles = false;
 
   /** @param env environment variables for all agents */
-  constructor(count: number, env: Readonly<Record<string, string>> = {}) {
+  constructor(count: number, env: Readonly<Record<string, string>> = {}, installation?: Installation) {
+    this.#installation = installation;
     this.dir = mkdtempSync(join(tmpdir(), 'kith-cluster-'));
-    this.peers = NAMES.slice(0, count).map((name) => new Peer(join(this.dir, name), name, env));
+    this.peers = NAMES.slice(0, count).map((name) => new Peer(join(this.dir, name), name, env, installation));
     this.#goInStep();
     // Kill the agents even if the test run exits early.
     this.#onExit = () => this.killAll();
@@ -60,7 +62,7 @@ export class Cluster {
 
   /** Creates an extra peer that is neither started nor joined. It is cleaned up with the cluster. */
   stranger(name: string, env: Readonly<Record<string, string>> = {}): Peer {
-    const peer = new Peer(join(this.dir, name), name, env);
+    const peer = new Peer(join(this.dir, name), name, env, this.#installation);
     this.#strangers.push(peer);
     this.#goInStep();
     return peer;
@@ -131,8 +133,12 @@ export async function startCluster(
 }
 
 /** Shares one cluster among all tests in a file. Call it at the top level. See also `useSharedCluster`. */
-export function useCluster(count: number, env: Readonly<Record<string, string>> = {}): Cluster {
-  const cluster = new Cluster(count, env);
+export function useCluster(
+  count: number,
+  env: Readonly<Record<string, string>> = {},
+  installation?: Installation,
+): Cluster {
+  const cluster = new Cluster(count, env, installation);
   beforeAll(() => startForTests(cluster), START_MS);
   reportFailures(cluster);
   afterAll(() => cluster[Symbol.dispose]());

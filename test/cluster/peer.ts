@@ -7,21 +7,33 @@ import type { DynoResource } from '../../src/api/dynos/dyno.ts';
 import type { PeerResource } from '../../src/api/hosts/peer.ts';
 import { InStep } from './in-step.ts';
 
+/** What a host has installed: a launcher for the agent and the CLI, and the agent's environment. */
+export type Installation = Pick<AgentOptions, 'program' | 'env'>;
+
+/** Cluster behaviour does not depend on the runtime, and Docker has separate tests. */
+const FOR_TESTS: Installation = { env: { KITH_RUNTIME: 'process' } };
+
 /** A peer in a test cluster. It keeps its name and data directory across agent restarts. */
 export class Peer {
   readonly name: string;
   readonly dir: string;
   readonly #env: Readonly<Record<string, string>>;
+  readonly #installation: Installation;
   #agent: AgentProcess | null = null;
   /** Shared by all peers among which a test needs to read its own writes. */
   steps: InStep = new InStep([]);
 
   /** @param env environment variables for the agent */
-  constructor(dir: string, name: string, env: Readonly<Record<string, string>> = {}) {
+  constructor(
+    dir: string,
+    name: string,
+    env: Readonly<Record<string, string>> = {},
+    installation = FOR_TESTS,
+  ) {
     this.dir = dir;
     this.name = name;
-    // Cluster behaviour does not depend on the runtime, and Docker has separate tests.
-    this.#env = { KITH_RUNTIME: 'process', ...env };
+    this.#installation = installation;
+    this.#env = { ...installation.env, ...env };
   }
 
   /** Starts or restarts the agent. */
@@ -29,6 +41,7 @@ export class Peer {
     this.#agent = await AgentProcess.start({
       dir: this.dir,
       name: this.name,
+      ...this.#installation,
       ...options,
       env: { ...this.#env, ...options.env },
     });
@@ -63,7 +76,9 @@ export class Peer {
   tryKith(args: readonly string[], options: Parameters<typeof kith>[2] = {}): Promise<Ran> {
     // The CLI reads this setting too.
     const env = { KITH_STEADY_SECONDS: this.#env['KITH_STEADY_SECONDS'] ?? '', ...options.env };
-    return this.inStep(() => kith(this.dir, args, { cwd: '/', withinMs: 240_000, ...options, env }));
+    return this.inStep(() =>
+      kith(this.dir, args, { cwd: '/', withinMs: 240_000, ...this.#installation, ...options, env }),
+    );
   }
 
   /** Runs `ask` once this peer has caught up with the peers that served earlier requests. */

@@ -2,17 +2,17 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { must, run, type Ran } from '../../scripts/lib/kith.ts';
-import type { DynoResource } from '../../src/api/dynos/dyno.ts';
-import { answers, formationMet, writeApp } from '../cluster/apps.ts';
-import { useCluster } from '../cluster/cluster.ts';
-import { Repo } from '../cluster/repo.ts';
-import { Heroku, PROGRAM } from './heroku.ts';
-import { openTerminal } from '../helpers/terminal.ts';
+import { must, run, type Ran } from '../../../scripts/lib/kith.ts';
+import type { DynoResource } from '../../../src/api/dynos/dyno.ts';
+import { answers, formationMet, writeApp } from '../apps.ts';
+import { Repo } from '../repo.ts';
+import { Heroku, PROGRAM } from '../../heroku-cli/heroku.ts';
+import { openTerminal } from '../../helpers/terminal.ts';
+import { useJourney } from './journey.ts';
 
 const TEST_MS = 600_000;
 const APP = 'shop';
-const cluster = useCluster(3);
+const cluster = useJourney(3);
 const heroku = new Heroku(cluster);
 const [ash, birch] = [cluster.peer('ash'), cluster.peer('birch')];
 let repo: Repo;

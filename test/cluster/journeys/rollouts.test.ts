@@ -2,15 +2,16 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { RolloutResource } from '../../src/api/sites/rollout.ts';
-import { eventually } from '../helpers/eventually.ts';
-import { siteInvite, siteWhen } from '../helpers/sites.ts';
-import { packCheckout } from '../upgrades/packages.ts';
-import { answers, deploy, writeApp } from './apps.ts';
-import { useCluster, WAIT_MS } from './cluster.ts';
+import type { RolloutResource } from '../../../src/api/sites/rollout.ts';
+import { eventually } from '../../helpers/eventually.ts';
+import { siteInvite, siteWhen } from '../../helpers/sites.ts';
+import { packCheckout } from '../../upgrades/packages.ts';
+import { answers, deploy, writeApp } from '../apps.ts';
+import { WAIT_MS } from '../cluster.ts';
+import { useJourney } from './journey.ts';
 
 const LONG = { timeout: 360_000 };
-const cluster = useCluster(1, { KITH_UPGRADE_WAIT: '120' });
+const cluster = useJourney(1);
 const office = cluster.peer('ash');
 const [leeds, york] = [cluster.stranger('leeds'), cluster.stranger('york')];
 

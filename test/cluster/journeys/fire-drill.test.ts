@@ -14,9 +14,13 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import type { BackupResource, BackupScheduleResource, RecoveryResource } from '../../src/api/data/backup.ts';
-import { useCluster } from './cluster.ts';
-import type { Peer } from './peer.ts';
+import type {
+  BackupResource,
+  BackupScheduleResource,
+  RecoveryResource,
+} from '../../../src/api/data/backup.ts';
+import type { Peer } from '../peer.ts';
+import { useJourney } from './journey.ts';
 
 const SLOW = { timeout: 600_000 };
 const PATIENT = { timeout: 240_000, interval: 500 };
@@ -26,7 +30,7 @@ const LATER = ['--at', `0 ${(new Date().getUTCHours() + 12) % 24} * * *`, '--tim
 
 const programs = mkdtempSync(join(tmpdir(), 'kith-programs-'));
 afterAll(() => rmSync(programs, { recursive: true }));
-const cluster = useCluster(1, { PATH: `${programs}:${process.env['PATH']}` });
+const cluster = useJourney(1, { PATH: `${programs}:${process.env['PATH']}` });
 const ash = cluster.peer('ash');
 const [spare, fresh] = [cluster.stranger('spare'), cluster.stranger('fresh')];
 const nas = join(cluster.dir, 'nas');

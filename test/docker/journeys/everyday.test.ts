@@ -4,20 +4,20 @@
 /* A project's life in the browser, with only the defaults. With KITH_REAL_PROGRAMS=1, it runs WordPress and MariaDB. */
 import assert from 'node:assert/strict';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
-import type { VolumeResource } from '../../src/api/data/volume.ts';
-import type { FileSourcesResource } from '../../src/api/files/file-types.ts';
-import { useDashboard } from '../browser/dashboard.ts';
-import { answers } from '../cluster/apps.ts';
-import { useCluster } from '../cluster/cluster.ts';
-import type { Peer } from '../cluster/peer.ts';
-import { realImages, standInImages, TITLE_PATH, type BlogImages } from './blog-images.ts';
+import { removeFromEngine } from '../../../scripts/lib/host-containers.ts';
+import type { VolumeResource } from '../../../src/api/data/volume.ts';
+import type { FileSourcesResource } from '../../../src/api/files/file-types.ts';
+import { useDashboard } from '../../browser/dashboard.ts';
+import { answers } from '../../cluster/apps.ts';
+import type { Peer } from '../../cluster/peer.ts';
+import { realImages, standInImages, TITLE_PATH, type BlogImages } from '../blog-images.ts';
+import { useJourney, WITH_DOCKER } from '../../cluster/journeys/journey.ts';
 
 const LONG = { timeout: 900_000 };
 const PATIENT = { timeout: 400_000, interval: 500 };
 const APPS = ['family-db', 'family-site'];
 
-const cluster = useCluster(3, { KITH_RUNTIME: 'docker' });
+const cluster = useJourney(3, WITH_DOCKER);
 const ui = useDashboard(cluster);
 let images: BlogImages;
 let host: Peer = ui.ash;

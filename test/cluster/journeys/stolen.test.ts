@@ -1,22 +1,22 @@
 // @module-tag python
-// `stolen-databases.test.ts` tries the disk's database passwords.
+// `../stolen-databases.test.ts` tries the disk's database passwords.
 import { execFileSync } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { askOffer, fingerprintOf } from '../../cli/lib/api/cluster-tls.ts';
-import { KITH } from '../../scripts/lib/agent-process.ts';
-import { must, run } from '../../scripts/lib/kith.ts';
-import type { TheftsResource } from '../../src/api/hosts/thefts.ts';
-import { formatInvite, parseInvite } from '../../src/peer/invite-token.ts';
-import { answers, deploy, keepAsking, writeApp } from './apps.ts';
-import { inviteOf, replicated, SOON, useCluster } from './cluster.ts';
-import type { Peer } from './peer.ts';
+import { askOffer, fingerprintOf } from '../../../cli/lib/api/cluster-tls.ts';
+import { must, run } from '../../../scripts/lib/kith.ts';
+import type { TheftsResource } from '../../../src/api/hosts/thefts.ts';
+import { formatInvite, parseInvite } from '../../../src/peer/invite-token.ts';
+import { answers, deploy, keepAsking, writeApp } from '../apps.ts';
+import { inviteOf, replicated, SOON } from '../cluster.ts';
+import type { Peer } from '../peer.ts';
+import { USERS_HOST, useJourney } from './journey.ts';
 
 vi.setConfig({ testTimeout: 360_000 });
 
-const cluster = useCluster(3);
+const cluster = useJourney(3);
 /** The founder is stolen, while cedar is off. */
 const [ash, birch, cedar] = [cluster.peer('ash'), cluster.peer('birch'), cluster.peer('cedar')];
 const thief = cluster.stranger('thief');
@@ -36,7 +36,7 @@ const keysOf = ({ dir }: Peer) =>
 /** The CLI on another computer. */
 function laptop(owner: string, args: readonly string[], input = '') {
   const home = join(cluster.dir, owner);
-  return run(KITH, args, {
+  return run(USERS_HOST.program, args, {
     cwd: '/',
     input,
     withinMs: 240_000,

@@ -2,17 +2,18 @@
 import { existsSync, globSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { VERSION } from '../../agent/lib/version.ts';
-import type { UpgradeResource } from '../../src/api/hosts/upgrade.ts';
-import { eventually } from '../helpers/eventually.ts';
-import { BROKEN, packAgent, packCheckout, packFiles, serveRegistry } from '../upgrades/packages.ts';
-import { answers, deploy, formationMet, writeApp } from './apps.ts';
-import { useCluster, WAIT_MS } from './cluster.ts';
-import { Traffic } from './traffic.ts';
+import { VERSION } from '../../../agent/lib/version.ts';
+import type { UpgradeResource } from '../../../src/api/hosts/upgrade.ts';
+import { eventually } from '../../helpers/eventually.ts';
+import { BROKEN, packAgent, packCheckout, packFiles, serveRegistry } from '../../upgrades/packages.ts';
+import { answers, deploy, formationMet, writeApp } from '../apps.ts';
+import { WAIT_MS } from '../cluster.ts';
+import { Traffic } from '../traffic.ts';
+import { useJourney } from './journey.ts';
 
 const LATER_BUILD = `${VERSION}+99991231000000`;
 const LONG = { timeout: 480_000 };
-const cluster = useCluster(2, { KITH_UPGRADE_WAIT: '120' });
+const cluster = useJourney(2);
 const ash = cluster.peer('ash');
 const birch = cluster.peer('birch');
 const npm = { env: { npm_config_cache: join(cluster.dir, 'npm'), npm_config_fetch_retries: '0' } };

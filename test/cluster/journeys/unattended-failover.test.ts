@@ -5,7 +5,7 @@
 // @module-tag python
 // @module-tag curl
 import { expect, test } from 'vitest';
-import { run } from '../../scripts/lib/kith.ts';
+import { run } from '../../../scripts/lib/kith.ts';
 
 const WITHIN_MS = 900_000;
 

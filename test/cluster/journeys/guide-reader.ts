@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from '../../scripts/lib/agent-process.ts';
+import { ROOT } from '../../../scripts/lib/agent-process.ts';
 
 export const GUIDES = join(ROOT, 'docs', 'guides');
 

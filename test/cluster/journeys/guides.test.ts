@@ -6,22 +6,22 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { split } from 'shlex';
 import { expect, test } from 'vitest';
-import { findCommand } from '../../cli/commands.ts';
-import { parseArgs } from '../../cli/lib/line/parse-args.ts';
-import { KITH } from '../../scripts/lib/agent-process.ts';
-import { must, run } from '../../scripts/lib/kith.ts';
-import type { BackupResource } from '../../src/api/data/backup.ts';
-import { PostgresProcess, query } from '../addons/postgres-process.ts';
-import { eventually } from '../helpers/eventually.ts';
-import { siteWhen } from '../helpers/sites.ts';
-import { FakeHeroku } from '../import/fake-heroku.ts';
-import { herokuDatabase } from '../import/heroku-data.ts';
-import { PeerCli } from '../import/peer-cli.ts';
-import { answers, writeApp } from './apps.ts';
-import { useCluster, WAIT_MS } from './cluster.ts';
+import { findCommand } from '../../../cli/commands.ts';
+import { parseArgs } from '../../../cli/lib/line/parse-args.ts';
+import { must, run } from '../../../scripts/lib/kith.ts';
+import type { BackupResource } from '../../../src/api/data/backup.ts';
+import { PostgresProcess, query } from '../../addons/postgres-process.ts';
+import { eventually } from '../../helpers/eventually.ts';
+import { siteWhen } from '../../helpers/sites.ts';
+import { FakeHeroku } from '../../import/fake-heroku.ts';
+import { herokuDatabase } from '../../import/heroku-data.ts';
+import { PeerCli } from '../../import/peer-cli.ts';
+import { answers, writeApp } from '../apps.ts';
+import { WAIT_MS } from '../cluster.ts';
 import { commandsOf, GuideReader, GUIDES } from './guide-reader.ts';
-import { Repo } from './repo.ts';
-import { writeVisitsApp } from './visits-app.ts';
+import { Repo } from '../repo.ts';
+import { writeVisitsApp } from '../visits-app.ts';
+import { USERS_HOST, useJourney } from './journey.ts';
 
 /** Commands that are only parsed, with the reason. */
 const NOT_RUN = {
@@ -48,7 +48,7 @@ const CONFIRMATIONS = {
 const SERVER_STATUS = '/kith/providers/kith-postgresql/status';
 const PATIENTLY = { withinMs: WAIT_MS, everyMs: 250 };
 
-const cluster = useCluster(3);
+const cluster = useJourney(3);
 const [ash, birch, cedar] = [cluster.peer('ash'), cluster.peer('birch'), cluster.peer('cedar')];
 const kith = new PeerCli(ash);
 const nas = join(cluster.dir, 'nas');
@@ -56,11 +56,10 @@ let backupId = '';
 
 function read(page: string, cwd = cluster.dir, more: Record<string, string> = {}): GuideReader {
   const env = {
-    PATH: `${dirname(KITH)}:${process.env['PATH']}`,
+    PATH: `${dirname(USERS_HOST.program)}:${process.env['PATH']}`,
     HOME: cluster.dir,
     NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? '',
     KITH_DATA: ash.dir,
-    KITH_STEADY_SECONDS: '0',
     KITH_BACKUP_PASSPHRASE: 'a long passphrase',
     ...more,
   };

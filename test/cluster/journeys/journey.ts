@@ -1,0 +1,16 @@
+/* A journey is one cluster that lives through a story. It runs the build that users get, and overrides no setting. */
+import { measuredLauncher } from '../../../scripts/lib/built-kith.ts';
+import { useCluster, type Cluster } from '../cluster.ts';
+
+/** A host without Docker. Its agent finds that out by itself, and runs dynos as processes. */
+export const USERS_HOST = {
+  program: measuredLauncher(),
+  env: { DOCKER_HOST: 'unix:///nonexistent/docker.sock' },
+} as const;
+
+export const WITH_DOCKER = { DOCKER_HOST: process.env['DOCKER_HOST'] ?? '' } as const;
+
+/** Shares one such cluster among the tests of a file. `env` describes the hosts, such as their PATH. */
+export function useJourney(hosts: number, env: Readonly<Record<string, string>> = {}): Cluster {
+  return useCluster(hosts, env, USERS_HOST);
+}
