@@ -3,14 +3,13 @@ import { asError } from '../../src/errors.ts';
 import { mayRenewVolume } from '../../src/leases/volume-lease.ts';
 import type { PeerEffect } from '../../src/peer/effects.ts';
 import type { PeerEvent } from '../../src/peer/events.ts';
-import { nextWake, stepPeer } from '../../src/peer/step-peer.ts';
+import { stepPeer } from '../../src/peer/step-peer.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import type { Step } from '../../src/step.ts';
 import { Changes } from '../lib/waiting/changes.ts';
 import { now } from './clock.ts';
+import { WakeTimer } from './wake-timer.ts';
 
-/** A timer this late means that the event loop stalled, so this peer's failure detection is unreliable. */
-const LAG_MS = 1_000;
 const STORE_RETRY_MS = 500;
 
 type EffectTag = PeerEffect['tag'];
@@ -63,8 +62,15 @@ export class PeerLoop {
   #ordered: PeerEffect[] = [];
   #isDraining = false;
   #drained: Promise<void> = Promise.resolve();
-  #timer: NodeJS.Timeout | null = null;
-  #wakeAt = Infinity;
+  readonly #timer = new WakeTimer({
+    mono: (): number => performance.now(),
+    after: (ms, run): (() => void) => {
+      const timer = setTimeout(run, ms);
+      return () => clearTimeout(timer);
+    },
+    dispatch: (event): void => this.dispatch(event),
+    onOverdue: (timers): void => this.#log.warn({ timers }, 'timers stay overdue'),
+  });
   #isClosed = false;
   /** The latest write error, or null while the store is working. */
   #storeError: Error | null = null;
@@ -86,7 +92,7 @@ export class PeerLoop {
     if (missing.length > 0) throw new Error(`No part performs these effects: ${missing.join(', ')}`);
     const early = this.#early ?? [];
     this.#early = null;
-    this.#apply(first);
+    this.#apply(first, now().mono);
     for (const event of early) this.dispatch(event);
     this.#started.resolve();
   }
@@ -118,47 +124,34 @@ export class PeerLoop {
   }
 
   #step(event: PeerEvent): void {
+    const time = now();
     let next: Step<PeerState, PeerEffect>;
     try {
-      next = stepPeer(this.#state, event, now());
+      next = stepPeer(this.#state, event, time);
     } catch (err) {
       // The state is unchanged, so the event is dropped without partial effects.
       this.#log.error({ event: event.tag, err }, 'event dropped');
-      this.#schedule();
+      this.#schedule(time.mono);
       return;
     }
-    this.#apply(next);
+    this.#apply(next, time.mono);
   }
 
-  #apply(next: Step<PeerState, PeerEffect>): void {
+  #apply(next: Step<PeerState, PeerEffect>, steppedAt: number): void {
     this.#state = next.state;
     this.#carryOut(next.effects);
     this.#rescue();
-    this.#schedule();
+    this.#schedule(steppedAt);
     this.changes.announce();
   }
 
   close(): void {
     this.#isClosed = true;
-    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#timer.stop();
   }
 
-  #schedule(): void {
-    if (this.#isClosed) return;
-    const wakeAt = nextWake(this.#state);
-    if (wakeAt === this.#wakeAt && this.#timer !== null) return;
-    if (this.#timer !== null) clearTimeout(this.#timer);
-    this.#wakeAt = wakeAt;
-    // Timers use whole milliseconds. Round up so that the timer does not repeatedly fire just too early.
-    const delayMs = Math.min(Math.max(1, Math.ceil(wakeAt - performance.now())), 60_000);
-    this.#timer = setTimeout(() => this.#wake(), delayMs);
-  }
-
-  #wake(): void {
-    this.#timer = null;
-    const lateMs = performance.now() - this.#wakeAt;
-    if (lateMs > LAG_MS) this.dispatch({ tag: 'lag', ms: lateMs });
-    this.dispatch({ tag: 'wake' });
+  #schedule(steppedAt: number): void {
+    if (!this.#isClosed) this.#timer.follow(this.#state, steppedAt);
   }
 
   #carryOut(effects: readonly PeerEffect[]): void {

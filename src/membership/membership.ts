@@ -86,7 +86,9 @@ export function stepMembership(
   gossip(draft);
   announceVerdicts(draft);
   watchPorts(draft);
-  return { state: stateOf(draft, wakeOf(draft)), effects: draft.effects };
+  // A verdict can move another suspicion's deadline into the past. The next step must not take that for a stall.
+  const wakeAt = Math.max(wakeOf(draft), now.mono);
+  return { state: stateOf(draft, wakeAt), effects: draft.effects };
 }
 
 /** Our verdict on a peer. This peer is always `alive`, and non-members are `gone`. */

@@ -46,7 +46,9 @@ export function onFloating(work: Work, address: string, event: SeatEvent): void 
 export function tendFloating(work: Work): void {
   const { state, now } = work;
   const { view } = state.fold;
-  if (view.addresses.size === 0 && state.floating.seats.size === 0) return;
+  const isUnused = view.addresses.size === 0 && state.floating.seats.size === 0;
+  // The removal of the last address asks for one more pass, which clears the timer.
+  if (isUnused && state.floating.dueAt === Infinity) return;
   watchHolders(work);
   const { facts: others, dynos, draining, stopping, verdictChanges } = state;
   const from = [

@@ -304,31 +304,48 @@ function noticeRoutes(work: Work): void {
   work.effects.push({ tag: 'routes' });
 }
 
-/** When this peer next needs a `wake` event, in mono ms. */
-export function nextWake(state: PeerState): number {
-  const busy = busyDynos(state);
-  let wake = Math.min(
-    nextMembershipWake(state.membership),
-    planWake(state),
-    state.syncAt,
-    state.backlog?.until ?? Infinity,
-    state.resuming?.until ?? Infinity,
-    state.publishAt ?? Infinity,
-    nearnessWake(state),
-    mergeWake(state),
-    releaseWake(state),
-    lossAt(state),
-    state.cycleAt,
-    state.leaseAt,
-    state.health.dueAt,
-    state.sleep.dueAt,
-    state.floating.dueAt,
-    state.floating.watchAt,
-    busy.wakeAt,
-  );
+/** Each part's next deadline, in mono ms. A step at or after a deadline must move or clear it. */
+const TIMERS = Object.entries<(state: PeerState) => number>({
+  membership: ({ membership }) => nextMembershipWake(membership),
+  plan: planWake,
+  sync: ({ syncAt }) => syncAt,
+  backlog: ({ backlog }) => backlog?.until ?? Infinity,
+  resuming: ({ resuming }) => resuming?.until ?? Infinity,
+  publish: ({ publishAt }) => publishAt ?? Infinity,
+  nearness: nearnessWake,
+  merge: mergeWake,
+  release: releaseWake,
+  runtime: lossAt,
+  cycle: ({ cycleAt }) => cycleAt,
+  leases: ({ leaseAt }) => leaseAt,
+  health: ({ health }) => health.dueAt,
+  sleep: ({ sleep }) => sleep.dueAt,
+  floating: ({ floating }) => Math.min(floating.dueAt, floating.watchAt),
+  dynos: (state) => busyDynos(state).wakeAt,
   // A crashed dyno cannot restart until the runtime returns, so it needs no timer.
-  if (state.runtimeDown === null) for (const life of busy.crashed) wake = Math.min(wake, nextDynoWake(life));
-  for (const pending of state.pending.values()) wake = Math.min(wake, pending.deadline);
-  for (const turn of state.turns.values()) wake = Math.min(wake, turn.until);
+  restarts: (state) =>
+    state.runtimeDown === null ? earliest(busyDynos(state).crashed, nextDynoWake) : Infinity,
+  commands: ({ pending }) => earliest(pending.values(), ({ deadline }) => deadline),
+  turns: ({ turns }) => earliest(turns.values(), ({ until }) => until),
+}).map(([name, deadlineIn]) => ({ name, deadlineIn }));
+
+/** When this peer next needs a `wake` event, in mono ms. Leaves out the timers that are due by `after`. */
+export function nextWake(state: PeerState, after?: number): number {
+  let wake = Infinity;
+  for (const { deadlineIn } of TIMERS) {
+    const deadline = deadlineIn(state);
+    if (deadline < wake && (after === undefined || deadline > after)) wake = deadline;
+  }
   return wake;
+}
+
+/** The names of the timers that are due by this time, in mono ms. */
+export function dueTimers(state: PeerState, by: number): readonly string[] {
+  return TIMERS.filter(({ deadlineIn }) => deadlineIn(state) <= by).map(({ name }) => name);
+}
+
+function earliest<T>(items: Iterable<T>, deadlineOf: (item: T) => number): number {
+  let first = Infinity;
+  for (const item of items) first = Math.min(first, deadlineOf(item));
+  return first;
 }

@@ -12,6 +12,17 @@ export class ClockQueue {
     this.#push({ at: this.#now + Math.max(0, ms), order: this.#planned++, run });
   }
 
+  /** Like `after`, but returns a function that cancels the callback. */
+  timer(ms: number, run: () => void): () => void {
+    let isSet = true;
+    this.after(ms, () => {
+      if (isSet) run();
+    });
+    return () => {
+      isSet = false;
+    };
+  }
+
   /** Runs all callbacks due by `until`, then sets the clock to that time. */
   runUntil(until: number): void {
     for (let next = this.#heap[0]; next !== undefined && next.at <= until; next = this.#heap[0]) {

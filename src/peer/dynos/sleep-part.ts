@@ -28,6 +28,8 @@ export function isWaking({ state, now }: Work, app: AppId): boolean {
 }
 
 export function onActivity({ state, now }: Work, apps: readonly AppId[]): void {
+  // A router's report can arrive after the last app has turned sleep off. Nothing would clear the timer then.
+  if (state.sleep.sleepers.size === 0) return;
   const sleepers = new Map(state.sleep.sleepers);
   for (const app of apps) {
     const sleeper = sleepers.get(app);
