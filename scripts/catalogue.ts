@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { AS_INSTALLED, entryNames, planEntry, readEntry } from '../cli/lib/catalogue/entries.ts';
 import { exampleFor } from '../cli/lib/catalogue/questions.ts';
-import type { BackupResource } from '../src/api/data/backup.ts';
+import type { BackupResource, BackupScheduleResource } from '../src/api/data/backup.ts';
 import { writeFiles } from '../test/compose/folder.ts';
 import { pushStandIns, shapeOf } from '../test/compose/stand-ins.ts';
 import { eventually } from '../test/helpers/eventually.ts';
@@ -13,6 +13,7 @@ import { tryReal } from './catalogue/try-real.ts';
 import { AgentProcess, inNetwork } from './lib/agent-process.ts';
 import { appRequest } from './lib/app-request.ts';
 import { kith, must, run } from './lib/kith.ts';
+import { askApi } from './lib/peer-api.ts';
 import { LabEngine } from './netlab/engine.ts';
 
 /**
@@ -93,6 +94,7 @@ async function tryEntry(
       : (await run('busybox', ['wget', '-qO-', '-Y', 'off', `http://127.0.0.1:${shapeOf(main)?.port}`]))
           .stdout;
   await eventually(async () => (await page()) === name, { withinMs: 60_000 });
+  await backUpNow(agent, name, stores.length - entry.caches.length);
   const { backups }: { backups: readonly BackupResource[] } = JSON.parse(
     await runKith(agent, 'backups', '--json'),
   );
@@ -100,6 +102,16 @@ async function tryEntry(
   assert.equal(new Set(saved.map(({ subject }) => subject)).size, stores.length - entry.caches.length);
   assert.match(await runKith(agent, 'services:update', name), /Nothing to update/);
   return 'installed, responds and is backed up';
+}
+
+/** Runs the policy's schedules, which would otherwise wait for a minute, or without restic for the night. */
+async function backUpNow(agent: AgentProcess, name: string, count: number): Promise<void> {
+  const find = async (): Promise<readonly BackupScheduleResource[]> => {
+    const all = (await askApi(agent, 'GET', '/kith/backup-schedules')) as readonly BackupScheduleResource[];
+    return all.filter(({ app }) => app?.name.startsWith(name));
+  };
+  await eventually(async () => (await find()).length === count, { withinMs: 60_000, everyMs: 500 });
+  for (const { id } of await find()) await runKith(agent, 'backups:run', id);
 }
 
 async function runKith({ dir }: AgentProcess, ...words: readonly string[]): Promise<string> {

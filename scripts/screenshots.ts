@@ -38,7 +38,7 @@ const SHOTS = [
   { name: 'catalogue', route: 'new', shows: '.catalogue', colorScheme: 'light', width: 1_080, height: 760 },
 ] as const;
 
-await using cluster = await BenchCluster.start(['attic', 'cellar', 'garage'], 'process', {});
+await using cluster = await BenchCluster.start(['attic', 'cellar', 'garage']);
 const [agent] = cluster.agents as [AgentProcess];
 const run = async (...args: readonly string[]): Promise<string> =>
   must(await kith(agent.dir, args, { cwd: cluster.dir })).stdout;

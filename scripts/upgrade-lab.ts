@@ -18,7 +18,7 @@ import type { Peer } from '../test/cluster/peer.ts';
 import { Traffic } from '../test/cluster/traffic.ts';
 import { eventually } from '../test/helpers/eventually.ts';
 import { BROKEN, packAgent, packCheckout, packFiles, serveRegistry } from '../test/upgrades/packages.ts';
-import { KITH, ROOT } from './lib/agent-process.ts';
+import { agentLauncher, KITH, ROOT } from './lib/agent-process.ts';
 import { hostProcesses } from './lib/host-processes.ts';
 import { must, run } from './lib/kith.ts';
 import { installOldPackage, packKith } from './lib/old-package.ts';
@@ -30,17 +30,13 @@ const VERSION = '99.0.0';
 const OLD_COMMIT = '67229edd';
 const LONG = { withinMs: 1_800_000 };
 
-// A hang must last longer than the 30 s for which peers wait for a restarting agent.
-using cluster = new Cluster(3, {
-  KITH_UPGRADE_WAIT: '45',
-  KITH_RUNTIME: process.env['KITH_RUNTIME'] ?? 'process',
-});
+using cluster = new Cluster(3, { KITH_RUNTIME: process.env['KITH_RUNTIME'] ?? 'process' });
 const ash = cluster.peer('ash');
 const STEPS: Readonly<Record<string, () => Promise<void>>> = { old, good, broken, power, sites };
 const steps = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(STEPS);
 const installed = steps.includes('old')
   ? await installOldPackage(OLD_COMMIT, join(cluster.dir, 'old'))
-  : KITH;
+  : agentLauncher();
 try {
   await ash.start({ program: installed });
   for (const peer of cluster.peers.slice(1))

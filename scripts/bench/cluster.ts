@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentProcess } from '../lib/agent-process.ts';
-import { measuredLauncher } from '../lib/built-kith.ts';
 import { kith, must } from '../lib/kith.ts';
 import { askApi } from '../lib/peer-api.ts';
 
@@ -57,7 +56,6 @@ export class BenchCluster implements AsyncDisposable {
   /** Restarts a killed peer with its old data directory. */
   async restart(agent: AgentProcess): Promise<AgentProcess> {
     const again = await AgentProcess.start({
-      program: measuredLauncher(),
       dir: agent.dir,
       name: agent.name,
       env: this.#env,
@@ -87,7 +85,6 @@ export class BenchCluster implements AsyncDisposable {
           ];
     this.#agents.push(
       await AgentProcess.start({
-        program: measuredLauncher(),
         dir: join(this.dir, name),
         name,
         args,

@@ -12,7 +12,8 @@ const ROUNDS_QUICK = 3;
 
 /** Measures how much time a push adds to the app's `npm ci`. The two alternate, so that noise affects both. */
 export async function benchDeploy({ quick }: { readonly quick: boolean }): Promise<Finding> {
-  await using cluster = await BenchCluster.start(1);
+  // The push then ends once the new dyno is up, instead of watching it for ten seconds.
+  await using cluster = await BenchCluster.start(1, 'process', { KITH_STEADY_SECONDS: '0' });
   const [agent] = cluster.agents;
   if (agent === undefined) throw new Error('No peer');
   const source = join(cluster.dir, 'source');

@@ -28,7 +28,7 @@ type Outcome = {
 
 /** Changes a cluster in every routine way while `wrk` sends requests. */
 export async function benchSteady({ quick }: { readonly quick: boolean }): Promise<Finding> {
-  await using cluster = await BenchCluster.start(3, 'process', { KITH_UPGRADE_WAIT: '60' });
+  await using cluster = await BenchCluster.start(3);
   const peer = (at: number): AgentProcess => cluster.agents[at] as AgentProcess;
   await createApp(peer(0), APP);
   await scale(peer(0), 3);

@@ -4,14 +4,13 @@ import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Ready } from '../../agent/agent.ts';
+import { builtLauncher } from './built-kith.ts';
 import { killContainers, removeFromEngine } from './host-containers.ts';
 import { killHost } from './host-processes.ts';
 
 export const ROOT = join(import.meta.dirname, '..', '..');
-/** The launcher for agents and CLI commands. Set KITH_PROGRAM to use an installed Kith instead of this checkout. */
+/** The launcher for CLI commands. Set KITH_PROGRAM to use an installed Kith instead of this checkout. */
 export const KITH = process.env['KITH_PROGRAM'] ?? join(ROOT, 'cli', 'kith');
-/** Under vitest, agents run the build that users get. See `test/cluster/bundle-agent.ts`. */
-export const AGENT_LAUNCHER = process.env['KITH_PROGRAM'] ?? process.env['KITH_TEST_AGENT'] ?? KITH;
 const READY_MS = 120_000;
 const STOP_MS = 90_000;
 const LOG_END_LENGTH = 600;
@@ -25,9 +24,14 @@ export type AgentOptions = {
   readonly network?: string;
   /** How long the start may take. */
   readonly readyMs?: number;
-  /** A launcher to use instead of `AGENT_LAUNCHER`. */
+  /** A launcher to use instead of `agentLauncher()`. */
   readonly program?: string;
 };
+
+/** Agents run the build that users get. Under vitest, `test/cluster/bundle-agent.ts` has prepared it. */
+export function agentLauncher(): string {
+  return process.env['KITH_PROGRAM'] ?? process.env['KITH_TEST_AGENT'] ?? builtLauncher();
+}
 
 /** The command that runs a program in a network namespace. nsenter execs the program, so the pid stays the same. */
 export function inNetwork(network: string, program: string): [string, ...string[]] {
@@ -50,7 +54,7 @@ export class AgentProcess {
 
   /** Resolves when the agent reports that it is ready. Its log goes to DIR.log. */
   static async start(options: AgentOptions): Promise<AgentProcess> {
-    const { dir, name, args = [], env = {}, network, program = AGENT_LAUNCHER } = options;
+    const { dir, name, args = [], env = {}, network, program = agentLauncher() } = options;
     mkdirSync(dir, { recursive: true, mode: 0o700 });
     const log = openSync(`${dir}.log`, 'a');
     const [command, ...front] = network === undefined ? [program] : inNetwork(network, program);

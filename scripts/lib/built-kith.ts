@@ -36,8 +36,8 @@ export function builtKith(): string {
 
 let launcher: string | undefined;
 
-/** The launcher for agents that a benchmark measures. Set KITH_PROGRAM to measure another Kith. */
-export function measuredLauncher(): string {
+/** The launcher of the build that users get. Set KITH_PROGRAM to run another Kith. */
+export function builtLauncher(): string {
   return (launcher ??= process.env['KITH_PROGRAM'] ?? join(builtKith(), 'cli', 'kith'));
 }
 

@@ -3,7 +3,8 @@ import { globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { readScript } from '../../outside/read-script.ts';
 import { DEFAULT_STACK } from '../../src/stacks.ts';
-import { inNetwork, KITH } from '../lib/agent-process.ts';
+import { inNetwork } from '../lib/agent-process.ts';
+import { builtLauncher } from '../lib/built-kith.ts';
 import { hostProcesses, killHost } from '../lib/host-processes.ts';
 import { must, run } from '../lib/kith.ts';
 import { until } from './until.ts';
@@ -45,7 +46,9 @@ export class LabEngine {
       stdio: 'ignore',
     });
     this.#mounts = `--mount=/proc/${child.pid}/ns/mnt`;
-    writeFileSync(this.launcher, `#!/bin/sh\nexec nsenter ${this.#mounts} '${KITH}' "$@"\n`, { mode: 0o755 });
+    writeFileSync(this.launcher, `#!/bin/sh\nexec nsenter ${this.#mounts} '${builtLauncher()}' "$@"\n`, {
+      mode: 0o755,
+    });
     await until('the Docker Engine', () => this.docker('version'), 500);
     const source =
       this.stackFile === null ? 'docker save "$1" | docker -H "$0" load' : 'docker -H "$0" import "$2" "$1"';

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { AgentProcess } from '../lib/agent-process.ts';
+import { builtLauncher } from '../lib/built-kith.ts';
 import { hostProcesses, killHost } from '../lib/host-processes.ts';
 import { kith, must } from '../lib/kith.ts';
 import { askApi } from '../lib/peer-api.ts';
@@ -23,7 +24,6 @@ export class LabHost {
   /** A round may still be running after Ctrl-C, and its agent would outlast the lab. */
   #isRetired = false;
   readonly #env: Readonly<Record<string, string>>;
-  readonly #program: string | undefined;
   #agent: AgentProcess | null = null;
 
   constructor(
@@ -32,9 +32,7 @@ export class LabHost {
     network: string,
     env: Readonly<Record<string, string>> = {},
     hasDocker: boolean = false,
-    program?: string,
   ) {
-    this.#program = program;
     this.#env = env;
     this.index = index;
     this.name = `host${index + 1}`;
@@ -49,7 +47,6 @@ export class LabHost {
     if (this.#isRetired) throw new Error(`Cannot start ${this.name}: the lab has ended`);
     this.isRestored = false;
     const { engine } = this;
-    const program = engine?.launcher ?? this.#program;
     await engine?.boot();
     const runtime = engine
       ? { KITH_RUNTIME: 'docker', DOCKER_HOST: engine.host }
@@ -60,7 +57,7 @@ export class LabHost {
       network: this.network,
       args: [...PORTS, ...args],
       env: { ...runtime, ...this.#env, ...env },
-      ...(program !== undefined && { program }),
+      program: engine?.launcher ?? builtLauncher(),
     });
   }
 

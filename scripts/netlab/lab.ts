@@ -19,8 +19,6 @@ export type LabOptions = {
   readonly usesRealDisk?: true;
   /** Each host runs a separate Docker Engine. */
   readonly hasDocker?: true;
-  /** The agents' launcher, if it is not the checkout's. */
-  readonly program?: string;
   /** Settings for all agents. */
   readonly env?: Readonly<Record<string, string>>;
   /** Only the agents run, without apps, requests or writes. */
@@ -43,16 +41,13 @@ export class Lab implements AsyncDisposable {
   readonly #usesRealDisk: boolean;
   #random: number;
 
-  private constructor(
-    network: LabNetwork,
-    { hosts, seed, env, hasDocker, usesRealDisk, program }: LabOptions,
-  ) {
+  private constructor(network: LabNetwork, { hosts, seed, env, hasDocker, usesRealDisk }: LabOptions) {
     sweepAfterExit(this.dir);
     this.#usesRealDisk = usesRealDisk === true;
     this.network = network;
     this.hosts = Array.from(
       { length: hosts },
-      (_, index) => new LabHost(index, this.dir, network.namespace(index), env, hasDocker, program),
+      (_, index) => new LabHost(index, this.dir, network.namespace(index), env, hasDocker),
     );
     this.writers = new Writers(this.hosts, seed, join(this.dir, 'source'));
     this.#random = seed;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, test } from 'vitest';
 import type { Ready } from '../../agent/agent.ts';
-import { AGENT_LAUNCHER, ROOT } from '../../scripts/lib/agent-process.ts';
+import { agentLauncher, ROOT } from '../../scripts/lib/agent-process.ts';
 import { appRequest } from '../../scripts/lib/app-request.ts';
 import { hostProcesses } from '../../scripts/lib/host-processes.ts';
 import { run } from '../../scripts/lib/kith.ts';
@@ -25,7 +25,7 @@ async function agentWith(
   env: Readonly<Record<string, string>>,
   umask = '022',
 ): Promise<{ line: string; stop: () => Promise<number | null> }> {
-  const child = spawn('sh', ['-c', `umask ${umask}; exec "$@"`, 'sh', AGENT_LAUNCHER, 'agent', ...args], {
+  const child = spawn('sh', ['-c', `umask ${umask}; exec "$@"`, 'sh', agentLauncher(), 'agent', ...args], {
     stdio: ['ignore', 'pipe', 'ignore'],
     env: { ...process.env, ...NO_DOCKER, ...env },
   });
@@ -49,7 +49,7 @@ async function agentWith(
 
 /** @returns the status and stderr of an agent that is expected not to start */
 async function refused(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
-  const { status, stdout, stderr } = await run(AGENT_LAUNCHER, ['agent', ...args], {
+  const { status, stdout, stderr } = await run(agentLauncher(), ['agent', ...args], {
     cwd: '/',
     env: { ...NO_DOCKER, ...env },
     withinMs: WAIT_MS,

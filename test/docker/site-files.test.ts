@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { LABEL } from '../../agent/runtimes/docker/labels.ts';
-import { AGENT_LAUNCHER } from '../../scripts/lib/agent-process.ts';
+import { agentLauncher } from '../../scripts/lib/agent-process.ts';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { must } from '../../scripts/lib/kith.ts';
 import { askApi } from '../../scripts/lib/peer-api.ts';
@@ -55,7 +55,7 @@ test("a site whose Docker has no stack gets the office's, and runs an app on it"
   await using parts = new AsyncDisposableStack();
   const engine = parts.use(await OwnEngine.start(join(cluster.dir, 'engine'), { type: 'tmpfs', mib: 4_000 }));
   const [program, stack] = [join(cluster.dir, 'kith'), join(cluster.dir, 'stack.tar.zst')];
-  const launcher = `#!/bin/sh\nexec nsenter ${engine.namespace().join(' ')} '${AGENT_LAUNCHER}' "$@"\n`;
+  const launcher = `#!/bin/sh\nexec nsenter ${engine.namespace().join(' ')} '${agentLauncher()}' "$@"\n`;
   await writeFile(program, launcher, { mode: 0o755 });
   const [office, box] = [cluster.stranger('office'), cluster.stranger('box')];
   for (const peer of [office, box]) parts.defer(() => peer.kill());

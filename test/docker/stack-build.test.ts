@@ -8,7 +8,7 @@ import { connectEngine } from '../../agent/lib/docker/engine.ts';
 import { BuildContainer } from '../../agent/stack/build-container.ts';
 import { StackBuilder } from '../../agent/stack/stack-builder.ts';
 import { REMOVE_DOCKER_TRACES, REMOVE_PORT_RULES } from '../../cli/lib/service/network-traces.ts';
-import { AGENT_LAUNCHER } from '../../scripts/lib/agent-process.ts';
+import { agentLauncher } from '../../scripts/lib/agent-process.ts';
 import { must, run } from '../../scripts/lib/kith.ts';
 import { deploy } from '../cluster/apps.ts';
 import { Peer } from '../cluster/peer.ts';
@@ -45,7 +45,7 @@ beforeAll(async () => {
   engine = parts.use(await OwnEngine.start(join(dir, 'engine'), { type: 'tmpfs', mib: 500 }));
   await engine.docker('create', '--pull=never', '--name=base', engine.image, 'true');
   await engine.docker('commit', `--change=ENTRYPOINT ["sh","-c","${STAND_IN}"]`, 'base', 'debian:trixie');
-  const launcher = `#!/bin/sh\nexec nsenter ${engine.namespace().join(' ')} '${AGENT_LAUNCHER}' "$@"\n`;
+  const launcher = `#!/bin/sh\nexec nsenter ${engine.namespace().join(' ')} '${agentLauncher()}' "$@"\n`;
   await writeFile(join(dir, 'kith'), launcher, { mode: 0o755 });
   ash = new Peer(join(dir, 'ash'), 'ash', { KITH_RUNTIME: 'auto', DOCKER_HOST: engine.host });
   parts.defer(() => ash.kill());

@@ -1,5 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { BackupResource, BackupScheduleResource } from '../../../src/api/data/backup.ts';
 import type { VolumeResource } from '../../../src/api/data/volume.ts';
 import { inNetwork } from '../../lib/agent-process.ts';
 import { must, run } from '../../lib/kith.ts';
@@ -66,6 +67,18 @@ export async function commit(lab: Lab, { app, writer }: Copied): Promise<void> {
   const [command, ...front] = inNetwork(lab.host(writer).network, 'curl');
   const flags = ['-sSf', '--noproxy', '*', '-X', 'POST', '-H', `Host: ${app}.localhost`];
   must(await run(command, [...front, ...flags, `${ROUTER}/commit`]));
+}
+
+/** Waits for the first backups of the policy, so that none falls into a measurement. */
+export function untilBackedUp(host: LabHost): Promise<boolean> {
+  const isDone = async (): Promise<boolean> => {
+    const schedules = await host.api<readonly BackupScheduleResource[]>('GET', '/kith/backup-schedules');
+    const backups = await host.api<readonly BackupResource[]>('GET', '/kith/backups');
+    return schedules.every(({ id }) =>
+      backups.some(({ schedule, error }) => schedule === id && error === null),
+    );
+  };
+  return until('the first backups', isDone, 1_000, WORK_MS);
 }
 
 export function untilCurrent(host: LabHost, app: string): Promise<boolean> {

@@ -1,10 +1,9 @@
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { builtKith } from '../../lib/built-kith.ts';
 import { Lab } from '../../netlab/lab.ts';
 import type { Finding } from '../report.ts';
-import { commit, furnish, keepLeasesInMemory, NOTES } from './furnish.ts';
+import { commit, furnish, keepLeasesInMemory, NOTES, untilBackedUp } from './furnish.ts';
 import { memoryMiB, spentDuring } from './meter.ts';
 import { addPhotos, backUpPhotos, copyPhotos, measureRivals } from './photos.ts';
 import { reportHome, type Measured } from './report-home.ts';
@@ -32,8 +31,7 @@ const QUICK = {
 
 /** Measures what a furnished home of three hosts costs: at rest, under small commits, and with new photos. */
 export async function benchHome({ quick }: { readonly quick: boolean }): Promise<Finding> {
-  const program = process.env['KITH_PROGRAM'] ?? join(builtKith(), 'cli', 'kith');
-  await using lab = await Lab.open({ hosts: 3, seed: 0, isBare: true, program });
+  await using lab = await Lab.open({ hosts: 3, seed: 0, isBare: true });
   await using _ = await keepLeasesInMemory(lab);
   try {
     return reportHome(await measure(lab, quick ? QUICK : USUAL));
@@ -48,10 +46,13 @@ async function measure(lab: Lab, size: typeof USUAL): Promise<Measured> {
   const { hosts } = lab;
   const { warmMs, restMs, commits, commitMs, settleMs, photoBytes } = size;
   say('furnishing');
+  // A weekly test restore would count as if it ran every few minutes.
+  await lab.first.kith('protection:set', 'test-days=0');
   await furnish(lab);
   // A backup treats files of the last minute as still being written, so the photos come early.
   const photos = await addPhotos(lab, photoBytes);
   await commit(lab, NOTES);
+  await untilBackedUp(lab.first);
   await lab.hold(warmMs);
   say('at rest');
   const rest = await spentDuring(hosts, () => lab.hold(restMs));

@@ -17,6 +17,9 @@ export async function addPhotos(lab: Lab, bytes: number): Promise<string> {
   const writer = lab.host(PHOTOS.writer);
   const path = `/kith/apps/${PHOTOS.app}/volumes`;
   const { id } = await writer.api<VolumeResource>('POST', path, { name: 'data', peer: writer.name });
+  // The first copy and the first backup must wait for their measurements.
+  await writer.kith('volumes:replicate', 'data', '--off', '-a', PHOTOS.app);
+  await writer.api('POST', `/kith/apps/${PHOTOS.app}/protection/opt-outs`, { volume: id });
   await writer.kith('volumes:mount', 'data', 'web:/app/data', '-a', PHOTOS.app);
   await writer.kith('ps:wait', '-a', PHOTOS.app);
   const folder = await until('the folder of the photos', () => foldersOf(writer, id)[0]);

@@ -5,7 +5,6 @@ import { eventually } from '../../../test/helpers/eventually.ts';
 import { freePort } from '../../../test/helpers/free-port.ts';
 import { tempDir } from '../../../test/helpers/temp-dir.ts';
 import { AgentProcess } from '../../lib/agent-process.ts';
-import { measuredLauncher } from '../../lib/built-kith.ts';
 import { killHost } from '../../lib/host-processes.ts';
 import { askApi } from '../../lib/peer-api.ts';
 import { SlowLink } from '../../lib/slow-link.ts';
@@ -48,7 +47,6 @@ export async function measureJoin(size: number): Promise<Joined> {
   const start = (name: string, ...args: string[]): Promise<AgentProcess> => {
     const dir = hosts.adopt(join(root.path, name), killHost);
     return AgentProcess.start({
-      program: measuredLauncher(),
       dir,
       name,
       args,

@@ -5,7 +5,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SAVE_EVERY_OPS } from '../../../agent/snapshots/snapshots.ts';
 import { tempDir } from '../../../test/helpers/temp-dir.ts';
 import { AgentProcess } from '../../lib/agent-process.ts';
-import { measuredLauncher } from '../../lib/built-kith.ts';
 import { killHost } from '../../lib/host-processes.ts';
 import { askApi } from '../../lib/peer-api.ts';
 import type { Finding } from '../report.ts';
@@ -56,7 +55,6 @@ export async function measureLedger(size: number): Promise<Run> {
   const dir = host.adopt(join(root.path, 'founder'), killHost);
   const start = (): Promise<AgentProcess> =>
     AgentProcess.start({
-      program: measuredLauncher(),
       dir,
       name: 'founder',
       args: [],

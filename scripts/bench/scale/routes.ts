@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentProcess } from '../../lib/agent-process.ts';
-import { measuredLauncher } from '../../lib/built-kith.ts';
 import { kith, must } from '../../lib/kith.ts';
 import { askApi } from '../../lib/peer-api.ts';
 import { createApp, type BenchApp } from '../bench-app.ts';
@@ -54,7 +53,6 @@ async function costsAt(apps: number): Promise<Costs> {
   const dir = join(home, 'founder');
   await writeLongLedger(OPS_PER_APP * apps, dir, apps - 1);
   const agent = await AgentProcess.start({
-    program: measuredLauncher(),
     dir,
     name: 'founder',
     env: { KITH_RUNTIME: 'process' },

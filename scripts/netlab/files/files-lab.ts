@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { VolumeResource } from '../../../src/api/data/volume.ts';
+import { FAILOVER_HOSTS_MIN } from '../../../src/api/survival/live-copy.ts';
 import { inNetwork } from '../../lib/agent-process.ts';
 import { kith, must, run } from '../../lib/kith.ts';
 import { Clients } from '../databases/clients.ts';
@@ -21,6 +22,8 @@ export type Contents = { readonly files: number; readonly databaseBytes: number;
 
 const FILE_BYTES = 4_096;
 const CURRENT_SECONDS = 15;
+/** The policy begins failover only after a running dyno has been up for a minute. */
+const POLICY_MS = 240_000;
 /** The large benchmark copies gigabytes. */
 const COMMAND_MS = 1_800_000;
 
@@ -51,9 +54,9 @@ export class FilesLab extends FaultLab {
     await this.ask('files', 'small', 0, files, FILE_BYTES);
   }
 
-  async replicate(): Promise<void> {
-    const failover = this.lab.hosts.length > 2 ? 'auto' : 'manual';
-    await this.kith('volumes:replicate', 'data', '--failover', failover);
+  /** Waits until the cluster's policy has protected the volumes, which may restart the dyno. */
+  async untilProtected(): Promise<void> {
+    await this.ready(POLICY_MS);
     await this.kith('ps:wait');
   }
 
@@ -106,7 +109,7 @@ export class FilesLab extends FaultLab {
       const all = (await Promise.all(this.running.map((host) => this.volumes(host)))).flat();
       const writer = this.running.find(({ peer }) => all.every((each) => each.peer.id === peer));
       const holder = this.running.find(({ peer }) => all.every((each) => each.live_copy?.peer?.id === peer));
-      const odd = all.find((each) => !isProtected(each));
+      const odd = all.find((each) => !isProtected(each, this.lab.hosts.length));
       if (writer === undefined || holder === undefined || odd !== undefined)
         throw new Error(
           odd ? JSON.stringify([odd.state, odd.peer.name, odd.live_copy]) : 'The hosts disagree',
@@ -160,7 +163,7 @@ export class FilesLab extends FaultLab {
   }
 }
 
-function isProtected({ state, live_copy: copy }: VolumeResource): boolean {
+function isProtected({ state, live_copy: copy }: VolumeResource, hosts: number): boolean {
   if (state !== 'ready' || copy?.state !== 'current' || copy.problem !== null) return false;
-  return (copy.age_seconds ?? Infinity) <= CURRENT_SECONDS && (copy.fails_over || copy.failover === 'manual');
+  return (copy.age_seconds ?? Infinity) <= CURRENT_SECONDS && (copy.fails_over || hosts < FAILOVER_HOSTS_MIN);
 }

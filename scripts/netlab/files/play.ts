@@ -35,7 +35,7 @@ export function playFiles(entries: readonly Entry[], options: PlayOptions): Prom
 async function playRound(files: FilesLab, { name, round }: Entry, isNewLab: boolean): Promise<boolean> {
   if (isNewLab) {
     await files.deploy({ ...CONTENTS, isTied: round.isTied === true });
-    await files.replicate();
+    await files.untilProtected();
     files.startWriters(PAUSE_MS);
   }
   await files.written();

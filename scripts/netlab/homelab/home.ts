@@ -55,7 +55,7 @@ export class Home {
     cpSync(join(PROJECTS, name), cwd, { recursive: true });
     await writeProgramImage(join(cwd, 'image'), program.programs);
     const options = { cwd, env: { NAS: this.mountPoint }, withinMs: UP_MS };
-    must(await kith(this.lab.first.dir, ['compose:up', '--allow', 'all', '--replicate'], options));
+    must(await kith(this.lab.first.dir, ['compose:up', '--allow', 'all'], options));
     await program.setUp?.(this);
   }
 

@@ -51,7 +51,7 @@ export class MixedLab extends FilesLab {
     await lab.joinOthers();
     await allAlive(lab.hosts);
     await lab.first.api('PATCH', `/apps/${ROWS_APP}/formation/web`, { quantity: lab.hosts.length });
-    await this.replicate();
+    await this.untilProtected();
     await this.query('CREATE TABLE IF NOT EXISTS writes (id text PRIMARY KEY)');
     await this.query('CREATE TABLE IF NOT EXISTS counter AS SELECT 0 AS total');
     for (const store of STORES) this.#startWriters(store);

@@ -8,7 +8,7 @@ import { APP_SOURCE, WEB_APP } from '../writers.ts';
 import type { Rounds } from './round.ts';
 
 const CUTS = 3;
-/** Roughly how long a push of the lab's app takes. */
+/** Roughly how long a push of the lab's app takes, until it only watches the new dynos. */
 const PUSH_MS = 4_000;
 
 export const PUSH_ROUNDS: Rounds = {

@@ -66,6 +66,8 @@ export const RESTART_ROUNDS: Rounds = {
       round.use(await lab.temporaryApp(APP));
       let [from, to] = [lab.host(0), lab.host(1)];
       await from.kith('volumes:create', 'data', '--peer', from.name, '-a', APP);
+      // The `files` rounds interrupt the moves of a volume with a live copy.
+      await from.kith('volumes:replicate', 'data', '--off', '-a', APP);
       await from.kith('volumes:mount', 'data', 'web:/app/data', '-a', APP);
       const content = randomBytes(VOLUME_BYTES);
       writeFileSync(await volumeFile(from), content);

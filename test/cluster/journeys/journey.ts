@@ -1,10 +1,10 @@
 /* A journey is one cluster that lives through a story. It runs the build that users get, and overrides no setting. */
-import { measuredLauncher } from '../../../scripts/lib/built-kith.ts';
+import { builtLauncher } from '../../../scripts/lib/built-kith.ts';
 import { useCluster, type Cluster } from '../cluster.ts';
 
 /** A host without Docker. Its agent finds that out by itself, and runs dynos as processes. */
 export const USERS_HOST = {
-  program: measuredLauncher(),
+  program: builtLauncher(),
   env: { DOCKER_HOST: 'unix:///nonexistent/docker.sock' },
 } as const;
 

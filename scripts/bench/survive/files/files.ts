@@ -25,6 +25,8 @@ export async function benchSurviveFiles(options: {
   };
   await using files = await FilesLab.open({ hosts: 3, seed: 0, usesRealDisk: true });
   try {
+    // The copy and each backup must start when their measurement does.
+    await files.lab.first.kith('protection:set', 'off');
     await files.deploy({ ...size, isTied: false });
     const writers = files.startWriters();
     add(await measureRounds(files, size.watchMs));

@@ -26,7 +26,8 @@ export async function measureRounds(files: FilesLab, watchMs: number): Promise<r
   const folder = await volumeFolder(files);
   const besides = (): Promise<number> => diskBytes(dir, folder, join(dir, 'logs'));
   const diskBefore = await besides();
-  await files.replicate();
+  await files.kith('volumes:replicate', 'data', '--failover', 'auto');
+  await files.kith('ps:wait');
   const { writer, holder } = await files.ready(COPY_MS);
   await files.written();
   const agents = [writer, holder].map(agentOf);

@@ -60,7 +60,8 @@ export const ACTIVITIES = {
         target: third,
         finish: async () => {
           const remark = await finish();
-          await files.replicate();
+          await files.kith('protection:reset');
+          await files.untilProtected();
           return remark;
         },
       };
