@@ -11,6 +11,8 @@ import { killHost } from './host-processes.ts';
 export const ROOT = join(import.meta.dirname, '..', '..');
 /** The launcher for CLI commands. Set KITH_PROGRAM to use an installed Kith instead of this checkout. */
 export const KITH = process.env['KITH_PROGRAM'] ?? join(ROOT, 'cli', 'kith');
+/** The environment of a host without Docker. Its agent finds that out by itself, and runs dynos as processes. */
+export const WITHOUT_DOCKER = { DOCKER_HOST: 'unix:///nonexistent/docker.sock' } as const;
 const READY_MS = 120_000;
 const STOP_MS = 90_000;
 const LOG_END_LENGTH = 600;

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { AgentProcess } from '../lib/agent-process.ts';
+import { AgentProcess, WITHOUT_DOCKER } from '../lib/agent-process.ts';
 import { builtLauncher } from '../lib/built-kith.ts';
 import { hostProcesses, killHost } from '../lib/host-processes.ts';
 import { kith, must } from '../lib/kith.ts';
@@ -48,9 +48,7 @@ export class LabHost {
     this.isRestored = false;
     const { engine } = this;
     await engine?.boot();
-    const runtime = engine
-      ? { KITH_RUNTIME: 'docker', DOCKER_HOST: engine.host }
-      : { KITH_RUNTIME: 'process' };
+    const runtime = engine ? { KITH_RUNTIME: 'docker', DOCKER_HOST: engine.host } : WITHOUT_DOCKER;
     this.#agent = await AgentProcess.start({
       dir: this.dir,
       name: this.name,
@@ -116,7 +114,7 @@ export class LabHost {
   }
 
   async kith(...args: readonly string[]): Promise<string> {
-    return must(await kith(this.dir, args)).stdout.trim();
+    return must(await kith(this.dir, args, { program: builtLauncher() })).stdout.trim();
   }
 }
 

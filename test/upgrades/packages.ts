@@ -6,6 +6,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { ROOT } from '../../scripts/lib/agent-process.ts';
+import { builtKith } from '../../scripts/lib/built-kith.ts';
 
 const PASSES_CHECK = "if (process.argv.includes('--help')) process.exit(0);";
 
@@ -44,13 +45,13 @@ export function packAgent(dir: string, version: string, main: string): string {
   });
 }
 
-/** A package that runs a copy of this checkout under another version. It needs no build and no download. */
+/** A package that runs this checkout's build under another version. It needs no download. */
 export function packCheckout(dir: string, version: string): string {
   const copy = join(dir, `checkout-${version}`);
-  for (const name of ['agent', 'buildpacks']) cpSync(join(ROOT, name), join(copy, name), { recursive: true });
-  for (const name of ['outside', 'src', 'node_modules']) symlinkSync(join(ROOT, name), join(copy, name));
+  cpSync(builtKith(), copy, { recursive: true });
+  symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'));
   writeFileSync(join(copy, 'package.json'), JSON.stringify({ version, type: 'module' }));
-  return packAgent(dir, version, `import ${JSON.stringify(join(copy, 'agent', 'main.ts'))};`);
+  return packAgent(dir, version, `import ${JSON.stringify(join(copy, 'agent', 'main.js'))};`);
 }
 
 /** An npm registry on loopback with one version of `@example/kith`. It announces the hash of `hashed`. */

@@ -50,7 +50,7 @@ const PATIENTLY = { withinMs: WAIT_MS, everyMs: 250 };
 
 const cluster = useJourney(3);
 const [ash, birch, cedar] = [cluster.peer('ash'), cluster.peer('birch'), cluster.peer('cedar')];
-const kith = new PeerCli(ash);
+const kith = (line: string): Promise<string> => ash.kith(split(line));
 const nas = join(cluster.dir, 'nas');
 let backupId = '';
 
@@ -67,8 +67,9 @@ function read(page: string, cwd = cluster.dir, more: Record<string, string> = {}
     if (Object.keys(NOT_RUN).some((start) => line.startsWith(start))) return '';
     if (line.startsWith('kith import ')) {
       // A cutover gives Heroku's dynos 30 s to exit. In this process, the CLI's waits are shorter.
-      kith.env = more;
-      return kith.run(adapt(line).replace('kith ', ''));
+      const cli = new PeerCli(ash);
+      cli.env = more;
+      return cli.run(adapt(line).replace('kith ', ''));
     }
     const attempt = async (): Promise<string> => {
       const { status, stdout, stderr } = await run('sh', ['-c', adapt(line)], { cwd, env, isBare: true });
@@ -113,10 +114,10 @@ async function installProgram(app: string, host: string): Promise<string> {
   const source = writeApp(join(cluster.dir, app));
   const start = 'test -s data/born || date +%s%N >data/born; cp data/born version; exec python3 server.py';
   writeFileSync(join(source, 'Procfile'), `web: ${start}\n`);
-  await kith.run(`apps:create ${app} --no-remote --buildpack procfile`);
-  await kith.run(`volumes:create data --peer ${host} -a ${app}`);
+  await kith(`apps:create ${app} --no-remote --buildpack procfile`);
+  await kith(`volumes:create data --peer ${host} -a ${app}`);
   await until(`/kith/apps/${app}/volumes`, [{ state: 'ready' }]);
-  await kith.run(`volumes:mount data web:/app/data -a ${app}`);
+  await kith(`volumes:mount data web:/app/data -a ${app}`);
   await ash.kith(['builds:create', '--source', source, '-a', app]);
   return answers(ash, app, /^\d+/);
 }
@@ -171,7 +172,7 @@ test('the app guide ends with an app at its domain, and a backup that restores',
 
 test('the Heroku guide moves an app with the rows that came after its preview', async () => {
   // The remaining guides need no backups, which only cost time.
-  await kith.run('protection:set backups=off test-days=0');
+  await kith('protection:set backups=off test-days=0');
   using heroku = await new FakeHeroku().start();
   await using postgres = await PostgresProcess.start();
   await postgres.offerTls();
@@ -198,13 +199,13 @@ test('the Heroku guide moves an app with the rows that came after its preview', 
   expect(shop.formation).toMatchObject([{ quantity: 0 }]);
   const next = await repo.commit({ news: 'We have moved' });
   await guide.finish();
-  expect(await kith.run('releases -a shop')).toContain(next.slice(0, 7));
+  expect(await kith('releases -a shop')).toContain(next.slice(0, 7));
   expect(await visit('shop')).toBeGreaterThan(1_000);
 });
 
 test('the guide for a dead host brings back its files and rows, and removes it', async () => {
   const page = await installProgram('wiki', 'birch');
-  await kith.run('volumes:replicate data --peer ash --failover manual -a wiki');
+  await kith('volumes:replicate data --peer ash --failover manual -a wiki');
   const visits = await visit('shop');
   await until(SERVER_STATUS, { survives: 'automatic' });
   birch.kill();

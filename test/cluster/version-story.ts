@@ -1,0 +1,159 @@
+import { mkdirSync, readFileSync } from 'node:fs';
+import { createServer, type Server } from 'node:http';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { openStore } from '../../agent/store/store.ts';
+import { ROOT } from '../../scripts/lib/agent-process.ts';
+import { must, run } from '../../scripts/lib/kith.ts';
+import { decodeOp } from '../../src/ledger/codec.ts';
+import { readBody } from '../../src/ledger/op-body.ts';
+import { eventually } from '../helpers/eventually.ts';
+import { answers, deploy, spreadOut, writeApp } from './apps.ts';
+import { Cluster, inviteOf, WAIT_MS } from './cluster.ts';
+import type { Installation } from './peer.ts';
+import { Repo } from './repo.ts';
+import { fixture, unpackAgent } from './old-agents.ts';
+
+/** See `docs/formats.md`. */
+export const VERSIONS = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16] as const;
+/** The address that URLs in the fixtures point to. See `test/fixtures/make-data.ts`. */
+const OUTSIDE = { host: '127.83.41.7', port: 16_514 } as const;
+const LONG = { timeout: 480_000 };
+/** Built-in descriptions as the fixtures recorded them, each with its current wording. */
+const REWORDED: ReadonlyMap<unknown, string> = new Map([
+  [
+    'Memory and load of every dyno in the log, every 20 seconds',
+    "Log each dyno's memory use and load every 20 seconds",
+  ],
+  [
+    'Rename, transfer and destroy the app, and say who may do what with it',
+    'Rename, transfer and destroy the app, and manage access to it',
+  ],
+  [
+    'postgres://ADMIN:PASSWORD@HOST:5432/postgres, of a role that may make roles and databases',
+    'postgres://ADMIN:PASSWORD@HOST:5432/postgres, for a role that can create roles and databases',
+  ],
+  [
+    'redis://:PASSWORD@HOST:6379, of a user that may do everything',
+    'redis://:PASSWORD@HOST:6379, for a user with full permissions',
+  ],
+]);
+
+/** The op kinds that a version supports, according to the table in `docs/formats.md`. */
+function kindsOf(version: number): readonly string[] {
+  const rows = readFileSync(join(ROOT, 'docs', 'formats.md'), 'utf8').split('\n');
+  const known = rows.filter((row) => /^\| \d+ \|/.test(row) && Number(row.split('|')[1]) <= version);
+  const kinds = known.map((row) => row.split('|')[4]).join();
+  return [...kinds.matchAll(/`([^`]+)`/g)].map(([, kind = '']) => kind);
+}
+
+/** Declares the tests in which today's agent opens an earlier version's data, and works beside its agent. */
+export function testVersion(version: number, installation?: Installation): void {
+  const cluster = new Cluster(2, {}, installation);
+  const ash = cluster.peer('ash');
+  const birch = cluster.peer('birch');
+  let outside: Server;
+
+  beforeAll(async () => {
+    outside = createServer((request, response) => {
+      request.resume();
+      response.writeHead(204).end();
+    });
+    // Two test files may listen at once.
+    outside.listen({ ...OUTSIDE, reusePort: true });
+    await once(outside, 'listening');
+  });
+  afterAll(() => void outside.close());
+
+  beforeAll(async () => {
+    mkdirSync(ash.dir, { mode: 0o700 });
+    must(await run('tar', ['--extract', '--zstd', '--file', fixture(`data-${version}`), '-C', ash.dir]));
+  });
+  afterEach(({ task }) => {
+    if (task.result?.state === 'fail') cluster.reportFailure(task.name);
+  });
+  afterAll(() => cluster[Symbol.dispose]());
+
+  test('the fixture contains every op kind of its version, and all of them can be read', async () => {
+    await using store = await openStore(join(ash.dir, 'store'), pino({ level: 'silent' }));
+    const kinds = new Set<string>();
+    const unread: string[] = [];
+    for await (const bytes of store.all((key, reason) => unread.push(`${key}: ${reason}`))) {
+      const { op } = decodeOp(bytes);
+      kinds.add(op.kind);
+      const reading = readBody(op);
+      if (reading.tag !== 'body') unread.push(`${op.kind}: ${reading.tag}`);
+    }
+    expect(unread).toEqual([]);
+    expect([...kinds].toSorted()).toEqual(kindsOf(version).toSorted());
+  });
+
+  test('an agent opens old data and returns the same API responses as the old agent', LONG, async () => {
+    const said = JSON.parse(
+      readFileSync(join(ash.dir, 'said.json'), 'utf8'),
+      (_, value: unknown) => REWORDED.get(value) ?? value,
+    ) as Record<string, unknown>;
+    expect(Object.keys(said).length).toBeGreaterThan(40);
+    await ash.start();
+    for (const [path, expected] of Object.entries(said)) {
+      const all = await ash.call<unknown>(path);
+      // Later versions offer more features.
+      const now = path.endsWith('/features')
+        ? (all as { id: string }[]).filter(({ id }) => JSON.stringify(expected).includes(id))
+        : all;
+      expect.soft({ path, says: lasting(now) }).toMatchObject({ path, says: lasting(expected) });
+    }
+    const { problems } = await ash.call<{ problems: readonly string[] }>('/kith/apps/blog/verify');
+    expect(problems).toEqual([]);
+    await answers(ash, 'blog', /^one web\.1 Howdy$/);
+    if (version < 5) return;
+    const repo = await Repo.create(join(cluster.dir, 'other'), { file: '' });
+    expect(await repo.refsAt(ash, 'pushed')).toContain('refs/heads/main');
+  });
+
+  test('old and current agents deploy and serve through each other', LONG, async () => {
+    const old = await unpackAgent(version, join(cluster.dir, 'old'));
+    await birch.start({
+      args: ['--join', await inviteOf(ash)],
+      program: join(old, 'cli', 'kith'),
+    });
+    await cluster.allAlive();
+    if (version < 4) {
+      const canary = await ash.tryKith(['ps:canary', 'next=5%', '-a', 'blog']);
+      expect(canary.stderr).toContain('runs an older agent, which ignores canaries');
+    }
+    for (const [peer, other, app] of [
+      [ash, birch, 'new-made'],
+      [birch, ash, 'old-made'],
+    ] as const) {
+      await deploy(peer, app, writeApp(join(cluster.dir, app), app));
+      await spreadOut(other, app, { web: 2 }, 2);
+      for (const asked of [peer, other]) await answers(asked, app, new RegExp(`^${app} web`));
+    }
+    await birch.kith(['config:set', 'GREETING=Servus', '-a', 'blog']);
+    await eventually(
+      async () => (await ash.call<Record<string, string>>('/apps/blog/config-vars'))['GREETING'] === 'Servus',
+      { withinMs: WAIT_MS },
+    );
+    for (const peer of [ash, birch]) await answers(peer, 'blog', /^one web\.1 Servus$/);
+  });
+
+  test('a command that the old agent does not know succeeds for every app', LONG, async () => {
+    for (const app of ['blog', 'new-made', 'old-made']) {
+      const formation = await ash.call(`/kith/apps/${app}/formation/web/pin`, { method: 'DELETE' });
+      expect(formation).toMatchObject({ type: 'web' });
+    }
+  });
+}
+
+/** Removes values that vary by host, caller or time: the agent's ports, secrets in links, and Docker details. */
+function lasting(answer: unknown): unknown {
+  const text = JSON.stringify(answer)
+    // Redis has had these further plans since format 14.
+    .replace('"plans":["mini","medium","large"]', '"plans":["mini"]')
+    .replace(/(localhost|127\.0\.0\.1):\d+/g, '$1')
+    .replace(/(\/output\/|\?resource_id=)[^"]*/g, '$1');
+  return JSON.parse(text, (key, value) => (key === 'engine' || key === 'best_url' ? undefined : value));
+}
