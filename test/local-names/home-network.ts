@@ -121,8 +121,12 @@ export class HomeNetwork {
       const due = this.#queue.filter((each) => each.at <= at);
       this.#queue = this.#queue.filter((each) => each.at > at);
       for (const { deliver } of due) deliver();
-      for (const [index, host] of this.hosts.entries())
-        if (wakes[index] === at) this.#step(host, { tag: 'wake' });
+      for (const [index, host] of this.hosts.entries()) {
+        if (wakes[index] !== at) continue;
+        this.#step(host, { tag: 'wake' });
+        if (host.responder !== null && nextWakeOf(host.responder) <= this.now)
+          throw new Error(`The timer of host ${index} stays overdue`);
+      }
     }
     this.now = end;
     return this.sent.slice(before);

@@ -7,7 +7,7 @@ import { channelProblems } from '../../src/problems/checks/work.ts';
 
 const MINUTE = 60_000;
 /** A twentieth of the seeds of the whole simulator. */
-const SEEDS = Number(process.env['KITH_SIM_SEEDS'] ?? 120) / 20;
+const SEEDS = Math.ceil(Number(process.env['KITH_SIM_SEEDS'] ?? 120) / 20);
 
 function setUp(peers = 3, seed = 1): { stage: Stage; phone: SimNotifications; sender: SimPeer } {
   const stage = new Stage(peers, seed);

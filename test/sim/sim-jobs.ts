@@ -90,6 +90,7 @@ export class SimJobs {
         new Map(stored).set(effect.job, { ...stored.get(effect.job), ...effect.changes }),
       );
     } else if (effect.tag === 'send') {
+      peer.sends += 1;
       const to = peers.find((each) => each.peer === effect.to);
       if (to === undefined || !network.carries(peer.peer, to.peer) || random.chance(this.loss)) return;
       if (this.deaf.includes(peer.peer) && this.deaf.includes(to.peer)) return;

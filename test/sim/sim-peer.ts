@@ -12,7 +12,7 @@ import { type PeerBoot, restorePeer, startPeer } from '../../src/peer/create.ts'
 import type { PeerEffect } from '../../src/peer/effects.ts';
 import type { PeerEvent } from '../../src/peer/events.ts';
 import { holdersIn } from '../../src/peer/holders.ts';
-import { nextWake, stepPeer } from '../../src/peer/step-peer.ts';
+import { stepPeer } from '../../src/peer/step-peer.ts';
 import type { GossipMessage, PeerMessage } from '../../src/peer/messages.ts';
 import { isRemoved } from '../../src/peer/membership-part.ts';
 import { standingOps } from '../../src/peer/standing-part.ts';
@@ -34,6 +34,7 @@ import { SimRuntime } from './sim-runtime.ts';
 import type { Fences } from '../../src/leases/voter.ts';
 import type { Naps } from '../../src/reports/nap.ts';
 import { needsNoDisk } from '../../agent/peer/peer-loop.ts';
+import { WakeTimer } from '../../agent/peer/wake-timer.ts';
 import { mayRenewVolume } from '../../src/leases/volume-lease.ts';
 import type { DiskTrouble } from '../../src/limits/disk-health.ts';
 
@@ -106,10 +107,13 @@ export class SimPeer implements Endpoint {
   #trouble: { readonly kind: DiskTrouble; readonly run: number } | null = null;
   /** The virtual time at which the event loop's stall ends. */
   stalledUntil = 0;
-  #stalledAt = 0;
   /** The peer has announced that it is leaving. A real agent exits at that point. */
   hasLeft = false;
   steps = 0;
+  /** How often the state machine's timer has fired. */
+  wakes = 0;
+  /** The messages that the peer and its scheduler have sent. */
+  sends = 0;
   /** The release commands that this host has started. */
   readonly releaseRuns: { readonly release: ReleaseId; readonly slug: BlobId | undefined }[] = [];
   readonly #options: SimPeerOptions;
@@ -119,7 +123,9 @@ export class SimPeer implements Endpoint {
   /** Events that arrived during a stall. */
   #held: PeerEvent[] = [];
   #startedAt = 0;
-  #wakeAt = Infinity;
+  #timer: WakeTimer | null = null;
+  /** The timer's callback, if it became due during a stall. */
+  #heldTimer: (() => void) | null = null;
   #ordered: PeerEffect[] = [];
   #isDraining = false;
   #isPromoting = false;
@@ -169,7 +175,7 @@ export class SimPeer implements Endpoint {
     this.#options.onStart(this);
     this.#run += 1;
     this.#startedAt = clock.now;
-    this.#wakeAt = Infinity;
+    this.#timer = this.#newTimer();
     this.#ordered = [];
     this.#isDraining = false;
     this.#writing = null;
@@ -254,6 +260,7 @@ export class SimPeer implements Endpoint {
     this.hostState = to;
     this.#run += 1;
     this.#state = null;
+    this.#timer?.stop();
     if (this.#writing !== null && this.#options.random.chance(0.4)) {
       this.disk.write(this.#writing.ops, this.#writing.records);
     }
@@ -359,7 +366,11 @@ export class SimPeer implements Endpoint {
 
   #takeHeld(): void {
     const run = this.#run;
-    for (const event of this.#held.splice(0)) if (this.#run === run) this.#step(event);
+    const [events, timer] = [this.#held.splice(0), this.#heldTimer];
+    this.#heldTimer = null;
+    // Node runs its timers before it reads its sockets.
+    timer?.();
+    for (const event of events) if (this.#run === run) this.#step(event);
   }
 
   #step(event: PeerEvent): void {
@@ -386,12 +397,7 @@ export class SimPeer implements Endpoint {
 
   /** Stalls the agent's event loop. Afterwards, the agent notices how late its timers are. */
   stall(ms: number): void {
-    const { clock } = this.#options;
-    this.#stalledAt = clock.now;
-    this.stalledUntil = clock.now + ms;
-    clock.after(ms, () => {
-      if (ms > 1_000 && this.stalledUntil > 0) this.dispatch({ tag: 'lag', ms });
-    });
+    this.stalledUntil = this.#options.clock.now + ms;
   }
 
   /** Like a stall that the agent cannot notice: its monotonic clock stands still, and only the uptime goes on. */
@@ -436,8 +442,6 @@ export class SimPeer implements Endpoint {
     if (clock.now >= this.stalledUntil) return;
     this.stalledUntil = 0;
     this.#takeHeld();
-    const ms = clock.now - this.#stalledAt;
-    if (ms > 1_000) this.dispatch({ tag: 'lag', ms });
   }
 
   #after(next: Step<PeerState, PeerEffect>, before: PeerState = next.state): void {
@@ -446,21 +450,41 @@ export class SimPeer implements Endpoint {
     if (this.trouble !== null) this.#rescue();
     this.floating.follow();
     this.#options.onStep(this, before, next.effects);
-    this.#schedule();
+    if (this.#state !== null) this.#timer?.follow(this.#state, this.now().mono);
   }
 
-  #schedule(): void {
-    if (this.#state === null) return;
-    const wakeAt = nextWake(this.#state);
-    if (wakeAt >= this.#wakeAt && this.#wakeAt > this.now().mono) return;
-    this.#wakeAt = wakeAt;
-    const run = this.#run;
-    const delay = Math.min(Math.max(1, wakeAt - this.now().mono), 60_000);
-    this.#options.clock.after(delay, () => {
-      if (this.#run !== run || this.#wakeAt !== wakeAt) return;
-      this.#wakeAt = Infinity;
-      this.dispatch({ tag: 'wake' });
+  /** The agent's own timer. The agent only logs a deadline that stays overdue, but a simulation fails. */
+  #newTimer(): WakeTimer {
+    return new WakeTimer({
+      mono: () => this.now().mono,
+      after: (ms, run) => this.#setTimeout(ms, run),
+      dispatch: (event) => this.#step(event),
+      onOverdue: (timers) => {
+        throw new Error(`Timers of ${this.name} stay overdue: ${timers.join(', ')}`);
+      },
     });
+  }
+
+  #setTimeout(ms: number, run: () => void): () => void {
+    const { clock } = this.#options;
+    const dueAt = this.now().mono + ms;
+    const fire = (): void => {
+      // Time is left if the host was suspended meanwhile.
+      const leftMs = Math.round(dueAt - this.now().mono);
+      if (clock.now < this.stalledUntil) {
+        this.#heldTimer = fire;
+        this.#thawLater();
+      } else if (leftMs > 0) cancel = clock.timer(leftMs, fire);
+      else {
+        this.wakes += 1;
+        run();
+      }
+    };
+    let cancel = clock.timer(ms, fire);
+    return () => {
+      cancel();
+      this.#heldTimer = null;
+    };
   }
 
   /** Performs effects in the same order as `agent/peer/peer-loop.ts`. */
@@ -606,6 +630,7 @@ export class SimPeer implements Endpoint {
 
   #perform(effect: PeerEffect): void {
     const { network, find, clock, onAnswer, onSend } = this.#options;
+    if (effect.tag === 'send' || effect.tag === 'sendOps' || effect.tag === 'gossip') this.sends += 1;
     switch (effect.tag) {
       case 'send':
         onSend(this, effect.message);
