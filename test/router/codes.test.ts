@@ -1,7 +1,16 @@
 import type { ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import { expect, test } from 'vitest';
-import { APP, HOST, routeApp, startRouter, tableOf, target, type TestRouter } from './helpers/test-router.ts';
+import {
+  APP,
+  HOST,
+  PATIENT,
+  routeApp,
+  startRouter,
+  tableOf,
+  target,
+  type TestRouter,
+} from './helpers/test-router.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { send, sendRaw } from './helpers/client.ts';
 import { deafPort, httpDyno, rawDyno } from './helpers/dynos.ts';
@@ -60,7 +69,8 @@ test('ejects and reports a dyno that refuses connections, and uses another', asy
 });
 
 test('reports H21 when every dyno refuses connections until the hold timeout', async () => {
-  await using router = await startRouter({ holdMs: 300, ejectMs: 50 });
+  // After one refusal, the hold timeout is the only timer that can end the request.
+  await using router = await startRouter({ ...PATIENT, holdMs: 300, ejectMs: 600_000 });
   await router.handle.setTable(tableOf(routeApp([target({ port: await deafPort() })])));
   expect((await send(router.handle.httpPort)).status).toBe(503);
   expect(await lineWith(router, 'code=H21')).toContain('dyno=web.1 connect= service= status=503');
@@ -84,8 +94,10 @@ test('reports H15 and aborts the response when a dyno stalls mid-response', asyn
 
 test('reports H15 too when the stalled dyno runs on another host', async () => {
   await using dyno = await httpDyno((_request, response) => response.write('half'));
-  await using near = await startRouter({ idleMs: 600 });
-  await using far = await startRouter({ idleMs: 600 });
+  // The far router waits twice as long, so a busy host may stall the near one for this time.
+  const settings = { ...PATIENT, idleMs: 5_000 };
+  await using near = await startRouter(settings);
+  await using far = await startRouter(settings);
   const members = [near.peer, far.peer];
   const local = target({ port: dyno.port, peer: far.peer });
   const remote = { ...local, local: false, port: far.handle.proxyPort };

@@ -8,7 +8,7 @@ import { duplexPair, type Duplex } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import { pino } from 'pino';
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { HomeLanes } from '../../agent/sites/entrance/home-lanes.ts';
 import { introduce } from '../../agent/sites/entrance/introduce.ts';
 import { LanePool, POOL_TIMING } from '../../agent/sites/entrance/lane-pool.ts';
@@ -37,7 +37,7 @@ let requests = 0;
 beforeAll(async () => {
   [home, vps, certificate, dyno] = await Promise.all([
     startRouter({}, { trustProxy: ['0.0.0.0/0'] }),
-    startRouter({ headMs: 2_000 }),
+    startRouter(),
     certificateFor(HOST),
     httpDyno(({ url, headers }, response) => {
       requests += 1;
@@ -163,7 +163,9 @@ test('the entrance answers for its own apps and for unknown names', async () => 
 });
 
 test('the entrance closes a connection that never names a host', async () => {
-  expect(await sendRaw(vps.handle.httpPort, '\x16\x03\x01')).toBe('');
+  await using hasty = await startRouter({ headMs: 200 });
+  await hasty.handle.setTable(tableOf(routeApp([]), { passedNames: { '*.example.com': true } }));
+  expect(await sendRaw(hasty.handle.httpPort, '\x16\x03\x01')).toBe('');
 });
 
 test.each(['blog.localhost', 'blog.local', 'kith.local', 'nas.lan', 'blog.inside.example.com'])(
@@ -220,12 +222,17 @@ test('a request reaches the app once although one host is silent and the router 
 });
 
 test('closes the connections of a silent host', async () => {
-  const silence = await addHost(await openEntrance({ lookMs: 50, hostSilentMs: 1_500 }), 'a');
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const silence = await addHost(await openEntrance({ lookMs: 50 }), 'a');
   const socket = visit();
   socket.write(`GET / HTTP/1.1\r\nHost: ${HOST}\r\n\r\n`);
   await once(socket, 'data');
   silence();
-  await eventually(() => socket.destroyed);
+  await vi.waitUntil(() => {
+    vi.advanceTimersByTime(POOL_TIMING.hostSilentMs);
+    return socket.destroyed;
+  }, 60_000);
 });
 
 test('answers 503 while the home is away', async () => {

@@ -347,7 +347,7 @@ test('a body that arrives during the login check reaches a dyno over an open lin
   const local = target({ port: dyno.port, peer: far.peer });
   await far.handle.setTable(tableOf(routeApp([local]), { self: far.peer, members }));
   const app = appWith(
-    { 'forward-auth': `http://127.0.0.1:${other.port}/forward-auth`, timeout: '5', idle: '5' },
+    { 'forward-auth': `http://127.0.0.1:${other.port}/forward-auth`, timeout: '60', idle: '60' },
     { ...local, local: false, port: far.handle.proxyPort },
   );
   await near.handle.setTable(tableOf(app, { self: near.peer, members, allowedNetworks: ['127.0.0.1'] }));

@@ -10,7 +10,15 @@ import { eventually } from '../helpers/eventually.ts';
 import { send } from './helpers/client.ts';
 import { deafPort, httpDyno, rawDyno, type TestDyno } from './helpers/dynos.ts';
 import { routerPid } from './helpers/router-pid.ts';
-import { HOST, routeApp, startRouter, tableOf, target, type TestRouter } from './helpers/test-router.ts';
+import {
+  HOST,
+  PATIENT,
+  routeApp,
+  startRouter,
+  tableOf,
+  target,
+  type TestRouter,
+} from './helpers/test-router.ts';
 
 /** The route that `near` uses for a dyno on `far`. */
 function farTarget(far: TestRouter, dyno: TestDyno, fields: Partial<RouteTarget> = {}): RouteTarget {
@@ -172,7 +180,7 @@ test('retries any method on another dyno when the far peer no longer runs the fi
 
 test('reports the same error codes for remote and local dynos', async () => {
   await using closing = await rawDyno((socket) => socket.once('data', () => socket.destroy()));
-  await using near = await startRouter({ holdMs: 200 });
+  await using near = await startRouter({ ...PATIENT, holdMs: 200 });
   await using far = await startRouter();
   await link(near, far, closing, [farTarget(far, closing)]);
   expect((await send(near.handle.httpPort, { method: 'POST' })).status).toBe(503);

@@ -13,13 +13,17 @@ const HOUR_MS = 3_600_000;
 let router: TestRouter;
 
 beforeAll(async () => {
-  router = await startRouter({ dynoIdleMs: HOUR_MS, dynoReuseMs: HOUR_MS, firstByteMs: 3_000 });
+  router = await startRouter({ dynoIdleMs: HOUR_MS, dynoReuseMs: HOUR_MS });
 });
 
 afterAll(() => router[Symbol.asyncDispose]());
 
 /** A dyno with one kept connection, so that the next simple request takes the shortcut. */
-async function warmDyno(answer: (socket: Socket, nth: number) => void, fields: Partial<RouteApp> = {}) {
+async function warmDyno(
+  answer: (socket: Socket, nth: number) => void,
+  fields: Partial<RouteApp> = {},
+  { handle } = router,
+) {
   const heads: string[] = [];
   const dyno = await rawDyno((socket) =>
     socket.on('data', (data) =>
@@ -27,10 +31,10 @@ async function warmDyno(answer: (socket: Socket, nth: number) => void, fields: P
     ),
   );
   const to = target({ port: dyno.port });
-  await router.handle.setTable(tableOf(routeApp([])));
-  await router.handle.setTable(tableOf(routeApp([to])));
-  await send(router.handle.httpPort, { path: '/warm' });
-  await router.handle.setTable(tableOf(routeApp([to], fields)));
+  await handle.setTable(tableOf(routeApp([])));
+  await handle.setTable(tableOf(routeApp([to], { policy: { ...NO_RULE, timeoutMs: HOUR_MS } })));
+  await send(handle.httpPort, { path: '/warm' });
+  await handle.setTable(tableOf(routeApp([to], fields)));
   return { ...dyno, heads, to };
 }
 
@@ -38,8 +42,8 @@ function get(path: string, more = ''): string {
   return `GET ${path} HTTP/1.1\r\nHost: ${HOST}\r\n${more}\r\n`;
 }
 
-function lineOf(path: string): Promise<string> {
-  return eventually(() => router.lines.find((line) => line.includes(`path="${path}"`)));
+function lineOf(path: string, { lines } = router): Promise<string> {
+  return eventually(() => lines.find((line) => line.includes(`path="${path}"`)));
 }
 
 test('logs a request with the id that the dyno saw, and closes when the client asks', async () => {
@@ -73,9 +77,10 @@ test('streams a response that does not arrive in one piece', async () => {
 });
 
 test('answers H12 if the dyno stays silent', async () => {
-  await using _ = await warmDyno(() => {});
-  expect((await send(router.handle.httpPort, { path: '/silent' })).status).toBe(503);
-  expect(await lineOf('/silent')).toContain('code=H12');
+  await using hasty = await startRouter({ dynoIdleMs: HOUR_MS, dynoReuseMs: HOUR_MS, firstByteMs: 100 });
+  await using _ = await warmDyno(() => {}, {}, hasty);
+  expect((await send(hasty.handle.httpPort, { path: '/silent' })).status).toBe(503);
+  expect(await lineOf('/silent', hasty)).toContain('code=H12');
 });
 
 test('delays a drain until the client leaves, and then logs H27', async () => {
@@ -132,7 +137,10 @@ test('finishes a request under the rules that applied when it arrived', async ()
   await eventually(() => dyno.heads.length === 1);
   const policy = { ...NO_RULE, redirect: { chosen: 443, https: null }, hasAffinity: true };
   await router.handle.setTable(tableOf(routeApp([dyno.to], { policy })));
-  expect((await reply).status).toBe(503);
+  // The request leaves the shortcut, and is sent again.
+  for (const socket of dyno.sockets) socket.destroy();
+  expect((await reply).status).toBe(200);
+  expect((await reply).headers).not.toHaveProperty('set-cookie');
 });
 
 test('does not favour the dyno that has a kept connection', async () => {

@@ -8,13 +8,13 @@ import { expect, test } from 'vitest';
 import { freePort } from '../../agent/boot/network/ports.ts';
 import type { RouteTable } from '../../src/routing/table.ts';
 import { sendJson } from '../../agent/lib/processes/json-lines.ts';
-import { ROOT } from '../../scripts/lib/agent-process.ts';
 import { hostProcesses } from '../../scripts/lib/host-processes.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { send } from './helpers/client.ts';
 import { httpDyno, rawDyno } from './helpers/dynos.ts';
 import { ask, dial, farTarget, listenAt, ownHost, portTable, routePort } from './helpers/ports.ts';
 import {
+  bundledRouter,
   PATIENT,
   HOST,
   routeApp,
@@ -25,10 +25,10 @@ import {
 } from './helpers/test-router.ts';
 
 /** Acts as an agent of another version. */
-async function replace(router: TestRouter, entry = 'agent/router/main.ts'): Promise<void> {
+async function replace(router: TestRouter, entry = bundledRouter().main): Promise<void> {
   await router.handle[Symbol.asyncDispose]();
   const socket = connect(join(router.dir, 'router', 'router.sock')).resume();
-  sendJson(socket, { t: 'replace', node: process.execPath, args: [join(ROOT, entry), router.dir, '{}'] });
+  sendJson(socket, { t: 'replace', node: process.execPath, args: [entry, router.dir, '{}'] });
   await once(socket, 'close');
   await router.reopen();
 }

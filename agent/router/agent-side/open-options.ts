@@ -2,6 +2,9 @@ import type { Logger } from 'pino';
 import type { RouterSettings } from '../settings.ts';
 import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 
+/** A router's script, and the `ROUTER_BUILD` that it reports. */
+export type RouterProgram = { readonly main: string; readonly build: string };
+
 export type OpenRouterOptions = {
   /** The peer's data directory. It must contain the `key` file. */
   readonly dir: string;
@@ -22,4 +25,6 @@ export type OpenRouterOptions = {
   readonly setbacks?: Setbacks;
   /** Lets tests shorten Heroku's timeouts. Ignored if the router is already running. */
   readonly settings?: Partial<RouterSettings>;
+  /** Lets tests that run from sources start the bundled router. */
+  readonly program?: RouterProgram;
 };

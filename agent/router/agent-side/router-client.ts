@@ -80,6 +80,7 @@ export class RouterClient implements RouterHandle {
         onMessage: (message) => this.#onMessage(message),
         onLost: () => this.#onLost(connection),
       }),
+      this.#options.program,
     );
     this.hasFailedReplacement = isOther;
     this.isOtherVersion = isOther || hello.build === undefined;

@@ -6,12 +6,16 @@ import { isRunning } from '../../lib/processes/is-running.ts';
 import { sendJson } from '../../lib/processes/json-lines.ts';
 import { ensureSideProcess } from '../../lib/processes/side-process.ts';
 import type { AgentMessage, ListenOptions } from '../control/control.ts';
+import type { RouterProgram } from './open-options.ts';
 import { routerGreeting, type Greeted, type Hello } from './router-greeting.ts';
 import { ROUTER_BUILD } from '../router-build.ts';
 import { ROUTER_FLAGS } from '../../lib/processes/compile-ahead.ts';
 
-// Use this file's extension: .ts in a checkout, .js in the package.
-const ROUTER_MAIN = join(import.meta.dirname, '..', `main${extname(import.meta.filename)}`);
+const OWN_PROGRAM: RouterProgram = {
+  // Use this file's extension: .ts in a checkout, .js in the package.
+  main: join(import.meta.dirname, '..', `main${extname(import.meta.filename)}`),
+  build: ROUTER_BUILD,
+};
 /** Extra time after the grace period for the process to exit. */
 const EXIT_MARGIN_MS = 2_000;
 const LEAVE_MS = 2_000;
@@ -31,21 +35,22 @@ export async function connectRouter(
   listen: ListenOptions,
   mayReplace: boolean,
   handlers: (socket: Socket) => Greeted,
+  program: RouterProgram = OWN_PROGRAM,
 ): Promise<Connected> {
   const args = [dir, JSON.stringify(listen)];
   const { socket, spawned } = await ensureSideProcess(
-    ROUTER_MAIN,
+    program.main,
     args,
     join(dir, 'router', 'router.sock'),
     join(dir, 'router.log'),
     ROUTER_FLAGS,
   );
   const hello = await routerGreeting(socket, handlers(socket));
-  const isOther = !spawned && hello.build !== undefined && hello.build !== ROUTER_BUILD;
+  const isOther = !spawned && hello.build !== undefined && hello.build !== program.build;
   const isResized = hello.processes !== undefined && hello.processes !== listen.processes;
   if (!mayReplace || !(isOther || isResized)) return { socket, hello, spawned, isOther };
-  await askForReplacement(socket, args);
-  return connectRouter(dir, listen, false, handlers);
+  await askForReplacement(socket, [program.main, ...args]);
+  return connectRouter(dir, listen, false, handlers, program);
 }
 
 /** Kills the router if it is still running after the grace period. */
@@ -73,7 +78,7 @@ async function askForReplacement(socket: Socket, args: readonly string[]): Promi
   sendJson(socket, {
     t: 'replace',
     node: process.execPath,
-    args: [...ROUTER_FLAGS, ROUTER_MAIN, ...args],
+    args: [...ROUTER_FLAGS, ...args],
   } satisfies AgentMessage);
   await new Promise((resolve) => socket.once('close', resolve));
   clearTimeout(timer);

@@ -6,7 +6,7 @@ export function routerPid(dir: string): number {
     if (!/^\d+$/.test(entry)) continue;
     try {
       const args = readFileSync(`/proc/${entry}/cmdline`, 'utf8').split('\0');
-      if (args.includes(dir) && args.some((arg) => arg.endsWith('agent/router/main.ts')))
+      if (args.includes(dir) && args.some((arg) => arg.endsWith('agent/router/main.js')))
         return Number(entry);
     } catch {
       continue; // The process has exited.

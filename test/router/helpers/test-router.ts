@@ -1,10 +1,12 @@
 import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { openRouter } from '../../../agent/router/agent-side/handle.ts';
-import type { OpenRouterOptions } from '../../../agent/router/agent-side/open-options.ts';
+import type { OpenRouterOptions, RouterProgram } from '../../../agent/router/agent-side/open-options.ts';
 import type { RouterSettings } from '../../../agent/router/settings.ts';
+import { builtKith } from '../../../scripts/lib/built-kith.ts';
 import type { AppId, DynoId, PeerId } from '../../../src/ids.ts';
 import { createSigner } from '../../../src/ledger/signing.ts';
 import type { RouteApp, RouteTable, RouteTarget } from '../../../src/routing/table.ts';
@@ -30,6 +32,18 @@ export type TestRouter = AsyncDisposable & {
 type Ports = 'host' | 'port' | 'httpsPort' | 'proxyPort' | 'trustProxy' | 'processes';
 
 const log = pino({ level: process.env['TEST_LOG'] ?? 'silent' });
+
+let home: string | undefined;
+
+/** The router that users get. It starts at less than half the cost of the sources. */
+export function bundledRouter(): RouterProgram {
+  // If the global set-up has found the build, this process need not read all sources for that.
+  const launcher = process.env['KITH_TEST_AGENT'];
+  home ??= launcher === undefined ? builtKith() : join(launcher, '..', '..');
+  const { version } = JSON.parse(readFileSync(join(home, 'package.json'), 'utf8')) as { version: string };
+  const folder = join(home, 'agent', 'router');
+  return { main: join(folder, 'main.js'), build: `${version} ${folder}` };
+}
 
 export async function startRouter(
   settings: Partial<RouterSettings> = {},
@@ -58,6 +72,7 @@ export async function startRouter(
     processes,
     log,
     settings,
+    program: bundledRouter(),
   };
   const open = async (): Promise<RouterHandle> => {
     const handle = await openRouter(options);
