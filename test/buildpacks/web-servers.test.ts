@@ -112,7 +112,7 @@ application = get_wsgi_application()
   'Rack with WEBrick': {
     tags: ['puma'],
     command:
-      '. .kith/rubylib/webrick-profile.sh; RUBYLIB=lib rackup -q -s webrick -E production -o 127.0.0.1 -p $PORT 2>/dev/null',
+      '. .kith/rubylib/webrick-profile.sh; RUBYLIB=lib exec rackup -q -s webrick -E production -o 127.0.0.1 -p $PORT 2>/dev/null',
     bundled: 'ruby/lib',
     folder: 'rubylib',
     files: {
