@@ -70,6 +70,8 @@ export async function openRuntimeOn(engine: OwnEngine, dir: string, dynoDiskMiB?
     log,
     stackImage,
     host,
+    // As root, the runtime writes its rules on this host. They must not apply to the bridge of the host's Engine.
+    network: 'kith-own',
     ...(dynoDiskMiB === undefined ? {} : { dynoDiskMiB }),
   });
 }

@@ -1,15 +1,19 @@
 // @module-tag docker
 // @module-tag netlab
 import { once } from 'node:events';
+import { realpathSync } from 'node:fs';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { peerHash } from '../../agent/runtimes/docker/labels.ts';
 import type { DynoId } from '../../src/ids.ts';
 import type { Privilege } from '../../src/ledger/containers/privileges.ts';
+import { serviceAddress } from '../../src/ledger/groups/groups-of.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { dynoSpec } from '../runtimes/dyno-spec.ts';
 import { makeSlug } from '../runtimes/slug.ts';
-import { EngineStage } from './engine-stage.ts';
+import { EngineStage, openRuntimeOn } from './engine-stage.ts';
 import type { Problem } from '../../src/problems/problem-types.ts';
 
 const [INTERNAL, APPS, API, BOUND] = [61_001, 8_001, 5_001, 8_443];
@@ -142,6 +146,43 @@ test("a dyno with host_ports still reaches the router past the host's own rules"
   await onHost(`iptables -D ${rule}`);
   await stage.runtime.remove(trusted);
   await expect.poll(savedRules, SOON).not.toContain('KITH-OWN');
+});
+
+test("deletes another agent's rules for a dyno's address once its container is gone", async () => {
+  const other = await openRuntimeOn(stage.engine, join(stage.dir, 'other'));
+  const container = {
+    isPulled: true,
+    mayBeRoot: false,
+    files: [],
+    privileges: [{ kind: 'host_ports' } as const],
+  };
+  await other.list(() => 0);
+  await other.start(dynoSpec(await stage.image(), JSON.stringify(['sleep', '1000']), { container }));
+  const dynos = other.groups?.dynos().map((each) => ({ ...each, names: [] })) ?? [];
+  await other.groups?.link([
+    { dynos, forwards: [{ address: serviceAddress('db'), port: 80, listener: API }] },
+  ]);
+  await other[Symbol.asyncDispose]();
+  const peer = peerHash(realpathSync(join(stage.dir, 'other')));
+  const left = async (): Promise<string[]> =>
+    (await text(stage.engine.beside('iptables-save', []).stdout!))
+      .split('\n')
+      .filter((rule) => rule.includes(peer) && rule.includes(' -s '));
+  // The same check deletes this rule, so it has seen the other two by then.
+  await onHost(`iptables -t nat -A KITH-SVC-${peer} -s ${LAN} -j RETURN`);
+  const afterCheck = (): Promise<string[]> => problems().then(left);
+  await expect.poll(afterCheck, SOON).not.toContainEqual(expect.stringContaining(LAN));
+  expect(await left()).toHaveLength(2);
+
+  const ids = await stage.engine.docker(
+    'ps',
+    '-q',
+    `--filter=label=kith.peer=${peer}`,
+    '--filter=label=kith.role=berth',
+  );
+  await stage.engine.docker('rm', '--force', ...ids.trim().split('\n'));
+  await expect.poll(afterCheck, SOON).toEqual([]);
+  await onHost(`iptables -X KITH-OWN-${peer}`);
 });
 
 test('names the nftables rule that lets dynos through an input policy of drop', async () => {

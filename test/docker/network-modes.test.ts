@@ -61,9 +61,9 @@ async function startPair(): Promise<{ vpn: DynoId; sidecar: DynoId }> {
 test("a dyno has its host's interfaces, or none", async () => {
   expect(
     await linesOf(await start('ls /sys/class/net', { privileges: [{ kind: 'host_network' }] })),
-  ).toContain('kith0');
+  ).toContain('kith-own0');
   const offline = await linesOf(await start('ls /sys/class/net', { isOffline: true }));
-  expect(offline.filter((name) => /^(lo|eth0|kith0)$/.test(name))).toEqual(['lo']);
+  expect(offline.filter((name) => /^(lo|eth0|kith-own0)$/.test(name))).toEqual(['lo']);
 });
 
 test("a hostname applies in the dyno, and stays out of the Engine's DNS", async () => {

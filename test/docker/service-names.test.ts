@@ -8,12 +8,12 @@ import { peerHash } from '../../agent/runtimes/docker/labels.ts';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { serviceAddress } from '../../src/ledger/groups/groups-of.ts';
 import { formationMet } from '../cluster/apps.ts';
-import { useCluster, WAIT_MS } from '../cluster/cluster.ts';
+import { QUICK_RELEASES, useCluster, WAIT_MS } from '../cluster/cluster.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { startRegistry, type ImageFiles, type TestRegistry } from '../helpers/images.ts';
 
 const LONG = { timeout: 300_000 };
-const cluster = useCluster(2, { KITH_RUNTIME: 'docker' });
+const cluster = useCluster(2, { ...QUICK_RELEASES, KITH_RUNTIME: 'docker' });
 const [ash, birch] = [cluster.peer('ash'), cluster.peer('birch')];
 let registry: TestRegistry;
 
@@ -100,19 +100,18 @@ function getsOverUdp(app: string, name: string, who: string): Promise<void> {
   return gets(app, serviceAddress(name), `${who}:5301=5301 ${who}:5302=5302`, 'send');
 }
 
-// Avoid the name `db`: other tests on this Engine leave rules that open all its ports, and dynos' addresses are reused.
 test('a dyno reaches the exposed and given ports of a service on another host', LONG, async () => {
   await registry.allow(ash);
   await run('shop-web', 'web', 'ash', 'api --group shop --open');
-  await run('shop-db', 'worker', 'birch', 'orders postgres --group shop --port 6000');
-  await gets('shop-web', 'orders:5432', 'shop-db');
+  await run('shop-db', 'worker', 'birch', 'db postgres --group shop --port 6000');
+  await gets('shop-web', 'db:5432', 'shop-db');
   await gets('shop-web', 'postgres:6000', 'shop-db');
-  await gets('shop-web', 'orders:7000', 'refused');
+  await gets('shop-web', 'db:7000', 'refused');
   await gets('shop-web', 'api:7000', 'shop-web');
 });
 
 test('a one-off dyno has the names from its start', LONG, async () => {
-  const command = 'wget -qO- http://orders:5432 http://api:8080 http://api';
+  const command = 'wget -qO- http://db:5432 http://api:8080 http://api';
   expect(await ash.kith(['run', '-a', 'shop-db', command])).toContain('shop-dbshop-webshop-web');
 });
 
@@ -122,13 +121,13 @@ test("Docker's name server answers with service names", LONG, async () => {
 
 test('an open service on another host accepts unlisted TCP and UDP ports', LONG, async () => {
   await ash.kith(['names:set', '--open', '-a', 'shop-db']);
-  await gets('shop-web', 'orders:7000', 'shop-db');
-  await getsOverUdp('shop-web', 'orders', 'shop-db');
+  await gets('shop-web', 'db:7000', 'shop-db');
+  await getsOverUdp('shop-web', 'db', 'shop-db');
 });
 
 test('another group has its own names and cannot reach this one', LONG, async () => {
-  await run('blog', 'web', 'ash', 'orders journal --group blog --open');
-  await gets('blog', `${serviceAddress('orders')}:5432`, 'blog');
+  await run('blog', 'web', 'ash', 'db journal --group blog --open');
+  await gets('blog', `${serviceAddress('db')}:5432`, 'blog');
   await gets('blog', `${serviceAddress('postgres')}:5432`, 'refused');
   await gets('blog', `${serviceAddress('postgres')}:7000`, 'refused');
 });
@@ -139,31 +138,31 @@ test('a network links only its own apps, in both directions, until one leaves', 
   await resolves('blog', 'api');
   await gets('shop-web', `${serviceAddress('journal')}:7000`, 'blog');
   await getsOverUdp('shop-web', 'journal', 'blog');
-  await gets('shop-web', 'orders:7000', 'shop-db');
+  await gets('shop-web', 'db:7000', 'shop-db');
   await gets('blog', `${serviceAddress('postgres')}:5432`, 'refused');
   await ash.kith(['names:set', '--network', 'none', '-a', 'shop-web']);
   await gets('blog', `${serviceAddress('api')}:7000`, 'refused');
   await ash.kith(['names:leave', '-a', 'blog']);
-  await gets('blog', `${serviceAddress('orders')}:5432`, 'refused');
+  await gets('blog', `${serviceAddress('db')}:5432`, 'refused');
 });
 
 test('a name follows a service whose host is lost', LONG, async () => {
   await ash.kith(['ps:unpin', 'worker', '-a', 'shop-db']);
   await birch.killWithContainers();
   await formationMet(ash, 'shop-db', 1, ([dyno]) => dyno?.peer.name === 'ash');
-  await gets('shop-web', 'orders:7000', 'shop-db');
-  await getsOverUdp('shop-web', 'orders', 'shop-db');
-  await gets('shop-web', 'orders:5432', 'shop-db');
+  await gets('shop-web', 'db:7000', 'shop-db');
+  await getsOverUdp('shop-web', 'db', 'shop-db');
+  await gets('shop-web', 'db:5432', 'shop-db');
 });
 
 test('names work without the agent, and the next agent updates them', LONG, async () => {
   ash.agent.signalAgent('SIGKILL');
   await ash.agent.exited();
-  await gets('shop-web', 'orders:5432', 'shop-db');
-  await gets('shop-web', 'orders:7000', 'shop-db');
-  await resolves('shop-web', 'orders');
+  await gets('shop-web', 'db:5432', 'shop-db');
+  await gets('shop-web', 'db:7000', 'shop-db');
+  await resolves('shop-web', 'db');
   await ash.start();
-  await getsOverUdp('shop-web', 'orders', 'shop-db');
+  await getsOverUdp('shop-web', 'db', 'shop-db');
   await ash.kith(['names:set', 'store', '--port', '7000', '-a', 'shop-db']);
   await gets('shop-web', `${serviceAddress('store')}:7000`, 'shop-db');
 });

@@ -127,7 +127,10 @@ class DockerRuntime implements Runtime {
     this.#watch = new EngineWatch({
       ...parts,
       onEvent: (event) => this.#onContainer(event),
-      onConnected: () => this.#housekeeping.reconcile(),
+      onConnected: async () => {
+        await this.#housekeeping.reconcile();
+        this.#firewall.tidy();
+      },
       onAvailable: (on, reason) => this.#handler({ tag: 'available', on, reason }),
     });
     this.#isDiskBound = parts.isolation.disk.holds;

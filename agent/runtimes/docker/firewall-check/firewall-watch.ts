@@ -9,6 +9,7 @@ import type { HostHelper } from '../host-script.ts';
 import type { NetworkHolders } from '../networks/network-holders.ts';
 import type { DockerParts } from '../parts.ts';
 import { firewallProblems, type FirewallFindings } from './firewall-problems.ts';
+import { deleteOrphanRules } from './orphan-rules.ts';
 import { blockedPlaces } from './probe-ports.ts';
 import { RulesetReader } from './ruleset-reader.ts';
 import { missingRules, type ExpectedRule, type Ruleset } from './ruleset.ts';
@@ -71,6 +72,15 @@ export class FirewallWatch {
     return [...known, problem('firewall_not_checked', { host })];
   }
 
+  /** Deletes what ended agents have left, without waiting for the next check. */
+  tidy(): void {
+    this.#checking = this.#checking.then(() =>
+      this.#attempt(async () => this.#deleteOrphans(await this.#reader.read())),
+    );
+    const done = this.#checking;
+    this.#options.tasks.run('tidy the firewall', () => done);
+  }
+
   close(): void {
     this.#isClosed = true;
     clearInterval(this.#timer);
@@ -82,16 +92,16 @@ export class FirewallWatch {
     if (this.#waiting !== null) return this.#waiting;
     const next = this.#checking.then(() => {
       this.#waiting = null;
-      return this.#tryToCheck();
+      return this.#attempt(() => this.#check());
     });
     this.#checking = this.#waiting = next;
     this.#options.tasks.run('check the firewall', () => next);
     return next;
   }
 
-  async #tryToCheck(): Promise<void> {
+  async #attempt(work: () => Promise<void>): Promise<void> {
     try {
-      if (!this.#isClosed) await this.#check();
+      if (!this.#isClosed) await work();
       this.#failuresInRow = 0;
     } catch (err) {
       if (this.#failuresInRow === 0 && !this.#isClosed)
@@ -105,6 +115,7 @@ export class FirewallWatch {
   async #check(): Promise<void> {
     const { network, portGate } = this.#options.parts;
     const { ruleset, failure } = await this.#readAndRestore();
+    await this.#deleteOrphans(ruleset);
     const hash = createHash('sha256').update(JSON.stringify(ruleset)).digest('hex');
     if (failure === null && hash === this.#goodHash) return;
     const { internal, router } = portGate.openPlaces();
@@ -120,6 +131,13 @@ export class FirewallWatch {
     // A port also fails while the router restarts, so a failure is tested again.
     this.#goodHash = failure === null && blocked?.length === 0 ? hash : '';
     this.#log(firewallProblems(hostname(), this.#findings));
+  }
+
+  async #deleteOrphans(ruleset: Ruleset): Promise<void> {
+    const { network, log } = this.#options.parts;
+    await deleteOrphanRules(ruleset, network, this.#helper).catch((err: unknown) =>
+      log.warn({ err }, 'could not delete the firewall rules of an ended agent'),
+    );
   }
 
   async #readAndRestore(): Promise<Pick<FirewallFindings, 'ruleset' | 'failure'>> {
