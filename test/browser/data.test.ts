@@ -58,9 +58,10 @@ test('creates a volume, backs it up, and downloads and restores the backup', asy
   expect(await download('Download files')).toContain('monday');
 });
 
-test('gives a volume a live copy', async () => {
+test("chooses the host of a volume's live copy", async () => {
   await actOnCard('Live copy of files', { Host: 'birch' }, 'Save');
   await ui.sees(/(on|to) birch/, '.store');
+  expect(await ui.send('GET', VOLUME)).not.toHaveProperty('live_copy.inherited');
   await ui.audit('app-data');
 });
 

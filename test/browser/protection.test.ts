@@ -6,14 +6,15 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { BackupScheduleResource } from '../../src/api/data/backup.ts';
 import { deploy, writeApp } from '../cluster/apps.ts';
-import { useCluster, WAIT_MS } from '../cluster/cluster.ts';
+import { NO_POLICY, QUICK_RELEASES, useCluster, WAIT_MS } from '../cluster/cluster.ts';
 import { useDashboard } from './dashboard.ts';
 
 const SOON = { timeout: 2 * WAIT_MS, interval: 250 };
 const VOLUMES = '/kith/apps/notes/volumes';
 const SCHEDULES = '/kith/backup-schedules';
 
-const ui = useDashboard(useCluster(2, { KITH_PROTECTION: 'off' }));
+// The test turns the policy on. Quick releases also spare it the minute until the first backup.
+const ui = useDashboard(useCluster(2, { ...NO_POLICY, ...QUICK_RELEASES }));
 const kith = (line: string): Promise<string> => ui.ash.kith(line.split(' '));
 const until = (path: string, expected: object): Promise<void> =>
   expect.poll(() => ui.ash.call(path), SOON).toMatchObject(expected);

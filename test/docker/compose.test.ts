@@ -1,4 +1,5 @@
 // @module-tag docker
+// @module-tag restic
 import { execFileSync } from 'node:child_process';
 import { copyFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -9,7 +10,7 @@ import { run } from '../../scripts/lib/kith.ts';
 import type { InstallResource } from '../../src/api/install.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
 import { answers } from '../cluster/apps.ts';
-import { useCluster } from '../cluster/cluster.ts';
+import { QUICK_RELEASES, SOON, useCluster } from '../cluster/cluster.ts';
 import { writeFiles } from '../compose/folder.ts';
 import { pushStandIns } from '../compose/stand-ins.ts';
 import { startRegistry, webImage, type TestRegistry } from '../helpers/images.ts';
@@ -53,7 +54,7 @@ const CHECK = `    healthcheck: { test: 'echo \${PROOF} | /bin/busybox grep -x "
 const DOCKERFILE =
   'FROM scratch AS served\nARG GREETING\nENV GREETING=$GREETING\nCOPY busybox /\nFROM served\nRUN false\n';
 
-const cluster = useCluster(1, { KITH_RUNTIME: 'docker' });
+const cluster = useCluster(1, { ...QUICK_RELEASES, KITH_RUNTIME: 'docker' });
 const ash = cluster.peer('ash');
 const cwd = join(cluster.dir, 'shop');
 let registry: TestRegistry;
@@ -230,9 +231,9 @@ test('installs a catalogue entry with backups, and keeps its secrets and edits i
   expect(await ash.call('/apps/feeds/config-vars')).toMatchObject({
     BASE_URL: `http://feeds.local:${new URL(ash.agent.ready.http).port}`,
   });
-  expect(await ash.call('/kith/backups')).toContainEqual(
-    expect.objectContaining({ subject: 'volume database of feeds-db', status: 'succeeded' }),
-  );
+  await expect
+    .poll(() => ash.call('/kith/backups'), SOON)
+    .toContainEqual(expect.objectContaining({ subject: 'volume database of feeds-db', status: 'succeeded' }));
   expect(await ash.call('/kith/apps/feeds/routing')).toMatchObject({ rules: { allow: 'home,dynos' } });
   await ash.kith(['routing:unset', 'allow', '-a', 'feeds']);
   await ash.kith(['config:set', 'CREATE_ADMIN=0', '-a', 'feeds']);

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import type { ImageCheckResource } from '../../src/api/deploys/image.ts';
 import { answers } from '../cluster/apps.ts';
-import { inviteOf, SOON, useCluster } from '../cluster/cluster.ts';
+import { inviteOf, QUICK_RELEASES, SOON, useCluster } from '../cluster/cluster.ts';
 import {
   OWN_ARCHITECTURE,
   startRegistry,
@@ -18,12 +18,12 @@ import { Repo } from '../cluster/repo.ts';
 import { must } from '../../scripts/lib/kith.ts';
 
 const LONG = { timeout: 300_000 };
-const cluster = useCluster(1);
+const cluster = useCluster(1, QUICK_RELEASES);
 /** Has no Docker. */
 const ash = cluster.peer('ash');
-const dock = cluster.stranger('dock');
+const dock = cluster.stranger('dock', QUICK_RELEASES);
 /** Claims the other architecture. */
-const pi = cluster.stranger('pi');
+const pi = cluster.stranger('pi', QUICK_RELEASES);
 let registry: TestRegistry;
 
 beforeAll(async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { answers } from '../cluster/apps.ts';
-import { useCluster } from '../cluster/cluster.ts';
+import { QUICK_RELEASES, useCluster } from '../cluster/cluster.ts';
 import { writeFiles } from '../compose/folder.ts';
 import { useDashboard } from '../browser/dashboard.ts';
 import { startRegistry } from '../helpers/images.ts';
@@ -22,7 +22,7 @@ const fileWith = (word: string): string => `services:
       PASSWORD: \${PASSWORD}
 `;
 
-const cluster = useCluster(1, { KITH_RUNTIME: 'docker' });
+const cluster = useCluster(1, { ...QUICK_RELEASES, KITH_RUNTIME: 'docker' });
 const ui = useDashboard(cluster);
 const { ash } = ui;
 

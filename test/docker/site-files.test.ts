@@ -11,20 +11,20 @@ import { askApi } from '../../scripts/lib/peer-api.ts';
 import { writeSmallStack } from '../../scripts/lib/small-stack.ts';
 import type { InvitedSiteResource } from '../../src/api/sites/site.ts';
 import { answers, deploy, writeApp } from '../cluster/apps.ts';
-import { useCluster } from '../cluster/cluster.ts';
+import { QUICK_RELEASES, useCluster } from '../cluster/cluster.ts';
 import { Repo } from '../cluster/repo.ts';
 import { OWN_ARCHITECTURE, startRegistry, webImage } from '../helpers/images.ts';
 import { linkSite } from '../helpers/sites.ts';
 import { OwnEngine } from './own-engine.ts';
 
 const LONG = { timeout: 600_000 };
-const cluster = useCluster(1, { KITH_RUNTIME: 'docker' });
+const cluster = useCluster(1, { ...QUICK_RELEASES, KITH_RUNTIME: 'docker' });
 const toLeeds = (app: string): string[] => ['sites:deploy', '-a', app, '--first', 'leeds', '--wait', '0'];
 const hasHistory = ({ dir }: { dir: string }): boolean =>
   globSync(join(dir, 'blobs', '?'.repeat(64))).some((path) => readFileSync(path).includes('git bundle'));
 
 test('a site gets an image for its architecture, and a pushed app without its history', LONG, async () => {
-  const [office, pi] = [cluster.peer('ash'), cluster.stranger('pi')];
+  const [office, pi] = [cluster.peer('ash'), cluster.stranger('pi', QUICK_RELEASES)];
   await using parts = new AsyncDisposableStack();
   for (const peer of [office, pi])
     parts.defer(async () => {

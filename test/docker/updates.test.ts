@@ -6,11 +6,11 @@ import type { UpdateInfoResource } from '../../src/api/updates/update.ts';
 import type { InstallResource } from '../../src/api/install.ts';
 import { REVISIONS_MAX } from '../../src/ledger/projects/project-types.ts';
 import { answers } from '../cluster/apps.ts';
-import { useCluster } from '../cluster/cluster.ts';
+import { QUICK_RELEASES, useCluster } from '../cluster/cluster.ts';
 import { writeFiles } from '../compose/folder.ts';
 import { startRegistry, type TestRegistry } from '../helpers/images.ts';
 
-const cluster = useCluster(1, { KITH_RUNTIME: 'docker' });
+const cluster = useCluster(1, { ...QUICK_RELEASES, KITH_RUNTIME: 'docker' });
 const ash = cluster.peer('ash');
 const cwd = join(cluster.dir, 'diary');
 const APP = ['-a', 'diary-site'];
