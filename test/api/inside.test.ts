@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { PassThrough, Readable } from 'node:stream';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { DynoFact, OneOffFact } from '../../src/facts.ts';
 import type { AppId, DynoId, ProcessType, ReleaseId } from '../../src/ids.ts';
 import { slotKey } from '../../src/ids.ts';
@@ -73,6 +73,26 @@ test('during a replacement, a name selects the dyno that is up and an id selects
   await api.call('POST', '/apps/blog/dynos/dyno-2', { command: 'ls' });
   expect(api.localPeer.execs.map(({ place }) => place.dyno)).toEqual(['dyno-1', 'dyno-2']);
 });
+
+test.each(['up', 'stopping', 'fetching'] as const)(
+  'waits for a restarting dyno that is listed as %s',
+  async (phase) => {
+    await using api = await startApi();
+    const app = await api.deployedApp('blog');
+    api.localPeer.announce({ dynos: [webDyno(api, app, { phase })] });
+    vi.spyOn(api.localPeer, 'execIn').mockImplementationOnce(() => {
+      setImmediate(() => {
+        api.localPeer.announce({ dynos: [webDyno(api, app, { dyno: 'dyno-2' as DynoId })] });
+        api.localPeer.changes.announce();
+      });
+      return Promise.reject(new PlatformError('not_found', 'It is not running', { resource: 'dyno' }));
+    });
+    expect(await api.call('POST', '/apps/blog/dynos/web.1', { command: 'ls' })).toMatchObject({
+      status: 201,
+    });
+    expect(api.localPeer.execs.map(({ place }) => place.dyno)).toEqual(['dyno-2']);
+  },
+);
 
 test('reports a missing or crashed dyno', async () => {
   await using api = await startApi();

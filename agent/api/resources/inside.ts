@@ -4,6 +4,8 @@ import type { RunningDyno, DynoResource } from '../../../src/api/dynos/dyno.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { copyQuery, dynoEndpoints } from '../../../src/api/endpoints/dynos.ts';
+import type { DynoPlace } from '../../../src/interfaces/local-peer.ts';
+import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { created } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -12,6 +14,9 @@ import { download } from '../download.ts';
 import { route } from '../router.ts';
 import { endsInput, envOf, splitOf, ttyOf } from '../terminal.ts';
 import { reportedSleep } from '../../../src/reports/reported-sleep.ts';
+
+/** Enough for a usual restart, and less than the 30 s after which some clients give up. */
+const RESTART_MS = 20_000;
 
 export const insideRoutes = [route(dynoEndpoints.exec, exec), route(dynoEndpoints.copy, copy)];
 
@@ -22,16 +27,11 @@ async function exec(
 ): Promise<Reply<DynoResource>> {
   const { api, context } = request;
   const app = request.app();
-  const dyno = mustFindRunning(request);
   const grant = request.grant('operate');
   const env = envOf(params);
   const tty = ttyOf(params, env);
-  const place = { app: app.id, dyno: dyno.dyno, name: dyno.name, peer: dyno.peer };
-  const stream = await api.localPeer.execIn(
-    place,
-    { command: params.command, env, tty, ...splitOf(params) },
-    context,
-  );
+  const spec = { command: params.command, env, tty, ...splitOf(params) };
+  const [dyno, stream] = await enter(request, (place) => api.localPeer.execIn(place, spec, context));
   const shown = { ...dyno, command: params.command };
   const session = { stream, hasTty: tty !== null, endsInput: endsInput(env) };
   return created(dynoResource(api.localPeer.view(), app, shown, attachUrlOf(request, grant, session)));
@@ -40,20 +40,47 @@ async function exec(
 /** Streams a file or directory from a running dyno as a tar archive. A failure midway breaks the connection. */
 async function copy(request: ApiRequest): Promise<null> {
   const { api, message, context } = request;
-  const app = request.app();
-  const { dyno, name, peer } = mustFindRunning(request);
+  mustFindRunning(request, request.app());
   const { searchParams } = new URL(message.url ?? '', 'http://peer');
   const { path } = parseParams(copyQuery, Object.fromEntries(searchParams));
   using watch = api.openStreams.watch(request.grant('operate'));
-  const archive = await api.localPeer.copyFrom({ app: app.id, dyno, name, peer }, path, context);
+  const [, archive] = await enter(request, (place) => api.localPeer.copyFrom(place, path, context));
   const what = { what: 'copy out of a dyno', type: 'application/x-tar' };
   await download(request, archive, { ...what, ended: watch.signal });
   return null;
 }
 
-/** Finds a dyno by id or name. If two share the name during a replacement, prefers the one that is up. */
-function mustFindRunning(request: ApiRequest): RunningDyno {
+/** Begins work in a dyno. Kith restarts dynos by itself, so this waits for one that is listed but has no process. */
+async function enter<T>(
+  request: ApiRequest,
+  begin: (place: DynoPlace) => Promise<T>,
+): Promise<readonly [RunningDyno, T]> {
+  const { localPeer, closing } = request.api;
   const app = request.app();
+  const beginIn = ({ dyno, name, peer }: RunningDyno): Promise<T> => begin({ app: app.id, dyno, name, peer });
+  const first = mustFindRunning(request, app);
+  try {
+    return [first, await beginIn(first)];
+  } catch (error) {
+    // Only this error proves that the command has not started.
+    if (!(error instanceof PlatformError && error.code === 'not_found' && error.resource === 'dyno'))
+      throw error;
+    const isNews = ({ dyno, state }: RunningDyno): boolean =>
+      (state === 'up' || state === 'crashed') && (dyno !== first.dyno || state !== first.state);
+    const hasSettled = (): boolean => {
+      const found = findDynos(runningDynos(app, localPeer.peers()), request.param('dyno'));
+      return found.length === 0 || found.some(isNews);
+    };
+    if (!(await localPeer.when(hasSettled, { withinMs: RESTART_MS, signal: closing }).catch(() => false)))
+      throw error;
+  }
+  // The caller may have lost the permission meanwhile.
+  const next = mustFindRunning(request, request.appNamed(app.id, 'operate'));
+  return [next, await beginIn(next)];
+}
+
+/** Finds a dyno by id or name. If two share the name during a replacement, prefers the one that is up. */
+function mustFindRunning(request: ApiRequest, app: App): RunningDyno {
   const asked = request.param('dyno');
   const found = findDynos(runningDynos(app, request.api.localPeer.peers()), asked);
   if (found.length === 0 && reportedSleep(app, request.api.localPeer.peers()) !== null) {
