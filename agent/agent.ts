@@ -93,6 +93,9 @@ export async function openAgent(
   await startBackground(agent);
   parts.use(await agent.outages.start());
   startMonitoring(parts, agent);
+  await agent.reconnected;
+  // A new host has just written its token.
+  await agent.neighbours.share('all');
 
   const opened = parts.move();
   return {

@@ -83,6 +83,8 @@ export type ApiServices = {
   readonly volumes: Volumes;
   readonly replicas: Replicas;
   readonly mirrors: Pick<Mirrors, 'verify'>;
+  /** Waits until the near hosts and their routers know what this host knows; see `agent/peer/neighbours.ts`. */
+  readonly share?: (news: 'ledger' | 'all') => Promise<void>;
   readonly log: Logger;
   /** Where the cluster serves an app. */
   readonly webUrl: (app: App) => string;

@@ -145,7 +145,11 @@ export class Dispatcher {
     });
     if (message.headers['if-match'] !== undefined) await this.#mustMatch(request, path);
     const reply = await this.#answer(match, request, path);
-    if (reply !== null) sendReply(message, response, reply);
+    if (reply === null) return;
+    // The client may turn to another host next. Reads wait too, because clients poll for the end of builds and other work.
+    if (method !== 'GET') await this.#api.share?.('all');
+    else if (needs !== 'nothing') await this.#api.share?.('ledger');
+    sendReply(message, response, reply);
   }
 
   /**

@@ -18,7 +18,7 @@ import { waitingRuntime } from '../runtimes/waiting-runtime.ts';
 import { openBlobs, type BlobStore } from '../blobs/blob-store.ts';
 import type { StackKeeper } from '../stack/stack-keeper.ts';
 import type { AgentContext } from './context.ts';
-import { feedRoutes, type SetSiteRoutes } from './network/feed-routes.ts';
+import { feedRoutes, type RouteFeed } from './network/feed-routes.ts';
 import { openFloating, type Floating } from './network/floating-addresses.ts';
 import { prepareStack } from './stacks/prepare-stack.ts';
 import { openHostStacks, type HostStacks } from './stacks/host-stacks.ts';
@@ -26,7 +26,7 @@ import { openHostDocker, type HostDocker } from './stacks/host-docker.ts';
 import { blobSurroundings } from '../peer/blob-surroundings.ts';
 
 /** The parts that use this host: its disk, its runtime for dynos, and its HTTP ports. */
-export type HostServices = {
+export type HostServices = RouteFeed & {
   readonly blobs: BlobStore;
   readonly stack: StackKeeper;
   readonly stacks: HostStacks;
@@ -40,7 +40,6 @@ export type HostServices = {
   readonly localNames: LocalNames;
   /** The address that the router listens on. */
   readonly routerHost: string;
-  readonly setSiteRoutes: SetSiteRoutes;
   readonly logs: Logs;
   /** How far the output of each dyno was read. */
   readonly positions: OutputPositions;
@@ -90,7 +89,7 @@ export async function openHostServices(
   const forwards = parts.use(
     new ForwardKeeper({ helper: networkHelper, router, sharesNetwork, wantsShortcuts, log }),
   );
-  const setSiteRoutes = feedRoutes(context, router, runtime, routerHost, forwards);
+  const routeFeed = feedRoutes(context, router, runtime, routerHost, forwards);
   const logsLog = log.child({ component: 'logs' });
   const logs = parts.use(
     await openLogs({ dir: dir.logs, mesh, members: others, log: logsLog, now: Date.now }),
@@ -106,7 +105,7 @@ export async function openHostServices(
     hostDocker,
     router,
     routerHost,
-    setSiteRoutes,
+    ...routeFeed,
     networkHelper,
     forwards,
     floating,

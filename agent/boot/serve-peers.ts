@@ -17,6 +17,7 @@ export async function servePeers(parts: AsyncDisposableStack, agent: AllServices
   serveOneOffs(mesh, (request) => localPeer.runForPeer(request));
   serve(mesh, stopOneOffService, ({ app, name }) => agent.oneOffs.stopNamed(app, name));
   serveInside(mesh, agent.inside);
+  agent.neighbours.serve();
   agent.jobs.serve();
   agent.floating.checker.serve();
   agent.hostFolders.serve(localPeer);

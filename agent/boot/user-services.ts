@@ -26,6 +26,7 @@ import { openClusterBuilds } from '../builds/cluster-builds.ts';
 import { openGit } from '../git/git-server.ts';
 import { AgentSiteFiles } from '../sites/files/site-files.ts';
 import { AgentImages } from '../images/images.ts';
+import { Neighbours } from '../peer/neighbours.ts';
 import { openReleases } from '../release-phase/releases.ts';
 import type { AgentContext } from './context.ts';
 import { openDomainTls, type DomainTls } from './network/domain-tls.ts';
@@ -45,6 +46,9 @@ import { livePeersNear } from '../../src/peer/places-in.ts';
 /** The parts that users talk to: API, git and builds. */
 export type UserServices = Monitoring & {
   readonly apiPort: number;
+  readonly neighbours: Neighbours;
+  /** Resolves once the loop runs and this peer has met the running members. */
+  readonly reconnected: Promise<void>;
   readonly siteLinks: AgentSiteLinks;
   readonly addons: AgentAddons;
   readonly servers: AgentServers;
@@ -71,7 +75,13 @@ export type AllServices = Earlier & UserServices;
 export async function openUserServices(parts: AsyncDisposableStack, agent: Earlier): Promise<UserServices> {
   const { config, own, dir, past, loop, localPeer, blobs, runtime, router, logs, log } = agent;
   const siteLinks = new AgentSiteLinks(localPeer);
-  const releases = openReleases({ ...agent, runner: agent.releaseRunner });
+  const neighbours = new Neighbours(agent);
+  const reconnected = loop.started.then(() => neighbours.meet());
+  const releases = openReleases({
+    ...agent,
+    runner: agent.releaseRunner,
+    share: () => neighbours.share('all'),
+  });
   const urlOf = (app: App): string => webUrl(app, config.domain, localPeer.view(), router);
   const localUrl = (app: App): string | null => {
     const name = localNameOf(app.name);
@@ -176,7 +186,8 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       localUrl,
       ...shared,
       git,
-      started: loop.started,
+      started: reconnected,
+      share: (news) => neighbours.share(news),
       peerSources: { ...agent, log: apiLog },
       socketPath: dir.socket,
       takesUpgrades: config.takesUpgrades,
@@ -187,5 +198,13 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       listen: { host: config.host, port: config.api || (past.ports.api ?? 0), isMovable: config.api === 0 },
     }),
   );
-  return { ...shared, apiPort: api.port, repositories: git.repositories, domainTls, tls };
+  return {
+    ...shared,
+    neighbours,
+    reconnected,
+    apiPort: api.port,
+    repositories: git.repositories,
+    domainTls,
+    tls,
+  };
 }

@@ -43,6 +43,8 @@ export type ReleasesParts = {
   readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve'>;
   readonly blobs: Blobs;
   readonly holders: (blob: BlobId) => readonly PeerId[];
+  /** Waits until the near hosts and their routers know what this host knows. */
+  readonly share?: () => Promise<void>;
   readonly log: Logger;
 };
 
@@ -55,7 +57,10 @@ export function openReleases(parts: ReleasesParts): Releases {
   });
   return {
     output: (app, release, signal) => outputOf(parts, app, release, signal),
-    watch: (app, release, print, signal) => watchLaunch(parts.localPeer, app, release, print, signal),
+    async watch(app, release, print, signal) {
+      await watchLaunch(parts.localPeer, app, release, print, signal);
+      await parts.share?.();
+    },
     async finish(app, release, user, print, signal) {
       try {
         if (!(await finishRelease(parts, app, release, print, signal))) return UNFINISHED;

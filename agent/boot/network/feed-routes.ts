@@ -16,8 +16,12 @@ import { wantedWebPorts } from './web-ports.ts';
 import { urlPorts } from '../../../src/api/routing/web-url.ts';
 import { openRoutes } from '../../../src/peer/routes/open-routes.ts';
 
-/** Resolves once the router uses these routes. */
-export type SetSiteRoutes = (routes: SiteRoutes) => Promise<void>;
+export type RouteFeed = {
+  /** Resolves once the router follows the current state. */
+  readonly routed: () => Promise<void>;
+  /** Resolves once the router uses these routes. */
+  readonly setSiteRoutes: (routes: SiteRoutes) => Promise<void>;
+};
 
 /** Gives the router a new table whenever a route changes. Most changes of state affect none. */
 export function feedRoutes(
@@ -26,7 +30,7 @@ export function feedRoutes(
   runtime: Runtime,
   routerHost: string,
   forwards: Pick<ForwardKeeper, 'follow'>,
-): SetSiteRoutes {
+): RouteFeed {
   const { internalHost, dynoNetworks = [], groups: network } = runtime;
   const address = routerAddress(routerHost, internalHost);
   let settings = { domain: config.domain, internalHost, dynoNetworks, httpsPort: router.httpsPort };
@@ -34,6 +38,7 @@ export function feedRoutes(
   let built: BuiltRoutes | null = null;
   let last: RouteTable | null = null;
   let ofSites: SiteRoutes = {};
+  let sentFrom: readonly unknown[] = [];
   let served = Promise.resolve();
   const refresh = coalesce(() => tasks.run('set routes', send));
   const keeper = network && new GroupKeeper({ network, loop, refresh, tasks, setbacks, log, closing });
@@ -61,6 +66,7 @@ export function feedRoutes(
     if (!hasSameNames && address !== null)
       tasks.run('name apps in dynos', async () => await runtime.nameApps?.(namesWithoutDns(table), address));
     last = table;
+    sentFrom = loop.state.routesFrom;
     forwards.follow(table, planShortcuts(table, loop.state.fold.view, loop.state.dynos));
     try {
       if (!isSame) served = router.setTable({ ...table, version: ++version });
@@ -79,8 +85,11 @@ export function feedRoutes(
     network?.watch(keeper);
     router.onPorts((report) => keeper.onPorts(report));
   }
-  return async (routes) => {
-    ofSites = routes;
-    if (built !== null) await send();
+  return {
+    routed: () => (built === null || sentFrom === loop.state.routesFrom ? served : send()),
+    setSiteRoutes: async (routes) => {
+      ofSites = routes;
+      if (built !== null) await send();
+    },
   };
 }

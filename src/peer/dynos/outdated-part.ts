@@ -51,7 +51,7 @@ export function noteBacklog({ state, now }: Work, goal: Vector): void {
 }
 
 /** Compares only heights. A forked log is sent again from its start, although little of it is missing. */
-function countMissing({ logs }: PeerState, goal: Vector): number {
+export function countMissing({ logs }: PeerState, goal: Vector): number {
   return rangesMissing(goal, {}).reduce(
     (sum, { author, epoch, to }) => sum + Math.max(0, to - (logs.get(`${author}/${epoch}`)?.height ?? -1)),
     0,
