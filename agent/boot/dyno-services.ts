@@ -94,7 +94,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     localPeer,
     folders,
     onlineBackup: (ref, signal) => onlineBackup({ ...agent, localPeer }, ref, signal),
-    // A copy right after `kith run` waits for the dyno's removal instead of failing.
+    // A copy right after `kith run` or `kith ps:stop` waits for the dyno's removal instead of failing.
     oneOffWith: (volume) => oneOffs.withVolume(volume, false),
     isUsed: (volume) => dynos.isMounted(volume) || oneOffs.withVolume(volume) !== null || isClaimed(volume),
     log: log.child({ component: 'volumes' }),

@@ -272,9 +272,10 @@ export class OneOffs implements Disposable {
   }
 
   /** A local one-off dyno that may still be using the volume, or null. */
-  withVolume(volume: VolumeId, isExitedCounted = true): OneOffFact | null {
+  withVolume(volume: VolumeId, isEndingCounted = true): OneOffFact | null {
+    const isEnding = (dyno: DynoId): boolean => this.#removing.has(dyno) || this.#stopReasons.has(dyno);
     const found = [...this.#mounted].find(
-      ([dyno, { volumes }]) => volumes.has(volume) && (isExitedCounted || !this.#removing.has(dyno)),
+      ([dyno, { volumes }]) => volumes.has(volume) && (isEndingCounted || !isEnding(dyno)),
     );
     return found?.[1].fact ?? null;
   }

@@ -192,6 +192,18 @@ test('retries signals until the dyno exits if the runtime is unreachable', async
   expect(runtime.signals).toHaveLength(4);
 });
 
+test('a one-off that was told to stop makes a copy of its volume wait, not fail', async () => {
+  const stage = openStage();
+  const { oneOffs, runtime } = stage;
+  stage.volumes = [volumeAt('12D3KooWa')];
+  const { dyno } = await oneOffs.start(app(), release, { ...DETACHED, type: 'worker' }, 'Basic');
+  expect(oneOffs.withVolume('v1' as VolumeId, false)).toMatchObject({ dyno });
+  oneOffs.stop(dyno);
+  expect(oneOffs.withVolume('v1' as VolumeId, false)).toBeNull();
+  expect(oneOffs.withVolume('v1' as VolumeId)).toMatchObject({ dyno });
+  runtime.exit(dyno, 0);
+});
+
 test('a one-off mounts the volumes of its process type and counts as using them until it is removed', async () => {
   const stage = openStage();
   const { runtime, oneOffs } = stage;
