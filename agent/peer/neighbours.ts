@@ -16,6 +16,7 @@ import { STANDING_WAIT_MS } from '../../src/peer/boot-part.ts';
 import { isBehind } from '../../src/peer/dynos/outdated-part.ts';
 import { hasMetAll, hasReached, mayAnswer, progressOf, type Progress } from '../../src/peer/progress.ts';
 import { isMadeFrom } from '../../src/peer/work.ts';
+import type { DataKeys } from '../keys/data-keys.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
@@ -43,6 +44,7 @@ const progressService: PeerService<Progress, Progress | null> = {
 export type NeighboursParts = {
   readonly loop: Pick<PeerLoop, 'state' | 'changes'>;
   readonly mesh: Mesh;
+  readonly keys: Pick<DataKeys, 'has'>;
   /** Resolves once this host's router follows the current state. */
   readonly routed: () => Promise<void>;
   readonly closing: AbortSignal;
@@ -76,7 +78,7 @@ export class Neighbours {
     const { loop, mesh } = this.#parts;
     serve(mesh, progressService, async (goal, from) => {
       const isThere = (): boolean =>
-        verdictOf(loop.state.membership, from) === 'alive' && hasReached(loop.state, goal);
+        verdictOf(loop.state.membership, from) === 'alive' && this.#hasReached(goal);
       return (await this.#until(isThere, ASK_MS)) ? this.#routedProgress() : null;
     });
   }
@@ -88,8 +90,7 @@ export class Neighbours {
     const heard = await this.#askAll(this.#linked());
     if (heard.length === 0) return;
     // A long backlog may take minutes, during which the API says so.
-    const isLevel = (): boolean =>
-      isBehind(loop.state) || heard.every((each) => hasReached(loop.state, each));
+    const isLevel = (): boolean => isBehind(loop.state) || heard.every((each) => this.#hasReached(each));
     await this.#until(() => isLevel() && hasMetAll(loop.state, this.#missed, heard), STANDING_WAIT_MS);
   }
 
@@ -111,6 +112,13 @@ export class Neighbours {
       });
     }
     await this.#round;
+  }
+
+  /** A new data key follows its op, and config vars need it. Its arrival is noticed at the loop's next step. */
+  #hasReached(goal: Progress): boolean {
+    const { loop, keys } = this.#parts;
+    const { dataKey } = loop.state.fold.view;
+    return hasReached(loop.state, goal) && (dataKey === null || keys.has(dataKey));
   }
 
   #known(): readonly unknown[] {

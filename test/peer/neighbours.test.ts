@@ -22,9 +22,16 @@ function pair({ isLinked = true, isOlder = false } = {}) {
     const loop = Object.assign(new Bench(n, { ops, addresses }), { changes });
     const mesh = network.add(loop.id);
     const router = { served: Promise.resolve() };
-    const neighbours = new Neighbours({ loop, mesh, routed: () => router.served, closing: closing.signal });
+    const keys = new Set(['k', 'key-0', 'key-1', 'key-2']);
+    const neighbours = new Neighbours({
+      loop,
+      mesh,
+      keys,
+      routed: () => router.served,
+      closing: closing.signal,
+    });
     if (!isOlder) neighbours.serve();
-    return { loop, mesh, router, neighbours };
+    return { loop, mesh, keys, router, neighbours };
   };
   const [ash, birch] = [host(1), host(2)];
   const wires = new Wires([ash.loop, birch.loop]);
@@ -63,6 +70,18 @@ test('waits until the other host has a write', async () => {
   const shared = ash.neighbours.share('ledger');
   expect(await ends(shared)).toBe(false);
   deliver();
+  expect(await ends(shared)).toBe(true);
+});
+
+test('waits until the other host has a new data key', async () => {
+  const { ash, birch, write, deliver, gossip } = pair();
+  birch.keys.delete('key-0');
+  write();
+  deliver();
+  const shared = ash.neighbours.share('all');
+  expect(await ends(shared)).toBe(false);
+  birch.keys.add('key-0');
+  gossip();
   expect(await ends(shared)).toBe(true);
 });
 
