@@ -1,5 +1,5 @@
 import { expectedMiB } from './room.ts';
-import { assign, type ClusterSnapshot } from './cluster-snapshot.ts';
+import { assign, kindOf, loadAt, type ClusterSnapshot } from './cluster-snapshot.ts';
 import { avoidsSlot, type Context } from './plan-context.ts';
 import { rankPeers } from './rank.ts';
 import { brakedSlots } from './takeover.ts';
@@ -11,6 +11,8 @@ import { misfitOf, stoppedVolume, unplacedSlot } from './eligible.ts';
 
 /** The peer of rank r waits r times this long before claiming, so that it sees claims by better-ranked peers. */
 export const RANK_DELAY_MS = 250;
+/** A host that is merely busy should still get its share of an app, because running dynos rarely move. */
+const CROWDING_DELAY_MS = 2_000;
 const BRAKED = 'At least half of the peers went down at once, so their dynos are being taken over gradually';
 
 /** Assigns each open slot, in order, to the best-ranked peer. Starts it here once this peer's rank delay is over. */
@@ -67,7 +69,9 @@ export function planOpen(
       continue;
     }
     openSince.set(slot.slot, since);
-    const claimAt = since + ranks.rank * RANK_DELAY_MS + (snapshot.byId.get(ranks.first)?.lagMs ?? 0);
+    const delayMs =
+      ranks.rank * RANK_DELAY_MS + (wouldCrowd(snapshot, slot, ranks.first) ? CROWDING_DELAY_MS : 0);
+    const claimAt = since + delayMs + (snapshot.byId.get(ranks.first)?.lagMs ?? 0);
     // The old dyno's exit changes our facts and triggers a new plan.
     if (claimAt <= now && isStillInUse(snapshot, slot)) continue;
     const usedMiB = expectedMiB(snapshot, slot);
@@ -77,6 +81,12 @@ export function planOpen(
     assign(snapshot, claimAt <= now ? snapshot.me : ranks.first, slot, usedMiB);
   }
   return { openSince, actions, unplaced, wakeAt };
+}
+
+/** Whether a new slot would have more dynos of its type beside it here than on `first`. A takeover never waits for that. */
+function wouldCrowd(snapshot: ClusterSnapshot, slot: WantedSlot, first: PeerId): boolean {
+  const alike = (peer: PeerId): number => loadAt(snapshot, peer).byKind.get(kindOf(slot)) ?? 0;
+  return alike(snapshot.me) > alike(first) && claimants(snapshot, slot).length === 0;
 }
 
 /** Whether the slot now needs something that its host lacks, such as a GPU. No later change reaches its dyno. */

@@ -514,3 +514,13 @@ describe("the host of an app's database", () => {
     expect(winner({ capacity: capacity(600) })).toEqual(['roomy']);
   });
 });
+
+test('gives a busy peer two more seconds before it doubles up, except in a takeover', () => {
+  const [one, two] = [wantedSlot('blog/web.1'), wantedSlot('blog/web.2')];
+  const peers = [peerAt('a', { dynos: [dynoFact(one)] }), peerAt('b')];
+  const { state } = planFor('a', [one, two], peers);
+  expect(nextPlacementWake(state)).toBe(2_250);
+  expect(summary(planFor('a', [one, two], peers, { at: 2_250, state }))).toContain('start web.2');
+  const lost = peerAt('c', { dynos: [dynoFact(two)] }, 'gone');
+  expect(nextPlacementWake(planFor('a', [one, two], [...peers, lost]).state)).toBe(250);
+});
