@@ -33,17 +33,11 @@ async function ask(peer: Peer, token: string, method: string, path: string, body
   return { status: response.status, body: JSON.parse(await response.text()) };
 }
 
-/** Waits until every peer returns `status`. A write takes effect on other peers only after it has replicated. */
+/** Checks that every peer returns `status`. */
 async function everywhere(status: number, token: string, method: string, path: string, body?: unknown) {
   for (const peer of cluster.peers) {
-    await eventually(
-      async () => {
-        const said = await ask(peer, token, method, path, body);
-        if (said.status === status) return true;
-        throw new Error(`"${peer.name}" answered ${said.status}, not ${status}: ${said.body.message ?? ''}`);
-      },
-      { withinMs: WAIT_MS },
-    );
+    const said = await ask(peer, token, method, path, body);
+    expect(said.status, `${peer.name}: ${said.body.message ?? ''}`).toBe(status);
   }
 }
 
@@ -77,12 +71,8 @@ test('roles can be assigned and changed on any peer', async () => {
   await everywhere(200, bob, 'GET', '/apps');
   await everywhere(403, bob, 'POST', '/apps', { name: 'bobs' });
   await birch.kith(['members:set', 'bob@example.com', '-r', 'member']);
-  await eventually(async () => /bob@example\.com +member/.test(await cedar.kith(['members'])), {
-    withinMs: WAIT_MS,
-  });
-  await eventually(async () => (await ask(cedar, bob, 'POST', '/apps', { name: 'bobs' })).status === 201, {
-    withinMs: WAIT_MS,
-  });
+  expect(await cedar.kith(['members'])).toMatch(/bob@example\.com +member/);
+  expect((await ask(cedar, bob, 'POST', '/apps', { name: 'bobs' })).status).toBe(201);
   expect((await ask(ash, bob, 'DELETE', '/apps/engine')).status).toBe(403);
   await cedar.kith(['apps:transfer', 'bob@example.com', '-a', 'engine']);
   await everywhere(200, bob, 'GET', '/apps/engine/config-vars');
@@ -188,7 +178,7 @@ test("a host's token survives a removal that uses it, and doctor says so until i
 
 test('a token that a revoked one created at a peer that did not know ends when the peers meet', async () => {
   const { id, token = '' } = await ash.json<TokenResource>(['tokens:create', 'leak@example.com']);
-  await expect.poll(() => birch.kith(['tokens']), SOON).toContain(id);
+  expect(await birch.kith(['tokens'])).toContain(id);
   await birch.stop();
   await ash.kith(['tokens:revoke', id]);
   await ash.stop();

@@ -152,7 +152,6 @@ test('another peer orders again when the ordering peer dies mid-order', LONG, as
   await allShow(host, await serialOf(second, host), survivors);
   expect(issuersOf(host).length).toBeGreaterThan(1);
   await issuer.start();
-  await cluster.allAlive();
   await allShow(host, await serialOf(second, host), [issuer]);
 });
 

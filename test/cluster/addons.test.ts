@@ -61,13 +61,11 @@ test(
       ({ api }) => acme.resources.get(made.id)?.callback.startsWith(api) === true,
     );
     const other = cluster.peers.find((peer) => peer !== asker) ?? ash;
-    const rotated = await other.inStep(async () => {
-      const { access_token: token } = await acme.tokensOf(made.id, other.api);
-      return fetch(`${other.api}/addons/${made.id}/config`, {
-        method: 'PATCH',
-        headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
-        body: JSON.stringify({ config: [{ name: 'REDIS_URL', value: 'redis://rotated' }] }),
-      });
+    const { access_token: token } = await acme.tokensOf(made.id, other.api);
+    const rotated = await fetch(`${other.api}/addons/${made.id}/config`, {
+      method: 'PATCH',
+      headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
+      body: JSON.stringify({ config: [{ name: 'REDIS_URL', value: 'redis://rotated' }] }),
     });
     expect(rotated.status).toBe(200);
     for (const [peer, app, name] of [

@@ -165,7 +165,6 @@ test(
     expect(ash.agent.child.exitCode).toBe(0);
     expect((await ash.request('steady')).body).toMatch(/^one web\.\d/);
     await ash.start();
-    await cluster.allAlive();
     const after = await formationMet(ash, 'steady', 2);
     expect(after.map(({ id }) => id).toSorted()).toEqual(before.map(({ id }) => id).toSorted());
     expect(await asking.stop()).toEqual([]);
@@ -187,7 +186,6 @@ test(
     await eventually(() => hostProcesses(ash.dir).length === 0, { withinMs: WAIT_MS });
 
     await ash.start();
-    await cluster.allAlive();
     // A dyno that ignores SIGTERM keeps the agent draining for 30 s.
     const stubborn = join(cluster.dir, 'stubborn');
     mkdirSync(stubborn);
@@ -206,7 +204,6 @@ test(
     await ash.agent.exited();
     expect(ash.agent.child.exitCode).toBe(1);
     await ash.start();
-    await cluster.allAlive();
   },
 );
 

@@ -66,7 +66,7 @@ export function formationMet(
   );
 }
 
-/** Waits for a matching response through this peer's router, whose routing table lags slightly behind the agent. */
+/** Waits for a matching response through this peer's router, while dynos start or move. A push or a rule needs no wait. */
 export function answers(peer: Peer, app: string, expected: RegExp, path = '/'): Promise<string> {
   return eventually(
     async () => {
@@ -78,11 +78,8 @@ export function answers(peer: Peer, app: string, expected: RegExp, path = '/'): 
   );
 }
 
-const DEALS_MAX = 5;
-
 /**
- * Scales process types up from zero and waits until each is spread over as many peers as possible. Placement correctly
- * skips a peer that stalls briefly, so this helper retries if the spread is uneven.
+ * Scales process types, and waits until their dynos are up and each type is spread over as many peers as possible.
  * @returns the dynos of these types
  */
 export async function spreadOut(
@@ -92,34 +89,15 @@ export async function spreadOut(
   peers: number,
 ): Promise<readonly DynoResource[]> {
   const types = Object.entries(wanted);
-  const scale = (by: (count: number) => number): Promise<string> =>
-    peer.kith(['ps:scale', ...types.map(([type, count]) => `${type}=${by(count)}`), '-a', app]);
-  for (let deal = 1; ; deal += 1) {
-    await scale((count) => count);
-    const dynos = await runs(peer, app, wanted);
-    const isSpread = types.every(([name, count]) => {
-      const hosts = new Set(dynos.filter(({ type }) => type === name).map((dyno) => dyno.peer.id));
-      return hosts.size === Math.min(count, peers);
-    });
-    if (isSpread || deal === DEALS_MAX) return dynos;
-    await scale(() => 0);
-    await runs(peer, app, Object.fromEntries(types.map(([type]) => [type, 0])));
-  }
-}
-
-/** Waits until each type has exactly the given number of dynos, all up. */
-function runs(
-  peer: Peer,
-  app: string,
-  wanted: Readonly<Record<string, number>>,
-): Promise<readonly DynoResource[]> {
+  await peer.kith(['ps:scale', ...types.map(([type, count]) => `${type}=${count}`), '-a', app]);
   return eventually(
     async () => {
       const dynos = (await peer.dynos(app)).filter(({ type }) => wanted[type] !== undefined);
-      const isMet = Object.entries(wanted).every(
-        ([name, count]) => dynos.filter(({ type }) => type === name).length === count,
-      );
-      if (isMet && dynos.every(({ state }) => state === 'up')) return dynos;
+      const isSpread = types.every(([name, count]) => {
+        const hosts = dynos.filter(({ type }) => type === name).map((dyno) => dyno.peer.id);
+        return hosts.length === count && new Set(hosts).size === Math.min(count, peers);
+      });
+      if (isSpread && dynos.every(({ state }) => state === 'up')) return dynos;
       throw new Error(`"${peer.name}" sees ${dynos.map(describe).join(', ') || 'no dynos'}`);
     },
     { withinMs: WAIT_MS, everyMs: 100 },

@@ -22,9 +22,9 @@ function remotely(args: readonly string[], env: Readonly<Record<string, string>>
   return run(join(ROOT, 'cli', 'kith'), args, { cwd: '/', env: { ...clean, ...env }, input });
 }
 
-function status(path: string, token: string | null, method = 'GET'): Promise<number> {
+async function status(path: string, token: string | null, method = 'GET'): Promise<number> {
   const headers: Record<string, string> = token === null ? {} : { authorization: `Bearer ${token}` };
-  return birch.inStep(async () => (await fetch(`${birch.api}${path}`, { method, headers })).status);
+  return (await fetch(`${birch.api}${path}`, { method, headers })).status;
 }
 
 test('returns 401 without a valid token, except for the health check', async () => {
@@ -76,10 +76,8 @@ test("a user's token works on every peer until revoked, and changes are attribut
   expect(await status('/apps', token)).toBe(200);
   const ada = { KITH_HOST: birch.api, KITH_TOKEN: token };
   expect(must(await remotely(['auth:whoami'], ada)).stdout).toContain('ada@example.com');
-  await birch.inStep(async () => {
-    must(await remotely(['apps:create', 'engine', '--no-remote'], ada));
-    must(await remotely(['config:set', 'A=1', '-a', 'engine'], ada));
-  });
+  must(await remotely(['apps:create', 'engine', '--no-remote'], ada));
+  must(await remotely(['config:set', 'A=1', '-a', 'engine'], ada));
   const releases = await ash.json<readonly ReleaseResource[]>(['releases', '-a', 'engine']);
   expect(releases[0]?.user.email).toBe('ada@example.com');
 

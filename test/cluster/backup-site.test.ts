@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { BackupResource, BackupScheduleResource } from '../../src/api/data/backup.ts';
 import { linkSite, siteWhen } from '../helpers/sites.ts';
-import { useCluster } from './cluster.ts';
+import { NO_POLICY, useCluster } from './cluster.ts';
 import type { Peer } from './peer.ts';
 
 const SLOW = { timeout: 600_000 };
@@ -15,7 +15,8 @@ const LATER = ['--at', `0 ${(new Date().getUTCHours() + 12) % 24} * * *`, '--tim
 const TO_SITE = ['--to', 'site:mum', '--engine', 'archive', ...LATER];
 const DATABASE = ['database', '-a', 'pics'];
 
-const cluster = useCluster(1);
+// The tests count, destroy and bring back the backups that they schedule by hand.
+const cluster = useCluster(1, NO_POLICY);
 const home = cluster.peer('ash');
 const [box, fresh] = [cluster.stranger('box'), cluster.stranger('fresh')];
 let volume = '';

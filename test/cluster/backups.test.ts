@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFile
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { deploy, formationMet } from './apps.ts';
-import { inviteOf, SOON, useCluster, WAIT_MS } from './cluster.ts';
+import { inviteOf, NO_POLICY, SOON, useCluster, WAIT_MS } from './cluster.ts';
 import type { Peer } from './peer.ts';
 import type { BackupResource, BackupScheduleResource, RecoveryResource } from '../../src/api/data/backup.ts';
 import { eventually } from '../helpers/eventually.ts';
@@ -17,7 +17,8 @@ const SEALED = { env: { KITH_BACKUP_PASSPHRASE: 'zwölf grüne Äpfel' } };
 /** Twelve hours away, so that no scheduled time falls into the test. */
 const LATER = ['--at', `0 ${(new Date().getUTCHours() + 12) % 24} * * *`, '--time-zone', 'UTC'];
 
-const cluster = useCluster(2);
+// Each recovery must find only the backups that its test has made.
+const cluster = useCluster(2, NO_POLICY);
 const [ash, birch] = [cluster.peer('ash'), cluster.peer('birch')];
 const fresh = cluster.stranger('fresh');
 const nas = join(cluster.dir, 'nas');
@@ -189,7 +190,6 @@ test('keeps backing up while a host is off, and recovers its database', SLOW, as
 
 test('replaces a dead database host with one command, even with nothing but dumps', SLOW, async () => {
   await birch.start();
-  await cluster.allAlive();
   const saved = await visit();
   await schedule('database', '-a', APP, '--to', 'birch');
   // The backups of the server's volume are lost with this host.
@@ -203,7 +203,6 @@ test('replaces a dead database host with one command, even with nothing but dump
 test('keeps a database closed until a repeated replacement has loaded its dump', SLOW, async () => {
   const cedar = cluster.stranger('cedar');
   await cedar.start({ args: ['--join', await inviteOf(birch)] });
-  await cluster.allAlive([birch, cedar]);
   await birch.kith(['volumes:backup', 'data', '--peer', 'cedar', '-a', SERVER]);
   const saved = await visit(birch);
   const dump = await firstBackup(['database', '-a', APP, '--to', `cedar:${nas}`], undefined, cedar);

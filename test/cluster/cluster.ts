@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll } from 'vitest';
 import { eventually } from '../helpers/eventually.ts';
-import { InStep } from './in-step.ts';
 import { Peer, type Installation } from './peer.ts';
 
 const NAMES = ['ash', 'birch', 'cedar', 'dogwood', 'elm', 'fir'] as const;
@@ -32,13 +31,12 @@ export class Cluster {
     this.#installation = installation;
     this.dir = mkdtempSync(join(tmpdir(), 'kith-cluster-'));
     this.peers = NAMES.slice(0, count).map((name) => new Peer(join(this.dir, name), name, env, installation));
-    this.#goInStep();
     // Kill the agents even if the test run exits early.
     this.#onExit = () => this.killAll();
     process.once('exit', this.#onExit);
   }
 
-  /** The first peer founds the cluster and the others join in parallel. Resolves when all see each other as alive. */
+  /** The first peer founds the cluster and the others join in parallel. */
   async start(): Promise<void> {
     const [first, ...others] = this.peers;
     if (first === undefined) throw new Error('The cluster has no peers');
@@ -51,7 +49,6 @@ export class Cluster {
     // Wait for all of them, so that none is still starting when a failure tears down the cluster.
     for (const joined of await Promise.allSettled(joining))
       if (joined.status === 'rejected') throw joined.reason;
-    await this.allAlive();
   }
 
   peer(name: (typeof NAMES)[number]): Peer {
@@ -64,16 +61,13 @@ export class Cluster {
   stranger(name: string, env: Readonly<Record<string, string>> = {}): Peer {
     const peer = new Peer(join(this.dir, name), name, env, this.#installation);
     this.#strangers.push(peer);
-    this.#goInStep();
     return peer;
   }
 
-  #goInStep(): void {
-    const steps = new InStep(this.#all());
-    for (const peer of this.#all()) peer.steps = steps;
-  }
-
-  /** Waits until each of `peers` sees exactly `peers` as alive, and has their facts, which arrive later. */
+  /**
+   * Waits until each of `peers` sees exactly `peers` as alive: after a failure, a stall or a split.
+   * A start or a join needs no wait, unless the agent is of an older version.
+   */
   async allAlive(peers: readonly Peer[] = this.peers): Promise<void> {
     const expected = peers.map(({ id }) => id).toSorted();
     for (const peer of peers) {
@@ -162,13 +156,6 @@ export function reportFailures(cluster: Cluster): void {
   afterEach(({ task }) => {
     if (task.result?.state === 'fail') cluster.reportFailure(task.name);
   });
-}
-
-/** Waits until all peers have caught up with each other. */
-export async function replicated({ peers }: Cluster): Promise<void> {
-  const nothing = (): Promise<void> => Promise.resolve();
-  for (const peer of peers) await peer.inStep(nothing);
-  for (const peer of peers) await peer.inStep(nothing);
 }
 
 /** Creates an invite token that admits one peer. */

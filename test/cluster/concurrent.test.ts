@@ -1,14 +1,11 @@
 import { expect, test } from 'vitest';
 import { ERROR_CODES } from '../../src/errors.ts';
-import { eventually } from '../helpers/eventually.ts';
-import { WAIT_MS } from './cluster.ts';
 import { useSharedCluster } from './shared-cluster.ts';
 import type { Peer } from './peer.ts';
 
 /** These tests send conflicting requests to all peers at once. One wins, the others get an error, and all converge. */
 const cluster = useSharedCluster();
 const LONG = { timeout: 480_000 };
-const WITHIN = { withinMs: WAIT_MS };
 
 type Answered = { readonly status: number; readonly body: unknown };
 
@@ -37,7 +34,7 @@ async function race(
   return Promise.all(cluster.peers.map((peer) => ask(peer, method, path, body(peer))));
 }
 
-/** Waits until all peers return the same body for `path`, and returns that body. */
+/** Checks that all peers return the same body for `path`, and returns that body. */
 async function agreed(path: string): Promise<readonly Readonly<Record<string, unknown>>[]> {
   // URLs contain the address of the responding peer.
   const shownBy = async (peer: Peer): Promise<string> =>
@@ -45,7 +42,7 @@ async function agreed(path: string): Promise<readonly Readonly<Record<string, un
       .replaceAll(new URL(peer.api).host, 'PEER')
       .replaceAll(new URL(peer.agent.ready.http).port, 'HTTP');
   const shown = (): Promise<readonly string[]> => Promise.all(cluster.peers.map(shownBy));
-  await eventually(async () => new Set(await shown()).size === 1, WITHIN);
+  expect(new Set(await shown()).size).toBe(1);
   return JSON.parse((await shown())[0] ?? '') as readonly Readonly<Record<string, unknown>>[];
 }
 
@@ -53,10 +50,6 @@ async function appAt(name: string): Promise<void> {
   const [first] = cluster.peers;
   if (first === undefined) throw new Error('No peers');
   await ask(first, 'POST', '/apps', { name });
-  await eventually(async () => {
-    const found = await Promise.all(cluster.peers.map((peer) => ask(peer, 'GET', `/apps/${name}`)));
-    return found.every(({ status }) => status === 200);
-  }, WITHIN);
 }
 
 const statuses = (answers: readonly Answered[]): readonly number[] =>
@@ -115,6 +108,6 @@ test('an app destroyed during concurrent changes disappears from all peers', LON
     if (status === 404) expect(body).toMatchObject({ id: 'not_found', resource: 'app' });
   }
   for (const peer of cluster.peers) {
-    await eventually(async () => (await ask(peer, 'GET', '/apps/doomed')).status === 404, WITHIN);
+    expect((await ask(peer, 'GET', '/apps/doomed')).status).toBe(404);
   }
 });

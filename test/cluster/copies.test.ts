@@ -63,7 +63,7 @@ test('restores a .tar.gz, and lists every kind of copy', SLOW, async () => {
     ...LATER,
     ...APP,
   ]);
-  await ash.kith(['volumes:replicate', 'spare', '--peer', 'cedar', ...APP]);
+  await ash.kith(['volumes:replicate', 'spare', '--peer', 'cedar', '--failover', 'manual', ...APP]);
   const ids = [await idOf('manual'), await idOf('restic'), await idOf('live')];
   const listed = await ash.kith(['backups']);
   for (const id of ids) expect(listed).toContain(id);

@@ -13,13 +13,13 @@ import type { ReleaseResource } from '../../src/api/deploys/release.ts';
 import type { RepositoryResource } from '../../src/api/deploys/repository.ts';
 import { startGitHost } from '../git/git-host.ts';
 import { eventually } from '../helpers/eventually.ts';
-import { formationMet } from './apps.ts';
-import { useCluster, WAIT_MS } from './cluster.ts';
+import { answers, formationMet } from './apps.ts';
+import { QUICK_RELEASES, useCluster, WAIT_MS } from './cluster.ts';
 import type { Peer } from './peer.ts';
 import { Repo } from './repo.ts';
 
 const DEPLOY_MS = 480_000;
-const cluster = useCluster(3);
+const cluster = useCluster(3, QUICK_RELEASES);
 const ash = cluster.peer('ash');
 const birch = cluster.peer('birch');
 const cedar = cluster.peer('cedar');
@@ -32,16 +32,13 @@ async function create(app: string, files: Readonly<Record<string, string>>, from
   return Repo.create(join(cluster.dir, 'source', app), files, from);
 }
 
-const answer = async (peer: Peer, app: string, expected: string, path = '/'): Promise<void> => {
-  await eventually(
-    async () => {
-      const { status, body } = await peer.request(app, path);
-      if (status === 200 && body.includes(expected)) return true;
-      throw new Error(`"${peer.name}" answered ${status}: ${body.slice(0, 200)}`);
-    },
-    { withinMs: WAIT_MS },
-  );
-};
+/** Asks only once, because a push ends after the routers have its dynos. */
+async function answer(peer: Peer, app: string, expected: string, path = '/'): Promise<void> {
+  expect(await peer.request(app, path)).toMatchObject({
+    status: 200,
+    body: expect.stringContaining(expected),
+  });
+}
 
 test(
   'every peer serves each version of the sample app, pushed to different peers',
@@ -150,7 +147,7 @@ test(
     await there.copy.commit({ Procfile: 'web: python3 -m http.server $PORT', page: 'one' });
     await there.push('main');
     const made = await birch.json<RepositoryResource>(['repo:connect', there.url, '-a', 'watched']);
-    await answer(cedar, 'watched', 'one', '/page');
+    await answers(cedar, 'watched', /one/, '/page');
     const deployed = (await releases(cedar, 'watched')).length;
 
     const commit = await there.copy.commit({ page: 'two' });
@@ -165,7 +162,7 @@ test(
       headers: { 'content-type': 'application/json', 'x-hub-signature-256': `sha256=${signature}` },
     });
     expect(told.status).toBe(202);
-    await answer(ash, 'watched', 'two', '/page');
+    await answers(ash, 'watched', /two/, '/page');
     // Only one peer deployed the commit.
     expect(await releases(ash, 'watched')).toHaveLength(deployed + 1);
     for (const name of ['repo', 'repo:deploy']) await ash.json([name, '-a', 'watched']);

@@ -59,7 +59,6 @@ test(
   { ...LONG, tags: ['root'] },
   async () => {
     await small.start({ args: ['--join', await inviteOf(ash)] });
-    await cluster.allAlive([...cluster.peers, small]);
     await ash.kith(['apps:create', 'ledgered', '--no-remote']);
     await small.kith(['config:set', 'BEFORE=1', '-a', 'ledgered']);
     const before = await releases(ash, 'ledgered');
@@ -112,7 +111,6 @@ test(
     }
     small.kill();
     await small.start();
-    await cluster.allAlive([...cluster.peers, small]);
     expect(await small.kith(['config:get', 'AFTER', '-a', 'ledgered'])).toBe('1\n');
     await ash.kith(['peers:remove', 'small', '--confirm', 'small']);
     small.kill();
@@ -143,7 +141,6 @@ test('a peer starts with a damaged store and repairs it from the other peers', L
     birch.kill();
     damage(newestFile(join(birch.dir, 'store')));
     await birch.start();
-    await cluster.allAlive();
     await eventually(
       async () => (await birch.kith(['config:get', `KEY_${index}`, '-a', 'healing'])).trim() === how,
       { withinMs: WAIT_MS },

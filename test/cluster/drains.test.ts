@@ -88,7 +88,6 @@ test(
     expectNoHoles(received());
     expect(repeated(received()) - repeatedBefore).toBeLessThan(FEW);
     await carrier.start();
-    await cluster.allAlive();
   },
 );
 

@@ -59,7 +59,6 @@ test('a returning peer catches up on missed changes without a restart storm', LO
   await formationMet(cedar, APP, 5, elsewhere(ash));
   const asking = keepAsking(birch, APP);
   await ash.start();
-  await cluster.allAlive();
   expect(await ash.kith(['config:get', 'GREETING', '-a', APP])).toBe('meanwhile\n');
   await formationMet(ash, APP, 5);
   await answers(ash, APP, /^two web\.\d meanwhile$/);
@@ -74,7 +73,6 @@ test('when two of three peers die, the survivor runs all dynos and accepts comma
   await formationMet(ash, APP, 5);
   await answers(ash, APP, / alone$/);
   await Promise.all([birch.start(), cedar.start()]);
-  await cluster.allAlive();
   for (const peer of cluster.peers) {
     expect(await peer.kith(['config:get', 'GREETING', '-a', APP])).toBe('alone\n');
     expect(await peer.kith(['releases:verify', '-a', APP])).toContain('All hashes and signatures are valid');
@@ -85,7 +83,6 @@ test('recovers unattended when all hosts lose power and boot in a different orde
   const before = await ash.json<readonly ReleaseResource[]>(['releases', '-a', APP]);
   cluster.killAll();
   for (const peer of [cedar, ash, birch]) await peer.start();
-  await cluster.allAlive();
   for (const peer of cluster.peers) {
     await formationMet(peer, APP, 5, (dynos) => new Set(dynos.map(({ name }) => name)).size === 5);
     await answers(peer, APP, /^two web\.\d alone$/);
@@ -101,7 +98,6 @@ test('a peer that boots alone starts its dynos from its own disk', LONG, async (
   await answers(birch, APP, /^two web\.\d alone$/);
   await birch.kith(['config:set', 'GREETING=cut-off', '-a', APP]);
   await Promise.all([ash.start(), cedar.start()]);
-  await cluster.allAlive();
   for (const peer of cluster.peers) {
     expect(await peer.kith(['config:get', 'GREETING', '-a', APP])).toBe('cut-off\n');
     await formationMet(peer, APP, 5, (dynos) => new Set(dynos.map(({ name }) => name)).size === 5);
@@ -125,7 +121,6 @@ test(
     await struck.agent.exited();
     expect((await struck.request(APP)).status).toBe(200);
     await struck.start();
-    await cluster.allAlive();
     const after = await formationMet(other, APP, 5);
     const kept = after.filter(({ peer }) => peer.id === struck.id).map(({ id }) => id);
     // One dyno may have moved to an empty peer in the meantime.
@@ -140,7 +135,6 @@ test('a peer refetches lost slugs from a responsive peer while another peer hang
   cedar.kill();
   for (const folder of ['blobs', 'slugs']) rmSync(join(cedar.dir, folder), { recursive: true });
   await cedar.start();
-  await cluster.allAlive();
   await formationMet(birch, APP, 5);
   ash.agent.signalAgent('SIGSTOP');
   try {

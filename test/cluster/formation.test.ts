@@ -111,7 +111,6 @@ test(
     await formationMet(ash, APP, 4, (dynos) => !hosts(dynos).includes('cedar'));
     const returnedAt = new Date();
     await cedar.start();
-    await cluster.allAlive();
     const settled = await formationMet(cedar, APP, 4);
     // A few dynos move to the returning peer for balance. No healthy dyno moves twice.
     expect(await startsSince(returnedAt)).toBeLessThanOrEqual(3);

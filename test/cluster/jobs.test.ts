@@ -65,7 +65,6 @@ test('a run survives a restart of its agent, and still forbids a second run', SL
   runner.agent.signalAgent('SIGKILL');
   await runner.agent.exited();
   await runner.start();
-  await cluster.allAlive();
   for (const peer of cluster.peers) await sees(peer, id, { id: run.id, state: 'running' });
   expect(await refusal('schedule:run', id)).toContain('the previous run');
   await runner.kith(['ps:stop', run.dyno ?? '', '-a', 'blog']);

@@ -13,35 +13,30 @@ const ash = cluster.peer('ash');
 const birch = cluster.peer('birch');
 const cedar = cluster.peer('cedar');
 const LONG = { timeout: 480_000 };
-const WITHIN = { withinMs: WAIT_MS };
 const SECRET = 'correct-horse-battery-staple';
 
 function releases(peer: Peer, app: string): Promise<readonly ReleaseResource[]> {
   return peer.json(['releases', '-a', app]);
 }
 
-test('a write on one peer is promptly visible on the others', LONG, async () => {
+test('a write on one peer is visible on the others at once', LONG, async () => {
   await ash.kith(['apps:create', 'notes', '--no-remote']);
-  await eventually(async () => (await birch.kith(['apps'])).includes('notes'), WITHIN);
+  expect(await birch.kith(['apps'])).toContain('notes');
   for (const [index, writer] of [birch, cedar, ash, cedar, birch].entries()) {
     await writer.kith(['config:set', `STEP=${index}`, `FROM_${index}=${writer.name}`, '-a', 'notes']);
-    // The writer sees its write immediately. The others normally see it by the time the CLI has started.
-    expect(await writer.kith(['config:get', 'STEP', '-a', 'notes'])).toBe(`${index}\n`);
     for (const reader of cluster.peers) {
-      await eventually(
-        async () => (await reader.kith(['config:get', 'STEP', '-a', 'notes'])) === `${index}\n`,
-        WITHIN,
-      );
+      expect(await reader.kith(['config:get', 'STEP', '-a', 'notes'])).toBe(`${index}\n`);
     }
   }
   await ash.kith(['config:unset', 'FROM_0', 'FROM_1', '-a', 'notes']);
-  await eventually(async () => !(await cedar.kith(['config', '-a', 'notes'])).includes('FROM_0'), WITHIN);
+  expect(await cedar.kith(['config', '-a', 'notes'])).not.toContain('FROM_0');
   expect((await birch.tryKith(['config:get', 'FROM_0', '-a', 'notes'])).stdout.trim()).toBe('');
   const found = await cedar.json<Record<string, string>>(['config', '-a', 'notes']);
   expect(found).toEqual({ STEP: '4', FROM_2: 'ash', FROM_3: 'cedar', FROM_4: 'birch' });
 });
 
 test('only one of several concurrent requests gets an app name', LONG, async () => {
+  // A peer that seems to be down after a stall is not consulted.
   await cluster.allAlive();
   const tries = await Promise.all(
     cluster.peers.map((peer) => peer.tryKith(['apps:create', 'unique', '--no-remote'])),
@@ -56,7 +51,6 @@ test('only one of several concurrent requests gets an app name', LONG, async () 
 
 test('a request retried on another peer is applied only once', LONG, async () => {
   await ash.kith(['apps:create', 'again', '--no-remote']);
-  await eventually(async () => (await cedar.kith(['apps'])).includes('again'), WITHIN);
   const ask = async (peer: Peer, request: string, method: string, path: string, body?: object) => {
     const response = await fetch(`${peer.api}${path}`, {
       method,
@@ -76,21 +70,21 @@ test('a request retried on another peer is applied only once', LONG, async () =>
   const known = async (peer: Peer): Promise<boolean> =>
     (await peer.kith(['domains', '-a', 'again'])).includes(domain.hostname);
   for (const peer of [birch, cedar]) {
-    await eventually(() => known(peer), WITHIN);
+    expect(await known(peer)).toBe(true);
     expect(await ask(peer, 'add-a-domain', 'POST', '/apps/again/domains', domain)).toEqual(made);
   }
   expect((await ask(birch, 'add-it-twice', 'POST', '/apps/again/domains', domain)).status).toBe(422);
   const path = `/apps/again/domains/${domain.hostname}`;
   expect((await ask(birch, 'remove-it', 'DELETE', path)).status).toBe(200);
-  await eventually(async () => !(await known(cedar)), WITHIN);
+  expect(await known(cedar)).toBe(false);
   expect((await ask(cedar, 'remove-it', 'DELETE', path)).status).toBe(200);
   expect((await ask(cedar, 'remove-it-twice', 'DELETE', path)).status).toBe(404);
 });
 
 test('concurrent releases on all peers are numbered without gaps or duplicates', LONG, async () => {
   await ash.kith(['apps:create', 'busy', '--no-remote']);
-  await eventually(async () => (await cedar.kith(['apps'])).includes('busy'), WITHIN);
   const before = (await releases(ash, 'busy')).length;
+  // A peer that seems to be down after a stall is not consulted.
   await cluster.allAlive();
   await Promise.all(
     Array.from({ length: 9 }, (_, index) =>
@@ -99,7 +93,7 @@ test('concurrent releases on all peers are numbered without gaps or duplicates',
   );
   const expected = Array.from({ length: before + 9 }, (_, index) => `v${before + 9 - index}`);
   for (const peer of cluster.peers) {
-    await eventually(async () => (await releases(peer, 'busy')).length === before + 9, { withinMs: WAIT_MS });
+    expect((await releases(peer, 'busy')).length).toBe(before + 9);
     expect((await releases(peer, 'busy')).map(({ label }) => label)).toEqual(expected);
   }
 });
@@ -122,10 +116,7 @@ test(
       await eventually(async () => (await peer.request('rolls')).body === 'one web.1 hello', {
         withinMs: WAIT_MS,
       });
-      await eventually(
-        async () => (await releases(peer, 'rolls'))[0]?.description.startsWith('Rollback to'),
-        WITHIN,
-      );
+      expect((await releases(peer, 'rolls'))[0]?.description.startsWith('Rollback to')).toBe(true);
       const all = await releases(peer, 'rolls');
       expect(all.map(({ version }) => version)).toEqual(all.map((_, index) => all.length - index));
       expect(all.filter(({ current }) => current).map(({ label }) => label)).toEqual([all[0]?.label]);
@@ -170,8 +161,8 @@ test(
     expect((await cedar.tryKith(['apps:destroy', 'passing', '--confirm', 'other'])).status).not.toBe(0);
     await cedar.kith(['apps:destroy', 'passing', '--confirm', 'passing']);
     for (const peer of cluster.peers) {
-      await eventually(async () => !(await peer.kith(['apps'])).includes('passing'), WITHIN);
-      await eventually(async () => (await peer.request('passing')).status === 404, { withinMs: WAIT_MS });
+      expect(await peer.kith(['apps'])).not.toContain('passing');
+      expect((await peer.request('passing')).status).toBe(404);
     }
     await birch.kith(['apps:create', 'passing', '--no-remote']);
     expect(await birch.json<Record<string, string>>(['config', '-a', 'passing'])).toEqual({});
@@ -181,7 +172,7 @@ test(
 test('merges releases from both sides of a partition without losing or renumbering any', LONG, async () => {
   await ash.kith(['apps:create', 'forked', '--no-remote']);
   await ash.kith(['config:set', 'BOTH=1', '-a', 'forked']);
-  await eventually(async () => (await birch.kith(['config:get', 'BOTH', '-a', 'forked'])) === '1\n', WITHIN);
+  expect(await birch.kith(['config:get', 'BOTH', '-a', 'forked'])).toBe('1\n');
   const common = (await releases(ash, 'forked')).length;
   cluster.killAll();
   await ash.start();
@@ -192,7 +183,6 @@ test('merges releases from both sides of a partition without losing or renumberi
   await birch.kith(['config:set', 'RIGHT=1', '-a', 'forked']);
   const right = (await releases(birch, 'forked'))[0];
   await Promise.all([ash.start(), cedar.start()]);
-  await cluster.allAlive();
   for (const peer of cluster.peers) {
     await eventually(async () => (await releases(peer, 'forked')).length === common + 3, {
       withinMs: WAIT_MS,

@@ -73,7 +73,6 @@ test("an agent restart does not reset a dyno's uptime", { timeout: TEST_MS }, as
     await peer.agent.exited();
     await peer.start();
   }
-  await cluster.allAlive();
   const after = await formationMet(ash, APP, 2);
   for (const dyno of after) {
     const was = sized.find(({ id }) => id === dyno.id);

@@ -7,13 +7,14 @@ import type { VolumeResource } from '../../src/api/data/volume.ts';
 import type { FileSourcesResource } from '../../src/api/files/file-types.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { deploy, formationMet } from './apps.ts';
-import { useCluster, WAIT_MS } from './cluster.ts';
+import { NO_POLICY, useCluster, WAIT_MS } from './cluster.ts';
 import type { Peer } from './peer.ts';
 
 const TEST = { timeout: 480_000 };
 const WITHIN = { withinMs: 2 * WAIT_MS, everyMs: 300 };
 const APP = 'notes';
-const cluster = useCluster(3);
+// The tests place the copies and promote them by hand.
+const cluster = useCluster(3, NO_POLICY);
 const ash = cluster.peer('ash');
 const birch = cluster.peer('birch');
 const cedar = cluster.peer('cedar');
@@ -118,7 +119,6 @@ test('a command promotes the live copies, and the old host keeps its folders', T
 });
 
 test('the file browser restores a database that was set aside, with its journal', TEST, async () => {
-  await cluster.allAlive();
   const source = await sourceAt(cedar, 'kept');
   const body = JSON.stringify({ path: 'notes.db', into: { app: APP, name: 'data' } });
   await cedar.call(`${source}/restore`, { method: 'POST', body });
@@ -127,7 +127,6 @@ test('the file browser restores a database that was set aside, with its journal'
 });
 
 test('with --failover auto, the app follows its files to another host by itself', TEST, async () => {
-  await cluster.allAlive();
   await ash.kith(['volumes:replicate', 'data', '--peer', 'cedar', '--failover', 'auto', '-a', APP]);
   await volumesAre(cedar, ({ live_copy: copy }) => copy?.peer?.id === cedar.id && copy.fails_over);
   const source = await sourceAt(ash, 'volume');

@@ -127,7 +127,6 @@ test('the server survives a crash and restart of its agent', { timeout: TEST_MS 
   cedar.agent.signalAgent('SIGKILL');
   await cedar.agent.exited();
   await cedar.start();
-  await cluster.allAlive();
   expect((await formationMet(cedar, POSTGRESQL, 1)).map(({ id }) => id)).toEqual([server?.id]);
   await eventually(() => visits(birch, APP), { withinMs: WAIT_MS });
   expect(await visits(ash, APP)).toBeGreaterThan(before + 1);
@@ -145,7 +144,6 @@ test("committed data survives a crash of the server's host", { timeout: TEST_MS 
   const before = await visits(ash, APP);
   cedar.kill();
   await cedar.start();
-  await cluster.allAlive();
   for (const app of [POSTGRESQL, REDIS]) {
     const [server] = await formationMet(ash, app, 1, () => true, TEST_MS / 3);
     expect(server?.peer.name).toBe('cedar');

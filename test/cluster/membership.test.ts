@@ -16,8 +16,17 @@ const birch = cluster.peer('birch');
 const cedar = cluster.peer('cedar');
 const LONG = { timeout: 480_000 };
 
+/** Checks without waiting that each of `peers` lists exactly `peers`, and has their facts. */
+async function expectMembers(peers: typeof cluster.peers): Promise<void> {
+  for (const peer of peers) {
+    const listed = await peer.peers();
+    expect(listed.map(({ id }) => id).toSorted()).toEqual(peers.map(({ id }) => id).toSorted());
+    expect(listed.filter(({ version }) => version === null)).toEqual([]);
+  }
+}
+
 test('every peer lists every other with state, address, load, dynos and version', async () => {
-  const showsAll = async (peer: Peer): Promise<true> => {
+  for (const peer of cluster.peers) {
     const listed = await peer.json<Awaited<ReturnType<Peer['peers']>>>(['peers']);
     expect(listed.map(({ name }) => name)).toEqual(['ash', 'birch', 'cedar']);
     expect(listed.filter(({ self }) => self).map(({ id }) => id)).toEqual([peer.id]);
@@ -27,10 +36,7 @@ test('every peer lists every other with state, address, load, dynos and version'
       expect(addresses.api).toMatch(/^127\.0\.0\.1:\d+$/);
       expect(memory).toBeGreaterThan(0);
     }
-    return true;
-  };
-  // A peer can be known to be alive before its details arrive.
-  for (const peer of cluster.peers) await eventually(() => showsAll(peer), { withinMs: WAIT_MS });
+  }
   const table = await birch.kith(['peers']);
   expect(table).toMatch(/PEER +STATE +RUNTIME +DYNOS +LOAD +MEMORY +DISK +API +VERSION/);
   expect(table).toMatch(/^birch \* +alive/m);
@@ -43,7 +49,7 @@ test('an invite admits one running agent and cannot be reused', LONG, async () =
   expect((await dogwood.peers()).map(({ name }) => name)).toEqual(['dogwood']);
   const token = await inviteOf(cedar);
   await dogwood.json(['join', '-'], { input: token });
-  await cluster.allAlive([...cluster.peers, dogwood]);
+  await expectMembers([...cluster.peers, dogwood]);
 
   const again = await elm.tryKith(['join', token]);
   expect(again.status).not.toBe(0);
@@ -51,7 +57,7 @@ test('an invite admits one running agent and cannot be reused', LONG, async () =
   expect((await elm.peers()).map(({ name }) => name)).toEqual(['elm']);
 
   await birch.json(['peers:remove', 'dogwood', '--confirm', 'dogwood']);
-  await cluster.allAlive();
+  await expectMembers(cluster.peers);
   elm.kill();
   dogwood.kill();
 });
@@ -73,9 +79,9 @@ test('rejects expired, damaged and foreign invites with a clear message', LONG, 
   expect(await refusal(await inviteOf(fir))).not.toBe('');
   // Failed attempts do not prevent a valid join.
   await fir.kith(['join', good]);
-  await cluster.allAlive([...cluster.peers, fir]);
+  await expectMembers([...cluster.peers, fir]);
   await ash.kith(['peers:remove', 'fir', '--confirm', 'fir']);
-  await cluster.allAlive();
+  await expectMembers(cluster.peers);
   fir.kill();
 });
 
@@ -102,7 +108,7 @@ test('drops a connection that sends garbage to the mesh port, and keeps working'
   socket.write('GET / HTTP/1.1\r\n\r\n');
   await text(socket).catch(() => '');
   expect(socket.destroyed).toBe(true);
-  await cluster.allAlive();
+  await expectMembers(cluster.peers);
 });
 
 test(
@@ -115,7 +121,7 @@ test(
     await ash.kith(['peers:remove', 'cedar', '--confirm', 'cedar']);
     expect((await ash.peers()).map(({ name }) => name)).toEqual(['ash', 'birch']);
     await formationMet(birch, 'shared', 3, (dynos) => dynos.every(({ peer }) => peer.id !== cedar.id));
-    await cluster.allAlive([ash, birch]);
+    await expectMembers([ash, birch]);
     await eventually(
       async () =>
         (await cedar.json<readonly DynoResource[]>(['ps', '-a', 'shared'])).every(
@@ -136,9 +142,7 @@ test(
     await cedar.start();
     expect((await cedar.tryKith(['apps:create', 'foreign', '--no-remote'])).status).not.toBe(0);
     await ash.kith(['config:set', 'A=ours', '-a', 'shared']);
-    await eventually(async () => (await birch.kith(['config:get', 'A', '-a', 'shared'])).trim() === 'ours', {
-      withinMs: WAIT_MS,
-    });
+    expect((await birch.kith(['config:get', 'A', '-a', 'shared'])).trim()).toBe('ours');
     for (const peer of [ash, birch]) expect(await peer.kith(['apps'])).not.toContain('foreign');
   },
 );
@@ -149,7 +153,6 @@ test(
   async () => {
     const holly = cluster.stranger('holly');
     await holly.start({ args: ['--join', await inviteOf(ash)] });
-    await cluster.allAlive([ash, birch, holly]);
     holly.kill();
     await ash.kith(['peers:remove', 'holly', '--confirm', 'holly']);
     await ash.kith(['config:set', 'SECRET=later', '-a', 'shared']);
@@ -166,9 +169,7 @@ test(
       { withinMs: WAIT_MS },
     );
     await ash.kith(['config:set', 'B=1', '-a', 'shared']);
-    await eventually(async () => (await birch.kith(['config:get', 'B', '-a', 'shared'])).trim() === '1', {
-      withinMs: WAIT_MS,
-    });
+    expect((await birch.kith(['config:get', 'B', '-a', 'shared'])).trim()).toBe('1');
     for (const peer of [ash, birch]) {
       expect(await peer.kith(['apps'])).not.toContain('afterlife');
       expect(await peer.kith(['config:get', 'A', '-a', 'shared'])).toBe('ours\n');
@@ -189,6 +190,6 @@ test(
     await holly.kith(['join', await inviteOf(ash)]);
     await eventually(acceptsClients, { withinMs: WAIT_MS });
     // The removal ended its token, so this needs a new one.
-    await cluster.allAlive([ash, birch, holly]);
+    await expectMembers([ash, birch, holly]);
   },
 );

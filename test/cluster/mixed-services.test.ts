@@ -40,7 +40,7 @@ test.for([
     notes: 'birch\ncedar\n',
   },
 ])('$what', async ({ client, server, notes }) => {
-  // An earlier one-off holds the volume for a moment after it has exited.
+  // On the old agent, an earlier one-off holds the volume for a moment after it has exited.
   await eventually(() => kith(client, 'volumes:move', 'data', server.name).then(() => true), {
     withinMs: WAIT_MS,
   });

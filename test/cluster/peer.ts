@@ -5,7 +5,6 @@ import { killHost } from '../../scripts/lib/host-processes.ts';
 import { kith, must, type Ran } from '../../scripts/lib/kith.ts';
 import type { DynoResource } from '../../src/api/dynos/dyno.ts';
 import type { PeerResource } from '../../src/api/hosts/peer.ts';
-import { InStep } from './in-step.ts';
 
 /** What a host has installed: a launcher for the agent and the CLI, and the agent's environment. */
 export type Installation = Pick<AgentOptions, 'program' | 'env'>;
@@ -20,8 +19,6 @@ export class Peer {
   readonly #env: Readonly<Record<string, string>>;
   readonly #installation: Installation;
   #agent: AgentProcess | null = null;
-  /** Shared by all peers among which a test needs to read its own writes. */
-  steps: InStep = new InStep([]);
 
   /** @param env environment variables for the agent */
   constructor(
@@ -76,19 +73,7 @@ export class Peer {
   tryKith(args: readonly string[], options: Parameters<typeof kith>[2] = {}): Promise<Ran> {
     // The CLI reads this setting too.
     const env = { KITH_STEADY_SECONDS: this.#env['KITH_STEADY_SECONDS'] ?? '', ...options.env };
-    return this.inStep(() =>
-      kith(this.dir, args, { cwd: '/', withinMs: 240_000, ...this.#installation, ...options, env }),
-    );
-  }
-
-  /** Runs `ask` once this peer has caught up with the peers that served earlier requests. */
-  async inStep<T>(ask: () => Promise<T>): Promise<T> {
-    await this.steps.before(this);
-    try {
-      return await ask();
-    } finally {
-      this.steps.after(this);
-    }
+    return kith(this.dir, args, { cwd: '/', withinMs: 240_000, ...this.#installation, ...options, env });
   }
 
   async json<T>(args: readonly string[], options: Parameters<typeof kith>[2] = {}): Promise<T> {
@@ -96,23 +81,21 @@ export class Peer {
   }
 
   /** Calls the API with the peer's token. Faster than the CLI for polling. */
-  call<T>(path: string, init: RequestInit = {}): Promise<T> {
-    return this.inStep(async () => {
-      const response = await fetch(`${this.api}${path}`, {
-        ...init,
-        headers: {
-          authorization: `Bearer ${this.token}`,
-          'content-type': 'application/json',
-          // The agent could close a keep-alive connection just as it is reused.
-          connection: 'close',
-        },
-        signal: init.signal ?? AbortSignal.timeout(60_000),
-      });
-      const text = await response.text();
-      if (!response.ok)
-        throw new Error(`"${this.name}" answered ${response.status} to ${path}: ${text.slice(0, 300)}`);
-      return JSON.parse(text) as T;
+  async call<T>(path: string, init: RequestInit = {}): Promise<T> {
+    const response = await fetch(`${this.api}${path}`, {
+      ...init,
+      headers: {
+        authorization: `Bearer ${this.token}`,
+        'content-type': 'application/json',
+        // The agent could close a keep-alive connection just as it is reused.
+        connection: 'close',
+      },
+      signal: init.signal ?? AbortSignal.timeout(60_000),
     });
+    const text = await response.text();
+    if (!response.ok)
+      throw new Error(`"${this.name}" answered ${response.status} to ${path}: ${text.slice(0, 300)}`);
+    return JSON.parse(text) as T;
   }
 
   peers(): Promise<readonly PeerResource[]> {

@@ -124,8 +124,6 @@ test(
     const { id } = await promote(birch, pipeline, 'shop-staging', ['shop', 'till']);
     const ids = cluster.peers.map((peer) => peer.id as PeerId);
     const [home] = rendezvousOrder(`promotion/${id}`, ids);
-    // Let the promotion replicate first. Otherwise it would stall until the receiving peer returns.
-    await ash.inStep(async () => {});
     birch.kill();
     const dutiful = cluster.peers.find((peer) => peer.id === home);
     if (dutiful !== undefined && dutiful !== birch && dutiful !== ash) dutiful.kill();
@@ -137,7 +135,6 @@ test(
       await answers(ash, app, /^second/);
     }
     for (const peer of cluster.peers) if (!(await isUp(peer))) await peer.start();
-    await cluster.allAlive();
   },
 );
 
@@ -210,12 +207,10 @@ test('another peer resumes an app setup when its peer dies', { timeout: LONG_MS 
   const dutiful = cluster.peers.find((peer) => peer.id === home);
   const witness = cluster.peers.find((peer) => peer !== dutiful);
   if (dutiful === undefined || witness === undefined) throw new Error('No such peers');
-  await witness.inStep(async () => {});
   dutiful.kill();
   expect(await setupEnded(witness, made.id)).toMatchObject({ status: 'succeeded' });
   await formationMet(witness, 'phoenix', 1);
   await dutiful.start();
-  await cluster.allAlive();
 });
 
 test(

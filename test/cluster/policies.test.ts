@@ -61,7 +61,7 @@ test('one canary is promoted and a crashing one aborted without a failed request
   await kith('features:enable', 'http-session-affinity');
   for (const peer of cluster.peers) {
     await formationMet(peer, APP, 3);
-    await expect.poll(() => ask(peer), SOON).toHaveProperty('set-cookie');
+    expect(await ask(peer)).toHaveProperty('set-cookie');
   }
   await expect
     .poll(async () => new Set(await sessions(ash)), SOON)
@@ -87,7 +87,7 @@ test('another peer redirects to HTTPS and sends HSTS', LONG, async () => {
   await kith('https:hsts', '5m', '--subdomains');
   await kith('https:redirect', 'on');
   const location = `https://${APP}.localhost:${new URL(birch.agent.ready.http).port}/a?b`;
-  await expect.poll(() => ask(birch, { path: '/a?b' }), SOON).toMatchObject({ status: 301, location });
+  expect(await ask(birch, { path: '/a?b' })).toMatchObject({ status: 301, location });
   expect(await ask(birch, { method: 'POST' })).toMatchObject({ status: 308 });
   expect(await ask(birch, { protocol: 'https:' })).toMatchObject({
     status: 200,

@@ -131,7 +131,6 @@ test('a connection survives a restart of the agents at both ends', { timeout: TE
     await peer.start();
   });
   await Promise.all(back);
-  await cluster.allAlive();
   held.socket.write('and now?\n');
   expect(await held.read()).toBe('and now?');
   expect(await told(near)).toBe(`echo.1 ${hostOf.get(at)} hello`);
@@ -150,7 +149,6 @@ test(
       expect(left).toContain(hosts.get(EXCHANGE.exec(answer)?.[1] ?? ''));
     }
     await dead.start();
-    await cluster.allAlive();
     await eventually(
       async () => {
         using connection = await hold(hostOf.get(dead) ?? '', await numberAt(dead));

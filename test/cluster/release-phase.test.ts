@@ -90,13 +90,11 @@ test(
       {},
       {},
     ]);
-    const rotated = await birch.inStep(async () => {
-      const { access_token: token } = await acme.tokensOf(id, birch.api);
-      return fetch(`${birch.api}/addons/${id}/config`, {
-        method: 'PATCH',
-        headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
-        body: JSON.stringify({ config: [{ name: 'REDIS_URL', value: 'redis://rotated' }] }),
-      });
+    const { access_token: token } = await acme.tokensOf(id, birch.api);
+    const rotated = await fetch(`${birch.api}/addons/${id}/config`, {
+      method: 'PATCH',
+      headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
+      body: JSON.stringify({ config: [{ name: 'REDIS_URL', value: 'redis://rotated' }] }),
     });
     expect(rotated.status).toBe(200);
     expect(await after(/^Update REDIS/)).toMatchObject({ output_stream_url: null, current: true });

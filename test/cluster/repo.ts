@@ -56,30 +56,19 @@ export class Repo {
    * Pushes to this peer. A rejected push does not throw (see `must`). The output of git and the peer is in `stderr`.
    */
   push(peer: Peer, app: string, refspec = 'HEAD:main'): Promise<Ran> {
-    return peer.inStep(() =>
-      run('git', [...AS_KITH, 'push', `${peer.api}/${app}.git`, refspec], {
-        cwd: this.dir,
-        env: this.#env(peer),
-        withinMs: PUSH_MS,
-      }),
-    );
+    return run('git', [...AS_KITH, 'push', `${peer.api}/${app}.git`, refspec], {
+      cwd: this.dir,
+      env: this.#env(peer),
+      withinMs: PUSH_MS,
+    });
   }
 
   /** Pushes and streams the output line by line. @returns the full output */
-  startPush(
+  async startPush(
     peer: Peer,
     app: string,
     onLine: (line: string) => void,
     { token } = { token: peer.token },
-  ): Promise<string> {
-    return peer.inStep(() => this.#pushAndTell(peer, app, onLine, token));
-  }
-
-  async #pushAndTell(
-    peer: Peer,
-    app: string,
-    onLine: (line: string) => void,
-    token: string,
   ): Promise<string> {
     const push = spawn('git', [...AS_KITH, 'push', `${peer.api}/${app}.git`, 'HEAD:main'], {
       cwd: this.dir,
@@ -99,9 +88,7 @@ export class Repo {
   /** The app's git refs on this peer, one per line. */
   async refsAt(peer: Peer, app: string): Promise<string> {
     const args = [...AS_KITH, 'ls-remote', `${peer.api}/${app}.git`];
-    return peer.inStep(
-      async () => must(await run('git', args, { cwd: this.dir, env: this.#env(peer) })).stdout,
-    );
+    return must(await run('git', args, { cwd: this.dir, env: this.#env(peer) })).stdout;
   }
 
   #env(peer: Pick<Peer, 'token'>): Readonly<Record<string, string>> {

@@ -37,7 +37,7 @@ test(
     await ash.kith(['cluster:set', 'private-names=off']);
     expect((await ash.tryKith(['doctor'])).stdout).toContain(`as APP.localhost: ${APP}`);
     for (const peer of cluster.peers) {
-      await eventually(async () => (await ask(peer, '/', forwarded)).status === 200, { withinMs: WAIT_MS });
+      expect((await ask(peer, '/', forwarded)).status).toBe(200);
       const { text, headers } = await ask(peer, '/headers', forwarded);
       const seen = JSON.parse(text) as Record<string, string>;
       expect(seen).toMatchObject({
@@ -60,13 +60,12 @@ test(
   async () => {
     const headersAt = async (peer: Peer): Promise<unknown> =>
       (await ask(peer, '/page', { 'accept-encoding': 'gzip' })).headers;
-    const untilAll = async (check: (headers: unknown) => void): Promise<void> => {
-      for (const peer of cluster.peers)
-        await eventually(async () => (check(await headersAt(peer)), true), { withinMs: WAIT_MS });
+    const checkAll = async (check: (headers: unknown) => void): Promise<void> => {
+      for (const peer of cluster.peers) check(await headersAt(peer));
     };
-    await untilAll((headers) => expect(headers).toHaveProperty('content-encoding', 'gzip'));
+    await checkAll((headers) => expect(headers).toHaveProperty('content-encoding', 'gzip'));
     await ash.kith(['routing:set', 'compression=off', 'header:X-Frame-Options=DENY', '-a', APP]);
-    await untilAll((headers) =>
+    await checkAll((headers) =>
       expect(headers).toMatchObject({ 'content-length': '5000', 'x-frame-options': 'DENY' }),
     );
     await ash.kith(['routing:unset', 'compression', 'header:X-Frame-Options', '-a', APP]);
@@ -79,11 +78,10 @@ test("every peer asks for an app's login, and redirects its domain", { timeout: 
     'A custom domain is public',
   );
   await ash.kith(['routing:set', ...Object.entries(rules).map((rule) => rule.join('=')), '-a', APP]);
-  const untilAll = async (status: number): Promise<void> => {
-    for (const peer of cluster.peers)
-      await eventually(async () => (await ask(peer, '/')).status === status, { withinMs: WAIT_MS });
+  const checkAll = async (status: number): Promise<void> => {
+    for (const peer of cluster.peers) expect((await ask(peer, '/')).status).toBe(status);
   };
-  await untilAll(401);
+  await checkAll(401);
   for (const peer of cluster.peers) {
     const { text } = await ask(peer, '/headers', { authorization: `Basic ${btoa('ada:secret')}` });
     expect(JSON.parse(text)).toMatchObject({ 'remote-user': 'ada' });
@@ -93,7 +91,7 @@ test("every peer asks for an app's login, and redirects its domain", { timeout: 
   }
   await ash.kith(['routing:unset', ...Object.keys(rules), '-a', APP]);
   await ash.kith(['domains:remove', 'www.example.com', '-a', APP]);
-  await untilAll(200);
+  await checkAll(200);
 });
 
 test(
@@ -157,15 +155,11 @@ test('every peer routes a custom domain until it is removed', { timeout: TEST_MS
   expect((await ask(birch, '/', { host: 'www.example.com' })).status).toBe(404);
   await birch.kith(['domains:add', 'www.example.com', '-a', APP]);
   for (const peer of cluster.peers) {
-    await eventually(async () => (await ask(peer, '/', { host: 'www.example.com:8001' })).status === 200, {
-      withinMs: WAIT_MS,
-    });
+    expect((await ask(peer, '/', { host: 'www.example.com:8001' })).status).toBe(200);
   }
   expect(await cedar.kith(['domains', '-a', APP])).toContain('www.example.com');
   await cedar.kith(['domains:remove', 'www.example.com', '-a', APP]);
-  await eventually(async () => (await ask(ash, '/', { host: 'www.example.com' })).status === 404, {
-    withinMs: WAIT_MS,
-  });
+  expect((await ask(ash, '/', { host: 'www.example.com' })).status).toBe(404);
 });
 
 test('the receiving peer logs one router line per request', { timeout: TEST_MS }, async () => {
@@ -195,7 +189,7 @@ test(
     await ash.kith(['maintenance:on', '-a', APP]);
     await answersWith('H80');
     await birch.kith(['maintenance:off', '-a', APP]);
-    await eventually(async () => (await ask(cedar, '/')).status === 200, { withinMs: WAIT_MS });
+    expect((await ask(cedar, '/')).status).toBe(200);
 
     await ash.kith(['ps:scale', 'web=0', '-a', APP]);
     await answersWith('H14');

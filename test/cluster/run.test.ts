@@ -200,7 +200,7 @@ test(
     const token = await ask(ash, '/oauth/authorizations', { description: 'x' });
     const known = `${birch.api}/oauth/authorizations/${token.id}`;
     const headers = { authorization: `Bearer ${ash.token}` };
-    await eventually(async () => (await fetch(known, { headers })).ok, { withinMs: WAIT_MS });
+    expect((await fetch(known, { headers })).ok).toBe(true);
     const again = await ask(birch, '/oauth/authorizations', { description: 'x' });
     expect(again).toMatchObject({ status: 409, message: expect.stringContaining(token.id ?? '?') as string });
   },

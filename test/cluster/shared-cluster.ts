@@ -6,7 +6,7 @@ import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, test } from 'vitest';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
-import { Cluster, replicated, reportFailures, START_MS, startForTests } from './cluster.ts';
+import { Cluster, QUICK_RELEASES, reportFailures, START_MS, startForTests } from './cluster.ts';
 
 type Runtime = 'process' | 'docker';
 
@@ -32,7 +32,10 @@ const worker = test.extend('starts', { scope: 'worker' }, ({}, { onCleanup }) =>
  * else that affects other files. If it has to, call `useCluster` instead.
  */
 export function useSharedCluster(runtime: Runtime = 'process'): Cluster {
-  const cluster = (clusters[runtime] ??= new Cluster(HOSTS[runtime], { KITH_RUNTIME: runtime }));
+  const cluster = (clusters[runtime] ??= new Cluster(HOSTS[runtime], {
+    ...QUICK_RELEASES,
+    KITH_RUNTIME: runtime,
+  }));
   worker.beforeAll(({ starts }) => (starts[runtime] ??= startForTests(cluster)), START_MS);
   reportFailures(cluster);
   afterAll(async () => {
@@ -44,10 +47,8 @@ export function useSharedCluster(runtime: Runtime = 'process'): Cluster {
 
 export async function destroyApps(cluster: Cluster): Promise<void> {
   const ash = cluster.peer('ash');
-  await replicated(cluster);
   for (const { name } of await ash.call<readonly { name: string }[]>('/apps'))
     await ash.call(`/apps/${name}`, { method: 'DELETE' });
-  await replicated(cluster);
 }
 
 function deleteTestFiles(cluster: Cluster): void {

@@ -110,6 +110,7 @@ test('a release that starts to crash goes back while the office is gone', TEST, 
   await deployTill(office, 'broken');
   await answers(first, 'till', /^broken /);
   await Promise.all([second, third].map((box) => box.start({ args: ['--join', invite] })));
+  // A box starts by itself, and joins the others only once it has reached the office.
   await cluster.allAlive([first, second, third]);
   office.kill();
 

@@ -18,7 +18,7 @@ import { query } from '../addons/postgres-process.ts';
 import { send } from '../addons/redis-process.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { deploy } from './apps.ts';
-import { replicated, useCluster, WAIT_MS } from './cluster.ts';
+import { useCluster, WAIT_MS } from './cluster.ts';
 import { readDisk, type FoundDisk } from './found-disk.ts';
 import { visits, writeVisitsApp } from './visits-app.ts';
 
@@ -134,7 +134,6 @@ test("a host's disk has working passwords for all database servers", async () =>
   await ash.kith(['redis:follow', '--peer', 'cedar']);
   for (const server of [POSTGRESQL, REDIS]) await until(`${server}/status`, { survives: 'automatic' });
   expect(await eventually(() => visits(ash, APP), PATIENTLY)).toBe(2);
-  await replicated(cluster);
 
   cedar.kill();
   execFileSync('cp', ['--archive', cedar.dir, copy]);

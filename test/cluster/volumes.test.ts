@@ -9,13 +9,14 @@ import type { VolumeBackupResource } from '../../src/api/data/volume-backup.ts';
 import type { VolumeResource } from '../../src/api/data/volume.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { deploy, formationMet } from './apps.ts';
-import { useCluster, WAIT_MS } from './cluster.ts';
+import { NO_POLICY, useCluster, WAIT_MS } from './cluster.ts';
 import type { Peer } from './peer.ts';
 
 const TEST_MS = 480_000;
 const WITHIN = { withinMs: WAIT_MS };
 const APP = 'counter';
-const cluster = useCluster(3);
+// These tests are about volumes that have neither a live copy nor scheduled backups.
+const cluster = useCluster(3, NO_POLICY);
 const ash = cluster.peer('ash');
 const birch = cluster.peer('birch');
 const cedar = cluster.peer('cedar');
@@ -131,7 +132,6 @@ test(
     expect(refused.status).not.toBe(0);
     expect(refused.stderr).toMatch(/Cannot reach the host "[a-z]+"/);
     await cedar.start();
-    await cluster.allAlive();
     expect(await count(ash, 'two')).toBe(before + 1);
   },
 );
@@ -149,7 +149,6 @@ test(
     cedar.kill();
     await ended;
     await cedar.start();
-    await cluster.allAlive();
     await eventually(async () => (await stateOf(ash)) === 'ready', { withinMs: WAIT_MS, everyMs: 200 });
     expect(await count(ash, 'two')).toBe(before + 1);
     await eventually(() => copiesAt(birch).length + copiesAt(cedar).length === 1, WITHIN);
@@ -171,20 +170,16 @@ test(
     const detached = await ash.tryKith(['run:detached', '--type', 'web', '-a', APP, 'sleep', '1000']);
     const [dyno = ''] = /web\.\d+/.exec(detached.stdout + detached.stderr) ?? [];
     for (const asked of [ash, birch]) {
-      const seen = async () => (await asked.dynos(APP)).find(({ name }) => name === dyno);
-      expect((await eventually(seen, WITHIN)).peer.name).toBe(peer.name);
+      const seen = (await asked.dynos(APP)).find(({ name }) => name === dyno);
+      expect(seen?.peer.name).toBe(peer.name);
     }
     const refused = await birch.tryKith(['volumes:backup', 'data', '--peer', 'ash', '-a', APP]);
     expect(refused.stderr).toContain(`the one-off dyno ${dyno} is using it`);
     await ash.kith(['ps:stop', dyno, '-a', APP]);
-    const made = await eventually(
-      async () => {
-        const backup = await birch.tryKith(['volumes:backup', 'data', '--peer', 'ash', '-a', APP]);
-        return backup.status === 0 ? backup.stderr : null;
-      },
-      { withinMs: WAIT_MS },
-    );
-    expect(made).toContain('on ash');
+    expect(await birch.tryKith(['volumes:backup', 'data', '--peer', 'ash', '-a', APP])).toMatchObject({
+      status: 0,
+      stderr: expect.stringContaining('on ash'),
+    });
     expect(await count(ash, 'two')).toBe(held + 1);
   },
 );

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from 'vitest';
-import { replicated, WAIT_MS } from '../cluster/cluster.ts';
+import { WAIT_MS } from '../cluster/cluster.ts';
 import { useSharedCluster } from '../cluster/shared-cluster.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { useHeroku } from './heroku.ts';
@@ -103,7 +103,6 @@ test('waits for an add-on that is provisioned asynchronously', { timeout: TEST_M
   await heroku.shows(['addons:info', 'cache-3', '-a', APP], /State: +creating/);
   const [uuid] = [...acme.resources].find(([, { name }]) => name === 'cache-3') ?? [''];
   const { access_token } = await acme.tokensOf(uuid, cluster.peer('birch').api);
-  await replicated(cluster);
   const headers = { authorization: `Bearer ${access_token}`, 'content-type': 'application/json' };
   const say = (path: string, method: string, body: unknown) =>
     fetch(`${cluster.peer('cedar').api}/addons/${uuid}${path}`, {

@@ -9,7 +9,6 @@ import { buffer } from 'node:stream/consumers';
 import { readdirSync, readFileSync } from 'node:fs';
 import { beforeAll, expect, test } from 'vitest';
 import { formationMet, writeApp } from '../cluster/apps.ts';
-import { replicated } from '../cluster/cluster.ts';
 import { useSharedCluster } from '../cluster/shared-cluster.ts';
 import type { Peer } from '../cluster/peer.ts';
 import { eventually } from '../helpers/eventually.ts';
@@ -189,7 +188,6 @@ test(
           client().delete(`/apps/${APP}/log-drains/${encodeURIComponent('syslog+tls://127.0.0.1:6514')}`),
       },
     };
-    await replicated(cluster);
     for (const { create } of Object.values(managed)) await create();
     const stable = await refresh(managed);
     expect(stable).toMatchObject({

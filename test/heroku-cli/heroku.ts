@@ -113,7 +113,6 @@ export class Heroku {
    */
   async env(peer: Peer): Promise<Readonly<Record<string, string>>> {
     mkdirSync(this.home, { recursive: true });
-    await peer.inStep(() => Promise.resolve());
     const path = `${dirname(process.execPath)}:${process.env['PATH'] ?? ''}`;
     const access = {
       address: new URL(peer.api).host,

@@ -11,7 +11,7 @@ import { filesWith } from '../helpers/files-with.ts';
 import { certificateFor } from '../helpers/certificates.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { deploy, writeApp } from '../cluster/apps.ts';
-import { inviteOf, useCluster, WAIT_MS } from '../cluster/cluster.ts';
+import { inviteOf, useCluster } from '../cluster/cluster.ts';
 
 const cluster = useCluster(2);
 const ash = cluster.peer('ash');
@@ -69,16 +69,14 @@ test('secrets appear only in the key files, not in logs, other files or command 
   await ash.kith(['config:set', `SECRET=${VALUE}`, '-a', 'vault']);
   const read = async (): Promise<string> =>
     (await birch.kith(['config:get', 'SECRET', '-a', 'vault'])).trim();
-  await eventually(async () => (await read()) === VALUE, { withinMs: WAIT_MS });
+  expect(await read()).toBe(VALUE);
   await ash.kith(['run', '-a', 'vault', 'test -n "$SECRET"']);
   await using outside = await tempDir('kith-secrets-');
   const { cert, key } = await certificateFor('www.example.com');
   const files = ['a.crt', 'a.key'].map((name) => join(outside.path, name));
   for (const [i, text] of [cert, key].entries()) writeFileSync(files[i] ?? '', text);
   await ash.kith(['certs:add', ...files, '-a', 'vault']);
-  await eventually(async () => (await birch.kith(['certs', '-a', 'vault'])).includes('www.example.com'), {
-    withinMs: WAIT_MS,
-  });
+  expect(await birch.kith(['certs', '-a', 'vault'])).toContain('www.example.com');
   await ash.kith(['acme:set', '--agree', '--directory', 'https://127.0.0.1:1/dir']);
   await ash.tryKith(['apps', '--host', ash.api], { env: { KITH_TOKEN: 'wrong-token-of-somebody' } });
   const invite = await inviteOf(ash);
@@ -171,7 +169,5 @@ test('recovers lost data keys from other peers', LONG, async () => {
   await birch.agent.exited();
   execFileSync('rm', [join(birch.dir, 'keys.json'), join(birch.dir, 'spare', 'keys.json')]);
   await birch.start();
-  const value = async (): Promise<boolean> =>
-    (await birch.kith(['config:get', 'SECRET', '-a', 'vault'])).trim() === VALUE;
-  await eventually(value, { withinMs: WAIT_MS, everyMs: 200 });
+  expect((await birch.kith(['config:get', 'SECRET', '-a', 'vault'])).trim()).toBe(VALUE);
 });

@@ -10,7 +10,7 @@ import { must, run } from '../../../scripts/lib/kith.ts';
 import type { TheftsResource } from '../../../src/api/hosts/thefts.ts';
 import { formatInvite, parseInvite } from '../../../src/peer/invite-token.ts';
 import { answers, deploy, keepAsking, writeApp } from '../apps.ts';
-import { inviteOf, replicated, SOON } from '../cluster.ts';
+import { inviteOf, SOON } from '../cluster.ts';
 import type { Peer } from '../peer.ts';
 import { USERS_HOST, useJourney } from './journey.ts';
 
@@ -98,7 +98,6 @@ test("the tokens on a host's disk open the API, the registry and git", async () 
   await deploy(birch, 'shop', writeApp(join(cluster.dir, 'shop')));
   must(await laptop('owner', ['login', new URL(birch.api).host], ash.token));
   must(await laptop('eve', ['login', new URL(birch.api).host], await tokenFor(birch, 'eve@example.com')));
-  await replicated(cluster);
   for (const peer of [ash, cedar]) peer.kill();
   execFileSync('cp', ['--archive', ash.dir, thief.dir]);
   expect(await doors(birch)).toEqual([200]);
