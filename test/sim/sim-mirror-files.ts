@@ -224,12 +224,16 @@ export class SimMirrorFiles {
     else this.trash.push(Object.assign(folder, { isKept: 'isOverruled' in step }));
   }
 
-  /** Every dyno mounts all volumes, and must find the latest write in each. */
-  write(stepMs: number): void {
-    const busy = this.#sim.peers.filter(({ runtime }) => runtime.processes.size > 0);
+  /** A dyno mounts all of the volumes or none, and must find the latest write in each. */
+  write(stepMs: number, volumes: ReadonlySet<VolumeId>): void {
+    const writerAt = ({ runtime }: SimPeer) =>
+      runtime.processes
+        .values()
+        .find(({ life }) => life.slot.volumes.some(({ volume }) => volumes.has(volume)));
+    const busy = this.#sim.peers.filter((host) => writerAt(host) !== undefined);
     if (busy.length > 1) throw new Error(`${busy.map(({ name }) => name).join(' and ')} both write`);
     for (const host of busy) {
-      const [process] = host.runtime.processes.values();
+      const process = writerAt(host);
       const folders = (process?.life.slot.volumes ?? []).map(({ copy }) => this.#folder(host, copy));
       const [first] = folders;
       if (first === undefined || host.trouble !== null) continue;

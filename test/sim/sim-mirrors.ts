@@ -105,7 +105,7 @@ export class SimMirrors {
     this.files = new SimMirrorFiles(sim);
     this.voters = [votersOf(first), ...rest.map(votersOf)];
     const look = (count: number): void => {
-      this.files.write(LOOK_MS);
+      this.files.write(LOOK_MS, this.#volumes);
       for (const peer of sim.peers)
         if (peer.isRunning() && sim.clock.now >= peer.stalledUntil) this.#look(peer, count);
       sim.clock.after(LOOK_MS, () => look(count + 1));
