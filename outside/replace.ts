@@ -12,7 +12,7 @@ import {
   unlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { open, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, open, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { NO_DEADLINE, run } from './run.ts';
 
@@ -63,9 +63,14 @@ export function replaceFileSync(
     throw error;
   }
   if (isExpendable) return;
+  syncFolderSync(dirname(path));
+}
+
+/** Like `syncFolder`, but blocks the process. */
+export function syncFolderSync(path: string): void {
   let folder: number | null = null;
   try {
-    folder = openSync(dirname(path), 'r');
+    folder = openSync(path, 'r');
     fsyncSync(folder);
   } catch (error) {
     if (!CANNOT_SYNC.includes(codeOf(error))) throw error;
@@ -98,6 +103,13 @@ export async function moveDurably(from: string, to: string): Promise<void> {
   await syncFolder(dirname(to));
 }
 
+/** Also creates its parents. All of them survive a power cut. */
+export async function makeFolderDurably(path: string): Promise<void> {
+  const first = await mkdir(path, { recursive: true, mode: 0o700 });
+  if (first === undefined) return;
+  for (let made = path; made.length >= first.length; made = dirname(made)) await syncFolder(dirname(made));
+}
+
 /** Syncs the names in a folder, but not the content of its files. */
 export async function syncFolder(path: string): Promise<void> {
   try {
@@ -112,7 +124,8 @@ export async function syncFileSystem(path: string): Promise<void> {
   await run('sync', ['-f', path], NO_DEADLINE);
 }
 
-async function syncTree(root: string): Promise<void> {
+/** Syncs a folder with all that it holds. */
+export async function syncTree(root: string): Promise<void> {
   const folders = [root];
   const files: string[] = [];
   try {

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { access, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { replaceFile } from '../../outside/replace.ts';
+import { replaceFile, syncFolder } from '../../outside/replace.ts';
 import { explain, PlatformError } from '../../src/errors.ts';
 import { LARGE_CHUNKS } from '../lib/archives/zstd-files.ts';
 import { spending } from '../lib/processes/spent-buffers.ts';
@@ -27,12 +27,13 @@ export class DirectoryStorage implements BackupStorage {
 
   /** Never creates the directory, because its absence may mean that a share is not mounted. */
   async prepare(): Promise<void> {
-    await writeFile(join(this.#path, MARKER_NAME), MARKER_TEXT).catch((cause: unknown) => {
+    await writeFile(join(this.#path, MARKER_NAME), MARKER_TEXT, { flush: true }).catch((cause: unknown) => {
       throw new PlatformError('invalid_params', `Cannot write to "${this.#path}": ${explain(cause)}`, {
         hint: unwritableHint(this.#path, (cause as NodeJS.ErrnoException).code),
         cause,
       });
     });
+    await syncFolder(this.#path);
   }
 
   async check(): Promise<void> {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { createHash, randomUUID, type Hash } from 'node:crypto';
 import { statSync } from 'node:fs';
-import { mkdir, open, readdir, rm, statfs, type FileHandle, writeFile } from 'node:fs/promises';
+import { open, readdir, rm, statfs, type FileHandle, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { moveDurably } from '../../outside/replace.ts';
+import { makeFolderDurably, moveDurably } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { isNoSpace } from '../lib/files/no-space.ts';
@@ -31,7 +31,7 @@ export class BlobFiles {
     dir: string,
     freeBytesMin: number,
   ): Promise<{ files: BlobFiles; found: Map<BlobId, number>; damaged: Set<BlobId> }> {
-    await mkdir(dir, { recursive: true, mode: 0o700 });
+    await makeFolderDurably(dir);
     const found = new Map<BlobId, number>();
     const names = new Set(await readdir(dir));
     // There may be tens of thousands, and handing each `stat` to a thread costs more than the call itself.

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import type { Logger } from 'pino';
+import { syncFolder } from '../../outside/replace.ts';
 import type { ClusterId } from '../../src/ids.ts';
 import { isEveryAddress, multiaddrOfPlace } from '../../src/place.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
@@ -72,6 +73,8 @@ export async function openStoreAndMesh(
     const isNew = saved.seed !== undefined && saved.seed !== null;
     await store.append([], { ports: saved.ports, ...(isNew ? freshRecords() : {}) });
     await rm(dir.grant);
+    // A grant that came back after a power cut would empty the store again.
+    await syncFolder(dir.path);
   }
   const mdnsOf = (id: string): MeshOptions['mdns'] =>
     config.host.startsWith('127.') ? null : { serviceTag: `_kith-${id.slice(0, 10)}._udp.local` };

@@ -4,13 +4,13 @@
  */
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
-import { appendFile, mkdir, readdir, rm, stat } from 'node:fs/promises';
+import { appendFile, readdir, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createInflate } from 'node:zlib';
 import { UNTIL_STUCK, type RunError } from '../../outside/run.ts';
-import { moveDurably } from '../../outside/replace.ts';
+import { makeFolderDurably, moveDurably, syncFolder } from '../../outside/replace.ts';
 import { mustGit, runGit, tryGit } from './git-process.ts';
 
 /** A repository up to this size is read at every use, which takes some milliseconds. */
@@ -81,6 +81,7 @@ async function dropBrokenRefs(repo: string): Promise<void> {
     if (ref === '' || (await isConnected(repo, ref))) continue;
     const line = `${await tryGit(repo, ['rev-parse', ref])} ${ref}\n`;
     await appendFile(await inDamaged(repo, 'refs'), line, { flush: true });
+    await syncFolder(join(repo, 'damaged'));
     await mustGit(repo, ['update-ref', '-d', ref]);
   }
 }
@@ -105,6 +106,6 @@ async function setAside(repo: string, path: string): Promise<void> {
 }
 
 async function inDamaged(repo: string, name: string): Promise<string> {
-  await mkdir(join(repo, 'damaged'), { recursive: true });
+  await makeFolderDurably(join(repo, 'damaged'));
   return join(repo, 'damaged', name);
 }

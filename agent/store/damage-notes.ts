@@ -1,7 +1,7 @@
 /* Files beside LevelDB's that say what happened to the store. They outlast a crash during its repair. */
-import { access, mkdir } from 'node:fs/promises';
+import { access } from 'node:fs/promises';
 import { join } from 'node:path';
-import { moveDurably, replaceFile } from '../../outside/replace.ts';
+import { makeFolderDurably, moveDurably, replaceFile } from '../../outside/replace.ts';
 import { resolves } from '../../outside/resolves.ts';
 import type { Problem } from '../../src/problems/problem-types.ts';
 import { problem } from '../../src/problems/problem.ts';
@@ -41,7 +41,7 @@ export async function mustBeComplete(dir: string): Promise<void> {
 }
 
 export async function inLost(dir: string, name: string): Promise<string> {
-  await mkdir(lostFolder(dir), { recursive: true });
+  await makeFolderDurably(lostFolder(dir));
   return join(lostFolder(dir), name);
 }
 

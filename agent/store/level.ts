@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { copyFile, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Level } from 'level';
 import type { Logger } from 'pino';
-import { moveDurably, replaceFile } from '../../outside/replace.ts';
+import { moveDurably, replaceFile, syncTree } from '../../outside/replace.ts';
 import { messageOf, PlatformError } from '../../src/errors.ts';
 import { checkLevel } from '../lib/level/check-level.ts';
 import { recordKey } from './codec.ts';
@@ -67,9 +67,9 @@ async function mendFiles(dir: string, log: Logger, corruption?: string): Promise
     if (hasLoss) await noteLoss(dir, why);
     if (hasLoss || mended === null) reason = why;
     if (mended !== null) {
-      await copyFile(path, kept).catch((err: unknown) =>
-        log.warn({ err }, 'failed to keep the damaged file'),
-      );
+      await copyFile(path, kept)
+        .then(() => syncTree(dirname(kept)))
+        .catch((err: unknown) => log.warn({ err }, 'failed to keep the damaged file'));
       await replaceFile(path, mended);
     } else if (existsSync(path)) await moveDurably(path, kept);
   }

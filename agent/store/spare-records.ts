@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as cbor from '@ipld/dag-cbor';
 import type { Logger } from 'pino';
-import { replaceFile, syncFolder } from '../../outside/replace.ts';
+import { makeFolderDurably, replaceFile, syncFolder } from '../../outside/replace.ts';
 import type { Store } from '../../src/interfaces/store.ts';
 import type { StoredOp } from '../../src/ledger/op.ts';
 import { readSpare, withChecksum } from '../lib/files/spare-file.ts';
@@ -128,7 +128,7 @@ class SparedStore implements Store {
     const [path, bytes] = [join(dir, key.replaceAll('/', '+')), cbor.encode(value)];
     spares.delete(key);
     try {
-      await mkdir(dir, { recursive: true, mode: 0o700 });
+      await makeFolderDurably(dir);
       await replaceFile(path, withChecksum(Buffer.from(bytes).toString('base64')));
       spares.set(key, cbor.decode(bytes));
     } catch (err) {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { chmod, lstat, mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { moveDurably, syncFolder } from '../../outside/replace.ts';
+import { makeFolderDurably, moveDurably, syncFolder } from '../../outside/replace.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import type { HeldCopy } from '../../src/volumes/plan-volumes.ts';
 import type { ScratchFolder } from '../../src/interfaces/volumes.ts';
@@ -43,7 +43,7 @@ export class VolumeFolders {
     if (existsSync(partial)) await finishSwaps(partial, onFailedRestore);
     await rm(partial, { recursive: true, force: true });
     for (const name of ['.partial', '.arrived', '.trash']) {
-      await mkdir(join(dir, name), { recursive: true, mode: 0o700 });
+      await makeFolderDurably(join(dir, name));
     }
     // A container that runs as root can create setuid programs, which the host's users must not reach.
     await chmod(dir, 0o700);
@@ -150,7 +150,7 @@ export class VolumeFolders {
 
   /** A new name in `.kept`. */
   async keptPath(volume: VolumeId, copy: string): Promise<string> {
-    await mkdir(join(this.#dir, '.kept'), { recursive: true, mode: 0o700 });
+    await makeFolderDurably(join(this.#dir, '.kept'));
     return join(this.#dir, '.kept', `${Date.now()}-${nameOf(volume, copy)}`);
   }
 

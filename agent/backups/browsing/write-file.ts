@@ -5,9 +5,9 @@
 import { hash } from 'node:crypto';
 import { createReadStream, lstatSync, renameSync, type Stats } from 'node:fs';
 import { type FileHandle, link, lstat, mkdir, open } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { syncFolder } from '../../../outside/replace.ts';
+import { syncFolder, syncTree } from '../../../outside/replace.ts';
 import { EDIT_BYTES_MAX } from '../../../src/api/files/file-types.ts';
 import { rawOf, shownOf, splitPath } from '../../../src/api/files/raw-path.ts';
 import { PlatformError } from '../../../src/errors.ts';
@@ -165,6 +165,8 @@ async function keepInTrash(place: Buffer, trash: string, path: string): Promise<
   const inTrash = (rest: string): Buffer => Buffer.from(`${rawOf(trash)}/${rest}`, 'latin1');
   await mkdir(inTrash(splitPath(path).parent), { recursive: true, mode: 0o700 });
   await link(place, inTrash(path));
+  await syncTree(trash);
+  await syncFolder(dirname(trash));
 }
 
 function versionOf(stats: Stats | undefined): string {

@@ -1,7 +1,8 @@
-import { mkdir, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline, Readable, type Transform } from 'node:stream';
 import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
+import { makeFolderDurably } from '../../../outside/replace.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import { RESERVE_MIB } from '../../../src/history/rollback-room.ts';
 import type { HistoryStore } from '../../../src/ledger/history/history-types.ts';
@@ -36,7 +37,7 @@ export class StoreFiles {
 
   async prepare(): Promise<void> {
     if (this.#store.target.type !== 'peer') return;
-    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    await makeFolderDurably(this.#folder);
     await this.#storage.check().catch(() => this.#storage.prepare());
   }
 

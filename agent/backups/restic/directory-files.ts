@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { type FileHandle, mkdir, open, readdir, rm, stat, unlink } from 'node:fs/promises';
+import { type FileHandle, open, readdir, rm, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { replaceFile, syncFolder } from '../../../outside/replace.ts';
+import { makeFolderDurably, replaceFile } from '../../../outside/replace.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
 import { inParts } from '../in-parts.ts';
@@ -101,8 +101,7 @@ export class DirectoryFiles implements RepositoryFiles {
       }
       const [path, draft] = [this.#pathOf(file), join(this.#path, UNFINISHED, randomUUID())];
       for (const folder of [UNFINISHED, ...(file === 'config' ? FOLDERS : [dirname(storedPath(file))])]) {
-        const made = await mkdir(join(this.#path, folder), { recursive: true, mode: 0o700 });
-        if (made !== undefined) await syncFolder(dirname(made));
+        await makeFolderDurably(join(this.#path, folder));
       }
       await replaceFile(path, steps(), { draft });
     });

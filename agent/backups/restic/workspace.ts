@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { makeFolderDurably, syncFolder } from '../../../outside/replace.ts';
 import { freeBytesOf } from '../../lib/files/keep-room.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { FILE_ID } from './repository-files.ts';
@@ -59,8 +60,9 @@ export class ResticWorkspace {
 
   async note(repository: string, file: string): Promise<void> {
     const path = join(this.#notes, repository, file);
-    await mkdir(dirname(path), { recursive: true });
+    await makeFolderDurably(dirname(path));
     await writeFile(path, '', { flush: true });
+    await syncFolder(dirname(path));
   }
 
   async noted(repository: string, folder: 'locks' | 'snapshots'): Promise<readonly string[]> {

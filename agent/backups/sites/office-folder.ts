@@ -10,7 +10,7 @@
  */
 import { open, rm, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { replaceFile, syncFolder } from '../../../outside/replace.ts';
+import { makeFolderDurably, replaceFile, syncFolder } from '../../../outside/replace.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import { costOfFile, FULL_HINT, type Room, roomAtSite } from '../../../src/sites/backups/quota.ts';
 import type { BackupUsage } from '../../../src/sites/backups/usage-types.ts';
@@ -25,7 +25,7 @@ import { sumOf } from '../restic/workspace.ts';
 import { MARKER_NAME, MARKER_TEXT } from '../storage.ts';
 import { DelayedDeletions, DELETED } from './delayed-deletions.ts';
 import type { FileRequest, Piece } from './file-service.ts';
-import { filesBelow, makeFolder, moveFile, namesIn, sizeOf } from './folder-tree.ts';
+import { filesBelow, moveFile, namesIn, sizeOf } from './folder-tree.ts';
 
 const UPLOADS = '.uploads';
 /** An upload that has paused for this long was probably cut off, and gives way to one that needs its room. */
@@ -125,7 +125,7 @@ export class OfficeFolder {
   async #prepare(): Promise<void> {
     for (const file of [join(this.#path, MARKER_NAME), this.#settings.record]) {
       if ((await sizeOf(file)) !== null) continue;
-      await makeFolder(dirname(file));
+      await makeFolderDurably(dirname(file));
       await replaceFile(file, MARKER_TEXT);
     }
   }
@@ -186,7 +186,7 @@ export class OfficeFolder {
       }
       // restic expects these if it opens the repository without Kith.
       if (path.endsWith('/config'))
-        for (const folder of FOLDERS) await makeFolder(join(dirname(place), folder));
+        for (const folder of FOLDERS) await makeFolderDurably(join(dirname(place), folder));
       return moveFile(draft, place);
     }
     const isSame =
@@ -302,7 +302,7 @@ export class OfficeFolder {
 
 /** First cuts off what a power cut may have left of this piece. */
 async function writeAt(draft: string, offset: number, body: Buffer): Promise<void> {
-  await makeFolder(dirname(draft));
+  await makeFolderDurably(dirname(draft));
   await using file = await open(draft, 'a', 0o600);
   await file.truncate(offset);
   await file.appendFile(body);

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { replaceFileSync } from '../../../outside/replace.ts';
+import { replaceFileSync, syncFolderSync } from '../../../outside/replace.ts';
 import { isUnreadable } from './unreadable.ts';
 
 export function sparePath(dataDir: string, name: string): string {
@@ -30,6 +30,7 @@ export function keepSpare(path: string, text: string): void {
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     replaceFileSync(path, withChecksum(text));
+    syncFolderSync(dirname(dirname(path)));
   } catch {
     // A full disk must not prevent the start. The next start tries again.
     rmSync(path, { force: true });

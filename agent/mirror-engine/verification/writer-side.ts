@@ -1,5 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { syncFolderSync } from '../../../outside/replace.ts';
 import { statOf } from '../../lib/volume-files/inodes.ts';
 import { CHUNK_BYTES } from '../files/changes.ts';
 import { isUnwritten, timesMappings } from '../files/compare-node.ts';
@@ -44,6 +45,7 @@ export class WriterSide implements Side {
     const name = basename(this.#index.pathTo(id)).slice(-50);
     mkdirSync(dir, { recursive: true, mode: 0o700 });
     writeFileSync(join(dir, `${id}-${name}@${chunk * CHUNK_BYTES}`), data, { flush: true, mode: 0o600 });
+    for (const each of [dir, dirname(dir)]) syncFolderSync(each);
     return true;
   }
 

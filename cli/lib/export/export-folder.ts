@@ -2,7 +2,7 @@ import { createWriteStream, mkdirSync } from 'node:fs';
 import { lstat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { moveDurably } from '../../../outside/replace.ts';
+import { moveDurably, syncTree } from '../../../outside/replace.ts';
 import { CliError } from '../line/cli-error.ts';
 import { fileError, fileReason } from '../line/file-error.ts';
 import { scratchFolder, type ScratchFolder } from '../scratch-folder.ts';
@@ -52,6 +52,8 @@ export class ExportFolder implements Disposable {
   }
 
   async finish(): Promise<void> {
+    // For the source, which git has written, and for all names. Windows cannot do this.
+    await syncTree(this.#partial.path).catch(() => undefined);
     await moveDurably(this.#partial.path, this.#target).catch((error: unknown) => {
       throw fileError(this.#target, error);
     });
