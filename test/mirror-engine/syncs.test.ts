@@ -1,0 +1,265 @@
+import { duplexPair } from 'node:stream';
+import { pino } from 'pino';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { Bin } from '../../agent/lib/volume-files/disk.ts';
+import type { FileThread } from '../../agent/mirror-engine/file-thread.ts';
+import { encodeChange, ROOT } from '../../agent/mirror-engine/files/changes.ts';
+import { MirrorFiles } from '../../agent/mirror-engine/files/mirror-files.ts';
+import { HeldRecords, type JournalPlace } from '../../agent/mirror-engine/held-records.ts';
+import { Holder } from '../../agent/mirror-engine/holder.ts';
+import { Journal } from '../../agent/mirror-engine/journal.ts';
+import { Mirror } from '../../agent/mirror-engine/mirror.ts';
+import { receiveFeed } from '../../agent/mirror-engine/receive-feed.ts';
+import { RestingFeeds } from '../../agent/mirror-engine/resting-feeds.ts';
+import { Wire } from '../../agent/mirror-engine/wire.ts';
+import type { VolumeId } from '../../src/ids.ts';
+import { WatchedDisk } from '../helpers/watched-disk.ts';
+
+const log = pino({ level: 'silent' });
+const { signal } = new AbortController();
+const [A, B] = ['a', 'b'] as [VolumeId, VolumeId];
+const partOf = (volume: VolumeId) => ({ volume, source: 's', copy: 'm', token: 't' });
+const newFile = (id: number) =>
+  Buffer.concat([
+    ...encodeChange({ tag: 'create', id, kind: 'file', target: '' }, []),
+    ...encodeChange({ tag: 'link', id, parent: ROOT, name: `${id}` }, []),
+  ]);
+
+/** Leaves out the steps within a batch, which files-syncs.test.ts covers. */
+async function stepsOf(disk: WatchedDisk, work: () => unknown) {
+  const steps = await disk.steps(work);
+  return steps
+    .filter((step) => !/^(sync|link|unlink) \S*\/(files|stage)/.test(step))
+    .map((step) => step.replaceAll('.mirrors/', '').replace('batches/Infinity.journal.0', 'journal'));
+}
+
+/** Does the file work in this thread, where its order shows. */
+function partsOn(disk: WatchedDisk) {
+  const open = (_: string, dir: string) => {
+    const files = new MirrorFiles(dir);
+    let isClosed = false;
+    const call = async (method: keyof MirrorFiles, ...values: unknown[]): Promise<unknown> => {
+      if (method.startsWith('apply')) await disk.syncElsewhere('applied batches');
+      return Reflect.apply(Reflect.get(files, method), files, values);
+    };
+    const close = async () => {
+      if (!isClosed) files.close();
+      isClosed = true;
+    };
+    return { call, hand: call, close, isClosed: () => isClosed };
+  };
+  const bin = new Bin(disk.at('.mirrors'), signal, log);
+  onTestFinished(() => bin.emptied());
+  return {
+    records: new HeldRecords(disk.at('.mirrors/held.json')),
+    bin,
+    thread: { open } as unknown as FileThread,
+    closing: signal,
+    onChange() {},
+  };
+}
+
+/** A holder, and the writer's end of a feed for two volumes. */
+function openFeed(disk: WatchedDisk) {
+  const parts = partsOn(disk);
+  const holder = new Holder(disk.at('.mirrors/held'), parts);
+  const [near, far] = duplexPair();
+  const wire = new Wire(near, 'holder');
+  // It always ends with an error.
+  receiveFeed({
+    ...parts,
+    wire: new Wire(far, 'writer'),
+    holder,
+    resting: new RestingFeeds(),
+    admits: () => true,
+  }).catch(() => undefined);
+  onTestFinished(async () => {
+    await holder[Symbol.asyncDispose]();
+    wire.close();
+    far.destroy();
+  });
+  let id = ROOT;
+  const greet = async () => {
+    await wire.send({ tag: 'hello', parts: [A, B].map(partOf) });
+    while ((await wire.receive()).message.tag !== 'ok');
+  };
+  const round = async (...changed: number[]) => {
+    for (const part of changed) {
+      await wire.send({ tag: 'data', part }, newFile((id += 1)));
+      await wire.ask({ tag: 'store', part, token: `${id}`, newNodes: 1 });
+    }
+    await wire.ask({ tag: 'confirm', isInstant: true });
+  };
+  return { holder, records: parts.records, greet, round };
+}
+
+/** Both mirrors have an instant, and a round in their journals. */
+async function openFed(disk: WatchedDisk) {
+  const feed = openFeed(disk);
+  await disk.steps(async () => {
+    await feed.greet();
+    await feed.round();
+    await feed.round(0, 1);
+  });
+  return feed;
+}
+
+test('a new mirror is durable before its first instant is recorded', async () => {
+  const disk = new WatchedDisk();
+  const { greet, round } = openFeed(disk);
+  expect(await stepsOf(disk, greet)).toEqual([
+    'mkdir held/a/batches',
+    'sync held',
+    'sync .',
+    'replace held.json',
+    'mkdir held/a/files',
+    'mkdir held/b/batches',
+    'sync held',
+    'sync .',
+    'replace held.json',
+    'mkdir held/b/files',
+    'mkdir held/a/index',
+    'mkdir held/a/stage',
+    'sync held/a',
+    'mkdir held/b/index',
+    'mkdir held/b/stage',
+    'sync held/b',
+  ]);
+  expect(await stepsOf(disk, () => round(0))).toEqual(['sync applied batches', 'replace held.json']);
+  expect(await stepsOf(disk, () => round(0))).toEqual([
+    'sync held/a/journal',
+    'sync held/a/batches',
+    'replace held.json',
+    'write held/a/journal',
+    'replace held.json',
+    'write held/a/journal',
+    'sync held/a/journal',
+  ]);
+});
+
+test('a round is synced before it is confirmed', async () => {
+  const disk = new WatchedDisk();
+  const { round } = await openFed(disk);
+  expect(await stepsOf(disk, () => round(0, 1))).toEqual([
+    'write held/a/journal',
+    'write held/b/journal',
+    'sync held/a/journal',
+    'sync held/b/journal',
+    'replace held.json',
+  ]);
+  expect(await stepsOf(disk, () => round(0))).toEqual(['write held/a/journal', 'sync held/a/journal']);
+  // The other volume's last round is only in its journal.
+  expect(await stepsOf(disk, () => round(1))).toEqual([
+    'write held/b/journal',
+    'sync held/b/journal',
+    'replace held.json',
+  ]);
+});
+
+test('a round whose sync fails is refused, and does not count', async () => {
+  const disk = new WatchedDisk();
+  const { round, records } = await openFed(disk);
+  disk.failing = '.mirrors/held/a/batches/Infinity.journal.0';
+  await expect(disk.steps(() => round(0))).rejects.toThrow('EIO');
+  expect(records.get(A)?.through).toBe(1);
+});
+
+test('a takeover records its rounds, applies them, and syncs the move before it forgets the mirror', async () => {
+  const disk = new WatchedDisk();
+  const { holder, round } = await openFed(disk);
+  await round(0);
+  expect(await stepsOf(disk, () => holder.take(A, disk.at('live'), disk.at('index')))).toEqual([
+    'replace held.json',
+    'sync applied batches',
+    'replace held.json',
+    'rename held/a/files live',
+    'sync .',
+    'sync held/a',
+    'rename held/a/index index',
+    'rename held/a deleted-*',
+    'replace held.json',
+  ]);
+});
+
+test('the list of damaged files is durable before a takeover', async () => {
+  const disk = new WatchedDisk();
+  const { holder, records } = await openFed(disk);
+  await holder.holdStill(A, async () => {});
+  await records.update([[A, { isDamaged: true }]]);
+  using _ = vi.spyOn(MirrorFiles.prototype, 'damagedPaths').mockReturnValue(['2']);
+  const steps = await stepsOf(disk, () => holder.take(A, disk.at('live'), disk.at('index')));
+  expect(steps.slice(0, 6)).toEqual([
+    'mkdir .damaged',
+    'write .damaged/a',
+    'sync .damaged/a',
+    'sync .damaged',
+    'sync .',
+    'rename held/a/files live',
+  ]);
+});
+
+test('a folder is synced before it counts as a mirror, and is durably set aside', async () => {
+  const disk = new WatchedDisk({ 'live/file': '', '.kept/': '' });
+  await using holder = new Holder(disk.at('.mirrors/held'), partsOn(disk));
+  expect(await stepsOf(disk, () => holder.adopt(partOf(A), disk.at('live'), null))).toEqual([
+    'syncfs live',
+    'mkdir held/a/batches',
+    'sync held',
+    'sync .',
+    'replace held.json',
+    'replace held.json',
+    'rename live held/a/files',
+    'sync held/a',
+    'sync .',
+  ]);
+  expect(await stepsOf(disk, () => holder.setAside(A, disk.at('.kept/a')))).toEqual([
+    'mkdir held/a/index',
+    'rename held/a/files .kept/a',
+    'sync .kept',
+    'sync .',
+    'rename held/a deleted-*',
+    'replace held.json',
+  ]);
+});
+
+test('each batch of an older agent is durably gone before the next', async () => {
+  const disk = new WatchedDisk({ 'batches/1.a': '', 'batches/2.b': '' });
+  const mirror = new Mirror(A, disk.dir, partsOn(disk));
+  await mirror.load();
+  expect(await disk.steps(() => mirror.apply())).toEqual([
+    'rm batches/1.a',
+    'sync batches',
+    'rm batches/2.b',
+    'sync batches',
+  ]);
+});
+
+test('a record counts only once it is durable, also one that the last agent has left', async () => {
+  const disk = new WatchedDisk({ held: '{}' });
+  const records = new HeldRecords(disk.at('held'));
+  expect(await disk.steps(() => records.load())).toEqual(['sync .']);
+  disk.failing = '.';
+  await expect(disk.steps(() => records.update([[A, { through: 1 }]]))).rejects.toThrow('EIO');
+  expect(records.get(A)).toBeUndefined();
+});
+
+test('a journal syncs what it loads and what it cuts off, and forgets a batch whose sync fails', async () => {
+  const disk = new WatchedDisk({ 'batches/': '' });
+  let place: JournalPlace | undefined;
+  const journal = new Journal(disk.at('batches'), {
+    get: () => place,
+    set: async (next) => void (place = next),
+  });
+  onTestFinished(() => journal.close());
+  const add = async () => {
+    await journal.append(newFile(2), 0);
+    await journal.store({ number: 1, token: 't', newNodes: 1 });
+  };
+  await add();
+  expect(await stepsOf(disk, () => journal.load(0))).toEqual(['sync journal']);
+  expect(await stepsOf(disk, () => journal.discardAfter(0))).toEqual(['truncate journal', 'sync journal']);
+  await add();
+  disk.failing = 'batches/Infinity.journal.0';
+  await expect(disk.steps(() => journal.sync(null))).rejects.toThrow('EIO');
+  expect(journal.stored).toEqual([]);
+});

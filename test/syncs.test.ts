@@ -1,0 +1,132 @@
+import { globSync, readFileSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+
+/* Reads the sources, for the syncs that no quick test can run: those that need root, a server or a whole agent. */
+const root = join(import.meta.dirname, '..');
+const read = (file: string) => readFileSync(join(root, file), 'utf8');
+const files = (...patterns: string[]) =>
+  globSync(patterns, { cwd: root })
+    .filter((file) => statSync(join(root, file)).isFile())
+    .toSorted();
+const SOURCES = files('{agent,cli,outside}/**/*.ts');
+
+/** The matches in each file that has any, in order. */
+function matchesIn(some: readonly string[], pattern: RegExp) {
+  const found = some.map(
+    (file) =>
+      [
+        file,
+        read(file)
+          .replaceAll(/^\s*(# |-- |\/\/|\/?\* ).*/gm, '')
+          .match(pattern)
+          ?.map((text) => text.trim().replaceAll('"', ''))
+          .join('; '),
+      ] as const,
+  );
+  return Object.fromEntries(found.filter(([, text]) => text !== undefined));
+}
+
+test('a file that syncs has a test of its order, or keeps the calls listed here', () => {
+  const tested = files('test/*/**/*syncs.test.ts').flatMap((file) =>
+    [...read(file).matchAll(/from '(\..*)'/g)].map(([, path = '']) => join(dirname(file), path)),
+  );
+  // The layout of a build has a function of the same name, for its work folder.
+  const others = SOURCES.filter((file) => !tested.includes(file) && !file.startsWith('agent/builds/layout/'));
+  const calls =
+    /((await|return|void) )?(\b(replaceFile(Sync)?|replaceFolder|\w+Durably|sync(Folder(Sync)?|FileSystem|Tree)|f(data)?syncSync|updateChoice|store\.(append|putRecord))|\w+\.(data)?sync|[\w.#]*orkspace\.note|[\w.]*draft\.commit)(?=\()|flush: true/g;
+  expect(matchesIn(others, calls)).toEqual({
+    'agent/api/sign-in/saved-attempts.ts': 'replaceFileSync',
+    'agent/backups/cluster/snapshot-cluster.ts': 'await this.#parts.resticWorkspace.note',
+    'agent/backups/restic/restic.ts': 'await workspace.note',
+    'agent/blobs/blob-download.ts': 'await blob.draft.commit',
+    'agent/boot/context.ts': 'store.putRecord',
+    'agent/boot/joining/finish-join.ts': 'await store.append',
+    'agent/boot/keep-leases.ts': 'await store.putRecord',
+    'agent/boot/start-loop.ts': 'await store.append',
+    'agent/builds/buildpacks/buildpack-store.ts': 'await replaceFolder',
+    'agent/builds/buildpacks/layer-store.ts': 'await replaceFile',
+    'agent/events/outage-recorder.ts': 'await replaceFile',
+    'agent/lib/docker/image-layers.ts': 'await replaceFile',
+    'agent/lib/files/folder-sum.ts': 'await replaceFile',
+    'agent/log-drains/drain-cursors.ts': 'replaceFileSync',
+    'agent/metrics/history-file.ts': 'await replaceFile',
+    'agent/network-helper/addresses/journal.ts': 'replaceFileSync',
+    'agent/notifications/host-setbacks.ts': 'replaceFileSync',
+    'agent/pages/page-cache.ts': 'replaceFileSync',
+    'agent/peer/examine-host.ts': 'await file.sync',
+    'agent/peer/output-positions.ts': 'await replaceFile',
+    'agent/router/agent-side/certificate.ts': 'await replaceFile',
+    'agent/runtimes/docker/launch-files.ts': 'await replaceFile',
+    'agent/sites/files/file-cache.ts': 'return replaceFile',
+    'agent/sites/files/pack.ts': 'await replaceFile',
+    'agent/sites/link/notebook.ts': 'await replaceFile',
+    'agent/stack/stack-builder.ts': 'replaceFileSync',
+    'agent/upgrades/follow-upgrades.ts': 'updateChoice',
+    'agent/upgrades/supervisor.ts': 'updateChoice; updateChoice',
+    'agent/upgrades/trial.ts': 'updateChoice; updateChoice',
+    'agent/volumes/folder-ages.ts': 'await replaceFile',
+    'cli/lib/service/program-files.ts': 'await replaceFolder',
+    'cli/lib/service/service-data.ts': 'await moveDurably; await syncFileSystem',
+  });
+});
+
+test('only files that may be lost in a power cut skip their syncs', () => {
+  expect(Object.keys(matchesIn(SOURCES, /isExpendable:/g))).toEqual([
+    'agent/builds/buildpacks/layer-store.ts',
+    'agent/lib/files/folder-sum.ts',
+    'agent/log-drains/drain-cursors.ts',
+    'agent/network-helper/addresses/journal.ts',
+    'agent/peer/output-positions.ts',
+    'agent/runtimes/docker/launch-files.ts',
+  ]);
+});
+
+test('scripts sync what they move or mark', () => {
+  const scripts = files('services/{backups,export,postgresql,redis}/**', 'agent/databases/**/*.sh');
+  expect(
+    matchesIn(
+      scripts,
+      /(?<![-\w])(sync|mv|mark|unmark|appendfsync) [^\n&|;']*(&$)?|(fsync|synchronous_commit|full_page_writes) ?= ?\w+/gm,
+    ),
+  ).toEqual({
+    'agent/databases/postgres/foreign/rebuild-indexes.sh': 'mv $progress $mark',
+    'agent/databases/redis/replica/keep-data.sh':
+      'sync {} +; mv -T redis-keeping redis-kept-$(date -u +%Y%m%dT%H%M%S); sync .',
+    'services/backups/postgresql': 'sync ${mark%/*}; fsync=off',
+    'services/backups/rollback': 'fsync = off',
+    'services/export/postgresql':
+      'fsync=off; sync --file-system $data.new; mv $data.new $data; sync $data/..',
+    'services/export/redis': 'sync $data.new/appendonly.aof; mv $data.new $data; sync $data/..',
+    'services/export/volumes': 'sync /state/; sync --file-system $folder; sync /state/',
+    'services/postgresql/collations': 'synchronous_commit=local; sync $data/kith-collations',
+    'services/postgresql/extensions': 'mv $hooks/before-create.sql $hooks/before--$version.sql',
+    'services/postgresql/pages': 'sync $data',
+    'services/postgresql/prepare-upgrade':
+      'sync --file-system upgrade; mv upgrade/major.new upgrade/major; sync upgrade',
+    'services/postgresql/replication/compare':
+      'sync $data/kith-starts $data; sync $file.new; mv $file.new $file',
+    'services/postgresql/replication/control': 'mv order.new order',
+    'services/postgresql/replication/data':
+      'sync $volume; sync $volume; mark behind; unmark damaged; mv $data.copy $data; sync $volume; sync $data',
+    'services/postgresql/replication/jobs': 'synchronous_commit=local',
+    'services/postgresql/replication/lead': 'sync $data; sync $data/kith-lineage $data',
+    'services/postgresql/replication/losses': 'sync .',
+    'services/postgresql/replication/orders':
+      'mv $run/state.new $run/state; sync $data/postgresql.auto.conf.new; mv $data/postgresql.auto.conf.new $data/postgresql.auto.conf',
+    'services/postgresql/replication/overrides': 'sync $file.new; mv $file.new $file',
+    'services/postgresql/replication/rebuild':
+      'mark damaged; unmark damaged; sync --file-system $data; mark behind; unmark damaged; sync --file-system $data.copy; mv --no-target-directory $data $data.old; mv --no-target-directory $data $kept; sync $volume',
+    'services/postgresql/replication/standby': 'sync $data; unmark behind',
+    'services/postgresql/settings': 'mv $run/live.new $run/live',
+    'services/postgresql/start': 'sync --file-system $data.new; mv $data.new $data; sync $volume',
+    'services/postgresql/upgrade':
+      'mv $upgraded $data; sync $volume; sync --file-system $upgraded; mv --no-target-directory $data $old_data; sync $volume',
+    'services/postgresql/watch':
+      'sync kith-pages-bad .; sync $data/kith-pages-bad $data; mv $run/watch-begun $run/watch-done; mv $run/watch-wanted $run/watch-begun',
+    'services/redis/repair':
+      'sync $new/* $new; mv -T $new $volume/redis-kept-$(date -u +%Y%m%dT%H%M%S); sync $volume; sync $data/cut-off $data; sync $1; sync $data/temp-repaired; mv $data/temp-repaired $1; sync $aof; mv $aof $volume/redis-keeping; sync $data; sync $data/damaged.acl $data/users.acl.new; mv $data/users.acl.new $data/users.acl',
+    'services/redis/start':
+      'sync $data; sync $data/users.acl.new; mv $data/users.acl.new $data/users.acl; appendfsync always; appendfsync everysec; sync $data; appendfsync everysec',
+  });
+});
