@@ -44,11 +44,7 @@ const overwrite = async (body: string): Promise<void> =>
 
 test('edits a file on another host, unless it changed meanwhile', async () => {
   await ui.send('POST', '/apps', { name: 'notes' });
-  // A busy host can miss a probe, and gets no volume meanwhile.
-  await eventually(() => ui.send<object>('POST', VOLUMES, { name: 'data', peer: 'birch' }), {
-    withinMs: WAIT_MS,
-    everyMs: 200,
-  });
+  await ui.send('POST', VOLUMES, { name: 'data', peer: 'birch' });
   mkdirSync(join(ui.cluster.dir, 'etc'));
   writeFileSync(join(ui.cluster.dir, 'etc/app.ini'), 'a=1\r\n');
   await ui.ash.call(`${VOLUMES}/data/restore`, {

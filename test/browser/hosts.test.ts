@@ -74,7 +74,7 @@ test("a finding's button removes a rule whose app is gone", async () => {
 
 test('removes a host only after its name is typed, and revokes what it issued', async () => {
   await cluster.peer('birch').kith(['tokens:create', 'fitter@example.com']);
-  await expect.poll(() => ui.ash.kith(['tokens']), SOON).toContain('fitter');
+  expect(await ui.ash.kith(['tokens'])).toContain('fitter');
   await expect(ui.act('Remove birch', { 'Type birch to confirm': 'ash' }, 'Remove')).rejects.toThrow(
     'Nothing was changed',
   );
@@ -94,7 +94,7 @@ test('reports a host as stolen with its own token, and lists what is exposed', a
   await ui.send('PATCH', '/apps/blog/config-vars', { TZ: 'UTC' });
   const tryToken = async () =>
     (await fetch(`${ui.ash.api}/apps`, { headers: { authorization: `Bearer ${shed.token}` } })).status;
-  await expect.poll(tryToken, SOON).toBe(200);
+  expect(await tryToken()).toBe(200);
   await ui.signIn(shed.token);
   await ui.act('Report shed as stolen', { 'Type shed to confirm': 'shed' }, 'Remove');
   await ui.sees('shed was removed');

@@ -145,7 +145,6 @@ test(
     await struck.agent.exited();
     expect((await struck.request(APP)).status).toBe(200);
     await struck.start();
-    await cluster.allAlive();
     const after = await formationMet(struck, APP, DYNOS);
     expect(after.map(({ id }) => id)).toEqual(expect.arrayContaining(owned));
     const last = (await workerLines(struck)).at(-1) ?? 0;

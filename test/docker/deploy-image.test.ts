@@ -49,7 +49,6 @@ test('rejects a deploy if no host has Docker', LONG, async () => {
 test('a peer without Docker pulls an image, and another runs it as root on its own port', LONG, async () => {
   const { token } = await ash.json<{ token: string }>(['invite']);
   await dock.start({ args: ['--join', token], env: { KITH_RUNTIME: 'docker' } });
-  await cluster.allAlive([ash, dock]);
   await registry.allow(ash);
   const forRoot = {
     ...webImage(''),
@@ -122,7 +121,6 @@ test(
     must(await repo.push(ash, 'native'));
     const NODE_OPTIONS = `--require ${join(import.meta.dirname, '../helpers/other-arch.cjs')}`;
     await pi.start({ args: ['--join', await inviteOf(ash)], env: { KITH_RUNTIME: 'docker', NODE_OPTIONS } });
-    await cluster.allAlive([ash, dock, pi]);
     const lacking = async () =>
       JSON.stringify(await pi.call('/kith/doctor'), null, 1).match(/Release v.* cannot run on.*/g);
     await expect

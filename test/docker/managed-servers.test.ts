@@ -34,16 +34,14 @@ test(
     await ash.kith(['buildpacks:set', 'procfile', '-a', APP]);
     for (const server of SERVERS) {
       await ash.kith(['providers:run', server, '--peer', 'birch', '--no-follower']);
-      await birch.kith(['addons:create', server, '-a', APP]);
+      await birch.kith(['addons:create', server, '--wait', '-a', APP]);
     }
     await deploy(ash, APP, writeVisitsApp(join(cluster.dir, APP)));
     await ash.kith(['ps:scale', 'web=2', '-a', APP]);
     await formationMet(ash, APP, 2, () => true, BACK_MS);
     const dynos = await spreadOut(ash, APP, { web: 2 }, 2);
     expect(new Set(dynos.map(({ peer }) => peer.name)).size).toBe(2);
-    // A dyno that is up on another peer may take a moment to appear in this peer's router.
-    expect(await eventually(() => visits(ash, APP), { withinMs: WAIT_MS })).toBe(1);
-    for (let count = 2; count <= 4; count += 1) expect(await visits(ash, APP)).toBe(count);
+    for (let count = 1; count <= 4; count += 1) expect(await visits(ash, APP)).toBe(count);
     await redis(ash, 'SET', 'cat', 'Tom');
     expect(await redis(birch, 'GET', 'cat')).toContain('Tom');
     expect(await ash.kith(['pg:psql', '-a', APP, '-c', 'SELECT count(*) FROM visits'])).toContain('4');
@@ -53,7 +51,6 @@ test(
 test('committed data survives a host power failure', { timeout: TEST_MS }, async () => {
   await birch.killWithContainers();
   await birch.start();
-  await cluster.allAlive();
   for (const server of SERVERS) {
     const [dyno] = await formationMet(ash, server, 1, () => true, BACK_MS);
     expect(dyno?.peer.name).toBe('birch');

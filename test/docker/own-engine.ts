@@ -103,6 +103,8 @@ export class OwnEngine implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await using last = new AsyncDisposableStack();
+    last.defer(() => this.#endAll());
     if (this.#daemon === null) await this.startDaemon();
     const containers = (await this.docker('ps', '-aq')).split('\n').filter((id) => id !== '');
     if (containers.length > 0) await this.docker('rm', '-f', ...containers);
@@ -118,7 +120,6 @@ export class OwnEngine implements AsyncDisposable {
       containerd.kill('SIGTERM');
       await ended;
     }
-    await this.#endAll();
   }
 
   get #data(): string {
@@ -195,13 +196,13 @@ export class OwnEngine implements AsyncDisposable {
   }
 }
 
-/** Starts a sleeping process that holds new namespaces for others to enter. */
+/** Starts a process that holds new namespaces for others to enter. It ends with this one, when its input closes. */
 async function holdNamespaces(): Promise<ChildProcess> {
-  const holder = spawn('unshare', ['--net', '--mount', '--', 'sleep', 'infinity'], { stdio: 'ignore' });
+  const holder = spawn('unshare', ['--net', '--mount', '--', 'cat'], { stdio: ['pipe', 'ignore', 'ignore'] });
   await once(holder, 'spawn');
-  // Until `unshare` has exec'd `sleep`, it may still be in the host's namespaces.
+  // Until `unshare` has exec'd `cat`, it may still be in the host's namespaces.
   const comm = (): Promise<string> => readFile(`/proc/${holder.pid}/comm`, 'utf8');
-  await eventually(async () => (await comm()) === 'sleep\n', { withinMs: 30_000 });
+  await eventually(async () => (await comm()) === 'cat\n', { withinMs: 30_000 });
   return holder;
 }
 

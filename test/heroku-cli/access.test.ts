@@ -15,40 +15,40 @@ const bob = new Heroku(cluster, 'bob', () => bobToken);
 
 test('adds, lists, updates and removes collaborators', async () => {
   await heroku.run('apps:create', APP);
-  await heroku.shows(['access', '-a', APP], /admin@ash +admin +deploy, manage, operate, view/);
+  await heroku.prints(['access', '-a', APP], /admin@ash +admin +deploy, manage, operate, view/);
   await heroku.run('access:add', BOB, '-a', APP, '-p', 'deploy,view');
-  await heroku.shows(['access', '-a', APP], /bob@example\.com +\S+ +deploy, view/);
+  await heroku.prints(['access', '-a', APP], /bob@example\.com +\S+ +deploy, view/);
   await heroku.run('access:update', BOB, '-a', APP, '-p', 'operate');
-  await heroku.shows(['access', '-a', APP], /bob@example\.com +\S+ +operate, view/);
+  await heroku.prints(['access', '-a', APP], /bob@example\.com +\S+ +operate, view/);
   const access = await heroku.json<readonly { user: { email: string } }[]>('access', '-a', APP);
   expect(access.map(({ user }) => user.email)).toContain(BOB);
   await heroku.run('access:remove', BOB, '-a', APP);
-  await heroku.shows(['access', '-a', APP], /^((?!bob@)[^])*$/);
+  await heroku.prints(['access', '-a', APP], /^((?!bob@)[^])*$/);
   expect(await heroku.fails('access:remove', BOB, '-a', APP)).toMatchObject({ status: 2 });
 });
 
 test('presents the cluster as a team, and adds, lists, updates and removes its members', async () => {
-  const team = (await heroku.shows(['teams'], /ash +admin/)).includes('ash') ? 'ash' : '';
+  const team = (await heroku.prints(['teams'], /ash +admin/)).includes('ash') ? 'ash' : '';
   await heroku.run('members:add', BOB, '--role', 'member', '--team', team);
-  await heroku.shows(['members', '--team', team], /bob@example\.com +member/);
+  await heroku.prints(['members', '--team', team], /bob@example\.com +member/);
   await heroku.run('members:set', BOB, '--role', 'collaborator', '--team', team);
-  await heroku.shows(['members', '--team', team, '--role', 'admin'], 'admin@ash', /^((?!bob@)[^])*$/);
+  await heroku.prints(['members', '--team', team, '--role', 'admin'], 'admin@ash', /^((?!bob@)[^])*$/);
   await heroku.run('members:set', BOB, '--role', 'member', '--team', team);
-  await heroku.shows(['members', '--team', team], /bob@example\.com +member/);
+  await heroku.prints(['members', '--team', team], /bob@example\.com +member/);
   await heroku.run('members:remove', BOB, '--team', team);
-  await heroku.shows(['members', '--team', team], /^((?!bob@)[^])*$/);
+  await heroku.prints(['members', '--team', team], /^((?!bob@)[^])*$/);
 });
 
 test("every peer enforces the role and permissions of a token's user", async () => {
   const made = await cluster.peer('birch').json<{ token: string }>(['tokens:create', BOB]);
   bobToken = made.token;
-  await bob.shows(['auth:whoami'], BOB);
+  await bob.prints(['auth:whoami'], BOB);
   await heroku.run('members:set', BOB, '--role', 'collaborator', '--team', 'ash');
-  await heroku.shows(['members', '--team', 'ash'], /bob@example\.com +collaborator/);
+  await heroku.prints(['members', '--team', 'ash'], /bob@example\.com +collaborator/);
   expect((await bob.fails('config', '-a', APP)).status).toBe(2);
   await heroku.run('access:add', BOB, '-a', APP, '-p', 'view,operate');
-  await heroku.shows(['access', '-a', APP], BOB);
-  await bob.shows(['ps', '-a', APP], 'No dynos on vault');
+  await heroku.prints(['access', '-a', APP], BOB);
+  await bob.prints(['ps', '-a', APP], 'No dynos on vault');
   const refused = await bob.fails('apps:destroy', '-a', APP, '--confirm', APP);
   expect(refused).toEqual({ status: 2, said: expect.stringMatching(/forbidden/) });
 });
@@ -58,19 +58,19 @@ test('creates, lists, shows, updates, rotates and revokes authorizations', async
   expect(created).toMatch(/Description: for ci[^]*Scope: +read[^]*Token: +kith-[^]*Expires at:/);
   const id = /ID: +(\S+)/.exec(created)?.[1] ?? '';
   const token = /Token: +(\S+)/.exec(created)?.[1] ?? '';
-  await heroku.shows(['authorizations'], new RegExp(`for ci +${id} +read`));
+  await heroku.prints(['authorizations'], new RegExp(`for ci +${id} +read`));
   expect(await heroku.run('authorizations:info', id)).toContain('for ci');
   const ci = new Heroku(cluster, 'ci', () => token);
-  await ci.shows(['apps', '--all'], APP);
+  await ci.prints(['apps', '--all'], APP);
   expect((await ci.fails('apps:create', 'nope')).status).toBe(2);
   await heroku.run('authorizations:update', id, '-d', 'for tests');
-  await heroku.shows(['authorizations'], 'for tests');
+  await heroku.prints(['authorizations'], 'for tests');
   const rotated = /Token: +(\S+)/.exec(await heroku.run('authorizations:rotate', id))?.[1];
   expect(rotated).toMatch(/^kith-/);
   expect(rotated).not.toBe(token);
-  await new Heroku(cluster, 'rotated', () => rotated ?? '').shows(['auth:whoami'], 'admin@ash');
+  await new Heroku(cluster, 'rotated', () => rotated ?? '').prints(['auth:whoami'], 'admin@ash');
   await heroku.run('authorizations:revoke', id);
-  await heroku.shows(['authorizations'], /^((?!for tests)[^])*$/);
+  await heroku.prints(['authorizations'], /^((?!for tests)[^])*$/);
   expect((await heroku.run('authorizations:create', '--short', '-d', 'short')).trim()).toMatch(/^kith-\S+$/);
   expect(await heroku.run('auth:token')).toBe(`${cluster.peer('ash').token}\n`);
 });
@@ -85,11 +85,11 @@ test(
     const { HEROKU_API_KEY: token = '', ...loggedOut } = env as Record<string, string>;
     {
       using terminal = openTerminal(PROGRAM, ['login', '-i'], loggedOut);
-      await terminal.shows(/Email/);
+      await terminal.prints(/Email/);
       terminal.type('admin@ash\r');
-      await terminal.shows(/Password/);
+      await terminal.prints(/Password/);
       terminal.type(`${token}\r`);
-      await terminal.shows(/Logged in as admin@ash/);
+      await terminal.prints(/Logged in as admin@ash/);
       expect(await terminal.ended).toBe(0);
     }
     const netrc = readFileSync(join(person.home, '.netrc'), 'utf8');
@@ -124,5 +124,5 @@ test('unsupported features return an empty list or an explanation', async () => 
 
 test('an app is transferred to another user', async () => {
   await heroku.run('apps:transfer', BOB, '-a', APP);
-  await heroku.shows(['apps:info', '-a', APP], /Owner: +bob@example\.com/);
+  await heroku.prints(['apps:info', '-a', APP], /Owner: +bob@example\.com/);
 });

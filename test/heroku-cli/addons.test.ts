@@ -17,14 +17,14 @@ beforeAll(async () => {
 });
 
 test('lists the services and plans of external and built-in providers', { timeout: TEST_MS }, async () => {
-  await heroku.shows(
+  await heroku.prints(
     ['addons:services'],
     /acme-redis +Acme Redis/,
     'kith-postgresql',
     'kith-redis',
     'kith-drain',
   );
-  await heroku.shows(
+  await heroku.prints(
     ['addons:plans', 'acme-redis'],
     /default +acme-redis:mini/,
     /acme-redis:big +Big .*\$5\/month/,
@@ -34,14 +34,14 @@ test('lists the services and plans of external and built-in providers', { timeou
 
 test('an add-on is created, shown, upgraded and renamed', { timeout: TEST_MS }, async () => {
   for (const app of [APP, OTHER]) await heroku.run('apps:create', app);
-  await heroku.shows(['apps'], APP, OTHER);
-  await heroku.shows(['addons', '-a', APP], 'No add-ons for app till');
+  await heroku.prints(['apps'], APP, OTHER);
+  await heroku.prints(['addons', '-a', APP], 'No add-ons for app till');
   const created = await heroku.run('addons:create', 'acme-redis:mini', '--name', 'cache-1', '-a', APP);
   expect(created).toMatch(/Your Redis is here\.[^]*Created cache-1 as REDIS_URL/);
-  await heroku.shows(['config', '-a', APP], /REDIS_URL: +redis:\/\/mini\./);
-  await heroku.shows(['addons', '-a', APP], /acme-redis \(cache-1\) +mini +free +free +created/, /as REDIS/);
-  await heroku.shows(['addons', '--all'], /till +cache-1 +acme-redis:mini/);
-  await heroku.shows(
+  await heroku.prints(['config', '-a', APP], /REDIS_URL: +redis:\/\/mini\./);
+  await heroku.prints(['addons', '-a', APP], /acme-redis \(cache-1\) +mini +free +free +created/, /as REDIS/);
+  await heroku.prints(['addons', '--all'], /till +cache-1 +acme-redis:mini/);
+  await heroku.prints(
     ['addons:info', 'cache-1'],
     /Plan: +acme-redis:mini/,
     /Attachments: +till::REDIS/,
@@ -49,13 +49,13 @@ test('an add-on is created, shown, upgraded and renamed', { timeout: TEST_MS }, 
   );
   const upgraded = await heroku.run('addons:upgrade', 'cache-1', 'acme-redis:big', '-a', APP);
   expect(upgraded).toContain('It is big now.');
-  await heroku.shows(['config', '-a', APP], /REDIS_URL: +redis:\/\/big\./);
-  await heroku.shows(['addons', '-a', APP], /acme-redis \(cache-1\) +big +~\$0\.007\/hour +\$5\/month/);
+  await heroku.prints(['config', '-a', APP], /REDIS_URL: +redis:\/\/big\./);
+  await heroku.prints(['addons', '-a', APP], /acme-redis \(cache-1\) +big +~\$0\.007\/hour +\$5\/month/);
   await heroku.run('addons:rename', 'cache-1', 'cache-one');
-  await heroku.shows(['addons:info', 'cache-one', '-a', APP], '=== cache-one');
+  await heroku.prints(['addons:info', 'cache-one', '-a', APP], '=== cache-one');
   const link = (await heroku.run('addons:open', 'cache-one', '-a', APP, '--show-url')).trim();
   expect(link).toMatch(/^http/);
-  await heroku.shows(['releases', '-a', APP], /Attach REDIS|completed provisioning, setting REDIS_URL/);
+  await heroku.prints(['releases', '-a', APP], /Attach REDIS|completed provisioning, setting REDIS_URL/);
 });
 
 test(
@@ -63,27 +63,27 @@ test(
   { timeout: TEST_MS },
   async () => {
     await heroku.run('addons:attach', 'cache-one', '--as', 'CACHE', '-a', OTHER);
-    await heroku.shows(['config', '-a', OTHER], /CACHE_URL: +redis:\/\/big\./);
-    await heroku.shows(['addons', '-a', OTHER], 'cache-one', 'as CACHE');
-    await heroku.shows(['addons:info', 'cache-one'], /office::CACHE[^]*till::REDIS/);
+    await heroku.prints(['config', '-a', OTHER], /CACHE_URL: +redis:\/\/big\./);
+    await heroku.prints(['addons', '-a', OTHER], 'cache-one', 'as CACHE');
+    await heroku.prints(['addons:info', 'cache-one'], /office::CACHE[^]*till::REDIS/);
     const shared = await heroku.fails('addons:destroy', 'cache-one', '-a', APP, '--confirm', APP);
     expect(shared.said).toMatch(/attached|force/);
     await heroku.run('addons:detach', 'CACHE', '-a', OTHER);
-    await heroku.shows(['config', '-a', OTHER], /^((?!CACHE)[^])*$/);
+    await heroku.prints(['config', '-a', OTHER], /^((?!CACHE)[^])*$/);
   },
 );
 
 test("overwrites a user's config vars only after confirmation", { timeout: TEST_MS }, async () => {
   await heroku.run('config:set', 'REDIS_URL=mine', '-a', OTHER);
-  await heroku.shows(['config', '-a', OTHER], 'mine');
+  await heroku.prints(['config', '-a', OTHER], 'mine');
   await heroku.fails('addons:create', 'acme-redis', '-a', OTHER, '--confirm', 'wrong');
   await heroku.run('addons:create', 'acme-redis', '--name', 'cache-2', '-a', OTHER, '--confirm', OTHER);
-  await heroku.shows(['config', '-a', OTHER], /REDIS_URL: +redis:\/\/mini\./);
+  await heroku.prints(['config', '-a', OTHER], /REDIS_URL: +redis:\/\/mini\./);
 });
 
 test('an app is created with several add-ons at once', { timeout: TEST_MS }, async () => {
   await heroku.run('apps:create', 'both', '--addons', 'acme-redis:mini,acme-redis:big');
-  await heroku.shows(['addons', '-a', 'both'], /acme-redis \(\S+\) +mini/, /acme-redis \(\S+\) +big/);
+  await heroku.prints(['addons', '-a', 'both'], /acme-redis \(\S+\) +mini/, /acme-redis \(\S+\) +big/);
   await heroku.run('apps:destroy', '-a', 'both', '--confirm', 'both');
 });
 
@@ -100,7 +100,7 @@ test('waits for an add-on that is provisioned asynchronously', { timeout: TEST_M
     APP,
   );
   expect(created).toContain('cache-3 is being created in the background');
-  await heroku.shows(['addons:info', 'cache-3', '-a', APP], /State: +creating/);
+  await heroku.prints(['addons:info', 'cache-3', '-a', APP], /State: +creating/);
   const [uuid] = [...acme.resources].find(([, { name }]) => name === 'cache-3') ?? [''];
   const { access_token } = await acme.tokensOf(uuid, cluster.peer('birch').api);
   const headers = { authorization: `Bearer ${access_token}`, 'content-type': 'application/json' };
@@ -114,7 +114,7 @@ test('waits for an add-on that is provisioned asynchronously', { timeout: TEST_M
   const done = await say('/actions/provision', 'POST', {});
   expect([set.status, done.status]).toEqual([200, 200]);
   await heroku.run('addons:wait', 'cache-3', '-a', APP, '--wait-interval', '1');
-  await heroku.shows(['config', '-a', APP], /SLOW_URL: +redis:\/\/slow/);
+  await heroku.prints(['config', '-a', APP], /SLOW_URL: +redis:\/\/slow/);
   acme.isAsync = false;
 });
 
@@ -139,7 +139,7 @@ test(
   async () => {
     const url = 'syslog://127.0.0.1:6514';
     await heroku.run('addons:create', 'kith-drain', '--name', 'pipe', '-a', APP, '--', '--url', url);
-    await heroku.shows(['drains', '-a', APP], /=== Add-on Drains\s+kith-drain:url \(pipe\)/);
+    await heroku.prints(['drains', '-a', APP], /=== Add-on Drains\s+kith-drain:url \(pipe\)/);
   },
 );
 

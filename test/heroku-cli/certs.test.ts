@@ -27,24 +27,24 @@ async function writePair(name: string, ...hosts: string[]): Promise<readonly [st
 
 test('adds, shows, assigns, renews and removes certificates', LONG, async () => {
   await heroku.run('apps:create', '--no-remote', APP);
-  await heroku.shows(['certs', '-a', APP], 'has no SSL certificates');
+  await heroku.prints(['certs', '-a', APP], 'has no SSL certificates');
   const pair = await writePair('first', 'www.example.com');
   // Add the certificate before any matching domain, or the CLI would prompt for domains.
   expect(await heroku.run('certs:add', ...pair, '-a', APP)).toContain('www.example.com');
-  const list = await heroku.shows(['certs', '-a', APP], 'www.example.com', 'False');
+  const list = await heroku.prints(['certs', '-a', APP], 'www.example.com', 'False');
   const name = /([a-z]+-\d{5})/.exec(list)?.[1] ?? '';
   await heroku.run('domains:add', 'www.example.com', '-a', APP);
-  await heroku.shows(['domains', '-a', APP], 'www.example.com');
+  await heroku.prints(['domains', '-a', APP], 'www.example.com');
   await heroku.run('domains:update', 'www.example.com', '--cert', name, '-a', APP);
-  await heroku.shows(['domains', '-a', APP], new RegExp(`www\\.example\\.com .*${name}`));
+  await heroku.prints(['domains', '-a', APP], new RegExp(`www\\.example\\.com .*${name}`));
   await heroku.run('domains:add', '*.example.com', '--cert', name, '-a', APP);
-  await heroku.shows(['certs:info', '-a', APP], /Issuer: +\/CN=Kith cluster CA/);
-  await heroku.shows(['certs:info', '--show-domains', '-a', APP], '*.example.com');
+  await heroku.prints(['certs:info', '-a', APP], /Issuer: +\/CN=Kith cluster CA/);
+  await heroku.prints(['certs:info', '--show-domains', '-a', APP], '*.example.com');
   const next = await writePair('second', 'www.example.com', '*.example.com');
   await heroku.run('certs:update', ...next, '--confirm', APP, '-a', APP);
-  await heroku.shows(['certs', '-a', APP], /\*\.example\.com/, new RegExp(`${name} .* 2 *$`, 'm'));
+  await heroku.prints(['certs', '-a', APP], /\*\.example\.com/, new RegExp(`${name} .* 2 *$`, 'm'));
   await heroku.run('certs:remove', '--confirm', APP, '-a', APP);
-  await heroku.shows(['certs', '-a', APP], 'has no SSL certificates');
+  await heroku.prints(['certs', '-a', APP], 'has no SSL certificates');
 });
 
 test('rejects an invalid certificate or key with a clear message', LONG, async () => {
@@ -66,13 +66,13 @@ test(
   async () => {
     const [ash] = cluster.peers;
     if (ash === undefined) throw new Error('no peer');
-    await heroku.shows(['certs:auto', '-a', APP], 'is disabled on alpha');
+    await heroku.prints(['certs:auto', '-a', APP], 'is disabled on alpha');
     expect((await heroku.fails('certs:auto:enable', '-a', APP)).said).toContain(
       'no account with a certificate',
     );
     pebble.router = Number(new URL(ash.agent.ready.http).port);
     await ash.kith(['acme:set', '--agree', '--directory', pebble.directory, '--ca', pebble.caFile]);
-    await heroku.shows(['domains', '-a', APP], 'www.example.com');
+    await heroku.prints(['domains', '-a', APP], 'www.example.com');
     await heroku.run('certs:auto:enable', '-a', APP);
     // The app also has a wildcard domain.
     await heroku.shows(
@@ -91,7 +91,7 @@ test(
     await heroku.shows(['certs:info', '-a', APP], 'www.example.com');
     await heroku.run('certs:auto:refresh', '-a', APP);
     await heroku.run('certs:auto:disable', '--confirm', APP, '-a', APP);
-    await heroku.shows(['certs:auto', '-a', APP], 'is disabled on alpha');
-    await heroku.shows(['certs', '-a', APP], 'has no SSL certificates');
+    await heroku.prints(['certs:auto', '-a', APP], 'is disabled on alpha');
+    await heroku.prints(['certs', '-a', APP], 'has no SSL certificates');
   },
 );

@@ -206,37 +206,23 @@ test(
       addon: { plan: { name: 'acme-redis:big' } },
     });
     for (const { destroy } of Object.values(managed).toReversed()) await destroy();
-    await eventually(
-      async () =>
-        client()
-          .get(`/apps/${APP}`)
-          .then(
-            () => false,
-            () => true,
-          ),
-      { withinMs: WAIT_MS },
-    );
+    await expect(client().get(`/apps/${APP}`)).rejects.toMatchObject({ statusCode: 404 });
     await eventually(() => acme.names.length === 0, { withinMs: WAIT_MS });
   },
 );
 
-/** Reads all resources on every peer until the peers agree, so that a tool's plan would show no changes. */
+/** Reads all resources on every peer. They must agree, so that a tool's plan would show no changes. */
 async function refresh(managed: Readonly<Record<string, Managed>>): Promise<Fields> {
-  return eventually(
-    async () => {
-      const rounds: Fields[] = [];
-      for (const peer of cluster.peers) {
-        const heroku = clientOf(peer);
-        const read = Object.entries(managed).map(
-          async ([name, each]) => [name, await each.read(heroku)] as const,
-        );
-        rounds.push(withoutPeer(Object.fromEntries(await Promise.all(read))));
-      }
-      for (const round of rounds) expect(round).toEqual(rounds[0]);
-      return rounds[0];
-    },
-    { withinMs: WAIT_MS, everyMs: 500 },
-  );
+  const rounds: Fields[] = [];
+  for (const peer of cluster.peers) {
+    const heroku = clientOf(peer);
+    const read = Object.entries(managed).map(
+      async ([name, each]) => [name, await each.read(heroku)] as const,
+    );
+    rounds.push(withoutPeer(Object.fromEntries(await Promise.all(read))));
+  }
+  for (const round of rounds) expect(round).toEqual(rounds[0]);
+  return rounds[0] ?? {};
 }
 
 /** Removes the app's URLs, which depend on the responding peer. Declarative tools do not compare them. */

@@ -23,26 +23,29 @@ async function selfSigned(name: string, host: string): Promise<readonly [string,
 
 test('adds, lists, shows, assigns, replaces and removes certificates', { tags: ['openssl'] }, async () => {
   await heroku.run('apps:create', APP);
-  await heroku.shows(['certs', '-a', APP], 'has no SSL certificates');
+  await heroku.prints(['certs', '-a', APP], 'has no SSL certificates');
   const [crt, key] = await selfSigned('first', HOST);
   const added = await heroku.run('certs:add', crt, key, '-a', APP);
   expect(added).toMatch(/Common Name\(s\): +www\.front\.example\.com[^]*SSL certificate is self signed/);
-  const listed = await heroku.shows(['certs', '-a', APP], HOST);
+  const listed = await heroku.prints(['certs', '-a', APP], HOST);
   const name = /^ *(\S+-\d+) /m.exec(listed)?.[1] ?? '';
   expect(await heroku.run('domains:add', HOST, '--cert', name, '-a', APP)).toContain('front.');
-  await heroku.shows(['domains', '-a', APP], new RegExp(`www\\.front\\.example\\.com .*${name}`));
-  await heroku.shows(['certs:info', '-a', APP, '--name', name, '--show-domains'], /Domain\(s\): +www\.front/);
+  await heroku.prints(['domains', '-a', APP], new RegExp(`www\\.front\\.example\\.com .*${name}`));
+  await heroku.prints(
+    ['certs:info', '-a', APP, '--name', name, '--show-domains'],
+    /Domain\(s\): +www\.front/,
+  );
   await heroku.run('certs:info', '-a', APP, '--endpoint', HOST);
   const [crt2, key2] = await selfSigned('second', 'other.example.com');
   expect(await heroku.run('certs:update', crt2, key2, '-a', APP, '--confirm', APP)).toContain(
     'other.example.com',
   );
-  await heroku.shows(['certs', '-a', APP], 'other.example.com');
+  await heroku.prints(['certs', '-a', APP], 'other.example.com');
   const wrong = await heroku.fails('certs:update', crt, key2, '-a', APP, '--confirm', APP);
   expect(wrong).toMatchObject({ status: 2, said: expect.stringContaining('invalid_params') });
   await heroku.run('domains:remove', HOST, '-a', APP);
   await heroku.run('certs:remove', '-a', APP, '--confirm', APP);
-  await heroku.shows(['certs', '-a', APP], 'has no SSL certificates');
+  await heroku.prints(['certs', '-a', APP], 'has no SSL certificates');
 });
 
 test(
@@ -54,14 +57,14 @@ test(
     // Without a terminal, the CLI adds the certificate and then exits at the prompt for domains.
     const { status } = await heroku.try(['certs:add', crt, key, '-a', APP]);
     expect(status).not.toBe(2);
-    const name = /^ *(\S+-\d+) /m.exec(await heroku.shows(['certs', '-a', APP], HOST))?.[1] ?? '';
+    const name = /^ *(\S+-\d+) /m.exec(await heroku.prints(['certs', '-a', APP], HOST))?.[1] ?? '';
     await heroku.run('domains:update', HOST, '--cert', name, '-a', APP);
-    await heroku.shows(['domains', '-a', APP], new RegExp(`www\\.front\\.example\\.com .*${name}`));
+    await heroku.prints(['domains', '-a', APP], new RegExp(`www\\.front\\.example\\.com .*${name}`));
   },
 );
 
 test('shows the status of automatic certificates, and refuses to order them without an ACME account', async () => {
-  await heroku.shows(['certs:auto', '-a', APP], 'Automatic Certificate Management is disabled');
+  await heroku.prints(['certs:auto', '-a', APP], 'Automatic Certificate Management is disabled');
   for (const command of ['certs:auto:refresh', 'certs:auto:enable']) {
     const { status, said } = await heroku.fails(command, '-a', APP);
     expect([status, said]).toEqual([2, expect.stringContaining('certificates')]);
@@ -72,13 +75,13 @@ test('adds and lists log drains, and removes them by URL or token', async () => 
   const [tls, https] = ['syslog+tls://127.0.0.1:6514', 'http://127.0.0.1:9/logs'];
   expect(await heroku.run('drains:add', tls, '-a', APP)).toContain(`Successfully added drain ${tls}`);
   await heroku.run('drains:add', https, '-a', APP);
-  const listed = await heroku.shows(['drains', '-a', APP], tls, https);
+  const listed = await heroku.prints(['drains', '-a', APP], tls, https);
   const token = /http:\/\/127\.0\.0\.1:9\/logs \((d\.[-0-9a-f]+)\)/.exec(listed)?.[1] ?? '';
   expect(await heroku.json<readonly { token: string }[]>('drains', '-a', APP)).toHaveLength(2);
   expect((await heroku.fails('drains:add', 'ftp://127.0.0.1/', '-a', APP)).status).toBe(2);
   expect((await heroku.fails('drains:add', tls, '-a', APP)).said).toContain('already been taken');
   await heroku.run('drains:remove', token, '-a', APP);
   await heroku.run('drains:remove', tls, '-a', APP);
-  await heroku.shows(['drains', '-a', APP], /^\s*$/);
+  await heroku.prints(['drains', '-a', APP], /^\s*$/);
   expect((await heroku.fails('drains:remove', tls, '-a', APP)).status).toBe(2);
 });

@@ -85,22 +85,20 @@ export class Heroku {
     return { status, said: stderr.replaceAll(/[\s›]+/g, ' ').trim() };
   }
 
-  /** Retries a command on successive peers until its output matches all of `wanted`, to allow for replication. */
-  async shows(args: readonly string[], ...wanted: readonly (string | RegExp)[]): Promise<string> {
-    return eventually(
-      async () => {
-        const { status, stdout, stderr } = await this.try(args);
-        for (const what of wanted) {
-          const isThere = typeof what === 'string' ? stdout.includes(what) : what.test(stdout);
-          if (!isThere)
-            throw new Error(
-              `"${args.join(' ')}" ends with ${status}, not with ${what}:\n${stdout}\n${stderr}`,
-            );
-        }
-        return { stdout };
-      },
-      { withinMs: SHOW_MS, everyMs: 200 },
-    ).then(({ stdout }) => stdout);
+  /** Runs a command once. Throws unless its output matches all of `wanted`. */
+  async prints(args: readonly string[], ...wanted: readonly (string | RegExp)[]): Promise<string> {
+    const { status, stdout, stderr } = await this.try(args);
+    for (const what of wanted) {
+      const isThere = typeof what === 'string' ? stdout.includes(what) : what.test(stdout);
+      if (!isThere)
+        throw new Error(`"${args.join(' ')}" ends with ${status}, not with ${what}:\n${stdout}\n${stderr}`);
+    }
+    return stdout;
+  }
+
+  /** Repeats `prints`, for work that goes on after its command: dynos, logs, certificates and deprovisioning. */
+  shows(args: readonly string[], ...wanted: readonly (string | RegExp)[]): Promise<string> {
+    return eventually(() => this.prints(args, ...wanted), { withinMs: SHOW_MS, everyMs: 200 });
   }
 
   async json<T>(...args: readonly string[]): Promise<T> {

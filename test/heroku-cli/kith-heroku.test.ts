@@ -9,9 +9,8 @@ import { afterAll, expect, test } from 'vitest';
 import { ROOT } from '../../scripts/lib/agent-process.ts';
 import { must, run, type Ran } from '../../scripts/lib/kith.ts';
 import { writeApp } from '../cluster/apps.ts';
-import { inviteOf, useCluster, WAIT_MS } from '../cluster/cluster.ts';
+import { inviteOf, useCluster } from '../cluster/cluster.ts';
 import { Repo } from '../cluster/repo.ts';
-import { eventually } from '../helpers/eventually.ts';
 import { openTerminal } from '../helpers/terminal.ts';
 
 const TEST_MS = 600_000;
@@ -59,7 +58,6 @@ test('reaches a remote peer through a forwarder', { timeout: TEST_MS }, async ()
   await far.start({ args: ['--host', '127.0.0.2', '--join', await inviteOf(ash)] });
   expect(far.api).toContain('//127.0.0.2:');
   // Wait for the new peer to sync.
-  await eventually(async () => (await far.kith(['apps'])).includes(APP), { withinMs: WAIT_MS });
   expect(must(await kithHeroku('far', ['auth:whoami'])).stdout).toBe('admin@ash\n');
   expect(must(await kithHeroku('far', ['apps', '--all'])).stdout).toContain(APP);
 });

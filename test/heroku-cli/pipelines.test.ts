@@ -16,20 +16,20 @@ test(
   { timeout: TEST_MS },
   async () => {
     for (const app of [STAGING, LIVE]) await heroku.run('apps:create', app, '-b', 'heroku/procfile');
-    await heroku.shows(['apps'], STAGING, LIVE);
+    await heroku.prints(['apps'], STAGING, LIVE);
     await heroku.run('pipelines:create', 'first', '-a', STAGING, '-s', 'development');
-    await heroku.shows(['pipelines'], /^first$/m);
+    await heroku.prints(['pipelines'], /^first$/m);
     await heroku.run('pipelines:rename', 'first', PIPE);
-    await heroku.shows(['pipelines'], /^shop$/m);
+    await heroku.prints(['pipelines'], /^shop$/m);
     await heroku.run('pipelines:add', PIPE, '-a', LIVE, '-s', 'production');
     await heroku.run('pipelines:update', '-s', 'staging', '-a', STAGING);
-    await heroku.shows(
+    await heroku.prints(
       ['pipelines:info', PIPE],
       /owner: admin@ash/,
       /shop-staging +staging/,
       /shop-live +production/,
     );
-    await heroku.shows(['apps:info', '-a', STAGING], /Pipeline: +shop/);
+    await heroku.prints(['apps:info', '-a', STAGING], /Pipeline: +shop/);
     expect((await heroku.fails('pipelines:info', 'nothing')).said).toContain('Pipeline not found');
   },
 );
@@ -40,10 +40,10 @@ test("a promotion releases the same code with the target's config", { timeout: T
   await heroku.run('config:set', 'GREETING=staged', '-a', STAGING);
   await heroku.run('config:set', 'GREETING=live', '-a', LIVE);
   await deploy(birch, STAGING, writeApp(join(cluster.dir, 'app')));
-  await heroku.shows(['releases', '-a', STAGING], 'Current: v4');
+  await heroku.prints(['releases', '-a', STAGING], 'Current: v4');
   const promoted = await heroku.run('pipelines:promote', '-a', STAGING);
   expect(promoted).toMatch(/Promotion successful\nshop-live: succeeded/);
-  await heroku.shows(['releases', '-a', LIVE], /v4 +Promote shop-staging v4/, 'Current: v4');
+  await heroku.prints(['releases', '-a', LIVE], /v4 +Promote shop-staging v4/, 'Current: v4');
   await formationMet(birch, LIVE, 1);
   await answers(birch, LIVE, /^one web\.1 live$/);
   expect((await heroku.fails('pipelines:promote', '-a', LIVE)).said).toContain(
@@ -62,8 +62,8 @@ test('enables review apps, which need an uploaded source', { timeout: TEST_MS },
 
 test('removes an app from a pipeline, then transfers and destroys the pipeline', async () => {
   await heroku.run('pipelines:remove', '-a', LIVE);
-  await heroku.shows(['pipelines:info', PIPE], /^((?!shop-live)[^])*$/);
+  await heroku.prints(['pipelines:info', PIPE], /^((?!shop-live)[^])*$/);
   await heroku.run('pipelines:transfer', 'admin@ash', '-p', PIPE, '-c', PIPE);
   await heroku.run('pipelines:destroy', PIPE);
-  await heroku.shows(['pipelines'], /^((?!shop)[^])*$/);
+  await heroku.prints(['pipelines'], /^((?!shop)[^])*$/);
 });
