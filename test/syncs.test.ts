@@ -130,3 +130,15 @@ test('scripts sync what they move or mark', () => {
       'sync $data; sync $data/users.acl.new; mv $data/users.acl.new $data/users.acl; appendfsync always; appendfsync everysec; sync $data; appendfsync everysec',
   });
 });
+
+test('the joins that need a second host await their writes', () => {
+  const joins = files('agent/boot/{store-and-mesh,joining/refill-store}.ts');
+  expect(
+    matchesIn(joins, /(await )?(store\.(append|putRecord)|applyGrant|notePartial|noteRefilled)(?=\()/g),
+  ).toEqual({
+    'agent/boot/joining/refill-store.ts':
+      'await store.append; await notePartial; await store.append; await noteRefilled',
+    'agent/boot/store-and-mesh.ts':
+      'await store.putRecord; await applyGrant; await store.append; await applyGrant; await store.putRecord; await noteRefilled; await store.append',
+  });
+});

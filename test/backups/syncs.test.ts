@@ -145,3 +145,49 @@ test('expired files durably lose their names before the first is deleted', async
     'rm .deleted/expired',
   ]);
 });
+
+test('a backup site syncs the folders of a new repository, and a deleted file that is sent again', async () => {
+  const disk = new WatchedDisk({
+    'office/.kith-backups': '',
+    'office/.uploads/': '',
+    'office/.deleted/0/kith-a.age': 'data',
+    record: '',
+  });
+  const folder = new OfficeFolder({
+    path: disk.at('office'),
+    record: disk.at('record'),
+    quotaBytes: 2 ** 20,
+  });
+  const write = (path: string) =>
+    folder.answer({ do: 'write', path, upload: 'one', offset: 0, isLast: true }, DATA, signal);
+  expect(await disk.steps(() => write('kith-a.age'))).toEqual([
+    'truncate office/.uploads/one',
+    'write office/.uploads/one',
+    'sync office/.uploads/one',
+    'sync office/.uploads',
+    'rm office/.uploads/one',
+    'rename office/.deleted/0/kith-a.age office/kith-a.age',
+    'sync office',
+    'sync office/.deleted/0',
+  ]);
+  expect(await disk.steps(() => write('kith-a.restic/config'))).toEqual([
+    'truncate office/.uploads/one',
+    'write office/.uploads/one',
+    'sync office/.uploads/one',
+    'sync office/.uploads',
+    'mkdir office/kith-a.restic/snapshots',
+    'sync office/kith-a.restic',
+    'sync office',
+    'mkdir office/kith-a.restic/index',
+    'sync office/kith-a.restic',
+    'mkdir office/kith-a.restic/data',
+    'sync office/kith-a.restic',
+    'mkdir office/kith-a.restic/locks',
+    'sync office/kith-a.restic',
+    'mkdir office/kith-a.restic/keys',
+    'sync office/kith-a.restic',
+    'rename office/.uploads/one office/kith-a.restic/config',
+    'sync office/kith-a.restic',
+    'sync office/.uploads',
+  ]);
+});

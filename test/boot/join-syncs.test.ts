@@ -4,13 +4,14 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { answeringProbes } from '../../agent/boot/answer-probes.ts';
 import { openDataDir } from '../../agent/boot/data-dir.ts';
 import { ensureToken } from '../../agent/boot/found.ts';
-import { adoptCluster, takeNewIdentity } from '../../agent/boot/joining/join.ts';
+import { adoptCluster, rejoinWith, takeNewIdentity } from '../../agent/boot/joining/join.ts';
 import { refillStore } from '../../agent/boot/joining/refill-store.ts';
 import { useStagedLedger } from '../../agent/boot/joining/staged-ledger.ts';
 import { openStoreAndMesh } from '../../agent/boot/store-and-mesh.ts';
 import { DataKeys } from '../../agent/keys/data-keys.ts';
 import { openStore } from '../../agent/store/store.ts';
 import { emptyLedger } from '../../src/ledger/ledger.ts';
+import { formatInvite } from '../../src/peer/invite-token.ts';
 import { WatchedDisk } from '../helpers/watched-disk.ts';
 
 const log = pino({ level: 'silent' });
@@ -126,4 +127,14 @@ test("the host's token is durable before the ledger names it", async () => {
     'replace token',
     'register',
   ]);
+});
+
+test('a grant is durable before `kith join` answers', async () => {
+  const disk = new WatchedDisk();
+  const dir = await openDataDir(disk.dir);
+  await using store = await openStore(dir.store, log);
+  const token = formatInvite({ cluster: 'cluster', invite: 'one', secret: 's', addrs: [], expiresAt: 0 });
+  const localPeer = { view: () => view, twins: () => ({ copyOf: null }), peers: () => [] };
+  const parts = { localPeer, mesh: { join: () => grant }, store, dir, startOver() {} } as never;
+  expect(await disk.steps(() => rejoinWith(token, parts))).toEqual(['replace join-grant']);
 });

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { ensureRepo } from '../../agent/git/app-repo.ts';
 import { mustGit } from '../../agent/git/git-process.ts';
@@ -31,3 +32,15 @@ test('damaged objects and the names of broken refs are durably kept', async () =
     'sync damaged',
   ]);
 });
+
+test.for<Record<string, string>>([{}, { [`objects/aa/${'a'.repeat(38)}`]: 'damaged' }])(
+  'a broken ref stays if what is kept cannot be synced (%#)',
+  async (objects) => {
+    const disk = new WatchedDisk({ ...objects, 'refs/heads/main': `${'a'.repeat(40)}\n` });
+    await ensureRepo(disk.dir);
+    disk.failing = 'damaged';
+    await expect(disk.steps(() => mendRepo(disk.dir, true))).rejects.toThrow('EIO');
+    expect(existsSync(disk.at('refs/heads/main'))).toBe(true);
+    expect(existsSync(disk.at('damaged/refs'))).toBe(Object.keys(objects).length === 0);
+  },
+);

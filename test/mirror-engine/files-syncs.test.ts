@@ -111,3 +111,9 @@ test('a repair durably keeps the old chunk, and syncs the new one before it coun
     'commit the index',
   ]);
 });
+
+test('a batch makes an unclear change only after that copy', async () => {
+  const { apply, steps } = openMirror();
+  const all = await steps(() => apply([{ tag: 'size', id: 2, size: 1, isUnclear: true }]));
+  expect(all[all.indexOf('write files/2') - 1]).toBe('syncfs');
+});

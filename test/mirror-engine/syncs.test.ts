@@ -1,3 +1,4 @@
+import { rmSync } from 'node:fs';
 import { duplexPair } from 'node:stream';
 import { pino } from 'pino';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -262,4 +263,48 @@ test('a journal syncs what it loads and what it cuts off, and forgets a batch wh
   disk.failing = 'batches/Infinity.journal.0';
   await expect(disk.steps(() => journal.sync(null))).rejects.toThrow('EIO');
   expect(journal.stored).toEqual([]);
+});
+
+test('a round of two volumes does not count if one sync fails', async () => {
+  const disk = new WatchedDisk();
+  const { round, records } = await openFed(disk);
+  disk.failing = '.mirrors/held/b/batches/Infinity.journal.0';
+  await expect(disk.steps(() => round(0, 1))).rejects.toThrow('EIO');
+  expect([records.get(A)?.through, records.get(B)?.through]).toEqual([1, 1]);
+});
+
+test('a mirror durably records its new name, its damage, and the loss of its instant', async () => {
+  const disk = new WatchedDisk();
+  const { holder, records } = await openFed(disk);
+  const attach = () => holder.attach({ ...partOf(A), copy: 'new' }, null as never, () => {});
+  expect(await stepsOf(disk, () => attach())).toEqual(['replace held.json']);
+  const mirror = await attach();
+  await records.update([[A, { isDamaged: true }]]);
+  expect(await stepsOf(disk, () => mirror.stop())).toEqual([
+    'sync applied batches',
+    'replace held.json',
+    'replace held.json',
+    'replace held.json',
+  ]);
+  rmSync(disk.at('.mirrors/held/a/files/2'));
+  expect(await stepsOf(disk, () => expect(mirror.apply()).rejects.toThrow('missing'))).toEqual([
+    'replace held.json',
+    'replace held.json',
+    'rm held/a/journal',
+  ]);
+});
+
+test('a journal relies only on a place that is stored', async () => {
+  const disk = new WatchedDisk();
+  let place: JournalPlace | undefined;
+  const journal = new Journal(disk.dir, {
+    get: () => place,
+    set: (next) => disk.syncElsewhere('place').then(() => void (place = next)),
+  });
+  for (const number of [1, 2]) {
+    await journal.append(newFile(2), 0);
+    await journal.store({ number, token: 't', newNodes: 1 });
+  }
+  expect(await disk.steps(() => journal.release(1))).toEqual(['sync place']);
+  expect(await disk.steps(() => journal.clear())).toEqual(['sync place', 'rm Infinity.journal.0']);
 });

@@ -1,3 +1,4 @@
+import { rmSync } from 'node:fs';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { Lineages } from '../../agent/mirrors/lineages.ts';
@@ -80,4 +81,31 @@ test('a lineage whose sync has failed is written again', async () => {
   await disk.steps(receive);
   disk.failing = null;
   expect(await disk.steps(receive)).toEqual(['replace data.lineage']);
+});
+
+test('a holder durably forgets the lineage of other files before their first round', async () => {
+  const disk = new WatchedDisk();
+  const guard = new RollbackGuard(partsOn(disk));
+  await guard.lineages.receive(volume, 'former', other, []);
+  expect(
+    await disk.steps(() =>
+      guard.findRollback(other, [{ volume, source: 's', count: 0, isBeforeRound: true }]),
+    ),
+  ).toEqual(['replace data.lineage']);
+});
+
+test('the loss of a folder and its acceptance are durable', async () => {
+  const disk = new WatchedDisk({ 'live/file': '' });
+  const parts = partsOn(disk);
+  await parts.lostFolders.isLost({ volume, source: 's', to: other });
+  rmSync(disk.at('live'), { recursive: true });
+  const folder = { volume, source: 's', to: other };
+  expect(await disk.steps(() => parts.lostFolders.isLost(folder))).toEqual([
+    'replace folders/data.to.b',
+    'sync .',
+  ]);
+  expect(await disk.steps(() => parts.lostFolders.accept(folder))).toEqual([
+    'replace folders/data.to.b',
+    'sync .',
+  ]);
 });

@@ -2,6 +2,7 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
+import { opKey } from '../../agent/store/codec.ts';
 import { noteLoss, notePartial, noteRefilled } from '../../agent/store/damage-notes.ts';
 import { openLevel, reopenLevel } from '../../agent/store/level.ts';
 import { forgetSpareRecords, withSpareRecords } from '../../agent/store/spare-records.ts';
@@ -128,4 +129,54 @@ test('the snapshot is durably dropped if LevelDB has skipped writes', async () =
   expect(await disk.steps(() => reopenLevel(disk.dir, log).then((database) => database.close()))).toEqual([
     'sync store: snapshot',
   ]);
+});
+
+test('a file that cannot be mended is durably set aside', async () => {
+  const disk = new WatchedDisk();
+  await (await openLevel(disk.dir, log)).close();
+  const reopen = async (reason?: string) => (await openLevel(disk.dir, log, reason)).close();
+  expect(await disk.steps(() => reopen('reported by LevelDB'))).toEqual([
+    'replace INCOMPLETE',
+    'sync store: snapshot',
+  ]);
+  writeFileSync(disk.at('CURRENT'), 'damaged');
+  expect(await disk.steps(() => reopen())).toEqual([
+    'rename CURRENT lost/CURRENT.found',
+    'sync lost',
+    'sync store: snapshot',
+  ]);
+});
+
+test.for(['store', '000003.log.new'])('a repair fails if "%s" cannot be synced', async (name) => {
+  const disk = new WatchedDisk();
+  await damageFirstWrite(disk);
+  disk.failing = name;
+  await expect(
+    disk.steps(() => openLevel(disk.dir, log).then((database) => database.close())),
+  ).rejects.toThrow('EIO');
+});
+
+test('the snapshot is durably dropped after an older agent has used the store', async () => {
+  const disk = new WatchedDisk();
+  const store = await openStore(disk.dir, log);
+  await store.putRecord('snapshotIncarnation', 1);
+  await store[Symbol.asyncDispose]();
+  const start = async () => {
+    await using _ = await openStore(disk.dir, log);
+    disk.note('open');
+  };
+  expect(await disk.steps(start)).toEqual(['sync store: snapshot', 'open']);
+});
+
+test('a damaged op counts as known only once its loss is durably noted', async () => {
+  const disk = new WatchedDisk();
+  const { id, op } = storedOp(0);
+  const database = await openLevel(disk.dir, log);
+  await database.put(opKey(op.author, op.epoch, op.seq, id), Buffer.from('damaged bytes'));
+  await database.close();
+  await using store = await openStore(disk.dir, log);
+  const steps = await disk.steps(() => Array.fromAsync(store.all(() => {})));
+  // The snapshot is dropped meanwhile, so the earlier steps have no fixed order.
+  expect(steps.slice(0, -1).join()).toContain('INCOMPLETE');
+  expect(steps.at(-1)).toBe('sync store: damaged/*');
 });
