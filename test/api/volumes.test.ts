@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { BackupId, BlobId, VolumeId } from '../../src/ids.ts';
 import { dynoFact, peerAt, wantedSlot } from '../placement/builders.ts';
 import { as, letIn, tokenFor } from './callers.ts';
@@ -42,6 +42,23 @@ test('rejects an unknown peer', async () => {
   await api.deployedApp();
   const answer = await api.call('POST', '/kith/apps/blog/volumes', { name: 'data', peer: 'nowhere' });
   expect(answer).toMatchObject({ status: 404, body: { resource: 'peer' } });
+});
+
+test.for([
+  ['alive', 201],
+  ['down', 409],
+] as const)('waits for a host that has missed a probe, until it is %s', async ([verdict, status]) => {
+  await using api = await startApi();
+  await api.deployedApp();
+  const { localPeer } = api;
+  const host = { peer: localPeer.self, facts: null };
+  localPeer.statuses.splice(0, Infinity, { ...host, verdict: 'unreachable' });
+  using waits = vi.spyOn(localPeer, 'when');
+  const made = api.call('POST', '/kith/apps/blog/volumes', { name: 'data', peer: host.peer });
+  await vi.waitUntil(() => waits.mock.calls.length > 0, 60_000);
+  localPeer.statuses[0] = { ...host, verdict };
+  localPeer.changes.announce();
+  expect(await made).toMatchObject({ status });
 });
 
 test('lists stored backups with their peers, and deletes them', async () => {

@@ -7,7 +7,7 @@ import { hostForVolume, mustRunImageOn } from '../../../src/images/image-hosts.t
 import { backupsInReach } from '../../../src/ledger/reach.ts';
 import { sharesFrom } from '../../../src/ledger/volumes/shares.ts';
 import type { Backup, Volume } from '../../../src/ledger/volumes/volume-types.ts';
-import { mustFindPeer, peerResources } from '../../../src/api/hosts/peer.ts';
+import { mustFindPeer, peerResources, type PeerResource } from '../../../src/api/hosts/peer.ts';
 import { mustFindVolume, mustNotBeLost, volumeResource, volumesOf } from '../../../src/api/data/volume.ts';
 import { mustFindBackup, volumeBackupResource } from '../../../src/api/data/volume-backup.ts';
 import type { VolumeBackupResource } from '../../../src/api/data/volume-backup.ts';
@@ -56,6 +56,8 @@ export const volumeRoutes = [
 
 /** A short wait is enough: the volume's peer only has to create an empty directory. */
 const READY_MS = 5_000;
+/** A busy host can miss a probe. Within this time, it has answered again or counts as down. */
+const DOUBT_MS = 10_000;
 const ARCHIVE_BYTES_MAX = 1024 ** 4;
 // An idle timeout, because the total duration of a transfer is unpredictable.
 const SILENCE_MS = 60_000;
@@ -73,7 +75,7 @@ async function create(
   const host =
     peer == null
       ? hostForVolume(request.view(), request.app(), localPeer.peers(), localPeer.self)
-      : mustBeAlive(request, peer);
+      : await mustBeAlive(request, peer);
   const place = { peer: host, copy: newCopy() };
   const volume = randomUUID() as VolumeId;
   await request.command({ type: 'volume.create', app: request.app().id, volume, name, place });
@@ -107,7 +109,7 @@ async function move(
   { peer }: BodyOf<typeof volumeEndpoints.move>,
 ): Promise<Reply<PlacedVolumeResource>> {
   const ref = heldRefOf(request);
-  const to = mustBeAlive(request, peer);
+  const to = await mustBeAlive(request, peer);
   const { name, mount: mounted } = mustFind(request);
   if (mounted !== null)
     mustRunImageOn(request.app(), request.api.localPeer.peers(), to, `move the mounted volume "${name}"`);
@@ -186,7 +188,7 @@ async function store(
   request: ApiRequest,
   { peer }: BodyOf<typeof volumeEndpoints.store>,
 ): Promise<Reply<VolumeBackupResource>> {
-  const id = await request.api.volumes.store(heldRefOf(request), mustBeAlive(request, peer));
+  const id = await request.api.volumes.store(heldRefOf(request), await mustBeAlive(request, peer));
   // The volume's peer records the backup, so wait for its op to arrive.
   await inView(request, READY_MS, () => request.app().backups.has(id));
   return created(shownBackup(request, mustFindBackup(request.app(), id)));
@@ -247,9 +249,17 @@ function heldRefOf(request: ApiRequest): VolumeRef {
   return refOf(request);
 }
 
-function mustBeAlive(request: ApiRequest, name: string): PeerId {
+async function mustBeAlive(request: ApiRequest, name: string): Promise<PeerId> {
   const { localPeer } = request.api;
-  const peer = mustFindPeer(peerResources(localPeer.view(), localPeer.peers(), localPeer.self), name);
+  const find = (): PeerResource =>
+    mustFindPeer(peerResources(localPeer.view(), localPeer.peers(), localPeer.self), name);
+  const { id } = find();
+  await inView(
+    request,
+    DOUBT_MS,
+    () => !localPeer.peers().some(({ peer, verdict }) => peer === id && verdict === 'unreachable'),
+  );
+  const peer = find();
   if (peer.state === 'alive') return peer.id as PeerId;
   throw new PlatformError('conflict', `Cannot store a volume on "${peer.name}": that peer is ${peer.state}`, {
     hint: 'See `kith peers`',
