@@ -1,19 +1,41 @@
 /*
  * Runs the format, lint and type checks and the tests. The last line of the output is `N passed, N failed`.
  *
- * - `npm test` leaves the host as it is. It leaves out slow files, and tests that need root or a missing program.
- * - `npm test -- NAME...` runs only the files whose paths contain a NAME, slow or not.
- * - `--all` installs packages, starts Docker and builds the stack image. A test whose needs stay unmet then fails.
+ * - `npm test` runs the quick tier of `scripts/test/tiers.ts`, and leaves the host as it is.
+ * - `npm test -- NAME...` runs the files whose paths contain a NAME, from any tier.
+ * - `--ci` runs `npm test` on a fresh machine and then the CI tier, `--long [AREA...]` the long tier, and `--all` every
+ *   test. These three install packages and start Docker. A test whose needs stay unmet then fails.
  */
 import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setup as buildKith } from '../test/cluster/bundle-agent.ts';
+import { NEED_NAMES } from '../test/helpers/needs.ts';
 import { tempDir } from '../test/helpers/temp-dir.ts';
 import { ROOT } from './lib/agent-process.ts';
-import { failed, outcomesOf, PASSED, summarize, type Outcome, type Report } from './test/outcome.ts';
-import { buildStack, hasStack, installPackages, startEngine, unmetNeeds } from './test/set-up.ts';
-import { quickFiles, slowFiles, testFiles } from './test/slow-files.ts';
+import { costliestFiles } from './test/costs.ts';
+import {
+  failed,
+  outcomeOfRun,
+  outcomesOf,
+  PASSED,
+  summarize,
+  type Outcome,
+  type Report,
+} from './test/outcome.ts';
+import { projectOf, usesBuild, type Project } from './test/projects.ts';
+import { select, type Selection } from './test/selection.ts';
+import {
+  buildStack,
+  FRESH_MACHINE,
+  hasStack,
+  installPackages,
+  startEngine,
+  unmetNeeds,
+} from './test/set-up.ts';
+import { tierOf } from './test/tiers.ts';
 import { returnCaches, useEmptyHome, watchCgroups } from './test/traces.ts';
 
 /** The same as `npm run check`, but in one thread, because each thread would work out the same types again. */
@@ -24,93 +46,126 @@ const CHECKS = {
   "the dashboard's types": ['tsc', '--project', 'dashboard', '--singleThreaded'],
 } as const;
 
-const isAll = process.argv.includes('--all');
-const filters = process.argv.slice(2).filter((word) => word !== '--all');
-const slow = isAll || filters.length > 0 ? [] : slowFiles();
+const TOOLS = join(ROOT, 'node_modules', '.bin');
+const HERE = join(import.meta.dirname, 'test');
+/** Chromium aborts its requests when a network interface comes or goes, as with each container. */
+const PRIVATE_NETWORK = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
+
+type Run = Selection & { readonly scratch: string };
+
 const outcomes: Outcome[] = [];
+const selection = select(process.argv.slice(2));
+if (typeof selection === 'string') {
+  process.stderr.write(`${selection}\n`);
+  process.exit(2);
+}
 
 // Docker starts a dozen Go programs per container, and each would spend a third of its time collecting garbage.
 process.env['GOGC'] ??= '400';
-await main();
+await main(selection);
 await returnCaches();
-const { text, isGood } = summarize(outcomes, isAll, slow);
-process.stdout.write(text);
+const { text, isGood } = summarize(outcomes, selection.mayChangeHost);
+process.stdout.write(`The run took ${(process.uptime() / 60).toFixed(1)} minutes.\n${text}`);
 process.exitCode = isGood ? 0 : 1;
 
-async function main(): Promise<void> {
+async function main(selection: Selection): Promise<void> {
   await using scratch = await tempDir('kith-test-');
   await using started = new AsyncDisposableStack();
   started.use(watchCgroups());
-  if (!isAll) await useEmptyHome(scratch.path);
-  if (filters.length > 0) await runNamed(scratch.path, started);
-  else if (isAll) await runAll(scratch.path, started);
-  else await runQuick(scratch.path);
+  if (selection.tier === 'ci' && !(await passesOnFreshMachine(scratch.path))) return;
+  if (selection.mayChangeHost) await installPackages();
+  else await useEmptyHome(scratch.path);
+  const costs = (process.env['KITH_TEST_COSTS'] ??= join(scratch.path, 'costs.jsonl'));
+  await writeFile(costs, '');
+  await runSideBySide({ ...selection, scratch: scratch.path }, started);
+  process.stdout.write(costliestFiles(await readFile(costs, 'utf8')));
 }
 
-async function runQuick(scratch: string): Promise<void> {
+/** Meanwhile, this host gets its packages for the next tier. */
+async function passesOnFreshMachine(scratch: string): Promise<boolean> {
+  if (process.getuid?.() !== 0) {
+    outcomes.push(
+      failed('The CI tier needs root. Run `sudo .ci/run` in a virtual machine, or `npm test` here.'),
+    );
+    return false;
+  }
+  await installPackages([FRESH_MACHINE]);
+  const args = [join(scratch, 'debian'), 'npm', 'test'];
+  const child = spawn(join(HERE, 'fresh-machine.sh'), args, { stdio: ['ignore', 'pipe', 'inherit'] });
+  let output = '';
+  child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
+  child.stdout.pipe(process.stdout);
+  const [[status]] = await Promise.all([once(child, 'close'), installPackages()]);
+  const outcome = outcomeOfRun('`npm test` on a fresh machine', output, status === 0);
+  outcomes.push(outcome);
+  return outcome.failures.length === 0;
+}
+
+async function runSideBySide(run: Run, started: AsyncDisposableStack): Promise<void> {
+  const usesDocker = run.mayChangeHost && run.files.some((file) => projectOf(file).startsWith('docker'));
+  if (usesDocker) started.use(await startEngine(run.scratch));
+  const checked = run.hasChecks ? check() : Promise.resolve();
+  const built = usesDocker ? stack(run) : Promise.resolve();
+  // Otherwise each run of vitest would make the same build.
+  if (run.files.some(usesBuild)) buildKith();
   await Promise.all([
-    check().then(() => vitest(scratch, 'together', 'sim')),
-    vitest(scratch, 'agents', 'agents-shared', 'mocking', 'parts'),
+    built.then(() => vitest(run, 'docker', 'docker-shared')),
+    vitest(run, 'browser').then(() => vitest(run, 'agents', 'mocking', 'parts')),
+    vitest(run, 'together').then(() => vitest(run, 'agents-shared')),
+    checked.then(() => vitest(run, 'sim')),
   ]);
 }
 
-async function runNamed(scratch: string, started: AsyncDisposableStack): Promise<void> {
-  if (isAll) await installPackages();
-  const usesDocker =
-    isAll && testFiles(['docker/*']).some((file) => filters.some((name) => file.includes(name)));
-  if (usesDocker) started.use(await startEngine(scratch));
-  if (usesDocker && !(await hasStack())) await stack(scratch);
-  await vitest(scratch);
-}
-
-async function runAll(scratch: string, started: AsyncDisposableStack): Promise<void> {
-  const checks = check();
-  await installPackages();
-  started.use(await startEngine(scratch));
-  // Containers need the stack image, and no network may come or go while the browser runs. See `vitest.config.ts`.
-  const built = stack(scratch);
-  const browsed = vitest(scratch, 'browser');
-  const computed = checks.then(() => vitest(scratch, 'together'));
-  await Promise.all([
-    // The simulator runs at a low priority. It fills the time in which the other tests wait.
-    computed.then(() => vitest(scratch, 'sim')),
-    Promise.all([built, browsed]).then(() => vitest(scratch, 'docker', 'docker-shared')),
-    Promise.all([computed, browsed]).then(() => vitest(scratch, 'agents-shared')),
-    Promise.all([computed, browsed]).then(() => vitest(scratch, 'agents', 'mocking', 'parts')),
-  ]);
-}
-
-async function stack(scratch: string): Promise<void> {
+async function stack({ scratch }: Run): Promise<void> {
+  if (await hasStack()) return;
   if (!(await buildStack(scratch))) outcomes.push(failed('the stack image (see above)'));
 }
 
 async function check(): Promise<void> {
   for (const [name, [tool, ...args]] of Object.entries(CHECKS)) {
-    const isOk = await succeeds(tool, args, { GOMAXPROCS: '1' });
+    const isOk = await succeeds([join(TOOLS, tool), ...args], { GOMAXPROCS: '1' });
     process.stdout.write(`${isOk ? 'ok' : 'FAILED'}: ${name}\n`);
     outcomes.push(isOk ? PASSED : failed(`${name}: run \`npm run check\` for details`));
   }
 }
 
-/** Runs the named projects from `vitest.config.ts`, or all of them, without the tests whose needs are unmet. */
-async function vitest(scratch: string, ...projects: readonly string[]): Promise<void> {
-  const name = projects.join(', ') || 'vitest';
-  const report = join(scratch, `${name}.json`);
-  const unmet = await unmetNeeds(isAll);
-  const isOk = await succeeds('vitest', [
+/** Runs the selected tests that belong to these projects of `vitest.config.ts`. */
+async function vitest(run: Run, ...projects: readonly Project[]): Promise<void> {
+  const files = run.files.filter((file) => projects.includes(projectOf(file)));
+  // A quick file's tests that have a need belong to CI.
+  const split = files.filter((file) => run.tier !== null && tierOf(file) === 'quick');
+  const anyNeed = `(${NEED_NAMES.join(' || ')})`;
+  await runFiles(
+    run,
+    files.filter((file) => !split.includes(file)),
+    [],
+  );
+  await runFiles(run, split, [run.tier === 'quick' ? `!${anyNeed}` : anyNeed]);
+}
+
+async function runFiles(run: Run, files: readonly string[], tagFilters: readonly string[]): Promise<void> {
+  if (files.length === 0) return;
+  const projects = [...new Set(files.map(projectOf))];
+  const name = projects.join(', ');
+  const report = join(run.scratch, `${randomUUID()}.json`);
+  const unmet = run.tier === 'quick' ? [] : await unmetNeeds(run.mayChangeHost);
+  const isOk = await succeeds([
+    // The simulator fills the time in which the other tests wait.
+    ...(name === 'sim' && run.mayChangeHost ? ['nice', '-n', '5'] : []),
+    ...(name === 'browser' && !unmet.includes('netlab') ? PRIVATE_NETWORK : []),
+    join(TOOLS, 'vitest'),
     'run',
-    ...filters,
-    ...(slow.length > 0 ? quickFiles() : []),
+    ...files,
     ...projects.map((project) => `--project=${project}`),
-    ...unmet.map((need) => `--tagsFilter=!${need}`),
-    // A filter may match no file in these projects.
-    '--passWithNoTests',
+    ...[...tagFilters, ...unmet.map((need) => `!${need}`)].map((filter) => `--tagsFilter=${filter}`),
     '--reporter=default',
     '--reporter=json',
     `--outputFile.json=${report}`,
   ]);
   try {
-    const found = outcomesOf(JSON.parse(await readFile(report, 'utf8')) as Report, unmet);
+    const isAsked = (file: string, tags: readonly string[]): boolean =>
+      run.tier === null || tierOf(file, tags) === run.tier;
+    const found = outcomesOf(JSON.parse(await readFile(report, 'utf8')) as Report, { files, unmet, isAsked });
     outcomes.push(...found);
     if (!isOk && found.every(({ failures }) => failures.length === 0))
       outcomes.push(failed(`${name}: an error occurred outside the tests (see above)`));
@@ -119,13 +174,8 @@ async function vitest(scratch: string, ...projects: readonly string[]): Promise<
   }
 }
 
-async function succeeds(
-  tool: string,
-  args: readonly string[],
-  env: NodeJS.ProcessEnv = {},
-): Promise<boolean> {
-  const niceness = isAll && args.includes('--project=sim') ? '5' : '0';
-  const child = spawn('nice', ['-n', niceness, join(ROOT, 'node_modules', '.bin', tool), ...args], {
+async function succeeds(command: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<boolean> {
+  const child = spawn(process.execPath, [join(HERE, 'reaper.ts'), ...command], {
     cwd: ROOT,
     stdio: 'inherit',
     env: { ...process.env, ...env },

@@ -14,6 +14,19 @@ concurrency:
 
 jobs:
   test:
+    name: ${{ matrix.tests }}
+    strategy:
+      fail-fast: false
+      matrix:
+        tests:
+          - --ci
+          - --long hosts
+          - --long deploys
+          - --long dynos
+          - --long network
+          - --long data
+          - --long monitoring
+          - --long sites
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
@@ -37,4 +50,4 @@ jobs:
           # The tests of upgrades build an earlier commit.
           fetch-depth: 0
           persist-credentials: false
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.tests }}

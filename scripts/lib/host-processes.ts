@@ -21,18 +21,23 @@ export function hostProcesses(dir: string): readonly number[] {
  * most `GONE_MS`), so that the caller can reuse their files and ports.
  */
 export function killHost(dir: string): void {
-  const doomed = stopAll(dir);
+  killProcesses(() => hostProcesses(dir));
+}
+
+/** Kills the listed processes, and those that they start meanwhile. */
+export function killProcesses(list: () => readonly number[]): void {
+  const doomed = stopAll(list);
   for (const pid of doomed) signal(pid, 'SIGKILL');
   const until = performance.now() + GONE_MS;
   while (doomed.some(isRunning) && performance.now() < until) pause(LOOK_MS);
 }
 
 /** Suspends all processes before the kill. A child started during the kill would be orphaned and never found. */
-function stopAll(dir: string): readonly number[] {
+function stopAll(list: () => readonly number[]): readonly number[] {
   const stopped = new Set<number>();
   for (let before = -1; before !== stopped.size;) {
     before = stopped.size;
-    for (const pid of hostProcesses(dir)) {
+    for (const pid of list()) {
       if (stopped.has(pid)) continue;
       signal(pid, 'SIGSTOP');
       stopped.add(pid);

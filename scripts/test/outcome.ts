@@ -36,11 +36,27 @@ export function failed(why: string): Outcome {
   return { passed: 0, failures: [why], leftOut: [] };
 }
 
-/** Only an unmet need excuses a skipped test. Any other is a failure, as is a file that fails outside its tests. */
-export function outcomesOf(report: Report, unmet: readonly string[]): Outcome[] {
-  return report.testResults.flatMap((file) => {
+/** What a run of vitest was given. */
+export type Order = {
+  readonly files: readonly string[];
+  readonly unmet: readonly string[];
+  /** False for a test of another tier. */
+  readonly isAsked: (file: string, tags: readonly string[]) => boolean;
+};
+
+/**
+ * Only another tier or an unmet need excuses a skipped test. Any other is a failure, as is a file that did not run, or
+ * that failed outside its tests.
+ */
+export function outcomesOf(report: Report, { files, unmet, isAsked }: Order): Outcome[] {
+  const ran = new Set(report.testResults.map(({ name }) => relative(ROOT, name)));
+  const missed = files.filter((file) => !ran.has(file)).map((file) => failed(`${file} did not run`));
+  const found = report.testResults.flatMap((file) => {
     const name = relative(ROOT, file.name);
-    const outcomes = file.assertionResults.map((test): Outcome => {
+    const asked = file.assertionResults.filter(
+      ({ status, tags }) => status === 'failed' || isAsked(name, tags),
+    );
+    const outcomes = asked.map((test): Outcome => {
       if (test.status === 'passed') return PASSED;
       const lacks = test.tags.filter((tag) => unmet.includes(tag));
       if (lacks.length > 0) return { passed: 0, failures: [], leftOut: [lacks] };
@@ -51,17 +67,22 @@ export function outcomesOf(report: Report, unmet: readonly string[]): Outcome[] 
     const isExplained = file.status !== 'failed' || outcomes.some(({ failures }) => failures.length > 0);
     return isExplained ? outcomes : [...outcomes, failed(`${name}\n${startOf(file.message)}`)];
   });
+  return [...missed, ...found];
+}
+
+/** Reads the output of a whole run, which ends with the text of `summarize`. */
+export function outcomeOfRun(name: string, output: string, isOk: boolean): Outcome {
+  const passed = Number(/^(\d+) passed, \d+ failed$/m.exec(output)?.[1] ?? 0);
+  return { passed, failures: isOk && passed > 0 ? [] : [`${name} (see above)`], leftOut: [] };
 }
 
 /**
  * The end of the output: the failures, what was left out, and `N passed, N failed` as the last line.
  * @param isStrict count the tests that were left out as failed
- * @param slow the files that were not run, to save time
  */
 export function summarize(
   outcomes: readonly Outcome[],
   isStrict: boolean,
-  slow: readonly string[] = [],
 ): { text: string; isGood: boolean } {
   const passed = outcomes.reduce((sum, outcome) => sum + outcome.passed, 0);
   const failures = outcomes.flatMap((outcome) => outcome.failures);
@@ -70,19 +91,14 @@ export function summarize(
   const tests = leftOut.length === 1 ? '1 test that needs' : `${leftOut.length} tests that need`;
   const lacking = `${tests} ${[...new Set(leftOut.flat())].toSorted().join(', ')}`;
   if (leftOut.length > 0 && isStrict) lines.push(`FAILED: Cannot run ${lacking}. See test/helpers/needs.ts.`);
-  else if (leftOut.length > 0) lines.push(`Left out ${lacking}.`);
-  if (slow.length > 0)
-    lines.push(`Left out slow files in ${countByFolder(slow)}.`, `To run one: npm test -- ${slow[0]}`);
-  if (!isStrict && leftOut.length + slow.length > 0)
-    lines.push('To install packages, allow root and Docker, and run all tests, on Debian 12: sudo .ci/run');
+  else if (leftOut.length > 0)
+    lines.push(
+      `Left out ${lacking}.`,
+      'To install packages and allow root and Docker, on Debian 12: sudo .ci/run NAME',
+    );
   const failedCount = failures.length + (isStrict ? leftOut.length : 0);
   lines.push(`${passed} passed, ${failedCount} failed`);
   return { text: `${lines.join('\n')}\n`, isGood: failedCount === 0 && passed + leftOut.length > 0 };
-}
-
-function countByFolder(files: readonly string[]): string {
-  const folders = Map.groupBy(files.toSorted(), (file) => file.split('/')[1]);
-  return [...folders].map(([folder, { length }]) => `${folder} (${length})`).join(', ');
 }
 
 function startOf(text: string): string {

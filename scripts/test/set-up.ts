@@ -16,6 +16,7 @@ import {
   NEED_NAMES,
   NEEDS,
   needsRoot,
+  type Need,
   type NeedName,
 } from '../../test/helpers/needs.ts';
 import { ROOT } from '../lib/agent-process.ts';
@@ -28,18 +29,29 @@ const ERROR_LINES = 30;
 
 const MOUNT_CGROUPS = readScript(import.meta.dirname, 'mount-cgroups.sh');
 
+/** What `fresh-machine.sh` needs on this host. */
+export const FRESH_MACHINE: Need = {
+  packages: {
+    ...NEEDS.bubblewrap.packages,
+    eatmydata: '/usr/bin/eatmydata',
+    mmdebstrap: '/usr/bin/mmdebstrap',
+  },
+};
+
+let listsUpdated: Promise<boolean> | undefined;
+
 /** @param mayUseRoot allow the tests that mount disks, change networks and start containers */
 export async function unmetNeeds(mayUseRoot: boolean): Promise<NeedName[]> {
   const unmet = NEED_NAMES.filter((name) => (!mayUseRoot && needsRoot(NEEDS[name])) || !isMet(NEEDS[name]));
   return unmet.includes('docker') || (await hasStack()) ? unmet : [...unmet, 'docker'];
 }
 
-export async function installPackages(): Promise<void> {
-  await Promise.all([installDebian(), installConda()]);
+export async function installPackages(needs: readonly Need[] = Object.values(NEEDS)): Promise<void> {
+  await Promise.all([installDebian(needs), installConda(needs)]);
 }
 
-async function installConda(): Promise<void> {
-  for (const name of Object.values(NEEDS).flatMap(missingConda)) {
+async function installConda(needs: readonly Need[]): Promise<void> {
+  for (const name of needs.flatMap(missingConda)) {
     say(`Installing ${name} from conda-forge with micromamba`);
     const flags = [
       '--yes',
@@ -52,11 +64,11 @@ async function installConda(): Promise<void> {
 }
 
 /** Installs the missing packages, as root on a host with apt. */
-async function installDebian(): Promise<void> {
-  const missing = [...new Set(Object.values(NEEDS).flatMap(missingPackages))];
+async function installDebian(needs: readonly Need[]): Promise<void> {
+  const missing = [...new Set(needs.flatMap(missingPackages))];
   if (missing.length === 0 || process.getuid?.() !== 0 || !existsSync('/usr/bin/apt-get')) return;
   say(`Installing Debian packages for the tests: ${missing.join(' ')}`);
-  await step('update the package lists', 'apt-get', ['update', '-qq']);
+  await (listsUpdated ??= step('update the package lists', 'apt-get', ['update', '-qq']));
   // One unknown name fails the whole installation, and other releases than Debian 12 may lack a package.
   const { stdout } = await run('apt-cache', ['show', '--no-all-versions', ...missing]);
   const known = missing.filter((name) => stdout.includes(`Package: ${name}\n`));

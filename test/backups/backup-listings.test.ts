@@ -5,11 +5,8 @@ import { expect, test } from 'vitest';
 import { listLines } from '../../agent/backups/browsing/backup-listings.ts';
 import type { RunOptions } from '../../agent/backups/restic/restic.ts';
 import { runRestic } from '../../agent/backups/restic/run-restic.ts';
-import { resticVersion } from '../../agent/lib/processes/restic-version.ts';
 
-const hasRestic = (await resticVersion()) !== null;
-
-test.runIf(hasRestic)('tells a lost snapshot from an empty one', { timeout: 120_000 }, async ({ signal }) => {
+test('tells a lost snapshot from an empty one', { tags: ['restic'] }, async ({ signal }) => {
   using dir = mkdtempDisposableSync(join(tmpdir(), 'kith-restic-'));
   const env = { RESTIC_REPOSITORY: 'repository', RESTIC_PASSWORD: 'test' };
   const run = (args: readonly string[], options?: RunOptions): Promise<void> =>

@@ -25,7 +25,6 @@ export function fakeWorld(options: RunOptions = {}): World & { text: (of: 'stdou
       HOME: NOWHERE,
       PATH: process.env['PATH'],
       GIT_CONFIG_NOSYSTEM: '1',
-      KITH_STEADY_SECONDS: '0',
       ...options.env,
     },
     cwd: options.cwd ?? '/',

@@ -1,6 +1,6 @@
 /*
  * Clusters that serve several test files, because starting one takes about ten seconds in a full run.
- * `vitest.config.ts` finds these files by their import, and runs them in one worker in the order of their paths.
+ * `scripts/test/projects.ts` finds these files by their import. They run in one worker in the order of their paths.
  */
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -4,7 +4,8 @@
  * - One test or suite declares its needs in its options: `test('…', { tags: ['redis', 'root'] }, …)`.
  * - A whole file declares them in its first lines, one `// @module-tag redis` for each.
  *
- * `npm test` leaves out the tests whose needs are unmet or include root. `npm test -- --all` installs the packages instead.
+ * A test with a need is never in the quick tier. `npm test -- NAME` leaves it out if the need is unmet or includes root,
+ * and `.ci/run` installs the packages instead.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, globSync } from 'node:fs';

@@ -1,0 +1,169 @@
+/*
+ * Which tier each test belongs to. A pattern names files in `test/`, without their ending.
+ *
+ * A test in an unlisted file is quick, or belongs to CI if it has a need from `test/helpers/needs.ts`. List a file once it
+ * takes more than about 3 s of CPU time. A file that starts agents or runs the simulator must always be listed.
+ */
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+export type Tier = 'quick' | 'ci' | 'long';
+
+const ROOT = join(import.meta.dirname, '..', '..');
+
+/** `npm test` runs these regardless of their cost. */
+const QUICK = [
+  // The safety rules.
+  '**/*{deletions,fencing,refusals,syncs}',
+  'cluster/journeys/first-push',
+  'package/lockfile',
+  'sim/{engine,scenarios,stalls,timers}',
+];
+
+const CI = [
+  'cluster/journeys/!(first-push)',
+  'docker/journeys/*',
+  'addons/addons',
+  'api/{access,contract,fuzz,open-streams}',
+  'backups/{backup-site,files,pack-transfers,proofs}',
+  'buildpacks/{java/plans,plan-node,static}',
+  'builds/{builder,bundled-order,layers,limits}',
+  'cli/{bundle,launcher,other-peer}',
+  'compose/{consent,owners}',
+  'folders/looker',
+  'git/{ended,git-server}',
+  'hints',
+  'images/updates',
+  'ledger/{fold,laws,release-phase,snapshot}',
+  'log-drains/{http,syslog}',
+  'logs/floods',
+  'membership/membership',
+  'mesh/links',
+  'mirror-engine/{contract,heartbeat,mirror-engine,random-rounds}',
+  'mirrors/lineage',
+  'outside/cas',
+  'package/bundle',
+  'parsers/{http,streams}',
+  'peer/{exchange-part,wire}',
+  'placement/scenarios',
+  // Most of these wait for a real router's timers.
+  'router/{activity,buffering,ciphers,closing,codes,endings,entrance,http2,large-bodies,limits,links,make-way,near}',
+  'router/{ports,process,published,replacements,reuse,service-dns,shortcut,streaming,stress,succession,tls,wire}',
+  'sim/{backups,belonging,canaries,error-watch,failover,groups,health,journals,leased-volumes,lived-in,older-home}',
+  'sim/{policy,published-ports,registry,seeds,sim,singletons,slug-waits,upgrades}',
+  'sites/apps/follow-orders',
+  'snapshots/snapshots',
+  'still-trees/{contract,read-in-use}',
+  'store/{damage,store}',
+  'volumes/lives',
+  // These check more as root.
+  'files/disk',
+  'runtimes/{cgroups,slug-store}',
+  'volumes/folders',
+];
+
+/** By area. Hosted CI runs one job for each. */
+const LONG: Readonly<Record<string, readonly string[]>> = {
+  hosts: [
+    'browser/{hosts,people}',
+    'cluster/{access,agent,auth,concurrent,disk,faults,ledger,long-join,membership,netlab,signed-upgrade,snapshot,versions}',
+    'docker/{choose,engine-facts,service}',
+    'heroku-cli/{access,clients,kith-heroku}',
+    'mesh/{channels,gossip}',
+    'package/{package,prepare}',
+    'security/{join,peer-services,secrets}',
+    'sim/{cycling,large/*,more-seeds}',
+  ],
+  deploys: [
+    'browser/create',
+    'buildpacks/{apt,deno,go,java/builds,nodejs,others,php,python,ruby,versions,web-servers}',
+    'builds/{layout/folders,other-languages}',
+    'cluster/{deploy,import-*,many-blobs,pipelines,release-phase,test-apps}',
+    'compose/limits',
+    'docker/{build-image,builder,compose,container-push,deploy-image,export,images,import,projects,updates}',
+    'docker/{slow-stack,stack-build,stack-engine}',
+    'dokku/source',
+    'git/{broken-chain,large-history,remote-repositories}',
+    'heroku-cli/{apps,pipelines}',
+    'sim/{outcomes,rollouts,variants}',
+  ],
+  dynos: [
+    'browser/running',
+    'cluster/{formation,health,inside,jobs,lifecycle,policies,run,sleep}',
+    'docker/{cluster,containers,disk-*,docker-runtime,engine-death*,health,isolation,run-in-container}',
+    'runtimes/{keeper,process-runtime}',
+    'sim/{jobs,memory,near-database,sleep}',
+  ],
+  network: [
+    'browser/network',
+    'certificates/auto-certificates',
+    'cluster/{acme,http2,https,ports,routing,shortcuts,tls}',
+    'docker/{firewall-check,homelab,network-modes,port-gate,service-names}',
+    'heroku-cli/{certs,edge}',
+    'network-helper/shortcuts',
+    'router/{load-spread,peer-to-peer,port-faults,workers}',
+    'sim/{addresses,distances,places,relays,route-tables}',
+  ],
+  data: [
+    'addons/postgres-restore',
+    'browser/{data,files,protection}',
+    'cluster/{addons,addons-builtin,backups,copies,failover,live-copies,managed-servers,mixed-services,restic,rollback}',
+    'cluster/{server-setup,stolen-databases,test-restores,volumes}',
+    'docker/{dashboard-recovery,folders,freezer,managed-servers,visible-mounts}',
+    'heroku-cli/addons',
+    'mirror-engine/{crashes,file-systems,verification}',
+    'mirrors/feeds',
+    'services/postgresql-{collations,damage,extensions,upgrade}',
+    'sim/{failover-disks,mirrors,volumes}',
+  ],
+  monitoring: [
+    'browser/{events,frame,home}',
+    'cluster/{dashboard,drains,drains-tls,logs,monitoring}',
+    'sim/notifications',
+  ],
+  sites: [
+    'browser/sites',
+    'cluster/{backup-site,entrance,site-*}',
+    'docker/site-files',
+    'sites/files/transfer',
+  ],
+};
+
+export const AREAS: readonly string[] = Object.keys(LONG);
+export const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
+  quick: QUICK,
+  ci: CI,
+  long: Object.values(LONG).flat(),
+};
+
+const inCi = new Set(testFiles(PATTERNS.ci));
+const inLong = new Set(testFiles(PATTERNS.long));
+
+/** The tier of a test with these needs. */
+export function tierOf(file: string, needs: readonly string[] = []): Tier {
+  if (inLong.has(file)) return 'long';
+  if (inCi.has(file) || /^\/\/ @module-tag /m.test(textOf(file))) return 'ci';
+  // CI would miss a need that only a helper declares. Such a test stays quick, where skipping it counts as a failure.
+  return needs.length > 0 && hasSomeNeeds(file) ? 'ci' : 'quick';
+}
+
+export function hasSomeNeeds(file: string): boolean {
+  return /\btags: \[/.test(textOf(file));
+}
+
+export function filesOfTier(tier: Tier): readonly string[] {
+  return testFiles().filter((file) => tierOf(file) === tier);
+}
+
+export function filesOfArea(area: string): readonly string[] {
+  return testFiles(LONG[area] ?? []);
+}
+
+export function testFiles(patterns: readonly string[] = ['**/*']): readonly string[] {
+  const paths = patterns.map((pattern) => `test/${pattern}.test.ts`);
+  return globSync(paths, { cwd: ROOT }).toSorted();
+}
+
+export function textOf(file: string): string {
+  return readFileSync(join(ROOT, file), 'utf8');
+}
