@@ -19,7 +19,7 @@ beforeAll(async () => {
     database('a').url.href,
     `CREATE TABLE t AS SELECT g, md5(g::text) AS m FROM generate_series(1, 60000) g`,
   );
-}, 120_000);
+});
 afterAll(() => server[Symbol.asyncDispose]());
 
 function database(name: string): { readonly url: URL } {

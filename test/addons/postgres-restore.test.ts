@@ -28,7 +28,7 @@ beforeAll(async () => {
   await shop.sql(`CREATE TABLE shops AS SELECT 1 AS n, NULL::"Geo".earth AS place; CREATE INDEX ON shops USING bloom (n);
     CREATE MATERIALIZED VIEW loader AS SELECT rolsuper FROM pg_roles WHERE rolname = current_user`);
   dump = await shop.dump();
-}, 120_000);
+});
 afterAll(() => server[Symbol.asyncDispose]());
 
 function asImport(archive: Buffer): Promise<Buffer> {

@@ -18,7 +18,7 @@ beforeAll(async () => {
   server = await PostgresProcess.start();
   await query(server.url, `CREATE ROLE maker LOGIN CREATEROLE CREATEDB PASSWORD 'm@ke'`);
   await query(server.url, `CREATE ROLE nobody LOGIN PASSWORD 'x'`);
-}, 120_000);
+});
 afterAll(() => server[Symbol.asyncDispose]());
 
 const newId = (): AddonId => randomUUID() as AddonId;

@@ -17,7 +17,7 @@ let server: RedisProcess;
 
 beforeAll(async () => {
   server = await RedisProcess.start();
-}, 120_000);
+});
 afterAll(() => server[Symbol.asyncDispose]());
 
 const newId = (): AddonId => randomUUID() as AddonId;

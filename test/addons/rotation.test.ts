@@ -14,7 +14,7 @@ let platform: Platform;
 
 beforeAll(async () => {
   server = await PostgresProcess.start();
-}, 120_000);
+});
 afterAll(() => server[Symbol.asyncDispose]());
 beforeEach(async () => {
   platform = await startPlatform();

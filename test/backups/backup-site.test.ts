@@ -15,7 +15,6 @@ import { readConfig } from '../../agent/config/config.ts';
 import { roomAtSite } from '../../src/sites/backups/quota.ts';
 import { openBackupSite } from './backup-site.ts';
 
-const SLOW = { timeout: 180_000 };
 const MIB = 1024 ** 2;
 const [A, B] = ['kith-a.age', 'kith-b.age'];
 const repository = {
@@ -28,7 +27,7 @@ const noise = (bytes: number, seed = '') =>
   createHash('shake128', { outputLength: bytes }).update(seed).digest();
 const undelete = (client: SiteClient) => client.ask({ do: 'undelete' }, z.int());
 
-test('a transfer repeats only the piece that a cut or a restart interrupts', SLOW, async () => {
+test('a transfer repeats only the piece that a cut or a restart interrupts', async () => {
   await using site = await openBackupSite();
   const [client, content] = [site.client(), noise(2.5 * PIECE_BYTES)];
   await client.prepare();
@@ -50,7 +49,7 @@ test('new work fails at once while the site is away', async () => {
   await expect(site.client().check()).rejects.toThrow('Cannot use the backup site "mum". The site is away');
 });
 
-test('the quota counts deleted files, and a refused upload leaves nothing', SLOW, async () => {
+test('the quota counts deleted files, and a refused upload leaves nothing', async () => {
   await using site = await openBackupSite(6 * MIB);
   const client = site.client();
   await client.write(A, [noise(3 * MIB)]);
@@ -60,7 +59,7 @@ test('the quota counts deleted files, and a refused upload leaves nothing', SLOW
   expect((await client.names()).size).toBe(0);
 });
 
-test('an upload that was cut off long ago gives way to its repeat', SLOW, async () => {
+test('an upload that was cut off long ago gives way to its repeat', async () => {
   await using site = await openBackupSite(4 * MIB);
   const draft = join(site.path, '.uploads/orphan');
   await mkdir(dirname(draft), { recursive: true });
@@ -72,14 +71,14 @@ test('an upload that was cut off long ago gives way to its repeat', SLOW, async 
   expect(await site.client().usage()).toMatchObject({ usedBytes: 3 * MIB });
 });
 
-test('an office cannot create folders without limit', SLOW, async () => {
+test('an office cannot create folders without limit', async () => {
   await using site = await openBackupSite();
   for (let n = 0; n < 1_000; n += 1) await mkdir(join(site.path, `kith-${n}.restic`), { recursive: true });
   await site.client().write('kith-7.restic/config', []);
   await expect(site.client().write('kith-new.restic/config', [])).rejects.toThrow('limit of 1000');
 });
 
-test('keeps a deleted file for a week of running time, whatever the date', SLOW, async () => {
+test('keeps a deleted file for a week of running time, whatever the date', async () => {
   await using site = await openBackupSite();
   const client = site.client();
   for (const name of [A, B]) await client.write(name, [Buffer.from(name)]);
@@ -97,7 +96,7 @@ test('keeps a deleted file for a week of running time, whatever the date', SLOW,
   expect(await text(client.read(B))).toBe(B);
 });
 
-test('no series of requests changes or loses a file within its week', SLOW, async () => {
+test('no series of requests changes or loses a file within its week', async () => {
   const step = fc.tuple(
     fc.constantFrom('x', 'y', 'remove', 'undelete', 'hour', 'restart'),
     fc.constantFrom(A, B),
@@ -132,7 +131,7 @@ test('an unmounted disk neither looks empty nor takes files', async () => {
   expect(existsSync(site.path)).toBe(false);
 });
 
-test('a pruned snapshot comes back, but not during a prune', { ...SLOW, tags: ['restic'] }, async () => {
+test('a pruned snapshot comes back, but not during a prune', { tags: ['restic'] }, async () => {
   await using site = await openBackupSite();
   const [cwd, into] = [`${site.path}.tree`, `${site.path}.restored`];
   await mkdir(cwd);
@@ -160,7 +159,7 @@ test('a pruned snapshot comes back, but not during a prune', { ...SLOW, tags: ['
   expect(noise(MIB, 'lost').equals(await readFile(join(into, 'lost')))).toBe(true);
 });
 
-test('no key of a failed init comes back with deleted files', { ...SLOW, tags: ['restic'] }, async () => {
+test('no key of a failed init comes back with deleted files', { tags: ['restic'] }, async () => {
   await using site = await openBackupSite();
   await withRestic(site.parts, repository, site.signal, async (restic) => {
     const { files } = restic;

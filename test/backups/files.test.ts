@@ -13,7 +13,6 @@ import { S3_PART_BYTES, S3Storage } from '../../agent/backups/s3-storage.ts';
 import { packEntries } from '../../agent/backups/tar-entries.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
-const SLOW = { timeout: 120_000 };
 const PASSPHRASE = 'zwölf grüne Äpfel';
 
 async function* failing(): AsyncGenerator<Buffer> {
@@ -21,7 +20,7 @@ async function* failing(): AsyncGenerator<Buffer> {
   throw new Error('source failed');
 }
 
-test('seals standard age files, and rejects one that lacks its last chunk', SLOW, async () => {
+test('seals standard age files, and rejects one that lacks its last chunk', async () => {
   const plain = randomBytes(2 * 65_536 + 1);
   const sealed = await buffer(sealStream(Readable.from([plain]), PASSPHRASE));
   const standard = new Decrypter();
@@ -33,7 +32,7 @@ test('seals standard age files, and rejects one that lacks its last chunk', SLOW
   await expect(unseal(Buffer.from('PGDMP'))).rejects.toThrow('not a sealed backup');
 });
 
-test('a failing source leaves no file in a directory', SLOW, async () => {
+test('a failing source leaves no file in a directory', async () => {
   await using dir = await tempDir();
   const storage = new DirectoryStorage(dir.path);
   await storage.prepare();
@@ -42,7 +41,7 @@ test('a failing source leaves no file in a directory', SLOW, async () => {
   expect(await readdir(dir.path)).toEqual(['.kith-backups']);
 });
 
-test('retries a stalled upload, and rejects a key that cannot read', SLOW, async () => {
+test('retries a stalled upload, and rejects a key that cannot read', async () => {
   const statuses = [400, 200, 403];
   await using server = createServer((_request, response) => {
     const status = statuses.shift() ?? 500;
@@ -56,48 +55,44 @@ test('retries a stalled upload, and rejects a key that cannot read', SLOW, async
   );
 });
 
-test(
-  'uploads in parts, retries server errors, and aborts after a final error with status 200',
-  SLOW,
-  async () => {
-    const seen: string[] = [];
-    await using server = createServer((request, response) => {
-      const { method, url = '', headers } = request;
-      seen.push(`${method} ${url}${method === 'PUT' ? ` ${headers['content-length']}` : ''}`);
-      const xml = url.endsWith('uploads=')
-        ? '<UploadId>u</UploadId>'
-        : `<Error><Code>${seen.length === 5 ? 'InternalError' : 'InvalidPart'}</Code><ETag>e</ETag></Error>`;
-      request
-        .resume()
-        .on('end', () => response.writeHead(seen.length === 3 ? 503 : 200, { etag: '"e"' }).end(xml));
-    });
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/b`;
-    const bucket = {
-      url,
-      region: 'home',
-      keyId: 'id',
-      secret: 'secret',
-      signal: new AbortController().signal,
-    };
-    await expect(new S3Storage({ ...bucket, rules: { allowed: [] } }).check()).rejects.toThrow(
-      'belongs to this host',
-    );
-    const storage = new S3Storage({ ...bucket, rules: { allowed: ['127.0.0.1'] } });
-    await expect(storage.write('a', Readable.from([Buffer.alloc(S3_PART_BYTES + 5)]))).rejects.toThrow(
-      'did not complete',
-    );
-    expect(seen).toEqual([
-      'POST /b/a?uploads=',
-      `PUT /b/a?uploadId=u&partNumber=1 ${S3_PART_BYTES}`,
-      'PUT /b/a?uploadId=u&partNumber=2 5',
-      'PUT /b/a?uploadId=u&partNumber=2 5',
-      'POST /b/a?uploadId=u',
-      'POST /b/a?uploadId=u',
-      'DELETE /b/a?uploadId=u',
-    ]);
-  },
-);
+test('uploads in parts, retries server errors, and aborts after a final error with status 200', async () => {
+  const seen: string[] = [];
+  await using server = createServer((request, response) => {
+    const { method, url = '', headers } = request;
+    seen.push(`${method} ${url}${method === 'PUT' ? ` ${headers['content-length']}` : ''}`);
+    const xml = url.endsWith('uploads=')
+      ? '<UploadId>u</UploadId>'
+      : `<Error><Code>${seen.length === 5 ? 'InternalError' : 'InvalidPart'}</Code><ETag>e</ETag></Error>`;
+    request
+      .resume()
+      .on('end', () => response.writeHead(seen.length === 3 ? 503 : 200, { etag: '"e"' }).end(xml));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/b`;
+  const bucket = {
+    url,
+    region: 'home',
+    keyId: 'id',
+    secret: 'secret',
+    signal: new AbortController().signal,
+  };
+  await expect(new S3Storage({ ...bucket, rules: { allowed: [] } }).check()).rejects.toThrow(
+    'belongs to this host',
+  );
+  const storage = new S3Storage({ ...bucket, rules: { allowed: ['127.0.0.1'] } });
+  await expect(storage.write('a', Readable.from([Buffer.alloc(S3_PART_BYTES + 5)]))).rejects.toThrow(
+    'did not complete',
+  );
+  expect(seen).toEqual([
+    'POST /b/a?uploads=',
+    `PUT /b/a?uploadId=u&partNumber=1 ${S3_PART_BYTES}`,
+    'PUT /b/a?uploadId=u&partNumber=2 5',
+    'PUT /b/a?uploadId=u&partNumber=2 5',
+    'POST /b/a?uploadId=u',
+    'POST /b/a?uploadId=u',
+    'DELETE /b/a?uploadId=u',
+  ]);
+});
 
 test('suggests a remedy that fits the reason why a directory is not writable', () => {
   expect(unwritableHint('/mnt/nas/kith', 'EACCES')).toMatch(/`sudo install -d -o \S+ \/mnt\/nas\/kith`$/);

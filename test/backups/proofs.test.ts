@@ -201,7 +201,7 @@ test.each([
   ['redis', 'untried', 'format version', 'dump.rdb', 'printf REDIS9999 >dump.rdb'],
 ] as const)(
   '%s data is %s after the error "%s"',
-  { tags: ['bubblewrap', 'postgresql', 'redis'], timeout: 120_000 },
+  { tags: ['bubblewrap', 'postgresql', 'redis'] },
   async (engine, outcome, detail, path, script) => {
     await using dir = await tempDir();
     const [folder, { signal }] = [join(dir.path, 'files'), new AbortController()];

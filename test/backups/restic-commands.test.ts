@@ -17,7 +17,6 @@ import type { PeerId } from '../../src/ids.ts';
 import type { DataSource } from '../../src/interfaces/backups.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
-const SLOW = { timeout: 120_000 };
 const ODD_NAME = 'a [1], *$HOME\\';
 const dir = await tempDir();
 const { signal } = new AbortController();
@@ -50,14 +49,14 @@ async function restore(parent: string, path: string | null): Promise<string> {
   return into;
 }
 
-test('a restore that makes progress has no time limit', SLOW, async () => {
+test('a restore that makes progress has no time limit', async () => {
   using _ = vi
     .spyOn(AbortSignal, 'timeout')
     .mockImplementation((ms) => (ms > 3_600_000 ? AbortSignal.abort() : signal));
   expect(await readdir(await restore(dir.path, '0'))).toEqual(['0']);
 });
 
-test('restic works after a crash has cut off the files in its cache', SLOW, async () => {
+test('restic works after a crash has cut off the files in its cache', async () => {
   const cached = globSync(`${parts.resticWorkspace.cache}/*/{index,data,snapshots}/*/*`);
   expect(cached).not.toEqual([]);
   for (const path of cached) {
@@ -67,53 +66,45 @@ test('restic works after a crash has cut off the files in its cache', SLOW, asyn
   expect(await readFile(join(await restore(dir.path, ODD_NAME), ODD_NAME), 'utf8')).toBe('hello');
 });
 
-test(
-  'a restore leaves the reserve free, however little it fetches',
-  { ...SLOW, tags: ['root'] },
-  async () => {
-    const disk = await mkdtemp(join(dir.path, 'disk'));
-    execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${UNPACK_RESERVE_MIB + 4}m`, 'tmpfs', disk]);
-    try {
-      await expect(restore(disk, null)).rejects.toMatchObject({ code: 'disk_full' });
-    } finally {
-      execFileSync('umount', ['--lazy', disk]);
-    }
-  },
-);
+test('a restore leaves the reserve free, however little it fetches', { tags: ['root'] }, async () => {
+  const disk = await mkdtemp(join(dir.path, 'disk'));
+  execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${UNPACK_RESERVE_MIB + 4}m`, 'tmpfs', disk]);
+  try {
+    await expect(restore(disk, null)).rejects.toMatchObject({ code: 'disk_full' });
+  } finally {
+    execFileSync('umount', ['--lazy', disk]);
+  }
+});
 
-test(
-  'a backup fails if its repository vanishes, and one in a new repository waits for a prune',
-  SLOW,
-  async () => {
-    await withRestic(parts, { target, name: 'gone', passphrase: null }, signal, async (restic) => {
-      const backup = ['backup', join(dir.path, 'tree', '0')];
-      const vanish = async (file: string): Promise<void> => {
-        if (file.startsWith('index/')) await rm(join(dir.path, 'backups/gone'), { recursive: true });
-      };
-      await restic.run(['init']);
-      await expect(restic.run(backup, { beforeWrite: vanish })).rejects.toThrow('vanished');
-      await restic.run(['init']);
-      await restic.run(['backup', join(dir.path, 'tree', ODD_NAME)]);
-      for (const { name } of await restic.files.list('snapshots'))
-        await restic.files.remove(`snapshots/${name}`);
-      // With data to keep and data to delete, the prune must write an index.
-      await restic.run(backup);
-      const [locked, refused] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-      const prune = restic.run(['prune'], {
-        async beforeWrite(file) {
-          if (!file.startsWith('index/')) return;
-          locked.resolve();
-          await refused.promise;
-        },
-      });
-      await Promise.race([locked.promise, prune]);
-      const attempt = vi.fn<() => Promise<void>>(() => restic.run(backup).finally(refused.resolve));
-      await Promise.all([whenUnlocked(restic.files, signal, attempt), prune]);
-      expect(attempt).toHaveBeenCalledTimes(2);
-      expect(await restic.files.list('snapshots')).toHaveLength(2);
+test('a backup fails if its repository vanishes, and one in a new repository waits for a prune', async () => {
+  await withRestic(parts, { target, name: 'gone', passphrase: null }, signal, async (restic) => {
+    const backup = ['backup', join(dir.path, 'tree', '0')];
+    const vanish = async (file: string): Promise<void> => {
+      if (file.startsWith('index/')) await rm(join(dir.path, 'backups/gone'), { recursive: true });
+    };
+    await restic.run(['init']);
+    await expect(restic.run(backup, { beforeWrite: vanish })).rejects.toThrow('vanished');
+    await restic.run(['init']);
+    await restic.run(['backup', join(dir.path, 'tree', ODD_NAME)]);
+    for (const { name } of await restic.files.list('snapshots'))
+      await restic.files.remove(`snapshots/${name}`);
+    // With data to keep and data to delete, the prune must write an index.
+    await restic.run(backup);
+    const [locked, refused] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const prune = restic.run(['prune'], {
+      async beforeWrite(file) {
+        if (!file.startsWith('index/')) return;
+        locked.resolve();
+        await refused.promise;
+      },
     });
-  },
-);
+    await Promise.race([locked.promise, prune]);
+    const attempt = vi.fn<() => Promise<void>>(() => restic.run(backup).finally(refused.resolve));
+    await Promise.all([whenUnlocked(restic.files, signal, attempt), prune]);
+    expect(attempt).toHaveBeenCalledTimes(2);
+    expect(await restic.files.list('snapshots')).toHaveLength(2);
+  });
+});
 
 test('removes a snapshot only if this host wrote it and never recorded it', async () => {
   const [recorded, foreign, unrecorded] = ['a'.repeat(64), 'b'.repeat(64), 'c'.repeat(64)];

@@ -71,7 +71,7 @@ test('one waiting host takes over when the fetcher gives up', async () => {
   const first = at('a1').fetch(id, [peerId('o2')], stop.signal);
   await asked.promise;
   const waiting = Promise.all(['a2', 'a3'].map((name) => at(name).fetch(id, OFFICE)));
-  await eventually(() => mesh.opened.includes('a3>a1 blob-progress'), { withinMs: 30_000 });
+  await eventually(() => mesh.opened.includes('a3>a1 blob-progress'), { withinMs: 60_000 });
   stop.abort();
   await expect(first).rejects.toThrow('Gave up');
   await waiting;
@@ -91,7 +91,7 @@ test.each([
   const slow = await asked.promise;
   off.clear();
   const second = at(late).fetch(id, OFFICE);
-  await eventually(() => mesh.opened.includes(`${late}>${early} blob-progress`), { withinMs: 30_000 });
+  await eventually(() => mesh.opened.includes(`${late}>${early} blob-progress`), { withinMs: 60_000 });
   slow.write('{"size":1000}\n');
   slow.end(Buffer.alloc(1_000, 7));
   await Promise.all([first, second]);

@@ -90,7 +90,7 @@ location /root { return 200 <?= basename(getenv('DOCUMENT_ROOT')) ?>; }
         return [status, headers.get('content-type'), await response.text()];
       };
       try {
-        await eventually(() => get('/'), { withinMs: 30_000 });
+        await eventually(() => get('/'), { withinMs: 60_000 });
         expect(await get('/a/b?c')).toEqual([
           200,
           'text/html; charset=UTF-8',

@@ -15,7 +15,7 @@ test('collection removes only the caches of apps that were not built for a month
   await peer.build(used, { Procfile: 'web: x' });
   await peer.builds.collect();
   expect(await readdir(root)).toEqual(before.filter((name) => !name.endsWith(idle.id)));
-}, 120_000);
+});
 
 test.each([
   [14, 'the build took longer than 120 minutes'],
@@ -39,7 +39,7 @@ test('discards a build cache that has changed since the last build', async () =>
   await writeFile(join(cache, 'torn'), '');
   await peer.build(app, { Procfile: 'web: x' });
   expect(await readdir(cache)).not.toContain('torn');
-}, 120_000);
+});
 
 test('refuses a huge settings file only if the build needs it', async () => {
   await using peer = await openBuildPeer();

@@ -25,7 +25,6 @@ import { sealedWith, theftOf } from '../ledger/theft-commands.ts';
 
 const WWW = 'www.example.com';
 const APP = '11111111-2222-4333-8444-555555555555' as AppId;
-const LONG = { timeout: 180_000 };
 const WAIT = { withinMs: 60_000 };
 /** Log lines from the ordering peers. */
 const lines: string[] = [];
@@ -127,7 +126,7 @@ class Ordering implements AsyncDisposable {
   }
 }
 
-test('two concurrent orders leave one certificate, no challenge and no failure', LONG, async () => {
+test('two concurrent orders leave one certificate, no challenge and no failure', async () => {
   await using ordering = new Ordering(pebble.directory, pebble.ca);
   pebble.router = await ordering.listen();
   const issued = (): number => lines.filter((line) => line.includes('"certificate issued"')).length;
@@ -138,7 +137,7 @@ test('two concurrent orders leave one certificate, no challenge and no failure',
   expect(ordering.app.certs.size).toBe(1);
 });
 
-test('renews a certificate in place with a new key', LONG, async () => {
+test('renews a certificate in place with a new key', async () => {
   await using ordering = new Ordering(pebble.directory, pebble.ca);
   pebble.router = await ordering.listen();
   ordering.begin();
@@ -151,7 +150,7 @@ test('renews a certificate in place with a new key', LONG, async () => {
   expect(after?.key).not.toEqual(before?.key);
 });
 
-test("records the authority's Retry-After in the ledger for the next peer", LONG, async () => {
+test("records the authority's Retry-After in the ledger for the next peer", async () => {
   const { cert, key, ca } = await certificateFor('127.0.0.1');
   const asked: string[] = [];
   const server = createTlsServer({ cert, key }, ({ url = '' }, response) => {
@@ -177,7 +176,7 @@ test("records the authority's Retry-After in the ledger for the next peer", LONG
 test.for([
   ['https://127.0.0.1:1/dir', 'connect ECONNREFUSED'],
   ['pebble', 'unable to verify the first certificate|self-signed certificate'],
-])('reports why the authority cannot be reached: %s', LONG, async ([directory, reason = '']) => {
+])('reports why the authority cannot be reached: %s', async ([directory, reason = '']) => {
   await using ordering = new Ordering(directory === 'pebble' ? pebble.directory : (directory ?? ''), null);
   ordering.begin();
   expect((await eventually(() => ordering.failure, WAIT)).reason).toMatch(
@@ -185,44 +184,42 @@ test.for([
   );
 });
 
-test(
-  'after a theft, closes the account, orders again and revokes the old certificate',
-  LONG,
-  async ({ signal }) => {
-    const { directory, ca } = pebble;
-    const accountKey = await freshKey();
-    await using ordering = new Ordering(directory, ca, accountKey);
-    pebble.router = await ordering.listen();
-    ordering.begin();
-    const first = await eventually(() => ordering.chain, WAIT);
-    // The second ledger finds the account closed, like a peer that takes over after a crash.
-    await using resumed = new Ordering(directory, ca, accountKey);
-    for (const each of [ordering, resumed]) {
-      const before = each.localPeer.view().acme?.key;
-      each.reportTheft();
-      await replaceAccount({ localPeer: each.localPeer, log }, signal);
-      expect(each.localPeer.view().acme?.key).not.toEqual(before);
-    }
-    await expect(
-      orderCertificate({
-        directory,
-        ca,
-        accountKey,
-        email: null,
-        hostname: WWW,
-        signal,
-        publish: async () => {},
-      }),
-    ).rejects.toThrow('deactivated');
-    ordering.begin();
-    const revoked = await eventually(
-      () => lines.find((line) => line.includes('stolen certificate revoked')),
-      WAIT,
-    );
-    expect(revoked).toContain(new X509Certificate(first).serialNumber);
-    expect(ordering.chain).not.toBe(first);
-  },
-);
+test('after a theft, closes the account, orders again and revokes the old certificate', async ({
+  signal,
+}) => {
+  const { directory, ca } = pebble;
+  const accountKey = await freshKey();
+  await using ordering = new Ordering(directory, ca, accountKey);
+  pebble.router = await ordering.listen();
+  ordering.begin();
+  const first = await eventually(() => ordering.chain, WAIT);
+  // The second ledger finds the account closed, like a peer that takes over after a crash.
+  await using resumed = new Ordering(directory, ca, accountKey);
+  for (const each of [ordering, resumed]) {
+    const before = each.localPeer.view().acme?.key;
+    each.reportTheft();
+    await replaceAccount({ localPeer: each.localPeer, log }, signal);
+    expect(each.localPeer.view().acme?.key).not.toEqual(before);
+  }
+  await expect(
+    orderCertificate({
+      directory,
+      ca,
+      accountKey,
+      email: null,
+      hostname: WWW,
+      signal,
+      publish: async () => {},
+    }),
+  ).rejects.toThrow('deactivated');
+  ordering.begin();
+  const revoked = await eventually(
+    () => lines.find((line) => line.includes('stolen certificate revoked')),
+    WAIT,
+  );
+  expect(revoked).toContain(new X509Certificate(first).serialNumber);
+  expect(ordering.chain).not.toBe(first);
+});
 
 test('keeps a stolen account key until the authority can be asked to close the account', async ({
   signal,

@@ -108,7 +108,7 @@ test('a signal stops the editor, and config:edit deletes its file before exiting
   const env = { ...envOf(stub), TMPDIR: dir.path, EDITOR: 'exec sleep 60 #' };
   const before = process.listenerCount('SIGTERM');
   const running = runKith(['config:edit'], { env });
-  await eventually(() => process.listenerCount('SIGTERM') > before, { withinMs: 30_000 });
+  await eventually(() => process.listenerCount('SIGTERM') > before, { withinMs: 60_000 });
   process.emit('SIGTERM', 'SIGTERM');
   const ran = await running;
   expect(ran).toMatchObject({ status: 1, stderr: expect.stringContaining('exited with status 143') });

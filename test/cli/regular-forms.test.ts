@@ -10,7 +10,6 @@ import { processWorld } from '../../cli/lib/line/world.ts';
 import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
 import { runKith } from './run-kith.ts';
 
-const SLOW = { timeout: 60_000 };
 /** Heroku's commands keep Heroku's form. */
 const HEROKUS = /^(?:maintenance|features|certs:auto|review-apps|container|pipelines):/;
 const IRREGULAR_VERB = /:(?:list|ls|show|new|rm|del|delete|on|off|enable|disable)$/;
@@ -45,7 +44,7 @@ async function load(name: string): Promise<Command> {
   return (findCommand(name) ?? expect.unreachable(`Unknown command "${name}"`)).load();
 }
 
-test('our commands have the regular form', SLOW, async () => {
+test('our commands have the regular form', async () => {
   const faults: string[] = [];
   for (const name of commandNames().filter((each) => !HEROKUS.test(each)))
     for (const fault of faultsOf(name, await load(name))) faults.push(`${name}: ${fault}`);
@@ -58,7 +57,7 @@ test('help lists every topic, and no topic is the plural of another', () => {
   expect([...topics].filter((topic) => topics.has(`${topic}s`))).toEqual([]);
 });
 
-test('help fits one screen, and a topic lists its commands', SLOW, async () => {
+test('help fits one screen, and a topic lists its commands', async () => {
   expect((await runKith(['help'])).stdout).toMatch(/^(?:.{0,80}\n){10,23}$/);
   expect((await runKith(['help', 'pg'])).stdout).toContain('  pg:psql ');
   expect((await runKith(['help', 'certs'])).stdout).toContain('  certs:issuer:set ');
@@ -66,19 +65,19 @@ test('help fits one screen, and a topic lists its commands', SLOW, async () => {
   expect((await runKith(['help', 'peers:replace'])).stdout).not.toContain('--with');
 });
 
-test('the help of cluster:set explains every safeguard', SLOW, async () => {
+test('the help of cluster:set explains every safeguard', async () => {
   const { details = '' } = await load('cluster:set');
   expect(SAFEGUARDS.filter((name) => !details.includes(name))).toEqual([]);
 });
 
-test('every alias leads to a command that takes its flags', SLOW, async () => {
+test('every alias leads to a command that takes its flags', async () => {
   for (const alias of Object.keys(ALIASES)) {
     expect(commandNames()).not.toContain(alias);
     parseArgs(alias, await load(alias), [...(findCommand(alias)?.implied ?? []), '--help']);
   }
 });
 
-test('help, hints and the manual use no earlier name', SLOW, () => {
+test('help, hints and the manual use no earlier name', () => {
   const cwd = resolve(import.meta.dirname, '..', '..');
   const earlier =
     /\bkith (?:acme|authorizations|backup|checks:off|containers|https|restore(?! \$\{random)|services)\b/;

@@ -23,33 +23,29 @@ const LINES = [
   ['-- task -r next', 'live', 'task -r next'],
 ] as const;
 
-test(
-  'a trailing flag that names a real app or Kith remote never runs on another app',
-  { timeout: 60_000 },
-  async () => {
-    await using dir = await tempDir();
-    const git = (...args: string[]) => execFileSync('git', args, { cwd: dir.path });
-    git('init', '-q');
-    git('remote', 'add', 'next', 'http://peer.invalid/staging.git');
-    git('remote', 'add', 'origin', 'https://git.invalid/me/staging.git');
-    for (const [line, app, command] of LINES) {
-      await using stub = await StubApi.start();
-      stub
-        .on('GET /apps/live', {})
-        .on('GET /apps/staging', {})
-        .on(`POST /apps/${app}/dynos`, { name: 'run.1' });
-      const env = {
-        KITH_HOST: stub.host,
-        KITH_TOKEN: 'secret',
-        KITH_APP: 'live',
-        PATH: process.env['PATH'] ?? '',
-      };
-      const { status } = await runKith(['run:detached', ...line.split(' ')], { env, cwd: dir.path });
-      expect(status, line).toBe(0);
-      expect(stub.sent(`POST /apps/${app}/dynos`).body, line).toMatchObject({ command });
-    }
-  },
-);
+test('a trailing flag that names a real app or Kith remote never runs on another app', async () => {
+  await using dir = await tempDir();
+  const git = (...args: string[]) => execFileSync('git', args, { cwd: dir.path });
+  git('init', '-q');
+  git('remote', 'add', 'next', 'http://peer.invalid/staging.git');
+  git('remote', 'add', 'origin', 'https://git.invalid/me/staging.git');
+  for (const [line, app, command] of LINES) {
+    await using stub = await StubApi.start();
+    stub
+      .on('GET /apps/live', {})
+      .on('GET /apps/staging', {})
+      .on(`POST /apps/${app}/dynos`, { name: 'run.1' });
+    const env = {
+      KITH_HOST: stub.host,
+      KITH_TOKEN: 'secret',
+      KITH_APP: 'live',
+      PATH: process.env['PATH'] ?? '',
+    };
+    const { status } = await runKith(['run:detached', ...line.split(' ')], { env, cwd: dir.path });
+    expect(status, line).toBe(0);
+    expect(stub.sent(`POST /apps/${app}/dynos`).body, line).toMatchObject({ command });
+  }
+});
 
 test('a collaborator, who gets 403 for unknown apps, can pass on a group of short flags', async () => {
   await using stub = await StubApi.start();

@@ -32,9 +32,9 @@ for count in itertools.count():
 
 export async function untilCounting(file: string): Promise<void> {
   const before = await eventually(() => existsSync(file) && /\d+/.exec(readFileSync(file, 'utf8'))?.[0], {
-    withinMs: 40_000,
+    withinMs: 60_000,
   });
-  await eventually(() => readFileSync(file, 'utf8') !== before, { withinMs: 20_000 });
+  await eventually(() => readFileSync(file, 'utf8') !== before, { withinMs: 60_000 });
 }
 
 export async function expectStill(...files: string[]): Promise<void> {

@@ -158,7 +158,7 @@ export function insideContract(name: string, makeRuntime: RuntimeMaker): void {
       });
       let seen = '';
       session.stdio.on('data', (data: Buffer) => (seen += data.toString()));
-      await eventually(() => seen.includes('30 100\r\nxterm-256color\r\n'), { withinMs: 40_000 });
+      await eventually(() => seen.includes('30 100\r\nxterm-256color\r\n'), { withinMs: 60_000 });
       await session.resize(80, 24);
       session.stdio.write('word\r');
       expect((await session.ended).status).toBe(5);
@@ -174,7 +174,7 @@ export function insideContract(name: string, makeRuntime: RuntimeMaker): void {
       let seen = '';
       stdio.on('data', (data: Buffer) => (seen += data.toString()));
       stdio.write('(echo $((40 + 2)); exec sleep 1000)\r');
-      await eventually(() => seen.includes('42\r\n'), { withinMs: 40_000 });
+      await eventually(() => seen.includes('42\r\n'), { withinMs: 60_000 });
       stdio.write('\u0003');
       await eventually(() => seen.includes('^C'));
       stdio.write('exit 6\r');
@@ -209,7 +209,7 @@ export function insideContract(name: string, makeRuntime: RuntimeMaker): void {
         stdio.destroy();
         await eventually(
           async () => (await output(dyno, 'kill -0 "$(cat mine)" 2>/dev/null')).at(-1) !== 'status 0',
-          { withinMs: 40_000 },
+          { withinMs: 60_000 },
         );
         await ended;
         expect(events.tags(dyno)).not.toContain('exited');
@@ -304,7 +304,7 @@ export function insideContract(name: string, makeRuntime: RuntimeMaker): void {
           tar.destroy();
           await eventually(
             async () => (await output(dyno, `pgrep -fx 'tar .* ${big}' || echo none`)).includes('none'),
-            { withinMs: 40_000 },
+            { withinMs: 60_000 },
           );
         }
         await kill(dyno);

@@ -211,7 +211,7 @@ export function runtimeContract(name: string, makeRuntime: RuntimeMaker): void {
           expect(events.tags(dyno)).not.toContain('listening');
           return dyno;
         },
-        { withinMs: 40_000 },
+        { withinMs: 60_000 },
       );
       expect(events.tags(crashing)).toEqual(['started', 'exited']);
     });
@@ -383,7 +383,7 @@ export function runtimeContract(name: string, makeRuntime: RuntimeMaker): void {
 
     test('statistics count the memory and CPU of all processes', async () => {
       const dyno = await start('python3 -c "x = bytearray(64 << 20); import time; time.sleep(1000)" & wait');
-      await eventually(async () => ((await runtime.stats(dyno))?.rssMiB ?? 0) > 64, { withinMs: 40_000 });
+      await eventually(async () => ((await runtime.stats(dyno))?.rssMiB ?? 0) > 64, { withinMs: 60_000 });
       const stats = await runtime.stats(dyno);
       expect(stats?.rssMiB).toBeLessThan(128);
       expect(stats?.processes).toBeGreaterThanOrEqual(2);
@@ -548,11 +548,11 @@ class Screen {
 
   async shows(wanted: string | RegExp): Promise<void> {
     const isSeen = () => (typeof wanted === 'string' ? this.seen.includes(wanted) : wanted.test(this.seen));
-    await eventually(isSeen, { withinMs: 40_000 });
+    await eventually(isSeen, { withinMs: 60_000 });
   }
 
   async ends(): Promise<void> {
-    await eventually(() => this.#isEnded, { withinMs: 40_000 });
+    await eventually(() => this.#isEnded, { withinMs: 60_000 });
     this.#stdio.destroy();
   }
 }

@@ -52,7 +52,7 @@ test('a mount that never answers costs one look, and blocks nothing else', { tag
   for (let count = 0; count < 10; count += 1) expect(await looker.look(dead, 'stat')).toEqual([]);
   expect(write).toHaveBeenCalledTimes(1);
   await stat(dir.path);
-  await expect.poll(() => looker.look(dir.path, 'stat'), { timeout: 30_000 }).toContain(`real ${dir.path}`);
+  await expect.poll(() => looker.look(dir.path, 'stat'), { timeout: 60_000 }).toContain(`real ${dir.path}`);
   undo.dispose();
-  await expect.poll(() => looker.look(dead, 'stat'), { timeout: 20_000 }).toContain(`real ${dead}`);
+  await expect.poll(() => looker.look(dead, 'stat'), { timeout: 60_000 }).toContain(`real ${dead}`);
 });

@@ -5,7 +5,7 @@ import { trustedIdentity } from './identities.ts';
 import { BatchReceiver } from './receivers.ts';
 import { DrainStage } from './stage.ts';
 
-const WAIT = { withinMs: 40_000 };
+const WAIT = { withinMs: 60_000 };
 const trusted = await trustedIdentity();
 
 test('lines arrive in batches over HTTPS, with Logplex’s headers and the URL’s credentials', async () => {

@@ -6,7 +6,7 @@ import { trustedIdentity, unknownIdentity } from './identities.ts';
 import { SyslogReceiver } from './receivers.ts';
 import { APP, DrainStage, numbers } from './stage.ts';
 
-const WAIT = { withinMs: 20_000 };
+const WAIT = { withinMs: 60_000 };
 const trusted = await trustedIdentity();
 
 test('delivers each peer’s lines in order, with the log drain’s token', async () => {

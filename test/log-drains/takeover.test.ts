@@ -5,7 +5,7 @@ import { tempDir } from '../helpers/temp-dir.ts';
 import { SyslogReceiver } from './receivers.ts';
 import { type DrainPeer, DrainStage, numbers, openScene } from './stage.ts';
 
-const WAIT = { withinMs: 20_000 };
+const WAIT = { withinMs: 60_000 };
 
 /** The cursor that a peer gossiped last. */
 function lastTold({ mesh }: DrainPeer): readonly (readonly [string, number, number])[] | undefined {

@@ -99,7 +99,7 @@ test('an address moves without a failed request, also where MAC addresses are fi
   expect(await dropped).toEqual([]);
   expect(await a.helper.ask('isAnswered', { address })).toBe(false);
   await until('the old settings', async () => (await b.sh(state)) === before);
-}, 120_000);
+});
 
 /** Rejects the word `use`, as iproute2 5.15 does. */
 const OLD_IP = `#!/bin/sh
@@ -122,7 +122,7 @@ test("neighbours are asked also with Ubuntu 22.04's iproute2", async () => {
   const [command, ...front] = inNetwork(network.namespace(0), process.execPath);
   const { stdout } = must(await run(command, [...front, '--input-type=module', '-e', script]));
   expect(stdout).toMatch(/true.* .*false/);
-}, 60_000);
+});
 
 test("without a gateway, a stranger's question for the address proves the link", async () => {
   await using dir = await tempDir();
@@ -133,7 +133,7 @@ test("without a gateway, a stranger's question for the address proves the link",
   await until('silence', async () => !(await helper.ask('reaches', { address })));
   parts.use(new Laptop(network, { address, everyMs: 200, errands: ERRANDS }));
   await until('the laptop to be heard', () => helper.ask('reaches', { address }));
-}, 120_000);
+});
 
 test("a new helper removes its predecessor's rules for a port that is no longer published", async () => {
   await using dir = await tempDir();
@@ -149,7 +149,7 @@ test("a new helper removes its predecessor's rules for a port that is no longer 
   const [command, ...front] = inNetwork(network.namespace(0), process.execPath);
   const { stdout } = must(await run(command, [...front, '--input-type=module', '-e', script]));
   expect(stdout).toBe('rules\nnone\n');
-}, 60_000);
+});
 
 test('a host with a second interface on the network, such as Wi-Fi, falls silent when it lets go', async () => {
   await using dir = await tempDir();
@@ -166,7 +166,7 @@ test('a host with a second interface on the network, such as Wi-Fi, falls silent
   await a.hold([]);
   await a.helper.ask('hold', { addresses: [], routerPort: PORT });
   expect(await b.helper.ask('isAnswered', { address })).toBe(false);
-}, 60_000);
+});
 
 test('an address answers again after udev has given its interface a strict reverse path filter', async () => {
   await using dir = await tempDir();
@@ -178,4 +178,4 @@ test('an address answers again after udev has given its interface a strict rever
   const [command, ...front] = inNetwork(network.laptop, 'timeout');
   const connect = [...front, '0.5', 'bash', '-c', `</dev/tcp/${address}/${PORT} && echo open`];
   await until('a connection', async () => (await run(command, connect)).stdout === 'open\n');
-}, 120_000);
+});

@@ -90,20 +90,20 @@ beforeAll(async () => {
   start(HOST, join(ROOT, 'agent/network-helper/main.ts'), dir.path, path);
   helper = parts.use(new NetworkHelper(dir.path, path));
   await until('the helper', () => helper.isListening());
-}, 60_000);
+});
 
 afterAll(() => parts.disposeAsync());
 
 test('a container in another Docker network of the host reaches a published port', async () => {
   expect(await publish(2201)).toBeNull();
   expect(await askTwice(network.namespace(CONTAINER), 2201)).toBe('dyno dyno');
-}, 60_000);
+});
 
 test("only clients on the dynos' bridge take the detour to a local container", async () => {
   await publish(2202);
   expect(await askTwice(network.laptop, 2202)).toBe('dyno dyno');
   expect(await askTwice(network.namespace(DYNO), 2202)).toBe('router router');
-}, 60_000);
+});
 
 test("the router gets the traffic that Docker's nftables backend would drop", async () => {
   await using cleanup = new AsyncDisposableStack();
@@ -112,7 +112,7 @@ test("the router gets the traffic that Docker's nftables backend would drop", as
   const problem = await publish(2203);
   expect(await askTwice(network.laptop, 2203)).toBe('router router');
   expect(problem).toContain('nftables backend');
-}, 60_000);
+});
 
 /** The clients' ports of the host's tracked flows to `address`. */
 async function trackedPorts(address: string): Promise<number[]> {
@@ -137,7 +137,7 @@ test('a UDP flow keeps its dyno while other flows of the port are stale', async 
   const forward = { protocol: 'udp', first: 53, count: 1, address, to, toFirst: 53 } as const;
   await helper.ask('forward', { forwards: [forward], openings: [] });
   expect(await trackedPorts(address)).toEqual([1001]);
-}, 60_000);
+});
 
 test("forgets a container's flow to a floating address that has left the host", async () => {
   const address = FLOATING.ipv4;
@@ -149,4 +149,4 @@ test("forgets a container's flow to a floating address that has left the host", 
   expect(await trackedPorts(address)).toEqual([1004]);
   router.kill('SIGKILL');
   await until('the end of the flow', async () => (await trackedPorts(address)).length === 0);
-}, 60_000);
+});

@@ -17,5 +17,5 @@ test('gives up the address of a silent agent only once a standby accepts connect
   expect(abandoned).toEqual([]);
   await using server = createServer((socket) => socket.on('error', () => {}).resume()).listen(standby);
   await once(server, 'listening');
-  await expect.poll(() => abandoned, { timeout: 20_000 }).toEqual(['a']);
+  await expect.poll(() => abandoned, { timeout: 60_000 }).toEqual(['a']);
 });

@@ -107,7 +107,7 @@ beforeAll(async () => {
   await sh(`iptables -I KITH-IN-kith0 -p tcp --dport ${PORT} -j ACCEPT`);
   await until('the bridge', async () => (await sh('ip link show kith0')).includes('state UP'));
   await startHelper();
-}, 120_000);
+});
 
 afterAll(() => parts.disposeAsync());
 
@@ -223,7 +223,7 @@ test('a shortcut opens no other way to the server, and none to another device', 
   expect(await dial(network.namespace(SERVER), GATEWAY, PORT).next()).toBe('router');
   await wish({ to: network.address(CLIENT) });
   expect(await sh('nft list ruleset')).not.toContain('dnat to');
-}, 120_000);
+});
 
 test('connections outlast a silent agent, but not its router as well', async () => {
   const shortcuts = [PORT + 1, PORT + 2].map((port) => ({
@@ -240,4 +240,4 @@ test('connections outlast a silent agent, but not its router as well', async () 
   expect([await served.next(), await orphan.next()]).toEqual(['server', 'server']);
   expect(await orphan.next()).toBe('ECONNRESET');
   expect([await served.ask(), await connect(PORT + 1).next()]).toEqual(['server', 'router']);
-}, 120_000);
+});

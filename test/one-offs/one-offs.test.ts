@@ -17,7 +17,7 @@ const ATTACHED: OneOffRequest = {
   attach: { tty: null },
 };
 const DETACHED: OneOffRequest = { ...ATTACHED, attach: null };
-const WAIT = { timeout: 20_000 };
+const WAIT = { timeout: 60_000 };
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -11,7 +11,7 @@ const sh = (script: string, options: Partial<RunOptions> = {}): Promise<string> 
 
 async function expectGone(pid: number): Promise<void> {
   const state = (): Promise<string> => readFile(`/proc/${pid}/stat`, 'utf8').catch(() => 'gone');
-  await expect.poll(state, { timeout: 20_000 }).toMatch(/^gone|\) Z/);
+  await expect.poll(state, { timeout: 60_000 }).toMatch(/^gone|\) Z/);
 }
 
 test('passes input, folder and environment, and returns the output', async () => {

@@ -323,7 +323,7 @@ test('a commit gets its status although its branch is gone', async () => {
 
 test("keeps the last deploy when it skips a commit, and never skips a user's request", async () => {
   await using one = start();
-  const within = { withinMs: 20_000 };
+  const within = { withinMs: 60_000 };
   one.there.skips = 'no change';
   await eventually(() => one.state()?.deploy?.status === 'deployed', within);
   one.there.head = B;

@@ -72,7 +72,7 @@ beforeAll(async () => {
     ways.set(name, () => connect(router.handle.httpPort, '127.0.0.1'));
     ways.set(`an internal port of ${name}`, () => connect(NUMBER, internalHost));
   }
-}, 60_000);
+});
 afterAll(() => parts.disposeAsync());
 
 describe.each([

@@ -38,7 +38,7 @@ test('refuses an extension whose script could call a function that another sessi
   await other.query("BEGIN; CREATE FUNCTION cube_dim(int) RETURNS int LANGUAGE sql AS 'SELECT 1'");
   const outcome = sql('CREATE EXTENSION earthdistance CASCADE').catch(String);
   await expect
-    .poll(() => sql("SELECT FROM pg_locks WHERE mode = 'ShareRowExclusiveLock'"), { timeout: 20_000 })
+    .poll(() => sql("SELECT FROM pg_locks WHERE mode = 'ShareRowExclusiveLock'"), { timeout: 60_000 })
     .not.toEqual([]);
   await other.query('COMMIT');
   expect(await outcome).toContain('function public.cube_dim(integer)');

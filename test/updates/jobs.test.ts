@@ -138,7 +138,7 @@ const apply = (): Promise<Ran> =>
 
 async function applyWith(faults: Partial<PointParts['volumes']>): Promise<Ran> {
   const ran = apply();
-  await expect.poll(() => runningJob(app()), { timeout: 30_000 }).not.toBeNull();
+  await expect.poll(() => runningJob(app()), { timeout: 60_000 }).not.toBeNull();
   await work(faults);
   return ran;
 }

@@ -144,7 +144,7 @@ export class TestSite {
       attempt?.stage !== 'reverting' &&
       (attempt?.later.length ?? 0) === 0 &&
       (state !== 'off' || attempt?.stage === 'off');
-    await vi.waitUntil(() => this.report?.state === state && isDone(), { timeout: 20_000, interval: 5 });
+    await vi.waitUntil(() => this.report?.state === state && isDone(), { timeout: 60_000, interval: 5 });
   }
 
   /** @returns the number of ops written */

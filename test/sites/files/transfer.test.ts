@@ -22,7 +22,6 @@ import { appTar, noise } from './contents.ts';
 
 const log = pino({ level: 'silent' });
 const { signal } = new AbortController();
-const LONG = { timeout: 120_000 };
 const linkOf = (id: string, side: SiteLink['side']): SiteLink => ({ id, name: id, purpose: 'apps', side });
 
 /** An office and the site "leeds". Each request gets a socket that counts its bytes and can be cut. */
@@ -95,7 +94,7 @@ async function openChain() {
   return chain;
 }
 
-test('one changed line in 30 MB costs three requests and under 50 KB', LONG, async () => {
+test('one changed line in 30 MB costs three requests and under 50 KB', async () => {
   const chain = await openChain();
   expect((await chain.fetch(await chain.order(await appTar(30, 'one')))).bytes).toBeLessThan(31_000_000);
   const second = await chain.fetch(await chain.order(await appTar(30, 'a longer line'.repeat(50))));
@@ -103,7 +102,7 @@ test('one changed line in 30 MB costs three requests and under 50 KB', LONG, asy
   expect(second.bytes).toBeLessThan(50_000);
 });
 
-test('reuses the files of a layer in which all times have changed', LONG, async () => {
+test('reuses the files of a layer in which all times have changed', async () => {
   const chain = await openChain();
   await chain.fetch(await chain.order(await appTar(3, 'one')));
   expect((await chain.fetch(await chain.order(await appTar(3, 'one', new Date(1e12))))).bytes).toBeLessThan(
@@ -111,7 +110,7 @@ test('reuses the files of a layer in which all times have changed', LONG, async 
   );
 });
 
-test('needs no uplink for content that it has, even on a host that did not download it', LONG, async () => {
+test('needs no uplink for content that it has, even on a host that did not download it', async () => {
   const chain = await openChain();
   const file = await chain.order(await appTar(1, 'one'));
   const { id } = await chain.fetch(file);
@@ -123,30 +122,26 @@ test('needs no uplink for content that it has, even on a host that did not downl
   expect((await chain.fetch(await chain.order(await appTar(1, 'two')))).bytes).toBeLessThan(50_000);
 });
 
-test(
-  'continues after a cut and a restart of both sides, and repairs what a power cut damaged',
-  LONG,
-  async () => {
-    const chain = await openChain();
-    const file = await chain.order(await appTar(6, 'one'));
-    await expect(chain.fetch(file, { cutAfter: 5_000_000 })).rejects.toThrow('the link was cut');
-    expect(chain.site.blobs.list()).toEqual([]);
-    for (const name of await readdir(chain.site.folder)) await rot(join(chain.site.folder, name));
-    chain.site = await chain.start('site');
-    chain.office = await chain.start('office');
-    expect((await chain.fetch(file)).bytes).toBeLessThan(2_200_000);
-    expect((await readdir(chain.site.folder)).join()).not.toContain('draft');
-  },
-);
+test('continues after a cut and a restart of both sides, and repairs what a power cut damaged', async () => {
+  const chain = await openChain();
+  const file = await chain.order(await appTar(6, 'one'));
+  await expect(chain.fetch(file, { cutAfter: 5_000_000 })).rejects.toThrow('the link was cut');
+  expect(chain.site.blobs.list()).toEqual([]);
+  for (const name of await readdir(chain.site.folder)) await rot(join(chain.site.folder, name));
+  chain.site = await chain.start('site');
+  chain.office = await chain.start('office');
+  expect((await chain.fetch(file)).bytes).toBeLessThan(2_200_000);
+  expect((await readdir(chain.site.folder)).join()).not.toContain('draft');
+});
 
-test('a newer release uses the unfinished download of an older one', LONG, async () => {
+test('a newer release uses the unfinished download of an older one', async () => {
   const chain = await openChain();
   const older = await chain.order(await appTar(6, 'one'));
   await expect(chain.fetch(older, { cutAfter: 5_000_000 })).rejects.toThrow('the link was cut');
   expect((await chain.fetch(await chain.order(await appTar(6, 'two')))).bytes).toBeLessThan(2_200_000);
 });
 
-test('sends plain, empty and repetitive files, and archives of several frames', LONG, async () => {
+test('sends plain, empty and repetitive files, and archives of several frames', async () => {
   const chain = await openChain();
   const plain = noise('plain', 70_000);
   const file = await chain.order(plain, plain);
@@ -158,7 +153,7 @@ test('sends plain, empty and repetitive files, and archives of several frames', 
   await chain.fetch(await chain.order(Buffer.concat([plain, plain]), Buffer.concat([frame, frame])));
 });
 
-test("refuses a file that only another site's order names", LONG, async () => {
+test("refuses a file that only another site's order names", async () => {
   const chain = await openChain();
   const file = await chain.order(await appTar(1, 'one'));
   await expect(chain.site.files.fetchBlob('york', file, [], signal)).rejects.toMatchObject({
@@ -166,7 +161,7 @@ test("refuses a file that only another site's order names", LONG, async () => {
   });
 });
 
-test('stores nothing if the content is not what the order names', LONG, async () => {
+test('stores nothing if the content is not what the order names', async () => {
   const chain = await openChain();
   const wrong = { ...(await chain.order(await appTar(1, 'one'))), sum: '0'.repeat(64) };
   chain.ordered.push(wrong);
@@ -174,7 +169,7 @@ test('stores nothing if the content is not what the order names', LONG, async ()
   expect(chain.site.blobs.list()).toEqual([]);
 });
 
-test("recovers from damage to the office's pack and to the site's older release", LONG, async () => {
+test("recovers from damage to the office's pack and to the site's older release", async () => {
   const chain = await openChain();
   const file = await chain.order(await appTar(2, 'one'));
   await expect(chain.fetch(file, { cutAfter: 20_000 })).rejects.toThrow('the link was cut');
@@ -191,7 +186,7 @@ test('does not describe a damaged blob', async () => {
   await expect(office.files.describeBlob(id, true, signal)).rejects.toThrow('is damaged');
 });
 
-test('keeps files while an order names them, and then removes them', LONG, async () => {
+test('keeps files while an order names them, and then removes them', async () => {
   const chain = await openChain();
   const { office, site } = chain;
   const { id } = await chain.fetch(await chain.order(noise('whole', 100_000)));
