@@ -3,10 +3,11 @@ import { readLeases, saveLeases } from '../../agent/boot/keep-leases.ts';
 import { ChunkedMap } from '../../src/collections/chunked-map.ts';
 import { beginLife } from '../../src/dynos/life.ts';
 import type { DynoEvent } from '../../src/dynos/types.ts';
-import type { DynoId, PeerId } from '../../src/ids.ts';
+import type { DynoId, PeerId, VolumeId } from '../../src/ids.ts';
 import { electorateId, electorateOf } from '../../src/leases/electorate.ts';
 import {
   LEASE_MS,
+  newLease,
   RENEW_MS,
   ROUND_MS,
   WARNING_MS,
@@ -25,6 +26,7 @@ import { leaseObstacle } from '../../src/peer/leases/lease-obstacle.ts';
 import { areWritersLeased, holdsLease } from '../../src/peer/leases/leased-writers.ts';
 import { onLeaseMessage, releaseExited, tendLeases } from '../../src/peer/leases/leases-part.ts';
 import { answerAsk } from '../../src/peer/leases/voter-part.ts';
+import { stepPeer } from '../../src/peer/step-peer.ts';
 import { beginWork } from '../../src/peer/work.ts';
 import type { WantedSlot } from '../../src/placement/types.ts';
 import { wantedSlots } from '../../src/placement/wanted.ts';
@@ -389,4 +391,30 @@ describe('a volume that fails over', () => {
       false,
     ]);
   });
+});
+
+test('a joint renewal includes no lease that has ended or was never granted', () => {
+  const { state, at, asks } = holderOf(SINGLETON);
+  const mounts = ['a', 'b', 'ended', 'new'].map((copy) => ({ ...MOUNT, volume: copy as VolumeId }));
+  const leases = [END, END, START, null].map((until, n) =>
+    newLease({ ...bidderOf(mounts[n]!), token: 5 }, until),
+  );
+  state.oneOffMounts = new Map([[RIVAL, mounts]]);
+  state.leases = new Map(leases.map((lease) => [lease.dyno, lease]));
+  at(START);
+  expect(asks().filter(({ token }) => token === 5)).toHaveLength(2);
+});
+
+test("a singleton's lease is released by its exit, and by no other event", () => {
+  const { state, now } = running(SINGLETON);
+  const events: DynoEvent[] = [
+    { tag: 'stop' },
+    { tag: 'failed', reason: '' },
+    { tag: 'exited', status: 0, signal: null, outOfMemory: false },
+  ];
+  const releases = (event: DynoEvent) =>
+    only(stepPeer(state, { tag: 'dyno', dyno: DYNO, event }, now).effects, 'send').some(
+      ({ message }) => message.t === 'lease-release',
+    );
+  expect(events.map(releases)).toEqual([false, false, true]);
 });

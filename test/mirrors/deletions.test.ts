@@ -13,11 +13,12 @@ import { MirrorUpkeep } from '../../agent/mirrors/mirror-upkeep.ts';
 import { AgentMirrors } from '../../agent/mirrors/mirrors.ts';
 import { RollbackGuard } from '../../agent/mirrors/rollback-guard.ts';
 import { PlatformError } from '../../src/errors.ts';
-import type { OpId, PeerId, VolumeId } from '../../src/ids.ts';
+import type { DynoId, OpId, PeerId, VolumeId } from '../../src/ids.ts';
 import type { HeldMirror, MirrorFeed } from '../../src/interfaces/mirrors.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import { admitsFeed, needOf } from '../../src/mirrors/held-mirrors.ts';
 import { areCountsFrozen, contains, inheritsLineage } from '../../src/mirrors/lineage.ts';
+import { mirrorWorldOf } from '../../src/peer/mirror-world.ts';
 import { withFollower } from '../../src/roles/changes.ts';
 import { TestPeer } from '../ledger/builders.ts';
 import { Bench } from '../peer/builders.ts';
@@ -331,4 +332,64 @@ test('a failover is barred only by a vote under this very hold, and votes from b
   expect(
     await Array.fromAsync(['first', 'second'] as OpId[], (hold) => mirrors.barFailover(VOLUME, hold)),
   ).toEqual([true, false]);
+});
+
+test('a replaced live copy is kept if its writer has ever shown older files', async () => {
+  const { parts, there, show, wait, done } = await holder();
+  serve(there, mirrorService, () => upTo(5));
+  await expect(tellCounts(there, B, [{ ...PART, count: 4 }], parts.closing)).rejects.toThrow('older');
+  for (const mirror of [mirrorWith(), REPLACED]) {
+    show({ mirror });
+    wait(1);
+  }
+  await parts.tasks.settled();
+  expect(done).toEqual(['kept']);
+});
+
+test('a writer that has lost its folder vouches for no round, not even an inherited one', async () => {
+  const [{ parts }, path] = [await holder(), await testDir()];
+  const lostFolders = new LostFolders({ ...parts, folderOf: () => join(path, 'vanished') });
+  const guard = new RollbackGuard({ ...parts, lostFolders } as never);
+  const folder = { volume: VOLUME, source: AT_B.copy, to: C };
+  expect([await guard.hasReached(folder, 0), await guard.lineages.show(folder)]).toEqual([false, []]);
+});
+
+test('during a move, only the last round raises a count', async () => {
+  const { parts } = await holder(A);
+  const round = async ({ onProgress }: Parameters<MirrorFeed['round']>[0]) => onProgress?.(1);
+  const guard = new RollbackGuard({
+    ...parts,
+    engine: { feed: () => ({ round }) } as never,
+    isFrozen: () => true,
+    tell: async () => {},
+  });
+  const feed = guard.feed(B, [{ ...PART, copy: AT_B.copy, folder: parts.dir }]);
+  for (const isStopped of [false, true]) {
+    await feed.round({ signal: parts.closing, isStopped });
+    expect(guard.fedPosition(AT_B.copy)).toBe(isStopped ? 2 : null);
+  }
+});
+
+test("voters trust neither the age of another copy's files, nor an age by the wall clock, nor unguarded dynos", () => {
+  const view = volumeStage().show({ mirror: mirrorWith() });
+  const app = view.apps.get(REF.app)!;
+  const oneOffMounts = new Map([['run' as DynoId, [{ volume: VOLUME, copy: AT_A.copy }]]]);
+  const worldWith = (change: object) =>
+    mirrorWorldOf(
+      { ...state, oneOffMounts, fold: { ...state.fold, view } },
+      { app, volume: app.volumes.get(VOLUME)! },
+      {
+        held: () => [{ ...HELD, isDamaged: true, instant: { ...HELD.instant, ...change } }],
+        isBehind: (source: string) => source === AT_A.copy,
+      } as never,
+    );
+  expect(
+    [{}, { source: 'former' }, { isMeasured: false }].map((change) => worldWith(change).heldAgeMs()),
+  ).toEqual([10_000, Infinity, null]);
+  const world = worldWith({});
+  expect([world.areWritersLeased(), world.isHeldDamaged(), world.isWriterBehind()]).toEqual([
+    false,
+    true,
+    true,
+  ]);
 });

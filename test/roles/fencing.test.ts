@@ -8,7 +8,8 @@ import { RolesKeepers } from '../../agent/replicas/roles-keepers.ts';
 import { rolesService } from '../../agent/replicas/roles-service.ts';
 import type { DynoId, PeerId } from '../../src/ids.ts';
 import type { Roles } from '../../src/ledger/volumes/roles-types.ts';
-import { followerOrder } from '../../src/roles/as-follower.ts';
+import { writerRoute } from '../../src/peer/routes/writer-route.ts';
+import { followerOrder, followerWish } from '../../src/roles/as-follower.ts';
 import { primaryWish } from '../../src/roles/as-primary.ts';
 import { freshVotes } from '../../src/roles/ballot.ts';
 import { followerName, forced, inSync, outOfSync, swapped, withSuccessor } from '../../src/roles/changes.ts';
@@ -337,4 +338,70 @@ test('votes from before a restore count neither on disk nor in messages', async 
       { withinMs: 60_000 },
     );
   expect(heard).toHaveBeenCalledOnce();
+});
+
+test('a primary that has lost its data does not hand over to a follower below the confirmed position', () => {
+  const wishAt = (confirmed: number) =>
+    primaryWish(
+      turnOf(A, IN_SYNC, {
+        server: { seen: { tag: 'empty' } },
+        state: { votes: { ...freshVotes(IN_SYNC), confirmed } },
+      }),
+    );
+  expect([10, 11].map(wishAt)).toEqual([swapped(IN_SYNC, 'failover'), null]);
+});
+
+test('a new primary may hand back after a switch, but not after a failover', () => {
+  const mayHandBack = (cause: 'switch' | 'failover') =>
+    after(0, turnOf(B, IN_SYNC, { world: { published: swapped(IN_SYNC, cause)! } })).unopened !== null;
+  expect([mayHandBack('switch'), mayHandBack('failover')]).toEqual([true, false]);
+});
+
+test('a late takeover keeps the copy of the primary, which may have gone on alone', () => {
+  const kept = (seconds: number) => {
+    const lost = turnOf(B, IN_SYNC, { world: { verdictOf: (peer) => (peer === A ? 'down' : 'alive') } });
+    const next: Turn = beginTurn(after(seconds, lost), { ...lost.world, now: seconds * 1_000 });
+    return followerWish(next, IN_SYNC.follower!)?.overruled;
+  };
+  expect([10, 30].map(kept)).toEqual([[], [AT_A.copy]]);
+});
+
+test('a witness accepts only a proposal by a voter about the present roles, and only if it can store it', () => {
+  const [ballot, next] = [{ round: 1, peer: B }, swapped(IN_SYNC, 'failover')!];
+  const message = {
+    kind: 'accept',
+    votes: { roles: IN_SYNC, promised: ballot, accepted: { ballot, next } },
+  } as const;
+  const accepts = (from: PeerId, roles = IN_SYNC, canPersist = true) =>
+    after(0, turnOf(C, roles, { world: { canPersist } }), { tag: 'message', from, message }).votes.roles ===
+    next;
+  expect([
+    accepts(B),
+    accepts('other' as PeerId),
+    accepts(B, inSync(ALONE, C)),
+    accepts(B, IN_SYNC, false),
+  ]).toEqual([true, false, false, false]);
+});
+
+test('clients reach only the open primary of the present epoch', () => {
+  const mount = { type: 'server' } as never;
+  const app = volumeStage().show({ roles: IN_SYNC, mount }).apps.get(REF.app)!;
+  const reached = (change: object, peer = A) => {
+    const replica = { role: 'primary', state: 'leading', epoch: 1, isOpen: true, ...change };
+    return writerRoute(app, 'server', [{ target: { peer }, phase: 'up', listens: true, replica } as never])
+      ?.up.length;
+  };
+  expect([
+    reached({}),
+    reached({}, B),
+    reached({ role: 'follower' }),
+    reached({ epoch: 0 }),
+    reached({ isOpen: false }),
+  ]).toEqual([1, 0, 0, 0, 0]);
+});
+
+test('a primary in sync is open to clients only while it hears its follower', () => {
+  const isOpen = (link: typeof LINK | null) =>
+    after(1, turnOf(A, IN_SYNC, { server: { stage: 'leading', seen: { ...LEADING, link } } })).fact?.isOpen;
+  expect([LINK, { ...LINK, silentMs: 60_000 }, null].map(isOpen)).toEqual([true, false, false]);
 });

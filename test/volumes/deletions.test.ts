@@ -4,6 +4,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { answerKept, listReply } from '../../agent/backups/kept/kept-service.ts';
 import { FolderAges } from '../../agent/volumes/folder-ages.ts';
 import { moveLive } from '../../agent/volumes/live-move.ts';
+import { verifyTarget } from '../../agent/volumes/verify-move.ts';
 import { VolumeCopying } from '../../agent/volumes/volume-copying.ts';
 import { VolumeFolders } from '../../agent/volumes/volume-folders.ts';
 import { VolumeKeeper } from '../../agent/volumes/volume-keeper.ts';
@@ -340,3 +341,19 @@ test('a stored backup outlives its restore, and the end of a download with the s
   await copying.drop(archive);
   expect(parts.blobs.has(archive)).toBe(true);
 });
+
+test.for([
+  { isSwap: true, draining: false },
+  { isSwap: false, draining: true },
+])(
+  'a failed verification ends a move, unless the host is in a hurry and keeps its files: %o',
+  async ({ isSwap, draining }) => {
+    const { parts, work, show, report, verifyCopy } = await host();
+    show(isSwap ? { mirror: mirrorWith() } : {});
+    report(A, { draining });
+    verifyCopy.mockImplementation(fail);
+    await expect(
+      verifyTarget(parts as never, work, { ...REF, source: AT_A.copy, copy: AT_B.copy }),
+    ).rejects.toThrow('It failed');
+  },
+);
