@@ -129,6 +129,9 @@ describe('three hosts', () => {
   test('the follower leads if the primary cannot start after all lost power', () => {
     const stage = new FailoverStage(3);
     const { primary, follower } = stage.cast();
+    // A restarted follower that lacks the primary's last write would wait for minutes.
+    const lengths = () => new Set(stage.servers.copies.values().map(({ log }) => log?.length));
+    stage.until('both copies have every write', () => lengths().size === 1, 10_000);
     for (const peer of stage.peers) peer.crash('power-off');
     stage.servers.broken.add(primary);
     for (const peer of stage.peers) peer.start();
