@@ -5,14 +5,13 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { split } from 'shlex';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { findCommand } from '../../../cli/commands.ts';
 import { parseArgs } from '../../../cli/lib/line/parse-args.ts';
 import { must, run } from '../../../scripts/lib/kith.ts';
 import type { BackupResource } from '../../../src/api/data/backup.ts';
 import { PostgresProcess, query } from '../../addons/postgres-process.ts';
 import { eventually } from '../../helpers/eventually.ts';
-import { siteWhen } from '../../helpers/sites.ts';
 import { FakeHeroku } from '../../import/fake-heroku.ts';
 import { herokuDatabase } from '../../import/heroku-data.ts';
 import { PeerCli } from '../../import/peer-cli.ts';
@@ -46,7 +45,10 @@ const CONFIRMATIONS = {
 };
 
 const SERVER_STATUS = '/kith/providers/kith-postgresql/status';
-const PATIENTLY = { withinMs: WAIT_MS, everyMs: 250 };
+/** The policy waits a minute for new dynos, and a site first sets up its database server. */
+const PATIENTLY = { withinMs: 3 * WAIT_MS, everyMs: 250 };
+
+vi.setConfig({ testTimeout: 900_000 });
 
 const cluster = useJourney(3);
 const [ash, birch, cedar] = [cluster.peer('ash'), cluster.peer('birch'), cluster.peer('cedar')];
@@ -71,14 +73,10 @@ function read(page: string, cwd = cluster.dir, more: Record<string, string> = {}
       cli.env = more;
       return cli.run(adapt(line).replace('kith ', ''));
     }
-    const attempt = async (): Promise<string> => {
-      const { status, stdout, stderr } = await run('sh', ['-c', adapt(line)], { cwd, env, isBare: true });
-      const hasFindings = line === 'kith doctor' && stdout.includes('✘');
-      expect(status, `${line}\n${stdout}${stderr}`).toBe(hasFindings ? 1 : 0);
-      return stdout;
-    };
-    // A router learns of a change slightly after its agent.
-    return line.startsWith('curl ') ? eventually(attempt, PATIENTLY) : attempt();
+    const { status, stdout, stderr } = await run('sh', ['-c', adapt(line)], { cwd, env, isBare: true });
+    const hasFindings = line === 'kith doctor' && stdout.includes('✘');
+    expect(status, `${line}\n${stdout}${stderr}`).toBe(hasFindings ? 1 : 0);
+    return stdout;
   });
 }
 
@@ -93,7 +91,9 @@ function adapt(line: string): string {
 }
 
 function until(path: string, expected: object): Promise<void> {
-  return expect.poll(() => ash.call(path), { timeout: WAIT_MS, interval: 250 }).toMatchObject(expected);
+  return expect
+    .poll(() => ash.call(path), { timeout: PATIENTLY.withinMs, interval: 500 })
+    .toMatchObject(expected);
 }
 
 /** Waits for the first backup of an app or the cluster on the NAS. @returns its id */
@@ -223,13 +223,13 @@ test('the guide for a dead host brings back its files and rows, and removes it',
 test('the guide for sites runs an app in two shops, and a bad release reaches only one', async () => {
   const [leeds, york] = [cluster.stranger('leeds'), cluster.stranger('york')];
   const outcome = (site: string, wanted: string) =>
-    siteWhen(ash, site, ({ releases }) => releases[0]?.outcome === wanted);
+    until(`/kith/sites/${site}`, { releases: [{ outcome: wanted }] });
   const repo = await Repo.create(writeVisitsApp(join(cluster.dir, 'till')), {});
   const guide = read('sites.md', repo.dir);
   for (const box of [leeds, york])
     await box.start({ args: ['--join', (await guide.through('sites:add')).trim()] });
   await guide.through('sites:deploy');
-  await outcome('york', 'live');
+  for (const site of ['leeds', 'york']) await outcome(site, 'live');
   for (const box of [leeds, york]) await answers(box, 'till', /^\d+$/);
   expect(await guide.through('kith ps')).toContain('leeds');
   expect(await guide.through('kith logs')).toContain('web.1');

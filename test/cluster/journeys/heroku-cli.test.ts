@@ -40,8 +40,7 @@ test(
     expect(must(await push()).stderr).toContain('Released v4');
     expect((await push()).stderr).toContain('Everything up-to-date');
     await heroku.shows(['releases', '-a', APP], 'Current: v4', /v4 +Deploy [0-9a-f]{8} +admin@ash/);
-    await formationMet(birch, APP, 1, ([web]) => web?.release.version === 4);
-    await answers(birch, APP, /two web\.1/);
+    expect((await birch.request(APP)).body).toContain('two web.1');
   },
 );
 

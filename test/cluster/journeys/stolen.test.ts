@@ -96,6 +96,7 @@ test("the tokens on a host's disk open the API, the registry and git", async () 
   await birch.kith(['buildpacks:set', 'procfile', '-a', 'shop']);
   for (const { id } of [ash, cedar]) await send(birch, 'PATCH', `/kith/peers/${id}`, { draining: true });
   await deploy(birch, 'shop', writeApp(join(cluster.dir, 'shop')));
+  await birch.kith(['ps:wait', '-a', 'shop']);
   must(await laptop('owner', ['login', new URL(birch.api).host], ash.token));
   must(await laptop('eve', ['login', new URL(birch.api).host], await tokenFor(birch, 'eve@example.com')));
   for (const peer of [ash, cedar]) peer.kill();
@@ -104,7 +105,6 @@ test("the tokens on a host's disk open the API, the registry and git", async () 
 });
 
 test("one command ends them, while the app serves and the owner, who used the founder's token, stays in", async () => {
-  await answers(birch, 'shop', /^one/);
   const visitors = keepAsking(birch, 'shop');
   const { stdout } = must(await laptop('owner', ['peers:remove', 'ash', '--stolen', '-c', 'ash']));
   expect(await visitors.stop()).toEqual([]);

@@ -6,7 +6,7 @@ import { VERSION } from '../../../agent/lib/version.ts';
 import type { UpgradeResource } from '../../../src/api/hosts/upgrade.ts';
 import { eventually } from '../../helpers/eventually.ts';
 import { BROKEN, packAgent, packCheckout, packFiles, serveRegistry } from '../../upgrades/packages.ts';
-import { answers, deploy, formationMet, writeApp } from '../apps.ts';
+import { deploy, writeApp } from '../apps.ts';
 import { WAIT_MS } from '../cluster.ts';
 import { Traffic } from '../traffic.ts';
 import { useJourney } from './journey.ts';
@@ -59,11 +59,8 @@ test('rejects foreign, altered and older packages without running them', LONG, a
 test('goes back from a broken package and takes a good one, without a failed request', LONG, async () => {
   await birch.stop();
   await birch.start({ args: ['--upgrades', 'off'] });
-  // An upgrade does not wait for a host that has not reconnected yet.
-  await cluster.allAlive();
   await deploy(ash, 'steady', writeApp(join(cluster.dir, 'steady')));
-  await formationMet(ash, 'steady', 1);
-  await answers(ash, 'steady', /^one/);
+  await ash.kith(['ps:wait', '-a', 'steady']);
   const traffic = new Traffic([ash], 'steady');
   try {
     const broken = await ash.tryKith(['upgrade', packAgent(cluster.dir, '98.0.0', BROKEN.atStart)]);

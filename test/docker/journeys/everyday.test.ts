@@ -78,9 +78,7 @@ test('installs a project with two services', LONG, async () => {
   await ui.sees('family is running');
   await expect.poll(() => images.setTitle(host, 'Recipes').then(() => true), PATIENT).toBe(true);
   await showsTitle();
-  // The policy restarts a running dyno once when it turns failover on.
-  const write = ['ps:exec', '-a', 'family-site', 'printf "Boil the plums" >/var/www/html/a-jam.txt'];
-  await expect.poll(() => host.tryKith(write), PATIENT).toMatchObject({ status: 0 });
+  await host.kith(['ps:exec', '-a', 'family-site', 'printf "Boil the plums" >/var/www/html/a-jam.txt']);
   await showsFile();
 });
 
@@ -133,7 +131,6 @@ test('restores a file that was deleted in the console', LONG, async () => {
 
   // The backup may be on the lost host.
   await lost.start();
-  await cluster.allAlive();
   await ui.go('apps/family-site/files');
   const link = `section[aria-label=Backups] a[href*="${backup.id}"]`;
   await ui.page.locator(link, { hasText: 'family-site / html' }).click();
