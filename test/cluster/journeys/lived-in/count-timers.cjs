@@ -1,0 +1,51 @@
+/*
+ * Loaded into an agent and its side processes. It counts their timers by the line that set them, and writes the counts
+ * of each period to TIMER_COUNTS/PID. A period is a number of ticks, so a busy machine stretches it like all other timers.
+ */
+const { createHook } = require('node:async_hooks');
+const { renameSync, writeFileSync } = require('node:fs');
+const { join } = require('node:path');
+const { isMainThread } = require('node:worker_threads');
+
+const TICK_MS = 100;
+const PERIOD_TICKS = 100;
+/** The frames of Node, and of the functions in `agent/lib/waiting` that set timers for others. */
+const SHARED = /node:|<anonymous>\)|at (?:wait|every|Timeout\.turn|pause)\b/;
+const REPEATING = /at (?:setInterval|every|Timeout\.turn)\b/;
+
+const file = join(process.env.TIMER_COUNTS, `${process.pid}`);
+const timers = new Map();
+let wakeUps = [];
+let ticks = 0;
+
+function tick() {
+  ticks += 1;
+  // Node reports the timers that have ended only after this turn.
+  if (ticks % PERIOD_TICKS === 0) setImmediate(report);
+}
+
+function report() {
+  const intervals = [...timers.values()].filter(({ repeats }) => repeats).map(({ place }) => place);
+  writeFileSync(`${file}.draft`, JSON.stringify({ period: ticks / PERIOD_TICKS, wakeUps, intervals }));
+  renameSync(`${file}.draft`, file);
+  wakeUps = [];
+}
+
+function init(id, type, trigger) {
+  if (type !== 'Timeout') return;
+  const frames = new Error('A timer').stack.split('\n').slice(2);
+  const caller = frames.findIndex((frame) => !SHARED.test(frame));
+  // From its second turn on, the stack of an `every` no longer shows who began it.
+  const place = frames[caller] ?? timers.get(trigger)?.place ?? 'Node';
+  const repeats = frames.slice(0, caller === -1 ? undefined : caller).some((frame) => REPEATING.test(frame));
+  timers.set(id, { place: place.replace(/^ +at |file:.*?\/(?=agent\/)/g, ''), repeats });
+}
+
+function before(id) {
+  if (timers.has(id)) wakeUps.push(timers.get(id).place);
+}
+
+if (isMainThread) {
+  setInterval(tick, TICK_MS).unref();
+  createHook({ init, before, destroy: (id) => timers.delete(id) }).enable();
+}
