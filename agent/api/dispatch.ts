@@ -125,12 +125,15 @@ export class Dispatcher {
     const method = methodOf(message);
     const match = throughDoor(door, this.#router.match(method, path));
     const needs = match?.route.endpoint.needs;
-    const caller = needs === 'nothing' ? NOBODY : this.#fenced(this.#authenticate(message, door), message);
+    const identify = (): Caller =>
+      needs === 'nothing' ? NOBODY : this.#fenced(this.#authenticate(message, door), message);
+    let caller = identify();
     checkAccept(message.headers.accept);
     if (match === null) throw noSuchEndpoint(method, path);
     authorize(this.#api.localPeer.view(), caller, match.route.endpoint, match.params);
     const body = match.route.endpoint.body === null ? null : await readBody(message);
-    // Authorize again: the name in the path may have passed to another app while the body was arriving.
+    // While the body was arriving, the token or role may have ended, or the name may have passed to another app.
+    if (body !== null) caller = identify();
     if (body !== null) authorize(this.#api.localPeer.view(), caller, match.route.endpoint, match.params);
     const asked = requestId === null ? null : requestKey(requestId, method, message.url, body);
     const request = new ApiRequest({
