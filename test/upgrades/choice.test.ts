@@ -100,3 +100,17 @@ test('each report of progress restarts the time limit of a trial', async () => {
   const { stdout } = await run(process.execPath, ['--require', join(dir, 'spy.cjs'), SUPERVISOR, dir]);
   expect(stdout.match(/restarted/g)).toHaveLength(2);
 });
+
+test('marks a trial as started before its agent runs, and goes back if that agent exits', async () => {
+  const choice = JSON.stringify(join(dir, 'versions', 'choice.json'));
+  writeFileSync(
+    programOf(dir, trial).entry,
+    `console.log(require(${choice}).trial.isStarted); process.exitCode = 3;`,
+  );
+  updateChoice(dir, { trial: { ...trial, withinMs: 600_000 } });
+  expect(await run(process.execPath, [SUPERVISOR, dir])).toMatchObject({
+    status: 0,
+    stdout: 'true\nprevious\n',
+  });
+  expect(readChoice(dir)).toMatchObject({ current, trial: null, failure: { upgrade: 'u' } });
+});

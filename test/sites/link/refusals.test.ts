@@ -1,0 +1,389 @@
+import { duplexPair } from 'node:stream';
+import type { TLSSocket } from 'node:tls';
+import { pino } from 'pino';
+import { expect, onTestFinished, test } from 'vitest';
+import { z } from 'zod';
+import { FILE_SERVICE } from '../../../agent/backups/sites/file-service.ts';
+import { BY_KITH, signerOf } from '../../../agent/lib/link-keys.ts';
+import { Tasks } from '../../../agent/lib/waiting/tasks.ts';
+import { acceptInvite } from '../../../agent/sites/link/accept-invite.ts';
+import { Connection } from '../../../agent/sites/link/connection.ts';
+import { exchangeVerdicts, greet, type Credentials } from '../../../agent/sites/link/handshake.ts';
+import { LinkCarrier } from '../../../agent/sites/link/link-carrier.ts';
+import type { LinkParts } from '../../../agent/sites/link/link-parts.ts';
+import { Notebook } from '../../../agent/sites/link/notebook.ts';
+import { OfficeEnd } from '../../../agent/sites/link/office-end.ts';
+import { pack, REPORT_BYTES_MAX, unpack } from '../../../agent/sites/link/packing.ts';
+import { answering, answerRequest, askOver, sendRequest } from '../../../agent/sites/link/requests.ts';
+import { Sessions } from '../../../agent/sites/link/sessions.ts';
+import { SiteEnd } from '../../../agent/sites/link/site-end.ts';
+import { AgentSiteLinks } from '../../../agent/sites/link/site-links.ts';
+import { Trust } from '../../../agent/sites/link/trust.ts';
+import type { LinkService } from '../../../src/interfaces/site-links.ts';
+import { emptyLogs } from '../../../src/ledger/author-logs.ts';
+import { removalsIn } from '../../../src/ledger/sites/link-keys.ts';
+import { mustFindLink } from '../../../src/ledger/sites/links.ts';
+import { PURPOSES, SIDES, type LinkFields, type LinkTerms } from '../../../src/ledger/sites/site-types.ts';
+import type { Signer } from '../../../src/ledger/signing.ts';
+import { APPS_PART } from '../../../src/sites/apps/apps-part.ts';
+import { ENTRANCE, LANE } from '../../../src/sites/entrance/protocol.ts';
+import { formatSiteInvite } from '../../../src/sites/link/invite-token.ts';
+import { HELD, INTRODUCE, ORDER, REPORT } from '../../../src/sites/link/messages.ts';
+import { logsService } from '../../../src/sites/logs/log-service.ts';
+import { tunnelService } from '../../../src/sites/tunnel/tunnel-service.ts';
+import { UPGRADE_PART } from '../../../src/sites/upgrades/upgrade-part.ts';
+import { LedgerPeer } from '../../api/ledger-peer.ts';
+import { MemoryNetwork } from '../../helpers/memory-mesh.ts';
+import { appId, createApp, testSigner } from '../../ledger/builders.ts';
+
+const site = appId(1);
+const SEED = 'A'.repeat(43);
+const [OWN, THEIRS, STRANGER, TICKET] = [signerOf(SEED), testSigner(1), testSigner(2), testSigner(3)];
+const NEVER = new AbortController().signal;
+const PING = {
+  name: 'ping',
+  answeredBy: 'office',
+  purposes: PURPOSES,
+  request: z.null(),
+  reply: z.null(),
+} as const;
+
+/** Both ends of a finished TLS handshake. connection.test.ts covers the binding to a real one. */
+function socketPair(): [TLSSocket, TLSSocket] {
+  const pair = duplexPair();
+  for (const end of pair) {
+    const same = () => end;
+    Object.assign(end.on('error', same), {
+      getProtocol: () => 'TLSv1.3',
+      exportKeyingMaterial: () => Buffer.alloc(32),
+      setNoDelay: same,
+      setKeepAlive: same,
+      bytesRead: 0,
+    });
+    onTestFinished(() => void end.destroy());
+  }
+  return pair as [TLSSocket, TLSSocket];
+}
+
+/** One end of a link, which has pinned the key `THEIRS`. */
+function setUp(change: Partial<LinkTerms> = {}) {
+  const terms = { name: 'leeds', purpose: 'apps', side: 'office', dialler: 'site', ...change } as const;
+  const localPeer = new LedgerPeer();
+  const set = (fields: Partial<LinkFields>) => localPeer.write({ type: 'site.set', site, fields }, BY_KITH);
+  const addKey = ({ peer }: Signer) =>
+    localPeer.write(
+      {
+        type: 'site.key',
+        key: peer,
+        secret: localPeer.seal('', '', SEED),
+        after: removalsIn(localPeer.view()),
+      },
+      BY_KITH,
+    );
+  addKey(OWN);
+  set({ terms, pin: THEIRS.peer });
+  const siteLinks = new AgentSiteLinks(localPeer);
+  siteLinks.serve(PING, async () => ({ reply: null }));
+  const parts = {
+    localPeer,
+    siteLinks,
+    mesh: new MemoryNetwork().add(localPeer.self),
+    stored: async () => {},
+    authorLogs: emptyLogs,
+    tlsPair: {},
+    joinCluster: (token: string) => localPeer.join(token).then(() => Promise.reject(new Error('Joined'))),
+    tasks: { run: () => {} },
+    setbacks: { failed: () => {}, succeeded: () => {} },
+    closing: NEVER,
+    log: pino({ level: 'silent' }),
+  } as unknown as LinkParts;
+  const notebook = new Notebook(parts, () => {});
+  const trust = new Trust(parts, notebook);
+  const other: Credentials = {
+    site,
+    side: terms.side === 'site' ? 'office' : 'site',
+    key: THEIRS,
+    pin: OWN.peer,
+    ticket: null,
+    isEmpty: true,
+    isDirect: false,
+    formerKey: () => null,
+  };
+  async function meet(credentials: Partial<Credentials> = {}) {
+    const [near, far] = socketPair();
+    greet(far, { ...other, ...credentials }).catch(() => {});
+    return { far, greeted: await trust.greet(near, site, false) };
+  }
+  async function agree(
+    credentials: Partial<Credentials>,
+    verdict: { tag: string; token?: string } = { tag: 'welcome' },
+  ) {
+    const { far, greeted } = await meet(credentials);
+    exchangeVerdicts(far, verdict).catch(() => {});
+    await trust.agree(greeted);
+  }
+  const session = (socket = socketPair()[0]) => ({
+    site,
+    ownKey: OWN.peer,
+    theirKey: THEIRS.peer,
+    connection: new Connection(socket, { isDialler: false, onChannel: () => {} }),
+  });
+  const link = () => mustFindLink(localPeer.view(), site);
+  return {
+    terms,
+    localPeer,
+    siteLinks,
+    parts,
+    notebook,
+    trust,
+    other,
+    set,
+    addKey,
+    meet,
+    agree,
+    session,
+    link,
+  };
+}
+
+type Stage = ReturnType<typeof setUp>;
+
+test.for<[string, string, LinkService<unknown, unknown>]>([
+  ['commands', 'site apps', tunnelService],
+  ['new boxes', 'site apps', INTRODUCE],
+  ['logs', 'office apps', logsService],
+  ['lanes', 'site entrance', LANE],
+  ['backups', 'site backups', FILE_SERVICE],
+])('requests for %s are answered by one side, on one kind of link', async ([, expected, declared]) => {
+  const service = { ...declared, request: z.null(), reply: z.null() };
+  const answered: string[] = [];
+  for (const side of SIDES)
+    for (const purpose of PURPOSES) {
+      const [near, far] = socketPair();
+      const answer = () => {
+        answered.push(`${side} ${purpose}`);
+        return null;
+      };
+      await Promise.allSettled([
+        sendRequest(near, service, null, NEVER),
+        answerRequest(far, { id: site, name: 'leeds', side, purpose }, () => answering(service, answer)),
+      ]);
+    }
+  expect(answered).toEqual([expected]);
+});
+
+test.for([
+  ['malformed', 5],
+  ['oversized', 'x'.repeat(70_000)],
+] as const)('an office does not handle a %s request', async ([, request]) => {
+  const [near, far] = socketPair();
+  const handled: string[] = [];
+  near.resume().write(`${JSON.stringify({ service: 'ping', request })}`);
+  setImmediate(() => near.write('\n'));
+  await answerRequest(far, setUp().link(), () =>
+    answering({ ...PING, request: z.string(), reply: z.number() }, (text) => handled.push(text)),
+  );
+  expect(handled).toHaveLength(0);
+});
+
+test.for(PURPOSES)('a site for %s reads only the parts of an order that suit its link', (purpose) => {
+  const { localPeer, siteLinks } = setUp({ side: 'site', purpose });
+  const all = [APPS_PART, UPGRADE_PART, ENTRANCE].map(({ name, purposes }) => ({
+    name,
+    purposes,
+    order: z.string(),
+    report: z.null(),
+  }));
+  const packed = pack(JSON.stringify(Object.fromEntries(all.map(({ name }) => [name, name]))));
+  localPeer.write(
+    {
+      type: 'site.order',
+      site,
+      follows: 0,
+      order: { number: 1, hash: 'h', basis: {}, pieces: [localPeer.seal('', '', packed)] },
+    },
+    BY_KITH,
+  );
+  expect(all.flatMap((part) => siteLinks.orderOf(site, part) ?? [])).toEqual(
+    { apps: ['apps', 'upgrade'], entrance: ['entrance'], backups: [] }[purpose],
+  );
+});
+
+test.for(SIDES)('the %s of an entrance sends nothing about its apps', async (side) => {
+  const { parts, siteLinks, notebook, trust, meet, link } = setUp({ side, purpose: 'entrance' });
+  for (const purpose of PURPOSES) {
+    const part = { name: purpose, purposes: [purpose], order: z.null(), report: z.null() };
+    siteLinks.orderWith(part, () => null);
+    siteLinks.reportWith(part, () => null);
+  }
+  const sent = Promise.withResolvers<string>();
+  const take = (packed: string) => {
+    sent.resolve(packed);
+    return null;
+  };
+  const services = [
+    answering(ORDER, ({ packed }) => take(packed)),
+    answering(REPORT, take),
+    answering(HELD, () => null),
+  ];
+  const [near, far] = socketPair();
+  const opposite = { ...link(), side: side === 'site' ? 'office' : 'site' } as const;
+  const connection = new Connection(far, {
+    isDialler: true,
+    onChannel: (channel) =>
+      void answerRequest(channel, opposite, (name) => services.find(({ service }) => service.name === name)),
+  });
+  new Sessions({ ...parts, tasks: new Tasks(parts.log) }, notebook, trust).begin(
+    { ...(await meet()).greeted, socket: near },
+    false,
+  );
+  if (side === 'office') await askOver(connection, HELD, null);
+  expect(unpack(await sent.promise, REPORT_BYTES_MAX)).toEqual({ entrance: null });
+});
+
+const claiming = ({ peer }: Signer): Signer => ({ ...STRANGER, peer });
+
+test.for<[string, Partial<Credentials>]>([
+  ['a key', { key: claiming(THEIRS) }],
+  ['a former key', { key: STRANGER, formerKey: () => claiming(THEIRS) }],
+  ['an invite', { ticket: claiming(TICKET) }],
+  ['the other side', { side: 'office' }],
+  ['this link', { site: appId(2) }],
+])('refuses a greeting without a valid proof for %s', async ([, credentials]) => {
+  await expect(setUp().meet(credentials)).rejects.toThrow('signature is wrong');
+});
+
+test('a site talks only to the office whose key it has pinned', async () => {
+  await expect(setUp({ side: 'site' }).meet({ key: STRANGER })).rejects.toThrow("office's key");
+});
+
+test('an office admits a new box only with an open invite, and none once the link has ended', async () => {
+  const { set, agree, link } = setUp();
+  const invite = { key: TICKET.peer, office: OWN.peer, expiresAt: 1, boxes: 1, usedBy: [] };
+  set({ pin: null, invite });
+  await expect(agree({ ticket: TICKET })).rejects.toThrow('expired');
+  set({ invite: { ...invite, expiresAt: Date.now() + 3_600_000 } });
+  await expect(agree({ ticket: STRANGER })).rejects.toThrow('neither');
+  await agree({ ticket: TICKET });
+  await expect(agree({ key: STRANGER, ticket: TICKET })).rejects.toThrow('neither');
+  expect(link().pin).toBe(THEIRS.peer);
+  set({ isEnded: true });
+  await expect(agree({})).rejects.toThrow('neither');
+});
+
+test.for<[string, Partial<LinkTerms>, number]>([
+  ['an empty box for apps', { side: 'site' }, 1],
+  ['a box with an app', { side: 'site' }, 0],
+  ['a backup site', { side: 'site', purpose: 'backups' }, 0],
+  ['an office', {}, 0],
+])('only an empty box for apps joins a cluster that the other end names: %s', async ([who, terms, joins]) => {
+  const { localPeer, agree } = setUp(terms);
+  if (who === 'a box with an app') localPeer.write(createApp(), BY_KITH);
+  await agree({}, { tag: 'join', token: 'invite' }).catch(() => {});
+  expect(localPeer.joins).toHaveLength(joins);
+});
+
+function removeHost({ localPeer }: Stage, peer = STRANGER.peer): void {
+  localPeer.write({ type: 'member.admit', peer: STRANGER.peer, invite: null, name: 'cellar' }, BY_KITH);
+  localPeer.write({ type: 'member.remove', peer, force: true }, BY_KITH);
+}
+
+test.for<[string, (stage: Stage) => unknown]>([
+  ['the other key is replaced', ({ set }) => set({ pin: STRANGER.peer })],
+  [
+    'its own key is replaced',
+    (stage) => {
+      removeHost(stage);
+      stage.addKey(TICKET);
+    },
+  ],
+  ['it is no longer a member', ({ localPeer }) => Object.assign(localPeer, { self: STRANGER.peer })],
+  [
+    'it is the copy of another host',
+    ({ localPeer }) => Object.assign(localPeer, { twins: () => ({ copyOf: {} }) }),
+  ],
+  ['its ledger is in doubt', ({ localPeer }) => (localPeer.hasUndoneOps = true)],
+  [
+    'its cluster is a rehearsal',
+    ({ localPeer }) => localPeer.write({ type: 'cluster.standing', standing: 'rehearsal' }, BY_KITH),
+  ],
+])('a host ends its connections and takes no more when %s', async ([, change]) => {
+  const stage = setUp();
+  const sessions = new Sessions(stage.parts, stage.notebook, stage.trust);
+  const [main, direct, late] = [await stage.meet(), await stage.meet(), await stage.meet()];
+  sessions.begin(main.greeted, false);
+  sessions.addDirect(direct.greeted);
+  const closed = () => {
+    sessions.review();
+    return [main, direct].map(({ greeted }) => greeted.socket.destroyed);
+  };
+  expect(closed()).toEqual([false, false]);
+  change(stage);
+  expect(closed()).toEqual([true, true]);
+  expect(() => sessions.begin(late.greeted, false)).toThrow('has changed');
+  expect(() => sessions.addDirect(late.greeted)).toThrow('has changed');
+});
+
+test('a rehearsal does not greet the sites of its original', async () => {
+  const { localPeer, meet } = setUp();
+  localPeer.write({ type: 'cluster.standing', standing: 'rehearsal' }, BY_KITH);
+  await expect(meet()).rejects.toThrow('may not use');
+});
+
+test('a direct connection needs the pinned key, and ends with the link', async () => {
+  const { parts, localPeer, other, set } = setUp();
+  const carrier = new LinkCarrier(parts);
+  async function connect(key: Signer) {
+    const [near, far] = socketPair();
+    carrier.take(near, '127.0.0.1');
+    await greet(far, { ...other, key, isDirect: true });
+    return { near, far };
+  }
+  await expect(sendRequest((await connect(STRANGER)).far, PING, null, NEVER)).rejects.toThrow(
+    'did not answer',
+  );
+  const { near, far } = await connect(THEIRS);
+  await sendRequest(far, PING, null, NEVER);
+  expect(near.destroyed).toBe(false);
+  set({ isEnded: true });
+  carrier.follow(localPeer.view());
+  expect(near.destroyed).toBe(true);
+});
+
+test('an office gets no invite from a site that it dials', async () => {
+  const { parts, notebook, session, link } = setUp({ side: 'site', dialler: 'office' });
+  const served = new SiteEnd(parts, notebook)
+    .begin(session())
+    .services.find(({ service }) => service.name === INTRODUCE.name);
+  await expect(served?.answer(STRANGER.peer as never, link(), NEVER)).rejects.toMatchObject({
+    code: 'forbidden',
+  });
+});
+
+test("an office limits the size and the rate of a site's reports", async () => {
+  const { parts, notebook, session, link } = setUp();
+  const served = new OfficeEnd(parts, notebook)
+    .begin(session())
+    .services.find(({ service }) => service.name === REPORT.name);
+  const report = async (packed: string) => served?.answer(packed as never, link(), NEVER);
+  await expect(report(pack(JSON.stringify({ a: 'x'.repeat(REPORT_BYTES_MAX) })))).rejects.toThrow(
+    'too large',
+  );
+  await expect(Promise.all(Array<string>(250).fill(pack('{}')).map(report))).rejects.toThrow('too many');
+});
+
+test.for<Partial<LinkTerms>>([{ side: 'site', purpose: 'backups' }, { side: 'office' }])(
+  'an invite cannot turn the link %o into a site for apps',
+  async (terms) => {
+    const token = formatSiteInvite({
+      site,
+      name: 'leeds',
+      purpose: 'apps',
+      dialler: 'site',
+      office: THEIRS.peer,
+      ticket: SEED,
+      addresses: [],
+    });
+    await expect(acceptInvite(setUp(terms).localPeer, token)).rejects.toThrow('contradicts');
+  },
+);
