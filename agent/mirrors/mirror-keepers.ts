@@ -113,12 +113,21 @@ export class MirrorKeepers {
   }
 
   #perform(owned: OwnedVolume, base: string, effect: MirrorEffect): void {
-    const { localPeer, engine } = this.#parts;
+    const { localPeer, engine, log } = this.#parts;
     const about = { app: owned.app.id, volume: owned.volume.id, base };
     if (effect.tag === 'send')
       return this.#voters.send(effect.to, mirrorService, { do: 'vote', ...about, message: effect.message });
     if (effect.tag === 'publish')
       return this.#voters.write({ type: 'volume.mirror-roles', ...about, roles: effect.roles });
+    // Any reader first applies the journal.
+    if (effect.tag === 'apply')
+      return this.#parts.tasks.run('apply the journal of a mirror', () =>
+        engine
+          .holdStill(about.volume, () => Promise.resolve())
+          .catch((err: unknown) =>
+            log.warn({ volume: about.volume, err }, 'failed to apply the journal of a mirror'),
+          ),
+      );
     if (effect.tag === 'keep')
       return this.#parts.tasks.run('keep a newer mirror', () =>
         this.#guard.keepNewer(about.volume, owned.volume.place.copy),

@@ -19,7 +19,7 @@ import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import { failsOver, mirrorOf, writerOf } from '../../src/ledger/volumes/holders.ts';
 import { tiedVolumes, type OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
-import { needOf, takeOver, volumesById } from '../../src/mirrors/held-mirrors.ts';
+import { keepsNewerMirror, needOf, takeOver, volumesById } from '../../src/mirrors/held-mirrors.ts';
 import { areCountsFrozen, inheritsLineage, type Lineage } from '../../src/mirrors/lineage.ts';
 import { mirrorStatus } from '../../src/mirrors/mirror-status.ts';
 import { afterFailedPrefetch } from '../../src/peer/mirror-world.ts';
@@ -235,7 +235,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     const find = (): HeldMirror | undefined => engine.held().find((each) => each.volume === id);
     const volume = this.#find(id);
     if (wasReplacedWithCopy(this.#parts.state().fold, id)) return setAside(id);
-    if (volume?.mirror?.isOn !== true) return engine.drop(id);
+    if (volume === null || !keepsNewerMirror(volume)) return engine.drop(id);
     let isAhead: boolean;
     try {
       isAhead = await this.#isAheadOf(volume, find()?.instant?.source);

@@ -65,6 +65,11 @@ export function needOf(
   return volume.mirror?.isOn === true && held.instant !== null && !isReplaced ? 'needed' : 'spare';
 }
 
+/** Whether a spare mirror must be compared with its volume before it goes. Only a user may give up newer files. */
+export function keepsNewerMirror({ mirror }: Volume): boolean {
+  return mirror?.isOn === true || mirror?.inherits === 'all';
+}
+
 /** @param now wall ms */
 export function heldFact(
   view: View,

@@ -9,7 +9,7 @@ import { isSameSealed } from '../../src/ledger/same-sealed.ts';
 import { firstRoles } from '../../src/ledger/volumes/roles.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import { planProtection } from '../../src/protection/plan-protection.ts';
-import type { Finding } from '../../src/protection/sight.ts';
+import type { Finding, Sight } from '../../src/protection/sight.ts';
 import { planWishes, type WishChange } from '../../src/api/survival/plan-wishes.ts';
 import { mustFindVolume } from '../../src/api/data/volume.ts';
 import { appId, blobId, clusterWithApp, NOON, slugOf, type TestPeer } from '../ledger/builders.ts';
@@ -66,8 +66,12 @@ export class Scene {
   }
 
   plan(): readonly Finding[] {
+    return planProtection(this.sight);
+  }
+
+  get sight(): Sight {
     const { ledger, peers, now } = this;
-    return planProtection({
+    return {
       view: ledger.view,
       peers,
       servers: [],
@@ -75,7 +79,7 @@ export class Scene {
       settleMs: 60_000,
       bytesOf: () => this.bytes,
       isSamePassphrase: isSameSealed,
-    });
+    };
   }
 
   /** Writes the plan, and gives copies their named hosts as their writer would. Throws unless that comes to an end. */

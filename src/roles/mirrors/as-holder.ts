@@ -20,6 +20,7 @@ const TROUBLE_MS = 4_000;
 const LAST_ROUND_MS = 15_000;
 /** How long a newer mirror that may not take over holds up the copying. */
 const KEEP_MS = 20_000;
+const APPLY_AGAIN_MS = 60_000;
 
 /** The roles that a peer other than the writer wants next. */
 export function holderWish(turn: MirrorTurn): Roles | null {
@@ -27,6 +28,8 @@ export function holderWish(turn: MirrorTurn): Roles | null {
   const { roles } = state.votes;
   if (seatAt(roles, world.self) === undefined) return null;
   if (every('keep', RESEND_MS, span('stranded', isStranded(turn)) >= KEEP_MS)) effects.push({ tag: 'keep' });
+  // Damage that showed only after the move would send one tied volume back, and leave the others here.
+  if (every('apply', APPLY_AGAIN_MS, mayClaimSoon(turn))) effects.push({ tag: 'apply' });
   const [isLost, isUnable] = [isWriterLost(turn), isWriterUnable(turn)];
   const isAble = world.troubleOf(world.self) === undefined && world.heldPosition() >= confirmedOf(state);
   const claim = (isLost || isUnable) && isAble ? world.claim() : 'barred';
@@ -36,6 +39,12 @@ export function holderWish(turn: MirrorTurn): Roles | null {
   return span('cannot take', claim !== 'won') >= HAND_BACK_MS
     ? swapped({ ...roles, isInSync: true }, 'switch')
     : null;
+}
+
+function mayClaimSoon({ state, world }: MirrorTurn): boolean {
+  if (!state.votes.roles.isInSync || world.troubleOf(world.self) !== undefined) return false;
+  const { peer } = world.place;
+  return world.verdictOf(peer) !== 'alive' || world.troubleOf(peer) !== undefined || world.isWriterBehind();
 }
 
 /** The app has run on older files for too long to go back. With `auto`, the volume gets a new mirror unattended. */

@@ -53,10 +53,15 @@ export type MirrorState = VoterState & {
 };
 
 /**
+ * `apply`: apply this mirror's journal, which ends its instant if that is damaged.
  * `take`: move the tied volumes to their mirrors on this peer.
  * `keep`: turn this mirror into kept data, if its writer has an older state of the files.
  */
-export type MirrorEffect = VoterEffect | { readonly tag: 'take' } | { readonly tag: 'keep' };
+export type MirrorEffect =
+  | VoterEffect
+  | { readonly tag: 'apply' }
+  | { readonly tag: 'take' }
+  | { readonly tag: 'keep' };
 
 export type MirrorTurn = VoterTurn<MirrorState, MirrorWorld, MirrorEffect>;
 
