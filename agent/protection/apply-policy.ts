@@ -41,22 +41,30 @@ export async function applyPolicy(parts: Parts, duty: Duty, signal: AbortSignal)
       ? await planner.plan({ settleMs: SETTLE_FACTOR * config.steadyMs })
       : [];
     const failures: unknown[] = [];
-    // A change of failover is only safe at the moment of the plan, and the other steps may wait for hosts.
-    for (const finding of findings.toSorted((a, b) => Number(isWish(b)) - Number(isWish(a)))) {
+    for (const finding of wishesFirst(findings)) {
       signal.throwIfAborted();
       await perform(parts, finding).catch((error: unknown) => failures.push(error));
     }
     if (failures.length > 0) setbacks.failed(duty, failures[0]);
     else setbacks.succeeded(duty);
     await pause(BETWEEN_MS + BETWEEN_MS_PER_APP * apps.size, signal);
-    const lookMs = backOffMs(LOOKS, quietLooks, NO_JITTER);
-    const withinMs = findings.some(({ tag }) => tag === 'wait') ? Math.min(lookMs, WAITING_LOOK_MS) : lookMs;
     const hasNews = await localPeer.when(() => localPeer.view().known !== known || countAlive() !== alive, {
-      withinMs,
+      withinMs: lookAfterMs(findings, quietLooks),
       signal,
     });
     quietLooks = hasNews ? 1 : quietLooks + 1;
   }
+}
+
+/** The time until the next plan, unless there is news. */
+export function lookAfterMs(findings: readonly Finding[], quietLooks: number): number {
+  const lookMs = backOffMs(LOOKS, quietLooks, NO_JITTER);
+  return findings.some(({ tag }) => tag === 'wait') ? Math.min(lookMs, WAITING_LOOK_MS) : lookMs;
+}
+
+/** A change of failover is only safe at the moment of the plan, and the other steps may wait for hosts. */
+export function wishesFirst(findings: readonly Finding[]): readonly Finding[] {
+  return findings.toSorted((a, b) => Number(isWish(b)) - Number(isWish(a)));
 }
 
 function isWish(finding: Finding): boolean {

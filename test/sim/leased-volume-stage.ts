@@ -1,4 +1,5 @@
 import type { AppId, VolumeId } from '../../src/ids.ts';
+import { POLICY_OFF } from '../../src/ledger/protection/policy.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import { areWritersLeased } from '../../src/peer/leases/leased-writers.ts';
 import type { FaultKind } from './faults.ts';
@@ -24,6 +25,8 @@ export class LeasedVolumeStage extends Stage {
     restartAgents(this.peers);
     this.copies = watchSingleCopy(this.peers);
     const at = this.peer(0);
+    // These scenarios choose the moment at which leases begin.
+    this.policy(at, POLICY_OFF);
     const [app, other] = [this.create(at, 'notes'), this.create(at, 'viewer')];
     const ref = (this.ref = { app, volume: VOLUME });
     for (const each of [app, other]) this.deploy(at, each);

@@ -15,18 +15,21 @@ const VOLUMES = ['00000000-0000-4000-8000-00000000000a', '00000000-0000-4000-800
 ];
 const BLOWS = 5;
 
-/** An app whose two dynos mount two volumes with mirrors. With three hosts or more, they fail over. */
+/** An app whose two dynos mount the same volumes. The policy gives them mirrors, and failover from three hosts on. */
 export class MirrorStage extends Stage {
   readonly id: AppId;
-  readonly mirrors = new SimMirrors(this.sim, VOLUMES);
-  readonly files = this.mirrors.files;
+  readonly mirrors: SimMirrors;
+  readonly files: SimMirrors['files'];
 
-  constructor(peers: number, seed = 1, kinds: readonly FaultKind[] = []) {
+  constructor(peers: number, seed = 1, kinds: readonly FaultKind[] = [], volumeCount = 2) {
     super(peers, seed, kinds);
+    const volumes = [VOLUMES[0], ...VOLUMES.slice(1, volumeCount)] as const;
+    this.mirrors = new SimMirrors(this.sim, volumes);
+    this.files = this.mirrors.files;
     watchSingleCopy(this.peers);
     const at = this.peer(0);
     const app = (this.id = this.create(at, 'notes'));
-    for (const [n, volume] of VOLUMES.entries()) {
+    for (const [n, volume] of volumes.entries()) {
       this.do(at, {
         type: 'volume.create',
         app,
@@ -37,14 +40,18 @@ export class MirrorStage extends Stage {
       this.run(1_000);
       this.do(at, { type: 'volume.mount', app, volume, mount: { process: 'web', path: `/app/data${n}` } });
     }
-    this.wish(at, { failover: peers > 2 ? 'auto' : 'manual' });
+    this.until(
+      'the policy asks for mirrors',
+      () => this.volumes(at).every(({ mirror }) => mirror?.isOn),
+      20_000,
+    );
     this.deploy(at, app);
     this.do(at, { type: 'formation.scale', app, updates: [{ type: 'web', quantity: 2 }] });
     this.untilSafe();
   }
 
-  wish(at: SimPeer, wish: Partial<MirrorWish>, volumes: readonly VolumeId[] = VOLUMES): void {
-    for (const volume of volumes)
+  wish(at: SimPeer, wish: Partial<MirrorWish>): void {
+    for (const { id: volume } of this.volumes(at))
       this.do(at, {
         type: 'volume.mirror',
         app: this.id,
@@ -70,6 +77,15 @@ export class MirrorStage extends Stage {
 
   serves(host: SimPeer): boolean {
     return this.up(this.id).join() === `${host.name} web.1,${host.name} web.2`;
+  }
+
+  /** Ends the faults of disks and network. */
+  repair(): void {
+    for (const voters of this.mirrors.voters) voters.full = null;
+    this.files.full.clear();
+    this.files.traps.clear();
+    for (const peer of this.peers) if (peer.trouble !== null) peer.setDisk(null);
+    this.heal();
   }
 
   untilSafe(withinMs = 120_000): void {
@@ -101,10 +117,7 @@ export function playMirrors(seed: number): number {
     stage.run(random.pick([random.between(0, 2_000), random.between(22_000, 28_000), 70_000]) ?? 0);
     if (random.chance(0.6)) strike(stage);
     stage.run(random.pick([0, 0, 30_000, 220_000]) ?? 0);
-    for (const voters of mirrors.voters) voters.full = null;
-    files.full.clear();
-    for (const peer of stage.peers) if (peer.trouble !== null) peer.setDisk(null);
-    stage.heal();
+    stage.repair();
     for (const peer of stage.peers) if (random.chance(0.8)) peer.start();
     stage.run(random.between(0, 45_000));
   }
@@ -145,7 +158,7 @@ function spoil(stage: MirrorStage): void {
   else if (writer.isRunning() && writer.trouble === null) stage.wish(writer, { peer: witness.peer });
 }
 
-function strike(stage: MirrorStage): void {
+export function strike(stage: MirrorStage): void {
   const { random, network } = stage.sim;
   const { writer, holder, witness } = stage.cast();
   const host = random.pick([writer, writer, holder, witness]) ?? writer;

@@ -1,11 +1,12 @@
 import type { VolumeId } from '../../src/ids.ts';
 import type { HeldMirror } from '../../src/interfaces/mirrors.ts';
-import { admitsFeed, needOf, volumesById } from '../../src/mirrors/held-mirrors.ts';
+import { admitsFeed, keepsNewerMirror, needOf, volumesById } from '../../src/mirrors/held-mirrors.ts';
 import { areCountsFrozen, contains, extended, type Lineage } from '../../src/mirrors/lineage.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import type { VerificationFact } from '../../src/reports/mirror.ts';
 import type { FeedPlan } from '../../src/mirrors/plan-feeds.ts';
 import { volumesAtRisk, type HeldCopy, type VolumeStep } from '../../src/volumes/plan-volumes.ts';
+import { SimJournal } from './sim-journal.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { Sim } from './sim.ts';
 import { LEASE_MS } from '../../src/leases/lease.ts';
@@ -14,6 +15,16 @@ import { TAKEOVER_AGE_MS_MAX } from '../../src/roles/mirrors/as-holder.ts';
 /** The age at which a mirror may take over, and the lease of a writer that is cut off. */
 const LOSS_MS_MAX = TAKEOVER_AGE_MS_MAX + LEASE_MS;
 const SPARE_MS = 30_000;
+/** The rounds of five minutes. */
+const DUE_MAX = 100;
+
+export const JOURNAL_FAULTS = [
+  'power cut before the sync',
+  'power cut after the sync',
+  'power cut while applying',
+  'full disk while applying',
+] as const;
+type JournalFault = (typeof JOURNAL_FAULTS)[number];
 
 /** `content` is for how many ms dynos had written by its last write, which also serves as a round's count. */
 type Folder = HeldCopy & {
@@ -22,7 +33,9 @@ type Folder = HeldCopy & {
   lineage: Lineage;
   rotten: ReadonlySet<number>;
 };
+/** `content` is what the holder has acknowledged. `journal` is what its disk has. */
 type Mirror = Folder & {
+  journal: SimJournal;
   readonly source: string;
   readonly at: number;
   readonly run: number | null;
@@ -43,6 +56,8 @@ export class SimMirrorFiles {
   readonly losses: { readonly content: number; readonly ms: number }[] = [];
   /** Hosts that store no rounds. */
   readonly full = new Set<SimPeer>();
+  /** Each strikes once, when its host next reaches that point. */
+  readonly traps = new Map<SimPeer, JournalFault>();
   /** Once a disk has gone back, the loss has no bound. */
   hasGoneBack = false;
   #writes = 0;
@@ -51,7 +66,10 @@ export class SimMirrorFiles {
   readonly #parents = new Map<number, number>();
   readonly #verified = new Map<string, VerificationFact>();
   readonly #sim: Sim;
+  /** The last run of each agent that has read its journals. */
+  readonly #loaded = new Map<SimPeer, number>();
   readonly #positions = new Map<string, number>();
+  readonly #refused = new Set<string>();
   readonly #behind = new Set<string>();
   readonly #confirmed = new Map<string, number>();
 
@@ -60,20 +78,20 @@ export class SimMirrorFiles {
   }
 
   held(host: SimPeer): readonly HeldMirror[] {
-    return at(this.mirrors, host).map(({ volume, copy, source, at: time, run, isDamaged = false }) => {
+    return this.#load(host).map(({ journal, volume, copy, source, at: time, run, isDamaged = false }) => {
       const ageMs = this.#sim.clock.now - time;
       return {
         volume,
         copy,
         isFed: false,
         isDamaged,
-        instant: { source, ageMs, isMeasured: run === host.run },
+        instant: journal.hasInstant ? { source, ageMs, isMeasured: run === host.run } : null,
       };
     });
   }
 
   copies(host: SimPeer): readonly HeldCopy[] {
-    return [...at(this.folders, host), ...at(this.mirrors, host)];
+    return [...at(this.folders, host), ...this.#complete(host)];
   }
 
   fedAgeMs(writer: SimPeer, copy: string): number | null {
@@ -101,6 +119,22 @@ export class SimMirrorFiles {
       copy.content = this.#writeBefore(copy, copy.content - ms);
       copy.lineage = copy.lineage.map((each) => ({ ...each, count: Math.min(each.count, copy.content) }));
     }
+    for (const mirror of at(this.mirrors, host))
+      if (mirror.journal.hasInstant) mirror.journal = new SimJournal(mirror.content);
+  }
+
+  journals(host: SimPeer): readonly SimJournal[] {
+    return at(this.mirrors, host).map(({ journal }) => journal);
+  }
+
+  /** Returns whether the files of these mirrors now show their instants. */
+  applyJournals(host: SimPeer, volumes: readonly VolumeId[]): boolean {
+    return this.#load(host).every((mirror) => !volumes.includes(mirror.volume) || this.#apply(mirror));
+  }
+
+  /** Whether the holder has refused this writer's last round, because its mirror is newer. */
+  isAhead(writer: SimPeer, copy: string): boolean {
+    return this.#refused.has(`${writer.name} ${writer.run} ${copy}`);
   }
 
   /** Damages a file that is whole on all other hosts. */
@@ -121,6 +155,9 @@ export class SimMirrorFiles {
         this.#folder(writer, source),
         [...this.mirrors].find((each) => each.copy === copy)!,
       ];
+      // Real walks are days apart, so a repeated one that finds nothing leaves the journal alone.
+      const isNews = this.verification(writer, copy) === undefined || mirror.rotten.size > 0;
+      if (isNews && !this.#apply(mirror)) return;
       if (mirror.rotten.size === 0 || mirror.isDamaged === true)
         folder.rotten = mirror.rotten = folder.rotten.intersection(mirror.rotten);
       mirror.isDamaged = mirror.rotten.size > 0;
@@ -135,13 +172,16 @@ export class SimMirrorFiles {
     const { view } = host.state.fold;
     for (const held of this.held(host)) {
       if (
-        held.instant!.ageMs < SPARE_MS ||
+        (held.instant?.ageMs ?? Infinity) < SPARE_MS ||
         needOf(view, peerStatusesIn(host.state), host.peer, held) === 'needed'
       )
         continue;
-      const folder = [...this.folders].find(
-        ({ copy }) => copy === volumesById(view.apps).get(held.volume)?.place.copy,
-      );
+      const volume = volumesById(view.apps).get(held.volume) ?? null;
+      if (volume === null || !keepsNewerMirror(volume)) {
+        this.#drop(this.#mirror(host, held.volume));
+        continue;
+      }
+      const folder = [...this.folders].find(({ copy }) => copy === volume.place.copy);
       if (folder?.host.isRunning() !== true || !this.#sim.network.carries(host.peer, folder.host.peer))
         continue;
       this.#keepIfAhead(host, folder);
@@ -167,6 +207,8 @@ export class SimMirrorFiles {
   /** Returns whether the writer got the confirmation. */
   round(writer: SimPeer, { to, parts }: FeedPlan, isStopped = false): boolean {
     const { peers, network, clock } = this.#sim;
+    const keys = parts.map(({ copy }) => `${writer.name} ${writer.run} ${copy}`);
+    for (const key of keys) this.#refused.delete(key);
     const host = peers.find(({ peer }) => peer === to);
     if (host?.isRunning() !== true || clock.now < host.stalledUntil || this.full.has(host)) return false;
     const isAdmitted = parts.every((part) =>
@@ -174,7 +216,7 @@ export class SimMirrorFiles {
     );
     if (!isAdmitted || !network.carries(writer.peer, to)) return false;
     if (host.trouble !== null || writer.trouble === 'failing' || writer.trouble === 'hung') return false;
-    const newer = at(this.mirrors, host).find(({ source, volume }) =>
+    const newer = this.#complete(host).find(({ source, volume }) =>
       parts.some(
         (part) =>
           part.source === source &&
@@ -183,45 +225,65 @@ export class SimMirrorFiles {
     );
     if (newer !== undefined) {
       this.#behind.add(`${host.name} ${host.run} ${newer.source}`);
+      if (network.carries(to, writer.peer)) for (const key of keys) this.#refused.add(key);
       return false;
     }
+    const folders = parts.map(({ source }) => this.#folder(writer, source));
+    for (const folder of folders) this.#keepIfAhead(host, folder);
+    if (!this.#journal(host, folders)) return false;
     const isConfirmed = network.carries(to, writer.peer);
     for (const part of parts) {
       const { volume, source } = part;
       const folder = this.#folder(writer, source);
-      this.#keepIfAhead(host, folder);
       const isFrozen =
         !isStopped && areCountsFrozen(volumesById(writer.state.fold.view.apps).get(volume)!, source);
       const count = isFrozen ? countOf(folder, source, host) : folder.content;
       folder.lineage = extended(folder.lineage, [{ source, to, count }]);
       // A round leaves unchanged files alone.
-      const { rotten = folder.rotten, isDamaged = false } = this.#mirror(host, volume) ?? {};
-      this.#store({ ...folder, ...part, rotten, isDamaged, host, at: clock.now, run: host.run });
+      const { rotten = folder.rotten, isDamaged = false, journal: old } = this.#mirror(host, volume) ?? {};
+      const journal = old?.hasInstant === true ? old : new SimJournal(folder.content);
+      this.#store({ ...folder, ...part, journal, rotten, isDamaged, host, at: clock.now, run: host.run });
       if (!isConfirmed) continue;
       const key = `${writer.name} ${writer.run} ${part.copy}`;
       this.#confirmed.set(key, clock.now);
       this.#positions.set(key, this.heldPosition(host, part.volume));
     }
-    return isConfirmed;
+    const isDue = isStopped || this.journals(host).some(({ dueCount }) => dueCount >= DUE_MAX);
+    return (
+      (!isDue ||
+        this.applyJournals(
+          host,
+          parts.map(({ volume }) => volume),
+        )) &&
+      isConfirmed
+    );
   }
 
-  keep(host: SimPeer, step: VolumeStep & { copy: string }): void {
+  /** Returns whether the step succeeded. */
+  keep(host: SimPeer, step: VolumeStep & { copy: string }): boolean {
     const { volume, copy } = step;
     if (step.tag === 'take') {
-      if (at(this.folders, host).some((folder) => folder.copy === copy)) return;
-      const {
-        content = 0,
-        lineage = [],
-        rotten = new Set<number>(),
-      } = at(this.mirrors, host).find((mirror) => mirror.copy === copy) ?? {};
+      if (at(this.folders, host).some((folder) => folder.copy === copy)) return true;
+      const mirror = this.#load(host).find((each) => each.copy === copy);
+      if (mirror !== undefined && !this.#apply(mirror)) return false;
+      const content = mirror === undefined ? 0 : mustBeConfirmedInstant(mirror);
+      const { lineage = [], rotten = new Set<number>() } = mirror ?? {};
       this.folders.add({ volume, copy, state: 'live', host, content, lineage, rotten });
       this.#drop(this.#mirror(host, volume));
-      return;
+      return true;
     }
     const folder = this.#folder(host, step.tag === 'adopt' ? step.source : copy);
     this.folders.delete(folder);
-    if (step.tag === 'adopt') this.#store({ ...folder, ...step, at: this.#sim.clock.now, run: null });
+    if (step.tag === 'adopt')
+      this.#store({
+        ...folder,
+        ...step,
+        journal: new SimJournal(folder.content),
+        at: this.#sim.clock.now,
+        run: null,
+      });
     else this.trash.push(Object.assign(folder, { isKept: 'isOverruled' in step }));
+    return true;
   }
 
   /** A dyno mounts all of the volumes or none, and must find the latest write in each. */
@@ -248,6 +310,58 @@ export class SimMirrorFiles {
       this.#parents.set(this.#writes, first.content);
       for (const folder of folders) folder.content = this.#writes;
     }
+  }
+
+  /** As `confirm` in `agent/mirror-engine/receive-feed.ts`: one record commits a round of several volumes. */
+  #journal(host: SimPeer, folders: readonly Folder[]): boolean {
+    const journals = folders.flatMap(({ volume, copy, content }) => {
+      const { journal, source } = this.#mirror(host, volume) ?? {};
+      if (journal?.hasInstant !== true || journal.content === content) return [];
+      journal.append(content, folders.length === 1 && source === copy);
+      return journal;
+    });
+    if (journals.length === 0) return true;
+    if (this.#strikes(host, 'power cut before the sync')) return false;
+    for (const journal of journals) {
+      journal.sync();
+      if (this.#strikes(host, 'power cut after the sync')) return false;
+    }
+    for (const journal of journals) journal.confirm();
+    return true;
+  }
+
+  #apply({ host, journal }: Mirror): boolean {
+    if (host.trouble !== null) return false;
+    const isInterrupted =
+      journal.dueCount > 0 &&
+      (this.#strikes(host, 'power cut while applying') || this.#strikes(host, 'full disk while applying'));
+    journal.apply(isInterrupted);
+    return !isInterrupted && journal.hasInstant;
+  }
+
+  #strikes(host: SimPeer, fault: JournalFault): boolean {
+    if (this.traps.get(host) !== fault) return false;
+    this.traps.delete(host);
+    if (fault === 'full disk while applying') host.setDisk('full');
+    else host.crash('power-off');
+    return true;
+  }
+
+  #load(host: SimPeer): readonly Mirror[] {
+    const mirrors = at(this.mirrors, host);
+    if (this.#loaded.get(host) === host.run) return mirrors;
+    this.#loaded.set(host, host.run);
+    for (const mirror of mirrors) {
+      if (!mirror.journal.load(this.#sim.random)) continue;
+      // The only way to lose an acknowledged round: docs/live-copies.md#the-journal
+      mirror.content = mirror.journal.content;
+      this.hasGoneBack = true;
+    }
+    return mirrors;
+  }
+
+  #complete(host: SimPeer): readonly Mirror[] {
+    return this.#load(host).filter(({ journal }) => journal.hasInstant);
   }
 
   #store(mirror: Mirror): void {
@@ -309,6 +423,15 @@ export class SimMirrorFiles {
     if (found === undefined) throw new Error(`${host.name} has no folder ${copy}`);
     return found;
   }
+}
+
+/** Returns the last write in the files of a mirror that takes over. */
+function mustBeConfirmedInstant({ host, content, journal }: Mirror): number {
+  const [first, second] = journal.files;
+  if (first !== second) throw new Error(`${host.name} takes over with files of two instants`);
+  if (first < content)
+    throw new Error(`${host.name} takes over at write ${first}, but has confirmed ${content}`);
+  return first;
 }
 
 function at<T extends Folder>(all: Iterable<T>, host: SimPeer): T[] {

@@ -85,6 +85,7 @@ class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffe
     };
     if (effect.tag === 'send') this.send(peer, effect);
     else if (effect.tag === 'take') this.promote(peer, 'failover');
+    else if (effect.tag === 'apply') this.#files.applyJournals(peer, [this.#volume]);
     else if (effect.tag === 'keep') this.#files.keepNewer(peer, this.#volume);
     else this.ask(peer, { type: 'volume.mirror-roles', ...about, roles: effect.roles });
   }
@@ -147,7 +148,11 @@ export class SimMirrors {
       );
       for (const { volume, copy } of plans.flatMap(({ parts }) => parts)) {
         const verification = files.verification(peer, copy);
-        if (verification !== undefined) facts[volume] = { copy, verification };
+        facts[volume] = {
+          copy,
+          ...(verification && { verification }),
+          ...(files.isAhead(peer, copy) && { isAhead: true }),
+        };
       }
       if (!dequal(facts, peer.state.mirrors ?? {})) peer.dispatch({ tag: 'mirrors', facts });
     }
@@ -194,7 +199,7 @@ export class SimMirrors {
     if (!peer.isRunning() || peer.trouble !== null) return;
     const busy = this.#moves.has(peer) ? this.#volumes : new Set<VolumeId>();
     const [step] = planVolumes(peer.state.fold.view, peer.peer, this.files.copies(peer), busy);
-    if (step !== undefined && 'copy' in step) this.files.keep(peer, step);
+    if (step !== undefined && 'copy' in step && !this.files.keep(peer, step)) return;
     if (step === undefined || !('app' in step)) return;
     const ref = { app: step.app, volume: step.volume, by: peer.peer };
     if (step.tag === 'take') this.voters[0].ask(peer, { type: 'volume.ready', ...ref, copy: step.copy });

@@ -5,6 +5,8 @@ import type { AppId, BlobId } from '../../src/ids.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { Command, CommandResult } from '../../src/ledger/command.ts';
 import type { SimPeer } from './sim-peer.ts';
+import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';
+import { SimPolicy } from './sim-policy.ts';
 import { Sim } from './sim.ts';
 import { cutOff } from './strikes-network.ts';
 import type { FaultKind } from './faults.ts';
@@ -13,6 +15,7 @@ import type { FaultKind } from './faults.ts';
 export class Stage {
   readonly sim: Sim;
   #asked = 0;
+  #policy: SimPolicy | null = null;
 
   constructor(peers: number, seed = 1, kinds: readonly FaultKind[] = []) {
     this.sim = new Sim({ seed, peers, kinds });
@@ -27,6 +30,11 @@ export class Stage {
     const peer = this.sim.peers[n];
     if (peer === undefined) throw new Error(`There is no peer ${n}`);
     return peer;
+  }
+
+  /** The policy begins with the first volume. For other settings than a new cluster's, call this before. */
+  policy(at = this.peer(0), first = DEFAULT_POLICY): SimPolicy {
+    return (this.#policy ??= new SimPolicy(this.sim, at, first));
   }
 
   run(ms: number): void {
@@ -46,6 +54,7 @@ export class Stage {
 
   /** Sends a command to a peer without waiting for the result. */
   ask(at: SimPeer, command: Command, request: string | null = null): () => CommandResult | null {
+    if (command.type === 'volume.create') this.policy(at);
     const id = `stage-${(this.#asked += 1)}`;
     this.sim.workload.asked.set(id, { id, command, at, run: at.run, result: null });
     at.dispatch({ tag: 'command', id, command, context: { user: 'ann@example.com', request } });
