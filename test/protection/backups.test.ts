@@ -37,7 +37,10 @@ test('a backup expires only if the policy made it, nothing needs it, and sound n
   const doubts: Record<string, Partial<BackupsView>> = {
     'a restore point needs it': runs(old, { point: 1 }),
     'its schedule still runs': schedule(old, (each) => ({ ...each, isEnded: false })),
-    'a user ended its schedule': schedule(old, ({ isInherited: _, ...each }) => each),
+    'a user ended its schedule': schedule(old, (before) => {
+      const { isInherited: _, ...own } = before;
+      return own;
+    }),
     'a user began its schedule': {
       ...schedule(old, (each) => ({ ...each, id: 'own' })),
       ...runs(old, { schedule: 'own' }),

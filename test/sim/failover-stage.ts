@@ -46,6 +46,8 @@ export class FailoverStage extends Stage {
 
   constructor(peers: number, seed = 1, kinds: readonly FaultKind[] = []) {
     super(peers, seed, kinds);
+    // The policy gives a database server only backups, which are not simulated.
+    this.hasPolicy = false;
     const at = this.peer(0);
     const app = (this.id = this.create(at, 'database'));
     const ref = { app, volume: VOLUME };

@@ -1,5 +1,4 @@
 import type { AppId, VolumeId } from '../../src/ids.ts';
-import { POLICY_OFF } from '../../src/ledger/protection/policy.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import { areWritersLeased } from '../../src/peer/leases/leased-writers.ts';
 import type { FaultKind } from './faults.ts';
@@ -20,13 +19,13 @@ export class LeasedVolumeStage extends Stage {
 
   constructor(peers: number, seed = 1, kinds: readonly FaultKind[] = []) {
     super(peers, seed, kinds);
+    // These scenarios choose the moment at which leases begin.
+    this.hasPolicy = false;
     // Shares need Docker.
     for (const peer of this.peers) peer.runtimeKind = 'docker';
     restartAgents(this.peers);
     this.copies = watchSingleCopy(this.peers);
     const at = this.peer(0);
-    // These scenarios choose the moment at which leases begin.
-    this.policy(at, POLICY_OFF);
     const [app, other] = [this.create(at, 'notes'), this.create(at, 'viewer')];
     const ref = (this.ref = { app, volume: VOLUME });
     for (const each of [app, other]) this.deploy(at, each);

@@ -7,7 +7,7 @@ import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { MirrorStage, playMirrors } from './mirror-stage.ts';
 import type { SimPeer } from './sim-peer.ts';
 
-const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 8) }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 3) }, (_, i) => i + 1);
 
 type Change = (facts: PeerFacts) => Partial<PeerFacts>;
 

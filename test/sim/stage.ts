@@ -14,6 +14,8 @@ import type { FaultKind } from './faults.ts';
 /** A simulated cluster whose only faults are those that the test injects. */
 export class Stage {
   readonly sim: Sim;
+  /** As in a new cluster. The policy begins with the first volume. */
+  hasPolicy = true;
   #asked = 0;
   #policy: SimPolicy | null = null;
 
@@ -32,9 +34,8 @@ export class Stage {
     return peer;
   }
 
-  /** The policy begins with the first volume. For other settings than a new cluster's, call this before. */
-  policy(at = this.peer(0), first = DEFAULT_POLICY): SimPolicy {
-    return (this.#policy ??= new SimPolicy(this.sim, at, first));
+  policy(at = this.peer(0)): SimPolicy {
+    return (this.#policy ??= new SimPolicy(this.sim, at, DEFAULT_POLICY));
   }
 
   run(ms: number): void {
@@ -54,7 +55,7 @@ export class Stage {
 
   /** Sends a command to a peer without waiting for the result. */
   ask(at: SimPeer, command: Command, request: string | null = null): () => CommandResult | null {
-    if (command.type === 'volume.create') this.policy(at);
+    if (command.type === 'volume.create' && this.hasPolicy) this.policy(at);
     const id = `stage-${(this.#asked += 1)}`;
     this.sim.workload.asked.set(id, { id, command, at, run: at.run, result: null });
     at.dispatch({ tag: 'command', id, command, context: { user: 'ann@example.com', request } });
