@@ -394,6 +394,7 @@ test('runs a release command on its volume’s peer, and waits while the volume 
   const ref = { app, volume, by: host.peer };
   const place = { peer: host.peer, copy: '00000000000000c1' };
   stage.do(stage.peer(0), { type: 'volume.create', app, volume, name: 'data', place });
+  stage.until('the host knows its volume', () => stage.app(host, app).volumes.has(volume), 10_000);
   stage.do(host, { type: 'volume.ready', ...ref, copy: place.copy });
   const mount = { process: 'release', path: '/app/data' };
   stage.do(host, { type: 'volume.mount', app, volume, mount });

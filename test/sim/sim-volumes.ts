@@ -1,6 +1,5 @@
 import type { AppId, BackupId, BlobId, OpId, VolumeId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
-import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import type { SlotVolume } from '../../src/placement/types.ts';
 import { planVolumes } from '../../src/volumes/plan-volumes.ts';
@@ -8,7 +7,6 @@ import type { HeldCopy, VolumeStep } from '../../src/volumes/plan-volumes.ts';
 import { Random } from './random.ts';
 import type { Sim } from './sim.ts';
 import type { SimPeer } from './sim-peer.ts';
-import { SimPolicy } from './sim-policy.ts';
 import { sha256, VolumeUsers } from './volume-users.ts';
 
 const EVERY_MS = 50;
@@ -33,11 +31,10 @@ type Ref = { readonly app: AppId; readonly volume: VolumeId; readonly by: SimPee
 
 /**
  * Simulates volumes, and users who create, mount, share and move them. Each running dyno keeps writing to its volume, and must
- * always read back the latest write, even one from another host. The policy gives the volumes leases, but only
- * `SimMirrors` builds live copies.
+ * always read back the latest write, even one from another host.
+ * The policy is off, because these volumes move without live copies. `SimMirrors` has those.
  */
 export class SimVolumes {
-  policy: SimPolicy | null = null;
   moves = 0;
   backups = 0;
   writes = 0;
@@ -64,7 +61,6 @@ export class SimVolumes {
   begin(troubleMs: number): void {
     const { clock } = this.#sim;
     const look = (): void => {
-      this.policy ??= new SimPolicy(this.#sim, this.#sim.peers[0]!, DEFAULT_POLICY);
       for (const peer of this.#sim.peers) this.#lookAt(peer, clock.now < troubleMs);
       this.#checkHosts();
       clock.after(EVERY_MS, look);
