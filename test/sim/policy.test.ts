@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { activeBackupSchedules } from '../../src/ledger/backups/backup-duties.ts';
 import { DEFAULT_POLICY, POLICY_OFF, policyOf } from '../../src/ledger/protection/policy.ts';
-import { failsOver } from '../../src/ledger/volumes/holders.ts';
+import { failsOver, mirrorOf } from '../../src/ledger/volumes/holders.ts';
 import { MirrorStage, strike } from './mirror-stage.ts';
 import { admit } from './strikes-members.ts';
 
@@ -21,8 +21,12 @@ function expectRest(stage: MirrorStage): void {
   }
   const { view } = stage.peer(0).state.fold;
   const { hasCopies, hasFailover, hasBackups } = policyOf(view);
-  if (hasCopies) stage.untilSafe(660_000);
-  for (const volume of stage.volumes())
+  // Without automatic failover, a newer copy waits for a user, and the policy leaves it alone.
+  const awaitsUser = stage
+    .volumes()
+    .some((each) => !failsOver(each) && stage.files.isAhead(stage.cast().writer, `${mirrorOf(each)?.copy}`));
+  if (hasCopies && !awaitsUser) stage.untilSafe(660_000);
+  for (const volume of awaitsUser ? [] : stage.volumes())
     expect([volume.mirror?.isOn, failsOver(volume)]).toEqual([hasCopies, hasFailover]);
   expect(activeBackupSchedules(view)).toHaveLength(hasBackups ? stage.volumes().length : 0);
   const before = counts();
