@@ -15,6 +15,9 @@ const ROOT = join(import.meta.dirname, '..', '..');
 const QUICK = [
   // The safety rules.
   '**/*{deletions,fencing,refusals,syncs}',
+  'backups/backup-site',
+  'volumes/lives',
+  // The main paths.
   'cluster/journeys/first-push',
   'package/lockfile',
   'sim/{engine,scenarios,stalls,timers}',
@@ -25,7 +28,7 @@ const CI = [
   'docker/journeys/*',
   'addons/addons',
   'api/{access,contract,fuzz,open-streams}',
-  'backups/{backup-site,files,pack-transfers,proofs}',
+  'backups/{files,pack-transfers,proofs}',
   'buildpacks/{java/plans,plan-node,static}',
   'builds/{builder,bundled-order,layers,limits}',
   'cli/{bundle,launcher,other-peer}',
@@ -55,7 +58,6 @@ const CI = [
   'snapshots/snapshots',
   'still-trees/{contract,read-in-use}',
   'store/{damage,store}',
-  'volumes/lives',
   // These check more as root.
   'files/disk',
   'runtimes/{cgroups,slug-store}',

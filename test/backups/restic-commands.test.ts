@@ -37,7 +37,7 @@ beforeAll(async () => {
     await restic.run(['init']);
     await restic.run(['backup', './tree'], { cwd: dir.path });
   });
-}, SLOW.timeout);
+});
 afterAll(() => dir[Symbol.asyncDispose]());
 
 async function restore(parent: string, path: string | null): Promise<string> {
