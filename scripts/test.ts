@@ -108,10 +108,11 @@ async function runSideBySide(run: Run, started: AsyncDisposableStack): Promise<v
   const built = usesDocker ? stack(run) : Promise.resolve();
   // Otherwise each run of vitest would make the same build.
   if (run.files.some(usesBuild)) buildKith();
+  const shared = vitest(run, 'together').then(() => vitest(run, 'agents-shared'));
   await Promise.all([
     built.then(() => vitest(run, 'docker', 'docker-shared')),
     vitest(run, 'browser').then(() => vitest(run, 'agents', 'mocking', 'parts')),
-    vitest(run, 'together').then(() => vitest(run, 'agents-shared')),
+    Promise.all([built, shared]).then(() => vitest(run, 'docker-apart')),
     checked.then(() => vitest(run, 'sim')),
   ]);
 }

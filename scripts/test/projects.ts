@@ -6,6 +6,7 @@ export type Project =
   | 'agents-shared'
   | 'browser'
   | 'docker'
+  | 'docker-apart'
   | 'docker-shared'
   | 'mocking'
   | 'parts'
@@ -16,10 +17,14 @@ export type Project =
 const CHANGES_GLOBALS =
   /process\.env\[[^\]]*\] \?*= |stubEnv|stubGlobal|useFakeTimers|trustedIdentity|process\.(chdir|umask)|spyOn\((process|Date|Math|performance|globalThis|\w+\.prototype)\b/;
 
+/** These start a separate Docker Engine, and run no dyno in the host's. */
+const STARTS_ENGINE = /^test\/docker\/(disk-|engine-death|firewall-check|network-modes|stack-build)/;
+
 export function projectOf(file: string): Project {
   const text = textOf(file);
   const isSharing = text.includes('/shared-cluster.ts');
   if (file.startsWith('test/browser/') || file === 'test/cluster/dashboard.test.ts') return 'browser';
+  if (STARTS_ENGINE.test(file)) return 'docker-apart';
   if (file.startsWith('test/docker/') || text.includes("{ tags: ['docker'] }"))
     return isSharing ? 'docker-shared' : 'docker';
   if (/^test\/(cluster|heroku-cli|package|security)\//.test(file))

@@ -16,6 +16,7 @@ const QUICK = [
   // The safety rules.
   '**/*{deletions,fencing,refusals,syncs}',
   'backups/backup-site',
+  'security/peer-services',
   'volumes/lives',
   // The main paths.
   'cluster/journeys/first-push',
@@ -34,7 +35,7 @@ const CI = [
   'cli/{bundle,launcher,other-peer}',
   'compose/{consent,owners}',
   'folders/looker',
-  'git/{ended,git-server}',
+  'git/{ended,git-server,remote-repositories}',
   'hints',
   'images/updates',
   'ledger/{fold,laws,release-phase,snapshot}',
@@ -73,7 +74,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'heroku-cli/{access,clients,kith-heroku}',
     'mesh/{channels,gossip}',
     'package/{package,prepare}',
-    'security/{join,peer-services,secrets}',
+    'security/{join,secrets}',
     'sim/{cycling,large/*,more-seeds}',
   ],
   deploys: [
@@ -85,7 +86,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'docker/{build-image,builder,compose,container-push,deploy-image,export,images,import,projects,updates}',
     'docker/{slow-stack,stack-build,stack-engine}',
     'dokku/source',
-    'git/{broken-chain,large-history,remote-repositories}',
+    'git/{broken-chain,large-history}',
     'heroku-cli/{apps,pipelines}',
     'sim/{outcomes,rollouts,variants}',
   ],

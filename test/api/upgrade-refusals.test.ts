@@ -131,7 +131,7 @@ test('a site drops an unverified package if a key is pinned meanwhile, and never
   expect(await order(await store(CONTENT))).toMatchObject({ version: '3.0.0', mayDowngrade: false });
 });
 
-test('a signed package must have the right version and architecture', { tags: ['ssh'] }, async () => {
+test('a signed package must have the right version and architecture', { tags: ['apt', 'ssh'] }, async () => {
   const { api, store, order } = await setUp();
   const old = await store(await release('1.0.0'));
   const foreign = await store(await release('3.0.0', DEBIAN_ARCH === 'amd64' ? 'arm64' : 'amd64'));

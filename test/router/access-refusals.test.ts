@@ -23,10 +23,6 @@ import { send } from './helpers/client.ts';
 import { httpDyno, type TestDyno } from './helpers/dynos.ts';
 import { routePort } from './helpers/ports.ts';
 import { APP, HOST, routeApp, startRouter, tableOf, target, type TestRouter } from './helpers/test-router.ts';
-// The router's process runs these. The imports let `vitest related` find this file.
-import '../../agent/router/clients/near-server.ts';
-import '../../agent/router/doorstep/doorstep.ts';
-import '../../agent/router/links/far-server.ts';
 
 const SEED = Buffer.alloc(32, 1);
 const MEMBER = createSigner(SEED).peer;
