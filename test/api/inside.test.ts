@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { request } from 'node:http';
 import { PassThrough, Readable } from 'node:stream';
 import { expect, test, vi } from 'vitest';
 import type { DynoFact, OneOffFact } from '../../src/facts.ts';
@@ -93,6 +94,50 @@ test.each(['up', 'stopping', 'fetching'] as const)(
     expect(api.localPeer.execs.map(({ place }) => place.dyno)).toEqual(['dyno-2']);
   },
 );
+
+/** `refused` resolves once a command has found no process in web.1. `restart` brings up the next dyno. */
+async function betweenProcesses(api: Harness) {
+  const app = await api.deployedApp('blog');
+  api.localPeer.announce({ dynos: [webDyno(api, app)] });
+  const refused = Promise.withResolvers<void>();
+  vi.spyOn(api.localPeer, 'execIn').mockImplementationOnce(() => {
+    refused.resolve();
+    return Promise.reject(new PlatformError('not_found', 'It is not running', { resource: 'dyno' }));
+  });
+  const restart = (): void => {
+    api.localPeer.announce({ dynos: [webDyno(api, app, { dyno: 'dyno-2' as DynoId })] });
+    api.localPeer.changes.announce();
+  };
+  return { refused: refused.promise, restart };
+}
+
+test('does not start a waiting command after its token is revoked', async () => {
+  await using api = await startApi();
+  const { refused, restart } = await betweenProcesses(api);
+  const answer = api.call('POST', '/apps/blog/dynos/web.1', { command: 'ls' });
+  await refused;
+  for (const { token, user } of api.localPeer.view().tokens.values())
+    api.localPeer.write({ type: 'token.revoke', token }, { user, request: null });
+  restart();
+  expect(await answer).toMatchObject({ status: 403 });
+  expect(api.localPeer.execs).toEqual([]);
+});
+
+test('does not start a waiting command after its client has left', async () => {
+  await using api = await startApi();
+  const { refused, restart } = await betweenProcesses(api);
+  const path = '/apps/blog/dynos/web.1';
+  const cancelled = request({ socketPath: api.socketPath, method: 'POST', path });
+  cancelled.end(JSON.stringify({ command: 'rake db:reset' }));
+  await refused;
+  // The error shows that the server has closed its side too.
+  cancelled.socket?.end();
+  await once(cancelled, 'error');
+  await api.call('GET', path);
+  restart();
+  expect(await api.call('POST', path, { command: 'ls' })).toMatchObject({ status: 201 });
+  expect(api.localPeer.execs).toHaveLength(1);
+});
 
 test('reports a missing or crashed dyno', async () => {
   await using api = await startApi();

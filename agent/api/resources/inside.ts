@@ -55,8 +55,9 @@ async function enter<T>(
   request: ApiRequest,
   begin: (place: DynoPlace) => Promise<T>,
 ): Promise<readonly [RunningDyno, T]> {
-  const { localPeer, closing } = request.api;
+  const { localPeer, openStreams, closing } = request.api;
   const app = request.app();
+  const grant = request.grant('operate');
   const beginIn = ({ dyno, name, peer }: RunningDyno): Promise<T> => begin({ app: app.id, dyno, name, peer });
   const first = mustFindRunning(request, app);
   try {
@@ -71,10 +72,13 @@ async function enter<T>(
       const found = findDynos(runningDynos(app, localPeer.peers()), request.param('dyno'));
       return found.length === 0 || found.some(isNews);
     };
-    if (!(await localPeer.when(hasSettled, { withinMs: RESTART_MS, signal: closing }).catch(() => false)))
-      throw error;
+    const settled = localPeer.when(hasSettled, { withinMs: RESTART_MS, signal: closing });
+    // A command that its user has cancelled must not start later.
+    if (!(await settled.catch(() => false)) || request.response.destroyed) throw error;
   }
-  // The caller may have lost the permission meanwhile.
+  // The caller may have lost the token or the permission meanwhile.
+  using watch = openStreams.watch(grant);
+  watch.signal.throwIfAborted();
   const next = mustFindRunning(request, request.appNamed(app.id, 'operate'));
   return [next, await beginIn(next)];
 }
