@@ -63,6 +63,8 @@ export class Neighbours {
   #covered: readonly unknown[] = [];
   #told: readonly PeerId[] = [];
   #isRoundQueued = false;
+  /** The latest round that had new ops or peers. */
+  #ledgerRound: Promise<unknown> = Promise.resolve();
 
   constructor(parts: NeighboursParts) {
     this.#parts = parts;
@@ -99,19 +101,23 @@ export class Neighbours {
    * @param news with `ledger`, a change of facts alone starts no round, so most reads cost nothing
    */
   async share(news: 'ledger' | 'all'): Promise<void> {
-    const known = this.#known();
-    const isCovered = news === 'ledger' ? known[0] === this.#covered[0] : isMadeFrom(this.#covered, known);
-    const areAllTold = this.#near().every((peer) => this.#told.includes(peer));
-    if (!(isCovered && areAllTold) && !this.#isRoundQueued) {
+    const isLedgerCovered = this.#isLedgerCovered();
+    if (news === 'ledger' && isLedgerCovered) return void (await this.#ledgerRound);
+    if (!(isLedgerCovered && isMadeFrom(this.#covered, this.#known())) && !this.#isRoundQueued) {
       this.#isRoundQueued = true;
       this.#round = this.#round.then(() => {
         this.#isRoundQueued = false;
+        if (!this.#isLedgerCovered()) this.#ledgerRound = this.#round;
         this.#covered = this.#known();
         this.#told = this.#near();
         return this.#askAll([this.#parts.mesh.self, ...this.#told]);
       });
     }
     await this.#round;
+  }
+
+  #isLedgerCovered(): boolean {
+    return this.#known()[0] === this.#covered[0] && this.#near().every((peer) => this.#told.includes(peer));
   }
 
   /** A new data key follows its op, and config vars need it. Its arrival is noticed at the loop's next step. */

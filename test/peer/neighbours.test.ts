@@ -103,8 +103,19 @@ test('new facts hold up a write, but not a read', async () => {
   expect(await ends(ash.neighbours.share('ledger'))).toBe(true);
   const shared = ash.neighbours.share('all');
   expect(await ends(shared)).toBe(false);
+  expect(await ends(ash.neighbours.share('ledger'))).toBe(true);
   gossip();
   expect(await ends(shared)).toBe(true);
+});
+
+test('a read waits for the write of another request', async () => {
+  const { ash, write, deliver } = pair();
+  write();
+  expect(await ends(ash.neighbours.share('all'))).toBe(false);
+  const read = ash.neighbours.share('ledger');
+  expect(await ends(read)).toBe(false);
+  deliver();
+  expect(await ends(read)).toBe(true);
 });
 
 test('asks once for many requests', async () => {
