@@ -28,5 +28,6 @@ export async function mayRemove({ view, when, loop, closing }: Parts, fact: OneO
     throw error;
   }
   await loop.drained;
-  return true;
+  // A closed loop drops the ops that it has not stored.
+  return !closing.aborted;
 }
