@@ -1,0 +1,99 @@
+import type { ContainerCreateOptions } from 'dockerode';
+import { pino } from 'pino';
+import { expect, test } from 'vitest';
+import { DynoMaker } from '../../agent/runtimes/docker/dyno-maker.ts';
+import { NetworkHolders } from '../../agent/runtimes/docker/networks/network-holders.ts';
+import { dynoSpec } from './dyno-spec.ts';
+
+const SETTINGS = { isPulled: true, mayBeRoot: false, user: '5:5', files: [] };
+const SIDECAR = { container: SETTINGS, lender: {} };
+
+/** Makes a leased dyno in an Engine that only records its requests. */
+async function make(more: object, untilArmed = async () => {}) {
+  const [requests, steps]: [ContainerCreateOptions[], string[]] = [[], []];
+  const getContainer = (id: string) => ({
+    id,
+    start: async () => steps.push(`start ${id}`),
+    remove: async () => steps.push(`remove ${id}`),
+    inspect: async () => ({ NetworkSettings: { Networks: {} } }),
+    getArchive: async () => null,
+  });
+  const rules = { enter: async () => null, leave: () => {}, nameServersFor: () => undefined };
+  const parts = {
+    engine: {
+      modem: {},
+      info: async () => ({}),
+      getImage: () => ({ inspect: async () => ({}) }),
+      getContainer,
+      createContainer: async (request: ContainerCreateOptions) =>
+        getContainer(requests.push(request) === 1 ? 'guard' : 'dyno'),
+    },
+    files: {
+      write: async () => '/launch',
+      writeMounted: async () => [],
+      remove: async () => {},
+      async writeId(_dyno: string, id: string) {
+        steps.push(`write id "${id}"`);
+        return '/id';
+      },
+    },
+    peer: 'peer',
+    network: { name: 'kith' },
+    groups: rules,
+    hostAccess: rules,
+    isolation: { disk: { diskMiB: null } },
+    log: pino({ level: 'silent' }),
+  };
+  const slug = { id: 'slug', format: 'container' in more ? 'image' : 'slug' } as never;
+  const lending = 'lender' in more ? { container: 'vpn', hostname: 'vpn', hostsFile: '/hosts' } : null;
+  const maker = new DynoMaker({
+    parts,
+    images: { prepare: async () => 'image', withFolders: async () => 'image' },
+    networkHolders: new NetworkHolders(parts as never),
+    sidecars: { lendingFor: async () => lending, untilArmed },
+  } as never);
+  await maker
+    .make(dynoSpec(slug, 'serve', { leaseFile: '/lease', ...more }))
+    .catch((error: Error) => steps.push(error.message));
+  const [guard, dyno] = requests.map(({ HostConfig }) => HostConfig);
+  return { guard, dyno, steps, mounted: guard?.Mounts?.map(({ Source }) => Source) };
+}
+
+test.for<[string, object]>([
+  ['a slug', {}],
+  ['an image', { container: SETTINGS }],
+  ['an image with a hostname', { container: { ...SETTINGS, hostname: 'db' } }],
+])("a leased dyno of %s lives in its guard's pid namespace", async ([, more]) => {
+  expect(await make(more)).toMatchObject({
+    steps: ['start guard'],
+    mounted: ['/lease', '/proc/uptime'],
+    dyno: { PidMode: 'container:guard' },
+  });
+});
+
+test.for<[string, object]>([
+  ['is its own init', { container: { ...SETTINGS, hasInit: false } }],
+  ['is a sidecar', SIDECAR],
+  [
+    "sees the host's processes",
+    { container: { ...SETTINGS, privileges: [{ kind: 'host_namespace', name: 'pid' }] } },
+  ],
+])('the guard of a dyno that %s can kill it from the host', async ([, more]) => {
+  expect(await make(more)).toMatchObject({
+    steps: ['write id ""', 'start guard', 'write id "dyno"'],
+    mounted: ['/lease', '/proc/uptime', '/id'],
+    guard: { PidMode: 'host', CapAdd: expect.arrayContaining(['KILL']) },
+  });
+});
+
+test('AppArmor does not keep a guard from killing a privileged dyno', async () => {
+  const { guard } = await make({
+    container: { ...SETTINGS, hasInit: false, privileges: [{ kind: 'privileged' }] },
+  });
+  expect(guard?.SecurityOpt).toContain('apparmor=unconfined');
+});
+
+test('a sidecar is created only once its guard is armed', async () => {
+  const { dyno, steps } = await make(SIDECAR, () => Promise.reject(new Error('Not armed')));
+  expect([dyno, ...steps.slice(-2)]).toEqual([undefined, 'remove guard', 'Not armed']);
+});
