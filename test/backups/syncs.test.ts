@@ -90,7 +90,11 @@ test('a backup site syncs each piece before it answers', async () => {
     quotaBytes: 2 ** 20,
   });
   const write = (offset: number, isLast: boolean) =>
-    folder.answer({ do: 'write', path: 'kith-a.age', upload: 'one', offset, isLast }, DATA, signal);
+    folder.answer(
+      { do: 'write', path: 'kith-a.age', upload: 'one', offset, bytes: DATA.length, isLast },
+      DATA,
+      signal,
+    );
   expect(await disk.steps(() => write(0, false))).toEqual([
     'mkdir office',
     'sync .',
@@ -159,7 +163,11 @@ test('a backup site syncs the folders of a new repository, and a deleted file th
     quotaBytes: 2 ** 20,
   });
   const write = (path: string) =>
-    folder.answer({ do: 'write', path, upload: 'one', offset: 0, isLast: true }, DATA, signal);
+    folder.answer(
+      { do: 'write', path, upload: 'one', offset: 0, bytes: DATA.length, isLast: true },
+      DATA,
+      signal,
+    );
   expect(await disk.steps(() => write('kith-a.age'))).toEqual([
     'truncate office/.uploads/one',
     'write office/.uploads/one',

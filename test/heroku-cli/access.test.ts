@@ -85,11 +85,11 @@ test(
     const { HEROKU_API_KEY: token = '', ...loggedOut } = env as Record<string, string>;
     {
       using terminal = openTerminal(PROGRAM, ['login', '-i'], loggedOut);
-      await terminal.prints(/Email/);
+      await terminal.shows(/Email/);
       terminal.type('admin@ash\r');
-      await terminal.prints(/Password/);
+      await terminal.shows(/Password/);
       terminal.type(`${token}\r`);
-      await terminal.prints(/Logged in as admin@ash/);
+      await terminal.shows(/Logged in as admin@ash/);
       expect(await terminal.ended).toBe(0);
     }
     const netrc = readFileSync(join(person.home, '.netrc'), 'utf8');

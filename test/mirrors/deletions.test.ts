@@ -51,7 +51,11 @@ const { state } = new Bench(1);
 const upTo = (count: number) => [{ source: AT_A.copy, to: B, count }];
 
 /** B holds a live copy. C has its successor, which is verified and newer. */
-function replaced({ ageSeconds = 5, verifiedAt = 1 as number | null, damaged = [] as object[] } = {}) {
+function replaced({
+  ageSeconds = 5,
+  verifiedAt = 1,
+  damaged = [],
+}: { ageSeconds?: number; verifiedAt?: number | null; damaged?: object[] } = {}) {
   const stage = volumeStage(B);
   stage.show({ mirror: REPLACED });
   stage.report(A, {

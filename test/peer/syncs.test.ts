@@ -133,7 +133,7 @@ test('the choice of a snapshot is durable before a restart', async () => {
   const disk = new WatchedDisk({ snapshots: 'a stray file' });
   const { snapshots, tasks } = await openLoop(disk);
   const damage = () => {
-    snapshots.current.records.onDamage(new Error('damaged') as never);
+    snapshots.current.records.onDamage(new Error('damaged'));
     return tasks.settled();
   };
   expect(await disk.steps(damage)).toEqual(['sync store: snapshot', 'restart']);

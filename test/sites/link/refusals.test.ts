@@ -178,7 +178,7 @@ test.for([
 ] as const)('an office does not handle a %s request', async ([, request]) => {
   const [near, far] = socketPair();
   const handled: string[] = [];
-  near.resume().write(`${JSON.stringify({ service: 'ping', request })}`);
+  near.resume().write(JSON.stringify({ service: 'ping', request }));
   setImmediate(() => near.write('\n'));
   await answerRequest(far, setUp().link(), () =>
     answering({ ...PING, request: z.string(), reply: z.number() }, (text) => handled.push(text)),
