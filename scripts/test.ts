@@ -6,9 +6,9 @@
  * - `--ci` runs `npm test` on a fresh machine and then the CI tier, `--long [AREA...]` the long tier, and `--all` every
  *   test. These three install packages and start Docker. A test whose needs stay unmet then fails.
  */
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { once } from 'node:events';
+import { addAbortListener, once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setup as buildKith } from '../test/cluster/bundle-agent.ts';
@@ -48,6 +48,7 @@ const CHECKS = {
 
 const TOOLS = join(ROOT, 'node_modules', '.bin');
 const HERE = join(import.meta.dirname, 'test');
+const REAPER = join(HERE, 'reaper.ts');
 /** Chromium aborts its requests when a network interface comes or goes, as with each container. */
 const PRIVATE_NETWORK = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
 
@@ -62,7 +63,11 @@ if (typeof selection === 'string') {
 
 // Docker starts a dozen Go programs per container, and each would spend a third of its time collecting garbage.
 process.env['GOGC'] ??= '400';
+// The first signal ends the tests, so that the run can still stop Docker and delete its files.
+const interrupt = new AbortController();
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => interrupt.abort());
 await main(selection);
+if (interrupt.signal.aborted) outcomes.push(failed('The run was interrupted'));
 await returnCaches();
 const { text, isGood } = summarize(outcomes, selection.mayChangeHost);
 process.stdout.write(`The run took ${(process.uptime() / 60).toFixed(1)} minutes.\n${text}`);
@@ -90,13 +95,13 @@ async function passesOnFreshMachine(scratch: string): Promise<boolean> {
     return false;
   }
   await installPackages([FRESH_MACHINE]);
-  const args = [join(scratch, 'debian'), 'npm', 'test'];
-  const child = spawn(join(HERE, 'fresh-machine.sh'), args, { stdio: ['ignore', 'pipe', 'inherit'] });
+  const args = [REAPER, join(HERE, 'fresh-machine.sh'), join(scratch, 'debian'), 'npm', 'test'];
+  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   let output = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
   child.stdout.pipe(process.stdout);
-  const [[status]] = await Promise.all([once(child, 'close'), installPackages()]);
-  const outcome = outcomeOfRun('`npm test` on a fresh machine', output, status === 0);
+  const [isOk] = await Promise.all([endsWell(child), installPackages()]);
+  const outcome = outcomeOfRun('`npm test` on a fresh machine', output, isOk);
   outcomes.push(outcome);
   return outcome.failures.length === 0;
 }
@@ -104,7 +109,7 @@ async function passesOnFreshMachine(scratch: string): Promise<boolean> {
 async function runSideBySide(run: Run, started: AsyncDisposableStack): Promise<void> {
   const usesDocker = run.mayChangeHost && run.files.some((file) => projectOf(file).startsWith('docker'));
   if (usesDocker) started.use(await startEngine(run.scratch));
-  const checked = run.hasChecks ? check() : Promise.resolve();
+  const checks = run.hasChecks ? Object.entries(CHECKS).map(([name, command]) => check(name, command)) : [];
   const built = usesDocker ? stack(run) : Promise.resolve();
   // Otherwise each run of vitest would make the same build.
   if (run.files.some(usesBuild)) buildKith();
@@ -113,7 +118,8 @@ async function runSideBySide(run: Run, started: AsyncDisposableStack): Promise<v
     built.then(() => vitest(run, 'docker', 'docker-shared')),
     vitest(run, 'browser').then(() => vitest(run, 'agents', 'mocking', 'parts')),
     Promise.all([built, shared]).then(() => vitest(run, 'docker-apart')),
-    checked.then(() => vitest(run, 'sim')),
+    vitest(run, 'sim'),
+    ...checks,
   ]);
 }
 
@@ -122,12 +128,10 @@ async function stack({ scratch }: Run): Promise<void> {
   if (!(await buildStack(scratch))) outcomes.push(failed('the stack image (see above)'));
 }
 
-async function check(): Promise<void> {
-  for (const [name, [tool, ...args]] of Object.entries(CHECKS)) {
-    const isOk = await succeeds([join(TOOLS, tool), ...args], { GOMAXPROCS: '1' });
-    process.stdout.write(`${isOk ? 'ok' : 'FAILED'}: ${name}\n`);
-    outcomes.push(isOk ? PASSED : failed(`${name}: run \`npm run check\` for details`));
-  }
+async function check(name: string, [tool = '', ...args]: readonly string[]): Promise<void> {
+  const isOk = await succeeds([join(TOOLS, tool), ...args], { GOMAXPROCS: '1' });
+  process.stdout.write(`${isOk ? 'ok' : 'FAILED'}: ${name}\n`);
+  outcomes.push(isOk ? PASSED : failed(`${name}: run \`npm run check\` for details`));
 }
 
 /** Runs the selected tests that belong to these projects of `vitest.config.ts`. */
@@ -163,6 +167,7 @@ async function runFiles(run: Run, files: readonly string[], tagFilters: readonly
     '--reporter=json',
     `--outputFile.json=${report}`,
   ]);
+  if (interrupt.signal.aborted) return;
   try {
     const isAsked = (file: string, tags: readonly string[]): boolean =>
       run.tier === null || tierOf(file, tags) === run.tier;
@@ -175,12 +180,17 @@ async function runFiles(run: Run, files: readonly string[], tagFilters: readonly
   }
 }
 
-async function succeeds(command: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<boolean> {
-  const child = spawn(process.execPath, [join(HERE, 'reaper.ts'), ...command], {
+function succeeds(command: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<boolean> {
+  const child = spawn(process.execPath, [REAPER, ...command], {
     cwd: ROOT,
     stdio: 'inherit',
     env: { ...process.env, ...env },
   });
-  const [status] = (await once(child, 'exit')) as [number | null];
+  return endsWell(child);
+}
+
+async function endsWell(child: ChildProcess): Promise<boolean> {
+  using _ = addAbortListener(interrupt.signal, () => child.kill());
+  const [status] = (await once(child, 'close')) as [number | null];
   return status === 0;
 }

@@ -28,9 +28,12 @@ home=/home/user
 echo "user:x:$id:$id::$home:/bin/bash" >>"$root/etc/passwd"
 echo "user:x:$id:" >>"$root/etc/group"
 
-# The copy includes changes that are not committed yet.
+# git refuses to read another user's checkout, unless a global setting allows it.
+export GIT_CONFIG_GLOBAL="$root.gitconfig"
+git config --global safe.directory '*'
 git clone --quiet --no-checkout --no-hardlinks . "$root$home/kith"
 git -C "$root$home/kith" reset --quiet
+# The copy includes changes that are not committed yet.
 git ls-files -z --cached --others --exclude-standard |
   tar --create --null --ignore-failed-read --files-from=- | tar --extract --directory="$root$home/kith"
 

@@ -21,14 +21,14 @@ const QUICK = [
   // The main paths.
   'cluster/journeys/first-push',
   'package/lockfile',
-  'sim/{engine,scenarios,stalls,timers}',
+  'sim/{engine,scenarios,singletons,timers}',
 ];
 
 const CI = [
   'cluster/journeys/!(first-push)',
   'docker/journeys/*',
   'addons/addons',
-  'api/{access,contract,fuzz,open-streams}',
+  'api/{access,contract,fuzz,open-streams,resources/certificate}',
   'backups/{files,pack-transfers,proofs}',
   'buildpacks/{java/plans,plan-node,static}',
   'builds/{builder,bundled-order,layers,limits}',
@@ -54,7 +54,7 @@ const CI = [
   'router/{activity,buffering,ciphers,closing,codes,endings,entrance,http2,large-bodies,limits,links,make-way,near}',
   'router/{ports,process,published,replacements,reuse,service-dns,shortcut,streaming,stress,succession,tls,wire}',
   'sim/{backups,belonging,canaries,error-watch,failover,groups,health,journals,leased-volumes,lived-in,older-home}',
-  'sim/{policy,published-ports,registry,seeds,sim,singletons,slug-waits,upgrades}',
+  'sim/{policy,published-ports,registry,seeds,sim,slug-waits,stalls,upgrades}',
   'sites/apps/follow-orders',
   'snapshots/snapshots',
   'still-trees/{contract,read-in-use}',
