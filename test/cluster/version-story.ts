@@ -155,5 +155,8 @@ function lasting(answer: unknown): unknown {
     .replace('"plans":["mini","medium","large"]', '"plans":["mini"]')
     .replace(/(localhost|127\.0\.0\.1):\d+/g, '$1')
     .replace(/(\/output\/|\?resource_id=)[^"]*/g, '$1');
-  return JSON.parse(text, (key, value) => (key === 'engine' || key === 'best_url' ? undefined : value));
+  return JSON.parse(text, function (this: object, key, value: unknown) {
+    const explainsRuntime = 'runtime' in this && (key === 'message' || key === 'hint');
+    return key === 'engine' || key === 'best_url' || explainsRuntime ? undefined : value;
+  });
 }
