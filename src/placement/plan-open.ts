@@ -30,6 +30,7 @@ export function planOpen(
   const openSince = new Map<SlotKey, number>();
   const actions: PlacementAction[] = [];
   const unplaced: Unplaced[] = [];
+  const growing = growingKinds(context, openBefore);
   let wakeAt = braked.releaseAt;
   for (const slot of wanted) {
     const stopped = stoppedVolume(slot);
@@ -71,7 +72,9 @@ export function planOpen(
     openSince.set(slot.slot, since);
     const delayMs =
       ranks.rank * RANK_DELAY_MS + (wouldCrowd(snapshot, slot, ranks.first) ? CROWDING_DELAY_MS : 0);
-    const claimAt = since + delayMs + (snapshot.byId.get(ranks.first)?.lagMs ?? 0);
+    const earliest = claimants(snapshot, slot).length === 0 ? growing.get(kindOf(slot)) : undefined;
+    const claimAt =
+      Math.max(since + delayMs, earliest ?? since) + (snapshot.byId.get(ranks.first)?.lagMs ?? 0);
     // The old dyno's exit changes our facts and triggers a new plan.
     if (claimAt <= now && isStillInUse(snapshot, slot)) continue;
     const usedMiB = expectedMiB(snapshot, slot);
@@ -81,6 +84,23 @@ export function planOpen(
     assign(snapshot, claimAt <= now ? snapshot.me : ranks.first, slot, usedMiB);
   }
   return { openSince, actions, unplaced, wakeAt };
+}
+
+/**
+ * The process types that have gained slots while an earlier one is unclaimed, and until when their claims wait. That
+ * slot's claim may be on its way. It was made under other ranks, so a second claim could leave two dynos on one host.
+ */
+function growingKinds(
+  { snapshot, wanted, now }: Context,
+  openBefore: ReadonlyMap<SlotKey, number>,
+): ReadonlyMap<string, number> {
+  const growing = new Map<string, number>();
+  const unclaimed = wanted.filter((slot) => claimants(snapshot, slot).length === 0);
+  for (const [kind, slots] of Map.groupBy(unclaimed, kindOf)) {
+    const times = new Set(slots.map(({ slot }) => openBefore.get(slot) ?? now));
+    if (times.size > 1) growing.set(kind, Math.min(...times) + RANK_DELAY_MS);
+  }
+  return growing;
 }
 
 /** Whether a new slot would have more dynos of its type beside it here than on `first`. A takeover never waits for that. */

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { PASSWORD_VAR, PROVIDER_VAR } from '../../src/databases/servers.ts';
 import type { AddonId, AppId, AttachmentId } from '../../src/ids.ts';
+import { currentSlug } from '../../src/ledger/releases/current-release.ts';
 import { uuidOf } from '../../src/names/uuid-of.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
 import { planShortcuts } from '../../src/routing/ports/shortcuts.ts';
@@ -26,6 +27,9 @@ function appWithDatabase(stage: FailoverStage, name: string, quantity = 1): AppI
   });
   stage.until('the add-on is attached', () => stage.app(at, app).attachments.size === 1, 120_000);
   stage.deploy(at, app);
+  // The API answers only then.
+  const hasSlug = (peer: SimPeer): boolean => currentSlug(stage.app(peer, app)) !== null;
+  stage.until('all hosts know the release', () => stage.peers.every(hasSlug), 3_000);
   stage.do(at, { type: 'formation.scale', app, updates: [{ type: 'web', quantity }] });
   stage.until(`${name} is up`, () => stage.up(app).length === quantity, 10_000);
   stage.run(2_000);
@@ -65,10 +69,14 @@ test('many apps that share a server still spread, and none moves afterwards', ()
   expect(apps.map((app) => stage.up(app))).toEqual(places);
 });
 
-test("an app's three dynos get a host each", () => {
+test("an app's three dynos get a host each, even if it is scaled while the first is being claimed", () => {
   const stage = new FailoverStage(3);
-  const hosts = stage.up(appWithDatabase(stage, 'blog', 3)).map((each) => each.split(' ')[0]);
-  expect(new Set(hosts).size).toBe(3);
+  for (let at = 0; at < 12; at += 1) {
+    const app = appWithDatabase(stage, `blog${at}`, 3);
+    expect(stage.up(app).map((each) => each.split(' ')[0])).toEqual(['p0', 'p1', 'p2']);
+    stage.do(stage.peer(0), { type: 'formation.scale', app, updates: [{ type: 'web', quantity: 0 }] });
+    stage.run(3_000);
+  }
 });
 
 test.each([1, 2, 3])('shortcuts lead only where the router would, under the faults of seed %i', (seed) => {
