@@ -185,6 +185,7 @@ function claimOf(
   // A planned stop must lose nothing, even if the writer left before its last vote was through.
   if (membership.members.get(writerOf(owned.volume))?.status === 'left') return 'barred';
   const tied = tiedVolumes(view, owned);
+  if (tied.some(({ volume }) => volume.mirror?.hasLeaseGap === true)) return 'barred';
   const open = tied.map(({ volume }) => volume.mirror?.roles).filter((roles) => roles?.primary.peer !== self);
   if (open.length === 0) return 'won';
   if (!open.every((roles) => roles?.isInSync === true && roles.follower?.peer === self)) return 'barred';

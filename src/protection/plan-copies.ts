@@ -127,7 +127,7 @@ function* planCopy(
   if (whyManual !== null && policyOf(view).hasFailover)
     yield { tag: 'gap', subject, text: `does not fail over, because ${whyManual}` };
   const isDue = (whyManual === null) !== failsOver(volume);
-  // Roles that are still in sync from before would let the holder take over from dynos that have dropped their leases.
+  // Roles that are still in sync from before would let an older agent take over from dynos that have dropped their leases.
   const isLeavingSync = !failsOver(volume) && volume.mirror?.roles?.isInSync === true;
   const switches = isDue && !isLeavingSync && mayRestart(sight, owned);
   if (isDue && !switches)

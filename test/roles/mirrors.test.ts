@@ -307,3 +307,21 @@ test('a voter learns newer roles from a message, and counts only the end of sync
   });
   expect(lapses).toEqual([1, 0, 0]);
 });
+
+describe('after a gap in its leases, the writer', () => {
+  const wish = { ...AUTO, hasLeaseGap: true } as const;
+  timeTable({ wish }, (_, next) => next?.isInSync === false, [['leaves the earlier sync at once', {}, 0]]);
+
+  test.each<readonly [string, Case, boolean]>([
+    ['publishes a new sync', {}, true],
+    ['publishes no sync while a dyno lacks its lease', { areWritersLeased: () => false }, false],
+    ['publishes no sync while failover is off', { wish: MANUAL }, false],
+  ])('%s', (_, change, expected) => {
+    const { effects } = stepMirror(
+      stateOf({}),
+      { tag: 'tick' },
+      { ...HEALTHY, wish, published: COPYING, ...change },
+    );
+    expect(effects.some(({ tag }) => tag === 'publish')).toBe(expected);
+  });
+});

@@ -120,6 +120,32 @@ test('failover does not begin again behind a writer that was cut off as it dropp
   expectRest(stage);
 });
 
+test.each([
+  ['before it is on again', false],
+  ['before its dynos have leases again', true],
+])('a user turns failover off and on, and no copy replaces a writer that is cut off %s', (_, hearsBoth) => {
+  const stage = new MirrorStage(3);
+  const { writer, holder } = stage.cast();
+  // The vote to leave sync is late.
+  for (const voters of stage.mirrors.voters) voters.loss = 1;
+  stage.wish(holder, { failover: 'manual' });
+  stage.run(4_000);
+  if (hearsBoth) {
+    stage.wish(holder, { failover: 'auto' });
+    for (let ms = 0; ms < 1_000 && !stage.volumes(writer).every(failsOver); ms += 1) stage.run(1);
+  }
+  stage.split([writer]);
+  for (const voters of stage.mirrors.voters) voters.loss = 0;
+  stage.wish(holder, { failover: 'auto' });
+  stage.run(60_000);
+  expect(stage.serves(holder)).toBe(false);
+  stage.heal();
+  stage.run(10_000);
+  stage.untilSafe();
+  writer.crash('power-off');
+  stage.until('the holder serves', () => stage.serves(holder), 60_000);
+});
+
 test('turning the policy off keeps a newer copy, even while the writer cannot compare itself with it', () => {
   const stage = new MirrorStage(2);
   const { writer, holder } = stage.cast();

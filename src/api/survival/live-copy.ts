@@ -92,6 +92,7 @@ function whyStays(
 }
 
 function hasWitness(peers: readonly PeerStatus[], { volume }: OwnedVolume): boolean {
+  if (volume.mirror?.hasLeaseGap === true) return false;
   const { isInSync = false, witness = null } = volume.mirror?.roles ?? {};
   return isInSync && witness !== null && witness !== writerOf(volume) && isAlive(peers, witness);
 }

@@ -3,11 +3,12 @@ import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
 import { compareStamps } from '../hlc.ts';
 import type { OpBodyOf } from '../op.ts';
-import { writtenBy, type Register } from '../register.ts';
+import { headsOf, writtenBy, type Register } from '../register.ts';
 import type { Backup, KeptBackup, Volume, VolumeBody, VolumeHold, VolumePlace } from './volume-types.ts';
 import type { Recovery, RecoveryProgress } from './recovery-types.ts';
 import type { Replication } from './roles-types.ts';
 import { newestRoles, rolesView, withRoles, type RoleLines } from './fold-roles.ts';
+import { gapsAfterRoles, gapsAfterWish, hasOpenGap, NO_GAPS, type LeaseGaps } from './lease-gaps.ts';
 import type { MirrorWish } from './mirror-types.ts';
 import { isSameSealed } from '../same-sealed.ts';
 import type { Sealed } from '../values.ts';
@@ -35,6 +36,7 @@ export type VolumeState = {
   readonly roles: RoleLines;
   readonly mirror: Register<MirrorWish>;
   readonly mirrorRoles: RoleLines;
+  readonly leaseGaps: LeaseGaps;
   /** Copies whose mirror took over without them. They may have later writes. */
   readonly left?: readonly string[];
   readonly silence: Register<boolean>;
@@ -55,6 +57,7 @@ const NEW: VolumeState = {
   roles: new Map(),
   mirror: [],
   mirrorRoles: new Map(),
+  leaseGaps: NO_GAPS,
   silence: [],
   echoes: [],
   destroyed: false,
@@ -111,11 +114,16 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
     case 'volume.roles':
       return { ...state, roles: withRoles(state.roles, { base: body.base, roles: body.roles, by: op.id }) };
     case 'volume.mirror':
-      return { ...state, mirror: writtenBy(op, state.mirror, body.wish) };
+      return {
+        ...state,
+        mirror: writtenBy(op, state.mirror, body.wish),
+        leaseGaps: gapsAfterWish(state.leaseGaps, op, body.wish),
+      };
     case 'volume.mirror-roles':
       return {
         ...state,
         mirrorRoles: withRoles(state.mirrorRoles, { base: body.base, roles: body.roles, by: op.id }),
+        leaseGaps: gapsAfterRoles(state.leaseGaps, op, body),
       };
     case 'volume.silence':
       return { ...state, silence: writtenBy(op, state.silence, body.isSilenced) };
@@ -146,6 +154,8 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
     if (state.destroyed || created === undefined) continue;
     const place = moved?.value.to ?? created.value.place;
     const isAfterMove = mirror && moved && compareStamps(mirror, moved) > 0;
+    const hasLeaseGap =
+      mirror?.value.failover === 'auto' && hasOpenGap(state.leaseGaps, headsOf(state.mirror), base);
     const recovery = moved && unfinishedRecovery(state, moved.value);
     shown.set(id, {
       id,
@@ -168,6 +178,7 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
           by: mirror.id,
           ...(roles && { roles }),
           ...(isAfterMove && { isAfterMove }),
+          ...(hasLeaseGap && { hasLeaseGap }),
         },
       }),
       ...(moved?.value.handover && { handover: { ...moved.value.handover, at: moved.hlc.ms } }),

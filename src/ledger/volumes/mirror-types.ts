@@ -18,6 +18,8 @@ export type Mirror = MirrorWish & {
   readonly by: OpId;
   /** The wish has changed since the latest move. */
   readonly isAfterMove?: true;
+  /** Failover was off, and the writer has not confirmed its leases since; see `lease-gaps.ts`. */
+  readonly hasLeaseGap?: true;
   /** The follower has the mirror. `isInSync` means that it may take over unattended. */
   readonly roles?: Roles;
 };

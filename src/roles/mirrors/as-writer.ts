@@ -52,6 +52,12 @@ export function recordLapse(turn: MirrorTurn, wish: Roles | null): void {
   if (turn.span('cannot leave sync', isInSync && wish?.isInSync === false) >= LAPSE_MS) publishLapse(turn);
 }
 
+/** Publishing roles in sync closes a gap in the leases. A vote that began before the gap must not do that. */
+export function mayPublish({ state, world }: MirrorTurn): boolean {
+  if (!state.votes.roles.isInSync) return true;
+  return world.wish.failover === 'auto' && (world.wish.hasLeaseGap !== true || world.areWritersLeased());
+}
+
 function publishLapse({ state, world, effects, every }: MirrorTurn): void {
   const { roles } = state.votes;
   if (every('lapse', RESEND_MS, !hasLapsed(world.published)))
@@ -107,7 +113,8 @@ function isFit({ state, world, span }: MirrorTurn, follower: Seat): boolean {
   const ageMs = world.fedAgeMs(follower.copy);
   const isAble = world.mayFailOverTo(follower.peer) && world.areWritersLeased();
   if (state.votes.roles.isInSync) {
-    if (hasLapsed(world.published) && !isNewer(state.votes.roles, world.published)) return false;
+    const isOutdated = hasLapsed(world.published) || world.wish.hasLeaseGap === true;
+    if (isOutdated && !isNewer(state.votes.roles, world.published)) return false;
     // A mirror that was made anew may count from a lower position. New roles forget the old one.
     if ((world.fedPosition(follower.copy) ?? Infinity) < confirmedOf(state)) return false;
     if (span('in sync', true) >= FORGIVE_MS) state.lapses = 0;

@@ -1,11 +1,11 @@
 import type { OpId, PeerId } from '../../ids.ts';
-import type { MirrorWish } from '../../ledger/volumes/mirror-types.ts';
+import type { Mirror, MirrorWish } from '../../ledger/volumes/mirror-types.ts';
 import type { VolumePlace } from '../../ledger/volumes/volume-types.ts';
 import type { Votes } from '../ballot.ts';
 import type { VoterEffect, VoterState, VoterTurn, VoterWorld } from '../voting.ts';
 
 export type MirrorWorld = VoterWorld & {
-  readonly wish: MirrorWish;
+  readonly wish: MirrorWish & Pick<Mirror, 'hasLeaseGap'>;
   /** Where the ledger has the volume. It differs from the primary while the holder takes over. */
   readonly place: VolumePlace;
   /** The hold of a move or a restore. */

@@ -2,7 +2,8 @@
  * Decides where a volume's mirror is, and whether it takes over. The record and its ballots are those of databases
  * (../step-roles.ts), but a mirror lags and fences nobody:
  *
- * 1. "In sync" means that the mirror is current and that the writer's dynos hold leases.
+ * 1. "In sync" means that the mirror is current and that the writer's dynos hold leases. Once failover has been off,
+ *    the writer must enter sync anew (src/ledger/volumes/lease-gaps.ts).
  * 2. The holder claims the place of a writer that is lost or has a bad disk, if it has the confirmed position. The writer
  *    leaves sync before any move. Both change the same version of the roles, so only one goes on to move the volume.
  * 3. The winner writes an ordinary `volume.move`, but only while the reason for its claim lasts. Otherwise it hands the
@@ -13,7 +14,7 @@ import type { Step } from '../../step.ts';
 import { learn, type Votes } from '../ballot.ts';
 import { beginTurn, learnConfirmed, publish, takeVote, tellConfirmed, type VoterEvent } from '../voting.ts';
 import { holderWish } from './as-holder.ts';
-import { recordLapse, writerWish } from './as-writer.ts';
+import { mayPublish, recordLapse, writerWish } from './as-writer.ts';
 import type { MirrorEffect, MirrorState, MirrorTurn, MirrorWorld } from './mirror-state.ts';
 
 export function stepMirror(
@@ -36,7 +37,7 @@ export function stepMirror(
   if (isWriter) recordLapse(turn, wish);
   takeVote(turn, heard, wish, adopt);
   tellConfirmed(turn);
-  publish(turn);
+  if (!isWriter || mayPublish(turn)) publish(turn);
   const { primary, isInSync } = state.votes.roles;
   if (before.votes.roles.isInSync && !isInSync) state.lapses += 1;
   state.safeUnder = primary.copy === world.place.copy && !isInSync ? world.heldBy : null;
