@@ -3,7 +3,7 @@ import { request } from 'node:http';
 import { PassThrough, Readable } from 'node:stream';
 import { expect, test, vi } from 'vitest';
 import type { DynoFact, OneOffFact } from '../../src/facts.ts';
-import type { AppId, DynoId, ProcessType, ReleaseId } from '../../src/ids.ts';
+import type { AppId, DynoId, ProcessType, ReleaseId, VolumeId } from '../../src/ids.ts';
 import { slotKey } from '../../src/ids.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { AttachSessions } from '../../agent/api/attach-sessions.ts';
@@ -137,6 +137,26 @@ test('does not start a waiting command after its client has left', async () => {
   restart();
   expect(await api.call('POST', path, { command: 'ls' })).toMatchObject({ status: 201 });
   expect(api.localPeer.execs).toHaveLength(1);
+});
+
+test('waits for a dyno with a volume that is not listed yet', async () => {
+  await using api = await startApi();
+  const app = await api.deployedApp('blog');
+  const { localPeer } = api;
+  const ref = { app, volume: '00000000-0000-4000-8000-000000000001' as VolumeId };
+  const context = { user: 'ann@example.com', request: null };
+  const place = { peer: localPeer.self, copy: '0'.repeat(16) };
+  await localPeer.command({ type: 'volume.create', ...ref, name: 'data', place }, context);
+  await localPeer.command(
+    { type: 'volume.mount', ...ref, mount: { process: 'web', path: '/app/data' } },
+    context,
+  );
+  const when = vi.spyOn(localPeer, 'when');
+  const answer = api.call('POST', '/apps/blog/dynos/web.1', { command: 'ls' });
+  await eventually(() => when.mock.calls.length > 0);
+  localPeer.announce({ dynos: [webDyno(api, app)] });
+  localPeer.changes.announce();
+  expect(await answer).toMatchObject({ status: 201 });
 });
 
 test('reports a missing or crashed dyno', async () => {

@@ -130,8 +130,8 @@ test('with --failover auto, the app follows its files to another host by itself'
   await ash.kith(['volumes:replicate', 'data', '--peer', 'cedar', '--failover', 'auto', '-a', APP]);
   await volumesAre(cedar, ({ live_copy: copy }) => copy?.peer?.id === cedar.id && copy.fails_over);
   const source = await sourceAt(ash, 'volume');
-  const upload = () => ash.call(`${source}/content?path=last&replaces=any`, { method: 'PUT', body: 'words' });
-  await expect.poll(upload, { timeout: WAIT_MS, interval: 300 }).toEqual({ warnings: [] });
+  const upload = ash.call(`${source}/content?path=last&replaces=any`, { method: 'PUT', body: 'words' });
+  expect(await upload).toEqual({ warnings: [] });
   ash.kill();
   expect(await addOn(cedar)).toBe(4);
   expect(await cedar.call(`${source}/text?path=last`)).toMatchObject({ base64: btoa('words') });

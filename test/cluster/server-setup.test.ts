@@ -106,7 +106,7 @@ describe('Redis add-ons', () => {
       for (;;) acknowledged = Number(await sleep(20).then(() => send(old, 'INCR', 'count')));
     };
     const writing = write().catch(() => {});
-    await eventually(() => ash.kith(blog('redis:separate OLD')), { withinMs: WAIT_MS });
+    await ash.kith(blog('redis:separate OLD'));
     await writing;
     expect(Number(await send(await urlOf('OLD'), 'GET', 'count'))).toBeGreaterThanOrEqual(acknowledged);
     expect(await send(here(admin) + new URL(old).pathname, 'DBSIZE')).toBe(0);

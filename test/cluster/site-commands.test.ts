@@ -44,9 +44,9 @@ test('files pass through the office in both directions', async () => {
   const sum = await atLeeds('ps:exec', 'head -c 3000000 /dev/urandom >data/sales; cksum data/sales');
   const file = join(cluster.dir, 'data.tar.zst');
   await atLeeds(`volumes:backup data --output ${file}`);
-  await eventually(() => atLeeds('ps:exec', 'rm data/sales; echo gone'), WAIT);
+  await atLeeds('ps:exec', 'rm data/sales; echo gone');
   await atLeeds(`volumes:restore data ${file} --confirm data`);
-  expect(await eventually(() => atLeeds('ps:exec', 'cksum data/sales'), WAIT)).toBe(sum);
+  expect(await atLeeds('ps:exec', 'cksum data/sales')).toBe(sum);
 });
 
 test('a custom domain is added and removed at the site only', async () => {

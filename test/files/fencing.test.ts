@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { FileHost } from '../../agent/backups/browsing/file-host.ts';
 import { addMissing } from '../../agent/backups/browsing/write-file.ts';
 import { VolumeFolders } from '../../agent/volumes/volume-folders.ts';
@@ -59,7 +59,7 @@ async function fileHost() {
     await text(both!.end('new'));
     return readFileSync(join(root, 'file'), 'utf8');
   };
-  return { host, root, world, show, upload };
+  return { host, parts, root, world, show, upload };
 }
 
 test('a host accepts an upload only while it has the lease', async () => {
@@ -67,6 +67,16 @@ test('a host accepts an upload only while it has the lease', async () => {
   expect(await upload()).toBe('new');
   world.hasLease = false;
   await expect(upload()).rejects.toThrow('too few hosts confirm');
+});
+
+test('an upload waits for a lease that is on its way', async () => {
+  const { parts, world, upload } = await fileHost();
+  world.hasLease = false;
+  vi.spyOn(parts.localPeer, 'when').mockImplementation(async (isSo) => {
+    if (!isSo()) world.hasLease = true;
+    return isSo();
+  });
+  expect(await upload()).toBe('new');
 });
 
 test('an upload changes nothing if the lease ends at the last moment', async () => {

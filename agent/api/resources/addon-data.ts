@@ -72,7 +72,12 @@ async function setPolicy(request: ApiRequest, policy: string): Promise<Reply<Red
 }
 
 async function separate(request: ApiRequest): Promise<Reply<RedisResource>> {
-  await request.api.redisServers.separate(ownAddon(request, 'operate'), request.context.user);
+  const { redisServers } = request.api;
+  const addon = ownAddon(request, 'operate');
+  // A rotation ends some seconds after its answer, and no command waits for that.
+  if (redisServers.describe(addon).state === 'shared')
+    await inView(request, ROTATE_WAIT_MS, () => mustAddon(request, addon.id).rotation === null);
+  await redisServers.separate(ownAddon(request, 'operate'), request.context.user);
   return showRedis(request);
 }
 

@@ -13,6 +13,7 @@ import { attachUrlOf } from '../attach-url.ts';
 import { download } from '../download.ts';
 import { route } from '../router.ts';
 import { endsInput, envOf, splitOf, ttyOf } from '../terminal.ts';
+import { knownSlots, stopsFirst } from '../../../src/placement/wanted.ts';
 import { reportedSleep } from '../../../src/reports/reported-sleep.ts';
 
 /** Enough for a usual restart, and less than the 30 s after which some clients give up. */
@@ -40,7 +41,7 @@ async function exec(
 /** Streams a file or directory from a running dyno as a tar archive. A failure midway breaks the connection. */
 async function copy(request: ApiRequest): Promise<null> {
   const { api, message, context } = request;
-  mustFindRunning(request, request.app());
+  if (!isExpected(request, request.app())) mustFindRunning(request, request.app());
   const { searchParams } = new URL(message.url ?? '', 'http://peer');
   const { path } = parseParams(copyQuery, Object.fromEntries(searchParams));
   using watch = api.openStreams.watch(request.grant('operate'));
@@ -50,7 +51,7 @@ async function copy(request: ApiRequest): Promise<null> {
   return null;
 }
 
-/** Begins work in a dyno. Kith restarts dynos by itself, so this waits for one that is listed but has no process. */
+/** Begins work in a dyno. Kith restarts dynos by itself, so this waits for one that is between two processes. */
 async function enter<T>(
   request: ApiRequest,
   begin: (place: DynoPlace) => Promise<T>,
@@ -59,18 +60,19 @@ async function enter<T>(
   const app = request.app();
   const grant = request.grant('operate');
   const beginIn = ({ dyno, name, peer }: RunningDyno): Promise<T> => begin({ app: app.id, dyno, name, peer });
-  const first = mustFindRunning(request, app);
+  let first: RunningDyno | undefined;
   try {
+    first = mustFindRunning(request, app);
     return [first, await beginIn(first)];
   } catch (error) {
     // Only this error proves that the command has not started.
     if (!(error instanceof PlatformError && error.code === 'not_found' && error.resource === 'dyno'))
       throw error;
     const isNews = ({ dyno, state }: RunningDyno): boolean =>
-      (state === 'up' || state === 'crashed') && (dyno !== first.dyno || state !== first.state);
+      (state === 'up' || state === 'crashed') && (dyno !== first?.dyno || state !== first?.state);
     const hasSettled = (): boolean => {
       const found = findDynos(runningDynos(app, localPeer.peers()), request.param('dyno'));
-      return found.length === 0 || found.some(isNews);
+      return found.length === 0 ? !isExpected(request, app) : found.some(isNews);
     };
     const settled = localPeer.when(hasSettled, { withinMs: RESTART_MS, signal: closing });
     // A command that its user has cancelled must not start later.
@@ -81,6 +83,16 @@ async function enter<T>(
   watch.signal.throwIfAborted();
   const next = mustFindRunning(request, request.appNamed(app.id, 'operate'));
   return [next, await beginIn(next)];
+}
+
+/** A dyno that must stop before its successor starts is not listed in between, for example after a volume's backup. */
+function isExpected(request: ApiRequest, { id }: App): boolean {
+  const { localPeer } = request.api;
+  const app = localPeer.view().apps.get(id);
+  if (app === undefined || reportedSleep(app, localPeer.peers()) !== null) return false;
+  return knownSlots(localPeer.view(), app).some(
+    (slot) => stopsFirst(slot) && `${slot.type}.${slot.index}` === request.param('dyno'),
+  );
 }
 
 /** Finds a dyno by id or name. If two share the name during a replacement, prefers the one that is up. */

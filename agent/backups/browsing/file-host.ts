@@ -17,6 +17,8 @@ import { rawOf, shownOf } from '../../../src/api/files/raw-path.ts';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
 import type { FileContent, Upload, VolumeAccess } from '../../../src/interfaces/file-browser.ts';
 import type { FillFolder, VolumeRef } from '../../../src/interfaces/volumes.ts';
+import { failsOver } from '../../../src/ledger/volumes/holders.ts';
+import { PROMISE_MS } from '../../../src/limits/lease-waits.ts';
 import { whyUnwritable } from '../../../src/volumes/why-unwritable.ts';
 import { unpackArchive } from '../../lib/archives/volume-tar.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
@@ -41,6 +43,8 @@ type Pack = (source: DiskSource, path: string) => Promise<Readable>;
 
 /** Time for another peer's op to arrive. */
 const ARRIVAL_MS = 10_000;
+/** Outlasts the time for which a restarted voter abstains. */
+const LEASE_WAIT_MS = PROMISE_MS + 5_000;
 /** Of each kind, so that many edits cannot hide a destroyed volume. The list must fit into one reply. */
 const SET_ASIDE_MAX = 1_000;
 /** Each keeps its unpacked files on the disk until it ends. */
@@ -124,6 +128,7 @@ export class FileHost {
 
   async #write(source: DiskSource, upload: Upload): Promise<Duplex> {
     const target = this.#targetOf(source);
+    await this.#untilLeased(source);
     await mustAccept(target, upload);
     const [input, output] = [new PassThrough(), new PassThrough()];
     // A failed write destroys its source, but the channel must still carry the reason.
@@ -138,6 +143,18 @@ export class FileHost {
       (error: unknown) => end({ error: this.#explain(error).toRecord() }),
     );
     return Duplex.from({ writable: input, readable: output }).on('error', () => undefined);
+  }
+
+  /** The lease comes a moment after failover is turned on, which the policy may do at any time. */
+  async #untilLeased(source: DiskSource): Promise<void> {
+    const { localPeer, volumeAccess, closing } = this.#parts;
+    const isSettled = (): boolean => {
+      const volume = localPeer.view().apps.get(source.app.id)?.volumes.get(source.volume);
+      return (
+        volume === undefined || !failsOver(volume) || volumeAccess.hasLease(volume.id, volume.place.copy)
+      );
+    };
+    await localPeer.when(isSettled, { withinMs: LEASE_WAIT_MS, signal: closing });
   }
 
   #targetOf(source: DiskSource): WriteTarget {
@@ -167,6 +184,7 @@ export class FileHost {
     const { restores } = this.#parts.volumes;
     const live = await this.#find(`volume.${into.volume}`);
     assert(live.kind === 'volume');
+    if (path !== null) await this.#untilLeased(live);
     if (path !== null) await mustStandAlone(this.#rootOf(live), path);
     return this.#change(into, () =>
       path === null
