@@ -73,7 +73,8 @@ async function send<T>(method: Method, path: string, options: Options = {}): Pro
       cache: 'no-store',
       signal: signal === undefined ? late : AbortSignal.any([signal, late]),
     });
-    if (response.status === 401 && token === session.get().token) dropRejectedToken();
+    // A poll may start just after a sign-out. Its refusal must not keep this tab from following the next sign-in.
+    if (response.status === 401 && token !== null && token === session.get().token) dropRejectedToken();
     if (!response.ok) throw await errorOf(response);
     return { body: (await response.json()) as T, nextRange: response.headers.get('Next-Range') };
   } catch (error) {
