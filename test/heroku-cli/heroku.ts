@@ -106,7 +106,7 @@ export class Heroku {
   }
 
   /**
-   * Waits for this peer to catch up with earlier writes. Returns the environment that `kith heroku` would set for it,
+   * Returns the environment that `kith heroku` would set for this peer,
    * with a home directory that only the CLI writes to.
    */
   async env(peer: Peer): Promise<Readonly<Record<string, string>>> {

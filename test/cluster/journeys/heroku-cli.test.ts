@@ -31,7 +31,7 @@ test(
   async () => {
     repo = await Repo.create(join(cluster.dir, 'source'), {}, writeApp(join(cluster.dir, 'app')));
     await heroku.run('apps:create', APP, '--no-remote', '-b', 'heroku/procfile');
-    await heroku.shows(['buildpacks', '-a', APP], 'heroku/procfile');
+    await heroku.prints(['buildpacks', '-a', APP], 'heroku/procfile');
     const first = must(await push());
     expect(first.stderr).toMatch(
       /remote: -----> .*[^]*remote: +Released v3[^]*remote: Verifying deploy\.\.\. done\./,
@@ -39,7 +39,7 @@ test(
     await repo.commit({ version: 'two', big: 'x'.repeat(2 << 20) });
     expect(must(await push()).stderr).toContain('Released v4');
     expect((await push()).stderr).toContain('Everything up-to-date');
-    await heroku.shows(['releases', '-a', APP], 'Current: v4', /v4 +Deploy [0-9a-f]{8} +admin@ash/);
+    await heroku.prints(['releases', '-a', APP], 'Current: v4', /v4 +Deploy [0-9a-f]{8} +admin@ash/);
     expect((await birch.request(APP)).body).toContain('two web.1');
   },
 );
@@ -72,13 +72,13 @@ test(
   async () => {
     await heroku.shows(['ps', '-a', APP], /=== web \(\S+\): python3 server\.py \(1\)/, /web\.1: up /);
     await heroku.run('ps:scale', 'web=2', 'worker=1', '-a', APP);
-    await heroku.shows(['ps:scale', '-a', APP], /web=2:\S+ worker=1:\S+/);
+    await heroku.prints(['ps:scale', '-a', APP], /web=2:\S+ worker=1:\S+/);
     await formationMet(ash, APP, 3);
     await heroku.run('ps:wait', '-a', APP);
     await heroku.run('ps:scale', 'web-1', 'worker+1', '-a', APP);
-    await heroku.shows(['ps:scale', '-a', APP], /web=1:\S+ worker=2:\S+/);
+    await heroku.prints(['ps:scale', '-a', APP], /web=1:\S+ worker=2:\S+/);
     await heroku.run('ps:type', 'web=standard-1x', '-a', APP);
-    await heroku.shows(['ps:type', '-a', APP], /web +Standard-1X +1/);
+    await heroku.prints(['ps:type', '-a', APP], /web +Standard-1X +1/);
     await metEverywhere(3, (dynos) => dynos.find(({ name }) => name === 'web.1')?.size === 'Standard-1X');
     await anew(['web.1'], 'ps:restart', '-a', APP, '-d', 'web.1');
     await anew(['worker.1', 'worker.2'], 'ps:restart', '-a', APP, '-p', 'worker');
@@ -165,7 +165,7 @@ test('limits, filters and tails logs', { timeout: TEST_MS }, async () => {
 });
 
 test('releases are shown one by one, and rolled back', { timeout: TEST_MS }, async () => {
-  await heroku.shows(['releases', '-a', APP], /v6 +Set LATER config vars/);
+  await heroku.prints(['releases', '-a', APP], /v6 +Set LATER config vars/);
   expect((await heroku.run('releases', '-a', APP, '-n', '2')).match(/^ *v\d+ /gm)).toHaveLength(2);
   expect(await heroku.json<readonly { version: number }[]>('releases', '-a', APP)).toMatchObject([
     { version: 6 },
@@ -182,9 +182,9 @@ test('releases are shown one by one, and rolled back', { timeout: TEST_MS }, asy
   expect(info).toMatch(/=== v5 Config vars\n\nGREETING: hi there/);
   expect((await heroku.fails('releases:info', 'v99', '-a', APP)).status).toBe(2);
   expect(must(await heroku.try(['rollback', '-a', APP])).stderr).toContain('done, v7');
-  await heroku.shows(['config', '-a', APP], /^((?!LATER)[^])*$/);
+  await heroku.prints(['config', '-a', APP], /^((?!LATER)[^])*$/);
   expect(must(await heroku.try(['releases:rollback', 'v3', '-a', APP])).stderr).toContain('done, v8');
-  await heroku.shows(['releases', '-a', APP], 'Rollback to v3', 'Current: v8');
+  await heroku.prints(['releases', '-a', APP], 'Rollback to v3', 'Current: v8');
   await formationMet(birch, APP, 1, ([web]) => web?.release.version === 8);
   await answers(birch, APP, /one web\.1/);
 });
@@ -194,10 +194,10 @@ test(
   { timeout: TEST_MS },
   async () => {
     await heroku.run('config:set', 'READY=yes', '-a', APP);
-    await heroku.shows(['releases', '-a', APP], 'Current: v9');
+    await heroku.prints(['releases', '-a', APP], 'Current: v9');
     await repo.commit({ Procfile: 'web: python3 server.py\nrelease: echo migrating; [ "$READY" = yes ]\n' });
     expect(must(await push()).stderr).toContain('migrating');
-    await heroku.shows(['releases', '-a', APP], 'Current: v10');
+    await heroku.prints(['releases', '-a', APP], 'Current: v10');
     await heroku.shows(['releases:output', 'v10', '-a', APP], /^migrating$/m);
     await heroku.run('config:set', 'READY=no', '-a', APP);
     await heroku.shows(
