@@ -147,6 +147,7 @@ test('waits for a dyno with a volume that is not listed yet', async () => {
   const context = { user: 'ann@example.com', request: null };
   const place = { peer: localPeer.self, copy: '0'.repeat(16) };
   await localPeer.command({ type: 'volume.create', ...ref, name: 'data', place }, context);
+  await localPeer.command({ type: 'volume.ready', ...ref, by: place.peer, copy: place.copy }, context);
   await localPeer.command(
     { type: 'volume.mount', ...ref, mount: { process: 'web', path: '/app/data' } },
     context,
