@@ -146,6 +146,16 @@ test.each([
   stage.until('the holder serves', () => stage.serves(holder), 60_000);
 });
 
+test('new dynos wait for the old lease even if failover is turned off just after a takeover', () => {
+  const stage = new MirrorStage(3);
+  const { writer, holder } = stage.cast();
+  writer.setDisk('hung');
+  stage.until('the copy takes over', () => stage.volumes(holder)[0]?.place.peer === holder.peer, 60_000);
+  expect(writer.runtime.processes.size).toBe(2);
+  stage.wish(holder, { failover: 'manual' });
+  stage.until('the holder serves', () => stage.serves(holder), 40_000);
+});
+
 test('turning the policy off keeps a newer copy, even while the writer cannot compare itself with it', () => {
   const stage = new MirrorStage(2);
   const { writer, holder } = stage.cast();

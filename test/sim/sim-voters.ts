@@ -122,7 +122,9 @@ export abstract class SimVoters<State extends VoterState, Event, World extends V
     });
   }
 
-  #check(base: string, roles: Roles): void {
+  #check(base: string, learned: Roles): void {
+    // The ledger adds a lapse to roles that are already chosen.
+    const roles = { ...learned, lapsedVersion: 0 };
     const key = `${base} ${roles.term} ${roles.founder} ${roles.version}`;
     if (!this.hasForgotten && !dequal(this.#chosen.get(key) ?? roles, roles))
       throw new Error(`Version ${roles.version} was chosen twice`);

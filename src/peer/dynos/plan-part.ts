@@ -1,3 +1,4 @@
+import { RETRY_MS } from '../../leases/lease.ts';
 import { travelMs } from '../../membership/timing.ts';
 import { databaseHosts } from '../../placement/near-database.ts';
 import { nextPlacementWake, planPlacement } from '../../placement/plan.ts';
@@ -10,7 +11,7 @@ import { sleepsHere } from './sleep-part.ts';
 import type { PeerState } from '../state.ts';
 import type { Work } from '../work.ts';
 import { isBehind } from './outdated-part.ts';
-import { awaitsLease } from '../leases/leased-writers.ts';
+import { awaitsLease, overtakesLease } from '../leases/leased-writers.ts';
 import { awaitingSlugs } from './busy-dynos.ts';
 
 /** The pause between plans grows with the cluster. A small cluster has none. */
@@ -87,7 +88,11 @@ function place(work: Work): void {
   );
   state.placement = plan.state;
   if (plan.unplaced.length > 0 || state.unplaced.length > 0) state.unplaced = plan.unplaced;
-  for (const action of plan.actions) act(work, action);
+  for (const action of plan.actions) {
+    if (action.tag === 'start' && action.slot.volumes.some((mount) => overtakesLease(state, mount, now)))
+      state.routineAt = Math.min(state.routineAt, now.mono + RETRY_MS);
+    else act(work, action);
+  }
   for (const { dyno } of awaitingSlugs(state.dynos)) {
     if (!plan.actions.some((action) => action.tag === 'stop' && action.dyno === dyno))
       onDyno(work, dyno, { tag: 'spared' });

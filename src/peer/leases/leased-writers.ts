@@ -1,5 +1,6 @@
 import type { VolumeId } from '../../ids.ts';
 import { bidderOf, leasableVolumes, volumeSlot, type Mount } from '../../leases/volume-lease.ts';
+import { isTaken } from '../../leases/voter.ts';
 import { failsOver } from '../../ledger/volumes/holders.ts';
 import { uptimeOf, type Now } from '../../step.ts';
 import type { PeerState } from '../state.ts';
@@ -20,6 +21,11 @@ export function areWritersLeased({ dynos, oneOffMounts, runtimeDown }: PeerState
 export function evadesLease({ fold }: PeerState, { volume, isLeased }: Mount): boolean {
   const owned = leasableVolumes(fold.view.apps).get(volumeSlot(volume));
   return isLeased !== true && owned !== undefined && failsOver(owned.volume);
+}
+
+/** Whether a mount without a lease would meet dynos on the previous copy, because failover ended just after a takeover. */
+export function overtakesLease({ voter }: PeerState, mount: Mount, now: Now): boolean {
+  return mount.isLeased !== true && isTaken(voter, { ...bidderOf(mount), token: 0 }, uptimeOf(now));
 }
 
 export function awaitsLease({ leases }: PeerState, mount: Mount): boolean {
