@@ -231,7 +231,7 @@ function noBackups(): never {
   throw new PlatformError('conflict', 'No backups here');
 }
 
-const NO_BACKUPS: Backups = {
+export const NO_BACKUPS: Backups = {
   prepare: noBackups,
   whyNoRestic: noBackups,
   undelete: noBackups,

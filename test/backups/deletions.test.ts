@@ -3,15 +3,18 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { removeExpired, tidyRepository } from '../../agent/backups/after-backup.ts';
 import { destroyBackup } from '../../agent/backups/backup-files.ts';
+import { BackupRunner } from '../../agent/backups/backup-runner.ts';
+import { HistoryDuty } from '../../agent/backups/history/history-duty.ts';
 import { extendSpan } from '../../agent/backups/history/span-files.ts';
 import { StoreKeeper } from '../../agent/backups/history/store-keeper.ts';
+import { Stores } from '../../agent/backups/history/stores.ts';
 import { DirectoryFiles } from '../../agent/backups/restic/directory-files.ts';
 import { freeSpace, pendingNotes } from '../../agent/backups/restic/upkeep.ts';
 import { DelayedDeletions } from '../../agent/backups/sites/delayed-deletions.ts';
 import { expiredOfSchedule } from '../../src/backups/retention.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { BackupRun, BackupSchedule } from '../../src/ledger/backups/backup-types.ts';
-import { A, REF, testDir, volumeStage } from '../volumes/volume-stage.ts';
+import { A, B, REF, testDir, volumeStage } from '../volumes/volume-stage.ts';
 
 const DAY_MS = 86_400_000;
 const REPOSITORY = { target: { type: 'peer', peer: A }, name: 'repository', passphrase: null } as const;
@@ -244,4 +247,73 @@ test('WAL of a server that went back does not continue a span', async () => {
   const [span] = (await open().catalogue()).spans;
   source.fingerprint = async () => 'other';
   expect(await extendSpan(files as never, source as never, span!)).toMatchObject({ ending: 'diverged' });
+});
+
+test('a run deletes no backup until its outcome is recorded, nor without its target', async () => {
+  const { parts, command, left } = await host([1, 2, 3], [runOf(3), runOf(2), runOf(1)]);
+  const volumes = { backup: fail, status: fail, drop: async () => {} };
+  const runner = new BackupRunner(
+    { ...(parts as object), volumes, addons: { serverApp: () => null }, blobs: { write: fail } } as never,
+    fail,
+  );
+  command.mockRejectedValueOnce(new Error('Not stored')).mockResolvedValue([]);
+  await expect(runner.run(SCHEDULE, true, false)).rejects.toThrow('Not stored');
+  await runner.run({ ...SCHEDULE, target: { type: 'peer', peer: B } }, true, false);
+  expect(left()).toEqual([1, 2, 3]);
+  await runner.run(SCHEDULE, true, false);
+  expect(left()).toEqual([2, 3]);
+});
+
+test("a rehearsal adds nothing to the real cluster's backups, and deletes none of its history", async () => {
+  const { parts, path, view } = await host([], []);
+  const target = { type: 'directory', peer: A, path } as const;
+  const histories = new Map([[REF.app, { stores: [{ id: 'real', keeper: A, target }] }]]);
+  Object.assign(view, { standing: 'rehearsal', histories });
+  await expect(new BackupRunner(parts, fail).run({ ...SCHEDULE, target }, true, false)).rejects.toThrow(
+    'rehearsal',
+  );
+  for (const verb of ['round', 'retire', 'delete'] as const)
+    await expect(new Stores(parts).ask(verb, { server: REF.app, store: 'real' })).rejects.toThrow(
+      'rehearsal',
+    );
+});
+
+test.for<[string, string[], { failing?: string; isGone?: boolean; isRemoved?: boolean }]>([
+  ['is forgotten once it has expired', ['round', 'retire', 'forget'], { isGone: true }],
+  ['stays until it has expired', ['round', 'retire'], {}],
+  ['stays while it does not answer', ['round', 'retire'], { failing: 'retire' }],
+  ['stays while its successor fails', ['round'], { failing: 'round' }],
+  ["is only read if it may be another cluster's", ['round', 'list'], { isRemoved: true }],
+])("a history's former store %s", async ([, expected, { failing, isGone = false, isRemoved }]) => {
+  const [{ parts, report, show }, end] = [volumeStage(), new AbortController()];
+  const stores = [
+    { id: 'new', keeper: A, target: REPOSITORY.target, key: null },
+    { id: 'former', keeper: B, target: { type: 's3' }, key: null },
+  ];
+  Object.assign(show({}, { ports: new Map([['db', {}]]) as never }), {
+    histories: new Map([
+      [REF.app, { isOn: true, target: REPOSITORY.target, days: 7, problem: null, stores }],
+    ]),
+    members: new Map([[B, { state: isRemoved === true ? 'removed' : 'member' }]]),
+  });
+  report(A, { dynos: [{ app: REF.app, type: 'db', phase: 'up' } as never] });
+  const steps: string[] = [];
+  const ask = async (verb: string) => {
+    steps.push(verb);
+    if (verb === failing) throw new Error('It failed');
+    return verb === 'retire' ? isGone : { problem: null, spans: [{ to: DAY_MS }] };
+  };
+  const localPeer = {
+    ...parts.localPeer,
+    when: async () => end.abort(),
+    command: async () => steps.push('forget'),
+  };
+  const all = { ...parts, localPeer, engine: { connect: async () => 1 } };
+  await new HistoryDuty(
+    all as never,
+    { ask, expiryTime: () => 7 * DAY_MS } as never,
+    REF.app,
+    end.signal,
+  ).run();
+  expect(steps).toEqual(expected);
 });

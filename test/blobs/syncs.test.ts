@@ -5,8 +5,12 @@ import { LastDumps } from '../../agent/addons/last-dumps.ts';
 import { BlobFiles } from '../../agent/blobs/blob-files.ts';
 import { openBlobs } from '../../agent/blobs/blob-store.ts';
 import { releaseSlug } from '../../agent/builds/release-slug.ts';
-import { MemoryMesh, peerId } from './memory-mesh.ts';
+import { recordBuild } from '../../agent/builds/record-build.ts';
+import { bringSlug } from '../../agent/sites/apps/bring-slug.ts';
+import { SLUG } from '../api/slug.ts';
 import { WatchedDisk } from '../helpers/watched-disk.ts';
+import { B, C, volumeStage } from '../volumes/volume-stage.ts';
+import { MemoryMesh, peerId } from './memory-mesh.ts';
 
 const log = pino({ level: 'silent' });
 const { signal } = new AbortController();
@@ -54,4 +58,34 @@ test('a slug is durable on another host before its release', async () => {
   const release = () =>
     releaseSlug(parts, { id, source: null } as never, { version: null } as never, () => {}, signal);
   expect(await disk.steps(() => expect(release()).rejects.toThrow('released'))).toEqual(['replace there/*']);
+});
+
+test("a build's output is copied before the build is recorded", async () => {
+  const disk = new WatchedDisk();
+  const parts = {
+    localPeer: { command: async () => disk.note('record') },
+    blobs: { write: async () => SLUG, replicate: () => disk.syncElsewhere('output') },
+    peersForReplication: () => [B],
+  };
+  const build = { request: {}, output: { bytes: () => Buffer.from('a line') }, outcome: {} };
+  expect(await disk.steps(() => recordBuild(parts as never, build as never))).toEqual([
+    'sync output',
+    'record',
+  ]);
+});
+
+test("a site's slug is staged only once every host has stored it", async () => {
+  const { ledger, parts } = volumeStage();
+  const bring = (stored: readonly string[]) => {
+    const blobs = { fetch: async () => {}, replicate: async () => stored };
+    const siteFiles = { fetchSlug: async () => ({ slug: SLUG, variants: [] }) };
+    const step = { app: { ...ledger.app(), ordered: {} }, order: { config: {} } };
+    return bringSlug(
+      { ...parts, blobs, siteFiles, holders: () => [] } as never,
+      step as never,
+      parts.closing,
+    );
+  };
+  await expect(bring([B])).rejects.toThrow('has not stored');
+  expect((await bring([B, C])).slug).toBe(SLUG);
 });

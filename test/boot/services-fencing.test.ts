@@ -1,8 +1,9 @@
 /* Other tests give each part its guards as arguments. These check the guards that an agent's start gives them. */
 import { existsSync, writeFileSync } from 'node:fs';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { openDynoServices } from '../../agent/boot/dyno-services.ts';
 import { Changes } from '../../agent/lib/waiting/changes.ts';
+import { tellCounts } from '../../agent/mirrors/feed-counts.ts';
 import { now } from '../../agent/peer/clock.ts';
 import { bidderOf } from '../../src/leases/volume-lease.ts';
 import { uptimeOf } from '../../src/step.ts';
@@ -16,9 +17,11 @@ async function openServices() {
   const [{ ledger, parts }, opened, end] = [volumeStage(), new AsyncDisposableStack(), new AbortController()];
   onTestFinished(() => opened.disposeAsync());
   const leases = new Map<string, { until: number | null }>();
+  const lives = new Map<string, object>();
+  const [mesh, other] = twoMeshes();
   const world = { write: async () => {} };
   const loop = {
-    state: { self: A, fold: ledger, leases },
+    state: { self: A, fold: ledger, leases, dynos: lives },
     changes: new Changes(),
     perform: () => {},
     get drained() {
@@ -33,12 +36,17 @@ async function openServices() {
     config: { name: 'ash' },
     dir: { path: disk.dir, store: disk.at('store'), leases: disk.at('leases') },
     store: { getRecord: async () => null },
-    mesh: twoMeshes()[0],
+    mesh,
     runtime: { onEvent: () => {} },
     hostFolders: {},
     tasks: { run: (name: string, task: () => Promise<void>) => tasks.set(name, task) },
     closing: end.signal,
   } as never);
+  // No loop runs here, so commands go straight to the ledger.
+  Object.assign(services.localPeer, {
+    command: parts.localPeer.command.bind(null),
+    when: async (isMet: () => boolean) => isMet(),
+  });
   /** Returns whether the volume's folder has stayed. */
   const destroy = async () => {
     ledger.run({ type: 'volume.destroy', ...REF });
@@ -46,7 +54,7 @@ async function openServices() {
     await tasks.get('reconcile volumes')!();
     return existsSync(disk.at(FOLDER));
   };
-  return { ...services, disk, end, world, leases, destroy };
+  return { ...services, disk, end, world, leases, lives, other, destroy };
 }
 
 test("a destroyed volume's folder goes only after the ledger's sync", async () => {
@@ -81,4 +89,29 @@ test('uploads count only a running lease of the same copy', async () => {
     false,
     false,
   ]);
+});
+
+const USER = { slot: { volumes: [REF] } };
+
+test.for<[string, (host: Awaited<ReturnType<typeof openServices>>) => unknown]>([
+  ['is about to start', ({ lives }) => lives.set('web', USER)],
+  ['has not been removed', ({ dynos }) => vi.spyOn(dynos, 'isMounted').mockReturnValue(true)],
+  [
+    'is a one-off that is ending',
+    ({ oneOffs }) =>
+      vi
+        .spyOn(oneOffs, 'withVolume')
+        .mockImplementation((_, isEndingCounted = true) => (isEndingCounted ? ({} as never) : null)),
+  ],
+])('a volume is not packed while a dyno with it %s', async ([, use]) => {
+  const host = await openServices();
+  use(host);
+  await expect(host.volumes.backup(REF)).rejects.toThrow('its dynos did not stop');
+});
+
+test("a host that is not a volume's writer may not feed its live copy", async () => {
+  const { mirrors, other, end } = await openServices();
+  mirrors.serve();
+  const count = { volume: VOLUME, source: AT_A.copy, count: 1, lineage: [] };
+  await expect(tellCounts(other, A, [count], end.signal)).rejects.toThrow('does not expect');
 });

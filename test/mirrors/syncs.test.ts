@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs';
+import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { Lineages } from '../../agent/mirrors/lineages.ts';
@@ -107,5 +107,24 @@ test('the loss of a folder and its acceptance are durable', async () => {
   expect(await disk.steps(() => parts.lostFolders.accept(folder))).toEqual([
     'replace folders/data.to.b',
     'sync .',
+  ]);
+});
+
+test("a writer durably gives up a lost folder's rounds before it accepts the loss and sends a round", async () => {
+  const disk = new WatchedDisk({ 'live/file': '' });
+  const parts = partsOn(disk);
+  const guard = new RollbackGuard(parts);
+  await parts.lostFolders.isLost({ volume, source: 's', to: other });
+  renameSync(disk.at('live'), disk.at('away'));
+  mkdirSync(disk.at('live'));
+  guard.lineages.forgetPast = () => disk.syncElsewhere('lineage');
+  const feed = guard.feed(other, [{ volume, source: 's', copy: 'm', folder: disk.at('live') }]);
+  const steps = await disk.steps(() => feed.round({ signal }));
+  expect(steps.slice(steps.indexOf('tell 0') + 1, steps.indexOf('round'))).toEqual([
+    'sync lineage',
+    'replace folders/data.to.b',
+    'sync .',
+    'replace data.to.b',
+    'tell 1',
   ]);
 });

@@ -64,7 +64,7 @@ export type Stage = {
   readonly lines: string[];
 };
 
-export function openStage(): Stage {
+export function openStage(mayRemove = async () => true): Stage {
   const log = pino({ level: 'silent' });
   const runtime = new PlayedRuntime();
   const published: (readonly OneOffFact[])[] = [];
@@ -72,7 +72,7 @@ export function openStage(): Stage {
   const positions = new Map<DynoId, number>();
   const stage = { runtime, positions, published, lines, volumes: [] as readonly SlotVolume[] };
   const oneOffs = new OneOffs({
-    mayRemove: async () => true,
+    mayRemove,
     container: () => ({}),
     self: '12D3KooWa' as PeerId,
     runtime: runtime as unknown as Runtime,

@@ -51,6 +51,19 @@ test("neither receives nor copies an op without its author's signature, or from 
   expect(() => checkCopied({}, author.ops, CLUSTER)).toThrow('not signed');
 });
 
+test.for([true, false])(
+  "a log counts as forked only after an op with its author's signature: %s",
+  (isSigned) => {
+    const [author] = cluster(1) as [TestPeer];
+    const [twin] = cluster(1) as [TestPeer];
+    author.run(createApp());
+    twin.run(createApp(2, 'shop'));
+    if (!isSigned) Object.assign(twin, { signer: { ...testSigner(9), peer: twin.id } });
+    const { logs, accepted } = acceptOps(author.logs, twin.run(createApp(3, 'wiki')), CLUSTER);
+    expect([accepted, [...logs.values()].some(({ suspect }) => suspect !== null)]).toEqual([[], isSigned]);
+  },
+);
+
 test('the router learns which names are private, which dynos are guarded and which networks are allowed', () => {
   const [self] = benches(1) as [Bench];
   self.command({ type: 'safeguard.set', changes: { 'private-names': true } });

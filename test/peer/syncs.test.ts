@@ -41,7 +41,7 @@ const STARTS = [{ tag: 'dyno', effect: { tag: 'start' } }, { tag: 'oneOffLease' 
 const tagsOf = (effects: readonly PeerEffect[]) => effects.map(({ tag }) => tag);
 
 /** The loop with its real store. */
-async function openLoop(disk: WatchedDisk) {
+async function openLoop(disk: WatchedDisk, closing = signal) {
   const parts = new AsyncDisposableStack();
   onTestFinished(() => parts.disposeAsync());
   const store = parts.use(await openStore(disk.at('store'), log));
@@ -64,7 +64,7 @@ async function openLoop(disk: WatchedDisk) {
     store,
     snapshots,
     tasks,
-    closing: signal,
+    closing,
     startOver: () => disk.note('restart'),
     log,
   });
@@ -127,6 +127,26 @@ test('a snapshot waits for the writes that are queued in the loop', async () => 
   });
   const steps = await after([PERSIST, { tag: 'persist', ops: [], records: { later: 1 } }]);
   expect(steps.slice(0, 2)).toEqual(['sync store: ops fences forks', 'sync store: later']);
+});
+
+test('a snapshot is given up if the agent closes before those writes', async () => {
+  const end = new AbortController();
+  const { snapshots, after } = await openLoop(new WatchedDisk(), end.signal);
+  vi.spyOn(snapshots.current, 'lacks').mockReturnValueOnce(true);
+  const save = vi.spyOn(snapshots.current, 'save').mockImplementation(async (_, stored) => {
+    const waiting = stored?.();
+    end.abort(new Error('closed'));
+    await waiting;
+  });
+  await after([PERSIST]);
+  await expect(save.mock.results[0]?.value).rejects.toThrow('closed');
+});
+
+test('a snapshot counts as saved only once its records are written', async () => {
+  const disk = new WatchedDisk();
+  await using snapshot = new StoredSnapshot(disk.dir, 'version');
+  vi.spyOn(snapshot.records, 'commit').mockImplementation(() => disk.syncElsewhere('records'));
+  expect(await disk.steps(() => snapshot.save(() => benches(1)[0]!.state))).toEqual(['sync records']);
 });
 
 test('the choice of a snapshot is durable before a restart', async () => {

@@ -1,7 +1,10 @@
+import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { Changes } from '../../agent/lib/waiting/changes.ts';
 import { mayRemove } from '../../agent/release-phase/may-remove.ts';
+import { app, APP_ID } from '../api/resources/builders.ts';
 import { WatchedDisk } from '../helpers/watched-disk.ts';
+import { openStage, release as RELEASE } from '../one-offs/played-runtime.ts';
 
 /** A release command has exited, and its result is not yet in the ledger. */
 function exitedCommand() {
@@ -38,4 +41,18 @@ test('the dyno stays if the agent closes while the result waits for the disk', a
   const { answer, end, record } = exitedCommand();
   record(new WatchedDisk().syncElsewhere('an earlier write').then(() => end.abort()));
   expect(await answer).toBe(false);
+});
+
+test.for([true, false])('the runtime removes an exited dyno only after consent: %s', async (isAllowed) => {
+  const consent = Promise.withResolvers<boolean>();
+  const stage = openStage(() => consent.promise);
+  using oneOffs = stage.oneOffs;
+  const request = { app: APP_ID, command: 'migrate', env: {}, size: null, attach: null };
+  const { dyno } = await oneOffs.start(app(), RELEASE, request, 'Basic');
+  stage.runtime.exit(dyno, 0);
+  await turn();
+  expect(stage.runtime.removed).toEqual([]);
+  consent.resolve(isAllowed);
+  await turn();
+  expect(stage.runtime.removed).toEqual(isAllowed ? [dyno] : []);
 });

@@ -1,7 +1,8 @@
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
+import { Level } from 'level';
 import { pino } from 'pino';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { opKey } from '../../agent/store/codec.ts';
 import { noteLoss, notePartial, noteRefilled } from '../../agent/store/damage-notes.ts';
 import { openLevel, reopenLevel } from '../../agent/store/level.ts';
@@ -179,4 +180,16 @@ test('a damaged op counts as known only once its loss is durably noted', async (
   // The snapshot is dropped meanwhile, so the earlier steps have no fixed order.
   expect(steps.slice(0, -1).join()).toContain('INCOMPLETE');
   expect(steps.at(-1)).toBe('sync store: damaged/*');
+});
+
+test('reading goes on after corruption only once the snapshot is durably dropped', async () => {
+  const disk = new WatchedDisk();
+  await using store = await openStore(disk.dir, log);
+  const databases: { iterator(): unknown } = Level.prototype;
+  using _ = vi.spyOn(databases, 'iterator').mockImplementationOnce(() => {
+    throw Object.assign(new Error('A bad block'), { code: 'LEVEL_CORRUPTION' });
+  });
+  const steps = await disk.steps(() => Array.fromAsync(store.all(() => {})));
+  expect(steps).toContain('replace INCOMPLETE');
+  expect(steps.at(-1)).toBe('sync store: snapshot');
 });

@@ -1,6 +1,10 @@
 /* The checks that handlers make themselves, because the path names no app or the body asks for more. */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { Readable } from 'node:stream';
+import { text as readText } from 'node:stream/consumers';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { AgentAddons } from '../../../agent/addons/agent-addons.ts';
 import { Install } from '../../../agent/api/installs/install.ts';
+import { OpenStreams } from '../../../agent/api/open-streams.ts';
 import { ALL_ROUTES } from '../../../agent/api/resources/all-routes.ts';
 import { seesBackupsOf } from '../../../agent/api/resources/backup-schedules.ts';
 import { mustFindApp } from '../../../src/api/app.ts';
@@ -17,7 +21,7 @@ import { addonId, createAddon, settleAddon } from '../../ledger/addon-builders.t
 import { appId, blobId, createApp, deploy, testSigner } from '../../ledger/builders.ts';
 import { theftOf } from '../../ledger/theft-commands.ts';
 import { as, letIn, tokenFor } from '../callers.ts';
-import { at, startApi, type Harness } from '../harness.ts';
+import { at, NO_BACKUPS, startApi, type Harness } from '../harness.ts';
 
 const ANN = 'ann@example.com';
 const [VAULT, OWN] = [appId(1), appId(2)];
@@ -52,7 +56,21 @@ async function make(line: string, body: object): Promise<unknown> {
 
 /** Each user has all permissions on the app `own`. On `vault`, the user `no-deploy` lacks only that one, and so on. */
 beforeAll(async () => {
-  api = await startApi();
+  const content = () => Readable.from([Buffer.from('content')]);
+  api = await startApi({
+    fileBrowser: {
+      setAside: async () => ({ ids: [], silent: [] }),
+      read: async () => ({ isArchive: false, bytes: null, out: content() }),
+      write: (_source: unknown, _asked: unknown, body: Readable) => readText(body),
+    } as never,
+    backups: { ...NO_BACKUPS, read: content },
+    histories: { survey: async () => ({ spans: [], faults: ['Cannot read /mnt/nas'] }) } as never,
+    metrics: {
+      readings: async () => new Map(),
+      history: async () => new Map([[api.localPeer.self, []]]) as never,
+      errorRates: async () => new Map(),
+    },
+  });
   const { self } = api.localPeer;
   api.localPeer.announce({ runtime: 'docker', format: FORMAT });
   tokens['admin'] = api.token;
@@ -304,6 +322,97 @@ test('no list names an app that the user may not view', async () => {
     `/apps/own/addons/${addonId(3)}`,
   ])
     expect.soft(await shown('no-view', `GET ${path}`), path).not.toContain('vault');
+});
+
+/** Which of these users find `secret` in the answer. */
+async function whoSees(users: readonly string[], secret: string, line: string, body?: object) {
+  const answers = await Promise.all(users.map((who) => ask(who, line, body)));
+  return users.filter((_, index) => JSON.stringify(answers[index]?.body).includes(secret));
+}
+
+test.for([
+  ['/metrics', 'kith_host_up'],
+  ['/kith/metrics', 'disk_total_mib'],
+] as const)('%s shows no host to a collaborator', async ([path, secret]) => {
+  expect(await whoSees(['member', 'guest'], secret, `GET ${path}`)).toEqual(['member']);
+});
+
+test('an import is listed only for users of its app', async () => {
+  const source = { id: 'origin', name: 'origin', platform: 'heroku' };
+  await make('PUT /kith/apps/vault/import', { source, stage: 'done', addons: {}, progress: '' });
+  expect(await whoSees(['guest', 'stranger'], 'origin', 'GET /kith/imports')).toEqual(['guest']);
+});
+
+test("an add-on's sign-on URL needs operate and a protected scope", async () => {
+  using _ = vi.spyOn(AgentAddons.prototype, 'ssoUrl').mockReturnValue('https://example.com/sso');
+  expect(await whoSees(['guest', 'no-operate', 'read'], '/sso', `GET /addons/${ADDON}`)).toEqual(['guest']);
+});
+
+test('a collaborator learns neither where backups are nor where the history is', async () => {
+  const { self: peer } = api.localPeer;
+  const target = { type: 'directory', peer, path: '/mnt/nas' } as const;
+  const subject = { type: 'volume', app: VAULT, name: 'data' } as const;
+  const schedule = {
+    id: '0000000a',
+    subject,
+    target,
+    cron: '0 3 * * *',
+    zone: 'UTC',
+    keep: 2,
+    passphrase: null,
+    isEnded: false,
+  };
+  write({ type: 'backup.schedule', schedule });
+  const file = { name: 'kith-file', sha256: blobId('file'), bytes: 1, gaps: 0, passphrase: null };
+  write({
+    type: 'backup.run',
+    outcome: { schedule: schedule.id, attempts: 1, peer, at: Date.now(), file, error: null },
+  });
+  write(createAddon(4, { as: 'DATABASE', service: 'kith-postgresql', prefix: 'DATABASE', willSet: [] }));
+  write(settleAddon(4, 'provisioned', {}));
+  write({ type: 'history.set', app: OWN, wish: { isOn: true, target, days: 7, budgetMiB: null } });
+  using _ = vi.spyOn(AgentAddons.prototype, 'serverApp').mockReturnValue(OWN);
+  const addon = `/kith/addons/${addonId(4)}`;
+  for (const [line, body] of [
+    ['GET /kith/data', undefined],
+    [`GET ${addon}/history`, undefined],
+    [`POST ${addon}/actions/rollback`, { to: '2020-01-01T00:00:00Z' }],
+  ] as const)
+    expect.soft(await whoSees(['admin', 'guest'], target.path, line, body), line).toEqual(['admin']);
+});
+
+test('If-Match tells nothing about what the caller may not read', async () => {
+  // Today, each user who may change a resource may also read it.
+  const { endpoint } = ALL_ROUTES.find(
+    (each) => each.endpoint.method === 'GET' && each.endpoint.path === '/apps/:app',
+  )!;
+  const { needs } = endpoint;
+  onTestFinished(() => void Object.assign(endpoint, { needs }));
+  const headers = { authorization: `Bearer ${tokens['guest'] ?? ''}`, 'if-match': '"guess"' };
+  const change = async () => (await api.call('PATCH', '/apps/vault', {}, headers)).status;
+  expect(await change()).toBe(412);
+  Object.assign(endpoint, { needs: 'admin' });
+  expect(await change()).toBe(403);
+});
+
+test.for<[string, object?]>([
+  [`GET ${LIVE}/content?path=a`],
+  [`PUT ${LIVE}/content?path=a`, {}],
+  ['GET /kith/copies/00000001/file'],
+  ['PUT /kith/slug-transfers/own', {}],
+  ['PUT /kith/stacks/auto', {}],
+  [`POST /v2/own/web/blobs/uploads/?digest=sha256:${blobId('[]')}`, []],
+])('a transfer ends if its token is revoked after the first check: %s', async ([line, body]) => {
+  tokens['brief'] = tokenFor(api, 'brief', { role: 'admin' });
+  using _ = vi.spyOn(OpenStreams.prototype, 'watch').mockImplementationOnce(function (
+    this: OpenStreams,
+    grant,
+  ) {
+    for (const { token, user, revoked } of api.localPeer.view().tokens.values())
+      if (user === 'brief' && !revoked) write({ type: 'token.revoke', token });
+    return this.watch(grant);
+  });
+  expect(JSON.stringify((await ask('brief', line, body)).body)).toContain('the token was revoked');
 });
 
 test('only users who see the whole cluster see its backups', () => {

@@ -1,0 +1,168 @@
+import { setImmediate as turn } from 'node:timers/promises';
+import { expect, test, vi } from 'vitest';
+import { signOfOriginal, watchOriginal } from '../../agent/backups/cluster/original-cluster.ts';
+import { restoreCluster } from '../../agent/backups/cluster/restore-cluster.ts';
+import { changeAndMirror } from '../../agent/backups/copies/restore-volume.ts';
+import { finishRecovery } from '../../agent/backups/finish-recovery.ts';
+import { AgentHistories } from '../../agent/backups/history/histories.ts';
+import { recoverFromBackup } from '../../agent/backups/recover-volume.ts';
+import type { BackupId } from '../../src/ids.ts';
+import { FROM_HISTORY } from '../../src/ledger/volumes/recovery-types.ts';
+import { FileBlobs } from '../api/file-blobs.ts';
+import { addonId, createAddon, settleAddon } from '../ledger/addon-builders.ts';
+import { blobId } from '../ledger/builders.ts';
+import { A, B, C, mirrorWith, REF, testDir, volumeStage } from '../volumes/volume-stage.ts';
+
+/** The volume's host is down, and B has two backups. */
+function lostVolume() {
+  const { ledger, parts, report } = volumeStage(C);
+  for (const backup of ['00000001', '00000002'] as BackupId[])
+    ledger.run({
+      type: 'volume.backup',
+      ...REF,
+      backup,
+      kept: { archive: blobId(backup), bytes: 1, peer: B },
+    });
+  report(A, {}, 'down');
+  const stage = vi.fn(async () => '00000000000000cc');
+  const others = {
+    localPeer: { ...parts.localPeer, command: () => Promise.reject(new Error('Took over')) },
+    volumes: { restores: { stage } },
+    addons: { serverApp: () => null },
+    servers: { checkArrival: async () => ({ obstacle: null }) },
+  };
+  const recover = () =>
+    recoverFromBackup({ ...parts, ...others } as never, { ...REF, backup: null } as never);
+  return { report, stage, recover };
+}
+
+test('a backup does not replace a volume whose host returns during the transfer', async () => {
+  const { report, stage, recover } = lostVolume();
+  await expect(recover()).rejects.toThrow('Took over');
+  stage.mockImplementation(async () => {
+    report(A);
+    return '00000000000000cc';
+  });
+  await expect(recover()).rejects.toThrow('is alive');
+});
+
+test('a recovery falls back neither on an older backup nor on an empty volume', async () => {
+  const { report, stage, recover } = lostVolume();
+  stage.mockRejectedValueOnce(new Error('Damaged'));
+  await expect(recover()).rejects.toThrow('Damaged');
+  report(B, {}, 'down');
+  await expect(recover()).rejects.toThrow('no reachable backup');
+});
+
+test.for([
+  [
+    'waiting',
+    false,
+    ['lock out', 'locked', 'waiting', 'other password', 'load', 'loaded', "app's password", 'open'],
+  ],
+  ['waiting', true, ['lock out', 'locked', 'waiting', 'other password', 'failure']],
+  ['loaded', false, ['lock out', 'locked', "app's password", 'open']],
+  ['open', false, ['lock out', 'locked']],
+] as const)(
+  'a recovered database is loaded once, while its app is locked out (%s, fails: %s)',
+  async ([stage, fails, expected]) => {
+    const { ledger, parts, volume } = volumeStage();
+    for (const command of [createAddon(), settleAddon(1, 'provisioned')]) ledger.run(command);
+    const steps: string[] = [];
+    const take = async (step: string) => {
+      const before = steps.length;
+      await turn();
+      steps.push(steps.length === before ? step : `${step} too early`);
+    };
+    const others = {
+      localPeer: {
+        ...parts.localPeer,
+        when: async () => true,
+        command: ({ progress }: { progress: string | { stage: string } }) =>
+          take(typeof progress === 'string' ? progress : progress.stage),
+      },
+      addons: {
+        lockOut: () => take('lock out'),
+        withOtherPassword: () => 'closed',
+        revive: (addon: unknown) => take(addon === 'closed' ? 'other password' : "app's password"),
+      },
+      histories: () => ({
+        survey: async () => ({ spans: [{ from: 0, to: 1 }] }),
+        rollBack: () => (fails ? Promise.reject(new Error('Damaged')) : take('load')),
+      }),
+    };
+    const databases = [{ addon: addonId(1), stage, dump: { id: FROM_HISTORY, at: 1 } }];
+    const server = { app: ledger.app(), volume: volume(), recovery: { files: null, databases } };
+    await finishRecovery({ ...parts, ...others } as never, server as never, databases as never).catch(() =>
+      steps.push('failure'),
+    );
+    expect(steps).toEqual(expected);
+  },
+);
+
+test('a rollback does not touch the database if the replay fails at its end', async () => {
+  const restore = vi.fn();
+  async function* replay() {
+    yield Buffer.from('half a dump');
+    throw new Error('Cut off');
+  }
+  const parts = {
+    ...volumeStage().parts,
+    blobs: new FileBlobs(await testDir()),
+    engine: { connect: async () => 1, replay },
+    addons: { restore },
+  };
+  const found = { from: 0, span: { from: 0, baseBytes: 1, start: 0, end: 1 } };
+  const rollback = { server: REF.app, from: {}, into: {}, found, at: 0 };
+  await expect(new AgentHistories(parts as never).rollBack(rollback as never, parts.closing)).rejects.toThrow(
+    'Cut off',
+  );
+  expect(restore).not.toHaveBeenCalled();
+});
+
+test('restored files count as copied only after a later round to the live copy', async () => {
+  const { parts, show } = volumeStage();
+  show({ mirror: mirrorWith() });
+  const steps: string[] = [];
+  const refresh = vi.fn(async () => void steps.push('round'));
+  const restore = () =>
+    changeAndMirror(
+      { ...parts, mirrors: { refresh } } as never,
+      REF,
+      async () => void steps.push(await turn('change')),
+    );
+  expect([await restore(), steps]).toEqual([true, ['change', 'round']]);
+  refresh.mockRejectedValue(new Error('Cut off'));
+  expect(await restore()).toBe(false);
+});
+
+test.for([
+  ['an app', [A], ['blog']],
+  ['another host', [A, B], []],
+] as const)('a restore does not replace a cluster with %s', async ([, peers, names]) => {
+  const localPeer = { peers: () => peers, view: () => ({ names: new Set<string>(names) }) };
+  await expect(restoreCluster({ localPeer } as never, {} as never, () => {})).rejects.toThrow('already has');
+});
+
+test('a restored cluster yields to an original that still runs', async () => {
+  const { parts, ledger } = volumeStage();
+  const view = { ...ledger.view, standing: 'provisional', addresses: new Map([['192.0.2.1', {}]]) } as never;
+  const end = new AbortController();
+  const command = vi.fn(async (_command: unknown) => {});
+  const host = {
+    ...parts,
+    closing: end.signal,
+    localPeer: { peers: () => [], view: () => view, command },
+    mesh: { probePort: async () => 'open' },
+    isPeerAt: async () => true,
+    isAddressAnswered: async () => true,
+  } as never;
+  const hosts = [{ peer: 'original', addrs: ['/ip4/192.0.2.2/tcp/1'] }] as never;
+  expect(await signOfOriginal(host, view, hosts)).toContain('answers');
+  expect(await signOfOriginal(host, view, [])).toContain('is in use');
+  const watching = watchOriginal(host, { hosts, at: Date.now() } as never);
+  await turn();
+  end.abort();
+  await watching;
+  expect(command.mock.lastCall?.[0]).toEqual({ type: 'cluster.standing', standing: 'rehearsal' });
+});
