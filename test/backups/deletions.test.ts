@@ -11,6 +11,7 @@ import { Stores } from '../../agent/backups/history/stores.ts';
 import { DirectoryFiles } from '../../agent/backups/restic/directory-files.ts';
 import { freeSpace, pendingNotes } from '../../agent/backups/restic/upkeep.ts';
 import { DelayedDeletions } from '../../agent/backups/sites/delayed-deletions.ts';
+import { TargetChecks } from '../../agent/backups/target-checks.ts';
 import { expiredOfSchedule } from '../../src/backups/retention.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { BackupRun, BackupSchedule } from '../../src/ledger/backups/backup-types.ts';
@@ -258,7 +259,8 @@ test('a run deletes no backup until its outcome is recorded, nor without its tar
   );
   command.mockRejectedValueOnce(new Error('Not stored')).mockResolvedValue([]);
   await expect(runner.run(SCHEDULE, true, false)).rejects.toThrow('Not stored');
-  await runner.run({ ...SCHEDULE, target: { type: 'peer', peer: B } }, true, false);
+  using _ = vi.spyOn(TargetChecks.prototype, 'whyNot').mockResolvedValueOnce('Not mounted');
+  await runner.run(SCHEDULE, true, false);
   expect(left()).toEqual([1, 2, 3]);
   await runner.run(SCHEDULE, true, false);
   expect(left()).toEqual([2, 3]);

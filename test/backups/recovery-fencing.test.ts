@@ -1,5 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
+import { BackupRunner } from '../../agent/backups/backup-runner.ts';
 import { signOfOriginal, watchOriginal } from '../../agent/backups/cluster/original-cluster.ts';
 import { restoreCluster } from '../../agent/backups/cluster/restore-cluster.ts';
 import { changeAndMirror } from '../../agent/backups/copies/restore-volume.ts';
@@ -11,6 +12,7 @@ import { FROM_HISTORY } from '../../src/ledger/volumes/recovery-types.ts';
 import { FileBlobs } from '../api/file-blobs.ts';
 import { addonId, createAddon, settleAddon } from '../ledger/addon-builders.ts';
 import { blobId } from '../ledger/builders.ts';
+import { sealedWith, theftOf } from '../ledger/theft-commands.ts';
 import { A, B, C, mirrorWith, REF, testDir, volumeStage } from '../volumes/volume-stage.ts';
 
 /** The volume's host is down, and B has two backups. */
@@ -165,4 +167,20 @@ test('a restored cluster yields to an original that still runs', async () => {
   end.abort();
   await watching;
   expect(command.mock.lastCall?.[0]).toEqual({ type: 'cluster.standing', standing: 'rehearsal' });
+});
+
+test('the keys do not leave the cluster under a passphrase that a stolen host knows', async () => {
+  const { ledger, parts } = volumeStage();
+  for (const step of theftOf(C, 'b'.repeat(16))) ledger.run(step);
+  const command = vi.fn(async (_command: unknown) => []);
+  const host = { ...parts, localPeer: { ...parts.localPeer, command }, addons: { serverApp: () => null } };
+  const target = { type: 'directory', peer: B, path: await testDir() };
+  const schedule = {
+    id: 'all',
+    subject: { type: 'cluster' },
+    target,
+    passphrase: sealedWith('a'.repeat(16), 'old'),
+  };
+  await new BackupRunner(host as never, null as never).run(schedule as never, true, false);
+  expect(JSON.stringify(command.mock.lastCall)).toContain('A stolen host has the passphrase');
 });

@@ -64,6 +64,7 @@ beforeAll(async () => {
       write: (_source: unknown, _asked: unknown, body: Readable) => readText(body),
     } as never,
     backups: { ...NO_BACKUPS, read: content },
+    keptData: { list: async () => ({ copies: [{ id: 'kept' }] }), load: async () => {} } as never,
     histories: { survey: async () => ({ spans: [], faults: ['Cannot read /mnt/nas'] }) } as never,
     metrics: {
       readings: async () => new Map(),
@@ -379,6 +380,15 @@ test('a collaborator learns neither where backups are nor where the history is',
     [`POST ${addon}/actions/rollback`, { to: '2020-01-01T00:00:00Z' }],
   ] as const)
     expect.soft(await whoSees(['admin', 'guest'], target.path, line, body), line).toEqual(['admin']);
+});
+
+test('kept data goes neither over its original nor to another app', async () => {
+  write(createAddon(5, { app: OWN }));
+  write({ ...settleAddon(5, 'provisioned', {}), app: OWN } as Command);
+  const load = async (n: number) =>
+    (await ask('admin', 'POST /kith/kept-copies/kept/actions/load', { addon: ADDON, into: addonId(n) }))
+      .status;
+  expect([await load(1), await load(5), await load(3)]).toEqual([422, 422, 200]);
 });
 
 test('If-Match tells nothing about what the caller may not read', async () => {
