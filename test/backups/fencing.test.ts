@@ -40,10 +40,7 @@ test.for<[string, string, Scene]>([
   report(B, { dynos: [dyno as never] }, scene.follower);
   const forced: string[] = [];
   const replicas = { force: async (_: unknown, peer: string) => void forced.push(peer) };
-  const outcome = await promoteFollower(
-    { ...parts, replicas } as never,
-    { ...ASKED, ...scene.asked } as never,
-  ).then(
+  const outcome = await promoteFollower({ ...parts, replicas } as never, { ...ASKED, ...scene.asked }).then(
     (notes) => (notes === null ? 'backup' : forced.length > 0 ? 'promotion' : 'no change'),
     (error: PlatformError) => error.code,
   );
@@ -54,7 +51,7 @@ test('a recovery promotes no live copy beside a running writer, and passes over 
   const { parts, report, show } = volumeStage(C);
   show({ mirror: mirrorWith() });
   const mirrors = { promote: () => Promise.reject(new Error('Promoted')) };
-  const recover = () => promoteMirror({ ...parts, mirrors } as never, ASKED as never);
+  const recover = () => promoteMirror({ ...parts, mirrors } as never, ASKED);
   expect(await recover()).toBeNull();
   for (const peer of [A, B]) report(peer, {}, 'down');
   await expect(recover()).rejects.toThrow('its live copy is on');

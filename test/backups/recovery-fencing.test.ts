@@ -33,8 +33,7 @@ function lostVolume() {
     addons: { serverApp: () => null },
     servers: { checkArrival: async () => ({ obstacle: null }) },
   };
-  const recover = () =>
-    recoverFromBackup({ ...parts, ...others } as never, { ...REF, backup: null } as never);
+  const recover = () => recoverFromBackup({ ...parts, ...others } as never, { ...REF, backup: null });
   return { report, stage, recover };
 }
 

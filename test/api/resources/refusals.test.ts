@@ -68,7 +68,7 @@ beforeAll(async () => {
     histories: { survey: async () => ({ spans: [], faults: ['Cannot read /mnt/nas'] }) } as never,
     metrics: {
       readings: async () => new Map(),
-      history: async () => new Map([[api.localPeer.self, []]]) as never,
+      history: async () => new Map([[api.localPeer.self, []]]),
       errorRates: async () => new Map(),
     },
   });
