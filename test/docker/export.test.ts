@@ -5,6 +5,7 @@ import type { ContainerInspectInfo } from 'dockerode';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { makeSmallStack } from '../../scripts/lib/small-stack.ts';
 import { KITH } from '../../scripts/lib/agent-process.ts';
+import { appRequest } from '../../scripts/lib/app-request.ts';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { must, run } from '../../scripts/lib/kith.ts';
 import { commandOfWords, markSealed, referenceTo } from '../../src/settings/sealed-words.ts';
@@ -107,7 +108,9 @@ test('Compose runs a buildpack app with its config, databases and volume', { tim
   await ash.kith(['buildpacks:set', 'procfile', '-a', 'shop']);
   must(await repo.push(ash, 'shop'));
   await answers(ash, 'shop', /up/);
-  await answers(ash, 'shop', /visits 1 1 1/, '/cgi-bin/visit');
+  // A POST runs once. The router repeats the first GET whose response is slow and has no length.
+  const visit = await appRequest(ash.agent.ready.http, 'shop', '/cgi-bin/visit', { method: 'POST' });
+  expect(visit).toEqual({ status: 200, body: 'visits 1 1 1\n' });
   await ash.kith(['ps:scale', 'worker=2', '-a', 'shop']);
 
   const folder = await exportAndRun('shop');
