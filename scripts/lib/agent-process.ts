@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import type { Ready } from '../../agent/agent.ts';
 import { builtLauncher } from './built-kith.ts';
 import { killContainers, removeFromEngine } from './host-containers.ts';
-import { killHost } from './host-processes.ts';
+import { killHost, killHostAsync } from './host-processes.ts';
 
 export const ROOT = join(import.meta.dirname, '..', '..');
 /** The launcher for CLI commands. Set KITH_PROGRAM to use an installed Kith instead of this checkout. */
@@ -110,7 +110,7 @@ export class AgentProcess {
 
   /** Simulates a host crash: kills the agent, router, keeper and dynos. Containers take a moment longer to die. */
   async killHost(): Promise<void> {
-    killHost(this.dir);
+    await killHostAsync(this.dir);
     if (this.ready.runtime === 'docker') await killContainers(this.dir);
   }
 

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isRunning } from '../../agent/lib/processes/is-running.ts';
 import { argsOf, processTrees } from './process-trees.ts';
 
@@ -24,12 +25,24 @@ export function killHost(dir: string): void {
   killProcesses(() => hostProcesses(dir));
 }
 
+/** Like `killHost`, but the caller's requests go on during the wait, which can be long on a busy machine. */
+export async function killHostAsync(dir: string): Promise<void> {
+  const mustWait = startKill(() => hostProcesses(dir));
+  while (mustWait()) await sleep(LOOK_MS);
+}
+
 /** Kills the listed processes, and those that they start meanwhile. */
 export function killProcesses(list: () => readonly number[]): void {
+  const mustWait = startKill(list);
+  while (mustWait()) pause(LOOK_MS);
+}
+
+/** Sends the signals. The result tells whether to keep waiting for the processes to exit. */
+function startKill(list: () => readonly number[]): () => boolean {
   const doomed = stopAll(list);
   for (const pid of doomed) signal(pid, 'SIGKILL');
   const until = performance.now() + GONE_MS;
-  while (doomed.some(isRunning) && performance.now() < until) pause(LOOK_MS);
+  return () => doomed.some(isRunning) && performance.now() < until;
 }
 
 /** Suspends all processes before the kill. A child started during the kill would be orphaned and never found. */

@@ -35,7 +35,7 @@ test(
       await answers(peer, APP, /^one web/);
     }
     const asking = [keepAsking(birch, APP), keepAsking(cedar, APP)];
-    ash.kill();
+    await ash.agent.killHost();
     for (const peer of [birch, cedar]) await formationMet(peer, APP, 5, elsewhere(ash));
     for (const each of asking) expect(await each.stop()).toEqual([]);
     // Suspicion alone marks a peer `down`. It becomes `gone` once two peers have had connections to it refused.
