@@ -10,7 +10,7 @@ import { must, run } from '../../scripts/lib/kith.ts';
 import { decodeOp } from '../../src/ledger/codec.ts';
 import { readBody } from '../../src/ledger/op-body.ts';
 import { eventually } from '../helpers/eventually.ts';
-import { answers, deploy, formationMet, spreadOut, writeApp } from './apps.ts';
+import { answers, deploy, formationMet, writeApp } from './apps.ts';
 import { Cluster, inviteOf, WAIT_MS } from './cluster.ts';
 import type { Installation } from './peer.ts';
 import { Repo } from './repo.ts';
@@ -129,9 +129,17 @@ export function testVersion(version: number, installation?: Installation): void 
       [birch, ash, 'old-made'],
     ] as const) {
       await deploy(peer, app, writeApp(join(cluster.dir, app), app));
-      // An older agent confirms no change, and may claim a dyno twice if a scale comes right after the deploy.
-      for (const asked of [peer, other]) await formationMet(asked, app, 1);
-      await spreadOut(other, app, { web: 2 }, 2);
+      // An older agent confirms no change, and may take both dynos while the other host is busy.
+      await eventually(
+        async () => {
+          await peer.kith(['ps:scale', 'web=1', '-a', app]);
+          for (const asked of [peer, other]) await formationMet(asked, app, 1);
+          await other.kith(['ps:scale', 'web=2', '-a', app]);
+          const dynos = await formationMet(peer, app, 2);
+          return new Set(dynos.map((dyno) => dyno.peer.id)).size === 2;
+        },
+        { withinMs: WAIT_MS },
+      );
       for (const asked of [peer, other]) await answers(asked, app, new RegExp(`^${app} web`));
     }
     await birch.kith(['config:set', 'GREETING=Servus', '-a', 'blog']);
