@@ -51,6 +51,12 @@ async function sync(primary: RedisCopy, name: string): Promise<void> {
   await primary.obey(primary.order, CAUGHT_UP);
 }
 
+/** A primary that waits would reject the test's writes whenever a busy host makes the follower late. */
+async function syncForWrites(primary: RedisCopy, name: string): Promise<void> {
+  await sync(primary, name);
+  await primary.obey(lead(name), LEADING);
+}
+
 test.concurrent('switches under writes without loss or a full sync, and then rests', async (context) => {
   const [a, b] = await twoCopies(context);
   await sync(a, 'e1');
@@ -58,8 +64,9 @@ test.concurrent('switches under writes without loss or a full sync, and then res
   await writer.connect();
   let acknowledged = 0;
   const writing = (async () => {
-    for (;;) acknowledged = await writer.incr('count');
-  })().catch(() => {});
+    // A late follower makes the primary reject some writes. The switch closes the connection.
+    while (writer.isReady) acknowledged = await writer.incr('count').catch(() => acknowledged);
+  })();
   await eventually(() => acknowledged > 100);
   await a.obey(IDLE, IDLE);
   await writing;
@@ -83,7 +90,13 @@ test.concurrent('takes over only once a cut-off primary without an agent rejects
   await sync(a, 'e1');
   await a.stopAgent();
   b.isDeaf = true;
+  // On a busy host, the primary may have noticed the cut before this write arrives.
+  const waiting = Object.entries(
+    (await a.send('CONFIG', 'GET', 'min-replicas-to-write')) as Record<string, string>,
+  );
+  await a.send('CONFIG', 'SET', 'min-replicas-to-write', '0');
   await a.send('SET', 'lost', '1');
+  await a.send('CONFIG', 'SET', ...waiting.flat());
   await b.obey(lead('e2', { isTakeover: true }), LEADING);
   await expect(a.send('SET', 'bee', '2')).rejects.toThrow(/NOREPLICAS/);
   await b.send('SET', 'cat', '3');
@@ -254,19 +267,22 @@ test.concurrent('pauses full syncs that keep failing, and tries again later', as
 
 test.concurrent('a primary with a full disk says so, and hands over all of its writes', async (context) => {
   const [a, b] = await twoCopies(context);
-  await sync(a, 'e1');
+  await syncForWrites(a, 'e1');
+  // Redis acknowledges only the first write that misses the disk, so no stamp may be due.
+  await a.stamped();
   await a.limitFiles(1);
   await a.send('SET', 'bee', '2');
   const problem: unknown = expect.stringContaining('cannot write');
   await a.obey(lead('e1', { waits: true, flushes: true }), { ...CAUGHT_UP, cannotWrite: true, problem });
   await a.obey(follow('e2'), { ...IDLE, problem });
+  expect(readFileSync(a.appendedFile, 'latin1')).not.toContain('\r\nbee\r\n');
   await b.obey(lead('e2'), LEADING);
   expect(await b.send('GET', 'bee')).toBe('2');
 });
 
 test.concurrent('reaches the confirmed position after a kill, unless its file was cut', async (context) => {
   const [a, b] = await twoCopies(context);
-  await sync(a, 'e1');
+  await syncForWrites(a, 'e1');
   const { size } = statSync(b.appendedFile);
   await a.send('SET', 'bee', '2');
   const confirmed = await a.stamped();
@@ -288,7 +304,7 @@ test.concurrent('reaches the confirmed position after a kill, unless its file wa
 
 test.concurrent('keeps the writes that a primary has lost, even if that has overtaken a follower without an agent', async (context) => {
   const [a, b] = await twoCopies(context);
-  await sync(a, 'e1');
+  await syncForWrites(a, 'e1');
   await a.stamped();
   const { size } = statSync(a.appendedFile);
   await a.send('SET', 'bee', 'precious');
@@ -382,8 +398,7 @@ test.concurrent.for([
 
 test('disconnects a follower whose unsent writes exceed an eighth of the memory', async (context) => {
   const [a, b] = await twoCopies(context);
-  await sync(a, 'e1');
-  await a.obey(lead('e1'), LEADING);
+  await syncForWrites(a, 'e1');
   await b.stopAgent();
   b.isDeaf = true;
   await a.send('CONFIG', 'SET', 'appendonly', 'no');
