@@ -127,8 +127,9 @@ test(
     terminal.type('stty size; [ -t 0 ] && echo a $((1+1)) terminal\r');
     await terminal.shows(/30 100/);
     await terminal.shows(/a 2 terminal/);
-    terminal.type('sleep 1000; echo after $?\r');
-    await terminal.shows(/sleep 1000; echo after \$\?\r*\n/);
+    // The shell echoes a line before it starts the program, so only output proves that Ctrl-C will reach it.
+    terminal.type('tail -f version\r');
+    await terminal.shows(/tail -f version[^]*two/);
     terminal.type('\u0003');
     await terminal.shows(/\^C/);
     terminal.type('(exit 5); exit\r');
