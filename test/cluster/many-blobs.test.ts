@@ -3,13 +3,32 @@
 import { linkSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFailed, test } from 'vitest';
+import { eventually } from '../helpers/eventually.ts';
 import { blobIds } from '../peer/wires.ts';
-import { answers, deploy, spreadOut, writeApp } from './apps.ts';
-import { Cluster, inviteOf } from './cluster.ts';
+import { answers, deploy, formationMet, writeApp } from './apps.ts';
+import { Cluster, inviteOf, WAIT_MS } from './cluster.ts';
 import { unpackAgent } from './old-agents.ts';
+import type { Peer } from './peer.ts';
 
 const cluster = new Cluster(3);
 afterAll(() => cluster[Symbol.dispose]());
+
+/** Scales up by one until each of `hosts` has a dyno. The old agent takes the share of a host that is busy for a moment. */
+async function spreadOver(peer: Peer, hosts: readonly Peer[]): Promise<void> {
+  const scale = async (count: number) => {
+    await peer.kith(['ps:scale', `web=${count}`, '-a', 'blog']);
+    for (const host of hosts) await formationMet(host, 'blog', count);
+    return new Set((await peer.dynos('blog')).map((dyno) => dyno.peer.id)).size;
+  };
+  await cluster.allAlive(hosts);
+  await eventually(
+    async () => {
+      await scale(hosts.length - 1);
+      return (await scale(hosts.length)) === hosts.length;
+    },
+    { withinMs: WAIT_MS },
+  );
+}
 
 test(
   'a peer with 25,000 blobs shares an app with a current agent and the oldest one',
@@ -31,10 +50,9 @@ test(
     await expect(birch.start({ args: ['--join', invite], program })).rejects.toThrow(Error);
     expect(birch.logTail()).toMatch(/uses private names[^]*use the same invite/);
     await birch.start({ args: ['--join', await inviteOf(ash, '--allow-older')], program });
-    await spreadOut(birch, 'blog', { web: 2 }, 2);
+    await spreadOver(birch, [ash, birch]);
     await cedar.start({ args: ['--join', invite] });
-    await cluster.allAlive();
-    await spreadOut(cedar, 'blog', { web: 3 }, 3);
+    await spreadOver(cedar, cluster.peers);
     for (const peer of cluster.peers) await answers(peer, 'blog', /^one web/);
     expect((await cedar.tryKith(['doctor'])).stdout).not.toContain('could not send');
     // The old agent still holds back a rule while it is off and no peer has its facts.
