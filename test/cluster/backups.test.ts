@@ -68,7 +68,7 @@ test('backs up a database to a directory, keeps the newest, and restores it', SL
   await ash.kith(['providers:run', SERVER, '--peer', 'birch', '--no-follower']);
   await ash.kith(['apps:create', APP, '--no-remote']);
   await ash.kith(['buildpacks:set', 'procfile', '-a', APP]);
-  await ash.kith(['addons:create', SERVER, '-a', APP]);
+  await ash.kith(['addons:create', SERVER, '--wait', '-a', APP]);
   await ash.kith(['domains:add', 'shop.example.com', '-a', APP]);
   await deploy(ash, APP, writeVisitsApp(join(cluster.dir, APP)));
   const saved = await visit();

@@ -67,7 +67,7 @@ test('providers:run does not adopt an app that a non-admin created', async () =>
 test('dynos on all peers can use a database that runs on one peer', { timeout: TEST_MS }, async () => {
   await ash.kith(['apps:create', APP, '--no-remote']);
   await ash.kith(['buildpacks:set', 'procfile', '-a', APP]);
-  await birch.kith(['addons:create', `${POSTGRESQL}:mini`, '-a', APP]);
+  await birch.kith(['addons:create', `${POSTGRESQL}:mini`, '--wait', '-a', APP]);
   expect(await config('DATABASE_URL')).toMatch(/@kith\.internal:6\d{4}\//);
   await deploy(birch, APP, writeVisitsApp(join(cluster.dir, APP)));
   const dynos = await spreadOut(ash, APP, { web: 3 }, 3);
@@ -134,7 +134,7 @@ test('the server survives a crash and restart of its agent', { timeout: TEST_MS 
 
 test("committed data survives a crash of the server's host", { timeout: TEST_MS }, async () => {
   await birch.kith(['providers:run', REDIS, '--peer', 'cedar', '--no-follower']);
-  await ash.kith(['addons:create', 'heroku-redis:premium-0', '-a', APP]);
+  await ash.kith(['addons:create', 'heroku-redis:premium-0', '--wait', '-a', APP]);
   expect(await ash.json(['addons:info', 'heroku-redis', '-a', APP])).toMatchObject({
     plan: { name: `${REDIS}:mini` },
   });

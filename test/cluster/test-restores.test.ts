@@ -130,7 +130,7 @@ test('finds a damaged database in a sound backup, and damage in a repository', S
 test("opens a PostgreSQL add-on's dump, and the volumes in a backup of the cluster", SLOW, async () => {
   for (const server of ['kith-postgresql', 'kith-redis'])
     await ash.kith(['providers:run', server, '--peer', 'birch', '--no-follower']);
-  await ash.kith(['addons:create', 'kith-postgresql', '--name', 'rows', '-a', 'notes']);
+  await ash.kith(['addons:create', 'kith-postgresql', '--name', 'rows', '--wait', '-a', 'notes']);
   const url = (await ash.kith(['config:get', 'DATABASE_URL', '-a', 'notes'])).trim();
   const sql = `psql "$NOTES" -c 'CREATE TABLE notes AS SELECT 1'`;
   await ash.kith(['run', '-a', 'kith-postgresql', '--exit-code', '--env', `NOTES=${url}`, '--', sql]);
