@@ -56,6 +56,8 @@ export class FilesLab extends FaultLab {
 
   /** Waits until the cluster's policy has protected the volumes, which may restart the dyno. */
   async untilProtected(): Promise<void> {
+    // Until then, a copy from before the first contents would count as current.
+    await this.lab.hold(CURRENT_SECONDS * 1_000);
     await this.ready(POLICY_MS);
     await this.kith('ps:wait');
   }
