@@ -74,7 +74,7 @@ export function planOpen(
       ranks.rank * RANK_DELAY_MS + (wouldCrowd(snapshot, slot, ranks.first) ? CROWDING_DELAY_MS : 0);
     const earliest = claimants(snapshot, slot).length === 0 ? growing.get(kindOf(slot)) : undefined;
     const claimAt =
-      Math.max(since + delayMs, earliest ?? since) + (snapshot.byId.get(ranks.first)?.lagMs ?? 0);
+      Math.max(since, earliest ?? since) + delayMs + (snapshot.byId.get(ranks.first)?.lagMs ?? 0);
     // The old dyno's exit changes our facts and triggers a new plan.
     if (claimAt <= now && isStillInUse(snapshot, slot)) continue;
     const usedMiB = expectedMiB(snapshot, slot);

@@ -148,3 +148,23 @@ test.each(SEEDS)('random stalls repeat no write and no release command (seed %i)
   const kinds = seed % 2 === 0 ? (['stall', 'slow-disk'] as const) : (['stall', 'freeze'] as const);
   expect(new Sim({ seed, kinds }).play().acknowledged).toBeGreaterThan(0);
 });
+
+test('three dynos get a host each if the app is scaled just after a deploy, while one host stalls', () => {
+  const stage = new Stage(3);
+  const entry = stage.peer(0);
+  stage.run(10_000);
+  for (let at = 0; at < 20; at += 1) {
+    const app = stage.create(entry, `blog${at}`);
+    const scale = (quantity: number) =>
+      stage.do(entry, { type: 'formation.scale', app, updates: [{ type: 'web', quantity }] });
+    stage.run(500);
+    stage.deploy(entry, app);
+    stage.peer(1 + (at % 2)).stall(200);
+    stage.run(40);
+    scale(3);
+    stage.run(5_000);
+    expect(stage.up(app).map((each) => each.split(' ')[0])).toEqual(['p0', 'p1', 'p2']);
+    scale(0);
+    stage.run(2_000);
+  }
+});
