@@ -79,6 +79,17 @@ test('an upload waits for a lease that is on its way', async () => {
   expect(await upload()).toBe('new');
 });
 
+test('an upload during a move is refused without a wait for the lease', async () => {
+  const { parts, world, show, upload } = await fileHost();
+  world.hasLease = false;
+  show({ mirror: mirrorWith(), hold: 'move' });
+  vi.spyOn(parts.localPeer, 'when').mockImplementation(async (isSo) => {
+    if (!isSo()) throw new Error('The upload waits');
+    return true;
+  });
+  await expect(upload()).rejects.toThrow('a move is in progress');
+});
+
 test('an upload changes nothing if the lease ends at the last moment', async () => {
   const { world, upload } = await fileHost();
   world.atLastMoment = () => (world.hasLease = false);

@@ -149,10 +149,13 @@ export class FileHost {
   async #untilLeased(source: DiskSource): Promise<void> {
     const { localPeer, volumeAccess, closing } = this.#parts;
     const isSettled = (): boolean => {
-      const volume = localPeer.view().apps.get(source.app.id)?.volumes.get(source.volume);
-      return (
-        volume === undefined || !failsOver(volume) || volumeAccess.hasLease(volume.id, volume.place.copy)
-      );
+      const app = localPeer.view().apps.get(source.app.id);
+      const volume = app?.volumes.get(source.volume);
+      if (app === undefined || volume === undefined || !failsOver(volume)) return true;
+      const { copy } = volume.place;
+      const wouldLeaseHelp =
+        whyUnwritable({ app, volume }, { self: localPeer.self, copy, hasLease: true }) === null;
+      return !wouldLeaseHelp || volumeAccess.hasLease(volume.id, copy);
     };
     await localPeer.when(isSettled, { withinMs: LEASE_WAIT_MS, signal: closing });
   }
