@@ -73,7 +73,7 @@ export function syncFolderSync(path: string): void {
     folder = openSync(path, 'r');
     fsyncSync(folder);
   } catch (error) {
-    if (!CANNOT_SYNC.includes(codeOf(error))) throw error;
+    if (!cannotSyncFolders(error)) throw error;
   } finally {
     if (folder !== null) closeSync(folder);
   }
@@ -115,7 +115,7 @@ export async function syncFolder(path: string): Promise<void> {
   try {
     await syncEntry(path);
   } catch (error) {
-    if (!CANNOT_SYNC.includes(codeOf(error))) throw error;
+    if (!cannotSyncFolders(error)) throw error;
   }
 }
 
@@ -148,6 +148,12 @@ export async function syncTree(root: string): Promise<void> {
 async function syncEntry(path: string): Promise<void> {
   await using handle = await open(path, 'r');
   await handle.sync();
+}
+
+/** Some SMB shares claim that the open folder is missing. */
+function cannotSyncFolders(error: unknown): boolean {
+  const { code = '', syscall } = error as NodeJS.ErrnoException;
+  return CANNOT_SYNC.includes(code) || (code === 'ENOENT' && syscall === 'fsync');
 }
 
 function codeOf(error: unknown): string {

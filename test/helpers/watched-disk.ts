@@ -23,8 +23,9 @@ const HELD_TURNS_MAX = 50;
 /** A temporary folder for one test. Writes are real. Syncs of files and folders are only recorded. */
 export class WatchedDisk {
   readonly dir = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'kith-')));
-  /** The syncs of this name fail with EIO. Every LevelDB is called "store". */
+  /** The syncs of this name fail with `errorCode`. Every LevelDB is called "store". */
   failing: string | null = null;
+  errorCode = 'EIO';
   #steps: string[] = [];
   #syncs = 0;
   #undo = new DisposableStack();
@@ -156,7 +157,11 @@ export class WatchedDisk {
   }
 
   #synced(name: string, detail = ''): void {
-    if (name === this.failing) throw Object.assign(new Error('EIO: the sync failed'), { code: 'EIO' });
+    if (name === this.failing)
+      throw Object.assign(new Error(`${this.errorCode}: the sync failed`), {
+        code: this.errorCode,
+        syscall: 'fsync',
+      });
     if (!name.startsWith('..')) this.note(`sync ${name}${detail}`);
   }
 

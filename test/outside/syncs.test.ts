@@ -6,6 +6,7 @@ import {
   replaceFile,
   replaceFileSync,
   replaceFolder,
+  syncFolder,
 } from '../../outside/replace.ts';
 import { WatchedDisk } from '../helpers/watched-disk.ts';
 
@@ -73,4 +74,19 @@ test('a folder with a name that is not UTF-8 is synced with its file system', as
     'rename draft live',
     'sync .',
   ]);
+});
+
+test.for(REPLACERS)(
+  '%s works on a share that answers the sync of a folder with ENOENT',
+  async ([, replace]) => {
+    const disk = new WatchedDisk();
+    disk.failing = '.';
+    disk.errorCode = 'ENOENT';
+    await disk.steps(() => replace(disk.at('file'), 'new'));
+    expect(readFileSync(disk.at('file'), 'utf8')).toBe('new');
+  },
+);
+
+test('the sync of a missing folder fails', async () => {
+  await expect(syncFolder(new WatchedDisk().at('gone'))).rejects.toThrow('ENOENT');
 });
