@@ -51,6 +51,8 @@ const HERE = join(import.meta.dirname, 'test');
 const REAPER = join(HERE, 'reaper.ts');
 /** Chromium aborts its requests when a network interface comes or goes, as with each container. */
 const PRIVATE_NETWORK = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
+/** npm passes a Ctrl-C on, so it arrives twice. */
+const ECHO_MS = 1_000;
 
 type Run = Selection & { readonly scratch: string };
 
@@ -65,7 +67,11 @@ if (typeof selection === 'string') {
 process.env['GOGC'] ??= '400';
 // The first signal ends the tests, so that the run can still stop Docker and delete its files.
 const interrupt = new AbortController();
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => interrupt.abort());
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.on(signal, () => {
+    interrupt.abort();
+    setTimeout(() => process.removeAllListeners(signal), ECHO_MS).unref();
+  });
 await main(selection);
 if (interrupt.signal.aborted) outcomes.push(failed('The run was interrupted'));
 await returnCaches();
