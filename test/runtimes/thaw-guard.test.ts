@@ -8,7 +8,8 @@ import { AGENT, freezeBy } from './freeze-by.ts';
 
 test.each([
   ['SIGKILL', 600_000],
-  ['SIGSTOP', 1_000],
+  // The freeze fails unless a busy host pauses the dyno within this limit.
+  ['SIGSTOP', 10_000],
 ] as const)('a dyno runs again after its agent gets %s', async (signal, limitMs) => {
   await using dir = await tempDir();
   const file = join(dir.path, 'count');

@@ -6,6 +6,9 @@ import { createClient } from '@redis/client';
 import { expect, test, type TestContext } from 'vitest';
 import { addressHere } from '../../agent/databases/address-here.ts';
 import { Redis } from '../../agent/databases/redis/redis.ts';
+import { connectTo } from '../../agent/databases/redis/replica/connect.ts';
+import { FileWatch } from '../../agent/databases/redis/replica/file-watch.ts';
+import { Session } from '../../agent/databases/redis/replica/session.ts';
 import type { AddonId } from '../../src/ids.ts';
 import type { Order } from '../../src/roles/replica-types.ts';
 import { send } from '../addons/redis-process.ts';
@@ -380,19 +383,23 @@ test.concurrent.for([
   ['port', '0', 'refuses', true],
 ] as const)(
   'with %s at %s, it reports %s until that is undone',
-  async ([setting, value, fault, switches]) => {
+  async ([setting, value, fault, switches], { onTestFinished }) => {
     await using a = await RedisCopy.start('no');
-    await a.obey(null, LEADING);
-    const admin = await createClient({ url: a.url })
-      .on('error', () => {})
-      .connect();
-    const before = await admin.configGet(setting);
-    await admin.configSet(setting, value);
-    await a.obey(null, { ...LEADING, fault });
-    expect('cannotWrite' in a.seen).toBe(switches);
-    await admin.configSet(before);
-    admin.destroy();
-    await eventually(() => a.seen.fault === undefined);
+    // The driver hangs up after a slow step, and could not connect again. A bare session keeps its connection.
+    await a.stopAgent();
+    const { port, password, volume } = a.service;
+    const closing = new AbortController();
+    onTestFinished(() => closing.abort());
+    const admin = await connectTo({ host: '127.0.0.1', port }, { user: 'kith', password }, closing.signal);
+    using session = new Session(admin, a.dyno, new FileWatch(volume));
+    const until = (wanted?: string) =>
+      eventually(() => session.step(null).then((seen) => (seen.fault === wanted ? seen : null)));
+    const before = (await admin.send('CONFIG', 'GET', setting)) as readonly string[];
+    await admin.send('CONFIG', 'SET', setting, value);
+    const seen = await until(fault);
+    expect([seen.tag, 'cannotWrite' in seen]).toEqual(['leading', switches]);
+    await admin.send('CONFIG', 'SET', ...before);
+    await until(undefined);
   },
 );
 
