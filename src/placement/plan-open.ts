@@ -103,10 +103,21 @@ function growingKinds(
   return growing;
 }
 
-/** Whether a new slot would have more dynos of its type beside it here than on `first`. A takeover never waits for that. */
+/**
+ * Whether a new slot would have more dynos of its type beside it here than on `first`, or on a host that has only missed
+ * a probe. A takeover never waits for that.
+ */
 function wouldCrowd(snapshot: ClusterSnapshot, slot: WantedSlot, first: PeerId): boolean {
   const alike = (peer: PeerId): number => loadAt(snapshot, peer).byKind.get(kindOf(slot)) ?? 0;
-  return alike(snapshot.me) > alike(first) && claimants(snapshot, slot).length === 0;
+  const here = alike(snapshot.me);
+  if (here === 0 || claimants(snapshot, slot).length > 0) return false;
+  return (
+    here > alike(first) ||
+    snapshot.peers.some(
+      (peer) =>
+        peer.verdict === 'unreachable' && here > alike(peer.facts.peer) && misfitOf(peer, slot) === null,
+    )
+  );
 }
 
 /** Whether the slot now needs something that its host lacks, such as a GPU. No later change reaches its dyno. */

@@ -524,3 +524,11 @@ test('gives a busy peer two more seconds before it doubles up, except in a takeo
   const lost = peerAt('c', { dynos: [dynoFact(two)] }, 'gone');
   expect(nextPlacementWake(planFor('a', [one, two], [...peers, lost]).state)).toBe(250);
 });
+
+test('gives a peer that has missed a probe those two seconds too, but not one that is down', () => {
+  const [one, two] = [wantedSlot('blog/web.1'), wantedSlot('blog/web.2')];
+  const planBeside = (verdict: 'unreachable' | 'down') =>
+    planFor('a', [one, two], [peerAt('a', { dynos: [dynoFact(one)] }), peerAt('b', {}, verdict)]);
+  expect(nextPlacementWake(planBeside('unreachable').state)).toBe(2_000);
+  expect(summary(planBeside('down'))).toContain('start web.2');
+});
