@@ -61,6 +61,26 @@ test.for([
   expect(await made).toMatchObject({ status });
 });
 
+test("a one-off dyno waits for its volume's host if that has missed a probe", async () => {
+  await using api = await startApi();
+  const app = await api.deployedApp();
+  const { localPeer } = api;
+  const volume = '00000000-0000-4000-8000-000000000001' as VolumeId;
+  const place = { peer: localPeer.self, copy: '00000000000000c1' };
+  const by = { user: 'kith', request: null };
+  localPeer.write({ type: 'volume.create', app, volume, name: 'data', place }, by);
+  localPeer.write({ type: 'volume.ready', app, volume, by: place.peer, copy: place.copy }, by);
+  localPeer.write({ type: 'volume.mount', app, volume, mount: { process: 'web', path: '/app/data' } }, by);
+  localPeer.statuses.splice(0, Infinity, { peer: place.peer, facts: null, verdict: 'unreachable' });
+  using waits = vi.spyOn(localPeer, 'when');
+  const ran = api.call('POST', '/apps/blog/dynos', { command: 'ls', type: 'web' });
+  await vi.waitUntil(() => waits.mock.calls.length > 0, 60_000);
+  expect(localPeer.oneOffs).toEqual([]);
+  localPeer.statuses[0] = { peer: place.peer, facts: null, verdict: 'alive' };
+  localPeer.changes.announce();
+  expect(await ran).toMatchObject({ status: 201 });
+});
+
 test('lists stored backups with their peers, and deletes them', async () => {
   await using api = await startApi();
   const app = await api.deployedApp();

@@ -15,6 +15,11 @@ import { route } from '../router.ts';
 import { unmountedField } from '../../../src/api/dynos/type-mounts.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { FORMAT_WITH_SKIPPED_ENTRYPOINTS } from '../../../src/ledger/format.ts';
+import { DOUBT_MS, hasMissedProbe } from '../../../src/membership/missed-probe.ts';
+import { volumesOf } from '../../../src/placement/slot-volumes.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import { ONE_OFF_TYPE } from '../../one-offs/one-offs.ts';
+import { inView } from './in-view.ts';
 
 export const oneOffRoutes = [route(dynoEndpoints.create, run)];
 
@@ -28,8 +33,21 @@ async function run(request: ApiRequest, params: Params): Promise<Reply<DynoResou
   if (params.skip_entrypoint === true)
     mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_SKIPPED_ENTRYPOINTS, 'skip_entrypoint');
   const wanted = { ...oneOffRequest(app, params), dyno: request.freshId('dyno') as DynoId };
+  await waitForVolumeHost(request, grant, wanted.type ?? ONE_OFF_TYPE);
   const oneOff = await api.localPeer.runOneOff(wanted, context);
   return created(present(request, grant, app, wanted, oneOff));
+}
+
+async function waitForVolumeHost(request: ApiRequest, grant: Grant, type: string): Promise<void> {
+  const { localPeer, openStreams } = request.api;
+  const volumes = volumesOf(request.view(), request.app(), type);
+  const hasVerdict = (): boolean => !volumes.some(({ peer }) => hasMissedProbe(localPeer.peers(), peer));
+  if (hasVerdict()) return;
+  await inView(request, DOUBT_MS, hasVerdict);
+  // Meanwhile, the caller may have cancelled the command, or lost the right to run it.
+  if (request.response.destroyed) throw new PlatformError('conflict', 'The command was cancelled');
+  using watch = openStreams.watch(grant);
+  watch.signal.throwIfAborted();
 }
 
 function oneOffRequest(app: App, params: Params): OneOffRequest {

@@ -7,6 +7,7 @@ import { hostForVolume, mustRunImageOn } from '../../../src/images/image-hosts.t
 import { backupsInReach } from '../../../src/ledger/reach.ts';
 import { sharesFrom } from '../../../src/ledger/volumes/shares.ts';
 import type { Backup, Volume } from '../../../src/ledger/volumes/volume-types.ts';
+import { DOUBT_MS, hasMissedProbe } from '../../../src/membership/missed-probe.ts';
 import { mustFindPeer, peerResources, type PeerResource } from '../../../src/api/hosts/peer.ts';
 import { mustFindVolume, mustNotBeLost, volumeResource, volumesOf } from '../../../src/api/data/volume.ts';
 import { mustFindBackup, volumeBackupResource } from '../../../src/api/data/volume-backup.ts';
@@ -56,8 +57,6 @@ export const volumeRoutes = [
 
 /** A short wait is enough: the volume's peer only has to create an empty directory. */
 const READY_MS = 5_000;
-/** A busy host can miss a probe. Within this time, it has answered again or counts as down. */
-const DOUBT_MS = 10_000;
 const ARCHIVE_BYTES_MAX = 1024 ** 4;
 // An idle timeout, because the total duration of a transfer is unpredictable.
 const SILENCE_MS = 60_000;
@@ -254,11 +253,7 @@ async function mustBeAlive(request: ApiRequest, name: string): Promise<PeerId> {
   const find = (): PeerResource =>
     mustFindPeer(peerResources(localPeer.view(), localPeer.peers(), localPeer.self), name);
   const { id } = find();
-  await inView(
-    request,
-    DOUBT_MS,
-    () => !localPeer.peers().some(({ peer, verdict }) => peer === id && verdict === 'unreachable'),
-  );
+  await inView(request, DOUBT_MS, () => !hasMissedProbe(localPeer.peers(), id as PeerId));
   const peer = find();
   if (peer.state === 'alive') return peer.id as PeerId;
   throw new PlatformError('conflict', `Cannot store a volume on "${peer.name}": that peer is ${peer.state}`, {

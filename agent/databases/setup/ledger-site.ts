@@ -2,7 +2,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { SERVER_BUILDPACK } from '../../../outside/server-scripts.ts';
 import { findApp } from '../../../src/api/app.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
-import { mustFindPeer, peerResources } from '../../../src/api/hosts/peer.ts';
+import { mustFindPeer, peerResources, type PeerResource } from '../../../src/api/hosts/peer.ts';
 import {
   PASSWORD_BYTES,
   PASSWORD_VAR,
@@ -27,6 +27,7 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import { isSameSealed } from '../../../src/ledger/same-sealed.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
+import { DOUBT_MS, hasMissedProbe } from '../../../src/membership/missed-probe.ts';
 import { packScripts } from './pack-scripts.ts';
 import { DEFAULT_HISTORY } from '../../../src/ledger/history/history-types.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
@@ -68,7 +69,10 @@ export class LedgerSite implements SetupSite {
       return this.#command({ type: 'app.create', app: randomUUID() as AppId, name, fallbackName: name });
     },
     claim: () => this.#claim(),
-    volume: () => {
+    volume: async () => {
+      const { localPeer } = this.#parts;
+      const host = this.#wishedHost().id as PeerId;
+      await localPeer.when(() => !hasMissedProbe(localPeer.peers(), host), { withinMs: DOUBT_MS });
       const place = { peer: this.#host(), copy: randomBytes(8).toString('hex') };
       const ref = { app: this.#app.id, volume: randomUUID() as VolumeId };
       return this.#command({ type: 'volume.create', ...ref, name: SERVER_VOLUME.name, place });
@@ -182,10 +186,14 @@ export class LedgerSite implements SetupSite {
     });
   }
 
-  #host(): PeerId {
+  #wishedHost(): PeerResource {
     const { localPeer } = this.#parts;
     const peers = peerResources(localPeer.view(), localPeer.peers(), localPeer.self);
-    const { id, name, state } = mustFindPeer(peers, this.#job.wish.peer ?? this.#job.host);
+    return mustFindPeer(peers, this.#job.wish.peer ?? this.#job.host);
+  }
+
+  #host(): PeerId {
+    const { id, name, state } = this.#wishedHost();
     if (state === 'alive') return id as PeerId;
     throw new PlatformError('conflict', `Cannot store a volume on "${name}": that peer is ${state}`, {
       hint: 'See `kith peers`',
