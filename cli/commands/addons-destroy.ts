@@ -1,5 +1,5 @@
 import { listTrash } from '../lib/data/addon-trash.ts';
-import { addonPath, namedAddon } from '../lib/data/addons.ts';
+import { addonPath, namedAddon, untilDestroyed } from '../lib/data/addons.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { confirm } from '../lib/line/confirm.ts';
@@ -13,6 +13,7 @@ export default defineCommand({
       short: 'f',
       summary: 'destroy the add-on even if it is attached to other apps',
     },
+    wait: { kind: 'boolean', summary: 'wait until the add-on is gone, and its data is in the trash' },
     confirm: confirmFlag('APP', 'name of the app that owns the add-on, to confirm'),
   },
   async run(context) {
@@ -26,7 +27,10 @@ export default defineCommand({
     );
     const gone = await screen.progress(
       `Destroying ${screen.paintErr.cyan(addon.name)} on ${screen.app(addon.app.name)}`,
-      () => api.delete(addonPath(addon), { force: flags.force }),
+      async () => {
+        const going = await api.delete(addonPath(addon), { force: flags.force });
+        return flags.wait ? untilDestroyed(api, world, going) : going;
+      },
       ({ state }) => (state === 'deprovisioned' ? 'done' : 'deprovisioning in the background'),
     );
     if (screen.isJson) return screen.json(gone);

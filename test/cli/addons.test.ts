@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http';
+import type { ServerResponse } from 'node:http';
 import { expect, test } from 'vitest';
 import { formatPrice, parseOptions } from '../../cli/lib/data/addons.ts';
 import { runKith } from './run-kith.ts';
@@ -99,6 +100,26 @@ test('addons:destroy reports whether data is kept, and addons:trash lists it', a
   api.on('GET /kith/addon-trash', [{ ...TRASHED, bytes: null, kept_until: null, fault: 'no pg_dump' }]);
   expect((await runKith(destroy, { env })).stderr).toContain('Its database still exists');
   expect((await runKith(['addons:trash'], { env })).stderr).toContain('no pg_dump');
+});
+
+test('addons:destroy --wait ends when the add-on is gone, and fails if its data cannot be kept', async () => {
+  await using api = await StubApi.start();
+  const env = { KITH_HOST: api.host, KITH_TOKEN: 'secret' };
+  const [path, going] = [`/apps/${ADDON.app.id}/addons/${ADDON.id}`, { ...ADDON, state: 'deprovisioning' }];
+  api
+    .on('POST /actions/addons/resolve', [ADDON])
+    .on(`DELETE ${path}`, going)
+    .on(`GET ${path}`, going)
+    .on('GET /kith/addon-trash', [{ ...TRASHED, bytes: null, kept_until: null, fault: 'no pg_dump' }]);
+  const destroy = ['addons:destroy', 'REDIS', '-a', 'blog', '--confirm', 'blog', '--wait', '--json'];
+  const stuck = await runKith(destroy, { env });
+  expect(stuck.status).toBe(1);
+  expect(stuck.stderr).toContain('no pg_dump');
+  api.on('GET /kith/addon-trash', (_request: unknown, response: ServerResponse) => {
+    api.refuse(`GET ${path}`, 404, { id: 'not_found', message: 'No such add-on' });
+    response.writeHead(200, { 'content-type': 'application/json' }).end('[]');
+  });
+  expect(JSON.parse((await runKith(destroy, { env })).stdout)).toMatchObject({ state: 'deprovisioned' });
 });
 
 test('addons:restore restores the add-on to the specified app', async () => {

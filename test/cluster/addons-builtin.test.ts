@@ -138,20 +138,18 @@ test('creates a Redis database, rotates its credentials and destroys it', async 
     withinMs: WAIT_MS,
     everyMs: 200,
   });
-  await ash.kith(['addons:destroy', 'REDIS', '-a', APP, '--confirm', APP]);
-  await eventually(async () => (await send(`${redis.url}${new URL(url).pathname}`, 'DBSIZE')) === 0, {
-    withinMs: WAIT_MS,
-  });
+  await ash.kith(['addons:destroy', '--wait', 'REDIS', '-a', APP, '--confirm', APP]);
+  expect(await send(`${redis.url}${new URL(url).pathname}`, 'DBSIZE')).toBe(0);
 });
 
 test('destroying an add-on drops its database', async () => {
   const url = new URL(await databaseUrl());
   const addons = await cluster.peer('ash').call<readonly AddonResource[]>(`/apps/${APP}/addons`);
   expect(addons.map(({ addon_service }) => addon_service.name)).toEqual(['kith-postgresql']);
-  await cluster.peer('cedar').kith(['addons:destroy', 'DATABASE', '-a', APP, '--confirm', APP]);
+  await cluster.peer('cedar').kith(['addons:destroy', '--wait', 'DATABASE', '-a', APP, '--confirm', APP]);
   const left = (): Promise<readonly unknown[]> =>
     query(postgres.url, `SELECT 1 FROM pg_database WHERE datname = $1`, [url.pathname.slice(1)]);
-  await eventually(async () => (await left()).length === 0, { withinMs: WAIT_MS });
+  expect(await left()).toEqual([]);
   await eventually(
     async () => (await query(postgres.url, `SELECT 1 FROM pg_roles WHERE rolname LIKE 'kith%'`)).length === 0,
     { withinMs: WAIT_MS },

@@ -154,7 +154,10 @@ export const FEATURES: Readonly<Record<string, (owner: Owner) => Promise<void>>>
     await owner.runs('providers:run kith-postgresql');
     const { name } = await owner.creates('addons:create kith-postgresql --wait -a blog');
     await owner.awaits('/kith/providers/kith-postgresql/status', { survives: 'automatic' });
-    await owner.runs(`addons:destroy ${name} --confirm blog`, `addons:discard ${name} --confirm ${name}`);
+    await owner.runs(
+      `addons:destroy ${name} --wait --confirm blog`,
+      `addons:discard ${name} --confirm ${name}`,
+    );
     await owner.runs('apps:destroy -a kith-postgresql --confirm kith-postgresql');
   },
   async 'a site'(owner) {
