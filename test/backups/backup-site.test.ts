@@ -78,7 +78,7 @@ test('an office cannot create folders without limit', async () => {
   await expect(site.client().write('kith-new.restic/config', [])).rejects.toThrow('limit of 1000');
 });
 
-test('keeps a deleted file for a week of running time, whatever the date', async () => {
+test('keeps a deleted file for a week of running time, even if the clock jumps', async () => {
   await using site = await openBackupSite();
   const client = site.client();
   for (const name of [A, B]) await client.write(name, [Buffer.from(name)]);

@@ -77,7 +77,7 @@ async function openLoop(disk: WatchedDisk, closing = signal) {
   return { loop, snapshots, tasks, after };
 }
 
-test('every effect waits for the sync of its own step', async () => {
+test('a step syncs its writes before it performs any effect', async () => {
   const disk = new WatchedDisk();
   const { after } = await openLoop(disk);
   const effects = [...PROMISES, ...STARTS, { tag: 'routes' } as const];

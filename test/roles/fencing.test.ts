@@ -224,7 +224,7 @@ describe('a follower', () => {
   });
 });
 
-test('a former primary counts as having no writes of its own only if it was in sync at the failover', () => {
+test("a former primary's writes count as copied only if it was in sync at the failover", () => {
   const published = swapped(inSync(ALONE, C), 'failover')!;
   const turns = [
     turnOf(A, IN_SYNC, { world: { published } }),
