@@ -1,17 +1,26 @@
+import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
+import { encode } from '@ipld/dag-cbor';
 import { expect, test, vi } from 'vitest';
+import { sealStream } from '../../agent/backups/age.ts';
 import { BackupRunner } from '../../agent/backups/backup-runner.ts';
+import { CLUSTER_ENTRY } from '../../agent/backups/cluster-archive.ts';
 import { signOfOriginal, watchOriginal } from '../../agent/backups/cluster/original-cluster.ts';
 import { restoreCluster } from '../../agent/backups/cluster/restore-cluster.ts';
 import { changeAndMirror } from '../../agent/backups/copies/restore-volume.ts';
 import { finishRecovery } from '../../agent/backups/finish-recovery.ts';
 import { AgentHistories } from '../../agent/backups/history/histories.ts';
 import { recoverFromBackup } from '../../agent/backups/recover-volume.ts';
+import { packEntries } from '../../agent/backups/tar-entries.ts';
 import type { BackupId } from '../../src/ids.ts';
+import { FORMAT } from '../../src/ledger/format.ts';
+import { emptyLedger, withStoredOps } from '../../src/ledger/ledger.ts';
 import { FROM_HISTORY } from '../../src/ledger/volumes/recovery-types.ts';
 import { FileBlobs } from '../api/file-blobs.ts';
+import { WatchedDisk } from '../helpers/watched-disk.ts';
 import { addonId, createAddon, settleAddon } from '../ledger/addon-builders.ts';
-import { blobId } from '../ledger/builders.ts';
+import { blobId, cluster, createApp, NOON } from '../ledger/builders.ts';
 import { sealedWith, theftOf } from '../ledger/theft-commands.ts';
 import { A, B, C, mirrorWith, REF, testDir, volumeStage } from '../volumes/volume-stage.ts';
 
@@ -143,6 +152,45 @@ test.for([
 ] as const)('a restore does not replace a cluster with %s', async ([, peers, names]) => {
   const localPeer = { peers: () => peers, view: () => ({ names: new Set<string>(names) }) };
   await expect(restoreCluster({ localPeer } as never, {} as never, () => {})).rejects.toThrow('already has');
+});
+
+test.for([
+  [
+    'durably records a restore before it switches to the restored cluster',
+    false,
+    ['replace restored.json', 'adopt'],
+  ],
+  ['discards a restore if an app was created meanwhile', true, ['discard', 'conflict']],
+] as const)('a host %s', async ([, getsApp, expected]) => {
+  const [disk, running] = [new WatchedDisk(), cluster(1)[0]!];
+  const saved = encode({
+    format: FORMAT,
+    seed: createHash('sha256').update('peer 0').digest(),
+    keys: {},
+    ops: [],
+  });
+  const entry = { name: CLUSTER_ENTRY, size: saved.length, chunks: [saved] };
+  const file = sealStream(packEntries(Readable.from([entry])), 'secret', 1);
+  const host = {
+    name: 'shed',
+    dir: { path: disk.dir },
+    seed: () => Buffer.alloc(32, 9),
+    blobs: { list: () => [] },
+    keys: { add() {}, create: () => 'a'.repeat(16) },
+    localPeer: { peers: () => [], view: () => running.view },
+    stageLedger: async () => ({
+      load: async () => withStoredOps(emptyLedger(), running.ops, NOON),
+      close: async () => getsApp && running.run(createApp()),
+      discard: async () => disk.note('discard'),
+    }),
+    adopt: async () => disk.note('adopt'),
+  };
+  const asked = { file, passphrase: 'secret', target: null, name: null, isRehearsal: false };
+  const restore = () =>
+    restoreCluster(host as never, asked as never, () => {}).catch(({ code }: { code: string }) =>
+      disk.note(code),
+    );
+  expect(await disk.steps(restore)).toEqual(expected);
 });
 
 test('a restored cluster yields to an original that still runs', async () => {

@@ -2,12 +2,18 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { openDynoServices } from '../../agent/boot/dyno-services.ts';
+import { startLoop } from '../../agent/boot/start-loop.ts';
 import { Changes } from '../../agent/lib/waiting/changes.ts';
 import { tellCounts } from '../../agent/mirrors/feed-counts.ts';
 import { now } from '../../agent/peer/clock.ts';
+import { LeaseFiles } from '../../agent/peer/lease-files.ts';
+import type { DynoId } from '../../src/ids.ts';
 import { bidderOf } from '../../src/leases/volume-lease.ts';
+import type { PeerState } from '../../src/peer/state.ts';
 import { uptimeOf } from '../../src/step.ts';
 import { WatchedDisk } from '../helpers/watched-disk.ts';
+import { Bench } from '../peer/builders.ts';
+import { wantedSlot } from '../placement/builders.ts';
 import { A, AT_A, AT_B, REF, twoMeshes, VOLUME, volumeStage } from '../volumes/volume-stage.ts';
 
 const FOLDER = `volumes/${VOLUME}.${AT_A.copy}`;
@@ -114,4 +120,36 @@ test("a host that is not a volume's writer may not feed its live copy", async ()
   mirrors.serve();
   const count = { volume: VOLUME, source: AT_A.copy, count: 1, lineage: [] };
   await expect(tellCounts(other, A, [count], end.signal)).rejects.toThrow('does not expect');
+});
+
+test.for([
+  ['the lease that its guard knows', 1e12],
+  ['no lease without a lease file', 0],
+] as const)('an adopted dyno has %s', async ([, until]) => {
+  const [disk, dyno] = [new WatchedDisk(), 'web' as DynoId];
+  if (until > 0) new LeaseFiles(disk.dir, null).extend(dyno, until);
+  const slot = { ...wantedSlot('web.1'), volumes: [{ volume: VOLUME, ...AT_A, isLeased: true }] };
+  const labels = { kind: 'formation', life: JSON.stringify({ slot, claimedAt: 0, crashes: 0 }) };
+  const start = vi.fn((_first: { state: PeerState }) => {
+    throw new Error('Started');
+  });
+  const { state } = new Bench(1);
+  const agent = {
+    loop: { state, start },
+    view: () => state.fold.view,
+    dir: { leases: disk.dir },
+    runtime: { list: () => [{ dyno, labels, address: null, exited: null }] },
+    store: { append() {} },
+    router: { webPorts: { listening: [] } },
+    dynos: { know() {} },
+    releaseRunner: { adopt() {} },
+    oneOffs: { adopt() {} },
+    floating: { adopt() {} },
+    unproven: { keepOnly() {}, has: () => false },
+    hostDocker: { fact() {} },
+    own: { reach() {} },
+    blobs: { list: () => [] },
+  };
+  await expect(startLoop(new AsyncDisposableStack(), agent as never)).rejects.toThrow('Started');
+  expect(start.mock.lastCall?.[0].state.guards.get(dyno)?.until).toBe(until);
 });

@@ -6,6 +6,7 @@ import { sealEnvelope } from '../../agent/mesh/envelope.ts';
 import { Gate } from '../../agent/mesh/gate.ts';
 import { Gossip } from '../../agent/mesh/gossip.ts';
 import { identityFromSeed } from '../../agent/mesh/identity.ts';
+import { allLinked, collectFrames, introduce, startPeer } from './peers.ts';
 
 const [member, stranger] = [
   await identityFromSeed(Buffer.alloc(32, 1)),
@@ -80,4 +81,16 @@ test('accepts only gossip that a member has signed for this topic', () => {
     'reject',
     'reject',
   ]);
+});
+
+test('ignores the messages of a removed member at once, and then disconnects it', async () => {
+  await using host = await startPeer({ seed: Buffer.alloc(32, 1) });
+  await using removed = await startPeer({ seed: Buffer.alloc(32, 2) });
+  introduce([host, removed]);
+  await allLinked([host, removed]);
+  const frames = collectFrames(host);
+  host.onFrame(() => introduce([host]));
+  for (const text of ['before', 'after']) removed.send(host.self, Buffer.from(text));
+  await expect.poll(() => host.connected()).toEqual([]);
+  expect(frames.map(({ text }) => text)).toEqual(['before']);
 });

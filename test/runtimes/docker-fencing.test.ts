@@ -2,7 +2,10 @@ import type { ContainerCreateOptions } from 'dockerode';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { DynoMaker } from '../../agent/runtimes/docker/dyno-maker.ts';
+import { LABEL } from '../../agent/runtimes/docker/labels.ts';
 import { NetworkHolders } from '../../agent/runtimes/docker/networks/network-holders.ts';
+import { DYNO_UID } from '../../src/containers/users.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
 import { dynoSpec } from './dyno-spec.ts';
 
 const SETTINGS = { isPulled: true, mayBeRoot: false, user: '5:5', files: [] };
@@ -23,7 +26,7 @@ async function make(more: object, untilArmed = async () => {}) {
     engine: {
       modem: {},
       info: async () => ({}),
-      getImage: () => ({ inspect: async () => ({}) }),
+      getImage: () => ({ inspect: async () => ({ Config: { Labels: { [LABEL.lends]: 'yes' } } }) }),
       getContainer,
       createContainer: async (request: ContainerCreateOptions) =>
         getContainer(requests.push(request) === 1 ? 'guard' : 'dyno'),
@@ -56,7 +59,7 @@ async function make(more: object, untilArmed = async () => {}) {
     .make(dynoSpec(slug, 'serve', { leaseFile: '/lease', ...more }))
     .catch((error: Error) => steps.push(error.message));
   const [guard, dyno] = requests.map(({ HostConfig }) => HostConfig);
-  return { guard, dyno, steps, mounted: guard?.Mounts?.map(({ Source }) => Source) };
+  return { guard, dyno, request: requests[1], steps, mounted: guard?.Mounts?.map(({ Source }) => Source) };
 }
 
 test.for<[string, object]>([
@@ -96,4 +99,52 @@ test('AppArmor does not keep a guard from killing a privileged dyno', async () =
 test('a sidecar is created only once its guard is armed', async () => {
   const { dyno, steps } = await make(SIDECAR, () => Promise.reject(new Error('Not armed')));
   expect([dyno, ...steps.slice(-2)]).toEqual([undefined, 'remove guard', 'Not armed']);
+});
+
+test.for<[string, object, string[] | undefined]>([
+  ['a slug', {}, undefined],
+  [
+    'an image that asks for root',
+    { container: { ...SETTINGS, user: '0', privileges: [] } },
+    ['NET_BIND_SERVICE'],
+  ],
+])('a dyno of %s has no privileges, and cannot gain any', async ([, more, capabilities]) => {
+  const { request, dyno, guard } = await make(more);
+  const confined = { CapDrop: ['ALL'], SecurityOpt: ['no-new-privileges'] };
+  expect([dyno, guard]).toMatchObject([
+    { ...confined, NetworkMode: 'container:guard' },
+    { ...confined, NetworkMode: 'kith' },
+  ]);
+  expect([request?.User, dyno?.CapAdd, dyno?.Privileged ?? false]).toEqual([
+    `${DYNO_UID}:${DYNO_UID}`,
+    capabilities,
+    false,
+  ]);
+});
+
+test('root in a container can neither forge packets nor create devices', async () => {
+  const { dyno } = await make({ container: { ...SETTINGS, user: '0', mayBeRoot: true } });
+  expect(dyno?.CapAdd).toContain('CHOWN');
+  for (const name of ['NET_RAW', 'NET_ADMIN', 'MKNOD', 'SYS_ADMIN']) expect(dyno?.CapAdd).not.toContain(name);
+});
+
+test('a dyno cannot write to a volume that is shared as read-only', async () => {
+  await using volume = await tempDir();
+  const volumes = [{ source: volume.path, path: '/data', isReadOnly: true }];
+  expect((await make({ container: SETTINGS, volumes })).dyno?.Mounts).toMatchObject([
+    { Target: '/data', ReadOnly: true },
+  ]);
+});
+
+test("the Engine does not learn a slug's config vars", async () => {
+  const { request } = await make({ env: { TOKEN: 'secret' } });
+  expect(JSON.stringify(request)).not.toContain('secret');
+});
+
+test("an image cannot give its container Kith's labels", async () => {
+  expect((await make({ container: SETTINGS })).request?.Labels?.[LABEL.lends]).toBe('');
+});
+
+test('an offline dyno joins no network', async () => {
+  expect((await make({ container: { ...SETTINGS, isOffline: true } })).guard?.NetworkMode).toBe('none');
 });
