@@ -99,7 +99,7 @@ export type PlacementInput = {
   /** Every member with known facts, self included (self's facts are up to date and `alive`). */
   readonly peers: readonly PlacementPeer[];
   readonly members: number;
-  /** Whether a new local dyno would have to wait for the lease of a volume. */
+  /** Whether a new local dyno would have to wait for the lease of a volume, and a majority may still grant it. */
   readonly lacksLease?: (slot: WantedSlot) => boolean;
   /** See `near-database.ts`. */
   readonly databaseHosts?: (slot: WantedSlot) => readonly PeerId[];

@@ -113,3 +113,14 @@ test('the messages of an idle cluster do not grow with its leased volumes', () =
   expect([withOne, leaseMessages()]).toEqual([80, 80]);
   expect([...writer.state.leases.values()].filter(({ until }) => until !== null)).toHaveLength(8);
 });
+
+test('a host that runs alone stops its dynos when failover is turned on again', () => {
+  const stage = new LeasedVolumeStage(3).leased();
+  const at = stage.peer(0);
+  stage.split([at]);
+  stage.wish('manual');
+  stage.run(15_000);
+  expect(stage.serves(at)).toBe(true);
+  stage.wish('auto');
+  stage.until('the dynos exit', () => at.runtime.processes.size === 0, 40_000);
+});

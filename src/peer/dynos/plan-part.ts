@@ -72,7 +72,9 @@ function place(work: Work): void {
   }
   const { awake: wanted, asleep } = state.wanted;
   const members = state.electorate.peers.length;
-  const lacksLease = ({ volumes }: WantedSlot): boolean => volumes.some((mount) => awaitsLease(state, mount));
+  // Without a majority, no lease will come, and the other hosts may be taking the volume over.
+  const lacksLease = ({ volumes }: WantedSlot): boolean =>
+    volumes.some((mount) => awaitsLease(state, mount)) && !isInMinority(state);
   const plan = planPlacement(
     state.placement,
     {
@@ -100,4 +102,9 @@ function place(work: Work): void {
   // A dyno without a process is gone at once, so no exit prompts the plan that starts its successor.
   if (plan.actions.some((action) => action.tag === 'stop' && !state.dynos.has(action.dyno)))
     state.routineAt = now.mono + 1;
+}
+
+function isInMinority({ electorate, membership }: PeerState): boolean {
+  const down = electorate.peers.filter((peer) => membership.members.get(peer)?.verdict === 'down');
+  return 2 * down.length >= electorate.peers.length;
 }
