@@ -26,7 +26,7 @@ import type { PeerLoop } from './peer-loop.ts';
 /** About as long as it takes to find that a silent host is down. */
 export const CONFIRM_MS = 3_000;
 /** How long a question stays open, so that a late peer can show that it has recovered. */
-const ASK_MS = 15_000;
+export const ASK_MS = 15_000;
 /** Keeps a write cheap in a large cluster. */
 const PEERS_MAX = 15;
 
@@ -55,9 +55,8 @@ export class Neighbours {
   /** Announces the loop's changes, replies and failed dials. */
   readonly #changes = new Changes();
   readonly #missed = new Set<PeerId>();
-  /** Peers that let a wait run out. Nothing waits for them again until they have replied or reconnected. */
+  /** Peers that let a wait run out. Nothing waits for them again until their question has ended or they have reconnected. */
   readonly #late = new Set<PeerId>();
-  readonly #asking = new Set<PeerId>();
   /** The latest round of questions, and the ledger, facts and peers that it covers. */
   #round: Promise<unknown> = Promise.resolve();
   #covered: readonly unknown[] = [];
@@ -148,19 +147,15 @@ export class Neighbours {
     const awaited = new Set(peers.filter((peer) => !this.#late.has(peer)));
     const replies: Progress[] = [];
     const ask = async (peer: PeerId): Promise<void> => {
-      this.#asking.add(peer);
       const reply = await (peer === mesh.self
         ? this.#routedProgress()
         : askPeer(mesh, peer, progressService, goal, { withinMs: ASK_MS }).catch(() => null));
-      this.#asking.delete(peer);
       awaited.delete(peer);
-      if (reply !== null) {
-        replies.push(reply);
-        this.#late.delete(peer);
-      }
+      this.#late.delete(peer);
+      if (reply !== null) replies.push(reply);
       this.#changes.announce();
     };
-    for (const peer of peers) if (awaited.has(peer) || !this.#asking.has(peer)) void ask(peer);
+    for (const peer of awaited) void ask(peer);
     const isDue = (peer: PeerId): boolean => peer === mesh.self || mayAnswer(loop.state, peer);
     await this.#until(() => !awaited.values().some(isDue), CONFIRM_MS);
     for (const peer of awaited) this.#late.add(peer);

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Changes } from '../../agent/lib/waiting/changes.ts';
-import { CONFIRM_MS, Neighbours } from '../../agent/peer/neighbours.ts';
+import { ASK_MS, CONFIRM_MS, Neighbours } from '../../agent/peer/neighbours.ts';
 import { STANDING_WAIT_MS } from '../../src/peer/boot-part.ts';
 import { hasMetAll, progressOf } from '../../src/peer/progress.ts';
 import { MemoryNetwork } from '../helpers/memory-mesh.ts';
@@ -136,6 +136,19 @@ test('a silent host delays one write, and counts again once it has caught up', a
   expect(await ends(ash.neighbours.share('all'))).toBe(true);
   deliver();
   await ends(first);
+  write();
+  expect(await ends(ash.neighbours.share('all'))).toBe(false);
+});
+
+test('a host counts again if it catches up only after its question has ended', async () => {
+  const { ash, write, deliver } = pair();
+  write();
+  const first = ash.neighbours.share('all');
+  for (const ms of [0, CONFIRM_MS, ASK_MS]) {
+    vi.advanceTimersByTime(ms);
+    await ends(first);
+  }
+  deliver();
   write();
   expect(await ends(ash.neighbours.share('all'))).toBe(false);
 });
