@@ -28,7 +28,17 @@ export function routerGreeting(socket: Socket, { log, onMessage, onLost }: Greet
     const lost = (): void =>
       reject(new PlatformError('unavailable', 'The router process exited before it was ready'));
     timeout.addEventListener('abort', () => {
-      if (!isGreeted) socket.destroy();
+      if (isGreeted) return;
+      reject(
+        new PlatformError(
+          'unavailable',
+          `The router process has not answered for ${HELLO_WITHIN_MS / 1_000} s`,
+          {
+            hint: 'If this repeats, end that process or restart the host',
+          },
+        ),
+      );
+      socket.destroy();
     });
     socket.on('error', (err) => log.debug({ err }, 'router connection failed'));
     socket.once('close', () => {
