@@ -117,7 +117,7 @@ test('prepares a switch only once the history has the WAL from before the follow
   await pair.sync();
   const flushing = pair.lead({ flushes: true });
   await pair.primary.until(flushing, { link: { isCaughtUp: true } });
-  expect(await pair.primary.step(flushing)).toMatchObject({ isFlushed: false });
+  expect(await pair.primary.until(flushing, { tag: 'leading' })).toMatchObject({ isFlushed: false });
   await pair.primary.sql(`SELECT pg_replication_slot_advance('kith_history', pg_current_wal_flush_lsn())`);
   await pair.primary.until(flushing, { isFlushed: true });
 });
