@@ -52,22 +52,37 @@ class FakeUdpSocket extends EventEmitter {
   }
 }
 
-test("cuts a database's clients once another host is its primary", async () => {
-  await using server = await rawDyno((socket) => void socket.write('hello'));
+/** The router has just begun to connect a client to a database's primary. */
+async function connectingClient() {
+  const server = await rawDyno((socket) => void socket.write('hello'));
+  onTestFinished(async () => server[Symbol.asyncDispose]());
   const primary = target({ port: server.port });
   const tableWith = (writer: PeerId) => portTable('127.0.0.1', routePort([primary], { writer }));
   const core = coreWith(tableWith(primary.peer));
   const accepted = Promise.withResolvers<Socket>();
-  await using listener = await rawDyno(accepted.resolve);
+  const listener = await rawDyno(accepted.resolve);
+  onTestFinished(async () => listener[Symbol.asyncDispose]());
   const client = connect(listener.port, '127.0.0.1').on('error', () => {});
   onTestFinished(() => void client.destroy());
   const socket = await accepted.promise;
   new PortConnection(core, KEY, socket.pause(), { onFailure() {}, onClose() {} }).next();
+  return { client, socket, primary, setWriter: (writer: PeerId) => core.routes.setTable(tableWith(writer)) };
+}
+
+test("cuts a database's clients once another host is its primary", async () => {
+  const { client, socket, primary, setWriter } = await connectingClient();
   await once(client, 'data');
-  core.routes.setTable(tableWith(primary.peer));
+  setWriter(primary.peer);
   expect(socket.destroyed).toBe(false);
-  core.routes.setTable(tableWith('successor' as PeerId));
+  setWriter('successor' as PeerId);
   expect(socket.destroyed).toBe(true);
+});
+
+test('cuts a client whose primary is replaced while it connects', async () => {
+  const { client, socket, setWriter } = await connectingClient();
+  setWriter('successor' as PeerId);
+  await new Promise((resolve) => client.once('data', resolve).once('close', resolve));
+  expect([client.bytesRead, socket.destroyed]).toEqual([0, true]);
 });
 
 test('another router cannot reach a dyno that has left the route of a port', () => {

@@ -183,6 +183,8 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
     const server = buffers ? new BufferingConnection(this.#core, target, dyno) : dyno;
     this.#dyno = server;
     this.#core.ports.splices.join(target.dyno, this.#client, server, () => this.#end(), rewrite);
+    // The primary may have changed while this connection was being made.
+    this.#cutIfReplaced();
   }
 
   readonly #onGone = (): void => this.#end();
