@@ -49,7 +49,7 @@ if (once && process.exitCode !== 1) {
 }
 
 async function main(): Promise<void> {
-  await step('Start three peers', async () => {
+  await step('Build Kith if needed, and start three peers', async () => {
     for (const [index, name] of PEERS.entries()) agents.push(await start(name, index));
     const { runtime, isolation } = (agents[0] as AgentProcess).ready;
     return `runtime ${runtime}: ${isolation}`;

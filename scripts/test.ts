@@ -9,8 +9,9 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { addAbortListener, once } from 'node:events';
-import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { setup as buildKith } from '../test/cluster/bundle-agent.ts';
 import { NEED_NAMES } from '../test/helpers/needs.ts';
 import { tempDir } from '../test/helpers/temp-dir.ts';
@@ -73,13 +74,20 @@ for (const signal of ['SIGINT', 'SIGTERM'])
     setTimeout(() => process.removeAllListeners(signal), ECHO_MS).unref();
   });
 await main(selection);
-if (interrupt.signal.aborted) outcomes.push(failed('The run was interrupted'));
+if (interrupt.signal.aborted)
+  outcomes.push(failed(`The run was interrupted. Its tests may have left folders in ${tmpdir()}/kith-*`));
 await returnCaches();
 const { text, isGood } = summarize(outcomes, selection.mayChangeHost);
 process.stdout.write(`The run took ${(process.uptime() / 60).toFixed(1)} minutes.\n${text}`);
 process.exitCode = isGood ? 0 : 1;
 
 async function main(selection: Selection): Promise<void> {
+  if ((selection.tier === 'ci' || selection.tier === 'long') && process.getuid?.() !== 0) {
+    outcomes.push(
+      failed('This tier needs root. Run it with `sudo` in a virtual machine, or run `npm test` here.'),
+    );
+    return;
+  }
   await using scratch = await tempDir('kith-test-');
   await using started = new AsyncDisposableStack();
   started.use(watchCgroups());
@@ -87,6 +95,7 @@ async function main(selection: Selection): Promise<void> {
   if (selection.mayChangeHost) await installPackages();
   else await useEmptyHome(scratch.path);
   const costs = (process.env['KITH_TEST_COSTS'] ??= join(scratch.path, 'costs.jsonl'));
+  await mkdir(dirname(costs), { recursive: true });
   await writeFile(costs, '');
   await runSideBySide({ ...selection, scratch: scratch.path }, started);
   process.stdout.write(costliestFiles(await readFile(costs, 'utf8')));
@@ -94,12 +103,6 @@ async function main(selection: Selection): Promise<void> {
 
 /** Meanwhile, this host gets its packages for the next tier. */
 async function passesOnFreshMachine(scratch: string): Promise<boolean> {
-  if (process.getuid?.() !== 0) {
-    outcomes.push(
-      failed('The CI tier needs root. Run `sudo .ci/run` in a virtual machine, or `npm test` here.'),
-    );
-    return false;
-  }
   await installPackages([FRESH_MACHINE]);
   const args = [REAPER, join(HERE, 'fresh-machine.sh'), join(scratch, 'debian'), 'npm', 'test'];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });

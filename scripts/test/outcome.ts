@@ -94,7 +94,7 @@ export function summarize(
   else if (leftOut.length > 0)
     lines.push(
       `Left out ${lacking}.`,
-      'To install packages and allow root and Docker, on Debian 12: sudo .ci/run NAME',
+      'To install packages and allow root and Docker, in a virtual machine with Debian 12: sudo .ci/run NAME',
     );
   const failedCount = failures.length + (isStrict ? leftOut.length : 0);
   lines.push(`${passed} passed, ${failedCount} failed`);
