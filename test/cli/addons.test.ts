@@ -1,5 +1,4 @@
 import type { ServerResponse } from 'node:http';
-import type { ServerResponse } from 'node:http';
 import { expect, test } from 'vitest';
 import { formatPrice, parseOptions } from '../../cli/lib/data/addons.ts';
 import { runKith } from './run-kith.ts';
