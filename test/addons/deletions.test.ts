@@ -10,10 +10,11 @@ import { SyncGuard } from '../../agent/databases/redis/replica/sync-guard.ts';
 import { Upstream } from '../../agent/databases/redis/replica/upstream.ts';
 import { nextServerId } from '../../src/databases/redis/extra-servers.ts';
 import { PASSWORD_VAR, PROVIDER_VAR, SERVER_TYPE, serverUrl } from '../../src/databases/servers.ts';
+import { PlatformError } from '../../src/errors.ts';
 import { FileBlobs } from '../api/file-blobs.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { addonAt, addonId, createAddon, settleAddon } from '../ledger/addon-builders.ts';
-import { blobId } from '../ledger/builders.ts';
+import { blobId, sealed } from '../ledger/builders.ts';
 import { B, REF, testDir, volumeStage } from '../volumes/volume-stage.ts';
 
 test('a database is dropped only after its dump is stored, offered to another host, and recorded', async () => {
@@ -154,5 +155,38 @@ test.for<{
       .endMove(addon, parts.closing)
       .catch((error: unknown) => expect(String(error)).toMatch(/Disabled|not in sync/));
     expect(deleted).toBe(gone);
+  },
+);
+
+test.for([
+  ['is refused', true, 'invalid_params', false],
+  ['is refused after another peer has succeeded', false, 'invalid_params', true],
+  ['gets no answer', false, 'unavailable', false],
+] as const)(
+  'a new Redis add-on loses its server if the request %s: %s',
+  async ([, isRemoved, code, isOvertaken]) => {
+    const { ledger, parts } = volumeStage();
+    ledger.run(createAddon(1, { service: 'kith-redis' }));
+    using _ = vi.spyOn(Date, 'now').mockReturnValue(addonAt(ledger).createdAt);
+    const end = new AbortController();
+    Object.assign(parts.localPeer, {
+      open: () => '{}',
+      seal: () => sealed('token'),
+      when: async () => end.abort(),
+    });
+    const provision = async () => {
+      if (isOvertaken) ledger.run(settleAddon(1, 'provisioned'));
+      end.abort(new Error('Asked once'));
+      throw new PlatformError(code, 'No');
+    };
+    const remove = vi.fn(async () => true);
+    const worker = new AddonWorker({
+      ...parts,
+      addons: { providerOf: () => ({ provision }), isBuiltIn: () => true, tokens: { make: () => ({}) } },
+      servers: { startsFor: () => false },
+      redisServers: { prepare: async () => null, remove },
+    } as never);
+    await expect(worker.work({ key: addonId(1) } as never, end.signal)).rejects.toThrow('Asked once');
+    expect(remove).toHaveBeenCalledTimes(Number(isRemoved));
   },
 );
