@@ -1,5 +1,5 @@
-import { listTrash } from '../lib/data/addon-trash.ts';
-import { addonPath, namedAddon, untilDestroyed } from '../lib/data/addons.ts';
+import { listTrash, untilDestroyed } from '../lib/data/addon-trash.ts';
+import { addonPath, namedAddon } from '../lib/data/addons.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { confirm } from '../lib/line/confirm.ts';

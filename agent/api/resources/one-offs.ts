@@ -18,7 +18,6 @@ import { FORMAT_WITH_SKIPPED_ENTRYPOINTS } from '../../../src/ledger/format.ts';
 import { DOUBT_MS, hasMissedProbe } from '../../../src/membership/missed-probe.ts';
 import { volumesOf } from '../../../src/placement/slot-volumes.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { ONE_OFF_TYPE } from '../../one-offs/one-offs.ts';
 import { inView } from './in-view.ts';
 
 export const oneOffRoutes = [route(dynoEndpoints.create, run)];
@@ -33,7 +32,7 @@ async function run(request: ApiRequest, params: Params): Promise<Reply<DynoResou
   if (params.skip_entrypoint === true)
     mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_SKIPPED_ENTRYPOINTS, 'skip_entrypoint');
   const wanted = { ...oneOffRequest(app, params), dyno: request.freshId('dyno') as DynoId };
-  await waitForVolumeHost(request, grant, wanted.type ?? ONE_OFF_TYPE);
+  await waitForVolumeHost(request, grant, wanted.type ?? 'run');
   const oneOff = await api.localPeer.runOneOff(wanted, context);
   return created(present(request, grant, app, wanted, oneOff));
 }

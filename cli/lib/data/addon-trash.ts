@@ -1,9 +1,12 @@
 import type { TrashedAddonResource } from '../../../src/api/addons/addon-trash.ts';
+import type { AddonResource } from '../../../src/api/addons/addon.ts';
 import type { Client } from '../api/client.ts';
 import { orAbsent } from '../api/or-absent.ts';
-import { CliError } from '../line/cli-error.ts';
+import { poll } from '../api/poll.ts';
+import { ApiError, CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
-import { untilProvisioned } from './addons.ts';
+import type { World } from '../line/world.ts';
+import { addonPath, untilProvisioned, WAIT_MS } from './addons.ts';
 
 const PATH = '/kith/addon-trash';
 
@@ -37,4 +40,32 @@ export async function restoreTrashed(
     });
   }
   screen.line(`Restored ${made.name} on ⬢ ${made.app.name} as ${made.config_vars.join(', ')}`);
+}
+
+/** @throws CliError if the add-on stays because its data cannot be copied to the trash */
+export function untilDestroyed(api: Client, world: World, addon: AddonResource): Promise<AddonResource> {
+  return poll<AddonResource>(
+    async () => {
+      try {
+        await api.get(addonPath(addon));
+      } catch (error) {
+        if (error instanceof ApiError && error.status === 404) return { ...addon, state: 'deprovisioned' };
+        throw error;
+      }
+      const fault = (await listTrash(api)).find(({ id }) => id === addon.id)?.fault ?? null;
+      if (fault === null) return null;
+      throw new CliError(
+        `"${addon.name}" still exists because it could not be copied to the trash: ${fault}`,
+        {
+          hint: 'See `kith addons:trash`',
+        },
+      );
+    },
+    {
+      everyMs: world.pollMs,
+      withinMs: WAIT_MS,
+      lateMessage: `"${addon.name}" is not destroyed after an hour`,
+      hint: 'The provider is still working on it. Check `kith addons:info ADDON`',
+    },
+  );
 }

@@ -1,13 +1,12 @@
 import type { AddonResource } from '../../../src/api/addons/addon.ts';
-import { ApiError, CliError, UsageError } from '../line/cli-error.ts';
+import { ApiError, UsageError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import type { Client } from '../api/client.ts';
 import { poll } from '../api/poll.ts';
 import type { World } from '../line/world.ts';
-import { listTrash } from './addon-trash.ts';
 
 /** Providers can take up to twelve hours, but nobody waits that long at a terminal. */
-const WAIT_MS = 60 * 60_000;
+export const WAIT_MS = 60 * 60_000;
 
 /** Resolves an add-on by any of its names, within `app` if given. */
 export async function findAddon(api: Client, name: string, app: string | null): Promise<AddonResource> {
@@ -79,34 +78,6 @@ export function untilProvisioned(api: Client, world: World, addon: AddonResource
       everyMs: world.pollMs,
       withinMs: WAIT_MS,
       lateMessage: `"${addon.name}" is not provisioned after an hour`,
-      hint: 'The provider is still working on it. Check `kith addons:info ADDON`',
-    },
-  );
-}
-
-/** @throws CliError if the add-on stays because its data cannot be copied to the trash */
-export function untilDestroyed(api: Client, world: World, addon: AddonResource): Promise<AddonResource> {
-  return poll<AddonResource>(
-    async () => {
-      try {
-        await api.get(addonPath(addon));
-      } catch (error) {
-        if (error instanceof ApiError && error.status === 404) return { ...addon, state: 'deprovisioned' };
-        throw error;
-      }
-      const fault = (await listTrash(api)).find(({ id }) => id === addon.id)?.fault ?? null;
-      if (fault === null) return null;
-      throw new CliError(
-        `"${addon.name}" still exists because it could not be copied to the trash: ${fault}`,
-        {
-          hint: 'See `kith addons:trash`',
-        },
-      );
-    },
-    {
-      everyMs: world.pollMs,
-      withinMs: WAIT_MS,
-      lateMessage: `"${addon.name}" is not destroyed after an hour`,
       hint: 'The provider is still working on it. Check `kith addons:info ADDON`',
     },
   );
