@@ -183,6 +183,8 @@ export type PeerFacts = {
   /** 1-minute load average, one decimal; changes under 0.5 are not published. */
   readonly load: number;
   readonly draining: boolean;
+  /** The agent is about to exit: for a `shutdown`, or for a `restart` during which its dynos keep running. */
+  readonly closing?: string;
   readonly dynos: readonly DynoFact[];
   readonly oneOffs: readonly OneOffFact[];
   /**

@@ -22,7 +22,7 @@ import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import { keepsNewerMirror, needOf, takeOver, volumesById } from '../../src/mirrors/held-mirrors.ts';
 import { areCountsFrozen, inheritsLineage, type Lineage } from '../../src/mirrors/lineage.ts';
 import { mirrorStatus } from '../../src/mirrors/mirror-status.ts';
-import { afterFailedPrefetch } from '../../src/peer/mirror-world.ts';
+import { afterFailedPrefetch } from '../../src/peer/mirror-moves.ts';
 import { isMadeFrom } from '../../src/peer/work.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';

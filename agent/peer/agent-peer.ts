@@ -56,7 +56,7 @@ import type { WantedSlot } from '../../src/placement/types.ts';
 import { isCanaryIndex } from '../../src/ledger/traffic/canary-dynos.ts';
 import { hasSwitchAhead } from '../../src/peer/roles-world.ts';
 import { isFollowerIndex } from '../../src/ledger/volumes/roles.ts';
-import { hasMoveAhead } from '../../src/peer/mirror-world.ts';
+import { hasMoveAhead } from '../../src/peer/mirror-moves.ts';
 import { answersRoutinely } from '../../src/notifications/senders.ts';
 import type { Examination, Focus } from '../../src/problems/problem-types.ts';
 import { variantsOf } from '../../src/ledger/releases/variants.ts';

@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 import { backOffMs } from '../../src/back-off.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import type { Volumes } from '../../src/interfaces/volumes.ts';
-import { drainMoves } from '../../src/peer/mirror-world.ts';
+import { drainMoves } from '../../src/peer/mirror-moves.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import { movedTogether } from '../../src/volumes/move-rules.ts';
 import { pause } from '../lib/waiting/pause.ts';

@@ -5,7 +5,7 @@ import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { MoveFeed } from '../../src/interfaces/mirrors.ts';
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import { mirrorOf } from '../../src/ledger/volumes/holders.ts';
-import { blobsToRun } from '../../src/peer/mirror-world.ts';
+import { blobsToRun } from '../../src/peer/mirror-moves.ts';
 import { mustBeMovable } from '../../src/volumes/move-rules.ts';
 import { PauseError } from '../../src/volumes/pause-error.ts';
 import { pause } from '../lib/waiting/pause.ts';

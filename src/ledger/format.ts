@@ -1,5 +1,5 @@
 /** The version of the data that this agent writes: see `docs/formats.md`. */
-export const FORMAT = 16;
+export const FORMAT = 17;
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;
 /** The first version that deploys apps from connected repositories. */
@@ -91,3 +91,7 @@ export const FORMAT_WITH_RESPONSE_RULES = 16;
 export const FORMAT_WITH_HEARTBEATS = 16;
 /** Placement prefers the host of an app's database for its only dyno. */
 export const FORMAT_WITH_NEAR_DATABASES = 16;
+/** The first version in which the voters of a mirror's roles grant the volume's lease. */
+export const FORMAT_WITH_PLEDGES = 17;
+/** The first version that moves volumes and databases back to their home. */
+export const FORMAT_WITH_HOMES = 17;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { needOf } from '../../src/mirrors/held-mirrors.ts';
-import { afterFailedPrefetch, blobsToRun } from '../../src/peer/mirror-world.ts';
+import { afterFailedPrefetch, blobsToRun } from '../../src/peer/mirror-moves.ts';
 import { volumesAtRisk } from '../../src/volumes/plan-volumes.ts';
 import type { PeerFacts } from '../../src/facts.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';

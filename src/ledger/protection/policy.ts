@@ -4,6 +4,7 @@ import type { Policy } from './protection-types.ts';
 export const DEFAULT_POLICY: Policy = {
   hasCopies: true,
   hasFailover: true,
+  pace: 'patient',
   hasBackups: true,
   usesOutside: true,
   cron: '0 3 * * *',

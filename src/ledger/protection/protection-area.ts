@@ -9,6 +9,7 @@ import { FORMAT_WITH_PROTECTION } from '../format.ts';
 const policyShape = z.object({
   hasCopies: z.boolean(),
   hasFailover: z.boolean(),
+  pace: z.enum(['fast', 'patient']).exactOptional(),
   hasBackups: z.boolean(),
   usesOutside: z.boolean(),
   cron: name,

@@ -2,6 +2,8 @@
 export type Policy = {
   readonly hasCopies: boolean;
   readonly hasFailover: boolean;
+  /** How long volumes wait for a silent host. A cluster from before format 17 has none, and is fast. */
+  readonly pace?: 'fast' | 'patient';
   readonly hasBackups: boolean;
   /** Backups also go to a directory, bucket or backup site that another schedule uses. */
   readonly usesOutside: boolean;

@@ -27,8 +27,13 @@ export type Mirror = MirrorWish & {
 /** Why a move went to a mirror. After a `switch`, the previous copy has the same files. Otherwise it may have later writes. */
 export type Handover =
   | { readonly cause: 'switch' }
-  /** `asOf`: the instant of the promoted mirror, in wall ms. */
-  | { readonly cause: 'failover' | 'forced'; readonly asOf: number };
+  | {
+      readonly cause: 'failover' | 'forced';
+      /** The instant of the promoted mirror, in wall ms. */
+      readonly asOf: number;
+      /** The previous writer's dynos had stopped. Otherwise they may still hold a lease from the majority. */
+      readonly isFenced?: true;
+    };
 
 type Ref = { readonly app: AppId; readonly volume: VolumeId };
 type Wish = Ref & { readonly wish: MirrorWish };

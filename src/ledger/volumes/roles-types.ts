@@ -33,6 +33,10 @@ export type Roles = {
   readonly overruled: readonly string[];
   /** Equals `version` if a mirror's writer wanted to leave sync, but could not hold a vote. */
   readonly lapsedVersion?: number;
+  /** How long the voters of a mirror pledge to allow no takeover. Absent while the cluster has an older agent. */
+  readonly waitMs?: number;
+  /** The mirror claimed the volume without that wait, so the writer's dynos may still run. */
+  readonly isEarly?: boolean;
   /** The op of a wish whose host could not run the follower. That host is not preferred until the user asks again. */
   readonly failedWish?: string;
 };

@@ -21,7 +21,11 @@ const progress = z.union([z.literal('locked'), database]).optional();
 const handover = z
   .union([
     z.object({ cause: z.literal('switch') }),
-    z.object({ cause: z.enum(['failover', 'forced']), asOf: count }),
+    z.object({
+      cause: z.enum(['failover', 'forced']),
+      asOf: count,
+      isFenced: z.literal(true).exactOptional(),
+    }),
   ])
   .optional();
 const seat = z.object({ peer, copy, slot: z.literal([1, 2]) });
@@ -38,6 +42,8 @@ export const rolesShape: z.ZodType<Roles> = z.object({
   witness: peer.nullable(),
   former: z.object({ peer, copy }).nullable().exactOptional(),
   lapsedVersion: z.number().int().min(0).exactOptional(),
+  waitMs: count.exactOptional(),
+  isEarly: z.boolean().exactOptional(),
   failedWish: text(100).exactOptional(),
   overruled: z.array(copy).max(100),
 });

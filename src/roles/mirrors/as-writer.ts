@@ -1,4 +1,3 @@
-import type { PeerId } from '../../ids.ts';
 import type { Roles, Seat } from '../../ledger/volumes/roles-types.ts';
 import { hasLapsed, isNewer, seatAt, seatsOf } from '../../ledger/volumes/roles.ts';
 import { CURRENT_MS } from '../../mirrors/mirror-status.ts';
@@ -7,10 +6,9 @@ import { forced, inSync, outOfSync, withFollower } from '../changes.ts';
 import { confirmedOf } from '../confirmed.ts';
 import { BOOT_MS, RESEND_MS } from '../timing.ts';
 import { chooseWitness } from '../voting.ts';
+import { chooseHolder } from './choose-holder.ts';
 import type { MirrorTurn } from './mirror-state.ts';
 
-/** Long enough for a slow reboot, since a new mirror copies all files. */
-const NEW_HOLDER_MS = 10 * 60_000;
 /** How long the writer waits for voters that a user has given up. */
 const OVERRULE_MS = 10_000;
 /** A holder's obstacle that passes within this time changes nothing. */
@@ -84,28 +82,6 @@ function overrule({ state, world, span }: MirrorTurn): void {
   const isBound = roles.isInSync || own !== roles.primary;
   if (span('given up', isBound && isGivenUp) >= OVERRULE_MS && world.canPersist)
     state.votes = freshVotes({ ...forced(roles, own), follower: other, overruled: [] });
-}
-
-/** A host that a user named keeps the mirror, however long it is off. */
-function chooseHolder({ state, world, span }: MirrorTurn): PeerId | null {
-  if (!world.wish.isOn) return null;
-  const tied = world.tiedHolder();
-  const holder = state.votes.roles.follower?.peer;
-  if (tied !== undefined) return tied ?? holder ?? null;
-  const hosts = world.hosts();
-  const named = world.wish.peer;
-  if (named !== null && hosts.includes(named)) return named;
-  const known = holder ?? world.previous();
-  if (known === null || world.verdictOf(known) === 'removed') return hosts[0] ?? null;
-  const former = world.previous();
-  const isNew =
-    known !== named &&
-    !world.isComplete(known) &&
-    world.fedAgeMs(state.votes.roles.follower?.copy ?? '') === null;
-  // A former mirror that returns needs only the changes.
-  if (isNew && former !== null && world.isComplete(former) && hosts.includes(former)) return former;
-  const awayMs = span('holder away', known !== named && !hosts.includes(known));
-  return awayMs >= NEW_HOLDER_MS ? (hosts[0] ?? known) : known;
 }
 
 function isFit({ state, world, span }: MirrorTurn, follower: Seat): boolean {

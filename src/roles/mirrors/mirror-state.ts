@@ -3,47 +3,43 @@ import type { Mirror, MirrorWish } from '../../ledger/volumes/mirror-types.ts';
 import type { VolumePlace } from '../../ledger/volumes/volume-types.ts';
 import type { Votes } from '../ballot.ts';
 import type { VoterEffect, VoterState, VoterTurn, VoterWorld } from '../voting.ts';
+import type { HolderChoices } from './holder-choices.ts';
 
-export type MirrorWorld = VoterWorld & {
-  readonly wish: MirrorWish & Pick<Mirror, 'hasLeaseGap'>;
-  /** Where the ledger has the volume. It differs from the primary while the holder takes over. */
-  readonly place: VolumePlace;
-  /** The hold of a move or a restore. */
-  readonly heldBy: OpId | null;
-  /** This host shuts down, so the last writes of its dynos will not reach the mirror. */
-  readonly isStopping: boolean;
-  /** A host that still has the files from before the latest move. */
-  readonly previous: () => PeerId | null;
-  /** The first of some tied volumes chooses the holder for all. Undefined for that one. */
-  readonly tiedHolder: () => PeerId | null | undefined;
-  /** Whether the settings allow a failover to this peer. */
-  readonly mayFailOverTo: (peer: PeerId) => boolean;
-  /** Whether all of this writer's dynos hold leases. */
-  readonly areWritersLeased: () => boolean;
-  /** The age of the last round that the holder confirmed to this writer. Null if there was none since the agent's start. */
-  readonly fedAgeMs: (copy: string) => number | null;
-  /** The highest age among this holder's mirrors of the tied volumes. Infinity if one is incomplete, null after a restart. */
-  readonly heldAgeMs: () => number | null;
-  /** How many rounds with changes the holder has confirmed to this writer. Null like `fedAgeMs`. */
-  readonly fedPosition: (copy: string) => number | null;
-  /** The same count on this holder's disk. */
-  readonly heldPosition: () => number;
-  /** The writer has shown this holder a lower count for one of the tied volumes. */
-  readonly isWriterBehind: () => boolean;
-  /** This holder knows of damage in one of its mirrors of the tied volumes. */
-  readonly isHeldDamaged: () => boolean;
-  readonly hasWriterStopped: () => boolean;
-  /** Whether the peer last reported a complete mirror. */
-  readonly isComplete: (peer: PeerId) => boolean;
-  /** Why a live peer's disk takes no writes. */
-  readonly troubleOf: (peer: PeerId) => string | undefined;
-  /** Whether this peer's disk is far from full. */
-  readonly hasRoom: () => boolean;
-  /** How far this holder is with all tied volumes. `begun`: it has won another of them, but not this one. */
-  readonly claim: () => 'barred' | 'open' | 'begun' | 'won';
-  /** Without a majority, no dyno gets a lease here, and the writer may still have one. */
-  readonly hasMajority: () => boolean;
-};
+export type MirrorWorld = VoterWorld &
+  HolderChoices & {
+    readonly wish: MirrorWish & Pick<Mirror, 'hasLeaseGap'>;
+    /** Where the ledger has the volume. It differs from the primary while the holder takes over. */
+    readonly place: VolumePlace;
+    /** The hold of a move or a restore. */
+    readonly heldBy: OpId | null;
+    /** This host shuts down, so the last writes of its dynos will not reach the mirror. */
+    readonly isStopping: boolean;
+    /** Whether the settings allow a failover to this peer. */
+    readonly mayFailOverTo: (peer: PeerId) => boolean;
+    /** Whether all of this writer's dynos hold leases. */
+    readonly areWritersLeased: () => boolean;
+    /** The age of the last round that the holder confirmed to this writer. Null if there was none since the agent's start. */
+    readonly fedAgeMs: (copy: string) => number | null;
+    /** The highest age among this holder's mirrors of the tied volumes. Infinity if one is incomplete, null after a restart. */
+    readonly heldAgeMs: () => number | null;
+    /** How many rounds with changes the holder has confirmed to this writer. Null like `fedAgeMs`. */
+    readonly fedPosition: (copy: string) => number | null;
+    /** The same count on this holder's disk. */
+    readonly heldPosition: () => number;
+    /** The writer has shown this holder a lower count for one of the tied volumes. */
+    readonly isWriterBehind: () => boolean;
+    /** This holder knows of damage in one of its mirrors of the tied volumes. */
+    readonly isHeldDamaged: () => boolean;
+    readonly hasWriterStopped: () => boolean;
+    /** Why a live peer's disk takes no writes. */
+    readonly troubleOf: (peer: PeerId) => string | undefined;
+    /** Whether this peer's disk is far from full. */
+    readonly hasRoom: () => boolean;
+    /** How far this holder is with all tied volumes. `begun`: it has won another of them, but not this one. */
+    readonly claim: () => 'barred' | 'open' | 'begun' | 'won';
+    /** Without a majority, no dyno gets a lease here, and the writer may still have one. */
+    readonly hasMajority: () => boolean;
+  };
 
 export type MirrorState = VoterState & {
   /** While this hold lasts, the holder cannot take over, so the writer may move the volume. */

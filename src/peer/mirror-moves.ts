@@ -1,0 +1,101 @@
+import type { BlobId, PeerId } from '../ids.ts';
+import type { View } from '../ledger/view.ts';
+import { mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
+import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
+import { seedOf, volumesById } from '../mirrors/held-mirrors.ts';
+import { drainTarget, mirrorHosts, tiedUsers } from '../mirrors/mirror-hosts.ts';
+import { mirroredIn } from '../mirrors/plan-feeds.ts';
+import { slotOn } from '../placement/slot-on.ts';
+import { knownSlots } from '../placement/wanted.ts';
+import type { HolderChoices } from '../roles/mirrors/holder-choices.ts';
+import { livePeersIn, peerStatusesIn } from './peer-statuses.ts';
+import type { PeerState } from './state.ts';
+
+/** A move waits for one or two minutes of failed downloads. */
+const PREFETCH_ATTEMPTS = 9;
+
+export function holderChoicesOf(state: PeerState, owned: OwnedVolume): HolderChoices {
+  return {
+    hosts: () => mirrorHosts(state.fold.view, peerStatusesIn(state), owned),
+    previous: () => previousHolder(state, owned),
+    tiedHolder: () => tiedHolder(state, owned),
+    isComplete: (peer) => state.facts.get(peer)?.mirrors?.[owned.volume.id]?.ageSeconds !== undefined,
+  };
+}
+
+/** The volumes that this draining peer should move to their mirrors now. */
+export function drainMoves(state: PeerState): readonly (OwnedVolume & { readonly to: PeerId })[] {
+  const { view } = state.fold;
+  if (!state.draining || state.stopping) return [];
+  return mirroredIn(view.apps).flatMap((owned) => {
+    const to = writerOf(owned.volume) === state.self ? drainTarget(view, peerStatusesIn(state), owned) : null;
+    return to === null ? [] : { ...owned, to };
+  });
+}
+
+/** A peer that stops before the new writer has confirmed could take the only op of the move with it. */
+export function hasMoveAhead(state: PeerState): boolean {
+  const isLeaving = volumesById(state.fold.view.apps)
+    .values()
+    .some(
+      (volume) =>
+        volume?.ready === false &&
+        volume.from?.peer === state.self &&
+        livePeersIn(state).includes(writerOf(volume)),
+    );
+  return isLeaving || drainMoves(state).length > 0;
+}
+
+/**
+ * What a move does after its target has failed to get the slugs. It stops a working dyno only if staying is no better:
+ * this host shuts down, its disk is in trouble, or no host has the slug.
+ */
+export function afterFailedPrefetch(
+  { draining, own, fold, facts }: PeerState,
+  owned: OwnedVolume,
+  {
+    attempt,
+    isToldToStop,
+    to,
+  }: { readonly to?: PeerId; readonly attempt: number; readonly isToldToStop: boolean },
+): 'retry' | 'move' | 'refuse' {
+  const isServing = tiedUsers(fold.view, owned).some(({ app, type }) =>
+    own.dynos.some((dyno) => dyno.app === app.id && dyno.type === type && dyno.phase === 'up'),
+  );
+  if (!isServing || (draining && isToldToStop) || own.disk?.trouble !== undefined) return 'move';
+  if (attempt < PREFETCH_ATTEMPTS) return 'retry';
+  // A host that is away may return with the slug.
+  const hosts = [own, ...facts.values()].filter(
+    ({ peer }) => fold.view.members.get(peer)?.state !== 'removed',
+  );
+  const exists = blobsToRun(fold.view, owned, to && facts.get(to)?.arch).every((id) =>
+    hosts.some(({ blobs }) => blobs.includes(id)),
+  );
+  return exists ? 'refuse' : 'move';
+}
+
+/** The slugs and layers that the volume's dynos need on a new host. */
+export function blobsToRun(view: View, owned: OwnedVolume, arch?: string): readonly BlobId[] {
+  return tiedUsers(view, owned).flatMap(({ app, type }) => {
+    const slot = knownSlots(view, app).find((each) => each.type === type);
+    if (slot === undefined) return [];
+    const { slug, layers } = slotOn(slot, arch);
+    return [slug, ...layers];
+  });
+}
+
+function previousHolder(state: PeerState, { volume }: OwnedVolume): PeerId | null {
+  const holder = livePeersIn(state).find(
+    (peer) => state.facts.get(peer)?.mirrors?.[volume.id]?.ageSeconds !== undefined,
+  );
+  // Without a wish at the time of the move, the previous writer has discarded its folder.
+  const seed = volume.mirror?.isAfterMove === true ? null : seedOf(volume);
+  return holder ?? seed?.peer ?? null;
+}
+
+function tiedHolder({ fold }: PeerState, owned: OwnedVolume): PeerId | null | undefined {
+  const first = tiedVolumes(fold.view, owned).find(
+    ({ volume }) => volume.mirror?.isOn === true && writerOf(volume) === writerOf(owned.volume),
+  )?.volume;
+  return first === undefined || first.id === owned.volume.id ? undefined : (mirrorOf(first)?.peer ?? null);
+}
