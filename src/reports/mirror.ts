@@ -16,6 +16,10 @@ export type MirrorFact = {
   readonly isDamaged?: boolean;
   /** From the holder: its disk went back below the confirmed position. */
   readonly hasLostRounds?: boolean;
+  /** From the holder, while it waits for a silent writer. Rounded up. */
+  readonly takesOverInSeconds?: number;
+  /** From the holder: the writer's router answers, so the mirror waits for that host's agent without a limit. */
+  readonly awaitsAgent?: true;
 };
 
 export const FILES_LISTED_MAX = 5;

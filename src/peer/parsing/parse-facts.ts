@@ -90,6 +90,8 @@ const verification = z.object({
 const mirror = z.object({
   verification: verification.exactOptional(),
   hasLostRounds: z.boolean().exactOptional(),
+  takesOverInSeconds: z.number().min(0).exactOptional(),
+  awaitsAgent: z.literal(true).exactOptional(),
   isAhead: z.boolean().exactOptional(),
   isDamaged: z.boolean().exactOptional(),
   copy: z.string().max(64),
@@ -160,6 +162,7 @@ const facts = z.looseObject({
     .exactOptional(),
   load: z.number(),
   draining: z.boolean(),
+  closing: z.string().max(64).exactOptional(),
   dynos: z.array(dyno).max(DYNOS_MAX),
   oneOffs: z.array(oneOff).max(1_000),
   tookOneOffs: z
