@@ -65,6 +65,7 @@ export type DiskFact = {
   readonly trouble?: string;
   /** Present if the volumes are on a separate disk. */
   readonly volumesFreeMiB?: number;
+  readonly volumesTotalMiB?: number;
   /** Only that disk has the trouble. */
   readonly isVolumesOnly?: boolean;
   /** A disk has not answered for some seconds. It may soon count as hung. */
