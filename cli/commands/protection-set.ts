@@ -1,10 +1,10 @@
 import { showPolicy } from '../lib/data/policy.ts';
-import { UsageError } from '../lib/line/cli-error.ts';
+import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseSizeMiB } from '../lib/line/parse-size.ts';
 
 const FORMS =
-  'The settings copies, failover, backups and outside are on or off. The others are at=CRON, time-zone=ZONE, keep=COUNT, test-days=COUNT and test-budget=SIZE';
+  'The settings copies, failover, backups and outside are on or off. Failover can also be patient or fast. The others are at=CRON, time-zone=ZONE, keep=COUNT, test-days=COUNT and test-budget=SIZE';
 
 export default defineCommand({
   args: { settings: { is: 'rest', summary: 'on, off or KEY=VALUE' } },
@@ -12,15 +12,19 @@ export default defineCommand({
     'dry-run': { kind: 'boolean', summary: 'only show what would change' },
     adopt: { kind: 'boolean', summary: 'also let existing live copies fail over' },
   },
-  details: `${FORMS}. Turning copies off deletes the live copies that the policy made. Backups stay.`,
+  details: `${FORMS}. A volume waits five minutes for a silent host with failover=patient, and 30 seconds with failover=fast. Turning copies off deletes the live copies that the policy made. Backups stay.`,
   examples: [
     'kith protection:set on --dry-run',
-    'kith protection:set failover=off',
+    'kith protection:set failover=fast',
     'kith protection:set keep=14 test-budget=50GB',
   ],
   async run({ api, screen, args, flags }) {
     if (args.settings.length === 0) throw new UsageError('No setting specified', FORMS);
     const change = { ...Object.fromEntries(args.settings.map(parseSetting)), adopt: flags.adopt };
+    if ('pace' in change && (await api.post('/kith/protection/preview', change)).pace === undefined)
+      throw new CliError('This host runs an older agent, whose failover is only on or off', {
+        hint: 'Upgrade Kith first: see `kith help upgrade`',
+      });
     if (!flags['dry-run']) return showPolicy(screen, await api.patch('/kith/protection', change));
     showPolicy(screen, await api.post('/kith/protection/preview', change));
     screen.note('Nothing was changed');
@@ -32,6 +36,7 @@ function parseSetting(word: string): readonly [string, unknown] {
   const [, key = '', value = ''] = /^([a-z-]+)=(.+)$/.exec(word) ?? [];
   if (/^(copies|failover|backups|outside)=(on|off)$/.test(word)) return [key, value === 'on'];
   if (/^(keep|test-days)=\d+$/.test(word)) return [key.replace('-', '_'), Number(value)];
+  if (/^failover=(fast|patient)$/.test(word)) return ['pace', value];
   if (key === 'at') return ['cron', value];
   if (key === 'time-zone') return ['time_zone', value];
   const sizeMiB = parseSizeMiB(value);

@@ -11,8 +11,10 @@ type Props = { readonly app: string; readonly volume: string };
 
 const MODES = [
   { value: 'manual', label: 'Wait until I recover the volume' },
-  { value: 'auto', label: 'Take over (needs three hosts)' },
+  { value: 'auto', label: 'Take over after 30 seconds (needs three hosts)' },
 ] as const;
+/** Sending `auto` again would replace the policy's wait with the short one. */
+const UNCHANGED = { value: '', label: 'Take over, with the present wait' };
 
 export function LiveCopy({ app, volume }: Props): VNode {
   const run = (form: FormData): Promise<unknown> =>
@@ -47,9 +49,9 @@ function Settings({ app, volume }: Props): VNode {
           <Select
             label="If the volume's host dies"
             name="failover"
-            options={MODES}
-            value={copy?.failover ?? 'manual'}
-            hint="A takeover loses the last seconds of writes. To allow it, the dynos restart once, and then run only while their host reaches most other hosts."
+            options={copy?.failover === 'auto' ? [UNCHANGED, ...MODES] : MODES}
+            value={copy?.failover === 'auto' ? UNCHANGED.value : 'manual'}
+            hint="A takeover loses the last seconds of writes. To allow it, the dynos stop if their host is cut off for most of the wait."
           />
         </>
       )}

@@ -14,7 +14,7 @@ import { useResource } from '../lib/resource.ts';
 import { mayAdminister } from '../lib/rights.ts';
 import { Prose } from '../parts/basics.tsx';
 import { Dialog } from '../parts/dialog.tsx';
-import { Checkbox, Field, isChecked, More, numberOf, textOf } from '../parts/fields.tsx';
+import { Checkbox, Field, isChecked, More, numberOf, Select, textOf } from '../parts/fields.tsx';
 import { Loaded } from '../parts/notice.tsx';
 import { Card } from './card.tsx';
 import { type Opened, Opener } from './opener.tsx';
@@ -23,6 +23,10 @@ type Change = BodyAt<'PATCH', '/kith/protection'>;
 type Props = { readonly policy: PolicyResource };
 
 const OFF = { Volumes: 'get no copies or backups unless you set them up one by one' };
+const PACES = [
+  { value: 'patient', label: '5 minutes, which outlasts a reboot' },
+  { value: 'fast', label: '30 seconds' },
+] as const;
 
 export function PolicyCard(): VNode {
   return <Loaded from={useResource('/kith/protection')}>{(policy) => <Summary policy={policy} />}</Loaded>;
@@ -49,7 +53,7 @@ function Editor({ policy, ...opened }: Props & Opened): VNode {
     null,
   );
   const preview = async (form: FormData): Promise<void> => {
-    const change = changeOf(form);
+    const change = changeOf(form, policy);
     setSeen({ change, plan: await api.post('/kith/protection/preview', change) });
   };
   if (seen === null)
@@ -85,6 +89,7 @@ function Settings({ policy }: Props): VNode {
         isChecked={isOff || policy.failover}
         hint={`${FAILOVER_COST}.`}
       />
+      <Select label="Wait for a silent host" name="pace" options={PACES} value={policy.pace ?? 'fast'} />
       <Checkbox label="Include live copies that now wait for a command" name="adopt" />
       <More>
         <Checkbox
@@ -137,10 +142,12 @@ function Effects({ plan: { effects } }: { readonly plan: PolicyPlanResource }): 
   );
 }
 
-function changeOf(form: FormData): Change {
+function changeOf(form: FormData, before: PolicyResource): Change {
+  const pace = form.get('pace') === 'patient' ? 'patient' : 'fast';
   return {
     copies: isChecked(form, 'copies'),
     failover: isChecked(form, 'failover'),
+    ...((before.pace !== undefined || pace === 'patient') && { pace }),
     backups: isChecked(form, 'backups'),
     outside: isChecked(form, 'outside'),
     adopt: isChecked(form, 'adopt'),

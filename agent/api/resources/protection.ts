@@ -7,13 +7,13 @@ import {
 import { mustFindVolume } from '../../../src/api/data/volume.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { protectionEndpoints } from '../../../src/api/endpoints/protection.ts';
-import { parseBackupTimes } from '../../../src/backups/next-backup.ts';
 import { backupSubjectText } from '../../../src/ledger/backups/describe-backup.ts';
 import type { Command } from '../../../src/ledger/command.ts';
-import { FORMAT_WITH_PROTECTION } from '../../../src/ledger/format.ts';
-import { DEFAULT_POLICY, policyOf } from '../../../src/ledger/protection/policy.ts';
+import { FORMAT_WITH_PLEDGES, FORMAT_WITH_PROTECTION } from '../../../src/ledger/format.ts';
+import { policyOf } from '../../../src/ledger/protection/policy.ts';
 import type { Policy } from '../../../src/ledger/protection/protection-types.ts';
 import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
+import { changedPolicy } from '../../../src/protection/changed-policy.ts';
 import { adoptCopies, declineBackups, resetChoices } from '../../../src/protection/choices.ts';
 import { mustHaveUpgraded, olderMembers } from '../../../src/upgraded.ts';
 import { localZone } from '../../../src/schedule/local-zone.ts';
@@ -38,14 +38,16 @@ export const protectionRoutes = [
 async function set(request: ApiRequest, change: Change): Promise<Reply<PolicyPlanResource>> {
   if (request.view().protection === undefined)
     mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_PROTECTION, 'the protection policy');
+  if (change.pace !== undefined && change.pace !== current(request).pace)
+    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_PLEDGES, `failover=${change.pace}`);
   const plan = await preview(request, change);
-  await request.command({ type: 'protection.set', policy: changed(request, change) });
+  await request.command({ type: 'protection.set', policy: changedPolicy(current(request), change) });
   if (change.adopt === true) await write(request, adoptCopies(request.view()));
   return ok(plan);
 }
 
 async function preview(request: ApiRequest, change: Change): Promise<PolicyPlanResource> {
-  const policy = changed(request, change);
+  const policy = changedPolicy(current(request), change);
   const findings = await new PolicyPlanner(request.api).plan({
     policy,
     settleMs: null,
@@ -62,23 +64,6 @@ async function preview(request: ApiRequest, change: Change): Promise<PolicyPlanR
 async function write(request: ApiRequest, commands: Iterable<Command>): Promise<Reply<PolicyResource>> {
   for (const command of commands) await request.command(command);
   return ok(shown(request));
-}
-
-function changed(request: ApiRequest, { enabled, ...change }: Change): Policy {
-  const before = current(request);
-  const { cron, zone } = parseBackupTimes(change.cron ?? before.cron, change.time_zone ?? before.zone);
-  const days = enabled === true ? before.proofDays || DEFAULT_POLICY.proofDays : 0;
-  return {
-    hasCopies: change.copies ?? enabled ?? before.hasCopies,
-    hasFailover: change.failover ?? enabled ?? before.hasFailover,
-    hasBackups: change.backups ?? enabled ?? before.hasBackups,
-    usesOutside: change.outside ?? before.usesOutside,
-    cron,
-    zone,
-    keep: change.keep ?? before.keep,
-    proofDays: change.test_days ?? (enabled === undefined ? before.proofDays : days),
-    proofBudgetMiB: change.test_budget_mib ?? before.proofBudgetMiB,
-  };
 }
 
 function current(request: ApiRequest): Policy {

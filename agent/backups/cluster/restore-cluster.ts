@@ -271,7 +271,7 @@ function notesOn({ blobs }: BackupParts, { before, view }: RestoredLedger): read
       .filter(({ volume }) => failsOver(volume))
       .map(
         ({ app, volume }) =>
-          `Automatic failover is off for "${volume.name}" of "${app.name}". Once you have three hosts, run \`kith volumes:replicate ${volume.name} --failover auto -a ${app.name}\``,
+          `Automatic failover is off for "${volume.name}" of "${app.name}". Once you have three hosts, ${volume.mirror?.inherits === undefined ? `run \`kith volumes:replicate ${volume.name} --failover auto -a ${app.name}\`` : 'the policy turns it on again'}`,
       ),
     ...(activeBackupSchedules(before).length > 0
       ? [

@@ -1,13 +1,17 @@
 import type { Policy } from '../../ledger/protection/protection-types.ts';
+import { WAIT_MS } from '../../mirrors/failover-wait.ts';
+import { formatDuration } from '../../text/duration.ts';
 import { largeSize } from '../../text/large-size.ts';
 
 export const FAILOVER_COST =
-  'With automatic failover, a takeover loses the last seconds of writes, and an app with a volume runs only while more than half of all hosts are up';
+  'With automatic failover, a takeover loses the last seconds of writes, and an app with a volume stops if its host is cut off for most of the wait';
 
 /** What every volume and database gets unless it opts out. */
 export type PolicyResource = {
   readonly copies: boolean;
   readonly failover: boolean;
+  /** How long a volume waits for a silent host. Absent in an older cluster that has not chosen, which is fast. */
+  readonly pace?: 'fast' | 'patient';
   readonly backups: boolean;
   /** Whether backups also go to a directory, bucket or backup site that another schedule uses. */
   readonly outside: boolean;
@@ -42,6 +46,7 @@ export function policyResource(policy: Policy, whyPaused: string | null): Policy
   return {
     copies: policy.hasCopies,
     failover: policy.hasFailover,
+    ...(policy.pace !== undefined && { pace: policy.pace }),
     backups: policy.hasBackups,
     outside: policy.usesOutside,
     cron: policy.cron,
@@ -55,14 +60,16 @@ export function policyResource(policy: Policy, whyPaused: string | null): Policy
 
 /** Values by label. */
 export function describePolicy(policy: PolicyResource): Readonly<Record<string, string>> {
-  const { cron, time_zone: zone, keep, test_days: days } = policy;
+  const { cron, time_zone: zone, keep, test_days: days, pace = 'fast' } = policy;
   const [, minute = '', hour] = /^(\d+) (\d+) \* \* \*$/.exec(cron) ?? [];
   const time =
     hour === undefined ? `at "${cron}"` : `daily at ${hour.padStart(2, '0')}:${minute.padStart(2, '0')}`;
   const every = days === 1 ? 'day' : `${days} days`;
   return {
     'Live copies': policy.copies ? 'with two or more hosts' : 'off',
-    Failover: policy.failover ? 'with three or more hosts' : 'off',
+    Failover: policy.failover
+      ? `with three or more hosts, after ${formatDuration(WAIT_MS[pace])} (${pace})`
+      : 'off',
     Backups: policy.backups ? `${time} (${zone}), keeping ${keep}` : 'off',
     'Outside backups': policy.backups && policy.outside ? 'once a schedule has an outside target' : 'off',
     'Test restores':

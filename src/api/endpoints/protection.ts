@@ -8,7 +8,10 @@ const change = z
     /** Sets `copies`, `failover`, `backups` and `test_days`, unless they are named too. */
     enabled: z.boolean(),
     copies: z.boolean(),
+    /** True also returns a policy that has a `pace` to `patient`, unless `pace` is named too. */
     failover: z.boolean(),
+    /** Turns `failover` on, unless that is named too. */
+    pace: z.enum(['fast', 'patient']),
     backups: z.boolean(),
     outside: z.boolean(),
     cron: label(100),

@@ -16,8 +16,13 @@ export function describeLiveCopy({
   return `on ${peer.name}, ${formatDuration(age * 1_000)} old${progress}`;
 }
 
-export function describeFailover({ failover, why_no_failover: why }: LiveCopyResource): string {
-  return why === null ? failover : `auto, but not now: ${why}`;
+export function describeFailover({
+  failover,
+  why_no_failover: why,
+  failover_wait_seconds: wait,
+}: LiveCopyResource): string {
+  if (why !== null) return `auto, but not now: ${why}`;
+  return wait === undefined ? failover : `${failover}, after ${formatDuration(wait * 1_000)}`;
 }
 
 /** `"2019/cat.jpg" on attic, "notes.db" on pi` */

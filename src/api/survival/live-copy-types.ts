@@ -6,6 +6,8 @@ export type LiveCopyResource = {
   readonly state: 'waiting' | 'copying' | 'current' | 'stale' | 'unreachable';
   readonly peer: { readonly id: string; readonly name: string } | null;
   readonly failover: MirrorWish['failover'];
+  /** How long the copy waits for a silent host. Absent with manual failover, and from older agents. */
+  readonly failover_wait_seconds?: number;
   /** Present if the cluster's policy made the copy, and no user has changed it. */
   readonly inherited?: true;
   /** An upper bound. Null unless the copy is complete and its host is reachable. */

@@ -10,6 +10,9 @@ import type { LiveCopyResource, VerificationResource } from './live-copy-types.t
 import type { VerificationFact } from '../../reports/mirror.ts';
 import { isoTime } from '../time.ts';
 import { diskTrouble } from '../../limits/disk-need.ts';
+import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
+import { WAIT_MS, wantedWaitMs } from '../../mirrors/failover-wait.ts';
+import { haveUpgraded } from '../../upgraded.ts';
 
 /** The writer, the holder of the mirror, and a witness. */
 export const FAILOVER_HOSTS_MIN = 3;
@@ -30,6 +33,7 @@ export function liveCopyOf(
     state: stateOf(status),
     peer: status && peerRef(view, status.peer),
     failover: volume.mirror.failover,
+    ...(failsOver(volume) && { failover_wait_seconds: failoverWaitMs(view, peers, owned) / 1_000 }),
     ...(volume.mirror.inherits === 'all' && { inherited: true }),
     age_seconds: status?.ageSeconds ?? null,
     sent_bytes: status?.sentBytes ?? null,
@@ -39,6 +43,13 @@ export function liveCopyOf(
     ...(isPreparing && { prepares_failover: true }),
     ...(status?.verification && { verification: verificationResource(status.verification) }),
   };
+}
+
+/** The wait in force. While the roles are out of sync, the one that they will get. */
+export function failoverWaitMs(view: View, peers: readonly PeerStatus[], owned: OwnedVolume): number {
+  const roles = owned.volume.mirror?.roles;
+  if (roles?.isInSync === true) return roles.waitMs ?? WAIT_MS.fast;
+  return haveUpgraded(peers, FORMAT_WITH_PLEDGES) ? wantedWaitMs(view, owned) : WAIT_MS.fast;
 }
 
 export function hostCount({ members }: Pick<View, 'members'>): number {

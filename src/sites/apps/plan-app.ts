@@ -158,7 +158,7 @@ function judge(sight: AppSight, app: OrderedApp, { stage, request, fallback }: A
 }
 
 /** Gives volumes a live copy when the site has a second host, and failover when it has a third. */
-function protect({ order, hosts }: AppSight, app: OrderedApp): AppStep | null {
+function protect({ view, order, hosts }: AppSight, app: OrderedApp): AppStep | null {
   if (order === null || hosts.alive < 2) return null;
   const failover = hosts.alive < FAILOVER_HOSTS_MIN ? 'manual' : 'auto';
   const { copies } = app.ordered;
@@ -172,12 +172,19 @@ function protect({ order, hosts }: AppSight, app: OrderedApp): AppStep | null {
   const { id, mirror } = volume;
   const noted = recorded(app, { copies: { ...copies, [id]: failover } });
   if (mirror?.isOn === false || mirror?.failover === 'auto') return write(noted);
+  // Without the mark, the wish would count as a user's choice of the short wait.
+  const inheritsWait = view.protection?.hasFailover === true && view.protection.pace !== undefined;
   return write(
     {
       type: 'volume.mirror',
       app: app.id,
       volume: id,
-      wish: { isOn: true, peer: mirror?.inherits === 'all' ? null : (mirror?.peer ?? null), failover },
+      wish: {
+        isOn: true,
+        peer: mirror?.inherits === 'all' ? null : (mirror?.peer ?? null),
+        failover,
+        ...(inheritsWait && { inherits: 'failover' }),
+      },
     },
     noted,
   );
